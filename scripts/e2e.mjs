@@ -30,7 +30,7 @@ prepare();
 const testFile = `e2e/dist/${suite}/${suite}.test.js`;
 // The fault matrix is a long series of injected faults, so it needs a longer timeout.
 const runsFaultMatrix = suite === 'incidents' || (suite === 'containers' && process.env.KUBELAB_BRIEF !== '1');
-const limitSeconds = runsFaultMatrix || suite === 'failover' ? 7200 : 2400;
+const timeoutSeconds = runsFaultMatrix || suite === 'failover' ? 7200 : 2400;
 const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
 if (!Number.isInteger(repetitions) || repetitions < 1)
   fail('KUBELAB_REPEAT must be a positive whole number', 2);
@@ -39,11 +39,11 @@ if (suite === 'swarm') {
   // Bypasses runTests, whose SIGKILL would keep isolate.sh from cleaning up.
   runOrExit('bash', ['e2e/swarm/isolate.sh', process.execPath, '--enable-source-maps', testFile], {
     ...env,
-    TAP_TIMEOUT: String(limitSeconds),
+    TAP_TIMEOUT: String(timeoutSeconds),
   });
   process.exit(0);
 }
-const failedFiles = await runTests([testFile], { jobs: 1, limitSeconds: limitSeconds * repetitions, env });
+const failedFiles = await runTests([testFile], { jobs: 1, limitSeconds: timeoutSeconds * repetitions, env });
 process.exit(failedFiles.length === 0 ? 0 : 1);
 
 /**

@@ -245,12 +245,12 @@ t.test('revisions grow, even if all disks are lost or the clock goes back', asyn
 const cluster = { port: 7443, nodes: 1, hollowNodes: 0, dataDirectory: '/new' };
 
 t.test('members that join become voters, and one that leaves gets no data', async (t) => {
-  const own = {
+  const instanceSettings = {
     'etcd-raft-1': { phase: 'replacing', joins: true },
     'etcd-raft-2': { phase: 'leaving' },
   } as const;
-  t.strictSame(Object.keys(etcdPeerAddresses({ ...cluster, own })), ['etcd-raft-0', 'etcd-raft-1']);
-  t.strictSame(withoutPendingJoins({ ...cluster, own }).own, { ...own, 'etcd-raft-1': { joins: true } });
+  t.strictSame(Object.keys(etcdPeerAddresses({ ...cluster, own: instanceSettings })), ['etcd-raft-0', 'etcd-raft-1']);
+  t.strictSame(withoutPendingJoins({ ...cluster, own: instanceSettings }).own, { ...instanceSettings, 'etcd-raft-1': { joins: true } });
 });
 
 /** Builds store keys from objects, which are given by their paths below /registry/. */
@@ -351,8 +351,8 @@ t.test('Nodes keep the labels and taints that the cluster configures for them', 
     'core/nodes/node-1': savedNode,
     'core/nodes/node-2': savedNode,
   });
-  const own = { 'node-1': { labels: { disk: 'ssd' }, taints: ['gpu=true:NoSchedule'] } };
-  adaptToTarget(keys, restoreTargetOf({ ...cluster, nodes: 2, own }, ''));
+  const instanceSettings = { 'node-1': { labels: { disk: 'ssd' }, taints: ['gpu=true:NoSchedule'] } };
+  adaptToTarget(keys, restoreTargetOf({ ...cluster, nodes: 2, own: instanceSettings }, ''));
   t.strictSame(objectAt('core/nodes/node-1').metadata.labels, { mine: 'b', disk: 'ssd' });
   t.strictSame(objectAt('core/nodes/node-1').spec.taints, [
     { key: 'gpu', value: 'true', effect: 'NoSchedule' },
@@ -362,8 +362,8 @@ t.test('Nodes keep the labels and taints that the cluster configures for them', 
 
 t.test('the volumes of a missing node move to a node without taints', async (t) => {
   const { keys, objectAt } = makeBackupKeys(composeObjects);
-  const own = { 'node-3': { taints: ['gpu=true:NoSchedule'] } };
-  adaptToTarget(keys, restoreTargetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own }, 'old'));
+  const instanceSettings = { 'node-3': { taints: ['gpu=true:NoSchedule'] } };
+  adaptToTarget(keys, restoreTargetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own: instanceSettings }, 'old'));
   t.strictSame(objectAt('core/persistentvolumes/pvc-1').spec.nodeAffinity, affinityTo('node-1'));
 });
 

@@ -34,7 +34,7 @@ const etcdAndApiserver = { 'etcd-raft-0': runningState, 'apiserver-0': runningSt
 
 /** Describes a cluster that has only the given components. */
 function makeFacts(overrides: Readonly<Record<string, Partial<ComponentFacts>>>): ClusterFacts {
-  const absentState = { isAdded: false, isLearner: false, isStatic: false };
+  const absentState = { isAdded: false, isLearner: false, isStaticPod: false };
   return {
     components: possibleInstances(clusterWithoutComponents).map(({ name, description: { kind } }) => ({
       name,
@@ -101,7 +101,7 @@ t.test(
     t.match(apiserverProblems({ takenPort: 10_444 }), /^port 10444, which apiserver-0 needs, is in use/);
     t.match(
       findProblems(
-        makeFacts({ ...etcdAndApiserver, 'apiserver-0': { ...stoppedState, isStatic: true } }),
+        makeFacts({ ...etcdAndApiserver, 'apiserver-0': { ...stoppedState, isStaticPod: true } }),
       ).join(),
       /start node-1'/,
     );
@@ -131,7 +131,7 @@ t.test('a start is refused while something that the component needs is missing',
     /needs an apiserver.*start apiserver-0'/,
   );
   t.match(startError(makeFacts(etcdAndApiserver), 'etcd-raft-1'), /add-learner etcd-raft-1'/);
-  const stoppedStaticPod = { ...stoppedState, isStatic: true };
+  const stoppedStaticPod = { ...stoppedState, isStaticPod: true };
   t.equal(
     startError(makeFacts({ 'etcd-raft-0': stoppedStaticPod, 'apiserver-0': stoppedStaticPod }), 'node-1'),
     undefined,
@@ -145,11 +145,11 @@ t.test('static pods need a kubelet, and can restart etcd when it is down', async
       names.map((name) => factsOf(clusterFacts, name)),
     );
   t.match(staticPodError(makeFacts(etcdAndApiserver), 'apiserver-0'), /need a kubelet/);
-  const known = makeFacts({ ...etcdAndApiserver, 'etcd-raft-0': stoppedState, 'node-1': runningState });
-  t.match(staticPodError(known, 'node-1'), /not a control plane component/);
-  t.match(staticPodError(known, 'scheduler-0'), /not part of the cluster yet/);
-  t.match(staticPodError(known, 'apiserver-0'), /needs etcd/);
-  t.equal(staticPodError(known, 'etcd-raft-0', 'apiserver-0'), undefined);
+  const etcdDownFacts = makeFacts({ ...etcdAndApiserver, 'etcd-raft-0': stoppedState, 'node-1': runningState });
+  t.match(staticPodError(etcdDownFacts, 'node-1'), /not a control plane component/);
+  t.match(staticPodError(etcdDownFacts, 'scheduler-0'), /not part of the cluster yet/);
+  t.match(staticPodError(etcdDownFacts, 'apiserver-0'), /needs etcd/);
+  t.equal(staticPodError(etcdDownFacts, 'etcd-raft-0', 'apiserver-0'), undefined);
 });
 
 t.test(

@@ -11,7 +11,7 @@ import {
   topologyOfFile,
   WatchedContainers,
 } from '@kubelab/supervisor/containers';
-import { type Change, NoSupervisor } from '@kubelab/supervisor/control';
+import { type Change, NoSupervisorError } from '@kubelab/supervisor/control';
 import { beginChange, completePhase } from '@kubelab/supervisor/reconfigure';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
@@ -41,7 +41,7 @@ const defaultCluster: ClusterOptions = {
   published,
 };
 
-const addChange = (kind: string, own = {}): Change => ({ action: 'add', kind, own });
+const addChange = (kind: string, instanceSettings = {}): Change => ({ action: 'add', kind, own: instanceSettings });
 const removeChange = (name: string): Change => ({ action: 'remove', name, force: false });
 
 function applyChanges(cluster: ClusterOptions, ...changes: readonly Change[]): ClusterOptions {
@@ -245,11 +245,11 @@ async function mockCliContainer(t: Test, variables: object = {}) {
   });
   const paths = {
     checkout: `${root}/checkout`,
-    machineCopy: `${root}/copy`,
+    hostCopyDirectory: `${root}/copy`,
     mountInfo: `${root}/mountinfo`,
   };
-  mkdirSync(`${paths.machineCopy}/pki`, { recursive: true });
-  writeFileSync(`${paths.machineCopy}/pki/ca.crt`, tls.caPem);
+  mkdirSync(`${paths.hostCopyDirectory}/pki`, { recursive: true });
+  writeFileSync(`${paths.hostCopyDirectory}/pki/ca.crt`, tls.caPem);
   const cluster = { ...defaultCluster, dataDirectory: `${root}/state` };
   await writeCluster(world, cluster);
   const printedLines: string[] = [];
@@ -288,7 +288,7 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
   const { cluster, places: paths, openDockerSteps, readCheckoutFile } = await mockCliContainer(t);
   const docker = await openDockerSteps();
   await t.rejects(docker.requestChange(() => Promise.reject(new Error('refused'))));
-  t.strictSame(readdirSync(paths.machineCopy), ['pki'], 'a refused change leaves no file of pending work');
+  t.strictSame(readdirSync(paths.hostCopyDirectory), ['pki'], 'a refused change leaves no file of pending work');
 
   await writeCluster(world, applyChanges(cluster, addChange('kubelet'), removeChange('node-1')));
   for (const attempt of ['first', 'second']) {
@@ -308,14 +308,14 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
     { services: {} },
     'other projects keep their topology',
   );
-  t.strictSame((await readCluster(world, paths.machineCopy))?.numbers, { kubelet: [2, 3] });
+  t.strictSame((await readCluster(world, paths.hostCopyDirectory))?.numbers, { kubelet: [2, 3] });
 });
 
 t.test('a change continues if the response of the supervisor is lost', async (t) => {
   const { cluster, openDockerSteps } = await mockCliContainer(t);
   const request = async () => {
     await writeCluster(world, beginChange(cluster, addChange('etcd-raft')).cluster);
-    throw new NoSupervisor(cluster);
+    throw new NoSupervisorError(cluster);
   };
   t.strictSame(await (await openDockerSteps()).requestChange(request), ['etcd-raft-3']);
 });

@@ -15,12 +15,12 @@ t.test('a request succeeds although its component sends nothing for 8 s', async 
     return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
   };
   const serverContext = createContext(listen.host);
-  const list = () => {
+  const respondWithDelay = () => {
     serverContext.links.set('cli', { delayMs: 8_000 });
     return message;
   };
   const sendRequest = async () => {
-    await serveWire(serverContext, { address: listen, tls, services: [{ unary: { list } }] });
+    await serveWire(serverContext, { address: listen, tls, services: [{ unary: { list: respondWithDelay } }] });
     const client = dialComponent(createContext('cli'), { name: listen.host, listen }, tls);
     const { head } = await client.request('list', message).finally(() => client.close());
     return { head, isLate: simulation.nowMs >= 8_000 };

@@ -48,10 +48,10 @@ const spreadConstraint = (key: string, overrides: object = {}) => ({
     { ...affinityTerm(key), maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...overrides },
   ],
 });
-const withNodeAffinity = (key: string, operator: string, nodeLabelValues: readonly string[] = []) => ({
+const withNodeAffinity = (key: string, operator: string, values: readonly string[] = []) => ({
   affinity: {
     nodeAffinity: requiredRules({
-      nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values: nodeLabelValues }] }],
+      nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values: values }] }],
     }),
   },
 });

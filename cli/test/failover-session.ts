@@ -1,7 +1,7 @@
 // A fixture that runs failover test code in virtual time, against a fake API and a fake chaos-0. A "tick" is
 // 100 ms.
 import { type KubeObject, podKind, statusErrors } from '@kubelab/api';
-import { chaosMethods, liveMethods, parseFault } from '@kubelab/chaos';
+import { chaosMethods, checkerAndScenarioMethods, parseFault } from '@kubelab/chaos';
 import { Client } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
 import {
@@ -67,7 +67,7 @@ interface Setup {
   /** Returns the test client's log line for a tick, such as `ok` or `fail`. */
   readonly lineAt?: (currentTick: number) => string;
   /** Replaces `objects` as time passes. */
-  readonly objectsAt?: (nextLogTick: number) => readonly KubeObject[];
+  readonly objectsAt?: (currentTick: number) => readonly KubeObject[];
   /** Receives the faults that the suite injects. */
   readonly injections?: Injection[];
 }
@@ -124,7 +124,7 @@ async function startFakeChaos(server: WireContext, client: WireContext, setup: S
   await serveWire(server, {
     address,
     tls,
-    services: [{ unary, stream: { [liveMethods.run]: runScenario } }],
+    services: [{ unary, stream: { [checkerAndScenarioMethods.run]: runScenario } }],
   });
   return dialWire(client, { addresses: [address], tls, to: 'chaos-0' });
 }

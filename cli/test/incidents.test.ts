@@ -37,10 +37,10 @@ type StepRow = readonly [
   cause?: number,
 ];
 
-function makeIncident(lines: readonly StepRow[], fields: Partial<Incident> = {}): Incident {
+function makeIncident(stepRows: readonly StepRow[], fields: Partial<Incident> = {}): Incident {
   // `isMain` marks the main causal chain. `wait` describes the timer that a step waited for, with its value
   // here and in Kubernetes.
-  const steps = lines.map(([atMs, instance, kind, subject, text, cause], index) => ({
+  const steps = stepRows.map(([atMs, instance, kind, subject, text, cause], index) => ({
     number: index + 1,
     timeMs: startMs + atMs,
     instance,

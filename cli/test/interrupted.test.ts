@@ -1,4 +1,4 @@
-import { liveMethods, type VerdictReport } from '@kubelab/chaos';
+import { checkerAndScenarioMethods, type VerdictReport } from '@kubelab/chaos';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, noBytes, serveWire } from '@kubelab/wire';
 import { createSimulation, type TlsMaterial } from '@kubelab/world';
@@ -58,15 +58,15 @@ async function runAndInterrupt(
       services: [
         {
           unary: {
-            [liveMethods.status]: () => ({ head: cleanReport, payload: noBytes }),
-            [liveMethods.labs]: () => ({ head: { labs: [] }, payload: noBytes }),
+            [checkerAndScenarioMethods.status]: () => ({ head: cleanReport, payload: noBytes }),
+            [checkerAndScenarioMethods.labs]: () => ({ head: { labs: [] }, payload: noBytes }),
           },
           stream: {
-            [liveMethods.follow]: async (stream) => {
+            [checkerAndScenarioMethods.follow]: async (stream) => {
               stream.send({ head: cleanReport, payload: noBytes });
               await chaosContext.world.timers.sleep(60_000);
             },
-            [liveMethods.run]: async (stream) => {
+            [checkerAndScenarioMethods.run]: async (stream) => {
               stream.send({
                 head: { step: 1, state: 'passed', atMs: 5, text: 'apply web' },
                 payload: noBytes,

@@ -116,9 +116,9 @@ t.test('a new node never sends packets for pod or Service IPs to its default rou
 
 t.test("a starting Compose node never forwards a new node's pod traffic out of the cluster", async (t) => {
   if (!canFilter) return void t.pass(t.name, { skip: 'needs root, iptables and nftables' });
-  const { router, firstMachine: joinedNode, secondMachine: machine, countLeaks } = await createTwoMachines(t);
+  const { router, firstMachine: joinedNode, secondMachine: composeNode, countLeaks } = await createTwoMachines(t);
   includeIcmpErrorsInLeaks(router);
-  machine.run(sysctlCommandsOf('docker-compose.yml'));
+  composeNode.run(sysctlCommandsOf('docker-compose.yml'));
   const nodes = [makeNode('10.244.2.0/24', '192.0.2.2', 'v1.34.0+kubelab')];
   const commands = networkCommands(composeJoinNetwork('192.0.2.2:6443'), nodes).join('\n');
   joinedNode.run(`nft() { false; }; ${commands}`);
@@ -129,6 +129,6 @@ t.test("a starting Compose node never forwards a new node's pod traffic out of t
     'ip addr add 10.244.128.5 dev lo; ip route replace 10.244.2.0/24 via 192.0.2.2 src 10.244.128.5',
   );
   t.equal(countLeaks('10.244.2.8'), 0, "no ICMP error addressed to the new node's pod leaves the cluster");
-  machine.run(`'${blockRangesScript}'; ip route add 10.244.2.9 via 192.0.2.254`);
+  composeNode.run(`'${blockRangesScript}'; ip route add 10.244.2.9 via 192.0.2.254`);
   t.equal(countLeaks('10.244.2.9'), 1, 'a Compose node that has started forwards the packets');
 });

@@ -35,9 +35,9 @@ t.test('each component runs in one container of the stack', async (t) => {
 });
 
 t.test('if any one machine fails, each essential kind of component still runs', async (t) => {
-  // Components marked `observer` are not needed for the cluster to work.
+  // Components marked `isExemptFromFaults` are not needed for the cluster to work.
   const requiredKinds = descriptions.filter(
-    ({ observer, instanceCount }) => !observer && instanceCount(swarmTopology) > 0,
+    ({ isExemptFromFaults, instanceCount }) => !isExemptFromFaults && instanceCount(swarmTopology) > 0,
   );
   for (const failedMachine of machines) {
     const survivors = containers

@@ -27,7 +27,7 @@ export interface SessionContext {
   /** A local cache of the control plane's objects, which also knows the order in which they appeared. */
   readonly mirror: Mirror;
   readonly kubelet: Kubelet;
-  readonly kubectl: string;
+  readonly kubectlPath: string;
   readonly kubeconfig: string;
   readonly auditLog: string;
   readonly namespace: string;
@@ -97,10 +97,10 @@ export class RecordingSession implements Session {
   }
 
   async kubectl(args: string | readonly string[], input = ''): Promise<void> {
-    const { kubectl, kubeconfig } = this.#context;
+    const { kubectlPath, kubeconfig } = this.#context;
     const argv = typeof args === 'string' ? args.split(' ') : args;
     const env = { KUBECONFIG: kubeconfig, KUBECACHEDIR: join(dirname(kubeconfig), 'cache'), KUBERC: 'off' };
-    const { code, stdout, stderr } = await run(kubectl, ['-n', this.namespace, ...argv], { env, input });
+    const { code, stdout, stderr } = await run(kubectlPath, ['-n', this.namespace, ...argv], { env, input });
     if (code === timeoutExitCode) this.record(`until kubectl ${argv.join(' ')} ends`, timeoutMarker);
     const getMaskedValue = () => ({
       code,

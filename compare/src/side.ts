@@ -14,7 +14,7 @@ const largeCapacity = { cpu: '1000', memory: '4000Gi', pods: '5000' };
 /** Limits concurrent deletions, because each needs its own connection. */
 const concurrentDeletionsMax = 8;
 const waitOptions = { timeoutMs: 120_000 };
-const namespaceDefaults = ['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt'];
+const defaultNamespaceObjects = ['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt'];
 
 const kindAndNameOf = ({ kind, metadata }: KubeObject) => `${kind}/${metadata.name}`;
 
@@ -78,7 +78,7 @@ export class Side {
       api: this.#api,
       mirror: this.#mirror,
       kubelet: this.#kubelet.forNamespace(namespace),
-      kubectl: this.#kubectl,
+      kubectlPath: this.#kubectl,
       kubeconfig: this.#plane.kubeconfig,
       auditLog: this.#plane.auditLog,
       namespace,
@@ -124,7 +124,7 @@ export class Side {
         .objects()
         .filter(({ metadata }) => metadata.namespace === name)
         .map(kindAndNameOf);
-      return namespaceDefaults.every((title) => titles.includes(title));
+      return defaultNamespaceObjects.every((title) => titles.includes(title));
     };
     await until(`the namespace ${name} has its service account`, hasDefaultObjects, waitOptions);
   }
@@ -159,7 +159,7 @@ export class Side {
 }
 
 function needsNoPurge(object: KubeObject): boolean {
-  return ['Event', 'Namespace'].includes(object.kind) || namespaceDefaults.includes(kindAndNameOf(object));
+  return ['Event', 'Namespace'].includes(object.kind) || defaultNamespaceObjects.includes(kindAndNameOf(object));
 }
 
 /**

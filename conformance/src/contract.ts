@@ -1,7 +1,7 @@
 import type { Lab } from './lab.js';
 
 /** A prerequisite of a conformance check. `needs.ts` detects which prerequisites a cluster meets. */
-export type Need =
+export type Prerequisite =
   /** A ready node that runs pods. */
   | 'nodes'
   /** Two ready nodes. */
@@ -24,7 +24,7 @@ export interface ConformanceCheck {
   readonly area: string;
   /** Unique within its area. It is the key that matches a result to its entry in record.json. */
   readonly title: string;
-  readonly needs: readonly Need[];
+  readonly needs: readonly Prerequisite[];
   /** The first minor version of Kubernetes whose suite requires this behaviour; 0 for all versions. */
   readonly since: number;
   /** The check's timeout. */
@@ -37,7 +37,7 @@ export interface ConformanceCheck {
 }
 
 export interface CheckOptions {
-  readonly needs?: readonly Need[];
+  readonly needs?: readonly Prerequisite[];
   readonly since?: number;
   readonly limitMs?: number;
 }

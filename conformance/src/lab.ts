@@ -112,7 +112,7 @@ export class Lab {
   }
 
   /** Lists over all namespaces. */
-  async listAll(plural: string, query: CallOptions['query'] = {}): Promise<ApiObjectList> {
+  async listInAllNamespaces(plural: string, query: CallOptions['query'] = {}): Promise<ApiObjectList> {
     const path = pathOf(this.#findResource(plural));
     return (await this.request('GET', path, { query })) as ApiObjectList;
   }

@@ -60,4 +60,4 @@ export function formatValue(value: unknown): string {
  * Matches an address record in the output of nslookup. The `Name:` line is required, because nslookup also
  * prints an `Address:` line for the DNS server, even if the query fails.
  */
-export const nslookupAddress = /^Name:.*\nAddress/m;
+export const nslookupAddressPattern = /^Name:.*\nAddress/m;

@@ -1,14 +1,14 @@
 import { spawnSync } from 'node:child_process';
 import type { Connection } from '@kubelab/e2e/connection';
-import type { Need } from './contract.js';
+import type { Prerequisite } from './contract.js';
 import { fieldAt, including } from './match.js';
 
 /** Facts about the cluster that decide which conformance checks can run. */
 export interface ClusterFacts {
   readonly version: string;
-  readonly minor: number;
+  readonly minorVersion: number;
   /** The unmet prerequisites, each with the reason that the report shows for skipped checks. */
-  readonly unmetNeeds: ReadonlyMap<Need, string>;
+  readonly unmetNeeds: ReadonlyMap<Prerequisite, string>;
 }
 
 export async function detectClusterFacts(
@@ -28,7 +28,7 @@ export async function detectClusterFacts(
   );
   const runtimes = readyNodes.map((node) => String(fieldAt(node, 'status.nodeInfo.containerRuntimeVersion')));
   const dnsResponse = await connection.call('GET', '/api/v1/namespaces/kube-system/services/kube-dns');
-  const unmetNeeds = new Map<Need, string>();
+  const unmetNeeds = new Map<Prerequisite, string>();
   if (readyNodes.length === 0) unmetNeeds.set('nodes', 'needs a ready node');
   if (readyNodes.length < 2) unmetNeeds.set('two nodes', 'needs two ready nodes');
   if (readyNodes.length === 0 || runtimes.some((runtime) => runtime.startsWith('process:')))
@@ -45,7 +45,7 @@ export async function detectClusterFacts(
   if (!slow) unmetNeeds.set('patience', 'takes several minutes; run it with --slow');
   return {
     version: String(fieldAt(versionResponse.body, 'gitVersion')),
-    minor: Number.parseInt(String(fieldAt(versionResponse.body, 'minor')), 10),
+    minorVersion: Number.parseInt(String(fieldAt(versionResponse.body, 'minor')), 10),
     unmetNeeds,
   };
 }

@@ -78,7 +78,7 @@ async function runCheck(
   // A `Lab` gives the check an API client and a namespace with the name `id`.
   const lab = new Lab(servers, id);
   const timerAbort = new AbortController();
-  const needsNewerVersion = since > facts.minor;
+  const needsNewerVersion = since > facts.minorVersion;
   const checkTimeoutMs = needsNewerVersion ? Math.min(limitMs, newerVersionTimeoutMs) : limitMs;
   const timeout = sleep(checkTimeoutMs, undefined, { signal: timerAbort.signal }).then(() => {
     throw new Error(`timed out after ${checkTimeoutMs / 1000} s`);

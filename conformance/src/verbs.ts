@@ -80,7 +80,7 @@ export async function checkEveryVerb(lab: Lab, sample: Sample): Promise<void> {
   const watch = await lab.watch(plural, { labelSelector, resourceVersion });
   const secondObject = await createSample(lab, sample, 1);
   await watch.until({ type: 'ADDED', object: { metadata: { name: secondObject.metadata.name } } });
-  expect((await lab.listAll(plural, { labelSelector })).items.length, 2, 'the list over all namespaces');
+  expect((await lab.listInAllNamespaces(plural, { labelSelector })).items.length, 2, 'the list over all namespaces');
 
   const change = sample.change ?? { metadata: { annotations: { patched: 'yes' } } };
   expect(await lab.patch(plural, name, change), change, 'the patched object');
@@ -138,7 +138,7 @@ export async function checkDeleteCollection(lab: Lab, sample: Sample): Promise<v
   await Promise.all([createInGroup('a', 'goes'), createInGroup('b', 'goes'), createInGroup('c', 'stays')]);
   const deletionSelector = `lab=${lab.id},group=goes`;
   expect(
-    (await lab.listAll(plural, { labelSelector: deletionSelector })).items.length,
+    (await lab.listInAllNamespaces(plural, { labelSelector: deletionSelector })).items.length,
     2,
     formatValue(deletionSelector),
   );

@@ -1,6 +1,6 @@
 // Fault injection tests that run against a shared Docker Compose cluster.
 
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import {
   checkMeasuredFaults,
   checkFaultEffects,
@@ -50,7 +50,7 @@ const faultCases: readonly {
  * A brief run (the shortened suite) tests only `stop` here. `faultObjectsTest` also injects every kind of
  * fault, and the test of the guided tour covers the kill, pause and partition commands.
  */
-const selectedFaults = faultCases.filter(({ args: [kind] }) => !isBrief || kind === 'stop');
+const selectedFaults = faultCases.filter(({ args: [kind] }) => !isBriefRun || kind === 'stop');
 
 const commandTests = selectedFaults.map(
   ({ args, text, needsHealing }): ClusterTest => ({
@@ -146,4 +146,4 @@ const faultEffectsTest: ClusterTest = {
   },
 };
 
-export const faultContractTests: readonly ClusterTest[] = isBrief ? [] : [faultEffectsTest];
+export const faultContractTests: readonly ClusterTest[] = isBriefRun ? [] : [faultEffectsTest];

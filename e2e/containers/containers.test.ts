@@ -1,8 +1,8 @@
 // End-to-end tests of kubelab under Docker Compose. They share one cluster and run in order. An incident is
-// kubelab's report of a failure and its recovery. A brief run (`isBrief`) is the shortened suite.
+// kubelab's report of a failure and its recovery. A brief run (`isBriefRun`) is the shortened suite.
 
 import t from 'tap';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { installLeakCounter } from '../src/leak-counter.js';
@@ -210,7 +210,7 @@ t.test('the state is the same after all containers have exited and started', asy
     ['down', 'up', '--detach'],
     ['stop', 'start'],
   ] as const;
-  for (const [stopCommand, ...startCommand] of restartCommands.slice(0, isBrief ? 1 : 2)) {
+  for (const [stopCommand, ...startCommand] of restartCommands.slice(0, isBriefRun ? 1 : 2)) {
     await cluster.compose(stopCommand);
     await cluster.compose(...(startCommand as [string]));
     await cluster.untilReady();
@@ -266,7 +266,7 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
   await t.test('the tour works from the checkout, with stock kubectl and non-default ports', async (t) => {
     // A brief run skips the tour's fault commands, which were already tested on the first cluster.
     const steps = tourSteps.filter(
-      ({ command }) => !isBrief || !/kubelab (kill|pause|resume|start|chaos|incidents)/.test(command),
+      ({ command }) => !isBriefRun || !/kubelab (kill|pause|resume|start|chaos|incidents)/.test(command),
     );
     const checkoutSteps = steps.map((step) => ({
       ...step,
@@ -286,7 +286,7 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
 
   // A brief run skips the next test, because earlier tests already kill and restart a node on the first
   // cluster.
-  if (isBrief) return;
+  if (isBriefRun) return;
   await t.test('one command kills a node, and one brings it back', async (t) => {
     const untilNodeState = (state: string) =>
       until(

@@ -1,12 +1,12 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { expectNoLabLeftovers, outageLabs } from '../src/labs.js';
 import type { ClusterTest } from './compose-cluster.js';
 
 /**
  * Tests the teaching commands under Docker Compose: troubleshooting exercises, outage labs (scripted failure
- * scenarios) and the static website. The shortened suite (`isBrief`) runs only one lab.
+ * scenarios) and the static website. The shortened suite (`isBriefRun`) runs only one lab.
  */
 export const courseTests: readonly ClusterTest[] = [
   {
@@ -19,7 +19,7 @@ export const courseTests: readonly ClusterTest[] = [
       t.match(await runWrapper(['exercise', 'end']), { code: 0 });
     },
   },
-  ...(isBrief ? ['removed-label'] : outageLabs).map(
+  ...(isBriefRun ? ['removed-label'] : outageLabs).map(
     (name): ClusterTest => ({
       title: `outage lab ${name}`,
       run: async (t, { runWrapper }) => {

@@ -1,11 +1,11 @@
 // Kills, pauses, stops and disconnects each kind of container with Docker while clients send load, and checks
 // that the cluster recovers without losing writes. A `machine-N` container is the host of `node-N`. The
-// verdict is the result of kubelab's consistency checker. A brief run (`isBrief`) is the shortened suite.
+// verdict is the result of kubelab's consistency checker. A brief run (`isBriefRun`) is the shortened suite.
 
 import { topologyOf } from '@kubelab/supervisor/cluster';
-import { descriptions, type Instance, instancesOf, machineOf } from '@kubelab/topology';
+import { descriptions, type Instance, instancesOf, hostNodeOf } from '@kubelab/topology';
 import { readCredentials, sendRequest } from '../src/api-request.js';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { type Load, listNames, measureOutageMs, startHttpLoad, startWriteLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
@@ -50,10 +50,10 @@ async function buildDockerFaults(
   ];
   // A brief run tests `stop` only for etcd members and apiservers, which hand over their work on shutdown.
   // For other components, a stop has the same effect as a kill.
-  if (!isBrief || services.some((service) => /^(etcd-raft|apiserver)-/.test(service)))
+  if (!isBriefRun || services.some((service) => /^(etcd-raft|apiserver)-/.test(service)))
     faults.push({ title: 'stop', inject: composeAction('stop'), heal: start });
   // A restart differs from stop and start only for services whose peers must notice a brief outage.
-  if (services.some((service) => (isBrief ? /^machine-/ : /^(etcd-raft|machine|node)-/).test(service)))
+  if (services.some((service) => (isBriefRun ? /^machine-/ : /^(etcd-raft|machine|node)-/).test(service)))
     faults.push({ title: 'restart', inject: composeAction('restart'), heal: async () => undefined });
   const networkEndpoints = await Promise.all(
     victims
@@ -105,7 +105,7 @@ export async function pauseService(cluster: ComposeCluster, service: string): Pr
 function victimOf(instance: Instance): Victim {
   const { kind, usesLeaderElection } = instance.description;
   const target = kind === 'etcd-raft' ? 'leader' : usesLeaderElection ? `active ${kind}` : instance.name;
-  return { target, hasOwnNetwork: machineOf(instance) === undefined };
+  return { target, hasOwnNetwork: hostNodeOf(instance) === undefined };
 }
 
 const instances = instancesOf(topologyOf({ nodes: 2, containers: true }));
@@ -123,11 +123,11 @@ const victims: readonly Victim[] = [
 
 /** Neither writes nor requests depend on these components, so they are failed together to save minutes. */
 const nonCriticalKinds = [/^active /, /^(dns|chaos|history|dashboard)-/];
-const groupedKinds = isBrief
+const groupedKinds = isBriefRun
   ? [/^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/]
   : nonCriticalKinds;
 /** services.ts and nodes.ts also pause and kill these components, so a brief run skips them here. */
-const skippedKinds = isBrief ? [/^(node|kube-proxy)-/] : [];
+const skippedKinds = isBriefRun ? [/^(node|kube-proxy)-/] : [];
 const victimGroups: readonly (readonly Victim[])[] = [
   ...victims
     .filter(
@@ -250,6 +250,6 @@ const longPartitionTest: ClusterTest = {
 /**
  * These tests need examples/echo.yaml, and the consistency checker (`kubelab verdict start`) must be running.
  */
-export const dockerFaultTests: readonly ClusterTest[] = isBrief
+export const dockerFaultTests: readonly ClusterTest[] = isBriefRun
   ? perKindTests
   : [...perKindTests, longPartitionTest];

@@ -2,7 +2,7 @@
 // the host of `node-N`. An incident is kubelab's report of a failure and its effect on clients.
 
 import type { IncidentSummary } from '@kubelab/history/incidents';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { listNames } from '../src/load.js';
 import { sleep, until } from '../src/run.js';
 import { type ClusterTest, docker, waitTimeoutMs } from './compose-cluster.js';
@@ -99,5 +99,5 @@ const killedMachineTest: ClusterTest = {
 
 export const failoverTests: readonly ClusterTest[] = [
   reportedOutageTest,
-  ...(isBrief ? [] : [killedMachineTest]),
+  ...(isBriefRun ? [] : [killedMachineTest]),
 ];

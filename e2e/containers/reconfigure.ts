@@ -1,7 +1,7 @@
 // Tests adding, removing, replacing and restoring etcd members and nodes under Docker Compose.
 
 import type { Test } from 'tap';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
@@ -37,7 +37,7 @@ const resizeTest: ClusterTest = {
     t.teardown(() => Promise.all([writes.stop(), requests.stop()]));
     const initialStartTimes = await readStartTimes(cluster);
     await expectKubelabOutput(t, cluster, 'add member', 'etcd-raft-3 added');
-    if (!isBrief) await expectKubelabOutput(t, cluster, 'add member', 'etcd-raft-4 added');
+    if (!isBriefRun) await expectKubelabOutput(t, cluster, 'add member', 'etcd-raft-4 added');
     await expectKubelabOutput(t, cluster, 'add node --cpu=3 --zone=b', 'node-3 added');
     t.match(
       await kubelab('add', 'node'),
@@ -52,7 +52,7 @@ const resizeTest: ClusterTest = {
     const startTimesAfterAdd = await readStartTimes(cluster);
     t.has(startTimesAfterAdd, initialStartTimes, 'no container was started again');
     t.hasProps(startTimesAfterAdd, [
-      isBrief ? 'etcd-raft-3' : 'etcd-raft-4',
+      isBriefRun ? 'etcd-raft-3' : 'etcd-raft-4',
       'machine-4',
       'node-4',
       'kube-proxy-4',
@@ -66,7 +66,7 @@ const resizeTest: ClusterTest = {
 
     await expectKubelabOutput(t, cluster, 'remove etcd-raft-0', 'etcd-raft-0 removed');
     await expectKubelabOutput(t, cluster, 'remove node-1', 'node-1 removed');
-    if (!isBrief) await expectKubelabOutput(t, cluster, 'remove etcd-raft-4', 'etcd-raft-4 removed');
+    if (!isBriefRun) await expectKubelabOutput(t, cluster, 'remove etcd-raft-4', 'etcd-raft-4 removed');
     await expectKubelabOutput(t, cluster, 'remove node-4 --no-wait', 'node-4 will be removed');
     // Killing the supervisor interrupts the removal, which `kubelab finish` must then complete.
     await compose('kill', 'supervisor');
@@ -82,9 +82,9 @@ const resizeTest: ClusterTest = {
     t.strictSame(parseRunningMembers(status), ['etcd-raft-1', 'etcd-raft-2', 'etcd-raft-3']);
     t.strictSame([...(await listNames(kubectl, 'nodes'))], ['node-2', 'node-3']);
     t.notMatch(status, 'finish');
-    const { 'cloud-controller-manager-2': movedStartTime, ...otherStartTimes } =
+    const { 'cloud-controller-manager-2': newControllerStartTime, ...otherStartTimes } =
       await readStartTimes(cluster);
-    t.ok(movedStartTime, 'a cloud-controller-manager on node-3 replaces the instance on node-1');
+    t.ok(newControllerStartTime, 'a cloud-controller-manager on node-3 replaces the instance on node-1');
     t.has(startTimesAfterAdd, otherStartTimes, 'the other containers kept running');
     t.notMatch(Object.keys(otherStartTimes).join(), /etcd-raft-[04]|(machine|node|kube-proxy)-[14]/);
     t.notMatch(await docker('volume', 'ls'), volumeOf(cluster, 'node-1'));

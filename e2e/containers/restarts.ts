@@ -2,7 +2,7 @@
 
 import { topologyOf } from '@kubelab/supervisor/cluster';
 import { descriptions, instancesOf } from '@kubelab/topology';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { curl } from '../src/http.js';
 import { mustRun, until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, waitTimeoutMs } from './compose-cluster.js';
@@ -78,5 +78,5 @@ function perServiceTests(): ClusterTest[] {
 export const restartTests: readonly ClusterTest[] = [
   recoveryTest('docker compose restart'),
   repairHintTest(`${recreateCommand} machine-2`),
-  ...(isBrief ? [] : perServiceTests()),
+  ...(isBriefRun ? [] : perServiceTests()),
 ];

@@ -8,7 +8,7 @@ import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 
 const namespace = 'published';
-const [echoPort, localPort, ingressPort, secureIngressPort] = [30_080, 30_081, 31_080, 31_443];
+const [echoPort, localPolicyPort, ingressPort, secureIngressPort] = [30_080, 30_081, 31_080, 31_443];
 /**
  * A paused or disconnected node stays Ready for 40 s, so a recovery within this limit shows that the load
  * balancer's health checks work.
@@ -41,7 +41,7 @@ function sendRequest(cluster: ComposeCluster, defaultPort: number): Promise<numb
  */
 async function untilServed(cluster: ComposeCluster, situation: string, timeoutMs: number): Promise<number> {
   const startedAtMs = performance.now();
-  const ports = [echoPort, localPort, ingressPort, secureIngressPort].flatMap((port) =>
+  const ports = [echoPort, localPolicyPort, ingressPort, secureIngressPort].flatMap((port) =>
     Array<number>(6).fill(port),
   );
   const allSucceed = async () => {
@@ -111,11 +111,11 @@ export const serviceTests: readonly ClusterTest[] = [
       );
       t.match(await sendRequest(cluster, 30_099), /^ECONN/, 'a port without a Service fails at once');
       const servicesOutput = await cluster.kubelab('services', '-n', namespace);
-      for (const port of [echoPort, localPort, ingressPort])
+      for (const port of [echoPort, localPolicyPort, ingressPort])
         t.match(servicesOutput, `http://127.0.0.1:${cluster.publishedPort(port)}`);
       t.match(servicesOutput, /far +NodePort +80\/TCP +<none>/);
       const describeOutput = await kubectl(cluster, 'describe', 'service', 'local', 'far');
-      t.match(describeOutput, `80/TCP=127.0.0.1:${cluster.publishedPort(localPort)}`);
+      t.match(describeOutput, `80/TCP=127.0.0.1:${cluster.publishedPort(localPolicyPort)}`);
       t.match(describeOutput, 'its NodePort 32000 is not published');
     },
   },

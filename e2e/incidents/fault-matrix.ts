@@ -1,10 +1,10 @@
 import { topologyOf } from '@kubelab/supervisor/cluster';
-import { descriptions, instancesOf, machineOf } from '@kubelab/topology';
+import { descriptions, instancesOf, hostNodeOf } from '@kubelab/topology';
 import { type ComposeCluster, docker } from '../containers/compose-cluster.js';
 import { inspectAddress, untilPausable } from '../containers/docker-faults.js';
 
 /** One test case of incidents.test.ts: a fault to inject. */
-export interface MatrixRow {
+export interface FaultCase {
   /** For example `kill-apiserver-one`, `pause-machine-all`, `fault-power-off` */
   readonly name: string;
   inject(cluster: ComposeCluster): Promise<InjectedFault>;
@@ -36,7 +36,7 @@ const containerTypes: readonly ContainerType[] = [
     return {
       kind,
       services: kindInstances.map(({ name }) => name),
-      hasOwnNetwork: kindInstances.every((instance) => machineOf(instance) === undefined),
+      hasOwnNetwork: kindInstances.every((instance) => hostNodeOf(instance) === undefined),
       role: kind === 'etcd-raft' ? 'leader' : activeRole,
     };
   }),
@@ -55,7 +55,7 @@ const dockerActions: Readonly<Record<string, DockerAction>> = {
   pause: async (cluster, services) => {
     // A machine container only provides the network namespace, so also pause the containers that use it.
     const hostedInstances = instances.filter((instance) =>
-      services.includes(`machine-${machineOf(instance)}`),
+      services.includes(`machine-${hostNodeOf(instance)}`),
     );
     const ids = await Promise.all(
       [...services, ...hostedInstances.map(({ name }) => name)].map(cluster.containerIdOf),
@@ -73,7 +73,7 @@ const dockerActions: Readonly<Record<string, DockerAction>> = {
   },
 };
 
-function buildDockerCases({ kind, services, hasOwnNetwork, role }: ContainerType): MatrixRow[] {
+function buildDockerCases({ kind, services, hasOwnNetwork, role }: ContainerType): FaultCase[] {
   const usableActions = Object.entries(dockerActions).filter(
     ([verb]) => hasOwnNetwork || verb !== 'disconnect',
   );
@@ -108,7 +108,7 @@ const chaosArgsByName = {
 };
 
 const chaosCases = Object.entries(chaosArgsByName).map(
-  ([name, chaosArgs]): MatrixRow => ({
+  ([name, chaosArgs]): FaultCase => ({
     name: `fault-${name}`,
     inject: async ({ kubelab, kubectl }) => {
       const [pod = ''] = (await kubectl('get', 'pods', '-l', 'app=echo', '-o', 'name')).split('\n');
@@ -120,4 +120,4 @@ const chaosCases = Object.entries(chaosArgsByName).map(
   }),
 );
 
-export const matrixRows: readonly MatrixRow[] = [...containerTypes.flatMap(buildDockerCases), ...chaosCases];
+export const faultCases: readonly FaultCase[] = [...containerTypes.flatMap(buildDockerCases), ...chaosCases];

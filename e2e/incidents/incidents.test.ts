@@ -11,7 +11,7 @@ import { root } from '../src/cluster.js';
 import { compareWithClient } from '../src/incident-judge.js';
 import { sleep, until } from '../src/run.js';
 import { type Client, startClients } from './clients.js';
-import { type MatrixRow, matrixRows } from './fault-matrix.js';
+import { type FaultCase, faultCases } from './fault-matrix.js';
 
 const faultDurationMs = 10_000;
 /**
@@ -21,12 +21,12 @@ const faultDurationMs = 10_000;
 const settleMs = 5_000;
 
 const filters = (process.env.KUBELAB_ROWS ?? '').split(' ').filter(Boolean);
-const unmatchedFilter = filters.find((filter) => !matrixRows.some(({ name }) => name.includes(filter)));
+const unmatchedFilter = filters.find((filter) => !faultCases.some(({ name }) => name.includes(filter)));
 if (unmatchedFilter !== undefined)
   throw new Error(
-    `no row matches ${unmatchedFilter}; the rows are:\n${matrixRows.map(({ name }) => name).join('\n')}`,
+    `no row matches ${unmatchedFilter}; the rows are:\n${faultCases.map(({ name }) => name).join('\n')}`,
   );
-const selectedRows = matrixRows.filter(
+const selectedRows = faultCases.filter(
   ({ name }) => filters.length === 0 || filters.some((filter) => name.includes(filter)),
 );
 const cluster = await createComposeCluster({
@@ -47,7 +47,7 @@ t.test('the cluster serves examples/echo.yaml', { bail: true }, async (t) => {
 
 for (const row of selectedRows) t.test(row.name, (t) => runRow(t, row));
 
-async function runRow(t: Test, row: MatrixRow): Promise<void> {
+async function runRow(t: Test, row: FaultCase): Promise<void> {
   await spreadPods();
   const clients = startClients(cluster);
   for (const client of clients) t.teardown(client.stop);

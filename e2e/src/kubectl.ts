@@ -57,7 +57,7 @@ export function defaultKubectl(): string {
 }
 
 /** Returns a reason to skip a test of the stock kubectl, or undefined if one is installed. */
-export function missingKubectl(): string | undefined {
+export function kubectlSkipReason(): string | undefined {
   if (findKubectls().length > 0) return undefined;
   return `needs kubectl 1.${oldestMinor} or newer (https://kubernetes.io/docs/tasks/tools/)`;
 }

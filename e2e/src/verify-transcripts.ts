@@ -1,7 +1,7 @@
 import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { embeddedCluster } from './embedded-cluster.js';
-import { findKubectls, kubectlMinor, missingKubectl } from './kubectl.js';
+import { findKubectls, kubectlMinor, kubectlSkipReason } from './kubectl.js';
 import { createTranscriptShell } from './transcript-shell.js';
 
 /**
@@ -29,7 +29,7 @@ export async function verifyTranscripts(options: {
     .filter((_, index) => index % 2 === 0 || process.env.KUBELAB_KUBECTLS === 'all');
   const selectedKubectls = kubectls === 'newest' ? supportedKubectls.slice(-1) : olderKubectls;
   const requirement = kubectls === 'newest' ? `kubectl 1.${newestMinor} or older` : 'two versions of kubectl';
-  skipFileIf(missingKubectl());
+  skipFileIf(kubectlSkipReason());
   skipFileIf(selectedKubectls.length === 0 ? `needs ${requirement} on PATH or in KUBECTL_DIRS` : undefined);
   const cluster = embeddedCluster({ nodes: 2 });
   t.teardown(() => cluster.remove());

@@ -4,7 +4,7 @@
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { readCredentials, sendRequest } from '../src/api-request.js';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { installLeakCounter } from '../src/leak-counter.js';
 import { type Load, measureOutageMs, startWriteLoad } from '../src/load.js';
@@ -212,7 +212,7 @@ testStep(
   },
 );
 
-for (const victim of machines.toReversed().filter(({ number }) => !isBrief || number !== 2)) {
+for (const victim of machines.toReversed().filter(({ number }) => !isBriefRun || number !== 2)) {
   testStep(`machine ${victim.number} fails and returns, under writes`, async (t) => {
     const survivors = machines.filter((machine) => machine !== victim);
     const [survivor = firstMachine] = survivors;

@@ -1,7 +1,7 @@
 // Downloads test dependencies into the cache, so that CI can fetch them in parallel with other steps. Without
 // an argument, it fetches Debian and Node.js for the Linux systems in table.ts. With `kubectl`, it fetches
 // only kubectl. With `test`, it fetches kubectl and the minimal Debian that bare-main.ts uses.
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { fetchFromCondaForge } from '../src/foreign-clients.js';
 import { fetchDebian, fetchNode } from './downloads.js';
 import { bareSystem, briefSystemNames, systems } from './table.js';
@@ -11,6 +11,6 @@ if (selection !== undefined) {
   await fetchFromCondaForge('kubernetes-client=1.34.3');
   if (selection === 'test') await fetchDebian(bareSystem.debian);
 } else {
-  const testedSystems = systems.filter(({ name }) => !isBrief || briefSystemNames.includes(name));
+  const testedSystems = systems.filter(({ name }) => !isBriefRun || briefSystemNames.includes(name));
   for (const { debian, node } of testedSystems) await Promise.all([fetchDebian(debian), fetchNode(node)]);
 }

@@ -20,9 +20,9 @@ t.test('a cluster starts, runs workloads, and leaves nothing behind after `down`
   await assertSystem(t, system);
   await session.install();
   try {
-    const notes = await session.up();
-    t.comment(notes);
-    assert.doesNotMatch(notes, /pods run as host processes/);
+    const startupWarnings = await session.up();
+    t.comment(startupWarnings);
+    assert.doesNotMatch(startupWarnings, /pods run as host processes/);
     await assertBasicWorkflow(t, session);
     if (system.runsApplications) await runApplications(t, session);
   } catch (error) {

@@ -4,7 +4,7 @@
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { root as checkout } from '../src/cluster.js';
 import { cacheFolder } from '../src/foreign-clients.js';
 import { findKubectls } from '../src/kubectl.js';
@@ -17,7 +17,7 @@ import { briefSystemNames, describeSystem, type System, systems } from './table.
 
 const sessionTimeoutSeconds = 600;
 const requestedNames = process.env.KUBELAB_SYSTEMS?.split(' ').filter(Boolean) ?? [];
-const selectedNames = requestedNames.length === 0 && isBrief ? briefSystemNames : requestedNames;
+const selectedNames = requestedNames.length === 0 && isBriefRun ? briefSystemNames : requestedNames;
 const selectedSystems = systems.filter(
   ({ name }) => selectedNames.length === 0 || selectedNames.includes(name),
 );

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { missingPrograms } from '@kubelab/world/needs';
 import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
-import { missingKubectl } from '../src/kubectl.js';
+import { kubectlSkipReason } from '../src/kubectl.js';
 import { mustRun, until } from '../src/run.js';
 
 /** Tests the controllers for CertificateSigningRequests and PersistentVolumes. */
@@ -15,7 +15,7 @@ t.before(async () => {
 });
 
 t.test('a certificate request that kubectl approves results in a working certificate', async (t) => {
-  const skip = missingKubectl() ?? missingPrograms('openssl');
+  const skip = kubectlSkipReason() ?? missingPrograms('openssl');
   if (skip !== undefined) return void t.pass(t.name, { skip });
   const kubectl = cluster.kubectl();
   const pathTo = (name: string) => join(cluster.directory, name);

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { root, type TestCluster } from '../src/cluster.js';
 import { compatibilityCalls } from '../src/compatibility/calls.js';
 import { findLostFacts, readRecordedFacts } from '../src/compatibility/facts.js';
@@ -15,7 +15,7 @@ import { until } from '../src/run.js';
 await withSession(root, async ({ cluster, observe }) => {
   await t.test('released exit codes, routes, JSON fields and values are unchanged', async (t) => {
     const factsByCommand = readRecordedFacts('observed.json');
-    for (const call of compatibilityCalls.filter(({ isSlow }) => !(isSlow && isBrief))) {
+    for (const call of compatibilityCalls.filter(({ isSlow }) => !(isSlow && isBriefRun))) {
       const expectedFacts = factsByCommand[call.line];
       t.strictSame(findLostFacts(expectedFacts, await observe(call, expectedFacts)), [], call.line);
     }

@@ -82,9 +82,9 @@ t.test('a renamed or narrowed option is detected, and a new one passes', async (
 t.test('removed fields, changed values and changed units are detected, and additions pass', async (t) => {
   const row = { url: 'http://a', text: 'works', timeMs: 1.8e12 };
   const factsOf = (rows: readonly object[]) => jsonFacts([rows], { values: /url/ });
-  const lost = (...rows: object[]) => findLostFacts(factsOf([row]), factsOf(rows));
-  t.strictSame(lost({}, { ...row, text: 'is ready', more: 1 }), []);
-  t.strictSame(lost({ url: 'tcp://a', timeMs: 5 }), [
+  const factsLostBy = (...rows: object[]) => findLostFacts(factsOf([row]), factsOf(rows));
+  t.strictSame(factsLostBy({}, { ...row, text: 'is ready', more: 1 }), []);
+  t.strictSame(factsLostBy({ url: 'tcp://a', timeMs: 5 }), [
     '[].text has one type',
     '[].text: string',
     '[].timeMs: epoch milliseconds',
@@ -94,11 +94,11 @@ t.test('removed fields, changed values and changed units are detected, and addit
 
 t.test('a changed duration unit and an array item of the wrong type are detected', async (t) => {
   const factsOf = (tookMs: readonly unknown[]) => jsonFacts([{ tookMs }], { scales: { '.tookMs[]': 100 } });
-  const lost = (...tookMs: unknown[]) => findLostFacts(factsOf([1_500, 0]), factsOf(tookMs));
-  t.strictSame(lost(9_000), []);
+  const factsLostBy = (...tookMs: unknown[]) => findLostFacts(factsOf([1_500, 0]), factsOf(tookMs));
+  t.strictSame(factsLostBy(9_000), []);
   for (const rescaledDuration of [1.5, 2, 1_500_000])
-    t.strictSame(lost(rescaledDuration), ['.tookMs[] is between 100 and 100000']);
-  t.strictSame(lost(1_500, '0'), ['.tookMs[] has one type']);
+    t.strictSame(factsLostBy(rescaledDuration), ['.tookMs[] is between 100 and 100000']);
+  t.strictSame(factsLostBy(1_500, '0'), ['.tookMs[] has one type']);
 });
 
 t.test('each release since 0.14.1 is recorded before the changelog gets another section', async (t) => {

@@ -1,6 +1,6 @@
 import { runShell, startSimulation } from '@kubelab/tab/testing';
 import t from 'tap';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { runChapterInTab } from '../src/chapters.js';
 import { chapterFiles, mustRunLine, type RunLine, readCourseFile, testExercises } from '../src/course.js';
 
@@ -10,7 +10,7 @@ const runCommand: RunLine = (line) => runShell(simulation, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 
 t.test('each exercise fails its check until its solution is applied', (t) =>
-  testExercises(t, runCommand, ({ runsInTab }, index) => runsInTab && (!isBrief || index % 2 === 0)),
+  testExercises(t, runCommand, ({ runsInTab }, index) => runsInTab && (!isBriefRun || index % 2 === 0)),
 );
 
 t.test('the chapters link to every exercise', async (t) => {

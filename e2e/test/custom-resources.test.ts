@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
-import { kubectlsToTest, missingKubectl } from '../src/kubectl.js';
+import { kubectlsToTest, kubectlSkipReason } from '../src/kubectl.js';
 import { until } from '../src/run.js';
 
-skipFileIf(missingKubectl());
+skipFileIf(kubectlSkipReason());
 
 /**
  * Tests CustomResourceDefinitions with the oldest and the newest supported kubectl that is installed. The

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import t from 'tap';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { launchChromium } from '../src/browser.js';
 import { serveSite } from '../src/site-server.js';
 import { findTextLayoutProblems } from '../src/text-layout.js';
@@ -47,12 +47,12 @@ async function runInTerminal(command: string): Promise<void> {
 }
 
 /**
- * Returns the layout problems of the open view on each screen. A shortened test run (`isBrief`) checks only
+ * Returns the layout problems of the open view on each screen. A shortened test run (`isBriefRun`) checks only
  * one theme per view.
  */
 async function findLayoutProblems(name: string): Promise<string[]> {
   const problems: string[] = [];
-  const usedThemes = isBrief ? themes.filter((_, index) => index === checkedViews.size % 2) : themes;
+  const usedThemes = isBriefRun ? themes.filter((_, index) => index === checkedViews.size % 2) : themes;
   checkedViews.add(name);
   for (const colorScheme of usedThemes) {
     await page.emulateMedia({ colorScheme });

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { testExercises, testRepairs } from '../src/course.js';
 import { startLearnerShell } from '../src/learner-shell.js';
 
@@ -14,7 +14,7 @@ t.test('each exercise fails its check until its solution is applied', (t) =>
   testExercises(t, runCommand, ({ name, runsInTab }) => !runsInTab || name === 'forbidden'),
 );
 
-if (!isBrief)
+if (!isBriefRun)
   t.test('the backup exercise "wrong-terminal" is not solved by recreating the application', (t) =>
     testRepairs(t, runCommand, 'wrong-terminal'),
   );

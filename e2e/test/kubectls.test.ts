@@ -4,10 +4,10 @@ import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { listReadyPods, untilPodsReady, waitTimeoutMs, writeClusterIpEcho } from '../src/echo.js';
 import { embeddedCluster } from '../src/embedded-cluster.js';
-import { createKubectl, type Kubectl, kubectlsToTest, missingKubectl } from '../src/kubectl.js';
+import { createKubectl, type Kubectl, kubectlsToTest, kubectlSkipReason } from '../src/kubectl.js';
 import { until } from '../src/run.js';
 
-skipFileIf(missingKubectl());
+skipFileIf(kubectlSkipReason());
 
 /**
  * Tests the README's example, service account tokens and RBAC with several versions of the upstream kubectl.

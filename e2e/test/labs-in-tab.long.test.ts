@@ -30,7 +30,7 @@ async function startCommand(line: string) {
   // A command's ID is its index among the simulation's recorded user inputs. Later inputs refer to that ID in
   // `of`.
   const command: { id: number; output: string; code?: number } = {
-    id: simulation.marks().length,
+    id: simulation.recordedActions().length,
     output: '',
   };
   simulation.shellListeners.add((event) => {

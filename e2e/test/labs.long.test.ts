@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { root, testCluster } from '../src/cluster.js';
 import { outageLabs, runLab } from '../src/labs.js';
 
@@ -29,7 +29,7 @@ const simulatedLabs = [
   'rolling-update',
 ];
 
-for (const name of isBrief ? ['expired-certificate'] : [...simulatedLabs, ...processOnlyLabs])
+for (const name of isBriefRun ? ['expired-certificate'] : [...simulatedLabs, ...processOnlyLabs])
   t.test(`lab ${name}`, { timeout: 180_000 }, (t) => runLab(t, cluster, name));
 
 t.test('the labs are listed with their purpose', async (t) => {

@@ -10,7 +10,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { root, unreplicatedConfig, writeConfigFlags } from '../src/cluster.js';
 import { runNpm } from '../src/npm.js';
 import { packKubelab } from '../src/package.js';
@@ -83,7 +83,7 @@ t.test('the `npm pack` tarball contains the command, the library and its types',
 });
 
 // This test compiles the project once more, which takes minutes.
-if (!isBrief)
+if (!isBriefRun)
   t.test('installing from the git URL provides the same files', async (t) => {
     const clone = join(folder, 'repository');
     await mustRun('git', ['clone', '--quiet', root, clone], waitOptions);

@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { isBrief } from '../src/brief.js';
+import { isBriefRun } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { reserveEchoPort, untilSubnetIsFree } from '../src/port-locks.js';
 import { mustRun, run } from '../src/run.js';
@@ -34,6 +34,6 @@ t.test("the README's Node.js quick start and the tour work as written", async (t
   await untilSubnetIsFree(6443);
   // A shortened test run stops after the first kill, because the Docker Compose test covers the whole tour.
   const briefStepCount = tourSteps.findIndex(({ command }) => command.endsWith('kill leader')) + 1;
-  const steps = isBrief ? tourSteps.slice(0, briefStepCount) : tourSteps;
+  const steps = isBriefRun ? tourSteps.slice(0, briefStepCount) : tourSteps;
   await runSteps(t, [...npmStartSteps, ...steps], { cwd: checkoutCopy, env });
 });

@@ -18,7 +18,7 @@ import {
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 
 const waitOptions = { timeoutMs: 120_000 };
-const [machineIp, nodeIp] = ['192.168.77.1', '192.168.77.2'];
+const [hostIp, nodeIp] = ['192.168.77.1', '192.168.77.2'];
 // 'rights' stands for root's capabilities.
 const missingRequirements = [
   ...(await unmetRequirements(createRealWorld({ host: 'test' }), ['rights'])),
@@ -63,12 +63,12 @@ async function connectToHost(node: RealNode): Promise<void> {
     'ip link set lo up',
     'sysctl -w net.ipv4.ip_forward=1',
     `ip link add lan type veth peer name eth0 netns ${node.pid}`,
-    `ip address add ${machineIp}/24 dev lan`,
+    `ip address add ${hostIp}/24 dev lan`,
     'ip link set lan up',
   ];
   await mustRun('sh', ['-ec', hostCommands.join('\n')]);
   await node.shell(
-    `ip address add ${nodeIp}/24 dev eth0; ip link set eth0 up; ip route add default via ${machineIp}`,
+    `ip address add ${nodeIp}/24 dev eth0; ip link set eth0 up; ip route add default via ${hostIp}`,
   );
 }
 
@@ -89,7 +89,7 @@ async function startWebPod(name: string, nodeName: string): Promise<void> {
 /** Returns the HTTP status of the API's response to a client without credentials. */
 async function anonymousStatus(path: string): Promise<string> {
   const flags = ['-sk', '--noproxy', '*', '-o', '/dev/null', '-w', '%{http_code}'];
-  return mustRun('curl', [...flags, `https://${machineIp}:${cluster.port}/api/v1/namespaces/${path}`]);
+  return mustRun('curl', [...flags, `https://${hostIp}:${cluster.port}/api/v1/namespaces/${path}`]);
 }
 
 const node = await startRealNode('real-1', binFolders);
@@ -101,7 +101,7 @@ t.teardown(async () => {
 
 t.test('the node joins with the commands that `kubelab join-command` prints', async (t) => {
   await connectToHost(node);
-  await cluster.up('--runtime', 'namespace', '--advertise-address', machineIp);
+  await cluster.up('--runtime', 'namespace', '--advertise-address', hostIp);
   await writeBusyboxImage(join(cluster.dataDirectory, 'busybox'));
   await cluster.kubelab('image', 'load', join(cluster.dataDirectory, 'busybox'));
   t.equal(
@@ -130,7 +130,7 @@ t.test('the node joins with the commands that `kubelab join-command` prints', as
 t.test('kubeadm makes and lists tokens; a kubelet may renew its certificate', async (t) => {
   const kubeadmToken = (...args: string[]) =>
     node.shell(`kubeadm token ${args.join(' ')} --kubeconfig /run/admin.conf`);
-  await node.shell(`sed s/127.0.0.1/${machineIp}/ ${cluster.kubeconfig} >/run/admin.conf`);
+  await node.shell(`sed s/127.0.0.1/${hostIp}/ ${cluster.kubeconfig} >/run/admin.conf`);
   const [tokenId] = (await kubeadmToken('create')).split('.');
   t.match(
     await kubeadmToken('list'),

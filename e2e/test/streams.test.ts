@@ -6,7 +6,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { curl } from '../src/http.js';
-import { type Kubectl, kubectlsToTest, missingKubectl } from '../src/kubectl.js';
+import { type Kubectl, kubectlsToTest, kubectlSkipReason } from '../src/kubectl.js';
 import { until } from '../src/run.js';
 
 /**
@@ -167,7 +167,7 @@ t.test('run -i and run -it: input for a container, and its exit code', async (t)
 });
 
 t.test('cp: to and from a mounted directory', async (t) => {
-  const skip = missingKubectl();
+  const skip = kubectlSkipReason();
   if (skip !== undefined) return void t.pass(t.name, { skip });
   for (const { name, kubectl } of listKubectls()) {
     const [sourcePath, copyPath] = [join(folder, `${name}.from`), join(folder, `${name}.back`)];
@@ -180,7 +180,7 @@ t.test('cp: to and from a mounted directory', async (t) => {
 });
 
 t.test('port-forward: several connections at a time, and a port without a listener', async (t) => {
-  const skip = missingKubectl();
+  const skip = kubectlSkipReason();
   if (skip !== undefined) return void t.pass(t.name, { skip });
   for (const { name, kubectl } of listKubectls()) {
     const portForward = kubectl.background('port-forward', 'pod/box', ':8080', ':9');

@@ -2,7 +2,7 @@
 // a simulation. A link that is created in Node.js must replay to the same state in Chromium and Firefox.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { advanceTime, callComponent, linkOf, runShell, startSimulation } from '@kubelab/tab/testing';
+import { advanceTime, callComponent, replayLinkOf, runShell, startSimulation } from '@kubelab/tab/testing';
 import type { Page } from 'playwright-core';
 import t from 'tap';
 import { launchChromium } from '../src/browser.js';
@@ -53,7 +53,7 @@ async function recordRunInNodeJs(): Promise<string> {
   const [heartbeat] = (await simulation.step('all')).pending;
   await simulation.applyInput({ type: 'drop', message: heartbeat?.id ?? 0 });
   await advanceTime(simulation, 2_000);
-  return linkOf(simulation);
+  return replayLinkOf(simulation);
 }
 
 async function readReplayLink(page: Page): Promise<unknown> {

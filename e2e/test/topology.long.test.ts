@@ -141,8 +141,8 @@ t.test('the dashboard shows the pod of a lost node being replaced', async (t) =>
   const tolerations = [{ operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 0 }];
   const fastEvictionPatch = { spec: { replicas: 1, template: { spec: { tolerations } } } };
   await kubectl('patch', 'deployment', 'mover', '-p', JSON.stringify(fastEvictionPatch));
-  const machines = page.locator('.machine');
-  const podMachine = machines.filter({ has: page.locator('.pod-ready[aria-label^=mover-]') });
+  const nodeBoxes = page.locator('.machine');
+  const podMachine = nodeBoxes.filter({ has: page.locator('.pod-ready[aria-label^=mover-]') });
   const node = (await podMachine.getAttribute('data-machine')) ?? '';
   await page.emulateMedia({ reducedMotion: 'no-preference' });
   const animatedPods = await page.evaluateHandle<string[]>(`{

@@ -20,7 +20,7 @@ export async function readDataFromFlags(session: Session, kind: 'ConfigMap' | 'S
   };
   if (sources.envFiles.length > 0 && sources.files.length + sources.literals.length > 0)
     throw new KubectlError('from-env-file cannot be combined with from-file or from-literal');
-  return readData(context, { kind, name: session.newName() }, sources);
+  return readData(context, { kind, name: session.newObjectName() }, sources);
 }
 
 async function readEnvFile(context: FileContext, path: string): Promise<string[]> {

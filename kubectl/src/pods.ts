@@ -110,17 +110,17 @@ export async function execOrAttach(
   command: readonly string[],
   container = selectContainer(session, pod),
 ): Promise<number> {
-  const { args, link } = session;
+  const { args, connection } = session;
   const query = new URLSearchParams({ container });
   const stdin = args.isEnabled('stdin');
-  const tty = stdin && args.isEnabled('tty') && link.inputIsTerminal;
+  const tty = stdin && args.isEnabled('tty') && connection.inputIsTerminal;
   if (stdin && args.isEnabled('tty') && !tty)
     session.warn('Unable to use a TTY - input is not a terminal or the right kind of file');
   for (const [name, isOpen] of Object.entries({ stdin, stdout: true, stderr: !tty, tty }))
     if (isOpen) query.set(name, 'true');
   for (const reference of command) query.append('command', reference);
   const url = `${podPath(pod, command.length > 0 ? 'exec' : 'attach')}?${query}`;
-  const { status, message, details } = await link.openStream({
+  const { status, message, details } = await connection.openStream({
     url,
     headers: session.impersonation,
     stdin,

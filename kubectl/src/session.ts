@@ -63,7 +63,7 @@ const decoder = new TextDecoder();
 /** One run of a verb: its arguments, its client, and the errors collected so far. */
 export class Session {
   readonly context: KubectlContext;
-  readonly link: ServerConnection;
+  readonly connection: ServerConnection;
   readonly args: Arguments;
   /** Prints the server's warnings, and adds `fieldManager` and `dryRun` to the query of each write. */
   readonly client: Client;
@@ -88,7 +88,7 @@ export class Session {
     const transport = withTimeout(loggingTransport, context.timers, args.text('request-timeout'));
     if (args.text('record'))
       this.warn('Flag --record has been deprecated, --record will be removed in the future');
-    this.link = { ...link, transport: withHeaders(transport, this.impersonation) };
+    this.connection = { ...link, transport: withHeaders(transport, this.impersonation) };
     this.namespace = args.text('namespace') || (context.namespace ?? 'default');
     // In a URL path, `.` or `..` could address the objects of all namespaces.
     if (/^\.\.?$/.test(this.namespace))
@@ -115,7 +115,7 @@ export class Session {
         dryRun,
         fieldManager: apiRequest.query?.fieldManager ?? fieldManager,
       };
-      const response = await this.link.transport.request(
+      const response = await this.connection.transport.request(
         apiRequest.method === 'GET' ? apiRequest : { ...apiRequest, query },
       );
       for (const [, text = ''] of (response.headers.warning ?? '').matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)) {
@@ -124,7 +124,7 @@ export class Session {
       }
       return response;
     };
-    this.client = new Client({ ...this.link.transport, request });
+    this.client = new Client({ ...this.connection.transport, request });
   }
 
   print(line: string): void {
@@ -144,7 +144,7 @@ export class Session {
 
   /** Yields a response as it arrives. Throws ApiError if the server refuses. */
   async *streamChunks(request: ApiRequest): AsyncGenerator<Uint8Array> {
-    const stream = await this.link.transport.stream(request);
+    const stream = await this.connection.transport.stream(request);
     const errorBody: number[] = [];
     for await (const { bytes } of stream) {
       if (stream.code < 400) yield bytes;
@@ -296,13 +296,13 @@ export class Session {
     return this.create(kind, {
       apiVersion: groupVersionOf(kind),
       kind: kind.kind,
-      metadata: { name: this.newName() },
+      metadata: { name: this.newObjectName() },
       ...fields,
     });
   }
 
   /** Returns the only argument, which names a new object. */
-  newName(): string {
+  newObjectName(): string {
     const [name, ...extraArgs] = this.args.positionals;
     if (name !== undefined && extraArgs.length === 0) return name;
     throw this.usageError(`exactly one NAME is required, got ${this.args.positionals.length}`);

@@ -11,8 +11,8 @@ const nonStringPatterns = [
   /^[-+]?\d[\d_]*(:[0-5]?\d)+(\.[\d_]*)?$/,
   /^\d{4}-\d\d?-\d\d?([Tt][\d:.]{5,}(Z|[-+]\d\d:\d\d)| [\d:.]{5,})?$/,
 ];
-const looksLikeSyntax = /^(---|\.\.\.|[ #,[\]{}&*!|>'"%@`]|[?-]( |$))|:( |$)| #| $/;
-const needsEscape = new RegExp(`${unprintable.source}|[\\n"\\\\]`, 'gu');
+const yamlSyntaxPattern = /^(---|\.\.\.|[ #,[\]{}&*!|>'"%@`]|[?-]( |$))|:( |$)| #| $/;
+const defaultEscapePattern = new RegExp(`${unprintable.source}|[\\n"\\\\]`, 'gu');
 const escapes = new Map(
   [...'\0\x07\b\t\n\v\f\r\x1b"\\\x85\xa0\u2028\u2029'].map((from, index) => [
     from,
@@ -72,7 +72,7 @@ function renderString(text: string, indent: string, column: number): string {
     const chompingIndicator = /(^|\n)\n$/.test(text) ? '+' : text.endsWith('\n') ? '' : '-';
     return `|${/^[ \n]/.test(text) ? '2' : ''}${chompingIndicator}\n${text.replace(/\n$/, '').replace(/^(?=.)/gm, indent)}`;
   }
-  if (!looksLikeSyntax.test(text)) return foldLines(text.split(/(?<! ) (?! )/), indent, column);
+  if (!yamlSyntaxPattern.test(text)) return foldLines(text.split(/(?<! ) (?! )/), indent, column);
   return foldLines(`'${text.replaceAll("'", "''")}'`.split(/(?<! |^') (?! |'$)/), indent, column);
 }
 
@@ -81,7 +81,7 @@ export function looksLikeNonString(text: string): boolean {
 }
 
 /** `escapePattern` matches the characters to escape. */
-export function doubleQuoted(text: string, escapePattern: RegExp = needsEscape): string {
+export function doubleQuoted(text: string, escapePattern: RegExp = defaultEscapePattern): string {
   const hexEscape = (character: string) => {
     const hex = (character.codePointAt(0) ?? 0).toString(16).toUpperCase();
     return hex.length <= 2

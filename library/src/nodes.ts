@@ -85,12 +85,12 @@ export async function startNode(
     },
   });
   const proxyName = `kube-proxy-${index}`;
-  // The kube-proxies share the Service addresses. They connect to each other at `meetingAddress`, to notice
+  // The kube-proxies share the Service addresses. They connect to each other at `coordinationAddress`, to notice
   // immediately when one of them exits.
   const proxy = await startKubeProxy(world, {
     ...componentConfig('kube-proxy', proxyName, credentials.inProcessIdentity('system:kube-proxy')),
     ...sharedConfig,
-    meetingAddress: subnet.proxyMeeting,
+    coordinationAddress: subnet.proxyMeeting,
   });
   return {
     address: kubelet.address,

@@ -17,7 +17,7 @@ const scalarTypes = {
 const untypedPattern = /\.(FieldsV1|RawExtension|JSON|JSONSchemaPropsOr\w+)$/;
 
 /** Types of requests and responses that belong to no resource. */
-const otherRoots = [
+const nonResourceTypes = [
   ...'APIGroupList APIResourceList APIVersions DeleteOptions Status WatchEvent'
     .split(' ')
     .map((name) => `io.k8s.apimachinery.pkg.apis.meta.v1.${name}`),
@@ -30,7 +30,7 @@ const otherRoots = [
 /** Returns the fields of each type that the API of one version uses. */
 export function buildSchema(sources) {
   const kinds = resourcesOf(sources).flatMap(({ type }) => [type, `${type}List`]);
-  const typeNames = new Set([...kinds.filter((name) => sources.structs.has(name)), ...otherRoots]);
+  const typeNames = new Set([...kinds.filter((name) => sources.structs.has(name)), ...nonResourceTypes]);
   const schema = new Map();
   for (const name of typeNames) {
     const fields = jsonFields(sources, name).map((field) => toSchemaField(sources, field));

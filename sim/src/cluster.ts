@@ -15,7 +15,7 @@ import {
   runSimulated,
 } from './component-dependencies.js';
 import { DurableBackend, type DurableData, emptyDurableData } from './durable-backend.js';
-import { initialMembers } from './faults/store-schedule.js';
+import { initialMemberCount } from './faults/store-schedule.js';
 import { RaftInvariants, Violation } from './invariants.js';
 import type { SimulationRecorder } from './recording.js';
 import type { Settings } from './settings.js';
@@ -66,7 +66,7 @@ export class SimulatedEtcdCluster {
   readonly #simulation: Simulation;
   readonly #startEtcdRaft: StartMember;
   readonly #settings: Settings;
-  readonly #observation: ObservationOptions;
+  readonly #observationOptions: ObservationOptions;
   readonly #initialNames: readonly string[];
   readonly #timing: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number };
   readonly #recorder: SimulationRecorder | undefined;
@@ -99,14 +99,14 @@ export class SimulatedEtcdCluster {
       readonly recorder?: SimulationRecorder | undefined;
     },
   ) {
-    this.#initialNames = Array.from({ length: options.members ?? initialMembers }, (_, index) =>
+    this.#initialNames = Array.from({ length: options.members ?? initialMemberCount }, (_, index) =>
       memberNameOf(index),
     );
     this.#timing = options.timing ?? { electionTimeoutMs: 300, heartbeatIntervalMs: 50 };
     this.#simulation = simulation;
     this.#startEtcdRaft = options.startEtcdRaft ?? startEtcdRaft;
     this.#settings = options.settings;
-    this.#observation = { ...options, note: (message) => this.note(message) };
+    this.#observationOptions = { ...options, note: (message) => this.note(message) };
     this.#recorder = options.recorder;
   }
 
@@ -334,7 +334,7 @@ export class SimulatedEtcdCluster {
           if (isCurrent()) member.state = state;
         },
       });
-    await runSimulated(world, 'etcd-raft', this.#observation, start);
+    await runSimulated(world, 'etcd-raft', this.#observationOptions, start);
     return server;
   }
 

@@ -47,8 +47,8 @@ const retryDelayMs = 50;
  * not durable yet. While the host's disk fails, nothing becomes durable.
  */
 export class DurableBackend implements Backend {
-  readonly #memory = new MemoryBackend();
-  readonly meta: MetaMap = this.#memory.meta;
+  readonly #memoryBackend = new MemoryBackend();
+  readonly meta: MetaMap = this.#memoryBackend.meta;
   readonly #world: World;
   readonly #durableData: DurableData;
   readonly #diskFaults: () => DiskFaults;
@@ -71,11 +71,11 @@ export class DurableBackend implements Backend {
   }
 
   get bytes(): number {
-    return this.#memory.bytes;
+    return this.#memoryBackend.bytes;
   }
 
   get bytesInUse(): number {
-    return this.#memory.bytesInUse;
+    return this.#memoryBackend.bytesInUse;
   }
 
   get backlogBytes(): number {
@@ -83,7 +83,7 @@ export class DurableBackend implements Backend {
   }
 
   get hasSparseSlabs(): boolean {
-    return this.#memory.hasSparseSlabs;
+    return this.#memoryBackend.hasSparseSlabs;
   }
 
   load(): { readonly state: BackendState; readonly versions: Iterable<Version> } {
@@ -98,23 +98,23 @@ export class DurableBackend implements Backend {
     this.#durableIndex = state.appliedIndex;
     const versions = [...records.values()].map((record) => {
       const version = readRecord(record);
-      this.#memory.add(version, [record.subarray(recordHeaderBytes)]);
+      this.#memoryBackend.add(version, [record.subarray(recordHeaderBytes)]);
       return version;
     });
     return { state, versions: versions.sort((a, b) => a.main - b.main || a.sub - b.sub) };
   }
 
   add(version: Version, parts: readonly Uint8Array[]): void {
-    this.#memory.add(version, parts);
+    this.#memoryBackend.add(version, parts);
     this.#addedVersions.push(version);
   }
 
   readBody(version: Version): Uint8Array {
-    return this.#memory.readBody(version);
+    return this.#memoryBackend.readBody(version);
   }
 
   remove(versions: readonly Version[]): void {
-    this.#memory.remove(versions);
+    this.#memoryBackend.remove(versions);
     this.#removedKeys.push(...versions.map(keyOf));
   }
 
@@ -142,14 +142,14 @@ export class DurableBackend implements Backend {
   }
 
   clear(): void {
-    this.#memory.clear();
+    this.#memoryBackend.clear();
     this.#wasCleared = true;
     this.#addedVersions = [];
     this.#removedKeys = [];
   }
 
   moveBody(version: Version): void {
-    this.#memory.moveBody(version);
+    this.#memoryBackend.moveBody(version);
   }
 
   async defragment(): Promise<void> {
@@ -158,7 +158,7 @@ export class DurableBackend implements Backend {
 
   async close(): Promise<void> {
     await this.flush();
-    this.#memory.clear();
+    this.#memoryBackend.clear();
   }
 
   async #writeBatches(): Promise<void> {

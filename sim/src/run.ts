@@ -13,7 +13,7 @@ import { type Store, StoreError } from '@kubelab/store';
 import { createSimulation, type Simulation } from '@kubelab/world';
 import { memberNameOf, membersMax, SimulatedEtcdCluster, type StartMember } from './cluster.js';
 import { FaultRunner } from './faults/store-runner.js';
-import { drawFaults, initialMembers } from './faults/store-schedule.js';
+import { drawFaults, initialMemberCount } from './faults/store-schedule.js';
 import { Violation } from './invariants.js';
 import { EtcdAdmin } from './operator.js';
 import type { StoreBug } from './planted/bugs.js';
@@ -227,11 +227,11 @@ class SimulationRun {
     return new Map([
       ['client-0', anyMemberClient],
       ['client-1', anyMemberClient],
-      ...Array.from({ length: initialMembers }, (_, at): [string, RunClient] => {
+      ...Array.from({ length: initialMemberCount }, (_, at): [string, RunClient] => {
         const member = `etcd-raft-${at}`;
         return [`client-of-${member}`, createPinnedClient(member, shortTimeoutWorkload)];
       }),
-      ...Array.from({ length: initialMembers }, (_, at): [string, RunClient] => {
+      ...Array.from({ length: initialMemberCount }, (_, at): [string, RunClient] => {
         const member = `etcd-raft-${at}`;
         return [`reader-of-${member}`, createPinnedClient(member, readOnlyWorkload)];
       }),
@@ -317,7 +317,7 @@ class SimulationRun {
   /** Crashes one member permanently. The remaining members must still accept writes. */
   async #checkAvailability(store: Store): Promise<Violation | undefined> {
     const members = this.#etcdCluster.members();
-    const name = members[Math.floor(this.#settings.lastCrash * members.length)] ?? '';
+    const name = members[Math.floor(this.#settings.finalCrashFraction * members.length)] ?? '';
     if (members.some((member) => this.#etcdCluster.hasCorruptLog(member)) || !this.#etcdCluster.hasQuorumWithout(name))
       return undefined;
     this.#etcdCluster.note(`${name} crashes for good`);

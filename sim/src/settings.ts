@@ -21,7 +21,7 @@ export interface Settings {
    */
   readonly faultEveryMsMax: number;
   /** A position in the member list, in [0, 1). That member crashes permanently at the end of the run. */
-  readonly lastCrash: number;
+  readonly finalCrashFraction: number;
 }
 
 const snapshotChoices = [
@@ -39,7 +39,7 @@ export function drawSettings(random: Random): Settings {
   const leaseReads = random.next() < 0.5;
   const durableState = random.next() < 0.5;
   const snapshotSettings = { snapshotEntries, snapshotKeepEntries };
-  return { leaseReads, durableState, ...snapshotSettings, faultEveryMsMax, lastCrash: random.next() };
+  return { leaseReads, durableState, ...snapshotSettings, faultEveryMsMax, finalCrashFraction: random.next() };
 }
 
 export function describeSettings(settings: Settings): string {

@@ -7,7 +7,7 @@ import { SimulatedCluster } from '../src/kubernetes/simulated-cluster.js';
 // Measures in virtual time how soon the failure of each component is detected
 // (docs/design/failure-detection.md).
 
-const managers = ['controller-manager-0', 'controller-manager-1'];
+const controllerManagers = ['controller-manager-0', 'controller-manager-1'];
 const storeSettings = {
   leaseReads: true,
   durableState: false,
@@ -88,7 +88,7 @@ class ClusterFixture {
   }
 
   get activeManager(): string {
-    return managers.find((name) => this.cluster.roleOf(name) === 'active') ?? '';
+    return controllerManagers.find((name) => this.cluster.roleOf(name) === 'active') ?? '';
   }
 }
 
@@ -146,9 +146,9 @@ t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) =>
 });
 
 t.test('controller managers that were paused for 100 s mark no node NotReady', async (t) => {
-  for (const name of managers) sharedFixture.simulation.pause(name);
+  for (const name of controllerManagers) sharedFixture.simulation.pause(name);
   await sharedFixture.advanceSeconds(100);
-  for (const name of managers) sharedFixture.simulation.resume(name);
+  for (const name of controllerManagers) sharedFixture.simulation.resume(name);
   await sharedFixture.assertNodesStayReady(t, 50);
 });
 

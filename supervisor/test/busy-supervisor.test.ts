@@ -6,7 +6,7 @@ import { createLinks, noBytes, serveWire } from '@kubelab/wire';
 import { createSimulation, type Simulation } from '@kubelab/world';
 import t from 'tap';
 import { supervisorAddress } from '../src/cluster/topology.js';
-import { connectSupervisor, NoSupervisor } from '../src/control/client.js';
+import { connectSupervisor, NoSupervisorError } from '../src/control/client.js';
 
 const cluster = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: '/data' };
 const address = supervisorAddress(cluster);
@@ -44,14 +44,14 @@ t.test('a supervisor whose handshake takes 2.4 s does not count as absent', asyn
 });
 
 t.test('a supervisor that is not listening is reported as absent after 2 s', async (t) => {
-  t.type(await requestStatusWithin(createSimulation({ seed: 1 }), 2_100), NoSupervisor);
+  t.type(await requestStatusWithin(createSimulation({ seed: 1 }), 2_100), NoSupervisorError);
 });
 
 t.test('a supervisor container that never responds is reported as absent after 4 s', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { host } = supervisorAddress({ ...cluster, containers: true });
   simulation.network.setFaults('command', host, { blocked: true });
-  t.type(await requestStatusWithin(simulation, 4_100, true), NoSupervisor);
+  t.type(await requestStatusWithin(simulation, 4_100, true), NoSupervisorError);
 });
 
 t.test('a supervisor process that never responds is not reported as absent', async (t) => {

@@ -1,7 +1,7 @@
 // The entry point of the Web Worker that runs the simulated cluster and serves the dashboard.
 
 import type { ToWorker } from '@kubelab/dashboard/tab';
-import { decodeReplayPoint, momentBefore } from './run/moment.js';
+import { decodeReplayPoint, replayPointBefore } from './run/moment.js';
 import { Replayer } from './run/replayer.js';
 import { DashboardServer, errorText, type PostToDashboard } from './view/dashboard-server.js';
 
@@ -29,7 +29,7 @@ async function handleMessage(message: ToWorker, post: PostToDashboard): Promise<
       // has the website's version and files ("site") and the encoded run ("moment").
       await replayer.replayTo(
         message.site,
-        momentBefore(decodeReplayPoint(message.moment), Math.round(message.atMs * 1_000)),
+        replayPointBefore(decodeReplayPoint(message.moment), Math.round(message.atMs * 1_000)),
       );
       return;
     case 'begin':

@@ -18,10 +18,10 @@ const pod = {
   spec: { containers: [{ name: 'web', image: 'nginx' }] },
 };
 
-function openDashboard(t: Test, moment?: string): FakeDashboard {
+function openDashboard(t: Test, replayLink?: string): FakeDashboard {
   const dashboard = new FakeDashboard(
     website,
-    moment === undefined ? { seed: 5 } : { moment, paused: true, speed: 1 },
+    replayLink === undefined ? { seed: 5 } : { moment: replayLink, paused: true, speed: 1 },
   );
   t.teardown(() => dashboard.server.stop());
   return dashboard;
@@ -98,12 +98,12 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
   await eventually(() => liveOutput().includes('"traffic"') && liveOutput().includes('"raft"'));
   t.strictSame(dashboard.inputLabels, ['POST /api/v1/namespaces/default/pods', ...commands, 'verdict start']);
 
-  const moment = await dashboard.call('moment');
-  t.ok(moment.length < 800, `the link is short: ${moment.length}`);
-  const replayedDashboard = openDashboard(t, moment);
+  const replayLink = await dashboard.call('moment');
+  t.ok(replayLink.length < 800, `the link is short: ${replayLink.length}`);
+  const replayedDashboard = openDashboard(t, replayLink);
   t.equal(
     await replayedDashboard.call('moment'),
-    moment,
+    replayLink,
     'a replay without dashboard reads has the same hash',
   );
   t.equal(replayedDashboard.output, dashboard.output);
@@ -114,9 +114,9 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
 t.test('time is paused in a hidden tab, and the dashboard can read objects while etcd is down', async (t) => {
   const dashboard = openDashboard(t);
   await dashboard.call('setHidden', true);
-  const momentBefore = await dashboard.call('moment');
+  const linkBefore = await dashboard.call('moment');
   await sleep(300);
-  t.equal(await dashboard.call('moment'), momentBefore);
+  t.equal(await dashboard.call('moment'), linkBefore);
   await t.rejects(dashboard.call('setSpeed', Number.NaN), /between 0.001 and 100/);
   await t.rejects(dashboard.call('drop', 1), /already arrived/);
   await dashboard.call('setHidden', false);

@@ -1,13 +1,13 @@
-// Tests the encoding of shareable links. A link holds a `Moment`: the seed, time and user inputs from which a
+// Tests the encoding of shareable links. A link holds a `ReplayPoint`: the seed, time and user inputs from which a
 // simulated cluster is replayed.
 
 import { randomBytes } from 'node:crypto';
 import { deflateRawSync } from 'node:zlib';
 import t from 'tap';
 import { runLimits } from '../src/run/inputs.js';
-import { decodeReplayPoint, encodeReplayPoint, type Moment, momentLengthMax } from '../src/run/moment.js';
+import { decodeReplayPoint, encodeReplayPoint, type ReplayPoint, linkLengthMax } from '../src/run/moment.js';
 
-const moment: Moment = {
+const replayPoint: ReplayPoint = {
   version: '1.2.3',
   build: 'abcd1234',
   seed: 7,
@@ -27,20 +27,20 @@ const makeLink = (json: string) =>
   `1~1.2.3~abcd1234~7~9000001~~${deflateRawSync(json).toString('base64url')}`;
 
 t.test('an encoded replay point needs no escapes in a URL, and survives a round trip', async (t) => {
-  t.match(encodeReplayPoint(moment), /^[\w.~-]+$/);
-  t.strictSame(decodeReplayPoint(encodeReplayPoint(moment)), moment);
+  t.match(encodeReplayPoint(replayPoint), /^[\w.~-]+$/);
+  t.strictSame(decodeReplayPoint(encodeReplayPoint(replayPoint)), replayPoint);
   const text = randomBytes(runLimits.inputBytesMax)
     .toString('base64')
     .slice(0, runLimits.inputBytesMax - 50);
-  const largestMoment: Moment = {
-    ...moment,
+  const largestReplayPoint: ReplayPoint = {
+    ...replayPoint,
     inputs: [{ atUs: 0, input: { type: 'file', name: 'a', text } }],
   };
-  t.equal(encodeReplayPoint(decodeReplayPoint(encodeReplayPoint(largestMoment))).length, encodeReplayPoint(largestMoment).length);
+  t.equal(encodeReplayPoint(decodeReplayPoint(encodeReplayPoint(largestReplayPoint))).length, encodeReplayPoint(largestReplayPoint).length);
 });
 
 t.test('a link that was truncated anywhere is refused', async (t) => {
-  const text = encodeReplayPoint(moment);
+  const text = encodeReplayPoint(replayPoint);
   for (let length = 0; length < text.length; length += 7)
     t.throws(() => decodeReplayPoint(text.slice(0, length)), /damaged/);
 });
@@ -63,7 +63,7 @@ t.test('a link that exceeds a limit gets an error that names the limit', async (
   const tooManyInputs = Array(runLimits.inputsMax + 1).fill([0, { type: 'cancel', of: 0 }]);
   t.throws(() => decodeReplayPoint(makeLink(JSON.stringify(tooManyInputs))), /5000 inputs/);
   t.throws(() => decodeReplayPoint(makeLink(' '.repeat(5e6))), /512 KiB/);
-  t.throws(() => decodeReplayPoint('1'.repeat(momentLengthMax + 1)), /1000000 characters/);
-  t.throws(() => decodeReplayPoint(encodeReplayPoint({ ...moment, atUs: runLimits.runUsMax + 1 })), /4 hours/);
+  t.throws(() => decodeReplayPoint('1'.repeat(linkLengthMax + 1)), /1000000 characters/);
+  t.throws(() => decodeReplayPoint(encodeReplayPoint({ ...replayPoint, atUs: runLimits.runUsMax + 1 })), /4 hours/);
   t.throws(() => decodeReplayPoint('2~anything'), /newer version/);
 });

@@ -25,7 +25,7 @@ t.test('an election advances message by message, and a dropped vote forces anoth
   const vote = await stepUntilPending('RequestVoteReply');
   t.match(vote, { isDatagram: true, raft: { rejected: false } });
   t.equal(currentLeaders().length, 0);
-  const momentBefore = simulation.moment();
+  const earlierPoint = simulation.currentReplayPoint();
   await simulation.applyInput({ type: 'drop', message: vote.id });
   const nextVote = await stepUntilPending('RequestVoteReply');
   t.equal(nextVote.raft?.term, Number(vote.raft?.term) + 1);
@@ -40,20 +40,20 @@ t.test('an election advances message by message, and a dropped vote forces anoth
   await advanceTime(simulation, 3_000);
 
   const rewoundRun = await startSimulation(3);
-  await rewoundRun.replay(decodeReplayPoint(encodeReplayPoint(simulation.momentAt(momentBefore.atUs))));
-  t.strictSame(rewoundRun.moment(), momentBefore, 'a rewind reaches the state before the drop');
-  t.ok(rewoundRun.isPrefixOf(simulation.moment()));
-  t.notOk(rewoundRun.isPrefixOf({ ...simulation.moment(), seed: momentBefore.seed + 1 }));
+  await rewoundRun.replay(decodeReplayPoint(encodeReplayPoint(simulation.replayPointAt(earlierPoint.atUs))));
+  t.strictSame(rewoundRun.currentReplayPoint(), earlierPoint, 'a rewind reaches the state before the drop');
+  t.ok(rewoundRun.isPrefixOf(simulation.currentReplayPoint()));
+  t.notOk(rewoundRun.isPrefixOf({ ...simulation.currentReplayPoint(), seed: earlierPoint.seed + 1 }));
   t.notOk(
-    rewoundRun.isPrefixOf(simulation.momentAt(momentBefore.atUs - 1)),
+    rewoundRun.isPrefixOf(simulation.replayPointAt(earlierPoint.atUs - 1)),
     'a run is not a prefix of an earlier replay point',
   );
   t.notOk(
-    simulation.isPrefixOf({ ...simulation.moment(), inputs: momentBefore.inputs }),
+    simulation.isPrefixOf({ ...simulation.currentReplayPoint(), inputs: earlierPoint.inputs }),
     'a run is not a prefix of a replay point that lacks one of its inputs',
   );
-  await rewoundRun.replay(simulation.moment());
-  t.strictSame(rewoundRun.moment(), simulation.moment(), 'a replay without single-stepping reaches the same hash');
+  await rewoundRun.replay(simulation.currentReplayPoint());
+  t.strictSame(rewoundRun.currentReplayPoint(), simulation.currentReplayPoint(), 'a replay without single-stepping reaches the same hash');
 });
 
 t.test('a dropped request breaks its connection, and never arrives', async (t) => {
@@ -73,10 +73,10 @@ t.test('a dropped request breaks its connection, and never arrives', async (t) =
 });
 
 t.test('an input that is too large for a link is refused', async (t) => {
-  const momentBefore = simulation.moment();
+  const earlierPoint = simulation.currentReplayPoint();
   await t.rejects(
     simulation.applyInput({ type: 'file', name: 'large', text: 'x'.repeat(runLimits.inputBytesMax) }),
     /512 KiB/,
   );
-  t.strictSame(simulation.moment(), momentBefore);
+  t.strictSame(simulation.currentReplayPoint(), earlierPoint);
 });

@@ -47,10 +47,10 @@ for (const { name, generate, reference = 'bash', isMutated = false } of suites) 
         const simulatedResult = await runSimulated(script, files);
         const isSame =
           simulatedResult.stdout === realResult?.stdout && simulatedResult.status === realResult.status;
-        const isRefused = /not supported in the browser|unsupported syntax/.test(simulatedResult.stderr);
+        const isUnsupported = /not supported in the browser|unsupported syntax/.test(simulatedResult.stderr);
         const isRejectedByBoth =
           simulatedResult.stderr !== '' && simulatedResult.status !== 0 && realResult?.status !== 0;
-        const isAccepted = isMutated ? isSame || isRefused || isRejectedByBoth : isSame && !isRefused;
+        const isAccepted = isMutated ? isSame || isUnsupported || isRejectedByBoth : isSame && !isUnsupported;
         if (!isAccepted) differences.push({ script, real: realResult, simulated: simulatedResult });
         if (isSame && simulatedResult.status === 0) successCount += 1;
       }

@@ -27,8 +27,8 @@ export async function startSimulation(seed = 1, website?: WebsiteAssets): Promis
   return run;
 }
 
-export function linkOf(run: SimulationRun): string {
-  return encodeReplayPoint(run.moment());
+export function replayLinkOf(run: SimulationRun): string {
+  return encodeReplayPoint(run.currentReplayPoint());
 }
 
 export async function advanceTime(run: SimulationRun, durationMs: number): Promise<void> {

@@ -41,7 +41,7 @@ t.test('a shell in a pod keeps its state, survives Ctrl+C, and is replayed exact
     '> do jq -n $a+1; done\n2\nroot@box:/tmp# sleep 999\n^C\nroot@box:/tmp# echo $? $a\n130 1\nroot@box:/tmp# \npod "box" deleted',
   );
   const replayedRun = await startSimulation();
-  await replayedRun.replay(simulation.moment());
+  await replayedRun.replay(simulation.currentReplayPoint());
   t.equal(replayedRun.messages.hash, simulation.messages.hash);
 });
 

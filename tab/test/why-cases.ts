@@ -14,7 +14,7 @@ interface WhyCase {
   /** The output of `kubelab why` must not match this. */
   readonly forbiddenOutput?: RegExp;
   /** The incident report must match this. */
-  readonly incident?: RegExp;
+  readonly expectedReport?: RegExp;
   /** The exit code is 0, and there is no incident. */
   readonly isHealthy?: true;
 }
@@ -135,13 +135,13 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     setUp: [...serverSetUp, runClient()],
     change: ['K set env deployment/web PORT=9000'],
     expectedOutput: /refuses connections on port 8080.*changed Deployment.*PORT/s,
-    incident: /refuses connections/,
+    expectedReport: /refuses connections/,
   },
   'egress-without-dns': {
     setUp: twoTierSetUp,
     change: [applyPolicy({ policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }] }] })],
     expectedOutput: /denied DNS queries.*created NetworkPolicy/s,
-    incident: /denied DNS queries/,
+    expectedReport: /denied DNS queries/,
   },
   'client-without-dns': {
     setUp: [...serverSetUp, runClient()],
@@ -160,7 +160,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     ],
     whyArgs: 'deployment/web',
     expectedOutput: /was in use, and has no ready pod.*init container wait/s,
-    incident: /init container wait/,
+    expectedReport: /init container wait/,
   },
   'slow-rollout': {
     setUp: [...serverSetUp, runClient()],
@@ -192,7 +192,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     setUp: [applyJob(0, 'Never')],
     whyArgs: 'job/web',
     expectedOutput: /has failed.*exit code 3/s,
-    incident: /Job failed-job\/web failed.*exited with code 3/s,
+    expectedReport: /Job failed-job\/web failed.*exited with code 3/s,
   },
   dependency: {
     setUp: twoTierSetUp,
@@ -209,19 +209,19 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     ],
     change: ['K exec deployment/web -- touch /tmp/hung'],
     expectedOutput: /Readiness probe failed/,
-    incident: /down for up to .*, counted from its last successful readiness probe/,
+    expectedReport: /down for up to .*, counted from its last successful readiness probe/,
   },
   'deleted-dependency': {
     setUp: twoTierSetUp,
     change: ['K delete service db'],
     expectedOutput: /uses Service deleted-dependency\/db, which was deleted.*deleted Service/s,
-    incident: /which was deleted/,
+    expectedReport: /which was deleted/,
   },
   'dangling-alias': {
     setUp: [...serverSetUp, runClient()],
     change: [setExternalName('web.gone.svc.cluster.local')],
     expectedOutput: /cannot be resolved.*Service gone\/web does not exist.*"ExternalName"/s,
-    incident: /gone\/web does not exist/,
+    expectedReport: /gone\/web does not exist/,
   },
   alias: {
     setUp: [...serverSetUp, applyService('real', { selector: { app: 'web' } }), runClient()],
@@ -250,7 +250,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     change: [applyService('app'), 'sleep 1', 'K set env deployment/web LOG_LEVEL=debug'],
     expectedOutput: /variable APP_PORT=tcp.*Last log line: bad address.*enableServiceLinks/s,
     forbiddenOutput: /LOG_LEVEL|To undo/,
-    incident: /exit code 1/,
+    expectedReport: /exit code 1/,
   },
   'secret-in-log': {
     setUp: [
@@ -277,7 +277,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     ],
     expectedOutput: /started before Secret.*kubectl rollout restart deployment\/web/s,
     forbiddenOutput: /To undo|marlin/,
-    incident: /rollout restart/,
+    expectedReport: /rollout restart/,
   },
   'one-bad-port': {
     setUp: [...badPortSetUp, runClient()],
@@ -358,7 +358,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     change: [allowOnlyClient],
     expectedOutput: /fails for some connections.*such as client-cut-off\/other/s,
     forbiddenOutput: /cannot be reached/,
-    incident: /NetworkPolicy/,
+    expectedReport: /NetworkPolicy/,
   },
   'lost-role': {
     setUp: [
@@ -375,7 +375,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     setUp: ['K run web --image=nginx --labels=app=web', applyService('web', { ports: [{ port: 80 }] })],
     change: [patchCommand('pod web', { activeDeadlineSeconds: 1 })],
     expectedOutput: /has failed \(DeadlineExceeded\)/,
-    incident: /DeadlineExceeded/,
+    expectedReport: /DeadlineExceeded/,
   },
   'failing-cronjob': {
     setUp: [
@@ -392,7 +392,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     change: [patchCommand('ingress web', { defaultBackend: { service: { port: { number: 81 } } } })],
     whyArgs: 'ingress/web',
     expectedOutput: /has no port 81/,
-    incident: /80 -> 81/,
+    expectedReport: /80 -> 81/,
   },
   'other-controller': {
     setUp: [...serverSetUp, applyIngress('other'), setIngressAddress],

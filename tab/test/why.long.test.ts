@@ -104,13 +104,13 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
   await advanceTime(simulation, 20_000);
   for (const [
     name,
-    { whyArgs = 'service/web', expectedOutput, forbiddenOutput, incident, isHealthy },
+    { whyArgs = 'service/web', expectedOutput, forbiddenOutput, expectedReport, isHealthy },
   ] of cases) {
     const { code, output } = await sh(`kubelab why ${whyArgs} -n ${name}`);
     t.match(output, expectedOutput, name);
     t.equal(code, isHealthy ? 0 : 1, `${name}: exit code`);
     if (forbiddenOutput) t.notMatch(output, forbiddenOutput, `${name}: no misleading diagnosis`);
-    if (incident) t.match(await readReports(name), incident, `${name}: incident`);
+    if (expectedReport) t.match(await readReports(name), expectedReport, `${name}: incident`);
     if (isHealthy) t.strictSame(await listIncidents(name), [], `${name}: no incident`);
   }
   t.notMatch(

@@ -124,9 +124,9 @@ function generateCrd(size: CrdSize, group: string): CustomResourceDefinition {
  * Generates an object schema with about `nodes` schema nodes. It is nested as deeply as CRDs that embed a pod
  * template.
  */
-function generateSchema(nodes: number): Schema {
+function generateSchema(nodeCount: number): Schema {
   const properties: Record<string, Schema> = {};
-  let remainingNodes = nodes;
+  let remainingNodes = nodeCount;
   for (let index = 0; remainingNodes > 0; index += 1) {
     const field = fieldTemplates[index % fieldTemplates.length];
     if (field === undefined) break;

@@ -11,7 +11,7 @@ import { createRealWorld } from '@kubelab/world';
 import type { BenchImage } from './bench-image.js';
 import { type Metrics, measureSeconds, runCommand, runKubelab } from './commands.js';
 
-export const lightCluster = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
+export const singleReplicaControlPlane = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
 const pollMs = 50;
 const podStartTimeoutMs = 600_000;
 /** Preloaded into `kubelab image load`, so that it prints its peak memory when it exits. */
@@ -30,7 +30,7 @@ export async function measureFirstUse(checkout: string, image: BenchImage): Prom
   const configPath = join(image.folder, 'config.json');
   await writeFile(
     configPath,
-    JSON.stringify({ ...lightCluster, nodes: 1, runtime: 'namespace', port: 26_443 }),
+    JSON.stringify({ ...singleReplicaControlPlane, nodes: 1, runtime: 'namespace', port: 26_443 }),
   );
   const runCli = (...args: string[]) => runKubelab(checkout, ['--data', dataDirectory, ...args]);
   try {

@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BenchImage, ImageSource } from './bench-image.js';
 import { type Metrics, runKubelab } from './commands.js';
-import { lightCluster } from './first-use.js';
+import { singleReplicaControlPlane } from './first-use.js';
 
 export const cacheEnvironment = ({ folder }: BenchImage) => ({ KUBELAB_IMAGE_CACHE: join(folder, 'cache') });
 
@@ -50,7 +50,7 @@ async function writeScenario(
   const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'bench' }, spec };
   const scenario = {
     title: 'Rerun',
-    cluster: { ...lightCluster, nodes: 3 },
+    cluster: { ...singleReplicaControlPlane, nodes: 3 },
     ...(source === 'archive' && { images: [{ file: archive }] }),
     manifests: ['app.json'],
     workload: 'deployment/bench',

@@ -7,7 +7,7 @@ import type { DriverReport, DriverTask } from './driver-task.js';
 
 const execFileAsync = promisify(execFile);
 const members = [0, 1, 2] as const;
-const jobTimeoutMs = 900_000;
+const commandTimeoutMs = 900_000;
 const driverOutputBytesMax = 1 << 20;
 
 export interface TlsFiles {
@@ -74,7 +74,7 @@ export abstract class StoreCluster {
     const endpoints = members.map((member) => this.driverEndpoint(member));
     const task: DriverTask = { ...taskOptions, endpoints, ...this.tlsOf('driver') };
     const { stdout } = await execFileAsync(program, [...args, JSON.stringify(task)], {
-      timeout: jobTimeoutMs,
+      timeout: commandTimeoutMs,
       maxBuffer: driverOutputBytesMax,
     });
     return JSON.parse(stdout);
@@ -94,7 +94,7 @@ export abstract class StoreCluster {
     ];
     const startedAtMs = performance.now();
     await execFileAsync('etcdctl', [...connectionFlags, 'snapshot', 'save', file], {
-      timeout: jobTimeoutMs,
+      timeout: commandTimeoutMs,
       env: { ...process.env, ETCDCTL_API: '3' },
     });
     const elapsedMs = performance.now() - startedAtMs;

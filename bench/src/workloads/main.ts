@@ -8,9 +8,9 @@ import { benchPodStarts } from './runtimes.js';
 
 const settleMs = 10_000;
 /** How long a new cluster gets to become idle. */
-const idleAfterMs = 60_000;
+const waitBeforeIdleMs = 60_000;
 /** How long idle usage is measured. It is long enough to include infrequent background work. */
-const idleForMs = 60_000;
+const idleMeasurementMs = 60_000;
 const loadPodCount = 50;
 
 interface WorkloadsOptions {
@@ -101,8 +101,8 @@ export async function benchMemory(options: Pick<WorkloadsOptions, 'root' | 'json
   try {
     // Starts two real nodes and no hollow nodes.
     await cluster.up(2, 0);
-    await sleep(idleAfterMs);
-    idleUsage = await measureComponents(cluster, () => sleep(idleForMs));
+    await sleep(waitBeforeIdleMs);
+    idleUsage = await measureComponents(cluster, () => sleep(idleMeasurementMs));
     const client = await cluster.connect();
     loadedUsage = await measureComponents(cluster, async () => {
       await measurePodTimes(client, { name: 'load', pods: loadPodCount, hasProbe: true });

@@ -62,13 +62,13 @@ async function measureRuntime(root: string, runtime: Runtime): Promise<Outcome> 
     return { cluster, image, containerdFolder: folder };
   };
   try {
-    const node = await startNode().catch((error: unknown) => {
+    const nodeOrSkipReason = await startNode().catch((error: unknown) => {
       if (runtime === 'process') throw error;
       // Not every machine has each runtime, or allows namespaces. The error says what is missing.
       return error instanceof Error ? error.message.trim() : String(error);
     });
-    if (typeof node === 'string') return { runtime, notMeasured: node };
-    return { runtime, ...(await measurePodStarts(node, batchPodCount)) };
+    if (typeof nodeOrSkipReason === 'string') return { runtime, notMeasured: nodeOrSkipReason };
+    return { runtime, ...(await measurePodStarts(nodeOrSkipReason, batchPodCount)) };
   } finally {
     await cluster.remove().finally(() => Promise.all(daemons.map((daemon) => daemon.stop())));
     rmSync(folder, { recursive: true, force: true });

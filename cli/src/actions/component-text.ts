@@ -1,4 +1,4 @@
-import { lostRole } from '@kubelab/etcd-raft/roles';
+import { dataLostRole } from '@kubelab/etcd-raft/roles';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { columns, type Style, styled, type Terminal } from '@kubelab/terminal';
 import { parseInstanceName } from '@kubelab/topology';
@@ -16,7 +16,7 @@ type DisplayState = ComponentStatus['state'] | 'failed';
  * failed.
  */
 const displayState = ({ state, role }: ComponentStatus): DisplayState =>
-  role === lostRole ? 'failed' : state;
+  role === dataLostRole ? 'failed' : state;
 
 const stateStyles: Readonly<Record<DisplayState, Style>> = {
   running: 'green',

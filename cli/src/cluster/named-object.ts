@@ -1,6 +1,6 @@
 import { ApiError, findResourceByName, isKindNamed, type KindInfo, statusErrors } from '@kubelab/api';
 import { findCustomKind } from '@kubelab/client';
-import { keyOf } from '@kubelab/history/object-key';
+import { etcdKeyOf } from '@kubelab/history/object-key';
 import { withApiClient } from '@kubelab/supervisor/api-client';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
@@ -40,7 +40,7 @@ export function createNamedObject(
 ): NamedObject {
   const { group } = kind.storedAs ?? kind;
   const location = { group, resource: kind.resource, namespace: kind.namespaced ? namespace : '', name };
-  return { kind, name, namespace: location.namespace, key: keyOf(location) };
+  return { kind, name, namespace: location.namespace, key: etcdKeyOf(location) };
 }
 
 async function resolveKind(context: WireContext, cluster: KnownCluster, kindName: string): Promise<KindInfo> {

@@ -11,7 +11,7 @@ import {
 import {
   containersDownAdvice,
   isSupervisorListening,
-  NoSupervisor,
+  NoSupervisorError,
   probeForFailure,
 } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
@@ -43,7 +43,7 @@ export async function isClusterListening(world: World, knownCluster: KnownCluste
 export async function requireRunning(world: World, knownCluster: KnownCluster): Promise<void> {
   if (await isClusterListening(world, knownCluster)) return;
   const { cluster } = knownCluster;
-  throw cluster.containers === true ? new UsageError(containersDownAdvice) : new NoSupervisor(cluster);
+  throw cluster.containers === true ? new UsageError(containersDownAdvice) : new NoSupervisorError(cluster);
 }
 
 export function isSupervisorRunning(world: World, { cluster, tls }: KnownCluster): Promise<boolean> {

@@ -33,7 +33,7 @@ export class ScriptedKubelet {
    */
   readonly failures = new Map<string, string>();
   readonly #api: Api;
-  readonly #mirror: Mirror;
+  readonly #objectCache: Mirror;
   readonly #liveNodes = new Set<string>();
   readonly #namespacesHoldingTermination = new Set<string>();
   /** The last task for each pod's path. Tasks for one pod run one after the other. */
@@ -41,10 +41,10 @@ export class ScriptedKubelet {
   readonly #leaseTimer: NodeJS.Timeout;
   #addressCount = 0;
 
-  constructor(api: Api, mirror: Mirror) {
+  constructor(api: Api, objectCache: Mirror) {
     this.#api = api;
-    this.#mirror = mirror;
-    mirror.listen((object) => this.#schedulePodSync(object));
+    this.#objectCache = objectCache;
+    objectCache.listen((object) => this.#schedulePodSync(object));
     // A failed Lease renewal is retried at the next interval.
     const renewAll = () => Promise.allSettled([...this.#liveNodes].map((name) => this.#keepNodeAlive(name)));
     this.#leaseTimer = setInterval(renewAll, leaseIntervalMs);
@@ -122,7 +122,7 @@ export class ScriptedKubelet {
   }
 
   #syncAllPods(): void {
-    for (const object of this.#mirror.objects()) this.#schedulePodSync(object);
+    for (const object of this.#objectCache.objects()) this.#schedulePodSync(object);
   }
 
   #schedulePodSync(object: KubeObject): void {

@@ -4,7 +4,7 @@
 
 import type { Scenario } from '../contract.js';
 import { thingsPath } from '../scenarios/api/custom.js';
-import { idleSpec } from '../scenarios/api/script.js';
+import { unscheduledPodSpec } from '../scenarios/api/script.js';
 import {
   crdPath,
   crdVersion,
@@ -178,7 +178,7 @@ export function defaultClassScript(pick: RandomChoice): ScriptGenerator {
         'networking.k8s.io/v1/ingresses',
         'defaultBackend: {resource: {kind: A, name: a}}',
       ],
-      ['scheduling', 'PriorityClass', `value: 1, globalDefault: ${isDefault}`, 'v1/pods', idleSpec],
+      ['scheduling', 'PriorityClass', `value: 1, globalDefault: ${isDefault}`, 'v1/pods', unscheduledPodSpec],
     );
     const path = `/apis/${group}.k8s.io/v1/${kind?.toLowerCase()}es/${name}`;
     const annotation = `${kind?.toLowerCase()}${pick('', '', '', '.beta')}.kubernetes.io/is-default-class: '${isDefault}'`;
@@ -196,7 +196,7 @@ export function defaultClassScript(pick: RandomChoice): ScriptGenerator {
  * Three field managers apply and patch overlapping parts of an object, with equivalent values such as 0.5 and
  * 500m.
  */
-export function managerScript(pick: RandomChoice): ScriptGenerator {
+export function fieldManagerScript(pick: RandomChoice): ScriptGenerator {
   const maybeInclude = (field: string) => pick('', `${field}, `);
   const makeContainer = (name: string) =>
     `{${maybeInclude(`resources: {limits: {cpu: ${pick('0.5', '500m', '1000m', "'1'")}}}`)}${maybeInclude(`args: [${pick('', 'a')}]`)}` +

@@ -12,7 +12,7 @@ import {
   buildScriptScenario,
   defaultClassScript,
   crdScript,
-  managerScript,
+  fieldManagerScript,
   type ScriptGenerator,
   webhookScript,
 } from './scripts.js';
@@ -79,7 +79,7 @@ export const subjects: readonly [Subject, ...Subject[]] = [
   { name: 'definitions', generateSequence: (pick) => scriptSequence(crdScript(pick)) },
   { name: 'webhooks', generateSequence: (pick) => scriptSequence(webhookScript(pick)) },
   { name: 'classes', isSerial: true, generateSequence: (pick) => scriptSequence(defaultClassScript(pick)) },
-  { name: 'managers', generateSequence: (pick) => scriptSequence(managerScript(pick)) },
+  { name: 'managers', generateSequence: (pick) => scriptSequence(fieldManagerScript(pick)) },
   { name: 'patches', generateSequence: (pick) => fixedSequence(generatePatchScript(pick)) },
   { name: 'selectors', generateSequence: (pick) => fixedSequence(generateSelectorScript(pick)) },
 ];

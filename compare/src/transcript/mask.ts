@@ -49,15 +49,15 @@ export class Mask {
    */
   observe({ kind, metadata }: KubeObject): void {
     const { name = '', generateName, labels = {}, ownerReferences } = metadata;
-    const lastWord = name.split(/[-.]/).at(-1) ?? '';
-    if (generateName !== undefined && new RegExp(`.${randomCharacter}{5}$`).test(lastWord))
-      this.#placeholders.set(lastWord, `${lastWord.slice(0, -5)}${suffixPlaceholder}`);
+    const nameSuffix = name.split(/[-.]/).at(-1) ?? '';
+    if (generateName !== undefined && new RegExp(`.${randomCharacter}{5}$`).test(nameSuffix))
+      this.#placeholders.set(nameSuffix, `${nameSuffix.slice(0, -5)}${suffixPlaceholder}`);
     if (kind !== 'ReplicaSet' && kind !== 'ControllerRevision') return;
     const hash =
       labels['pod-template-hash'] ??
       labels['controller.kubernetes.io/hash'] ??
       labels['controller-revision-hash'];
-    if (hash !== lastWord || this.#placeholders.has(hash)) return;
+    if (hash !== nameSuffix || this.#placeholders.has(hash)) return;
     const owner = `${kind}/${ownerReferences?.[0]?.name}`;
     const hashNumber = (this.#hashCountByOwner.get(owner) ?? 0) + 1;
     this.#hashCountByOwner.set(owner, hashNumber);

@@ -29,19 +29,19 @@ async function untilPublished(
   }, '/openapi/v2');
 }
 
-function makeLabManifest(lab: Lab, fields: object, name = 'one'): object {
+function makeCustomResource(lab: Lab, fields: object, name = 'one'): object {
   return { apiVersion: `${crdGroupOf(lab)}/v1`, kind: 'Lab', metadata: { name }, ...fields };
 }
 
 /** Checks that kubectl creates, applies and deletes an object with these fields. */
 async function expectAccepted(lab: Lab, fields: object): Promise<void> {
-  await kubectlOutput(lab, ['create', '-f', '-'], makeLabManifest(lab, fields));
-  await kubectlOutput(lab, ['delete', '-f', '-'], makeLabManifest(lab, fields));
-  await kubectlOutput(lab, ['apply', '-f', '-'], makeLabManifest(lab, fields));
+  await kubectlOutput(lab, ['create', '-f', '-'], makeCustomResource(lab, fields));
+  await kubectlOutput(lab, ['delete', '-f', '-'], makeCustomResource(lab, fields));
+  await kubectlOutput(lab, ['apply', '-f', '-'], makeCustomResource(lab, fields));
 }
 
 async function expectRefused(lab: Lab, fields: object, messagePattern: RegExp): Promise<void> {
-  const { code, stderr } = await kubectl(lab, ['create', '-f', '-'], makeLabManifest(lab, fields));
+  const { code, stderr } = await kubectl(lab, ['create', '-f', '-'], makeCustomResource(lab, fields));
   if (code === 0 || !messagePattern.test(stderr))
     throw new Error(`kubectl takes ${formatValue(fields)}: ${stderr}`);
 }

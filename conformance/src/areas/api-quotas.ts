@@ -170,7 +170,7 @@ export const quotaChecks: readonly ConformanceCheck[] = [
       metadata: { name: 'quota', labels },
       spec: { hard: { pods: '1' } },
     });
-    expect((await lab.listAll('resourcequotas', { labelSelector: `lab=${lab.id}` })).items.length, 1);
+    expect((await lab.listInAllNamespaces('resourcequotas', { labelSelector: `lab=${lab.id}` })).items.length, 1);
     const change = { metadata: { labels: { step: 'two' } }, spec: { hard: { pods: '2' } } };
     expect(await lab.patch('resourcequotas', 'quota', change), change);
     await lab.removeAll('resourcequotas', `lab=${lab.id}`);

@@ -334,8 +334,8 @@ function startConversionWebhook(lab: Lab): object {
   return { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
 }
 
-function makeTwoVersions(more: object = {}, v2Fields: object = {}) {
-  const v1Version = { name: 'v1', schema: objectSchema({ size: stringSchema }), ...more };
+function makeTwoVersions(v1Fields: object = {}, v2Fields: object = {}) {
+  const v1Version = { name: 'v1', schema: objectSchema({ size: stringSchema }), ...v1Fields };
   return [
     v1Version,
     { name: 'v2', schema: objectSchema({ spec: objectSchema({ size: stringSchema }) }), ...v2Fields },

@@ -40,7 +40,7 @@ function stepEnvPatch(value: string): object {
   return { containers: [{ name: 'main', env: [{ name: 'STEP', value }] }] };
 }
 
-function makeController(replicas: number, podSpec: object = unscheduledSpec): Manifest {
+function makeReplicationController(replicas: number, podSpec: object = unscheduledSpec): Manifest {
   return {
     metadata: { name: 'web' },
     spec: { replicas, selector: { app: 'web' }, template: podTemplate('web', podSpec) },
@@ -88,7 +88,7 @@ export const replicaChecks: readonly ConformanceCheck[] = [
     await checkScale(lab, 'replicasets');
   }),
   check('ReplicationControllers are scaled at /scale', async (lab) => {
-    await lab.create('replicationcontrollers', makeController(1));
+    await lab.create('replicationcontrollers', makeReplicationController(1));
     await checkScale(lab, 'replicationcontrollers');
   }),
   check('StatefulSets are scaled at /scale', async (lab) => {
@@ -105,10 +105,10 @@ export const replicaChecks: readonly ConformanceCheck[] = [
     ),
   ),
   check('ReplicationControllers adopt pods', (lab) =>
-    checkAdoption(lab, 'replicationcontrollers', makeController(1), false),
+    checkAdoption(lab, 'replicationcontrollers', makeReplicationController(1), false),
   ),
   check('ReplicationControllers release pods', (lab) =>
-    checkAdoption(lab, 'replicationcontrollers', makeController(1), true),
+    checkAdoption(lab, 'replicationcontrollers', makeReplicationController(1), true),
   ),
   check('ReplicaSets take a patch of replicas, labels and template', async (lab) => {
     await createWorkload(lab, 'replicasets', { replicas: 1 }, unscheduledSpec);
@@ -126,7 +126,7 @@ export const replicaChecks: readonly ConformanceCheck[] = [
     'ReplicationControllers live from creation to deletion',
     async (lab) => {
       const watch = await lab.watch('replicationcontrollers');
-      await lab.create('replicationcontrollers', makeController(1, {}));
+      await lab.create('replicationcontrollers', makeReplicationController(1, {}));
       await watch.until({ type: 'ADDED' });
       await watch.until({ object: { status: { readyReplicas: 1 } } });
       const change = { metadata: { labels: { lab: lab.id } } };
@@ -274,8 +274,8 @@ async function untilOnEveryNode(lab: Lab, extraStatus: object = {}): Promise<Api
       ...extraStatus,
     },
   });
-  const nodes = Number(fieldAt(set, 'status.desiredNumberScheduled'));
-  return lab.until('daemonsets', 'web', { status: { numberReady: nodes, updatedNumberScheduled: nodes } });
+  const desiredPodCount = Number(fieldAt(set, 'status.desiredNumberScheduled'));
+  return lab.until('daemonsets', 'web', { status: { numberReady: desiredPodCount, updatedNumberScheduled: desiredPodCount } });
 }
 
 export const daemonSetChecks: readonly ConformanceCheck[] = [

@@ -10,7 +10,7 @@ import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import { kubectl, kubectlOutput, startKubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
-import { absent, expect, fieldAt, formatValue, nslookupAddress } from '../match.js';
+import { absent, expect, fieldAt, formatValue, nslookupAddressPattern } from '../match.js';
 import { createUnscheduledPod, runInPod, startPod, untilRunning } from '../pods.js';
 import { podTemplate } from '../samples.js';
 
@@ -229,7 +229,7 @@ export const cliChecks: readonly ConformanceCheck[] = [
         spec: { selector: { app: 'store' }, ports: [{ port: 80 }] },
       });
       const name = `store.${lab.id}.svc.cluster.local`;
-      expect(await runInPod(lab, ['nslookup', name]), nslookupAddress);
+      expect(await runInPod(lab, ['nslookup', name]), nslookupAddressPattern);
     },
     { needs: ['nodes', 'DNS'] },
   ),

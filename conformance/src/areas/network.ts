@@ -6,7 +6,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { ApiObject } from '../api-object.js';
 import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, expect, fieldAt, formatValue, including, nslookupAddress } from '../match.js';
+import { absent, expect, fieldAt, formatValue, including, nslookupAddressPattern } from '../match.js';
 import { runInPod, startPod, untilRunning } from '../pods.js';
 import { sampleFor } from '../samples.js';
 import { checkDeleteCollection, checkStatusSubresource, testCondition } from '../verbs.js';
@@ -116,7 +116,7 @@ const endpointChecks: readonly ConformanceCheck[] = [
   }),
   check('a list of all Services has that of the API server', async (lab) => {
     expect(
-      (await lab.listAll('services')).items,
+      (await lab.listInAllNamespaces('services')).items,
       including({ metadata: { name: 'kubernetes', namespace: 'default' } }),
     );
   }),
@@ -415,7 +415,7 @@ const checkWithDns = (title: string, run: (lab: Lab) => Promise<void>) =>
 
 const dnsChecks: readonly ConformanceCheck[] = [
   checkWithDns("pods resolve the API server's name", (lab) =>
-    untilResolves(lab, 'kubernetes.default.svc.cluster.local', nslookupAddress),
+    untilResolves(lab, 'kubernetes.default.svc.cluster.local', nslookupAddressPattern),
   ),
   checkWithDns('pods resolve short names of Services', async (lab) => {
     const ip = String(fieldAt(await createService(lab), 'spec.clusterIP'));

@@ -101,9 +101,9 @@ const downwardApiChecks: readonly ConformanceCheck[] = [
       resourceEnv('CPU_REQUEST', 'requests.cpu'),
       resourceEnv('MEMORY_REQUEST', 'requests.memory'),
     ];
-    const memory = [`MEMORY_LIMIT=${64 * mebibyte}`, `MEMORY_REQUEST=${32 * mebibyte}`];
+    const memoryLines = [`MEMORY_LIMIT=${64 * mebibyte}`, `MEMORY_REQUEST=${32 * mebibyte}`];
     // The downward API rounds CPU amounts up to whole CPUs.
-    await expectEnv(lab, { env, resources }, ['CPU_LIMIT=2', 'CPU_REQUEST=1', ...memory]);
+    await expectEnv(lab, { env, resources }, ['CPU_LIMIT=2', 'CPU_REQUEST=1', ...memoryLines]);
   }),
   check("variables have the node's resources in place of limits", async (lab) => {
     const env = [resourceEnv('CPU_LIMIT', 'limits.cpu'), resourceEnv('MEMORY_LIMIT', 'limits.memory')];

@@ -31,7 +31,7 @@ const spanDetails = /\.(attributes|links\[\]|error)/;
 const findingFields = /\.(works|state|kind|type|field|new|user|isInferred)$/;
 const faultFields = /\.(kind|target|state|skewMs|reason)$/;
 const verdictDetails = /\.(waitingFor\[\]|linearizable)/;
-const incidentDetails =
+const varyingIncidentFields =
   /\.(gaps|open|notes|overlapping|caveats|incomplete)\[\]|\.(wait|rule|traceId|earliestMs|latestMs)$/;
 const wholeOutput = /.+/gs;
 const metricNames = /(?<=^# TYPE ).+/gm;
@@ -84,7 +84,7 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
     scales: { '.parts[].bytesMax': 1e7 },
     skip: /\.gaps\[\]/,
   },
-  { line: 'incidents -o json', skip: incidentDetails, repeatUntil: /broken/ },
+  { line: 'incidents -o json', skip: varyingIncidentFields, repeatUntil: /broken/ },
   { line: 'incidents 999' },
   { line: 'chaos inject clock dns-0 --skew 1s --reason test -o json', runsOnce: true, values: faultFields },
   { line: 'chaos list -o json', values: faultFields },
@@ -93,7 +93,7 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
   {
     line: 'incidents last -o json',
     values: /^\.(state|subjects\[\])$/,
-    skip: incidentDetails,
+    skip: varyingIncidentFields,
     repeatUntil: /"resolved"/,
   },
   { line: 'chaos report -o json' },
@@ -138,8 +138,8 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
   { line: '/dashboard/past/events', body: { namespace: 'default' }, skip: /\.metadata\./ },
   { line: '/dashboard/past/traces', body: {} },
   { line: '/dashboard/past/spans', body: { traceIds: [] } },
-  { line: '/dashboard/past/incidents', body: {}, skip: incidentDetails },
-  { line: '/dashboard/past/incident', body: { id: 'last' }, skip: incidentDetails },
+  { line: '/dashboard/past/incidents', body: {}, skip: varyingIncidentFields },
+  { line: '/dashboard/past/incident', body: { id: 'last' }, skip: varyingIncidentFields },
   { line: '/dashboard/past/availability', body: {}, skip: /^\.api\.\w+\[\]/ },
   { line: '/dashboard/past/traffic', body: { service: 'default/web' }, skip: /failed|failures/ },
   { line: '/dashboard/past/logs', body: { namespace: 'default' } },

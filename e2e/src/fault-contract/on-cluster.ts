@@ -3,7 +3,7 @@
 import type { Node, Pod } from '@kubelab/api';
 import type { FaultRecord } from '@kubelab/chaos';
 import type { Test } from 'tap';
-import { isBrief } from '../brief.js';
+import { isBriefRun } from '../brief.js';
 import type { Kubectl } from '../kubectl.js';
 import { until } from '../run.js';
 import { observeFault, peerArgs } from './peer.js';
@@ -136,7 +136,7 @@ export async function checkFaultEffects(
       const title = `${pod}: the API shows ${row.api}`;
       // A brief run does not wait for the heartbeat timeout, which the in-browser cluster's test covers in
       // virtual time.
-      if (!isBrief || row.api !== 'nodeLost') await t.resolves(until(title, apiMatches, waitOptions), title);
+      if (!isBriefRun || row.api !== 'nodeLost') await t.resolves(until(title, apiMatches, waitOptions), title);
       if (row.probes !== undefined) {
         const probeTitle = `${pod}: only the probes ${row.probes.join(', ')} fail`;
         await t.resolves(

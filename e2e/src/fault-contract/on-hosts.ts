@@ -53,7 +53,7 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
     const router = await createHost();
     await runOnHost(router, 'echo 1 >/proc/sys/net/ipv4/ip_forward');
     const server = await startProcess(...(await attachHost(router, 'server')));
-    const { router: routerAction, server: signal, reboots } = row.onHosts;
+    const { router: routerAction, server: signal, reboots } = row.linuxEquivalent;
     const applyRouterFault = () =>
       runOnHost(router, routerAction === undefined ? ':' : routerCommands[routerAction]);
     const [view] = await observeFault(row, {

@@ -1,7 +1,7 @@
 // Checks that each fault has the effects that the fault contract (table.ts) specifies, on a cluster started
 // by `kubelab up`.
 import type { Test } from 'tap';
-import { isBrief } from '../brief.js';
+import { isBriefRun } from '../brief.js';
 import { testCluster, unreplicatedConfig } from '../cluster.js';
 import { checkMeasuredFaults, checkFaultEffects, startServer } from './on-cluster.js';
 import { type ContractRow, faultContract, isNodeFault } from './table.js';
@@ -12,7 +12,7 @@ interface ClusterOptions {
 }
 
 const selectedRows = faultContract.filter(
-  ({ name }) => !isBrief || ['power-off', 'pause-pod', 'kill-pod'].includes(name),
+  ({ name }) => !isBriefRun || ['power-off', 'pause-pod', 'kill-pod'].includes(name),
 );
 
 /** Starts an unreplicated cluster whose pods run in containers. */
@@ -45,5 +45,5 @@ export async function checkContract(t: Test, options: ClusterOptions): Promise<v
   await startServer(cluster, 'client', 'node-1');
   for (const batch of batches)
     await Promise.all(batch.map((row) => checkFaultEffects(t, cluster, row, nodeOf(batch, row))));
-  if (!isBrief) await checkMeasuredFaults(t, cluster);
+  if (!isBriefRun) await checkMeasuredFaults(t, cluster);
 }

@@ -50,7 +50,7 @@ export interface ContractRow {
   readonly name: string;
   /** The arguments of `chaos inject`. The server is POD on NODE, and the client is the pod CLIENT. */
   readonly command: string;
-  readonly onHosts: HostFailure;
+  readonly linuxEquivalent: HostFailure;
   readonly peer: PeerView;
   readonly api: keyof typeof apiTexts;
   /** The types of readiness probes that detect the fault. */
@@ -67,35 +67,35 @@ export const faultContract: readonly ContractRow[] = [
   {
     name: 'power-off',
     command: 'power-off NODE',
-    onHosts: { router: 'dropsAll', server: 'SIGKILL', reboots: true },
+    linuxEquivalent: { router: 'dropsAll', server: 'SIGKILL', reboots: true },
     peer: { ...disconnectedOutcomes, healed: 'reset' },
     api: 'nodeLost',
   },
   {
     name: 'isolate-node',
     command: 'isolate NODE',
-    onHosts: { router: 'dropsAll' },
+    linuxEquivalent: { router: 'dropsAll' },
     peer: disconnectedOutcomes,
     api: 'nodeLost',
   },
   {
     name: 'partition',
     command: 'partition NODE / node-1,apiserver --whole-node',
-    onHosts: { router: 'dropsAll' },
+    linuxEquivalent: { router: 'dropsAll' },
     peer: disconnectedOutcomes,
     api: 'nodeLost',
   },
   {
     name: 'one-way',
     command: 'partition NODE / node-1 --whole-node --one-way',
-    onHosts: { router: 'dropsReplies' },
+    linuxEquivalent: { router: 'dropsReplies' },
     peer: disconnectedOutcomes,
     api: 'unchanged',
   },
   {
     name: 'pause-node',
     command: 'pause NODE --whole-node',
-    onHosts: { server: 'SIGSTOP' },
+    linuxEquivalent: { server: 'SIGSTOP' },
     peer: frozenOutcomes,
     api: 'nodeLost',
     affectsKubeProxy: true,
@@ -103,7 +103,7 @@ export const faultContract: readonly ContractRow[] = [
   {
     name: 'kill-node',
     command: 'kill NODE --whole-node',
-    onHosts: { server: 'SIGKILL', router: 'hasNoRoute' },
+    linuxEquivalent: { server: 'SIGKILL', router: 'hasNoRoute' },
     peer: { fresh: 'unreachable', busy: 'closed', idle: 'closed' },
     api: 'nodeDown',
     affectsKubeProxy: true,
@@ -111,7 +111,7 @@ export const faultContract: readonly ContractRow[] = [
   {
     name: 'pause-pod',
     command: 'pause pod/POD',
-    onHosts: { server: 'SIGSTOP' },
+    linuxEquivalent: { server: 'SIGSTOP' },
     peer: frozenOutcomes,
     api: 'notReady',
     probes: ['httpGet', 'grpc', 'exec'],
@@ -119,14 +119,14 @@ export const faultContract: readonly ContractRow[] = [
   {
     name: 'kill-pod',
     command: 'kill pod/POD',
-    onHosts: { server: 'SIGKILL' },
+    linuxEquivalent: { server: 'SIGKILL' },
     peer: { fresh: 'refused', busy: 'closed', idle: 'closed' },
     api: 'restarted',
   },
   {
     name: 'isolate-pod',
     command: 'isolate pod/POD',
-    onHosts: { router: 'dropsAll' },
+    linuxEquivalent: { router: 'dropsAll' },
     peer: disconnectedOutcomes,
     api: 'notReady',
     probes: ['httpGet', 'grpc', 'tcpSocket'],
@@ -134,28 +134,28 @@ export const faultContract: readonly ContractRow[] = [
   {
     name: 'from-api',
     command: 'isolate pod/POD --from api',
-    onHosts: {},
+    linuxEquivalent: {},
     peer: workingView,
     api: 'unchanged',
   },
   {
     name: 'pod-partition',
     command: 'pod-partition POD CLIENT',
-    onHosts: { router: 'dropsAll' },
+    linuxEquivalent: { router: 'dropsAll' },
     peer: disconnectedOutcomes,
     api: 'unchanged',
   },
   {
     name: 'loss',
     command: 'pod-link POD CLIENT --loss 2%',
-    onHosts: { router: 'dropsSome' },
+    linuxEquivalent: { router: 'dropsSome' },
     peer: workingView,
     api: 'unchanged',
   },
   {
     name: 'reset',
     command: 'pod-link POD CLIENT --reset',
-    onHosts: { router: 'resets' },
+    linuxEquivalent: { router: 'resets' },
     peer: { fresh: 'reset', busy: 'reset', idle: 'open' },
     api: 'unchanged',
   },

@@ -20,7 +20,7 @@ const makeDeployment = (name: string, extraMetadata = '') =>
     `spec: { ${workloadSpec(name)} }, ${availableStatus}`,
     `annotations: { note: old, deployment.kubernetes.io/revision: "3" }, ${extraMetadata}`,
   );
-const makeRevision = (image: string, index: number) =>
+const makeWebReplicaSet = (image: string, index: number) =>
   objectYaml(
     'apps/v1 ReplicaSet',
     `web-${index + 1}`,
@@ -106,7 +106,7 @@ export const staticObjects = [
   makeDeployment('db'),
   makeDeployment('web', 'namespace: other'),
   objectYaml('apps/v1 Deployment', 'paused', `spec: { paused: true, ${workloadSpec('paused')} }`),
-  ...['first', 'second', 'old'].map(makeRevision),
+  ...['first', 'second', 'old'].map(makeWebReplicaSet),
   objectYaml('apps/v1 DaemonSet', 'agent', `spec: { ${workloadSpec('agent')} }`),
   objectYaml('apps/v1 StatefulSet', 'store', `spec: { ${workloadSpec('store')} }`),
   objectYaml(

@@ -50,7 +50,7 @@ export class ResettableCluster {
   readonly server: Server;
   readonly directory: string;
   readonly #client: Client;
-  readonly #initialObjects: readonly KubeObject[];
+  readonly #initialManifests: readonly KubeObject[];
   /** The stored objects as of the last reset, with which changes are detected. */
   readonly #baselineObjects = new Map<string, KubeObject>();
   /**
@@ -64,8 +64,8 @@ export class ResettableCluster {
     this.server = readServerConfig(cluster.kubeconfig.path);
     this.directory = join(dirname(cluster.kubeconfig.path), 'files');
     this.#client = new Client(createHttpsConnection(this.server).transport);
-    this.#initialObjects = manifests.flatMap((text) => parseManifests(text)).map(withDefaultNamespace);
-    this.#kinds = [...new Set([...this.#initialObjects.map(({ kind }) => kind), ...createdKinds])];
+    this.#initialManifests = manifests.flatMap((text) => parseManifests(text)).map(withDefaultNamespace);
+    this.#kinds = [...new Set([...this.#initialManifests.map(({ kind }) => kind), ...createdKinds])];
     const pems = { 'tls.crt': this.server.tls.certPem, 'tls.key': this.server.tls.keyPem };
     for (const [name, text] of Object.entries({ ...fixtureFiles, ...pems })) {
       mkdirSync(dirname(join(this.directory, name)), { recursive: true });
@@ -153,7 +153,7 @@ export class ResettableCluster {
   }
 
   async #restoreInitialObjects(): Promise<void> {
-    for (const object of this.#initialObjects.filter(
+    for (const object of this.#initialManifests.filter(
       (initial) => !this.#baselineObjects.has(keyOf(initial)),
     )) {
       const { kind, metadata, status } = object;

@@ -9,7 +9,7 @@ import t from 'tap';
 import { readServerConfig, startBuiltInKubectl } from '../../src/built-in-kubectl.js';
 import { root } from '../../src/cluster.js';
 import { embeddedCluster } from '../../src/embedded-cluster.js';
-import { missingKubectl } from '../../src/kubectl.js';
+import { kubectlSkipReason } from '../../src/kubectl.js';
 import { generateFlagCases } from '../../src/kubectl-compared/flag-cases.js';
 import { until } from '../../src/run.js';
 import { describeMismatch, parseTranscript, toTranscriptLines } from '../../src/transcript.js';
@@ -133,7 +133,7 @@ t.test('apply removes keys that are null or missing in the manifest, even if ano
   t.equal(await apply('own', '{ a: a, b: b, c: null }'), '{"a":"a","b":"b"}');
   await kubectl('patch cm own -p {"data":{"b":"patched","z":"z"}}');
   t.equal(await apply('own', '{ a: null }'), '{"z":"z"}');
-  const skip = missingKubectl();
+  const skip = kubectlSkipReason();
   if (skip !== undefined) return void t.pass('objects that the stock kubectl applied', { skip });
   // The `released` case imitates earlier kubelab releases, whose built-in kubectl used server-side apply.
   const serverSideFlags = ['--server-side', '--field-manager=kubelab-kubectl'];

@@ -4,7 +4,7 @@ import { type PersistentVolumeClaim, type Pod, podKind, type ResourceQuota } fro
 import type { Session } from '../session.js';
 import { type Lines, labelLines, listLines, nameLines, optionalLine, section, table } from './layout.js';
 import { listRelated } from './related.js';
-import { modesText, phaseLine } from './storage.js';
+import { accessModesText, phaseLine } from './storage.js';
 
 const scopeDescriptions: Readonly<Record<string, string>> = {
   Terminating:
@@ -52,7 +52,7 @@ export async function describePvc(
     labelLines(metadata),
     `Finalizers:\t[${metadata.finalizers?.join(' ') ?? ''}]`,
     `Capacity:\t${status.capacity?.storage ?? ''}`,
-    `Access Modes:\t${modesText(status.accessModes)}`,
+    `Access Modes:\t${accessModesText(status.accessModes)}`,
     optionalLine('VolumeMode', spec.volumeMode),
     section('DataSource', [
       optionalLine('APIGroup', spec.dataSource?.apiGroup ?? ''),

@@ -15,7 +15,7 @@ const subjectOidSuffixes = {
   PostalCode: 17,
 };
 /** The DER tag of each type of subject alternative name (GeneralName in RFC 5280). */
-const nameTags = { 'DNS Names': 0x82, 'Email Addresses': 0x81, URIs: 0x86, 'IP Addresses': 0x87 };
+const alternativeNameTags = { 'DNS Names': 0x82, 'Email Addresses': 0x81, URIs: 0x86, 'IP Addresses': 0x87 };
 const alternativeNamesOid = '551d11';
 
 interface DerElement {
@@ -39,7 +39,7 @@ function childrenOf(parent: Pick<DerElement, 'bytes'> | undefined): DerElement[]
 }
 
 function nameText({ tag, bytes }: DerElement): string {
-  if (tag !== nameTags['IP Addresses']) return bytes.toString();
+  if (tag !== alternativeNameTags['IP Addresses']) return bytes.toString();
   if (bytes.length === 4) return bytes.join('.');
   return new URL(`http://[${bytes.toString('hex').replace(/.{4}(?=.)/g, '$&:')}]`).hostname.slice(1, -1);
 }
@@ -72,7 +72,7 @@ function subjectLines(request: string): Lines {
       fieldLine(title, subjectValues(oidSuffix)),
     ),
     alternativeNames.length > 0 && 'Subject Alternative Names:',
-    Object.entries(nameTags).map(([title, nameTag]) =>
+    Object.entries(alternativeNameTags).map(([title, nameTag]) =>
       fieldLine(title, alternativeNames.filter(({ tag }) => tag === nameTag).map(nameText)),
     ),
   ];

@@ -33,7 +33,7 @@ const modeAbbreviations = {
   ReadWriteOncePod: 'RWOP',
 };
 
-export const modesText = (modes: readonly string[] = []): string =>
+export const accessModesText = (modes: readonly string[] = []): string =>
   Object.entries(modeAbbreviations)
     .flatMap(([mode, abbreviation]) => (modes.includes(mode) ? abbreviation : []))
     .join(',');
@@ -71,7 +71,7 @@ export function describeVolume({ metadata, spec = {}, status }: PersistentVolume
     phaseLine(metadata, status?.phase, session),
     `Claim:\t${claimRef ? `${claimRef.namespace}/${claimRef.name}` : ''}`,
     `Reclaim Policy:\t${spec.persistentVolumeReclaimPolicy}`,
-    `Access Modes:\t${modesText(accessModes)}`,
+    `Access Modes:\t${accessModesText(accessModes)}`,
     optionalLine('VolumeMode', spec.volumeMode),
     `Capacity:\t${capacity?.storage}`,
     terms

@@ -18,7 +18,7 @@ import { type Resource, rename, updateNameReferences } from './transformers.js';
  * The maximum number of kustomizations in one build. The limit also stops cycles of bases that include each
  * other.
  */
-const layersMax = 100;
+const kustomizationsMax = 100;
 const supportedFields = [
   'apiVersion kind metadata resources bases namespace namePrefix nameSuffix labels commonLabels commonAnnotations',
   'images replicas patches patchesStrategicMerge configMapGenerator secretGenerator generatorOptions',
@@ -39,7 +39,7 @@ const kindOrder = [
 export async function buildKustomization(session: BuildSession, folder: string): Promise<KubeObject[]> {
   const resources = await loadResources(session, folder, []);
   for (const resource of resources)
-    if (resource.needsHash)
+    if (resource.needsHashSuffix)
       rename(resource, `${resource.object.metadata.name}-${hashSuffixOf(resource.object)}`);
   updateNameReferences(resources);
   const objects = resources.map(({ object }) => object).sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
@@ -58,7 +58,7 @@ async function loadResources(
     return parseFile(file, parseManifests).map((object) => ({ object, previousNames: [] }));
   if (file === undefined || file.path === path)
     throw new KubectlError(`unable to find ${path}, or a kustomization.yaml in it`);
-  if (visitedPaths.push(path) > layersMax) throw new RefusedError(`more than ${layersMax} kustomizations`);
+  if (visitedPaths.push(path) > kustomizationsMax) throw new RefusedError(`more than ${kustomizationsMax} kustomizations`);
   const settings = requireKnownKeys(
     parseFile(file, (text) => parseYaml(text)),
     supportedFields,

@@ -88,7 +88,7 @@ export async function runGenerators(
     const resource: Resource = existingResource ?? {
       object: { apiVersion: 'v1', kind, metadata, ...(kind === 'Secret' && { type }) },
       previousNames: [],
-      needsHash: true,
+      needsHashSuffix: true,
     };
     if (existingResource === undefined) resources.push(resource);
     if (behavior === 'replace') resource.object.data = {};
@@ -112,7 +112,7 @@ function applyOptions(resource: Resource, list: unknown): void {
     list,
     'disableNameSuffixHash labels annotations',
   )) {
-    if (disableNameSuffixHash) resource.needsHash = false;
+    if (disableNameSuffixHash) resource.needsHashSuffix = false;
     for (const [field, pairs] of Object.entries(metadataMaps))
       mergeAt(resource.object, `metadata.${field}`, pairs);
   }

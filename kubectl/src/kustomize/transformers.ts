@@ -7,7 +7,7 @@ export interface Resource {
   object: KubeObject;
   /** The earlier names, by which an overlay may still refer to the object. */
   readonly previousNames: string[];
-  needsHash?: boolean;
+  needsHashSuffix?: boolean;
 }
 
 const workloadKinds = ['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet'];
@@ -113,8 +113,8 @@ export function addLabels(
   for (const prefix of ['', ...(appliesToTemplates ? templatePathsOf(object) : [])])
     mergeAt(object, `${prefix}metadata.labels`, pairs);
   if (includeSelectors && object.kind === 'Service') mergeAt(object, 'spec.selector', pairs);
-  const isBudgetWithLabels =
+  const isPdbWithMatchLabels =
     object.kind === 'PodDisruptionBudget' && isObject(valueAt(object, 'spec', 'selector', 'matchLabels'));
-  if (includeSelectors && (workloadKinds.includes(object.kind) || isBudgetWithLabels))
+  if (includeSelectors && (workloadKinds.includes(object.kind) || isPdbWithMatchLabels))
     mergeAt(object, 'spec.selector.matchLabels', pairs);
 }

@@ -4,7 +4,7 @@ import { KubectlError } from '../contract.js';
 import { ruleRows, ruleTitles } from '../describe/access.js';
 import { resolveKind } from '../discovery.js';
 import type { Session, Verb } from '../session.js';
-import { nonResourceVerbs, resourceVerbs } from './create-access.js';
+import { nonResourceVerbPattern, resourceVerbs } from './create-access.js';
 
 const encoder = new TextEncoder();
 
@@ -26,7 +26,7 @@ export const canI: Verb = {
       : { resourceAttributes: { verb, ...(await resolveResourceAttributes(session, target)) } };
     if (
       isNonResourceUrl
-        ? !nonResourceVerbs.test(verb)
+        ? !nonResourceVerbPattern.test(verb)
         : !resourceVerbs.test(verb) && !args.isEnabled('all-namespaces')
     )
       session.warn(`Warning: verb '${verb}' is not a known verb\n`);

@@ -7,7 +7,7 @@ export const clusterInfo: Verb = {
   usage: '',
   flags: [],
   async run(session) {
-    const { server } = session.link;
+    const { server } = session.connection;
     if (session.args.positionals.length > 0)
       throw new KubectlError('cluster-info of the built-in kubectl takes no arguments');
     const namespace = session.args.text('namespace') ?? 'kube-system';

@@ -15,7 +15,7 @@ import { rethrowAsFailure } from '../errors.js';
 import { type Session, type Verb, writeFlags } from '../session.js';
 
 const apiGroup = 'rbac.authorization.k8s.io';
-export const nonResourceVerbs = /^(\*|get|put|post|head|options|delete|patch)$/;
+export const nonResourceVerbPattern = /^(\*|get|put|post|head|options|delete|patch)$/;
 export const resourceVerbs =
   /^(\*|get|list|watch|create|update|patch|delete|deletecollection|proxy|use|bind|escalate|impersonate)$/;
 
@@ -85,7 +85,7 @@ async function parseRules(session: Session) {
   const nonResourceURLs = [...new Set(args.list('non-resource-url'))];
   if (nonResourceURLs.length > 0) {
     const isValid =
-      verbs.every((verb) => nonResourceVerbs.test(verb)) &&
+      verbs.every((verb) => nonResourceVerbPattern.test(verb)) &&
       nonResourceURLs.every((url) => /^(\/[^*]*)?\*?$/.test(url));
     if (isValid && !args.text('resource') && !args.text('resource-name')) return [{ nonResourceURLs, verbs }];
     throw new RefusedError('--non-resource-url, except for paths with verbs of HTTP and without resources');

@@ -11,7 +11,7 @@ export const createConfigMap: Verb = {
   usage: dataUsage,
   flags: [...dataFlags, ...writeFlags],
   async run(session) {
-    const metadata = { name: session.newName() };
+    const metadata = { name: session.newObjectName() };
     const entries = await readDataFromFlags(session, 'ConfigMap');
     const isValidUtf8 = ([, bytes]: [string, Uint8Array]) =>
       encoder.encode(decoder.decode(bytes)).every((byte, index) => byte === bytes[index]);

@@ -9,7 +9,7 @@ export const createDeployment: Verb = {
   flags: ['--image=IMAGE', '-r, --replicas=COUNT', '--port=PORT', ...writeFlags],
   async run(session) {
     const { args } = session;
-    const name = session.newName();
+    const name = session.newObjectName();
     // This call only throws if the flag is missing. The flag can list several images.
     args.required('image');
     const images = args.list('image');

@@ -16,7 +16,7 @@ export const createIngress: Verb = {
   ],
   async run(session) {
     const { args } = session;
-    const name = session.newName();
+    const name = session.newObjectName();
     const rules = args.allValues('rule').map(parseRule);
     const defaultBackendFlag = args.text('default-backend');
     if (rules.length === 0 && defaultBackendFlag === undefined)

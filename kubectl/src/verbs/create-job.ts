@@ -31,7 +31,7 @@ export const createCronJob: Verb = {
   async run(session) {
     const { args } = session;
     const jobTemplate = {
-      metadata: { name: session.newName() },
+      metadata: { name: session.newObjectName() },
       spec: buildJobSpec(session, args.text('restart') ?? 'OnFailure'),
     };
     const spec = { schedule: args.required('schedule'), jobTemplate };
@@ -42,7 +42,7 @@ export const createCronJob: Verb = {
 function buildJobSpec(session: Session, restartPolicy: string) {
   const { args } = session;
   const command = args.command.length > 0 ? args.command : undefined;
-  const containers = [{ name: session.newName(), image: args.required('image'), command, resources: {} }];
+  const containers = [{ name: session.newObjectName(), image: args.required('image'), command, resources: {} }];
   return { template: { metadata: {}, spec: { containers, restartPolicy } } };
 }
 
@@ -55,7 +55,7 @@ async function buildJobFromCronJob(session: Session, cronJobReference: string) {
   } = await session.client.for<CronJob>(cronJobKind).get(session.namespace, name);
   const { labels, annotations } = spec?.jobTemplate.metadata ?? {};
   const metadata = {
-    name: session.newName(),
+    name: session.newObjectName(),
     labels,
     annotations: { 'cronjob.kubernetes.io/instantiate': 'manual', ...annotations },
     ownerReferences: [{ apiVersion: 'batch/v1', kind: 'CronJob', name, uid, controller: true }],

@@ -10,7 +10,7 @@ export const createSecret: Verb = {
   usage: dataUsage,
   flags: [...dataFlags, '--type=TYPE', ...writeFlags],
   async run(session) {
-    const metadata = { name: session.newName() };
+    const metadata = { name: session.newObjectName() };
     const data = toBase64Data(await readDataFromFlags(session, 'Secret'));
     await session
       .create(secretKind, {

@@ -9,7 +9,7 @@ const buildServiceVerb = (type: string, extraFlags: readonly string[]): Verb => 
   flags: ['--tcp=PORT:TARGET_PORT', ...extraFlags, ...writeFlags],
   async run(session) {
     const { args } = session;
-    const name = session.newName();
+    const name = session.newObjectName();
     const clusterIP = args.text('clusterip');
     const externalName = type === 'ExternalName' ? args.required('external-name') : undefined;
     const ports = args

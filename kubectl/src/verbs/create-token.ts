@@ -9,7 +9,7 @@ export const createToken: Verb = {
   flags: ['--duration=DURATION', '--audience=NAME'],
   async run(session) {
     const { args, namespace } = session;
-    requireName(session.newName());
+    requireName(session.newObjectName());
     const spec = {
       audiences: args.allValues('audience'),
       expirationSeconds: (args.durationMs('duration') ?? 0) / 1000 || undefined,
@@ -17,7 +17,7 @@ export const createToken: Verb = {
     const { status } = await session
       .requestObject({
         method: 'POST',
-        path: `${objectPath(serviceAccountKind, namespace, session.newName())}/token`,
+        path: `${objectPath(serviceAccountKind, namespace, session.newObjectName())}/token`,
         body: Buffer.from(
           JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec }),
         ),

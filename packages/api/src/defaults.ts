@@ -37,7 +37,7 @@ export function applyDefaults(kind: KindInfo, object: KubeObject, options?: Defa
     defaulter(object);
     return;
   }
-  kindDefaults[key]?.(object);
+  kindLevelDefaulters[key]?.(object);
   applyTypeDefaults(kind.schema, object);
 }
 
@@ -114,7 +114,7 @@ function innerType(type: FieldType): string | undefined {
 }
 
 /** For kinds that use the rule tables, these functions run first, before the tables' per-type defaults. */
-const kindDefaults: Readonly<Record<string, Defaulter>> = {
+const kindLevelDefaulters: Readonly<Record<string, Defaulter>> = {
   '/PersistentVolume': (object) => {
     defaultToPending(object);
     // These defaults are set here, not on the PersistentVolumeSpec type, because the spec embedded in a

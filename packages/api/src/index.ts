@@ -7,7 +7,7 @@ export { fieldDescription, typeDescription } from './descriptions/index.js';
 export { type FeatureName, hasFeature, isAlphaField, isEnforced, versionHasField } from './features.js';
 export type * from './generated/types.js';
 export { base64ErrorMessage, goKindOf, jsonTypeOf } from './go/decode-errors.js';
-export { jsonSyntaxError } from './go/json-syntax.js';
+export { jsonSyntaxErrorMessage } from './go/json-syntax.js';
 export { jsonText, parseExact } from './json/exact-json.js';
 export { goJson } from './json/go-json.js';
 export { internString } from './json/intern-string.js';
@@ -21,7 +21,7 @@ export { equalWhenStored, normalize, normalizeObject, sameStatus } from './norma
 export { withNulls, withoutNulls } from './normalize/nulls.js';
 export { roundResources } from './normalize/round-resources.js';
 export { atomicFields } from './patch/atomic.js';
-export { managedFieldsError } from './patch/entries.js';
+export { managedFieldsErrorMessage } from './patch/entries.js';
 export type { ConvertVersion } from './patch/field-versions.js';
 export { goText } from './patch/go-text.js';
 export {
@@ -87,7 +87,7 @@ export {
   nameFormatMessages,
 } from './validate/common.js';
 export {
-  labelValue as labelValueDetails,
+  validateLabelValue as labelValueDetails,
   qualifiedName as qualifiedNameDetails,
 } from './validate/formats.js';
 export { validate } from './validate/index.js';

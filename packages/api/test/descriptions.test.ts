@@ -17,8 +17,8 @@ const fields = typeNames.flatMap((type) => [...objectType(type).values()].map((f
 const descriptions = readTexts();
 const descriptionKeys = descriptions.map(([key]) => key);
 
-function innerType(type: FieldType): string | undefined {
-  return type.is === 'object' ? type.name : type.is === 'scalar' ? undefined : innerType(type.of);
+function objectTypeNameOf(type: FieldType): string | undefined {
+  return type.is === 'object' ? type.name : type.is === 'scalar' ? undefined : objectTypeNameOf(type.of);
 }
 
 t.test('every kind and every list has a description', (t) => {
@@ -34,11 +34,11 @@ t.test('every kind and every list has a description', (t) => {
 });
 
 t.test('every field has a description, unless it occurs only within alpha fields', (t) => {
-  const nestedTypes = new Set(fields.map(({ field }) => innerType(field.type)));
+  const nestedTypes = new Set(fields.map(({ field }) => objectTypeNameOf(field.type)));
   const reachableTypes = new Set(typeNames.filter((type) => !nestedTypes.has(type)));
   for (const type of reachableTypes)
     for (const field of objectType(type).values())
-      if (!isAlphaField(type, field)) reachableTypes.add(innerType(field.type) ?? type);
+      if (!isAlphaField(type, field)) reachableTypes.add(objectTypeNameOf(field.type) ?? type);
   t.strictSame(
     fields
       .filter(({ type }) => reachableTypes.has(type))
@@ -92,7 +92,7 @@ t.test('no field repeats the description of its type, because kubectl prints bot
   t.strictSame(
     fields
       .filter(({ type, field }) => {
-        const nestedType = innerType(field.type);
+        const nestedType = objectTypeNameOf(field.type);
         const text = nestedType && typeDescription(nestedType);
         return text !== undefined && fieldDescription(type, field.name) === text;
       })

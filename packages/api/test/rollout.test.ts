@@ -9,7 +9,7 @@ const buildWorkload = (kind: string, spec: object, status: object): KubeObject =
   status: { observedGeneration: 2, ...status },
 });
 const readyStatus = { replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 };
-const outdatedStatus = { desiredNumberScheduled: 1, numberReady: 1, numberAvailable: 1 };
+const outdatedDaemonSetStatus = { desiredNumberScheduled: 1, numberReady: 1, numberAvailable: 1 };
 const onDeleteSpec = { updateStrategy: { type: 'OnDelete' } };
 
 t.test('the rollout stage depends on the workload kind, its update strategy and its status', async (t) => {
@@ -19,8 +19,8 @@ t.test('the rollout stage depends on the workload kind, its update strategy and 
     ['Deployment', {}, { ...readyStatus, updatedReplicas: 0 }, 'updating'],
     ['Deployment', {}, { ...readyStatus, replicas: 2 }, 'terminating'],
     ['Deployment', {}, { ...readyStatus, availableReplicas: 0 }, 'unavailable'],
-    ['DaemonSet', {}, outdatedStatus, 'updating'],
-    ['DaemonSet', onDeleteSpec, outdatedStatus, 'complete'],
+    ['DaemonSet', {}, outdatedDaemonSetStatus, 'updating'],
+    ['DaemonSet', onDeleteSpec, outdatedDaemonSetStatus, 'complete'],
     ['StatefulSet', {}, { ...readyStatus, currentRevision: 'a', updateRevision: 'b' }, 'updating'],
     [
       'StatefulSet',

@@ -21,7 +21,7 @@ export function kindOf(name: string): TargetKind | undefined {
  * excludes observers, because the engine must stay reachable to heal faults.
  */
 export function isObserver(name: string): boolean {
-  return parseInstanceName(name)?.description.observer === true;
+  return parseInstanceName(name)?.description.isExemptFromFaults === true;
 }
 
 /**

@@ -79,7 +79,7 @@ export const chaosMethods = {
 } as const;
 
 /** The RPC methods of chaos-0 for the consistency checker (the "verdict"), labs and scenarios. */
-export const liveMethods = {
+export const checkerAndScenarioMethods = {
   /** { clients? } -> VerdictReport */
   start: 'verdict.start',
   /** {} -> VerdictReport: the final report. */

@@ -136,16 +136,16 @@ export class FieldReader {
 
   readNames(
     field: string,
-    most: number,
+    countMax: number,
     expectedDescription = 'kinds of messages: [AppendEntries]',
   ): readonly string[] | undefined {
     const value = this.readRaw(field);
     if (value === undefined) return undefined;
-    const isValidList = Array.isArray(value) && value.length > 0 && value.length <= most;
+    const isValidList = Array.isArray(value) && value.length > 0 && value.length <= countMax;
     const items: unknown[] = isValidList ? value : [];
     const validNames = items.filter((name) => typeof name === 'string' && name !== '').map(String);
     if (validNames.length > 0 && validNames.length === items.length) return validNames;
-    throw new FaultError(this.pathOf(field), `must be a list of 1 to ${most} ${expectedDescription}`);
+    throw new FaultError(this.pathOf(field), `must be a list of 1 to ${countMax} ${expectedDescription}`);
   }
 
   /** Reads a duration in either of two forms, for example `delayMs: 100` or `delay: 100ms`. */

@@ -130,7 +130,7 @@ export function proxyCutEffects(
  * stays open so that the fault can be healed, and the node controller would otherwise detect the kubelet's
  * exit through that port.
  */
-export function nodeControllerCuts(cluster: TargetResolver, node: string): Effect[] {
+export function blockControllerManagerLinks(cluster: TargetResolver, node: string): Effect[] {
   if (requireCapability(cluster, node, 'cut').sharesNetwork) return [];
   return cluster.instanceNames
     .filter((name) => kindOf(name) === 'controller-manager')

@@ -2,7 +2,7 @@
 // user's client grants it access to just those objects.
 
 import { isRecord, messageOf } from '@kubelab/world/helpers';
-import { liveMethods } from './contract.js';
+import { checkerAndScenarioMethods } from './contract.js';
 import type { ExerciseCaller } from './exercise.js';
 
 /**
@@ -33,13 +33,13 @@ export type Grantor = Pick<ExerciseCaller, 'call' | 'patch'>;
  * Does nothing if the scenario no longer waits for the grant.
  */
 export async function grantTemporarily(grantor: Grantor, id: string): Promise<void> {
-  const grant = await grantor.call(liveMethods.loan, { id });
+  const grant = await grantor.call(checkerAndScenarioMethods.loan, { id });
   if (!isTemporaryGrant(grant)) return;
   const result = await applyRoleAndBinding(grantor, grant).then(
     () => ({}),
     (error: unknown) => ({ error: messageOf(error) }),
   );
-  await grantor.call(liveMethods.proceed, { id, ...result });
+  await grantor.call(checkerAndScenarioMethods.proceed, { id, ...result });
 }
 
 function isTemporaryGrant(value: unknown): value is TemporaryGrant {

@@ -297,7 +297,7 @@ for (const [name, verdict, history] of txnCases)
 function simulateHistory(
   operationCount: number,
   clientCount: number,
-  lostEvery: number,
+  lostResponseInterval: number,
 ): HistoryEntry<RegisterOperation>[] {
   let seed = 7;
   const random = () => {
@@ -317,7 +317,7 @@ function simulateHistory(
   return plannedOperations.map(({ number: index, client, calledAtMs, returnedAtMs, draw: roll }) => {
     const key = `k${index % 3}`;
     const value = values.get(key);
-    const isLost = roll >= 0.5 && index % lostEvery === 0;
+    const isLost = roll >= 0.5 && index % lostResponseInterval === 0;
     if (roll < 0.5) return historyEntry(calledAtMs, returnedAtMs, read(value, key), `c${client}`);
     // Half of the lost operations took effect.
     if (!isLost || roll < 0.75) values.set(key, `v${index}`);

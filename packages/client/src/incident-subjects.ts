@@ -18,7 +18,7 @@ export interface EndpointChange {
   readonly pod: string;
   readonly isAdded: boolean;
   /** The pod is being deleted, or is gone. */
-  readonly isLeaving: boolean;
+  readonly isTerminatingOrGone: boolean;
 }
 
 /** Compares the ready pods in two versions of an EndpointSlice. */
@@ -49,6 +49,6 @@ export function endpointChanges(
     service: `${namespace}/${service}`,
     pod,
     isAdded: readyAfter.has(pod),
-    isLeaving: !nonTerminatingPods.has(pod),
+    isTerminatingOrGone: !nonTerminatingPods.has(pod),
   }));
 }

@@ -162,7 +162,7 @@ export class Informer<T extends KubeObject> {
   }
 
   /** Adds an index. Each index costs time at every change, so create it once, not per lookup. */
-  index(keysOf: (object: T) => readonly string[]): Index<T> {
+  addIndex(keysOf: (object: T) => readonly string[]): Index<T> {
     const index = new ObjectIndex<T>(keysOf);
     for (const [key, object] of this.#objects) index.replace(key, undefined, object);
     this.#indexes.push(index);

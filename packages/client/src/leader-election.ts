@@ -123,7 +123,7 @@ export class LeaderElector {
     const { world } = options;
     this.#observedTime = new ObservedTime(
       world.clock,
-      timingsOf(world).leasePollMs + electionTimes.retryPeriodMs,
+      timingsOf(world).leasePollIntervalMs + electionTimes.retryPeriodMs,
     );
   }
 
@@ -192,9 +192,9 @@ export class LeaderElector {
    * --timings flag selects.
    */
   #holderTimings(): { readonly leaseDurationMs: number; readonly renewPeriodMs: number } {
-    const { shortensLeases, leaseRenewMs } = timingsOf(this.#options.world);
+    const { shortensLeases, leaseRenewIntervalMs } = timingsOf(this.#options.world);
     if (shortensLeases && this.#options.isUrgent?.() === true) return urgentTimes;
-    return { leaseDurationMs: electionTimes.leaseDurationMs, renewPeriodMs: leaseRenewMs };
+    return { leaseDurationMs: electionTimes.leaseDurationMs, renewPeriodMs: leaseRenewIntervalMs };
   }
 
   /**
@@ -211,7 +211,7 @@ export class LeaderElector {
     const isShortLease = this.#leaseDurationMs() <= urgentTimes.leaseDurationMs;
     const pollMs = isShortLease
       ? urgentTimes.leaseDurationMs / 4
-      : timingsOf(this.#options.world).leasePollMs;
+      : timingsOf(this.#options.world).leasePollIntervalMs;
     return remainingMs > 0 ? Math.min(pollMs, remainingMs + 1) : retryPeriodMs;
   }
 

@@ -97,7 +97,7 @@ t.test('handlers and indexes added after the sync get the existing objects and l
   await host.runUntilSettled(Promise.all([informer.whenSynced(), informer.whenSettled()]));
   const changedKeys: string[] = [];
   informer.addHandlers({ changed: (object) => changedKeys.push(keyOf(object)) });
-  const index = informer.index(({ metadata }) => metadata.finalizers ?? []);
+  const index = informer.addIndex(({ metadata }) => metadata.finalizers ?? []);
   api.put('pods', makePod('a', { finalizers: ['y', 'z'] }));
   api.remove('pods', 'c');
   await host.advanceTime(1);

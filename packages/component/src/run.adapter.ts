@@ -95,7 +95,7 @@ export interface ComponentDefinition<S extends Readonly<Record<string, FlagSpec>
   readonly about: string;
   readonly flags: S;
   /** Arguments that `--timings kubernetes` implies. The command line overrides them. */
-  readonly kubernetesTimings?: readonly string[];
+  readonly kubernetesTimingArgs?: readonly string[];
   /** The component's own part of the example command line. */
   readonly example: string;
   readonly start: (world: World, config: ComponentConfig, flags: Flags<S>) => Promise<RunningComponent>;
@@ -126,7 +126,7 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
     const commonValues = parseFlags(commonFlags, selectArgs(args, specs, commonFlags));
     const peersPath = commonValues['peers-file'];
     const impliedArgs =
-      readBehaviour(commonValues).timings === 'kubernetes' ? (definition.kubernetesTimings ?? []) : [];
+      readBehaviour(commonValues).timings === 'kubernetes' ? (definition.kubernetesTimingArgs ?? []) : [];
     const componentArgs = [...impliedArgs, ...selectArgs(args, specs, definition.flags)];
     const knownFlags = [...Object.keys(definition.flags), 'kubernetes-version'];
     const readFileFlags = () => (peersPath === '' ? undefined : readPeersFile(peersPath, knownFlags));

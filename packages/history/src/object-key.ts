@@ -1,12 +1,12 @@
 import type { ObjectLocation } from './changes.js';
 
 /** Returns an object's key in etcd, as services/apiserver/src/storage/keys.ts defines it. */
-export function keyOf({ group, resource, namespace, name }: ObjectLocation): string {
+export function etcdKeyOf({ group, resource, namespace, name }: ObjectLocation): string {
   const scope = namespace === '' ? '' : `${namespace}/`;
   return `/registry/${group === '' ? 'core' : group}/${resource}/${scope}${name}`;
 }
 
-/** The reverse of `keyOf`. Returns undefined for a key that belongs to no object. */
+/** The reverse of `etcdKeyOf`. Returns undefined for a key that belongs to no object. */
 export function parseObjectKey(key: string): ObjectLocation | undefined {
   const [, group, resource = '', namespace = '', name = ''] =
     /^\/registry\/([^/]+)\/([^/]+)\/(?:([^/]+)\/)?([^/]+)$/.exec(key) ?? [];

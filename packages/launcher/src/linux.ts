@@ -38,7 +38,7 @@ export const MS = {
 };
 
 /** CLONE_NEW*, by the names that OCI has for namespaces. */
-export const NEW = {
+export const CLONE_NEW = {
   mount: 0x20000,
   cgroup: 0x2000000,
   uts: 0x4000000,

@@ -1,5 +1,5 @@
 import type { Architecture } from './executable.js';
-import { MS, NEW, O, PR, SIG } from './linux.js';
+import { MS, CLONE_NEW, O, PR, SIG } from './linux.js';
 import { Plan } from './plan.js';
 import { setCapabilities } from './process.js';
 import {
@@ -58,12 +58,12 @@ export function pausePlan(options: PauseOptions): Uint8Array {
   plan.tryCall('prctl', PR.SET_NAME, 'pause');
   recordProcess(plan, plan.tryCall('getpid'), options.record);
   const namespaceFlags = (['network', 'uts', 'ipc'] as const).reduce(
-    (sum, type) => sum | (namespaces[type] ? NEW[type] : 0),
+    (sum, type) => sum | (namespaces[type] ? CLONE_NEW[type] : 0),
     0,
   );
   if (users === undefined) plan.call('make namespaces', 'unshare', namespaceFlags);
   else makeUserNamespace(plan, users, namespaceFlags);
-  plan.call('make a mount namespace', 'unshare', NEW.mount);
+  plan.call('make a mount namespace', 'unshare', CLONE_NEW.mount);
   makeMountsSlave(plan);
   const ownerOptions = users === undefined ? '' : `,uid=${users.firstId},gid=${users.firstId}`;
   const shmOptions = `mode=1777,size=${shm.sizeBytes}${ownerOptions}`;
@@ -114,7 +114,7 @@ function makeUserNamespace(
     plan.tryCall('kill', plan.tryCall('getpid'), SIG.STOP);
     plan.exit(0);
   };
-  const childPid = fork(plan, stopSelf, NEW.user | namespaceFlags);
+  const childPid = fork(plan, stopSelf, CLONE_NEW.user | namespaceFlags);
   plan.call('wait for the user namespace', 'wait4', childPid, 0, untilStopped);
   plan.call('chdir /proc', 'chdir', '/proc');
   plan.call('find the user namespace', 'chdir', plan.formatDecimal(childPid).text);
@@ -135,11 +135,11 @@ function makeUserNamespace(
  */
 function startInitProcess(plan: Plan, emptyFolder: string): void {
   const [ignoreSignal, nobodyId] = [1, 65_535];
-  plan.call('make a pid namespace', 'unshare', NEW.pid);
+  plan.call('make a pid namespace', 'unshare', CLONE_NEW.pid);
   const readyPipe = pipe(plan);
   fork(plan, () => {
     plan.tryCall('rt_sigaction', SIG.CHLD, plan.allocateWords(ignoreSignal, 0, 0, 0), 0, 8);
-    plan.call('make a mount namespace', 'unshare', NEW.mount);
+    plan.call('make a mount namespace', 'unshare', CLONE_NEW.mount);
     hideFolder(plan, emptyFolder);
     plan.call(`chdir ${emptyFolder}`, 'chdir', emptyFolder);
     pivotRoot(plan);

@@ -1,5 +1,5 @@
 import type { Architecture } from './executable.js';
-import { MS, NEW, O, PR } from './linux.js';
+import { MS, CLONE_NEW, O, PR } from './linux.js';
 import { monitorFiles } from './monitor-files.js';
 import { enterRootfs } from './mounts.js';
 import { Plan, type Variable } from './plan.js';
@@ -36,7 +36,7 @@ export function runPlan(spec: Spec, options: RuntimeOptions): Uint8Array {
     plan.call(
       'make namespaces',
       'unshare',
-      newNamespaces.reduce((flags, { type }) => flags | NEW[type], NEW.mount),
+      newNamespaces.reduce((flags, { type }) => flags | CLONE_NEW[type], CLONE_NEW.mount),
     );
     makeMountsSlave(plan);
     enterRootfs(plan, spec, () => {
@@ -88,8 +88,8 @@ function buildStartPlan(
   }));
   for (const { type, file } of namespaceFiles) {
     if (file !== undefined && type !== 'user')
-      plan.call(`enter the ${type} namespace`, 'setns', file, NEW[type]);
-    if (file === undefined && type === 'pid') plan.call('make a pid namespace', 'unshare', NEW.pid);
+      plan.call(`enter the ${type} namespace`, 'setns', file, CLONE_NEW[type]);
+    if (file === undefined && type === 'pid') plan.call('make a pid namespace', 'unshare', CLONE_NEW.pid);
   }
   const readyPipe = pipe(plan);
   const childPid = fork(plan, () => {
@@ -138,14 +138,14 @@ function chownPipes(plan: Plan, ownerUid: number): void {
  */
 function enterUserNamespace(plan: Plan, file: Variable | undefined, linux: Spec['linux']): void {
   if (file !== undefined) {
-    plan.call('enter the user namespace', 'setns', file, NEW.user);
+    plan.call('enter the user namespace', 'setns', file, CLONE_NEW.user);
     return;
   }
   const mappingsByFile = { uid_map: linux.uidMappings ?? [], gid_map: linux.gidMappings ?? [] };
   // From inside the namespace, a process can map only its own id (user_namespaces(7)).
   if (Object.values(mappingsByFile).some((mappings) => mappings.length !== 1 || mappings[0]?.size !== 1))
     throw new UnsupportedFeatureError('a new user namespace with several ids');
-  plan.call('make a user namespace', 'unshare', NEW.user);
+  plan.call('make a user namespace', 'unshare', CLONE_NEW.user);
   writeFile(plan, '/proc/self/setgroups', 'deny');
   for (const [name, mappings] of Object.entries(mappingsByFile))
     for (const { containerID, hostID } of mappings)

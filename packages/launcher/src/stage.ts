@@ -1,5 +1,5 @@
 import type { Architecture } from './executable.js';
-import { AT, MS, NEW, O, openFlags } from './linux.js';
+import { AT, MS, CLONE_NEW, O, openFlags } from './linux.js';
 import { Plan, type Variable } from './plan.js';
 import {
   createIfMissing,
@@ -58,7 +58,7 @@ export type StageStep =
   | { readonly type: 'readOnly' | 'noDevices' | 'hideFolder'; readonly at: string };
 
 // OPEN_TREE_CLONE, MOVE_MOUNT_F_EMPTY_PATH and MOUNT_ATTR_IDMAP of `linux/mount.h`.
-const [openTreeClone, moveMountEmptyPath, idMap] = [1, 4, 0x100000];
+const [openTreeClone, moveMountEmptyPath, mountAttrIdmap] = [1, 4, 0x100000];
 /** A fixed descriptor number, so that a /proc/self/fd path can be written into the plan. */
 const pinnedDescriptor = 100;
 const pinnedPath = `/proc/self/fd/${pinnedDescriptor}`;
@@ -76,7 +76,7 @@ export function stagePlan(architecture: Architecture, stage: Stage, directory: s
 
 export function prepareStage(plan: Plan, { steps, users }: Stage, directory: string): void {
   if (steps.length === 0) return;
-  plan.call('make a mount namespace', 'unshare', NEW.mount);
+  plan.call('make a mount namespace', 'unshare', CLONE_NEW.mount);
   makeMountsSlave(plan);
   const chown = (at: string) =>
     users &&
@@ -164,7 +164,7 @@ function bindMount(
   );
   const namespace = open(plan, userNamespace, O.RDONLY);
   // A 32-byte `struct mount_attr`, whose `userns_fd` field is at offset 24.
-  const attributes = plan.allocateWords(idMap, 0, 0, 0);
+  const attributes = plan.allocateWords(mountAttrIdmap, 0, 0, 0);
   plan.set({ address: attributes + 24 }, namespace);
   plan.call(errorContext, 'mount_setattr', mountTree, '', AT.EMPTY_PATH, attributes, 32);
   plan.tryCall('close', namespace);
@@ -180,7 +180,7 @@ function bindFromNamespace(
     open(plan, '/proc/self/ns/mnt', O.RDONLY),
     open(plan, step.namespace, O.RDONLY),
   ];
-  plan.call(`enter ${step.namespace}`, 'setns', sourceNamespace, NEW.mount);
+  plan.call(`enter ${step.namespace}`, 'setns', sourceNamespace, CLONE_NEW.mount);
   const mountTree = plan.call(
     `clone ${step.source}`,
     'open_tree',
@@ -188,7 +188,7 @@ function bindFromNamespace(
     step.source,
     openTreeClone | O.CLOEXEC,
   );
-  plan.call('return to the own mounts', 'setns', ownNamespace, NEW.mount);
+  plan.call('return to the own mounts', 'setns', ownNamespace, CLONE_NEW.mount);
   plan.call(`chdir ${directory}`, 'chdir', directory);
   for (const namespace of [ownNamespace, sourceNamespace]) plan.tryCall('close', namespace);
   createIfMissing(plan, step.at, 'folder');

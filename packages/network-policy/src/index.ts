@@ -8,9 +8,9 @@ export {
   hasOwnNetwork,
   includesPort,
   isFinished,
-  isSelected,
+  peerSelectsPod,
   type PodFacts,
   PolicyIndex,
 } from './policy-index.js';
-export { ingressControllerAt, type ServerPod } from './server-pods.js';
+export { ingressControllerPod, type ServerPod } from './server-pods.js';
 export { verdictText } from './verdict-text.js';

@@ -146,7 +146,7 @@ export class PolicyIndex {
    */
   matchesPeer(peer: Peer, namespace: string, party: Party): boolean {
     if (peer.kind === 'block') return this.#addressesOf(party).some((address) => isInBlock(peer, address));
-    return 'pod' in party && hasOwnNetwork(party.pod) && isSelected(peer, namespace, this.factsOf(party.pod));
+    return 'pod' in party && hasOwnNetwork(party.pod) && peerSelectsPod(peer, namespace, this.factsOf(party.pod));
   }
 
   #addressesOf(party: Party): readonly IpAddress[] {
@@ -173,7 +173,7 @@ export function addressesOf({ status }: Pod): string[] {
 }
 
 /** Whether a peer of a policy in `namespace` selects the pod. */
-export function isSelected(
+export function peerSelectsPod(
   peer: {
     readonly namespaces: readonly Requirement[] | undefined;
     readonly pods: readonly Requirement[];

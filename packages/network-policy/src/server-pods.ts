@@ -50,7 +50,7 @@ export const ingressServers = (slices: readonly EndpointSlice[]): ServerPod[] =>
  * Returns a synthetic pod that represents the ingress controller as the source of connections to backend
  * pods.
  */
-export function ingressControllerAt(address: string): Pod {
+export function ingressControllerPod(address: string): Pod {
   const ports = ['http', 'https'].map((name) => ({
     name,
     protocol: 'TCP',

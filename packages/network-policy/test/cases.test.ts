@@ -1,6 +1,6 @@
 import type { EndpointSlice, NetworkPolicy, Pod } from '@kubelab/api';
 import t from 'tap';
-import { allowed, ingressControllerAt, PolicyIndex } from '../src/index.js';
+import { allowed, ingressControllerPod, PolicyIndex } from '../src/index.js';
 import {
   labelSelector,
   makePolicy,
@@ -364,7 +364,7 @@ t.test('policies select the ingress controller as a client and as a target', asy
   const buildIndex = (policies: readonly NetworkPolicy[]) =>
     new PolicyIndex({ policies, pods, namespaces, slices });
   const isAllowedFromIngress = (policies: readonly NetworkPolicy[]) => {
-    const from = { pod: ingressControllerAt('192.0.2.1') };
+    const from = { pod: ingressControllerPod('192.0.2.1') };
     const index = buildIndex(policies);
     return allowed(index, { from, ...index.targetAt('10.244.1.10', 80), protocol: 'TCP' }).allowed;
   };

@@ -9,7 +9,7 @@ import {
   RegistryError,
   retryAfterMsMax,
 } from './contract.js';
-import { isBrokenConnection, isWithoutTls, readStatusError, toConnectionError } from './failure.js';
+import { isBrokenConnection, isPlainHttpServerError, readStatusError, toConnectionError } from './failure.js';
 import type { RegistryHost } from './hosts.js';
 import type { Http, HttpRequest, HttpResponse, TlsSettings } from './http.adapter.js';
 import { type ImageReference, isDigest } from './reference.js';
@@ -277,7 +277,7 @@ export class RegistryClient {
       if (
         !host.allowsPlainHttp ||
         this.#plainHttpHosts.has(host) ||
-        !(isWithoutTls(error) || isBrokenConnection(error))
+        !(isPlainHttpServerError(error) || isBrokenConnection(error))
       )
         throw error;
       this.#plainHttpHosts.add(host);

@@ -80,7 +80,7 @@ export const parallelDownloadsMax = 3;
 /** OCI's image-spec has no limit; Docker stops at 127. */
 export const layersMax = 127;
 /** The maximum nesting depth of image indexes. */
-export const indexesMax = 8;
+export const indexDepthMax = 8;
 
 /** The reason why an image is not available. */
 export type RegistryErrorCode =

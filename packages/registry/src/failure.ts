@@ -16,7 +16,7 @@ export const isBrokenConnection = (error: unknown): boolean =>
   (error instanceof Error && error.message === 'aborted');
 
 /** The server does not speak TLS. */
-export const isWithoutTls = (error: unknown): boolean =>
+export const isPlainHttpServerError = (error: unknown): boolean =>
   /wrong version number|packet length too long|http request/i.test(String(propertiesOf(error).message)) ||
   ['ERR_SSL_WRONG_VERSION_NUMBER', 'EPROTO'].includes(codeOf(error));
 
@@ -37,7 +37,7 @@ function explainConnectionError(error: unknown, url: URL, host: RegistryHost): s
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
     return `lookup ${url.hostname}: no such host; without a network, add the image with 'kubelab image load'`;
   if (code === 'ECONNREFUSED') return 'connection refused';
-  if (isWithoutTls(error))
+  if (isPlainHttpServerError(error))
     return `server gave HTTP response to HTTPS client; to use it without TLS, ${plainHttpAdvice(host)}`;
   // Adding a CA would not fix a wrong hostname or an expired certificate.
   if (!/SIGNATURE|SELF_SIGNED|ISSUER|UNTRUSTED/.test(code)) return message;

@@ -16,7 +16,7 @@ export { createHttp, type Http } from './http.adapter.js';
 export { type ImageFile, openImageFile } from './image-file.js';
 export { credentialsFor, type PullSecretData } from './keyring.js';
 export { type LoadOptions, loadImages } from './load.js';
-export { type ImageListing, type ImageManager, isImageProblem, manageImages } from './manager.js';
+export { type ImageListing, type ImageManager, isUserFixableImageError, manageImages } from './manager.js';
 export { choosePlatform, isIndex } from './platform.js';
 export { type ProxySettings, proxySettings } from './proxy.js';
 export { blobsOf, type DownloadingImage, pullImage } from './pull.js';

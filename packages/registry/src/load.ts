@@ -131,10 +131,10 @@ async function loadOciLayout(options: LoadOptions, source: ImageSource): Promise
       `${path} is not an image: expected a 'docker save' archive or an OCI image layout`,
     );
   const { manifests = [] }: ImageIndex = JSON.parse(text);
-  const imageNames = new Set(manifests.map((manifest) => layoutName(options, manifest)));
+  const imageNames = new Set(manifests.map((manifest) => imageNameInLayout(options, manifest)));
   const images: StoredImage[] = [];
   for (const name of imageNames) {
-    const matchingManifests = manifests.filter((candidate) => layoutName(options, candidate) === name);
+    const matchingManifests = manifests.filter((candidate) => imageNameInLayout(options, candidate) === name);
     // A name refers either to one manifest per platform, or to a single multi-platform index.
     const [firstManifest] = matchingManifests;
     const rootDescriptor =
@@ -160,7 +160,7 @@ async function loadOciLayout(options: LoadOptions, source: ImageSource): Promise
  * only a tag, the file's name becomes the repository: skopeo's `oci:busybox:latest` is loaded as
  * `busybox:latest`.
  */
-function layoutName(options: LoadOptions, { annotations = {} }: Descriptor): string {
+function imageNameInLayout(options: LoadOptions, { annotations = {} }: Descriptor): string {
   const annotatedName = nameAnnotations.map((key) => annotations[key]).find((value) => value !== undefined);
   const isFullName = annotatedName !== undefined && /[/:]/.test(annotatedName);
   const fileStem = basename(options.path).replace(/(\.oci)?\.tar(\.\w+)?$|\.tgz$/, '');

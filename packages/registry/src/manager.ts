@@ -18,7 +18,7 @@ export interface ImageListing {
 
 /**
  * The operations of `kubelab image`, on a store of this machine or through a kubelet. Methods take names as
- * users write them, and return fully qualified names. They reject with errors for which isImageProblem()
+ * users write them, and return fully qualified names. They reject with errors for which isUserFixableImageError()
  * holds.
  */
 export interface ImageManager {
@@ -38,7 +38,7 @@ export interface ImageManager {
 }
 
 /** Whether the user can fix the cause of an error, so that its message is all that they need. */
-export function isImageProblem(error: unknown): error is Error {
+export function isUserFixableImageError(error: unknown): error is Error {
   const isFileError = ['ENOENT', 'EACCES', 'EISDIR'].includes(codeOf(error));
   return isFileError || [RegistryError, DiskError, ImageNameError].some((type) => error instanceof type);
 }

@@ -7,7 +7,7 @@ import {
   type Descriptor,
   parallelDownloadsMax,
   type ImageIndex,
-  indexesMax,
+  indexDepthMax,
   layersMax,
   type Manifest,
   RegistryError,
@@ -165,12 +165,12 @@ export async function resolveManifest(
   storeDocument: (document: Descriptor) => Promise<Descriptor>,
 ): Promise<Descriptor> {
   let index = rootIndex;
-  for (let depth = 0; depth < indexesMax; depth += 1) {
+  for (let depth = 0; depth < indexDepthMax; depth += 1) {
     const document = await storeDocument(requirePlatform(index, architecture));
     index = await store.readJson<ImageIndex>(document.digest);
     if (!Array.isArray(index.manifests)) return document;
   }
-  throw new RegistryError('invalid', `the image has more than ${indexesMax} nested indexes`);
+  throw new RegistryError('invalid', `the image has more than ${indexDepthMax} nested indexes`);
 }
 
 /** Returns the configuration and the layers of an image. */

@@ -23,7 +23,7 @@ const lineBytesMax = 4 * 2 ** 20;
 /** Longest delay of an entry relative to its neighbours. */
 export const disorderMsMax = 5_000;
 /** Reserved for the note that the recording is full. */
-const lastNoteBytes = 200;
+const finalNoteBytes = 200;
 
 export interface RecordedComponent {
   readonly name: string;
@@ -186,7 +186,7 @@ export class RecordingWriter {
     const line = toJsonLine({ ...entry, t: Math.round(entry.t * 1_000) / 1_000 });
     const bytes = this.#encoder.encode(line).byteLength;
     if (bytes > lineBytesMax) return false;
-    if (this.#bytes + bytes + lastNoteBytes > this.#bytesMax) {
+    if (this.#bytes + bytes + finalNoteBytes > this.#bytesMax) {
       this.#isFull = true;
       const note = `the recording is full (${this.#bytesMax} bytes): what came later is not in it`;
       this.#write(toJsonLine({ t: this.#lastEntryAtMs, note }));

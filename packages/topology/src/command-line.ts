@@ -47,10 +47,10 @@ function allFlagsOf(layout: ClusterLayout, instance: Instance): Flag[] {
   const flags: Flags = {
     name,
     listen: context.listenAddress('wire'),
-    'ca-file': context.keyFile('ca.crt'),
-    'cert-file': context.keyFile(`${name}.crt`),
-    'key-file': context.keyFile(`${name}.key`),
-    'peers-file': peerFlagsMode === 'flags' ? undefined : context.keyFile(peersFileOf(name)),
+    'ca-file': context.pkiFile('ca.crt'),
+    'cert-file': context.pkiFile(`${name}.crt`),
+    'key-file': context.pkiFile(`${name}.key`),
+    'peers-file': peerFlagsMode === 'flags' ? undefined : context.pkiFile(peersFileOf(name)),
     ...description.flags(context),
   };
   return Object.entries(flags).flatMap(([flag, value]) => (value === undefined ? [] : [[flag, value]]));
@@ -118,6 +118,6 @@ function createInstanceContext(layout: ClusterLayout, instance: Instance): Insta
         .map((other) => toPeer(other, port)),
     otherInstances: () =>
       instances.filter(({ name }) => name !== instance.name).map((other) => toPeer(other, 'wire')),
-    keyFile: (name) => `${layout.pkiDirectory}/${name}`,
+    pkiFile: (name) => `${layout.pkiDirectory}/${name}`,
   };
 }

@@ -24,7 +24,7 @@ export interface ComponentDescription<Kind extends string = string> {
    * The component monitors or heals other components. Faults for `*` leave it out, and its links have no
    * faults.
    */
-  readonly observer?: true;
+  readonly isExemptFromFaults?: true;
   /**
    * The kinds whose wire port this component calls. The component waits for those kinds at startup, and
    * faults can be injected into its links to them.
@@ -134,7 +134,7 @@ export interface Port {
    * Instance N listens on 127.0.0.1 at the cluster's port + offset + N * step. docker compose publishes the
    * port with the same number.
    */
-  readonly offset: number;
+  readonly hostPortOffset: number;
   /** Default: 1. */
   readonly step?: number;
   /** The port number inside a container. */
@@ -174,7 +174,7 @@ export interface InstanceContext {
   /** All other instances of the cluster, with their wire ports. */
   otherInstances(): readonly Peer[];
   /** Returns the path of a file of the folder `pki`. */
-  keyFile(name: string): string;
+  pkiFile(name: string): string;
   /** The instance's data directory. In a container, it requires `hasDataVolume`. */
   readonly dataDirectory: string;
   readonly network: Network;

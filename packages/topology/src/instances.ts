@@ -63,7 +63,7 @@ export function instanceNamesOnNode(node: number): string[] {
  * Returns the number of the node whose network the instance's container shares, or undefined if the container
  * has a separate network.
  */
-export function machineOf({ index, description }: Instance): number | undefined {
+export function hostNodeOf({ index, description }: Instance): number | undefined {
   if (description.container.ipLastByte !== 'machine') return undefined;
   return description.perNode ? index : index + 1;
 }
@@ -77,6 +77,6 @@ export function portOf({ kind, ports }: ComponentDescription, name: string): Por
 
 /** Returns the number of a port on 127.0.0.1, in a cluster whose first port is `clusterPort`. */
 export function localPort({ index, description }: Instance, name: string, clusterPort: number): number {
-  const { offset, step = 1 } = portOf(description, name);
-  return clusterPort + offset + index * step;
+  const { hostPortOffset, step = 1 } = portOf(description, name);
+  return clusterPort + hostPortOffset + index * step;
 }

@@ -4,7 +4,7 @@ import {
   descriptions,
   instancesOf,
   localPort,
-  machineOf,
+  hostNodeOf,
   parseInstanceName,
   portOf,
   stopStageOf,
@@ -44,7 +44,7 @@ t.test('container addresses are unique, and containers that share a node use dif
     'the addresses outside of 10 to 100 are reserved for Docker and the machines',
   );
   const ports = instances
-    .filter((instance) => machineOf(instance) === 1)
+    .filter((instance) => hostNodeOf(instance) === 1)
     .flatMap(({ description }) => Object.values(description.ports).map(({ containerPort }) => containerPort));
   t.strictSame(findDuplicates(ports), []);
 });

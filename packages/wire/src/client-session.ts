@@ -137,7 +137,7 @@ export class ClientSession {
   /** Returns how long the server may be silent before the client pings it. */
   #pingAfterMs(): number {
     if (this.inFlightCount > 0) return limits.quietMs;
-    return this.#sendsDatagrams ? limits.datagramPingAfterMs : limits.idleQuietMs;
+    return this.#sendsDatagrams ? limits.datagramPingAfterMs : limits.idlePingAfterMs;
   }
 
   sendDatagram(method: string, message: Message, trace: string | undefined): void {

@@ -33,7 +33,7 @@ export const limits = {
    */
   quietMs: 1_500,
   datagramPingAfterMs: 5_000,
-  idleQuietMs: 30_000,
+  idlePingAfterMs: 30_000,
   /** Idle times after which a server sends a ping. They are longer, because clients send pings, too. */
   serverQuietMs: 8_000,
   serverIdleQuietMs: 40_000,

@@ -13,12 +13,12 @@ const kubelabTimings = {
    * How often a leader renews its Lease. Each renewal is a write that the store syncs to disk. Two failed
    * renewals still leave time to retry.
    */
-  leaseRenewMs: 5_000,
+  leaseRenewIntervalMs: 5_000,
   /** How often a standby checks the leader election Lease. */
-  leasePollMs: 4_000,
+  leasePollIntervalMs: 4_000,
   /** If true, the active cloud-controller-manager takes a short Lease while it serves Ingresses. */
   shortensLeases: true,
-  nodeCheckMs: 1_000,
+  nodeCheckIntervalMs: 1_000,
   /** Pods of a deleted Node stay this long. */
   orphanPodGraceMs: 5_000,
   namespaceDeletionDelayMs: 0,
@@ -38,10 +38,10 @@ const kubelabTimings = {
 const kubernetesTimings: typeof kubelabTimings = {
   detectsProcessExit: false,
   electsEarly: false,
-  leaseRenewMs: 2_000,
-  leasePollMs: 2_000,
+  leaseRenewIntervalMs: 2_000,
+  leasePollIntervalMs: 2_000,
   shortensLeases: false,
-  nodeCheckMs: 5_000,
+  nodeCheckIntervalMs: 5_000,
   orphanPodGraceMs: 40_000,
   namespaceDeletionDelayMs: 5_000,
   bindsPvcsImmediately: false,

@@ -72,7 +72,7 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
   return async (originalCall) => {
     const state = createRequestState(dependencies, originalCall);
     const { info } = state;
-    const memoryShare = bodyMemory.newReservation();
+    const memoryReservation = bodyMemory.newReservation();
     let call = originalCall;
     try {
       // 1. Determine the user and the priority level.
@@ -85,7 +85,7 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
 
       // 3. Read the body, unless it is passed on to an extension server.
       const extension = dependencies.apiServices.find(originalCall.path);
-      if (extension === undefined) call = await readRequestBody(call, info, memoryShare);
+      if (extension === undefined) call = await readRequestBody(call, info, memoryReservation);
 
       // 4. Apply injected faults.
       state.faultyRequest = dependencies.faults.interceptRequest(call, info);
@@ -108,7 +108,7 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
       return finishRequest(dependencies, state, call, errorReply(dependencies, originalCall, error));
     } finally {
       state.releaseSeats();
-      memoryShare.release();
+      memoryReservation.release();
     }
   };
 }
@@ -185,8 +185,8 @@ async function route(
     case 'watch': {
       const sentEvents = dependencies.requestMetrics.watchEvents(kind);
       const { tracer } = dependencies.context.telemetry;
-      const openGate: WatchDependencies['openGate'] = (outlet) =>
-        dependencies.faults.interceptWatch(call, info, faultyRequest?.request, outlet);
+      const openGate: WatchDependencies['openGate'] = (sink) =>
+        dependencies.faults.interceptWatch(call, info, faultyRequest?.request, sink);
       const watchDependencies = { world, storage, sentEvents, tracer, openGate, staleReads: faultyRequest };
       return serveWatch(watchDependencies, kind, { namespace, name }, call, form);
     }

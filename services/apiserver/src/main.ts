@@ -136,7 +136,7 @@ void runComponent({
       default: String(tracedChangesPerSecondDefault),
     },
   },
-  kubernetesTimings: ['--default-toleration-seconds=300'],
+  kubernetesTimingArgs: ['--default-toleration-seconds=300'],
   start: async (world, config, flags) =>
     startApiserver(world, {
       ...config,

@@ -101,7 +101,7 @@ export interface ApiserverConfig extends ComponentConfig {
    * True for a server on a read-only store. It creates no objects, and is not an endpoint of the Service
    * `kubernetes`.
    */
-  readonly isReader?: boolean;
+  readonly isReadOnly?: boolean;
   /** The command-line flags, for /flagz. */
   readonly flags?: object;
 }
@@ -318,7 +318,7 @@ export async function serveApiserver(
   const wireServer = await serveWire(context, { address: config.listen, tls, services: wireServices });
   storage.start();
   void storage.loadRemainingKinds();
-  if (config.isReader !== true) bootstrap.start();
+  if (config.isReadOnly !== true) bootstrap.start();
   const backgroundTasks = [customResources, apiServices, flowControl, ...controllers];
   for (const task of backgroundTasks) task.start();
   let stopPromise: Promise<void> | undefined;

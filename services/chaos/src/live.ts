@@ -1,4 +1,4 @@
-import { kindOf, liveMethods, type VerdictReport } from '@kubelab/chaos';
+import { kindOf, checkerAndScenarioMethods, type VerdictReport } from '@kubelab/chaos';
 import type { Client } from '@kubelab/client';
 import { requireOperator } from '@kubelab/component';
 import { connectStore, type Store, StoreError } from '@kubelab/store';
@@ -59,17 +59,17 @@ export function startLiveServices(dependencies: LiveDependencies): {
   const verdictService: WireService = {
     authorize: requireOperator,
     unary: {
-      [liveMethods.start]: ({ head }) => toResponse(verdict.start(parseClientCount(head))),
-      [liveMethods.stop]: async () => toResponse(await verdict.stop()),
-      [liveMethods.observe]: ({ head }) => {
+      [checkerAndScenarioMethods.start]: ({ head }) => toResponse(verdict.start(parseClientCount(head))),
+      [checkerAndScenarioMethods.stop]: async () => toResponse(await verdict.stop()),
+      [checkerAndScenarioMethods.observe]: ({ head }) => {
         for (const observation of parseObservations(head))
           recordObservation(context.telemetry.journal, observation);
         return toResponse({});
       },
-      [liveMethods.status]: () => toResponse(verdict.status()),
+      [checkerAndScenarioMethods.status]: () => toResponse(verdict.status()),
     },
     stream: {
-      [liveMethods.follow]: (stream) =>
+      [checkerAndScenarioMethods.follow]: (stream) =>
         verdict.follow((report: VerdictReport) => {
           stream.send({ head: report, payload: noBytes });
         }, stream.signal),

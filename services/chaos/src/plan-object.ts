@@ -16,7 +16,7 @@ export interface PlanInput {
   readonly nowMs: number;
 }
 
-export interface ObjectPlan {
+export interface FaultObjectPlan {
   /** The zero-based index of the injection that is due now (a schedule can repeat a fault), or undefined. */
   readonly dueInjection: number | undefined;
   /** The delay until the next check. */
@@ -46,7 +46,7 @@ export function planFaultObject({
   status,
   records,
   nowMs,
-}: PlanInput): ObjectPlan {
+}: PlanInput): FaultObjectPlan {
   // A record's `object` field holds its `injectionKey`.
   const injectionIndexes = records.map(({ object = '' }) => Number(object.slice(uid.length + 1)));
   // The engine drops old records, so the injection count in the object's status can be higher.

@@ -79,7 +79,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
     processes,
     stateFile,
     lookUp: (lookups) => lookUp(client, calls, lookups),
-    killPods: (fault, missed) => killPods(world, client, fault, missed),
+    killPods: (fault, onPartialFailure) => killPods(world, client, fault, onPartialFailure),
   });
   engine.follow(createFaultStepRecorder(telemetry.tracer));
   const { labsDirectory, apiservers } = config;

@@ -3,14 +3,14 @@ import { type ApiRequest, type ApiTransport, Client, EventRecorder, Informer } f
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { IngressFront } from '../src/ingress/front.js';
+import { IngressProxy } from '../src/ingress/front.js';
 
 const world = createRealWorld({ host: 'ingress-test' });
 const telemetry = silentTelemetry(world, 'cloud-controller-manager', 'test');
 const { log } = telemetry;
 
 /**
- * Creates an `IngressFront`, the Ingress controller's reverse proxy, with a fake apiserver that returns empty
+ * Creates an `IngressProxy`, the Ingress controller's reverse proxy, with a fake apiserver that returns empty
  * lists or never responds. `watches` collects the watch requests.
  */
 function createProxy(host: string, apiserverResponds: boolean) {
@@ -40,7 +40,7 @@ function createProxy(host: string, apiserverResponds: boolean) {
       return informer;
     },
   };
-  return { proxy: new IngressFront(context, { host, certificate: undefined, telemetry }), stopping, watches };
+  return { proxy: new IngressProxy(context, { host, certificate: undefined, telemetry }), stopping, watches };
 }
 
 t.test('stopping the controllers aborts a start that waits for the apiserver', async (t) => {

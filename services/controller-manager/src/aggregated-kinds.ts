@@ -103,7 +103,7 @@ function parseResourceList(
     }));
 }
 
-const isCollectable = ({ verbs }: KindInfo) =>
+const isGarbageCollectable = ({ verbs }: KindInfo) =>
   ['list', 'watch', 'delete'].every((verb) => verbs.includes(verb));
 
 /** Keeps the kinds of the available aggregated APIs up to date. */
@@ -138,9 +138,9 @@ class AggregatedKindTracker {
       (kind) => previousKinds.find((previousKind) => deepEqual(previousKind, kind)) ?? kind,
     );
     for (const subscriber of this.#subscribers) {
-      for (const kind of previousKinds.filter(isCollectable))
+      for (const kind of previousKinds.filter(isGarbageCollectable))
         if (!this.kinds.includes(kind)) subscriber.removed(kind);
-      for (const kind of this.kinds.filter(isCollectable))
+      for (const kind of this.kinds.filter(isGarbageCollectable))
         if (!previousKinds.includes(kind)) subscriber.added(kind);
     }
   }

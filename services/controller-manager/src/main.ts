@@ -59,7 +59,7 @@ void runComponent({
     },
     ...clientFlags,
   },
-  kubernetesTimings: ['--node-monitor-grace-period-ms=50000'],
+  kubernetesTimingArgs: ['--node-monitor-grace-period-ms=50000'],
   start: async (world, config, flags) => {
     const commonConfig = {
       ...config,

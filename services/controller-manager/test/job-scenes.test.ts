@@ -7,7 +7,7 @@ import { jobController } from '../src/controllers/jobs/job.js';
 import { countPods, trackingFinalizer } from '../src/controllers/jobs/job-accounting.js';
 import { Backoff } from '../src/controllers/jobs/job-backoff.js';
 import { decideOutcome } from '../src/controllers/jobs/job-conditions.js';
-import { completionIndexKey, indexFailureKey, indexIgnoredKey } from '../src/controllers/jobs/job-indexes.js';
+import { completionIndexKey, indexFailureCountAnnotation, indexIgnoredCountAnnotation } from '../src/controllers/jobs/job-indexes.js';
 import { planPods } from '../src/controllers/jobs/job-pods.js';
 import { matchFailurePolicy } from '../src/controllers/jobs/job-policy.js';
 import {
@@ -190,7 +190,7 @@ t.test(
 
 t.test('each index has its own backoff, and a replacement pod inherits the failure counts', async (t) => {
   const pods = [
-    makePod('Failed', 'x', indexMetadata(0, { [indexFailureKey]: '1', [indexIgnoredKey]: '1' })),
+    makePod('Failed', 'x', indexMetadata(0, { [indexFailureCountAnnotation]: '1', [indexIgnoredCountAnnotation]: '1' })),
     makePod('Failed', 'y', indexMetadata(0)),
     makePod('Failed', 'z', indexMetadata(1)),
   ];

@@ -73,8 +73,8 @@ t.test("only kubelab's kubelets are monitored for process exits, not upstream ku
   const watchProcess = () => {
     throw new Error('watched');
   };
-  const limits = { heartbeatTimeoutMs: 40_000, restartGraceMs: 5_000 };
-  const heartbeats = new NodeHeartbeats({ world, watchProcess }, { limits, checkIntervalMs: 1_000 });
+  const timeouts = { heartbeatTimeoutMs: 40_000, restartGraceMs: 5_000 };
+  const heartbeats = new NodeHeartbeats({ world, watchProcess }, { timeouts, checkIntervalMs: 1_000 });
   const makeNode = (kubeletVersion: string): Node =>
     JSON.parse(
       JSON.stringify({

@@ -143,10 +143,10 @@ function setUpHeartbeats({ isPortClosed = true } = {}) {
       close: () => state.exitCallbacksByPort.delete(port),
     };
   };
-  const limits = resolveNodeTimeouts({ nodeMonitorGraceMs: 40_000, caPem: '', localVolumeDir: '' });
+  const timeouts = resolveNodeTimeouts({ nodeMonitorGraceMs: 40_000, caPem: '', localVolumeDir: '' });
   const heartbeats = new NodeHeartbeats(
     { world, watchProcess },
-    { limits, checkIntervalMs: 1_000, onKubeletExit: (name) => state.exitedNodes.add(name) },
+    { timeouts, checkIntervalMs: 1_000, onKubeletExit: (name) => state.exitedNodes.add(name) },
   );
   /** Returns why a node with this kubelet port is lost (`ended` if its kubelet has exited), or undefined. */
   const checkNode = (name: string, Port: number, type = 'InternalIP') =>

@@ -75,11 +75,11 @@ const deletionCases: [string, Spec, pods: string, ordinals: number[]][] = [
     [],
   ],
 ];
-for (const [title, spec, pods, ordinals] of deletionCases)
+for (const [title, spec, pods, deletedOrdinals] of deletionCases)
   t.test(title, async (t) => {
     t.strictSame(
       await createFixture(spec, pods).collectWrites(),
-      ordinals.map((ordinal) => `DELETE pods/web-${ordinal}`),
+      deletedOrdinals.map((ordinal) => `DELETE pods/web-${ordinal}`),
     );
   });
 

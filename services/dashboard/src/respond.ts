@@ -17,7 +17,7 @@ const noHistoryError = () => new WireError('unavailable', 'a test cluster has no
 interface Dependencies {
   readonly world: World;
   readonly clients: ComponentClients;
-  readonly live: LiveData;
+  readonly liveData: LiveData;
   readonly sessions: Pick<Sessions, 'mintToken'>;
   /** Undefined in a test cluster, whose store has no address. */
   readonly store: Store | undefined;
@@ -61,8 +61,8 @@ export async function handleDashboardRequest(
       'permissionDenied',
       `this requires membership of ${operatorsGroup}; you are ${user.commonName}`,
     );
-  if (path === 'components') return { components: await dependencies.live.freshStates() };
-  if (path === 'message') return dependencies.live.openMessage(body);
+  if (path === 'components') return { components: await dependencies.liveData.freshStates() };
+  if (path === 'message') return dependencies.liveData.getMessageDetails(body);
   if (path === 'traces') return listTraces({ query: queryHistory });
   if (path.startsWith('traces/')) return collectTrace(dependencies.clients, path.slice('traces/'.length), user);
   if (path.startsWith('history/')) {

@@ -40,7 +40,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
   const sessions = createSessions(world, tls.keyPem, isTestCluster === true ? sessionTtlMs : undefined);
   const clients = createComponentClients(context, tls, config.components);
   const proxy = createApiProxy({ apiservers: config.apiservers, tls, log: telemetry.log });
-  const live = createLiveData(context, clients, (name) => {
+  const liveData = createLiveData(context, clients, (name) => {
     const address = secureAddressOf(name, config);
     if (address !== undefined) proxy.disconnectFrom(address);
   });
@@ -57,24 +57,24 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     proxy: {
       ...proxy,
       serve: (...request) => {
-        live.markInUse();
+        liveData.markInUse();
         return proxy.serve(...request);
       },
     },
     log: telemetry.log,
     service: {
       handle: (path, body, user) =>
-        handleDashboardRequest({ world, clients, live, sessions, store, isTestCluster }, path, body, user),
+        handleDashboardRequest({ world, clients, liveData, sessions, store, isTestCluster }, path, body, user),
       upgrade: (url, user, client, refuse) => {
-        if (url.pathname === '/dashboard/api-health') return serveSocket(client, live.createHealthHandler());
+        if (url.pathname === '/dashboard/api-health') return serveSocket(client, liveData.createHealthHandler());
         if (!isOperator(user)) return refuse(403);
-        if (url.pathname === '/dashboard/live') return serveSocket(client, live.createLiveHandler());
+        if (url.pathname === '/dashboard/live') return serveSocket(client, liveData.createLiveHandler());
         if (url.pathname !== '/dashboard/stream') return refuse(404);
         const [name, method] = [
           url.searchParams.get('component') ?? '',
           url.searchParams.get('method') ?? '',
         ];
-        return serveSocket(client, live.relay(name, method, user));
+        return serveSocket(client, liveData.relay(name, method, user));
       },
     },
   });
@@ -90,7 +90,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     role: () => 'serving',
     ready: () => true,
     stop: async () => {
-      live.stop();
+      liveData.stop();
       webServer.close();
       proxy.close();
       await rpcServer.close();
@@ -117,7 +117,7 @@ function secureAddressOf(name: string, { components, apiservers }: DashboardConf
   if (rpcAddress === undefined || description?.kind !== 'apiserver') return undefined;
   const securePort = portOf(description, 'secure');
   const candidatePorts = [
-    rpcAddress.port + securePort.offset - description.ports.wire.offset,
+    rpcAddress.port + securePort.hostPortOffset - description.ports.wire.hostPortOffset,
     securePort.containerPort,
   ];
   const addressesOnHost = currentValueOf(apiservers).filter(({ host }) => host === rpcAddress.host);

@@ -49,7 +49,7 @@ function layOutChart(objects: Application, show?: readonly string[], frameSize =
   const shapes = rows.map((row) => rowSizeOf(row, machineOf, show?.includes('containers') ?? false));
   const hasExternalClients = rows.some(({ headers }) => headers.length > 0);
   const { layout, scale } = fitLayout(
-    { names: componentNames, show, rows: shapes, hasExternalClients, hasOtherNodes: false },
+    { componentNames: componentNames, show, rows: shapes, hasExternalClients, hasOtherNodes: false },
     frameSize,
   );
   return { scale, ...buildChart(layout, rows, machineOf) };
@@ -97,11 +97,11 @@ t.test("every pod gets a unique position inside its node's column and its Servic
 t.test('ten Services with 60 labelled pods fit on one screen', async (t) => {
   const { layout, scale } = layOutChart(buildApplication(10, 6), applicationParts);
   t.ok(scale >= 0.95 && layout.height * scale <= frame.height + 1);
-  t.ok(layout.bands.every(({ look }) => look === 'wide'));
+  t.ok(layout.bands.every(({ podVariant }) => podVariant === 'wide'));
 });
 
 t.test('pods show their names and states when there is enough space', async (t) => {
-  t.ok(layOutChart(buildApplication(12, 3)).layout.bands.every(({ look }) => look === 'line'));
+  t.ok(layOutChart(buildApplication(12, 3)).layout.bands.every(({ podVariant }) => podVariant === 'line'));
 });
 
 t.test('pods in one line share the width of their node', async (t) => {
@@ -162,7 +162,7 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
 t.test('a diagram that shows only one pod draws it large, with its container', async (t) => {
   const { layout, scale, pods } = layOutChart(buildApplication(2, 3), ['pod/app1-0', 'containers']);
   t.strictSame(
-    [scale, layout.places.size, layout.bands[0]?.look, ...pods.keys()],
+    [scale, layout.places.size, layout.bands[0]?.podVariant, ...pods.keys()],
     [2, 0, 'containers', 'default/app1-0'],
   );
 });

@@ -17,7 +17,7 @@ import {
   applyCompletion,
   applyShellEvent,
   commandsMax,
-  isUnfinished,
+  needsContinuationLine,
   outputLengthMax,
   runsUntilInterrupted,
 } from '../page/src/workbench/model/transcript.js';
@@ -123,7 +123,7 @@ t.test('the prompt completes words, and detects watches and unfinished commands'
     ['kubectl get pods -w', 'kubectl logs web -f', 'kubectl apply -f logs'].map(runsUntilInterrupted),
     [true, true, false],
   );
-  t.strictSame(['ls \\', "cat <<'EOF'\na", 'cat <<EOF\na\nEOF'].map(isUnfinished), [true, true, false]);
+  t.strictSame(['ls \\', "cat <<'EOF'\na", 'cat <<EOF\na\nEOF'].map(needsContinuationLine), [true, true, false]);
 });
 
 t.test('granted and rejected votes have different descriptions', async (t) => {

@@ -136,26 +136,26 @@ t.test('Table rows are parsed, sorted by column and searched', async (t) => {
 });
 
 t.test('a collection keeps the latest version of each key, sorted, up to its limit', async (t) => {
-  const items = new Collection<{ key: string; value?: number }>(3);
-  items.replace([{ key: 'b' }, { key: 'a' }]);
-  const initialItems = items.items();
+  const collection = new Collection<{ key: string; value?: number }>(3);
+  collection.replace([{ key: 'b' }, { key: 'a' }]);
+  const initialItems = collection.toSortedArray();
   t.strictSame(
     initialItems.map(({ key }) => key),
     ['a', 'b'],
   );
-  t.equal(items.items(), initialItems, 'the same array while nothing changes');
-  items.set({ key: 'b', value: 2 });
-  items.set({ key: 'c' });
-  items.set({ key: 'd' });
-  t.equal(items.get('b')?.value, 2);
-  t.equal(items.size, 3);
-  t.equal(items.overflowCount, 1, 'the fourth item is counted, but not kept');
-  items.delete('d');
-  t.equal(items.overflowCount, 0);
-  items.delete('a');
-  items.set({ key: 'd' });
+  t.equal(collection.toSortedArray(), initialItems, 'the same array while nothing changes');
+  collection.set({ key: 'b', value: 2 });
+  collection.set({ key: 'c' });
+  collection.set({ key: 'd' });
+  t.equal(collection.get('b')?.value, 2);
+  t.equal(collection.size, 3);
+  t.equal(collection.overflowCount, 1, 'the fourth item is counted, but not kept');
+  collection.delete('d');
+  t.equal(collection.overflowCount, 0);
+  collection.delete('a');
+  collection.set({ key: 'd' });
   t.strictSame(
-    items.items().map(({ key }) => key),
+    collection.toSortedArray().map(({ key }) => key),
     ['b', 'c', 'd'],
   );
 });

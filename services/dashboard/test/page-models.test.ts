@@ -296,7 +296,7 @@ t.test('a recorded status lists only changed components; the others stay the sam
   const statesAt = (timeMs: number) => playback.statesAt(timeMs).map(({ name, state }) => `${name} ${state}`);
   t.strictSame(statesAt(2), ['a running', 'b running']);
   t.strictSame(statesAt(5), ['a stopped', 'b running']);
-  const rolesAt = (timeMs: number) => playback.raft.membersAt(timeMs).map((moment) => moment.status?.role);
+  const rolesAt = (timeMs: number) => playback.raft.membersAt(timeMs).map((member) => member.status?.role);
   t.strictSame(rolesAt(4), ['leader', 'follower'], 'an unlisted member keeps its role');
   t.strictSame(rolesAt(5), [undefined, 'follower'], 'a stopped member has no role');
   t.equal(playback.diagramNameOf('reader-1'), 'client');

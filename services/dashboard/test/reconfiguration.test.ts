@@ -95,13 +95,13 @@ t.test('a node with an external kubelet gets a topology box that shows its zone 
     const node: Node = { apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, status };
     return toNodeCard(node, 'Ready');
   };
-  const names = ['apiserver-0', 'node-3'];
+  const componentNames = ['apiserver-0', 'node-3'];
   const foreignNodes = externalNodeNames(
     [buildNodeCard('node-3'), buildNodeCard('real'), buildNodeCard('h', { type: 'hollow' })],
-    names,
+    componentNames,
   );
   const { layout } = fitLayout(
-    { names, foreignNodes, rows: [], hasOtherNodes: true },
+    { componentNames, foreignNodes, rows: [], hasOtherNodes: true },
     { width: 1_000, height: 600 },
   );
   t.strictSame(

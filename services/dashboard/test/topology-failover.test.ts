@@ -197,7 +197,7 @@ t.test('scaling to zero and back is not a pod move, but is reported as a Service
   const moveTracker = new PodMoveTracker();
   const originalPod = buildPod('web-a', 'node-1');
   const countMovesAtScale = (desired: number, ...pods: PodCell[]) =>
-    moveTracker.update(pods, 0, [{ uid: originalPod.owner, desired }]).length;
+    moveTracker.update(pods, 0, [{ uid: originalPod.ownerUid, desired }]).length;
   t.strictSame(
     [
       countMovesAtScale(1, originalPod),

@@ -6,7 +6,7 @@ import t from 'tap';
 import type { Box, PlacedCard, Size } from '../page/src/model/boxes.js';
 import { fitLayout, type Layout } from '../page/src/model/layout.js';
 import { plannedLinks, type Route, routeOf } from '../page/src/model/routes.js';
-import { buildTrack, moveAlong } from '../page/src/model/track.js';
+import { buildTrack, computePointOnTrack } from '../page/src/model/track.js';
 
 function componentNamesOf(topology: Partial<Topology>): string[] {
   const defaults = { etcdMembers: 3, apiservers: 2, electedInstances: 2, nodes: 2, dnsServers: 2 };
@@ -39,8 +39,8 @@ const frames = {
   half: { width: 520, height: 530 },
   phone: { width: 356, height: 600 },
 };
-const layoutFor = (names: readonly string[], frame: Size) =>
-  fitLayout({ names, rows: [], hasOtherNodes: false }, frame);
+const layoutFor = (componentNames: readonly string[], frame: Size) =>
+  fitLayout({ componentNames, rows: [], hasOtherNodes: false }, frame);
 const layouts = clusters.flatMap((names) =>
   Object.values(frames).map((frame) => layoutFor(names, frame).layout),
 );
@@ -147,7 +147,7 @@ t.test('a moving message is at the right position after a distance', async (t) =
   ]);
   const positionAt = (distance: number, isReversed = false, sideOffset = 0) => {
     const position = { x: 0, y: 0 };
-    moveAlong(track, { distance, isReversed, sideOffset }, position);
+    computePointOnTrack(track, { distance, isReversed, sideOffset }, position);
     return [Math.round(position.x), Math.round(position.y)];
   };
   t.equal(track.length, 30);

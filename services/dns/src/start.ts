@@ -12,7 +12,7 @@ import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
 import type { UpstreamClient } from './forward/contract.js';
-import { NetworkExchange } from './forward/exchange.adapter.js';
+import { NetworkUpstreamClient } from './forward/exchange.adapter.js';
 import { Forwarder } from './forward/forwarder.js';
 import { parseNameservers } from './forward/resolv-conf.js';
 import { Publisher } from './publish/publisher.js';
@@ -70,7 +70,7 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
     objects: () => (isSynced() ? objects : undefined),
     forwarder: new Forwarder({
       clock: world.clock,
-      upstreamClient: config.sockets?.exchange ?? new NetworkExchange(world, { egressSocket: config.egressSocket }),
+      upstreamClient: config.sockets?.exchange ?? new NetworkUpstreamClient(world, { egressSocket: config.egressSocket }),
       getServers: () => readUpstreams(world, config),
     }),
     messages: telemetry.messages,

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createRealWorld } from '@kubelab/world';
 import { decode, encode } from 'dns-packet';
 import t from 'tap';
-import { NetworkExchange } from '../src/forward/exchange.adapter.js';
+import { NetworkUpstreamClient } from '../src/forward/exchange.adapter.js';
 import { type Query, readQuery } from '../src/wire/query.js';
 import { startUpstream } from './upstream.js';
 
@@ -44,7 +44,7 @@ t.test('with an egress socket, upstream queries go through that socket', async (
   });
   await new Promise<void>((resolve) => proxy.listen(socketPath, resolve));
   t.teardown(() => proxy.close());
-  const upstreamClient = new NetworkExchange(world, { egressSocket: socketPath });
+  const upstreamClient = new NetworkUpstreamClient(world, { egressSocket: socketPath });
   const answer = await upstreamClient.query(upstream.address, buildQuery('example.com'), 'udp');
   t.match(decode(answer.message).answers, [{ data: '192.0.2.7' }]);
   await upstreamClient.query(upstream.address, buildQuery('example.com'), 'tcp');

@@ -6,7 +6,7 @@ import { type Address, createRealWorld } from '@kubelab/world';
 import { type DecodedPacket, decode, encode, RECURSION_DESIRED, type RecordType } from 'dns-packet';
 import fc from 'fast-check';
 import t from 'tap';
-import { NetworkExchange } from '../src/forward/exchange.adapter.js';
+import { NetworkUpstreamClient } from '../src/forward/exchange.adapter.js';
 import { Forwarder } from '../src/forward/forwarder.js';
 import { listenForQueries } from '../src/server/listener.adapter.js';
 import { Responder } from '../src/server/responder.js';
@@ -36,7 +36,7 @@ async function startServer(
   faults: readonly DnsFault[] = [],
 ) {
   const telemetry = silentTelemetry(world, 'dns', 'dns-0');
-  const upstreamClient = new NetworkExchange(world, {});
+  const upstreamClient = new NetworkUpstreamClient(world, {});
   const forwarder = new Forwarder({ clock: world.clock, upstreamClient, getServers: async () => upstreams });
   const responder = new Responder({
     name: 'dns-0',

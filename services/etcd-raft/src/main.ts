@@ -95,7 +95,7 @@ void runComponent({
     },
   },
   example: '--data-dir data --initial-cluster etcd-raft-0=127.0.0.1:7000',
-  kubernetesTimings: ['--heartbeat-interval=100'],
+  kubernetesTimingArgs: ['--heartbeat-interval=100'],
   start: (world, config, flags) =>
     startGuardedMember(world, {
       ...config,

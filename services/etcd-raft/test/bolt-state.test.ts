@@ -81,7 +81,7 @@ async function dumpState({ store, lessor, auth, alarms }: StoreState) {
     history: store.readChanges(allKeys, { from: store.compactRevision + 1, eventsMax: 1e9, prevKv: true }),
     hash: await store.hashKv(0),
     compacted: store.compactRevision,
-    leases: lessor.ids().map((id) => [lessor.get(id), lessor.keys(id).map(text)]),
+    leases: lessor.ids().map((id) => [lessor.get(id), lessor.keysOf(id).map(text)]),
     users: auth.userNames().map((name) => ({ ...auth.getUser(name), passwordRevision: 0 })),
     roles: auth.roleNames().map((name) => auth.getRole(name)),
     auth: [auth.enabled, auth.revision],

@@ -63,7 +63,7 @@ t.test('a snapshot shows its term, index and size, and none of its bytes', async
   const serverPromise = serveWire(createContext('b'), {
     address,
     tls,
-    services: [raftService({ message: () => {}, snapshot: async () => sink })],
+    services: [raftService({ onMessage: () => {}, snapshot: async () => sink })],
   });
   const transport = createRaftTransport(createContext('a'), { id: 'a', tls });
   transport.setPeers(new Map([['b', { name: 'b', address }]]));

@@ -195,7 +195,7 @@ t.test('the number of waiting reads is limited', async (t) => {
 t.test('a lease starts when the confirmed heartbeat was sent, and a transfer invalidates it', async (t) => {
   // Heartbeat round N is sent at N × 100 ms, and the lease lasts 900 ms. A transfer to a, the leader itself,
   // does nothing. An empty result means that the read must wait.
-  for (const [round, readAtMs, transferee, indexes] of [
+  for (const [round, readAtMs, transferee, expectedReadIndexes] of [
     [0, 300, 'a', []],
     [2, 1_099, 'a', [1]],
     [2, 1_100, 'a', []],
@@ -211,7 +211,7 @@ t.test('a lease starts when the confirmed heartbeat was sent, and a transfer inv
     raft.readIndex(7);
     t.strictSame(
       processReady(raft).readStates.map(({ index }) => index),
-      indexes,
+      expectedReadIndexes,
     );
   }
 });

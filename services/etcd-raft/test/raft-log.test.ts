@@ -63,7 +63,7 @@ t.test('compaction and a snapshot reset update the last term and the byte counts
   log.compact(2);
   t.strictSame([log.snapshot, log.bytes, log.bytesSinceCompaction], [{ index: 2, term: 2 }, 5, 1]);
   t.strictSame(
-    [1, 2, 3].map((term) => log.lastIndexNotAfter(9, term)),
+    [1, 2, 3].map((term) => log.lastIndexWithTermAtMost(9, term)),
     [2, 2, 5],
   );
   log.reset({ index: 9, term: 4 });

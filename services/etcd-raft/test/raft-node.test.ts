@@ -22,16 +22,16 @@ const tlsOf = (commonName: string): TlsMaterial => ({
 
 /** A state machine that records what it applied. Its size is that of its entries. */
 class RecordingStateMachine implements StateMachine {
-  lines: string[] = [];
+  appliedEntries: string[] = [];
   configuration: Configuration | undefined;
   readonly durable = undefined;
 
   get sizeBytes(): number {
-    return this.lines.reduce((sum, line) => sum + line.length, 0);
+    return this.appliedEntries.reduce((sum, entry) => sum + entry.length, 0);
   }
 
   apply(index: number, data: Uint8Array): string {
-    this.lines.push(text(data));
+    this.appliedEntries.push(text(data));
     return `${index}`;
   }
   applyConfiguration(_index: number, configuration: Configuration, context: Uint8Array): string {
@@ -40,17 +40,17 @@ class RecordingStateMachine implements StateMachine {
   }
   finishBatch(): void {}
   *snapshot(): Iterable<Uint8Array> {
-    for (const line of [...this.lines]) yield Buffer.from(line);
+    for (const entry of [...this.appliedEntries]) yield Buffer.from(entry);
   }
   async restore(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
-    this.lines = [];
-    for await (const chunk of chunks) this.lines.push(text(chunk));
+    this.appliedEntries = [];
+    for await (const chunk of chunks) this.appliedEntries.push(text(chunk));
   }
 }
 
 interface RunningMember {
   readonly node: RaftNode;
-  readonly journal: RecordingStateMachine;
+  readonly stateMachine: RecordingStateMachine;
 }
 
 /** A Raft cluster with simulated time, disks and network. Each member's host name is also its id. */
@@ -78,12 +78,12 @@ class Group {
       { name, address: { host: name, port } },
     ]);
     transport.setPeers(new Map(peers));
-    const journal = new RecordingStateMachine();
+    const stateMachine = new RecordingStateMachine();
     const configuration = { voters: initialVoters, votersOutgoing: [], learners: [] };
     const { node, receiver } = await startRaftNode(world, {
       id,
       dataDirectory: '/data',
-      stateMachine: journal,
+      stateMachine: stateMachine,
       transport,
       telemetry: context.telemetry,
       bootstrap: initialVoters.length > 0 ? { configuration, context: Buffer.from('begin') } : undefined,
@@ -100,7 +100,7 @@ class Group {
       tls: tlsOf(id),
       services: [raftService(receiver)],
     });
-    const member = { node, journal };
+    const member = { node, stateMachine };
     this.runningMembers.set(id, member);
     return member;
   }
@@ -173,12 +173,12 @@ async function rejectionOf(work: Promise<unknown>): Promise<unknown> {
   throw new Error('it was not refused');
 }
 
-const initial = ['a', 'b', 'c'];
+const initialVoterIds = ['a', 'b', 'c'];
 
 async function startGroup(seed: number): Promise<Group> {
   const group = new Group(seed);
   await group.run(async () => {
-    for (const id of initial) await group.start(id, initial);
+    for (const id of initialVoterIds) await group.start(id, initialVoterIds);
     await group.waitUntil(() => group.hasLeader());
   });
   return group;
@@ -193,16 +193,16 @@ async function propose(group: Group, count: number, size = 4): Promise<void> {
 t.test('all members apply the same entries in the same order, also after a restart', async (t) => {
   const group = await startGroup(1);
   await group.run(() => propose(group, 40));
-  const { lines } = group.leader().journal;
-  t.equal(lines.length, 40);
-  for (const id of initial) group.crash(id);
+  const { appliedEntries } = group.leader().stateMachine;
+  t.equal(appliedEntries.length, 40);
+  for (const id of initialVoterIds) group.crash(id);
   await group.run(async () => {
-    for (const id of initial) await group.start(id, initial);
+    for (const id of initialVoterIds) await group.start(id, initialVoterIds);
     await group.waitUntil(
-      () => group.hasLeader() && initial.every((id) => group.getMember(id).journal.lines.length === 40),
+      () => group.hasLeader() && initialVoterIds.every((id) => group.getMember(id).stateMachine.appliedEntries.length === 40),
     );
   });
-  for (const id of initial) t.strictSame(group.getMember(id).journal.lines, lines);
+  for (const id of initialVoterIds) t.strictSame(group.getMember(id).stateMachine.appliedEntries, appliedEntries);
 });
 
 t.test('a new member gets a snapshot, catches up, is promoted, and replaces another', async (t) => {
@@ -213,16 +213,16 @@ t.test('a new member gets a snapshot, catches up, is promoted, and replaces anot
     const { node } = group.leader();
     // The test's state machine returns a change's context, the second argument, as its result.
     t.equal(await node.changeMembership([{ type: 'addLearner', id: 'd' }], Buffer.from('learn')), 'learn');
-    await group.waitUntil(() => group.getMember('d').journal.lines.length === 3);
+    await group.waitUntil(() => group.getMember('d').stateMachine.appliedEntries.length === 3);
     t.equal(group.getMember('d').node.status().role, 'learner');
     await node.changeMembership([{ type: 'promote', id: 'd' }], Buffer.from(''));
-    const removedId = initial.find((id) => id !== node.status().id) ?? '';
+    const removedId = initialVoterIds.find((id) => id !== node.status().id) ?? '';
     await node.changeMembership([{ type: 'remove', id: removedId }], Buffer.from(''));
     group.crash(removedId);
     await propose(group, 2);
-    await group.waitUntil(() => group.getMember('d').journal.lines.length === 5);
+    await group.waitUntil(() => group.getMember('d').stateMachine.appliedEntries.length === 5);
   });
-  t.strictSame(group.getMember('d').journal.configuration, group.leader().node.status().configuration);
+  t.strictSame(group.getMember('d').stateMachine.configuration, group.leader().node.status().configuration);
   t.equal(group.leader().node.status().configuration.voters.length, 3);
 });
 
@@ -231,7 +231,7 @@ t.test('a replacement is acknowledged after the group leaves the joint configura
   await group.run(async () => {
     await group.start('d', []);
     const { node } = group.leader();
-    const removedId = initial.find((id) => id !== node.status().id) ?? '';
+    const removedId = initialVoterIds.find((id) => id !== node.status().id) ?? '';
     const changes = [{ type: 'remove', id: removedId } as const, { type: 'addVoter', id: 'd' } as const];
     t.equal(await node.changeMembership(changes, Buffer.from('swap')), 'swap');
     t.strictSame(node.status().configuration.votersOutgoing, []);
@@ -242,7 +242,7 @@ t.test('a replacement is acknowledged after the group leaves the joint configura
 t.test('leadership can be transferred, but only by the leader and to a known member', async (t) => {
   const group = await startGroup(4);
   const oldLeader = group.leader().node;
-  const transfereeId = initial.find((id) => id !== oldLeader.status().id) ?? '';
+  const transfereeId = initialVoterIds.find((id) => id !== oldLeader.status().id) ?? '';
   await group.run(async () => {
     await oldLeader.transferLeadership(transfereeId);
     t.equal(group.leader().node.status().id, transfereeId);
@@ -268,11 +268,11 @@ t.test('a leader with a stalled disk steps down, and its proposals have an unkno
 
 t.test('an interrupted snapshot transfer resumes where it stopped', async (t) => {
   const group = await startGroup(6);
-  const laggingId = initial.find((id) => id !== group.leader().node.status().id) ?? '';
+  const laggingId = initialVoterIds.find((id) => id !== group.leader().node.status().id) ?? '';
   await group.run(async () => {
     group.crash(laggingId);
     await propose(group, 60, 200_000);
-    await group.start(laggingId, initial);
+    await group.start(laggingId, initialVoterIds);
     const receivedBytes = async () => {
       const disk = group.simulation.world(laggingId).disk;
       const fileNames = (await disk.exists('/data/snapshots')) ? await disk.list('/data/snapshots') : [];
@@ -287,9 +287,9 @@ t.test('an interrupted snapshot transfer resumes where it stopped', async (t) =>
       if (blocked) await group.wait(20_000);
       else t.ok((await receivedBytes()) >= 4_000_000, 'the received part was kept');
     }
-    await group.waitUntil(() => group.getMember(laggingId).journal.lines.length === 60);
+    await group.waitUntil(() => group.getMember(laggingId).stateMachine.appliedEntries.length === 60);
   }, 300_000);
-  t.strictSame(group.getMember(laggingId).journal.lines, group.leader().journal.lines);
+  t.strictSame(group.getMember(laggingId).stateMachine.appliedEntries, group.leader().stateMachine.appliedEntries);
 });
 
 t.test('snapshots of a large state are written in proportion to new data', async (t) => {
@@ -318,7 +318,7 @@ t.test('after the state has shrunk, the large entries do not stay in the log', a
     const { node } = group.leader();
     const { snapshotIndex, lastIndex } = node.status();
     t.ok(snapshotIndex < lastIndex - 5, 'the log keeps some entries');
-    for (const { journal } of group.runningMembers.values()) journal.lines = [];
+    for (const { stateMachine } of group.runningMembers.values()) stateMachine.appliedEntries = [];
     await propose(group, 20);
     await group.waitUntil(() => node.status().snapshotIndex >= lastIndex);
   });

@@ -238,7 +238,7 @@ t.test('a member that has rejoined counts for the majority before history-0 reac
 });
 
 t.test('possibly uncounted connections are not reported as zero or as a complete count', async (t) => {
-  const impactText = (seconds: number, isEmpty: boolean) => {
+  const impactText = (seconds: number, hasServiceData: boolean) => {
     const fields = { subject: 'service/default/web', title: 'web fails' };
     const endpoints = [
       { timeMs: atSecond(0), ready: 0 },
@@ -250,7 +250,7 @@ t.test('possibly uncounted connections are not reported as zero or as a complete
         createStep(0, 'history-0', 'app.failing', fields),
         createStep(seconds, 'history-0', 'app.recovered', fields),
       ],
-      isEmpty ? [{ service: 'default/web', endpoints, connections }] : [],
+      hasServiceData ? [{ service: 'default/web', endpoints, connections }] : [],
     )[0]?.effect?.noticed;
   };
   t.match(impactText(120, false), /No Service traffic was observed/);

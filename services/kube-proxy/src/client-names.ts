@@ -29,7 +29,7 @@ export interface ClientNamesOptions {
 }
 
 export function indexByAddress(pods: Informer<Pod>): (address: string) => string | undefined {
-  const index = pods.index((pod) => (hasOwnNetwork(pod) && !isFinished(pod) ? addressesOf(pod) : []));
+  const index = pods.addIndex((pod) => (hasOwnNetwork(pod) && !isFinished(pod) ? addressesOf(pod) : []));
   return (address) => index.get(address).map(keyOf)[0];
 }
 

@@ -54,7 +54,7 @@ void runComponent({
       network,
       proxyMode,
       loadBalancerIps: flags['load-balancer-ip'],
-      meetingAddress: flags['meeting-address'][0],
+      coordinationAddress: flags['meeting-address'][0],
     });
   },
 });

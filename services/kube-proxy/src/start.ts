@@ -44,7 +44,7 @@ export interface KubeProxyConfig extends ComponentConfig {
    * connect to each other, to learn immediately when one of them has exited. Without it, addresses that are
    * in use are tried every 250 ms.
    */
-  readonly meetingAddress?: Address | undefined;
+  readonly coordinationAddress?: Address | undefined;
   /**
    * On a simulated node, creates a data plane without real sockets. Service addresses are then not assigned
    * to an interface.
@@ -78,13 +78,13 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const createPodInformer = () => new Informer<Pod>(client, podKind, { world, log });
   const planeHooks = {
     seesAllConnections: config.simulatedPlane !== undefined,
-    linksChanged: (): void => dataPlane.linksChanged?.(),
+    onFaultsChanged: (): void => dataPlane.onFaultsChanged?.(),
   };
   const faults = new PodFaults({ ...config, ...planeHooks, world, nodes, createPodInformer, watch });
   const clientIdentifier = createClientNames(world, config, {
     nodes,
     createPodInformer: createPodInformer,
-    ownPodAt: (ip) => pods.podAt(ip),
+    localPodAt: (ip) => pods.podAt(ip),
   });
   const dataPlane = openDataPlane(world, config, {
     clientIdentifier,
@@ -176,12 +176,12 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
 function createClientNames(
   world: World,
   { loadBalancerIps = [], network, nodeName, simulatedPlane }: KubeProxyConfig,
-  dependencies: { nodes: Informer<Node>; createPodInformer: () => Informer<Pod>; ownPodAt: NodePods['podAt'] },
+  dependencies: { nodes: Informer<Node>; createPodInformer: () => Informer<Pod>; localPodAt: NodePods['podAt'] },
 ): ClientNames {
   return new ClientNames({
     world,
     loadBalancerIps,
-    localPodAt: dependencies.ownPodAt,
+    localPodAt: dependencies.localPodAt,
     createPodInformer: network === 'loopback' ? dependencies.createPodInformer : undefined,
     podsAreProcesses: () => simulatedPlane === undefined && !hasPodNetworks(dependencies.nodes.get(nodeName)),
   });
@@ -197,7 +197,7 @@ interface PlaneDependencies {
 }
 
 function openDataPlane(world: World, config: KubeProxyConfig, dependencies: PlaneDependencies): ServicePlane {
-  const { telemetry, meetingAddress } = config;
+  const { telemetry, coordinationAddress } = config;
   const deniedPorts = new DeniedPorts({
     log: telemetry.log,
     findService: (key) => dependencies.services.get(key),
@@ -209,7 +209,7 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
   const dataPlane: ServicePlane = createDataPlane({
     world,
     telemetry,
-    meetingAddress,
+    coordinationAddress,
     hops: new HopRecorder({
       timers: world.timers,
       telemetry,
@@ -272,8 +272,8 @@ function localNodeInput(node: Node | undefined, config: KubeProxyConfig) {
   return {
     zone: topology?.zone,
     balancerSources: loadBalancerIps.length === 0 ? undefined : hostCidrs(loadBalancerIps),
-    ownHosts: isShared ? internalIps : undefined,
-    insideSources: [...(topology?.sources ?? []), ...(isShared ? [] : hostCidrs(internalIps))],
+    unsharedHosts: isShared ? internalIps : undefined,
+    localSources: [...(topology?.sources ?? []), ...(isShared ? [] : hostCidrs(internalIps))],
   };
 }
 

@@ -98,10 +98,10 @@ t.test('connections to pods of other nodes are checked only with checksOtherNode
 
 t.test('IPv6 packets between pods get the same rules', async (t) => {
   const dualStackPods = [createPod('db-0', 2), createPod('web-0', 3), createPod('web-1', 104)].map(
-    (member): Pod => {
-      const podIP = member.status?.podIP ?? '';
+    (pod): Pod => {
+      const podIP = pod.status?.podIP ?? '';
       return {
-        ...member,
+        ...pod,
         status: { podIP, podIPs: [{ ip: podIP }, { ip: podIP.replace('10.244.1.', 'fd00::') }] },
       };
     },

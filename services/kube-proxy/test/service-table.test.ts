@@ -38,7 +38,7 @@ function listenersOf(services: readonly Service[], slices: readonly EndpointSlic
     slices,
     nodeName: 'node-1',
     nodePortHosts: ['0.0.0.0'],
-    insideSources: ['10.244.1.0/24', '192.0.2.1/32'].flatMap((text) => parseCidr(text) ?? []),
+    localSources: ['10.244.1.0/24', '192.0.2.1/32'].flatMap((text) => parseCidr(text) ?? []),
   });
 }
 
@@ -196,7 +196,7 @@ t.test('the IPv6 rules match the IPv4 rules, apart from the addresses', async (t
       slices: [...slices, { ...ipv6Slice, addressType: 'IPv6' }],
       nodeName: 'node-1',
       nodePortHosts: [nodePortHost],
-      insideSources: insideSources.flatMap((text) => parseCidr(text) ?? []),
+      localSources: insideSources.flatMap((text) => parseCidr(text) ?? []),
     }).filter(({ host }) => host.includes(':') === nodeIp.includes(':'));
     const input = {
       nodeName: 'node-1',

@@ -77,7 +77,7 @@ let isDisconnected = false;
 // "near" names this side of the veth pair, where the proxy runs.
 const world = createRealWorld({ host: 'near' });
 const telemetry = silentTelemetry(world, 'kube-proxy', 'near');
-const mirror = new StallPropagator(world.timers, telemetry.log);
+const stallPropagator = new StallPropagator(world.timers, telemetry.log);
 // This fake fault partitions the connections to port 7003 during the outage.
 const link: Link = {
   delayMs: () => (isDisconnected ? Number.POSITIVE_INFINITY : 0),
@@ -93,7 +93,7 @@ const link: Link = {
 const proxy = new TcpProxy({
   world,
   telemetry,
-  mirror,
+  stallPropagator,
   openLink: (describe) => (describe().service.port === 7003 ? link : undefined),
 });
 const createListener = (host: string, port: number, backend: string) => ({
@@ -159,12 +159,12 @@ for (const [path, openConnection] of Object.entries(connectionPaths)) {
 }
 await sleep(1_500);
 isDisconnected = true;
-mirror.sync();
+stallPropagator.sync();
 runIpCommands(remoteHost.pid, 'link set eth0 down');
 const allObserved = Promise.all(observers.map((start) => start()));
 await sleep(outageMs);
 bringLinkUp(remoteHost.pid, 2);
 isDisconnected = false;
-mirror.sync();
+stallPropagator.sync();
 await Promise.race([allObserved, sleep(50_000)]);
 process.stdout.write(JSON.stringify(report), () => process.exit());

@@ -91,7 +91,7 @@ t.test('a node with both IP families serves NodePorts at addresses of both', asy
   const { tcp, internalIps } = nodeHosts({ network: 'loopback', nodeIp: '10.64.1.1', nodeIpv6: 'fd00:1::1' });
   const clusterIPs = ['10.96.0.9', 'fd00:96::9'];
   t.strictSame(
-    routesOf([createService({ clusterIPs })], onBothNodes, { nodePortHosts: tcp, ownHosts: internalIps }),
+    routesOf([createService({ clusterIPs })], onBothNodes, { nodePortHosts: tcp, unsharedHosts: internalIps }),
     [
       '10.96.0.9:80 1.1 1.2',
       '[fd00:96::9]:80 fd00::1',
@@ -105,7 +105,7 @@ t.test('a node with both IP families serves NodePorts at addresses of both', asy
 
 t.test('externalTrafficPolicy Local: external clients use only the endpoints on this node', async (t) => {
   const balancerService = createService(localPolicySpec, [{ ip: '10.97.0.1' }]);
-  const localPodInput = { insideSources: [requireCidr('10.244.1.0/24')] };
+  const localPodInput = { localSources: [requireCidr('10.244.1.0/24')] };
   const allRoutes = ['10.96.0.9:80 1.1 1.2', '0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'];
   t.strictSame(routesOf([balancerService], onBothNodes, localPodInput), [
     '10.96.0.9:80 1.1 1.2',
@@ -127,7 +127,7 @@ t.test('externalTrafficPolicy Local: external clients use only the endpoints on 
     allRoutes[2],
     'a client with the load balancer IP as its source uses all endpoints',
   );
-  const sharedNetworkInput = { ownHosts: ['127.32.0.1'], nodePortHosts: ['127.32.0.1', '127.0.0.1'] };
+  const sharedNetworkInput = { unsharedHosts: ['127.32.0.1'], nodePortHosts: ['127.32.0.1', '127.0.0.1'] };
   t.strictSame(
     routesOf([balancerService], onBothNodes, sharedNetworkInput),
     ['10.96.0.9:80 1.1 1.2', '127.32.0.1:30080 1.1', '127.0.0.1:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'],
@@ -146,7 +146,7 @@ t.test('internalTrafficPolicy Local affects only the ClusterIP', async (t) => {
 
 t.test('at an address that nodes share, the node of the client determines the endpoints', async (t) => {
   const sharedNetworkInput = {
-    ownHosts: ['127.32.0.1'],
+    unsharedHosts: ['127.32.0.1'],
     nodePortHosts: [],
     places: [
       { nodeName: 'node-1', sources: [requireCidr('127.64.1.0/24')] },

@@ -1,5 +1,5 @@
 import { requireOperator } from '@kubelab/component';
-import { type ImageFile, type ImageManager, isImageProblem } from '@kubelab/registry';
+import { type ImageFile, type ImageManager, isUserFixableImageError } from '@kubelab/registry';
 import { type Message, noBytes, WireError, type WireService, type WireStream } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 
@@ -57,7 +57,7 @@ async function respond(operation: () => Promise<object>): Promise<Message> {
   try {
     return { head: await operation(), payload: noBytes };
   } catch (error) {
-    throw isImageProblem(error) ? new WireError('failedPrecondition', error.message) : error;
+    throw isUserFixableImageError(error) ? new WireError('failedPrecondition', error.message) : error;
   }
 }
 

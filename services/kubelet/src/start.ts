@@ -46,7 +46,7 @@ import type { ContainerRuntime } from './runtime/cri.js';
 import type { NodeIpv6Config } from './runtime/dual-stack.js';
 import type { RegistrySettings } from './runtime/namespace/image/images.js';
 import type { PodNetwork } from './runtime/namespace/network/pod-network.js';
-import { type OpenRuntime, openRuntime } from './runtime/open.js';
+import { type OpenedRuntime, openRuntime } from './runtime/open.js';
 import type { NetworkMode } from './runtime/process/network.js';
 import type { DnsServers } from './runtime/process/pod-dns.js';
 import { readResolvConf } from './runtime/resolv-conf.js';
@@ -279,7 +279,7 @@ async function openNodeRuntime(
   world: World,
   config: KubeletConfig,
   machine: Machine,
-): Promise<OpenRuntime & { readonly faults: NodeFaults }> {
+): Promise<OpenedRuntime & { readonly faults: NodeFaults }> {
   const problem = await finishPowerOff(world, config);
   if (problem !== undefined) config.telemetry.log.warn({}, problem);
   const { runtime = 'process', serviceCidr = '', clusterDns = noClusterDns } = config;

@@ -21,7 +21,7 @@ export interface SchedulingFailure {
  */
 export class StatusWriter {
   readonly #dependencies: { readonly world: World; readonly log: Logger; readonly client: Client };
-  readonly #pendingWrites = new Map<string, { readonly pod: Pod; readonly mark: SchedulingFailure }>();
+  readonly #pendingWrites = new Map<string, { readonly pod: Pod; readonly failure: SchedulingFailure }>();
   /** The latest write in flight for each pod. */
   readonly #inFlightWrites = new Map<string, Promise<void>>();
   #activeWriters = 0;
@@ -48,8 +48,8 @@ export class StatusWriter {
       desiredNomination === (pod.status?.nominatedNodeName ?? '')
     )
       return;
-    const nominatedNode = failure.nominatedNode ?? this.#pendingWrites.get(keyOf(pod))?.mark.nominatedNode;
-    this.#pendingWrites.set(keyOf(pod), { pod, mark: { reason: failure.reason, message, nominatedNode } });
+    const nominatedNode = failure.nominatedNode ?? this.#pendingWrites.get(keyOf(pod))?.failure.nominatedNode;
+    this.#pendingWrites.set(keyOf(pod), { pod, failure: { reason: failure.reason, message, nominatedNode } });
     if (this.#activeWriters < concurrentWritesMax) void this.#runWriter();
   }
 
@@ -75,7 +75,7 @@ export class StatusWriter {
   async #runWriter(): Promise<void> {
     this.#activeWriters += 1;
     for (let [next] = this.#pendingWrites; next !== undefined; [next] = this.#pendingWrites) {
-      const [key, { pod, mark: failure }] = next;
+      const [key, { pod, failure: failure }] = next;
       this.#pendingWrites.delete(key);
       const write = Promise.resolve(this.#inFlightWrites.get(key)).then(() =>
         this.#writeFailure(pod, failure),

@@ -10,7 +10,7 @@ const makePodInfo = (...args: Parameters<typeof makePod>) => createPodInfo(makeP
 t.test('an assumed pod uses its resources until it is observed, forgotten or expired', async (t) => {
   const cache = new SchedulerCache();
   cache.putNode(node('a'));
-  const requestedMilliCpu = () => cache.node('a')?.milliCpu;
+  const requestedMilliCpu = () => cache.node('a')?.requestedMilliCpu;
   t.ok(cache.assume(makePodInfo('x', withRequests('1')), 'a'));
   t.notOk(cache.assume(makePodInfo('x', withRequests('1')), 'a'), 'a pod cannot be assumed twice');
   t.equal(requestedMilliCpu(), 1_000);
@@ -27,7 +27,7 @@ t.test('an assumed pod uses its resources until it is observed, forgotten or exp
 
   cache.assume(makePodInfo('x', withRequests('1')), 'a');
   cache.finishBinding(makePodInfo('x'), 0);
-  cache.putPod(makePodInfo('x', { on: 'a', ...withRequests('1') }), 'a');
+  cache.putPod(makePodInfo('x', { boundTo: 'a', ...withRequests('1') }), 'a');
   t.strictSame(cache.expire(1e9), [], 'an observed pod does not expire');
   cache.forget(makePodInfo('x'));
   t.equal(requestedMilliCpu(), 1_000, 'an observed pod is not forgotten');
@@ -46,7 +46,7 @@ t.test('a binding that fails late does not affect a later pod of the same name',
   cache.assume(recreatedPod, 'a');
   cache.forget(oldPod);
   cache.finishBinding(oldPod, 0);
-  t.equal(cache.node('a')?.milliCpu, 2_000);
+  t.equal(cache.node('a')?.requestedMilliCpu, 2_000);
   t.strictSame(cache.expire(1e9), []);
 });
 
@@ -54,15 +54,15 @@ t.test('a pod counts on its observed node, not on the assumed one', async (t) =>
   const cache = new SchedulerCache();
   for (const name of ['a', 'b']) cache.putNode(node(name));
   cache.assume(makePodInfo('x', withRequests('1')), 'a');
-  cache.putPod(makePodInfo('x', { on: 'b', ...withRequests('1') }), 'b');
-  t.strictSame([cache.node('a')?.milliCpu, cache.node('b')?.milliCpu], [0, 1_000]);
+  cache.putPod(makePodInfo('x', { boundTo: 'b', ...withRequests('1') }), 'b');
+  t.strictSame([cache.node('a')?.requestedMilliCpu, cache.node('b')?.requestedMilliCpu], [0, 1_000]);
 });
 
 t.test('pods that were seen before their node are counted once the node is added', async (t) => {
   const cache = new SchedulerCache();
-  cache.putPod(makePodInfo('x', { on: 'a', ...withRequests('1') }), 'a');
+  cache.putPod(makePodInfo('x', { boundTo: 'a', ...withRequests('1') }), 'a');
   cache.putNode(node('a'));
-  t.equal(cache.node('a')?.milliCpu, 1_000);
+  t.equal(cache.node('a')?.requestedMilliCpu, 1_000);
 });
 
 t.test('a snapshot copies only nodes that changed', async (t) => {
@@ -74,9 +74,9 @@ t.test('a snapshot copies only nodes that changed', async (t) => {
   const unchangedNode = snapshot.node('n1');
   cache.assume(makePodInfo('x', withRequests('1')), 'n0');
   cache.putNode(node('n2', { cpu: '8' }));
-  t.equal(snapshot.node('n0')?.milliCpu, 0, 'the snapshot does not change during a cycle');
+  t.equal(snapshot.node('n0')?.requestedMilliCpu, 0, 'the snapshot does not change during a cycle');
   t.equal(snapshot.update(cache), 2);
-  t.equal(snapshot.node('n0')?.milliCpu, 1_000);
+  t.equal(snapshot.node('n0')?.requestedMilliCpu, 1_000);
   t.equal(snapshot.node('n2')?.allocatable.milliCpu, 8_000);
   t.equal(snapshot.node('n1'), unchangedNode);
   cache.removeNode('n3');
@@ -126,7 +126,7 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
   putNodeInZone('a1', 'a');
   putNodeInZone('b1', 'b');
   t.strictSame(countPodsByZone(), { a: 0, b: 0 });
-  cache.putPod(makePodInfo('x', { on: 'a1' }), 'a1');
+  cache.putPod(makePodInfo('x', { boundTo: 'a1' }), 'a1');
   t.strictSame(countPodsByZone(), { a: 1, b: 0 });
   putNodeInZone('a1', 'c');
   t.strictSame(countPodsByZone(), { b: 0, c: 1 });
@@ -139,11 +139,11 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
 t.test('a snapshot caches the counts of the 256 most recently used queries', async (t) => {
   const snapshot = new Snapshot();
   const countsOfQuery = (index: number) => snapshot.countByDomain({ ...podsByZoneQuery, key: `query-${index}` });
-  const [oldPod, recreatedPod] = Array.from({ length: 256 }, (_, index) => countsOfQuery(index));
-  t.equal(countsOfQuery(0), oldPod);
+  const [firstCounts, recreatedPod] = Array.from({ length: 256 }, (_, index) => countsOfQuery(index));
+  t.equal(countsOfQuery(0), firstCounts);
   // The 257th query evicts query 1, which is the least recently used.
   countsOfQuery(256);
-  t.equal(countsOfQuery(0), oldPod);
+  t.equal(countsOfQuery(0), firstCounts);
   t.not(countsOfQuery(1), recreatedPod);
 });
 
@@ -175,7 +175,7 @@ t.test('DomainCounts finds the lowest pod count, optionally overriding one domai
   ] as const) {
     cache.putNode(node(name, { labels: { [zoneLabel]: zoneName } }));
     for (let index = 0; index < pods; index += 1)
-      cache.putPod(makePodInfo(`${name}${index}`, { on: name }), name);
+      cache.putPod(makePodInfo(`${name}${index}`, { boundTo: name }), name);
     counts.updateNode(name, cache.node(name));
   }
   t.equal(counts.minPods(), 1);
@@ -199,7 +199,7 @@ t.test(
       },
     };
     cache.putNode(node('a', { labels: { [zoneLabel]: 'a' } }));
-    for (const name of ['x', 'y']) cache.putPod(makePodInfo(name, { on: 'a', ...antiAffinity }), 'a');
+    for (const name of ['x', 'y']) cache.putPod(makePodInfo(name, { boundTo: 'a', ...antiAffinity }), 'a');
     snapshot.update(cache);
     const antiAffinityDomains = () =>
       [...snapshot.affinityTerms.byKind.requiredAnti.values()].map(({ podCountByDomain }) => [...podCountByDomain]);

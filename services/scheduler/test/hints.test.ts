@@ -85,7 +85,7 @@ const cases: [
   [
     'NodeName',
     'the node in spec.nodeName',
-    { on: 'a' },
+    { boundTo: 'a' },
     [nodeAdded({})],
     [{ kind: 'Node/Add', node: { after: node('b') } }],
   ],

@@ -4,7 +4,7 @@ import { type DeviceToleration, declaredFeaturesOf, newestVersion } from '@kubel
 import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
 import { nodeEvents } from '../src/queue/cluster-event.js';
-import { createCluster, listerOf, makePod, node, outcomeOf } from './support.js';
+import { createCluster, listerOf, makePod, node, chosenNodeOrMessage } from './support.js';
 import { makePv, makePvc, metadataFor, pinnedToNode, storageClasses } from './volume-objects.js';
 
 const nodes = [node('a'), node('b')];
@@ -18,10 +18,10 @@ t.test('a pod with a RestartAllContainers rule needs a node that declares the fe
   const upgradedNode = node('b');
   Object.assign(upgradedNode.status ?? {}, declaredFeaturesOf({ kubernetesVersion: newestVersion }));
   t.match(
-    outcomeOf(createCluster({ nodes }).schedule(incomingPod)),
+    chosenNodeOrMessage(createCluster({ nodes }).schedule(incomingPod)),
     "2 node(s) didn't match Pod's required features",
   );
-  t.equal(outcomeOf(createCluster({ nodes: [node('a'), upgradedNode] }).schedule(incomingPod)), 'b');
+  t.equal(chosenNodeOrMessage(createCluster({ nodes: [node('a'), upgradedNode] }).schedule(incomingPod)), 'b');
   t.has(nodeEvents(node('b'), upgradedNode), [{ kind: 'Node/UpdateDeclaredFeatures' }]);
 });
 
@@ -40,7 +40,7 @@ t.test('a tainted device is allocated only to a request that tolerates the taint
         { ...baseObject('hot'), spec: { deviceSelector: { device }, taint: { key: 'hot', effect } } },
       ]),
     };
-    return outcomeOf(
+    return chosenNodeOrMessage(
       createCluster({ nodes, listers }).schedule(
         makePod('p', { resourceClaims: [{ name: 'c', resourceClaimName: 'gpu' }] }),
       ),
@@ -58,9 +58,9 @@ t.test('the node with the most storage is preferred, from 1.37 on', async (t) =>
     makePv('large', { capacity: { storage: '9Gi' }, ...pinnedToNode('b') }),
   ]);
   const listers = { claims: listerOf([makePvc('data')]), volumes, storageClasses };
-  t.equal(outcomeOf(createCluster({ nodes, listers }).schedule(podWithPvc)), 'a');
+  t.equal(chosenNodeOrMessage(createCluster({ nodes, listers }).schedule(podWithPvc)), 'a');
   t.equal(
-    outcomeOf(createCluster({ nodes, listers, kubernetesVersion: newestVersion }).schedule(podWithPvc)),
+    chosenNodeOrMessage(createCluster({ nodes, listers, kubernetesVersion: newestVersion }).schedule(podWithPvc)),
     'b',
   );
 });
@@ -74,7 +74,7 @@ t.test('preventPodSchedulingIfMissing filters out nodes without the CSI driver',
     csiDrivers: listerOf([{ ...baseObject(name), spec: { preventPodSchedulingIfMissing: true } }]),
     csiNodes: listerOf([{ ...baseObject('b'), spec: { drivers: [{ name, nodeID: 'b' }] } }]),
   };
-  t.equal(outcomeOf(createCluster({ nodes, listers }).schedule(podWithPvc)), 'b');
+  t.equal(chosenNodeOrMessage(createCluster({ nodes, listers }).schedule(podWithPvc)), 'b');
 });
 
 t.test(

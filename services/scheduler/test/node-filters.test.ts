@@ -3,7 +3,7 @@
 
 import type { Node, Pod, Toleration } from '@kubelab/api';
 import t from 'tap';
-import { createCluster, makeContainer, makePod, node, outcomeOf, withRequests } from './support.js';
+import { createCluster, makeContainer, makePod, node, chosenNodeOrMessage, withRequests } from './support.js';
 
 interface FilterCase {
   readonly title: string;
@@ -40,9 +40,9 @@ const podWithHostPort = (
   hostPort: number,
   options: { hostIP?: string; protocol?: string; on?: string } = {},
 ) => {
-  const { on, ...port } = options;
+  const { on: boundTo, ...port } = options;
   return makePod(name, {
-    ...(on === undefined ? {} : { on }),
+    ...(boundTo === undefined ? {} : { boundTo }),
     containers: [makeContainer({}, { ports: [{ containerPort: 80, hostPort, ...port }] })],
   });
 };
@@ -85,21 +85,21 @@ const resourceCases: readonly FilterCase[] = [
     title: 'the requests of bound pods count',
     incomingPod: makePod('p', withRequests('2')),
     nodes: [node('a')],
-    boundPods: [makePod('x', { on: 'a', ...withRequests('2500m') })],
+    boundPods: [makePod('x', { boundTo: 'a', ...withRequests('2500m') })],
     expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'a pod without requests fits on a full node',
     incomingPod: makePod('p'),
     nodes: [node('a')],
-    boundPods: [makePod('x', { on: 'a', ...withRequests('4') })],
+    boundPods: [makePod('x', { boundTo: 'a', ...withRequests('4') })],
     expected: 'a',
   },
   {
     title: 'one pod too many',
     incomingPod: makePod('p'),
     nodes: [node('a', { pods: '1' })],
-    boundPods: [makePod('x', { on: 'a' })],
+    boundPods: [makePod('x', { boundTo: 'a' })],
     expected: noNodesMessage(1, '1 Too many pods'),
   },
   {
@@ -127,7 +127,7 @@ const resourceCases: readonly FilterCase[] = [
     title: 'an extended resource that is taken',
     incomingPod: makePod('p', withGpus('1')),
     nodes: [node('a', { extraResources: { 'example.com/gpu': '1' } })],
-    boundPods: [makePod('x', { on: 'a', ...withGpus('1') })],
+    boundPods: [makePod('x', { boundTo: 'a', ...withGpus('1') })],
     expected: noNodesMessage(1, '1 Insufficient example.com/gpu'),
   },
   {
@@ -218,13 +218,13 @@ const placementCases: readonly FilterCase[] = [
   },
   {
     title: 'the requested node',
-    incomingPod: makePod('p', { on: 'b' }),
+    incomingPod: makePod('p', { boundTo: 'b' }),
     nodes: [node('a'), node('b')],
     expected: 'b',
   },
   {
     title: 'a requested node that is not there',
-    incomingPod: makePod('p', { on: 'x' }),
+    incomingPod: makePod('p', { boundTo: 'x' }),
     nodes: [node('a')],
     expected: noNodesMessage(1, "1 node(s) didn't match the requested node name"),
   },
@@ -539,6 +539,6 @@ for (const { title, incomingPod, nodes, boundPods, expected, config } of [
       ...(boundPods === undefined ? {} : { pods: boundPods }),
       ...(config === undefined ? {} : { config }),
     };
-    t.equal(outcomeOf(createCluster(options).schedule(incomingPod)), expected);
+    t.equal(chosenNodeOrMessage(createCluster(options).schedule(incomingPod)), expected);
   });
 }

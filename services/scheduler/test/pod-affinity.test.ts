@@ -9,7 +9,7 @@ import {
   listerOf,
   makePod,
   node,
-  outcomeOf,
+  chosenNodeOrMessage,
   scoresOf,
   zoneLabel,
 } from './support.js';
@@ -31,8 +31,8 @@ const withAntiAffinity = (...requiredTerms: PodAffinityTerm[]) => ({
   affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: requiredTerms } },
 });
 const perHost = { topologyKey: 'kubernetes.io/hostname' };
-const dbPodOn = (on: string, overrides: Parameters<typeof makePod>[1] = {}) =>
-  makePod('db', { on, labels: { app: 'db' }, ...overrides });
+const dbPodOn = (boundTo: string, overrides: Parameters<typeof makePod>[1] = {}) =>
+  makePod('db', { boundTo, labels: { app: 'db' }, ...overrides });
 const noNodesMessage = (reason: string, count = 3) => `0/3 nodes are available: ${count} ${reason}.`;
 const affinityMismatch = noNodesMessage("node(s) didn't match pod affinity rules");
 const namespaces = listerOf<Namespace>(
@@ -115,7 +115,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
         labelSelector: { matchLabels: { tier: 'back' } },
       }),
     ),
-    pods: [dbPodOn('b1'), makePod('y', { on: 'a1', labels: { app: 'db', tier: 'back' } })],
+    pods: [dbPodOn('b1'), makePod('y', { boundTo: 'a1', labels: { app: 'db', tier: 'back' } })],
     expected: 'a2',
   },
   {
@@ -126,7 +126,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     }),
     pods: [
       dbPodOn('a1', { labels: { app: 'db', version: '1' } }),
-      makePod('new', { on: 'b1', labels: { app: 'db', version: '2' } }),
+      makePod('new', { boundTo: 'b1', labels: { app: 'db', version: '2' } }),
     ],
     expected: 'b1',
   },
@@ -138,7 +138,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     }),
     pods: [
       dbPodOn('a1', { labels: { app: 'db', tenant: 'x' } }),
-      makePod('new', { on: 'b1', labels: { app: 'db', tenant: 'y' } }),
+      makePod('new', { boundTo: 'b1', labels: { app: 'db', tenant: 'y' } }),
     ],
     expected: 'b1',
   },
@@ -151,13 +151,13 @@ const filterCases: readonly (Partial<ClusterOptions> & {
   {
     title: 'anti-affinity: avoids the hosts of matching pods',
     incomingPod: makePod('p', withAntiAffinity(termForApp('db', perHost))),
-    pods: [dbPodOn('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
+    pods: [dbPodOn('a1'), makePod('y', { boundTo: 'b1', labels: { app: 'db' } })],
     expected: 'a2',
   },
   {
     title: 'anti-affinity: unschedulable if every zone has a matching pod',
     incomingPod: makePod('p', withAntiAffinity(termForApp('db'))),
-    pods: [dbPodOn('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
+    pods: [dbPodOn('a1'), makePod('y', { boundTo: 'b1', labels: { app: 'db' } })],
     expected: noNodesMessage("node(s) didn't match pod anti-affinity rules"),
   },
   {
@@ -169,7 +169,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
   {
     title: 'anti-affinity: each term applies separately',
     incomingPod: makePod('p', withAntiAffinity(termForApp('db', perHost), termForApp('x', perHost))),
-    pods: [dbPodOn('a1'), makePod('y', { on: 'a2', labels: { app: 'x' } })],
+    pods: [dbPodOn('a1'), makePod('y', { boundTo: 'a2', labels: { app: 'x' } })],
     expected: 'b1',
   },
   {
@@ -183,7 +183,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     incomingPod: makePod('p', { labels: { app: 'web' } }),
     pods: [
       dbPodOn('a1', withAntiAffinity(termForApp('web'))),
-      makePod('y', { on: 'b1', ...withAntiAffinity(termForApp('web')) }),
+      makePod('y', { boundTo: 'b1', ...withAntiAffinity(termForApp('web')) }),
     ],
     expected: noNodesMessage("node(s) didn't satisfy existing pods anti-affinity rules"),
   },
@@ -216,7 +216,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
 
 for (const { title, incomingPod, expected, ...options } of filterCases) {
   t.test(title, async (t) =>
-    t.equal(outcomeOf(createCluster({ nodes, ...options }).schedule(incomingPod)), expected),
+    t.equal(chosenNodeOrMessage(createCluster({ nodes, ...options }).schedule(incomingPod)), expected),
   );
 }
 
@@ -251,8 +251,8 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
     incomingPod: makePod('p', preferredAffinity(5, 'db')),
     pods: [
       dbPodOn('a1'),
-      makePod('x', { on: 'a2', labels: { app: 'db' } }),
-      makePod('y', { on: 'b1', labels: { app: 'db' } }),
+      makePod('x', { boundTo: 'a2', labels: { app: 'db' } }),
+      makePod('y', { boundTo: 'b1', labels: { app: 'db' } }),
     ],
     expected: { a1: 100, a2: 100, b1: 0 },
   },

@@ -43,8 +43,8 @@ async function victimsOf(options: ClusterOptions, preemptor: Pod): Promise<strin
 
 t.test('only the pods that block the preemptor are preempted', async (t) => {
   const bystanders = [
-    makePod('idle', { on: 'a' }),
-    makePod('foreign', { on: 'a', namespace: 'other', ...webLabels }),
+    makePod('idle', { boundTo: 'a' }),
+    makePod('foreign', { boundTo: 'a', namespace: 'other', ...webLabels }),
   ];
   // Each row has a title, the options of the existing pod x, the options of the preemptor, and the expected
   // victims.
@@ -68,7 +68,7 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
   for (const [title, existingPod, preemptor, victims] of cases)
     t.equal(
       await victimsOf(
-        { nodes: nodesWithBCordoned, pods: [makePod('x', { on: 'a', ...existingPod }), ...bystanders] },
+        { nodes: nodesWithBCordoned, pods: [makePod('x', { boundTo: 'a', ...existingPod }), ...bystanders] },
         highPriorityPod(preemptor),
       ),
       victims,
@@ -92,8 +92,8 @@ t.test('the search stops with enough candidates, if one of them violates no disr
   const nodeNames = [...'abcd'];
   // Each node runs one pod of the same name. Priorities fall from a to d, so the last node that is searched
   // has the best victim.
-  const pods = nodeNames.map((on, index) =>
-    makePod(on, { on, priority: 9 - index, labels: { on }, ...wholeNodeRequests }),
+  const pods = nodeNames.map((boundTo, index) =>
+    makePod(boundTo, { boundTo, priority: 9 - index, labels: { on: boundTo }, ...wholeNodeRequests }),
   );
   const budgetFor = (matchLabels: Record<string, string>, namespace = 'default') => [
     {
@@ -133,7 +133,7 @@ t.test('a nominated pod preempts again unless a victim is terminating on its usa
     [{}, {}, ''],
     [{ deleting: false }, {}, 'y'],
     [{ priority: 100 }, {}, 'y'],
-    [{ on: 'b' }, {}, 'y'],
+    [{ boundTo: 'b' }, {}, 'y'],
     [{}, { status: 'False' }, 'y'],
     [{}, { reason: 'EvictionByEvictionAPI' }, 'y'],
   ];
@@ -142,13 +142,13 @@ t.test('a nominated pod preempts again unless a victim is terminating on its usa
       { type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler', ...conditionOverrides },
     ];
     const pods = [
-      { ...makePod('x', { on: 'a', deleting: true, ...options }), status: { conditions } },
-      makePod('y', { on: 'a', ...wholeNodeRequests }),
+      { ...makePod('x', { boundTo: 'a', deleting: true, ...options }), status: { conditions } },
+      makePod('y', { boundTo: 'a', ...wholeNodeRequests }),
     ];
     t.equal(
       await victimsOf(
         { nodes: nodesWithBCordoned, pods },
-        { ...highPriorityPod(), status: { nominatedNodeName: options.on ?? 'a' } },
+        { ...highPriorityPod(), status: { nominatedNodeName: options.boundTo ?? 'a' } },
       ),
       victims,
     );
@@ -163,7 +163,7 @@ t.test('preemption gates the preemptor during deletions and clears lower-priorit
   ] as const) {
     const { schedule, handle, nominator, profile } = createCluster({
       nodes: nodesWithBCordoned,
-      pods: [makePod('x', { on: 'a', ...wholeNodeRequests })],
+      pods: [makePod('x', { boundTo: 'a', ...wholeNodeRequests })],
     });
     const calls: string[] = [];
     for (const name of ['activate', 'retry'] as const) handle[name] = () => calls.push(name);
@@ -183,7 +183,7 @@ t.test('preemption gates the preemptor during deletions and clears lower-priorit
 t.test('victims are chosen by priority first, then by age', async (t) => {
   const pods = [1, 2].map((priority) =>
     makePod(`p${priority}`, {
-      on: 'a',
+      boundTo: 'a',
       priority,
       startTime: `2026-01-0${priority}T00:00:00Z`,
       ...withRequests('2'),

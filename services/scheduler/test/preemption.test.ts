@@ -7,8 +7,8 @@ import { type ClusterOptions, createCluster, listerOf, makePod, node, withReques
 
 const highPriorityPod = (overrides: Parameters<typeof makePod>[1] = {}) =>
   makePod('high', { priority: 100, ...withRequests('3'), ...overrides });
-const lowPriorityPod = (name: string, on: string, overrides: Parameters<typeof makePod>[1] = {}) =>
-  makePod(name, { on, priority: 0, ...withRequests('2'), ...overrides });
+const lowPriorityPod = (name: string, boundTo: string, overrides: Parameters<typeof makePod>[1] = {}) =>
+  makePod(name, { boundTo, priority: 0, ...withRequests('2'), ...overrides });
 const makeBudget = (
   app: string,
   disruptionsAllowed: number,
@@ -201,7 +201,7 @@ const cases: readonly Case[] = [
     title: 'a pod is preempted to free its host port',
     nodes: [nodeA],
     pods: [
-      makePod('x', { on: 'a', containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }] }),
+      makePod('x', { boundTo: 'a', containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }] }),
     ],
     preemptor: makePod('high', {
       priority: 1,
@@ -215,7 +215,7 @@ const cases: readonly Case[] = [
     nodes: [nodeA],
     pods: [
       makePod('x', {
-        on: 'a',
+        boundTo: 'a',
         affinity: {
           podAntiAffinity: {
             requiredDuringSchedulingIgnoredDuringExecution: [
@@ -232,7 +232,7 @@ const cases: readonly Case[] = [
   {
     title: 'a pod is preempted to satisfy a topology spread constraint',
     nodes: [nodeA, node('b', { unschedulable: true })],
-    pods: [makePod('x', { on: 'a', labels: { app: 's' } })],
+    pods: [makePod('x', { boundTo: 'a', labels: { app: 's' } })],
     preemptor: makePod('high', {
       priority: 1,
       labels: { app: 's' },
@@ -327,7 +327,7 @@ t.test('simulating preemption leaves the topology spread counts unchanged', asyn
   };
   const { schedule } = createCluster({
     nodes: [nodeA, node('b', { unschedulable: true })],
-    pods: [makePod('x', { on: 'a', labels: { app: 's' } })],
+    pods: [makePod('x', { boundTo: 'a', labels: { app: 's' } })],
   });
   // This cycle simulates the removal of pod x. The next cycle must still count x.
   schedule(makePod('high', { priority: 1, ...spreadOptions }));

@@ -40,7 +40,7 @@ function setUp(extraPlugins: readonly Plugin[] = []) {
   return { queue, addPod, rejectNext, advanceTo, gatedKeys };
 }
 
-const podDeleted: ClusterEvent = { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a' }) } };
+const podDeleted: ClusterEvent = { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { boundTo: 'a' }) } };
 const nodeAdded = (...args: Parameters<typeof node>): ClusterEvent => ({
   kind: 'Node/Add',
   node: { after: node(...args) },
@@ -211,7 +211,7 @@ const webSpread = {
     },
   ],
 };
-const webPod = (namespace = 'default') => makePod('w', { on: 'a', labels: { app: 'web' }, namespace });
+const webPod = (namespace = 'default') => makePod('w', { boundTo: 'a', labels: { app: 'web' }, namespace });
 const withTaint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
 
 const hintCases: readonly {
@@ -343,7 +343,7 @@ const hintCases: readonly {
   {
     plugin: 'InterPodAffinity',
     pendingPod: webPod(),
-    event: { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a', ...webAntiAffinity }) } },
+    event: { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { boundTo: 'a', ...webAntiAffinity }) } },
     title: 'a pod with anti-affinity to the waiting pod is deleted',
     requeues: true,
   },
@@ -382,7 +382,7 @@ const hintCases: readonly {
       kind: 'AssignedPod/Delete',
       pod: {
         before: makePod('x', {
-          on: 'a',
+          boundTo: 'a',
           containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }],
         }),
       },

@@ -40,7 +40,7 @@ t.test(
       ['the resize is deferred', makeResizingPod('300m', '100m', 'Deferred'), 300],
       ['the resize is infeasible', makeResizingPod('300', '100m', 'Infeasible'), 100],
     ];
-    for (const [name, resizingPod, milliCpu] of cases)
-      t.equal(podRequests(resizingPod, { withDefaults: false }).milliCpu, milliCpu, name);
+    for (const [name, resizingPod, expectedMilliCpu] of cases)
+      t.equal(podRequests(resizingPod, { withDefaults: false }).milliCpu, expectedMilliCpu, name);
   },
 );

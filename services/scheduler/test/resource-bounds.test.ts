@@ -17,8 +17,8 @@ import {
 const fitPlugin = 'NodeResourcesFit';
 const resourceNames = ['cpu', 'memory', 'ephemeral-storage', 'a.io/gpu'];
 const tenOfEach = { extraResources: Object.fromEntries(resourceNames.map((name) => [name, '10'])) };
-const podWithRequests = (requests: Record<string, string>, on?: string) =>
-  makePod(on ?? 'p', { on, containers: [makeContainer(requests)] });
+const podWithRequests = (requests: Record<string, string>, boundTo?: string) =>
+  makePod(boundTo ?? 'p', { boundTo, containers: [makeContainer(requests)] });
 
 /**
  * Runs the NodeResourcesFit filter on a node with 10 of each resource, where one bound pod already requests

@@ -5,7 +5,7 @@ import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { schedulePod } from '../src/framework/schedule-pod.js';
 import { HintTable } from '../src/queue/hint-table.js';
-import { createCluster, joinedFeasibleNodeNames, listerOf, makePod, node, outcomeOf } from './support.js';
+import { createCluster, joinedFeasibleNodeNames, listerOf, makePod, node, chosenNodeOrMessage } from './support.js';
 import { metadataFor, pinnedToNode } from './volume-objects.js';
 
 const baseObject = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
@@ -102,7 +102,7 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
     [podWithGeneratedClaim('foreign'), /pod is not owner/, false],
     [podWithGeneratedClaim('loose'), /pod is not owner/, false],
   ] as const) {
-    t.match(outcomeOf(schedule(incomingPod)), expected);
+    t.match(chosenNodeOrMessage(schedule(incomingPod)), expected);
     t.equal(plugin?.preEnqueue?.(createPodInfo(incomingPod)) === undefined, isQueued);
   }
 });
@@ -111,7 +111,7 @@ t.test('a reserved device is unavailable to other pods until its binding fails',
   const testCluster = clusterWithClaims(makeClaim('x'), makeClaim('y'));
   const { bind, unreserve } = testCluster.reserve(podWithClaims('x'));
   t.equal(joinedFeasibleNodeNames(testCluster, podWithClaims('y')), '');
-  t.match(outcomeOf(testCluster.schedule(podWithClaims('x'))), /in the process of being allocated/);
+  t.match(chosenNodeOrMessage(testCluster.schedule(podWithClaims('x'))), /in the process of being allocated/);
   testCluster.handle.actions.reserveClaim = () => Promise.reject(statusErrors.badRequest('no'));
   t.match(await bind(), { code: 'error', reasons: ['no'] });
   unreserve();

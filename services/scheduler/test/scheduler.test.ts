@@ -29,7 +29,7 @@ async function setUp(
     journal: {
       ...journal,
       isEnabled: true,
-      addLazy: (_lane, line) => journalEntries.push(JSON.parse(line())),
+      addLazy: (_category, line) => journalEntries.push(JSON.parse(line())),
     },
     world,
     log,
@@ -156,7 +156,7 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
 t.test('a deleted pod frees its resources', async (t) => {
   const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
-  putPod(makePod('x', { on: 'a', ...withRequests('4') }));
+  putPod(makePod('x', { boundTo: 'a', ...withRequests('4') }));
   putPod(makePod('p', withRequests('4')));
   await advanceTime(500);
   t.equal(nodeOf('p'), undefined);
@@ -168,7 +168,7 @@ t.test('a deleted pod frees its resources', async (t) => {
 t.test('a terminated pod frees its resources', async (t) => {
   const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
-  const jobPod = makePod('x', { on: 'a', ...withRequests('4') });
+  const jobPod = makePod('x', { boundTo: 'a', ...withRequests('4') });
   putPod(jobPod);
   putPod(makePod('p', withRequests('4')));
   await advanceTime(500);
@@ -192,7 +192,7 @@ t.test('scheduling gates delay a pod; without them it is scheduled', async (t) =
 t.test('preemption: victims are marked, deleted and get an Event; the pod gets its node', async (t) => {
   const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
-  putPod(makePod('low', { on: 'a', priority: 0, ...withRequests('4') }));
+  putPod(makePod('low', { boundTo: 'a', priority: 0, ...withRequests('4') }));
   await advanceTime(100);
   putPod(makePod('high', { priority: 10, ...withRequests('4') }));
   await advanceTime(50);
@@ -207,7 +207,7 @@ t.test('preemption: victims are marked, deleted and get an Event; the pod gets i
 t.test('a preemption that failed is repeated after a backoff', async (t) => {
   const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
-  putPod(makePod('low', { on: 'a', ...withRequests('4') }));
+  putPod(makePod('low', { boundTo: 'a', ...withRequests('4') }));
   await advanceTime(100);
   api.injectError = (method) => (method === 'DELETE' ? 500 : undefined);
   putPod(makePod('high', { priority: 10, ...withRequests('4') }));
@@ -262,7 +262,7 @@ t.test('profiles: each schedules its own pods with its own plugins', async (t) =
     plugins: { score: { disabled: [{ name: '*' }], enabled: [{ name: NodeResourcesFit }] } }`;
   const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t, config);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
-  putPod(makePod('x', { on: 'a', ...withRequests('1') }));
+  putPod(makePod('x', { boundTo: 'a', ...withRequests('1') }));
   putPod(makePod('spread', withRequests('1')));
   await advanceTime(500);
   t.equal(nodeOf('spread'), 'b');
@@ -336,7 +336,7 @@ t.test('a decision that an older release stored in a pod annotation is still ret
     node: 'a',
     refused: [],
   });
-  const legacyPod = makePod('p', { on: 'a' });
+  const legacyPod = makePod('p', { boundTo: 'a' });
   putPod({
     ...legacyPod,
     metadata: { ...legacyPod.metadata, annotations: { [decisionAnnotation]: annotationText } },

@@ -29,7 +29,7 @@ apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: NodeResourcesFit, args: { scoringStrategy: ${text} } }] }]`;
 const twoNodes = [node('a'), node('b')];
-const podUsingHalfOfA = makePod('x', { on: 'a', ...withRequests('2', '4Gi') });
+const podUsingHalfOfA = makePod('x', { boundTo: 'a', ...withRequests('2', '4Gi') });
 const preferredTerm = (weight: number, key: string) => ({
   weight,
   preference: { matchExpressions: [{ key, operator: 'Exists' }] },
@@ -146,7 +146,7 @@ const cases: readonly Case[] = [
     plugin: balancePlugin,
     incomingPod: makePod('p', withRequests('1', '4Gi')),
     nodes: twoNodes,
-    pods: [makePod('x', { on: 'a', ...withRequests('1') })],
+    pods: [makePod('x', { boundTo: 'a', ...withRequests('1') })],
     expected: { a: 100, b: 87 },
   },
   {

@@ -19,7 +19,7 @@ t.test('pods that differ only in their node inclusion policies do not share cach
   const taints = [{ key: 'k', effect: 'NoSchedule' }];
   const testCluster = createCluster({
     nodes: [node('a', { labels: { [zoneLabel]: 'a' } }), node('b', { labels: { [zoneLabel]: 'b' }, taints })],
-    pods: [makePod('x', { on: 'a', labels: { app: 'web' } })],
+    pods: [makePod('x', { boundTo: 'a', labels: { app: 'web' } })],
   });
   const [nodeSelector, honorsTaints] = [{ [zoneLabel]: 'a' }, withZoneSpread({ nodeTaintsPolicy: 'Honor' })];
   const cases: [PodOptions, string][] = [
@@ -39,7 +39,7 @@ t.test("default constraints count the pods that match the pod's Services and its
   const [appLabel, tierLabel] = [{ app: 'web' }, { tier: 'front' }];
   // Zone a has more pods with both labels, and zone b has more with either of them.
   const pods = [{ ...appLabel, ...tierLabel }, appLabel, appLabel, tierLabel, tierLabel].map(
-    (labels, index) => makePod(`x${index}`, { labels, on: index === 0 ? 'a' : 'b' }),
+    (labels, index) => makePod(`x${index}`, { labels, boundTo: index === 0 ? 'a' : 'b' }),
   );
   const listerWith = <Spec>(kind: string, spec: Spec) =>
     listerOf([{ apiVersion: 'v1', kind, metadata: metadataFor('web'), spec }]);
@@ -66,7 +66,7 @@ t.test("default constraints count the pods that match the pod's Services and its
 });
 
 t.test('a nominated pod in the emptiest zone also raises the global minimum used for the skew', async (t) => {
-  const testCluster = createCluster({ nodes, pods: [makePod('x', { on: 'b', ...withZoneSpread() })] });
+  const testCluster = createCluster({ nodes, pods: [makePod('x', { boundTo: 'b', ...withZoneSpread() })] });
   testCluster.nominator.set(createPodInfo(makePod('first', withZoneSpread())), 'a');
   t.equal(joinedFeasibleNodeNames(testCluster, makePod('p', withZoneSpread())), 'a');
   testCluster.nominator.set(createPodInfo(makePod('second', withZoneSpread())), 'a');

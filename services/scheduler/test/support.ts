@@ -57,14 +57,14 @@ export interface PodOptions extends Spec {
   readonly labels?: Record<string, string>;
   readonly namespace?: string;
   /** The node to which the pod is bound. */
-  readonly on?: string;
+  readonly boundTo?: string;
   readonly startTime?: string;
   readonly owner?: { kind: string; name: string };
   readonly deleting?: boolean;
 }
 
 export function makePod(name: string, options: PodOptions = {}): Pod {
-  const { labels = {}, namespace = 'default', on, startTime, owner, deleting, ...spec } = options;
+  const { labels = {}, namespace = 'default', boundTo, startTime, owner, deleting, ...spec } = options;
   const ownerReferences =
     owner === undefined
       ? {}
@@ -85,7 +85,7 @@ export function makePod(name: string, options: PodOptions = {}): Pod {
     spec: {
       containers: [makeContainer()],
       schedulerName: 'default-scheduler',
-      ...(on === undefined ? {} : { nodeName: on }),
+      ...(boundTo === undefined ? {} : { nodeName: boundTo }),
       ...spec,
     },
     status: { phase: 'Pending', ...(startTime === undefined ? {} : { startTime }) },
@@ -210,7 +210,7 @@ export function createCluster(shape: ClusterOptions): TestCluster {
 /**
  * Returns the chosen node's name, or the failure message without the suffix that postFilter plugins append.
  */
-export function outcomeOf(decision: Decision): string {
+export function chosenNodeOrMessage(decision: Decision): string {
   if (decision.kind === 'fits') return decision.node.name;
   return decision.message.replace(/(?<=\.) (not found|([a-z ]+, )?preemption: .*)$/, '');
 }

@@ -9,7 +9,7 @@ import {
   listerOf,
   makePod,
   node,
-  outcomeOf,
+  chosenNodeOrMessage,
   scoresOf,
   zoneLabel,
 } from './support.js';
@@ -30,12 +30,12 @@ const podWithSpread = (...topologySpreadConstraints: TopologySpreadConstraint[])
   makePod('p', { labels: { app: 'a' }, topologySpreadConstraints });
 let podCount = 0;
 const boundPod = (
-  on: string,
+  boundTo: string,
   labels: Record<string, string> = { app: 'a' },
   overrides: Parameters<typeof makePod>[1] = {},
 ) => {
   podCount += 1;
-  return makePod(`x${podCount}`, { on, labels, ...overrides });
+  return makePod(`x${podCount}`, { boundTo, labels, ...overrides });
 };
 const skewMessage = (count: number, nodeCount = 3) =>
   `0/${nodeCount} nodes are available: ${count} node(s) didn't match pod topology spread constraints.`;
@@ -203,7 +203,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
 
 for (const { title, incomingPod, expected, ...options } of filterCases) {
   t.test(title, async (t) =>
-    t.equal(outcomeOf(createCluster({ nodes, ...options }).schedule(incomingPod)), expected),
+    t.equal(chosenNodeOrMessage(createCluster({ nodes, ...options }).schedule(incomingPod)), expected),
   );
 }
 

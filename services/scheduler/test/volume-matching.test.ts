@@ -4,7 +4,7 @@
 
 import type { CSIStorageCapacity, PersistentVolume, Volume } from '@kubelab/api';
 import t from 'tap';
-import { createCluster, joinedFeasibleNodeNames, listerOf, makePod, node, outcomeOf, zoneLabel } from './support.js';
+import { createCluster, joinedFeasibleNodeNames, listerOf, makePod, node, chosenNodeOrMessage, zoneLabel } from './support.js';
 import {
   boundPodWithPvcs,
   boundPvc,
@@ -86,10 +86,10 @@ t.test('a PVC that names a volume counts as bound only once the binding is marke
     volumes: listerOf([makePv('v', { storageClassName: 'x', ...pinnedToNode('b') })]),
   };
   const { schedule } = createCluster({ nodes, listers });
-  t.equal(outcomeOf(schedule(podWithPvcs('done'))), 'b');
-  t.match(outcomeOf(schedule(podWithPvcs('late', 'begun'))), /unbound immediate/);
+  t.equal(chosenNodeOrMessage(schedule(podWithPvcs('done'))), 'b');
+  t.match(chosenNodeOrMessage(schedule(podWithPvcs('late', 'begun'))), /unbound immediate/);
   t.match(
-    outcomeOf(schedule(podWithPvcs('late', 'done'))),
+    chosenNodeOrMessage(schedule(podWithPvcs('late', 'done'))),
     /1 node.* node affinity, 2 node.* find available/,
   );
 });
@@ -187,7 +187,7 @@ t.test('pods on a node share a disk only if both are read-only, and never share 
   for (const [makeDisk, nodesIfBothReadOnly] of diskKinds) {
     const pods = [
       boundPodWithPvcs('idle', 'a'),
-      makePod('x', { on: 'a', volumes: [makeDisk('read', true), makeDisk('written', false)] }),
+      makePod('x', { boundTo: 'a', volumes: [makeDisk('read', true), makeDisk('written', false)] }),
     ];
     const podDisks = [
       makeDisk('read', true),

@@ -6,7 +6,7 @@ import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod } from '@kub
 import t from 'tap';
 import type { Handle } from '../src/framework/contract.js';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { type ClusterOptions, createCluster, listerOf, makePod, outcomeOf, zoneLabel } from './support.js';
+import { type ClusterOptions, createCluster, listerOf, makePod, chosenNodeOrMessage, zoneLabel } from './support.js';
 import {
   boundPodWithPvcs,
   boundPvc,
@@ -215,7 +215,7 @@ const cases: readonly Case[] = [
   {
     title: 'a disk that cannot be shared',
     incomingPod: makePod('p', { volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd' } }] }),
-    pods: [makePod('x', { on: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd' } }] })],
+    pods: [makePod('x', { boundTo: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd' } }] })],
     expected: 'b',
   },
   {
@@ -225,7 +225,7 @@ const cases: readonly Case[] = [
     }),
     nodes: nodes.slice(0, 1),
     pods: [
-      makePod('x', { on: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
+      makePod('x', { boundTo: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
     ],
     expected: 'a',
   },
@@ -276,7 +276,7 @@ for (const { title, incomingPod, expected, claims = [], volumes = [], csiNodes =
       ...options,
       listers: makeListers({ claims, volumes, csiNodes }),
     });
-    t.equal(outcomeOf(testCluster.schedule(incomingPod)), expected);
+    t.equal(chosenNodeOrMessage(testCluster.schedule(incomingPod)), expected);
   });
 }
 
@@ -290,9 +290,9 @@ t.test('a volume that is reserved for one pod is not used for the next one', asy
   const nodeInfo = testCluster.snapshot.node('b') ?? testCluster.cache.node('b');
   if (nodeInfo === undefined) throw new Error('no node b');
   t.equal(plugin?.reserve?.(info, nodeInfo), undefined);
-  t.match(outcomeOf(testCluster.schedule(podWithPvcs('y'))), /didn't find available persistent volumes/);
+  t.match(chosenNodeOrMessage(testCluster.schedule(podWithPvcs('y'))), /didn't find available persistent volumes/);
   plugin?.unreserve?.(info, 'b');
-  t.equal(outcomeOf(testCluster.schedule(podWithPvcs('y'))), 'b');
+  t.equal(chosenNodeOrMessage(testCluster.schedule(podWithPvcs('y'))), 'b');
 });
 
 t.test('preBind selects the node for provisioning, and succeeds once the PVC is bound', async (t) => {

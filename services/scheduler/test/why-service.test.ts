@@ -30,7 +30,7 @@ const createService = (isLeader: boolean) =>
     isLeader,
     synced: true,
     decisions: (podKey) => [makeDecision(podKey)],
-    findPod: (podKey) => (podKey === 'default/p' ? makePod('p', { on: 'a' }) : undefined),
+    findPod: (podKey) => (podKey === 'default/p' ? makePod('p', { boundTo: 'a' }) : undefined),
     whatIf: ({ metadata, spec }) => {
       whatIfCalls.push(`${metadata.name} by ${spec?.schedulerName ?? 'nobody'}`);
       return makeDecision(metadata.name);

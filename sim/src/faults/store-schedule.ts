@@ -34,7 +34,7 @@ export interface LeaderCrash {
   readonly downMs: number;
 }
 
-export const initialMembers = 3;
+export const initialMemberCount = 3;
 const leaderCrashesMax = 14;
 
 /** `both` is repeated to make two-way partitions more likely. */
@@ -46,7 +46,7 @@ const directions = ['both', 'both', 'both', 'in', 'out'] as const;
  */
 function weightedFaults(random: Random): (readonly [weight: number, draw: () => TargetedFault])[] {
   const randomUpTo = (max: number) => random.next() * max;
-  const randomMember = () => random.int(initialMembers);
+  const randomMember = () => random.int(initialMemberCount);
   const drawDurationMs = () => 50 + randomUpTo(1_200);
   const drawDirection = () => directions[random.int(directions.length)] ?? 'both';
   const drawCrash = () => ({

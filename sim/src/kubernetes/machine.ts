@@ -38,7 +38,7 @@ export class Machine extends HollowRuntime {
 
   startKubelet(world: World, config: ComponentConfig): Promise<RunningComponent> {
     this.#kubeletWorld = world;
-    const machine = {
+    const nodeConfig = {
       ...this.#addresses,
       nodeName: this.#name,
       capacity,
@@ -50,7 +50,7 @@ export class Machine extends HollowRuntime {
     };
     // Kubelet Events are disabled for speed: no check reads them, and they would be a sixth of all writes.
     const settings = { apiservers, containerRestartBackoffMs: 10_000, withEvents: false };
-    return startSimulatedKubelet(machine, world, { ...config, ...settings });
+    return startSimulatedKubelet(nodeConfig, world, { ...config, ...settings });
   }
 
   /** Kills and removes all running containers. */

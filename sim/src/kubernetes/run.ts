@@ -98,7 +98,7 @@ class ClusterRun {
       settings: this.#settings,
       startControllerManager: startControllers,
       withLogs: options.withLogs === true,
-      note: (line) => this.#note(line),
+      note: (line) => this.#addToTimeline(line),
       recorder: this.#recorder,
       fail: (property, message) => this.#fail(new Violation(property, message)),
     });
@@ -116,7 +116,7 @@ class ClusterRun {
     );
   }
 
-  #note(line: string): void {
+  #addToTimeline(line: string): void {
     this.#recorder?.recordNote(line);
     this.#timeline.push(`${(this.#simulation.nowMs / 1000).toFixed(3).padStart(9)} s  ${line}`);
   }
@@ -124,11 +124,11 @@ class ClusterRun {
   #fail(violation: Violation): void {
     if (this.#violation !== undefined) return;
     this.#violation = violation;
-    this.#note(`VIOLATION ${violation.message}`);
+    this.#addToTimeline(`VIOLATION ${violation.message}`);
   }
 
   async run(): Promise<ClusterRunResult> {
-    this.#note(describeClusterSettings(this.#settings));
+    this.#addToTimeline(describeClusterSettings(this.#settings));
     await this.#runPhases();
     const { seed } = this.#options;
     const { eventCount, nowMs } = this.#simulation;
@@ -167,7 +167,7 @@ class ClusterRun {
     void this.#etcdMirror.watchStore(observer.world, observer.store);
     if (!(await this.#runUntil(readyTimeoutMs, () => cluster.isReady())))
       return this.#failTimedOut('ready', readyTimeoutMs, [`not ready: ${cluster.describeUnready()}`]);
-    const user = new SimulatedUser({ ...cluster.adminClient('person'), note: (line) => this.#note(line) });
+    const user = new SimulatedUser({ ...cluster.adminClient('person'), note: (line) => this.#addToTimeline(line) });
     this.#watchers = watcherHosts.map(
       (host) => new Watcher(cluster.adminClient(host), (violation) => this.#fail(violation)),
     );
@@ -175,14 +175,14 @@ class ClusterRun {
     // The property `calm` requires the cluster to converge before any fault is injected.
     if (!(await this.#runUntil(setupTimeoutMs, () => this.#convergenceProblems().length === 0)))
       return this.#failTimedOut('calm', setupTimeoutMs, this.#convergenceProblems());
-    this.#note('the cluster is at rest; faults begin');
+    this.#addToTimeline('the cluster is at rest; faults begin');
     const injector = new FaultInjector({
       simulation,
       recorder: this.#recorder,
       hosts: () => [...cluster.hosts(), ...watcherHosts],
       crash: (name, wholeNode) => cluster.crash(name, wholeNode),
       restart: (name) => cluster.restart(name),
-      note: (text) => this.#note(text),
+      note: (text) => this.#addToTimeline(text),
     });
     for (const { id, atMs, faults } of this.#faults)
       simulation.schedule(atMs, () => injector.startFaults(id, faults));
@@ -197,7 +197,7 @@ class ClusterRun {
     const hasConverged = () => user.pendingActions === 0 && this.#convergenceProblems().length === 0;
     if (!(await this.#runUntil(convergeTimeoutMs, hasConverged)))
       return this.#failTimedOut('convergence', convergeTimeoutMs, this.#convergenceProblems());
-    this.#note('the cluster is at rest again');
+    this.#addToTimeline('the cluster is at rest again');
     const writesByKey = new Map<string, number>();
     this.#etcdMirror.onChange(({ key, object, old }) => {
       const kind = (object ?? old)?.kind ?? '';

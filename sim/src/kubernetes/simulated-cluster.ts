@@ -67,7 +67,7 @@ export class SimulatedCluster {
     const { settings, withLogs, withHistory } = options;
     // The two settings with the value 0 are placeholders. Only the etcd-only simulation reads them.
     this.etcd = new SimulatedEtcdCluster(simulation, {
-      settings: { ...settings.store, faultEveryMsMax: 0, lastCrash: 0 },
+      settings: { ...settings.store, faultEveryMsMax: 0, finalCrashFraction: 0 },
       withLogs,
       withHistory,
       members: settings.members,

@@ -114,14 +114,14 @@ export function describeAction({ kind }: Action): string {
 export class SimulatedUser {
   readonly #world: World;
   readonly #client: Client;
-  readonly #note: (line: string) => void;
+  readonly #addToTimeline: (line: string) => void;
   /** Number of unfinished actions. */
   pendingActions = 0;
 
   constructor(dependencies: { world: World; client: Client; note: (line: string) => void }) {
     this.#world = dependencies.world;
     this.#client = dependencies.client;
-    this.#note = dependencies.note;
+    this.#addToTimeline = dependencies.note;
   }
 
   async createInitialObjects(): Promise<void> {
@@ -129,7 +129,7 @@ export class SimulatedUser {
   }
 
   startAction(action: Action): void {
-    this.#note(`(${action.id}) ${describeAction(action)}`);
+    this.#addToTimeline(`(${action.id}) ${describeAction(action)}`);
     this.pendingActions += 1;
     this.#perform(action).then(
       () => {
@@ -138,7 +138,7 @@ export class SimulatedUser {
       (error: unknown) => {
         this.pendingActions -= 1;
         if (!(error instanceof ApiError)) throw error;
-        this.#note(`(${action.id}) was given up: ${error.message}`);
+        this.#addToTimeline(`(${action.id}) was given up: ${error.message}`);
       },
     );
   }

@@ -1,7 +1,7 @@
 import {
   type ClusterLayout,
   type Instance,
-  machineOf,
+  hostNodeOf,
   portOf,
   type Settings,
   type Topology,
@@ -44,13 +44,13 @@ export function fixedIp(networkPrefix: string, instance: Instance): string {
   // address.
   const { ipLastByte } = instance.description.container;
   return ipLastByte === 'machine'
-    ? machineIp(networkPrefix, machineOf(instance) ?? 0)
+    ? machineIp(networkPrefix, hostNodeOf(instance) ?? 0)
     : `${networkPrefix}.${ipLastByte + instance.index}`;
 }
 
 /** Returns the address at which other containers reach a port. Its host is the name of a Docker service. */
 export function containerAddress(instance: Instance, port: string): Address {
-  const machineNumber = machineOf(instance);
+  const machineNumber = hostNodeOf(instance);
   return {
     host: machineNumber === undefined ? instance.name : machineName(machineNumber),
     port: portOf(instance.description, port).containerPort,
@@ -88,7 +88,7 @@ export function containerLayoutOf(
 }
 
 /** The Compose expression for the first three octets of the containers' addresses. */
-export const netExpression = `\${KUBELAB_NET:-172.30.64}`;
+export const networkPrefixExpression = `\${KUBELAB_NET:-172.30.64}`;
 
 /**
  * Returns the layout of a Docker Compose cluster. Callers that only need the components' addresses can omit
@@ -99,8 +99,8 @@ export function composeLayoutOf(
   settings: Orchestrator['settings'] = {},
 ): ClusterLayout {
   const containerLayout = containerLayoutOf(topology, {
-    containerIp: (instance) => fixedIp(netExpression, instance),
-    nodeIp: (node) => machineIp(netExpression, node),
+    containerIp: (instance) => fixedIp(networkPrefixExpression, instance),
+    nodeIp: (node) => machineIp(networkPrefixExpression, node),
     settings: { ...settings, containerSupervisor: addressText(supervisorContainerAddress) },
   });
   return {

@@ -33,7 +33,7 @@ export {
   fixedIp,
   machineIp,
   machineName,
-  netExpression,
+  networkPrefixExpression,
   supervisorContainerAddress,
 } from './container-deployment.js';
 export { type IpFamilies, ipFamilyChoices } from './ip-families.js';
@@ -42,7 +42,7 @@ export { type Placement, placementOf, placements } from './placement.js';
 export { processDeployment } from './process-deployment.js';
 export {
   addressExpression,
-  machineAddress,
+  addressFromHost,
   portExpression,
   publishedPort,
   publishedPorts,

@@ -29,7 +29,7 @@ export function publishedPort({ published }: Pick<ClusterOptions, 'published'>, 
 }
 
 /** Returns the address at which programs on the host reach a component's named port. */
-export function machineAddress(cluster: ClusterOptions, instance: Instance, portName: string): Address {
+export function addressFromHost(cluster: ClusterOptions, instance: Instance, portName: string): Address {
   const { published } = cluster;
   if (published === undefined) return local(localPort(instance, portName, cluster.port));
   const port = publishedPort(cluster, localPort(instance, portName, defaultPort));

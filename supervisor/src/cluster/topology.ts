@@ -13,7 +13,7 @@ import { local, ports } from './addresses.js';
 import { type ClusterOptions, topologyOf } from './cluster-options.js';
 import { containerAddress, supervisorContainerAddress } from './container-deployment.js';
 import { processDeployment } from './process-deployment.js';
-import { machineAddress, publishedPort } from './published-ports.js';
+import { addressFromHost, publishedPort } from './published-ports.js';
 
 export type { ComponentKind };
 
@@ -79,7 +79,7 @@ export const runsInContainerNetwork = ({ containers, fromMachine }: ClusterOptio
 export function reachableAddress(options: ClusterOptions, instance: Instance, port: string): Address {
   return runsInContainerNetwork(options)
     ? containerAddress(instance, port)
-    : machineAddress(options, instance, port);
+    : addressFromHost(options, instance, port);
 }
 
 /**

@@ -1,4 +1,4 @@
-import { type Instance, instancesOf, machineOf, type Topology } from '@kubelab/topology';
+import { type Instance, instancesOf, hostNodeOf, type Topology } from '@kubelab/topology';
 import { topologyOf } from '../cluster/cluster-options.js';
 import { machineName } from '../cluster/container-deployment.js';
 
@@ -44,7 +44,7 @@ export interface SwarmContainer {
 export function swarmContainers(topology: Topology): SwarmContainer[] {
   const instances = instancesOf(topology);
   const instancesOn = (node: number | undefined) =>
-    instances.filter((instance) => machineOf(instance) === node);
+    instances.filter((instance) => hostNodeOf(instance) === node);
   // Each component that belongs to no node gets a separate container. They are spread round-robin over the
   // machines.
   const standaloneContainers = instancesOn(undefined).map((instance): SwarmContainer => {

@@ -77,7 +77,7 @@ export async function isSupervisorListening(
 
 /**
  * Opens the RPC connection. The `head` of a message is its JSON part. Calls wait if the supervisor is slow,
- * and throw `NoSupervisor` if it is not running.
+ * and throw `NoSupervisorError` if it is not running.
  */
 function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsMaterial) {
   const { world } = context;
@@ -101,9 +101,9 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
       const closedConnections = openedConnections - Number(client.connected);
       const unreachableAbort = new AbortController();
       // On a busy machine a handshake takes seconds, so the first dial is always awaited.
-      const isAbsent = () => !client.connected && client.dialFailures > 0;
+      const isUnreachable = () => !client.connected && client.dialFailures > 0;
       const unreachableTimer = world.timers.setInterval(
-        () => isAbsent() && unreachableAbort.abort(),
+        () => isUnreachable() && unreachableAbort.abort(),
         connectDeadlineMs,
       );
       const options = {
@@ -120,7 +120,7 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
         const mayRetry = isIdempotent || openedConnections === closedConnections;
         const isClosed = error.code === 'canceled' && !unreachableAbort.signal.aborted;
         if (!waitsIfSlow || isClosed || !(await isSupervisorListening(world, cluster, tls))) {
-          throw new NoSupervisor(cluster);
+          throw new NoSupervisorError(cluster);
         }
         if (!mayRetry || (await deadline.hasPassed())) throw await notRespondingError(world);
       } finally {
@@ -171,7 +171,7 @@ export function connectSupervisor(
 }
 
 /** Thrown when the supervisor cannot be reached. */
-export class NoSupervisor extends UsageError {
+export class NoSupervisorError extends UsageError {
   constructor({ containers, byHand }: ClusterOptions) {
     const processClusterMessage = byHand
       ? "this cluster was built by hand and has no supervisor; 'kubelab by-hand check' shows its state, and 'kubelab by-hand --help' lists its commands"

@@ -33,7 +33,7 @@ interface Command {
  * 'command.mended' marks a command that undoes a fault.
  */
 export function recordCommand(tracer: Tracer, { action, targets, wholeNode, caller }: Command): void {
-  const isHealing = action === 'start' || action === 'resume' || action === 'renew';
+  const isRepair = action === 'start' || action === 'resume' || action === 'renew';
   const isFromChaosService = caller?.commonName.startsWith('kubelab:chaos-') === true;
   const requester = isFromChaosService ? 'chaos-0' : caller?.commonName;
   const includesPods = wholeNode && (action === 'kill' || action === 'stop' || action === 'pause');
@@ -41,15 +41,15 @@ export function recordCommand(tracer: Tracer, { action, targets, wholeNode, call
     .join(', ')
     .replace(/, ([^,]*)$/, ' and $1');
   const causeOf = (name: string): StepCause =>
-    isFromChaosService && !isHealing
+    isFromChaosService && !isRepair
       ? { kind: 'fault.injected', subject: `process/${name}` }
       : failureCauseOf(name);
   tracer.recordStep({
-    kind: isHealing ? 'command.mended' : 'command.given',
+    kind: isRepair ? 'command.mended' : 'command.given',
     subject: `command/${action}`,
     text: `${actionDescriptions[action](targetList)}${requester === undefined ? '' : `, as ${requester} asks`}`,
     targets,
     ...(includesPods ? { includesPods: true } : {}),
-    causes: isFromChaosService || isHealing ? targets.map(causeOf) : [],
+    causes: isFromChaosService || isRepair ? targets.map(causeOf) : [],
   });
 }

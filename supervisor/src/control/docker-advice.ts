@@ -1,4 +1,4 @@
-import { machineOf, parseInstanceName } from '@kubelab/topology';
+import { hostNodeOf, parseInstanceName } from '@kubelab/topology';
 import { machineName } from '../cluster/container-deployment.js';
 import type { ComponentStatus } from './contract.js';
 
@@ -121,6 +121,6 @@ const componentsOn = (machine: string, componentNames: readonly string[]): strin
 
 function machineNameOf(name: string): string | undefined {
   const instance = parseInstanceName(name);
-  const machine = instance && machineOf(instance);
+  const machine = instance && hostNodeOf(instance);
   return machine === undefined ? undefined : machineName(machine);
 }

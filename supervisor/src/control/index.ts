@@ -3,7 +3,7 @@ export {
   type ControlRequest,
   connectSupervisor,
   isSupervisorListening,
-  NoSupervisor,
+  NoSupervisorError,
   type SupervisorClient,
 } from './client.js';
 export { queryComponentStatus } from './component-status.js';

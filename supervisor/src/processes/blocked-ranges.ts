@@ -7,7 +7,7 @@ import type { ClusterOptions } from '../cluster/cluster-options.js';
  * Higher than the route metrics of the nodes' routes. The cluster's port is added to the metric, because two
  * clusters can have equal ranges.
  */
-const metricMin = 4_096;
+const routeMetricMin = 4_096;
 /** A routing rule only takes effect if it precedes the main table's rule, which has the priority 32766. */
 const rulePriorityMax = 32_000;
 const searchPath = ['/usr/sbin', '/sbin', '/usr/bin', '/bin'];
@@ -60,7 +60,7 @@ const unreachableRouteArgs = ({ port }: ClusterOptions, range: string) => [
   'unreachable',
   range,
   'metric',
-  String(metricMin + port),
+  String(routeMetricMin + port),
 ];
 
 async function runIp(

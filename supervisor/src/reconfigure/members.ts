@@ -54,7 +54,7 @@ export function connectMembers(
       if (!(error instanceof WireError)) throw error;
     });
     const { role, leader = '', raftTerm } = isRecord(status) ? status : {};
-    return { connection, isHealthy: leader !== '', leadsInTerm: role === 'leader' ? Number(raftTerm) : 0 };
+    return { connection, isHealthy: leader !== '', leaderTerm: role === 'leader' ? Number(raftTerm) : 0 };
   };
   let leaderConnection: (typeof connections)[number] | undefined;
   const pollMembers = async () => {
@@ -62,8 +62,8 @@ export function connectMembers(
     // A deposed leader may still report itself as leader, so the highest term wins. The term is 0 for
     // non-leaders.
     leaderConnection = statuses
-      .filter(({ leadsInTerm: leaderTerm }) => leaderTerm > 0)
-      .sort((a, b) => b.leadsInTerm - a.leadsInTerm)[0]?.connection;
+      .filter(({ leaderTerm: leaderTerm }) => leaderTerm > 0)
+      .sort((a, b) => b.leaderTerm - a.leaderTerm)[0]?.connection;
     return statuses;
   };
   const callLeader = async (method: string, head: object) => {

@@ -87,9 +87,9 @@ export async function assignCgroup(
  */
 async function prioritizeComponents(clusterCgroup: string): Promise<void> {
   if (isCgroupV2()) await enableControllers(`${mountPoint}${clusterCgroup}`);
-  const { file, normal: defaultWeight } = isCgroupV2()
-    ? { file: 'cpu.weight', normal: 100 }
-    : { file: 'cpu.shares', normal: 1024 };
+  const { file, defaultWeight: defaultWeight } = isCgroupV2()
+    ? { file: 'cpu.weight', defaultWeight: 100 }
+    : { file: 'cpu.shares', defaultWeight: 1024 };
   for (const folder of cgroupFolders(`${clusterCgroup}/${componentsGroup}`)) {
     if (existsSync(`${folder}/${file}`))
       await writeFile(`${folder}/${file}`, String(defaultWeight * componentsWeight));

@@ -3,7 +3,7 @@ import type { Server } from 'node:net';
 import type { MessageToInside, MessageToOutside } from './contract.js';
 
 /** A listening TCP socket or a bound UDP socket, on the host network. */
-export type OutsideSocket = Server | UdpSocket;
+export type HostSocket = Server | UdpSocket;
 
 /**
  * The IPC channel from the supervisor inside a rootless cluster's namespaces to its parent process on the
@@ -12,7 +12,7 @@ export type OutsideSocket = Server | UdpSocket;
 export interface Channel {
   send(message: MessageToOutside): void;
   /** `socket` comes with messages of the type `port`. */
-  onMessage(handler: (message: MessageToInside, socket: OutsideSocket | undefined) => void): void;
+  onMessage(handler: (message: MessageToInside, socket: HostSocket | undefined) => void): void;
   /** Calls the handler when the parent process has exited. */
   onClosed(handler: () => void): void;
 }

@@ -8,7 +8,7 @@ import { tryPort } from '@kubelab/cloud-controller-manager';
 import { type Address, ignoreAcceptErrors } from '@kubelab/world';
 import { addressAttemptTimeoutMs } from '@kubelab/world/helpers';
 import { relayDatagrams } from './datagram-tunnel.adapter.js';
-import { join } from './join.adapter.js';
+import { pipeSockets } from './join.adapter.js';
 
 /** Limit of concurrent connections. Further ones are closed. */
 const connectionsMax = 256;
@@ -165,6 +165,6 @@ function openTcpTunnel(client: Socket, target: Address): void {
     upstream.removeAllListeners('timeout');
     upstream.setTimeout(idleTimeoutMs, () => upstream.destroy());
     client.write(establishedResponse);
-    join(client, upstream);
+    pipeSockets(client, upstream);
   });
 }

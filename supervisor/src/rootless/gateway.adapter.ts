@@ -1,7 +1,7 @@
 import { connect, Server, type Socket } from 'node:net';
 import { type Address, ignoreAcceptErrors, resetSocket, type World } from '@kubelab/world';
-import type { OutsideSocket } from './channel.adapter.js';
-import { join } from './join.adapter.js';
+import type { HostSocket } from './channel.adapter.js';
+import { pipeSockets } from './join.adapter.js';
 import { forwardDatagrams } from './udp-gateway.adapter.js';
 
 /** Limit of concurrent connections per port. Further ones are closed. */
@@ -13,7 +13,7 @@ const connectTimeoutMs = 5_000;
  * namespace. Returns a function that closes the socket. Open TCP connections stay open, as they do in
  * Kubernetes when a Service is deleted.
  */
-export function forwardHostSocket(world: World, socket: OutsideSocket, target: Address): () => void {
+export function forwardHostSocket(world: World, socket: HostSocket, target: Address): () => void {
   return socket instanceof Server
     ? serveConnections(socket, target)
     : forwardDatagrams(world, socket, target);
@@ -48,6 +48,6 @@ function forwardConnection(client: Socket, { host, port }: Address): void {
     upstream.off('error', onRefused);
     upstream.setTimeout(0);
     if (client.destroyed) upstream.destroy();
-    else join(client, upstream);
+    else pipeSockets(client, upstream);
   });
 }

@@ -79,9 +79,9 @@ async function subordinateIdAdvice(options: {
   readonly range: string;
 }): Promise<string | undefined> {
   const userName = options.user.name ?? options.user.id;
-  const installedFlags = await Promise.all(['newuidmap', 'newgidmap'].map(isOnPath));
+  const isInstalledByTool = await Promise.all(['newuidmap', 'newgidmap'].map(isOnPath));
   const instructions = [
-    ...(installedFlags.includes(false)
+    ...(isInstalledByTool.includes(false)
       ? ['install newuidmap (Debian, Ubuntu: sudo apt install uidmap)']
       : []),
     ...(options.hasRange

@@ -6,7 +6,7 @@ import { resetSocket } from '@kubelab/world';
  * direction stays open. An error on one side resets the other. Both sockets must be open and allow half-open
  * connections.
  */
-export function join(client: Socket, server: Socket): void {
+export function pipeSockets(client: Socket, server: Socket): void {
   const directions = [
     [client, server],
     [server, client],

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
-import type { OutsideSocket } from './channel.adapter.js';
+import type { HostSocket } from './channel.adapter.js';
 import type { MessageToInside, MessageToOutside, PublishedAddress } from './contract.js';
 
 /**
@@ -23,7 +23,7 @@ export interface InnerProcess {
  * the same for each address that the inner process asks for.
  */
 export function publishPortsFor(child: ChildProcess, addresses: readonly PublishedAddress[]): InnerProcess {
-  const send = (message: MessageToInside, socket?: OutsideSocket) =>
+  const send = (message: MessageToInside, socket?: HostSocket) =>
     new Promise<void>((resolve) => {
       // An error means that the inner process has exited, which `exited` reports.
       if (child.connected) child.send(message, socket, () => resolve());
@@ -55,7 +55,7 @@ export function publishPortsFor(child: ChildProcess, addresses: readonly Publish
 }
 
 /** Opens a listening TCP socket. Returns the error code if the address cannot be used. */
-function listenTcp({ host, port }: PublishedAddress): Promise<OutsideSocket | string> {
+function listenTcp({ host, port }: PublishedAddress): Promise<HostSocket | string> {
   return new Promise((resolve) => {
     // Drops clients that connect before the inner process has taken over the socket.
     const server = createServer((client) => client.destroy());
@@ -68,7 +68,7 @@ function listenTcp({ host, port }: PublishedAddress): Promise<OutsideSocket | st
  * Binds a UDP socket, or returns the error code. Datagrams that arrive before the inner process has the
  * socket are lost.
  */
-function bindUdp({ host, port }: PublishedAddress): Promise<OutsideSocket | string> {
+function bindUdp({ host, port }: PublishedAddress): Promise<HostSocket | string> {
   return new Promise((resolve) => {
     const socket = createSocket('udp4');
     socket.once('error', (error: NodeJS.ErrnoException) => {

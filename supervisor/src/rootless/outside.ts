@@ -43,15 +43,15 @@ export async function startRootlessCluster(
   const egressSocket = egressSocketOf(dataDirectory);
   const ranges = routedRanges(cluster);
   const egress = egressSocket === undefined ? undefined : await serveEgress(egressSocket, ranges);
-  const { child, limitsRequirement, removeCgroup } = await startInNamespaces(host, {
+  const { child, cpuLimitsAdvice, removeCgroup } = await startInNamespaces(host, {
     placement,
     dataDirectory,
     command: ['inside'],
     outputPath,
     ranges: [...ranges, ...hollowPodRanges(cluster)],
   });
-  // `limitsRequirement` is set if the cluster could not get a cgroup.
-  if (limitsRequirement !== undefined) onUnavailable('CPU limits');
+  // `cpuLimitsAdvice` is set if the cluster could not get a cgroup.
+  if (cpuLimitsAdvice !== undefined) onUnavailable('CPU limits');
   const innerProcess = publishPortsFor(child, componentAddresses(cluster));
   const outboundNetwork = innerProcess.started.then(() => startOutboundNetwork(innerProcess.pid, placement));
   void outboundNetwork.then((reason) => {

@@ -13,7 +13,7 @@ export interface SystemdScope {
    * Text for the user that completes the sentence "CPU limits do not work until ...". Used only if the
    * cluster gets no cgroup.
    */
-  readonly limitsRequirement: string;
+  readonly cpuLimitsAdvice: string;
 }
 
 /**
@@ -21,18 +21,18 @@ export interface SystemdScope {
  * limits require.
  */
 export async function probeSystemdScope({ name, id }: User): Promise<SystemdScope> {
-  if (id === 0) return { launcher: [], limitsRequirement: '/sys/fs/cgroup is mounted and writable' };
+  if (id === 0) return { launcher: [], cpuLimitsAdvice: '/sys/fs/cgroup is mounted and writable' };
   const hasSystemdWithCgroupV2 =
     existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');
   if (!hasSystemdWithCgroupV2)
     return {
       launcher: [],
-      limitsRequirement: 'root delegates a cgroup to your user (docs/tasks/runtimes.md#limits-without-root)',
+      cpuLimitsAdvice: 'root delegates a cgroup to your user (docs/tasks/runtimes.md#limits-without-root)',
     };
   if (!existsSync(`/var/lib/systemd/linger/${name}`))
     return {
       launcher: [],
-      limitsRequirement: "you run 'loginctl enable-linger' and start the cluster again",
+      cpuLimitsAdvice: "you run 'loginctl enable-linger' and start the cluster again",
     };
   const launcher = [
     'env',
@@ -53,13 +53,13 @@ export async function probeSystemdScope({ name, id }: User): Promise<SystemdScop
     await runProgram(program, [...args, 'true'], { timeout: 10_000 });
     return {
       launcher,
-      limitsRequirement: `systemd delegates the memory controller to your user (docs/tasks/runtimes.md#limits-without-root)`,
+      cpuLimitsAdvice: `systemd delegates the memory controller to your user (docs/tasks/runtimes.md#limits-without-root)`,
     };
   } catch (error) {
     const stderr = String(propertiesOf(error).stderr ?? '').trim();
     return {
       launcher: [],
-      limitsRequirement: `'systemd-run --user --scope true' works: ${stderr.split('\n').at(-1)}`,
+      cpuLimitsAdvice: `'systemd-run --user --scope true' works: ${stderr.split('\n').at(-1)}`,
     };
   }
 }

@@ -22,7 +22,7 @@ export interface NamespacesOptions {
 export interface NamespacedProcess {
   readonly child: Awaited<ReturnType<typeof spawnInNamespaces>>;
   /** Set if the command got no cgroup. The text completes the sentence "CPU limits do not work until ...". */
-  readonly limitsRequirement: string | undefined;
+  readonly cpuLimitsAdvice: string | undefined;
   /** Removes the cgroup. To be called after the child has exited. */
   removeCgroup(): Promise<void>;
 }
@@ -37,7 +37,7 @@ export async function startInNamespaces(
 ): Promise<NamespacedProcess> {
   const { placement, dataDirectory, command, outputPath, ranges } = options;
   const user = currentUser();
-  const { launcher, limitsRequirement } = await probeSystemdScope(user);
+  const { launcher, cpuLimitsAdvice } = await probeSystemdScope(user);
   let removeGroup: Awaited<ReturnType<typeof assignCgroup>>;
   const child = await spawnInNamespaces({
     idMappings: placement === 'user-namespace' ? await findIdMappings() : undefined,
@@ -60,7 +60,7 @@ export async function startInNamespaces(
   });
   return {
     child,
-    limitsRequirement: removeGroup === undefined ? limitsRequirement : undefined,
+    cpuLimitsAdvice: removeGroup === undefined ? cpuLimitsAdvice : undefined,
     removeCgroup: async () => removeGroup?.(),
   };
 }

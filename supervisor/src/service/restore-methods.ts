@@ -65,17 +65,17 @@ export function createRestoreHandlers(
           `expected { id, text, action: ${restoreActions.join(' | ')}, names }`,
         );
       const targets = cluster.specs.map(({ name }) => name).filter((name) => names.includes(name));
-      const isHealing = action !== 'stop' && action !== 'restart';
+      const isStarting = action !== 'stop' && action !== 'restart';
       const subject = 'command/restore';
       // In incident reports, 'command.given' marks a disruption, and 'command.mended' marks the command that
       // ends it.
       tracer.recordStep({
-        kind: isHealing ? 'command.mended' : 'command.given',
+        kind: isStarting ? 'command.mended' : 'command.given',
         subject,
         text: text.slice(0, 200),
         targets,
         group: `restore/${id}`,
-        causes: isHealing ? [{ kind: 'command.given', subject, withinMs: 600_000 }] : [],
+        causes: isStarting ? [{ kind: 'command.given', subject, withinMs: 600_000 }] : [],
       });
       if (settles === true) await cluster.reconfigurer?.editTopology(withoutPendingJoins);
       const applyAction = (name: string) =>

@@ -6,7 +6,7 @@ import { isInput, isNonNegativeInteger, runLimits, TabError, type TimedInput } f
  * encodes it as `1~VERSION~BUILD~SEED~TIME~HASH~INPUTS`. INPUTS is the JSON `[[microseconds since the
  * previous input, input], ...]`, deflated, in base64url.
  */
-export interface Moment {
+export interface ReplayPoint {
   readonly version: string;
   readonly build: string;
   readonly seed: number;
@@ -17,7 +17,7 @@ export interface Moment {
 }
 
 const formatVersion = '1';
-export const momentLengthMax = 1_000_000;
+export const linkLengthMax = 1_000_000;
 /** Allows 16 extra bytes per input for its time and brackets. */
 const jsonBytesMax = runLimits.inputBytesMax + 16 * runLimits.inputsMax;
 /**
@@ -28,27 +28,27 @@ const chunkBytes = 1_024;
 const linkPattern = /^1~([\w.+-]{1,32})~(\w{1,32})~(\d{1,10})~(\d{1,15})~([0-9a-f]{8}|)~([\w-]+)$/;
 
 /** Rewinds a replay point to `atUs`, and drops the inputs at or after that time. */
-export function momentBefore(moment: Moment, atUs: number): Moment {
-  return { ...moment, atUs, hash: '', inputs: moment.inputs.filter((input) => input.atUs < atUs) };
+export function replayPointBefore(point: ReplayPoint, atUs: number): ReplayPoint {
+  return { ...point, atUs, hash: '', inputs: point.inputs.filter((input) => input.atUs < atUs) };
 }
 
 /** Caches the encoded inputs, because a link's time changes much more often than its inputs. */
-const packedInputsCache = new WeakMap<Moment['inputs'], string>();
+const packedInputsCache = new WeakMap<ReplayPoint['inputs'], string>();
 
-export function encodeReplayPoint({ version, build, seed, atUs, hash, inputs }: Moment): string {
+export function encodeReplayPoint({ version, build, seed, atUs, hash, inputs }: ReplayPoint): string {
   const text = packedInputsCache.get(inputs) ?? compressInputs(inputs);
   packedInputsCache.set(inputs, text);
   return [formatVersion, version, build, seed, atUs, hash, text].join('~');
 }
 
-function compressInputs(inputs: Moment['inputs']): string {
+function compressInputs(inputs: ReplayPoint['inputs']): string {
   const pairs = inputs.map(({ atUs, input }, index) => [atUs - (inputs[index - 1]?.atUs ?? 0), input]);
   return Buffer.from(deflateSync(Buffer.from(JSON.stringify(pairs)), { level: 9 })).toString('base64url');
 }
 
 /** The text is untrusted. Throws TabError. */
-export function decodeReplayPoint(text: string): Moment {
-  if (text.length > momentLengthMax) throw linkTooLargeError(`${momentLengthMax} characters`);
+export function decodeReplayPoint(text: string): ReplayPoint {
+  if (text.length > linkLengthMax) throw linkTooLargeError(`${linkLengthMax} characters`);
   if (/^\d+~/.test(text) && !text.startsWith(`${formatVersion}~`))
     throw new TabError('This link was made by a newer version of kubelab, and this site cannot read it.');
   const [, version = '', build = '', seed, time, hash = '', data] = linkPattern.exec(text) ?? [];

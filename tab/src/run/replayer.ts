@@ -1,5 +1,5 @@
 import { type WebsiteAssets, Transcript } from '@kubelab/dashboard/tab';
-import type { Moment } from './moment.js';
+import type { ReplayPoint } from './moment.js';
 import { SimulationRun } from './run.js';
 
 /** A simulation run, with the terminal output of its commands. */
@@ -22,20 +22,20 @@ export async function startRunWithTranscript(website: WebsiteAssets, seed: numbe
  */
 export class Replayer {
   #latestReplay: Promise<RunWithTranscript> | undefined;
-  #target: Moment | undefined;
+  #target: ReplayPoint | undefined;
 
   /** Stops early if `shouldContinue` returns false, or if a later call requests a different point. */
   replayTo(
     website: WebsiteAssets,
-    moment: Moment,
+    replayPoint: ReplayPoint,
     shouldContinue: (run: SimulationRun) => boolean = () => true,
   ): Promise<RunWithTranscript> {
-    this.#target = moment;
+    this.#target = replayPoint;
     this.#latestReplay = Promise.resolve(this.#latestReplay).then(async (previousReplay) => {
-      const replay = previousReplay?.run.isPrefixOf(moment)
+      const replay = previousReplay?.run.isPrefixOf(replayPoint)
         ? previousReplay
-        : await startRunWithTranscript(website, moment.seed);
-      await replay.run.replay(moment, () => this.#target === moment && shouldContinue(replay.run));
+        : await startRunWithTranscript(website, replayPoint.seed);
+      await replay.run.replay(replayPoint, () => this.#target === replayPoint && shouldContinue(replay.run));
       return replay;
     });
     return this.#latestReplay;

@@ -1,10 +1,10 @@
-import type { InputMark, MessageFilter, ShellEvent, WebsiteAssets, StepResult } from '@kubelab/dashboard/tab';
+import type { RecordedUserAction, MessageFilter, ShellEvent, WebsiteAssets, StepResult } from '@kubelab/dashboard/tab';
 import { Cluster } from '../cluster/cluster.js';
 import type { Shell } from '../contract.js';
 import { createShell } from '../shell/index.js';
 import { type Input, isInput, labelOf, runLimits, TabError, type TimedInput } from './inputs.js';
 import { MessageTracker } from './messages.js';
-import { type Moment, momentBefore } from './moment.js';
+import { type ReplayPoint, replayPointBefore } from './moment.js';
 import type { Replier } from './replies.js';
 import { User } from './user.js';
 
@@ -25,7 +25,7 @@ export class SimulationRun {
   readonly shell: Shell;
   readonly user: User;
   readonly shellListeners = new Set<(event: ShellEvent) => void>();
-  onInput: ((mark: InputMark) => void) | undefined;
+  onInput: ((action: RecordedUserAction) => void) | undefined;
   readonly #website: WebsiteAssets;
   readonly #seed: number;
   #inputs: readonly TimedInput[] = [];
@@ -117,12 +117,12 @@ export class SimulationRun {
   }
 
   /** Returns the time and label of each input, which the dashboard offers as rewind points. */
-  marks(): InputMark[] {
+  recordedActions(): RecordedUserAction[] {
     return this.#inputs.map(toInputMark);
   }
 
   /** Whether this run can reach the given replay point by continuing, without starting over. */
-  isPrefixOf({ seed, atUs, inputs }: Moment): boolean {
+  isPrefixOf({ seed, atUs, inputs }: ReplayPoint): boolean {
     const { length } = this.#inputs;
     const hasSameInputs = JSON.stringify(inputs.slice(0, length)) === JSON.stringify(this.#inputs);
     return seed === this.#seed && hasSameInputs && this.#nowUs <= (inputs[length]?.atUs ?? atUs);
@@ -132,7 +132,7 @@ export class SimulationRun {
    * Applies the replay point's remaining inputs and advances to its time. Polls `shouldContinue`, and returns
    * false if that cancels the replay.
    */
-  async replay({ inputs, atUs }: Moment, shouldContinue: () => boolean = () => true): Promise<boolean> {
+  async replay({ inputs, atUs }: ReplayPoint, shouldContinue: () => boolean = () => true): Promise<boolean> {
     for (const nextInput of [...inputs.slice(this.#inputs.length), { atUs, input: undefined }]) {
       do {
         if (!shouldContinue()) return false;
@@ -143,7 +143,7 @@ export class SimulationRun {
     return true;
   }
 
-  moment(): Moment {
+  currentReplayPoint(): ReplayPoint {
     const { version, build } = this.#website;
     return {
       version,
@@ -155,12 +155,12 @@ export class SimulationRun {
     };
   }
 
-  momentAt(timeUs: number): Moment {
-    return momentBefore(this.moment(), Math.max(this.#readyAtUs, Math.min(timeUs, this.#nowUs)));
+  replayPointAt(timeUs: number): ReplayPoint {
+    return replayPointBefore(this.currentReplayPoint(), Math.max(this.#readyAtUs, Math.min(timeUs, this.#nowUs)));
   }
 }
 
-function toInputMark({ atUs, input }: TimedInput): InputMark {
+function toInputMark({ atUs, input }: TimedInput): RecordedUserAction {
   const isFollowUp = input.type === 'cancel' || input.type === 'edited';
   return { atMs: atUs / 1_000, label: labelOf(input).slice(0, labelLengthMax), isFollowUp };
 }

@@ -55,7 +55,7 @@ async function runInBackground(
     firstOutput.abort();
   };
   const job = jobs.start({ ...task, stdout }, task.title ?? '', (child) => fork(child, 'kubectl', work));
-  const removeAbortListener = onAbort(task.signal, () => job.killer.abort());
+  const removeAbortListener = onAbort(task.signal, () => job.killController.abort());
   const code = await Promise.race([job.exited, waitForAbort(firstOutput.signal)]).finally(
     removeAbortListener,
   );

@@ -9,8 +9,8 @@ import { Files } from '../pods/system/files.js';
 import { Pipe } from '../pods/system/pipe.js';
 import {
   exitCodeIfKilled,
-  interruptedCode,
-  notFoundCode,
+  sigintExitCode,
+  notFoundExitCode,
   printLines,
   resolvePath,
   runKillable,
@@ -38,7 +38,7 @@ async function edit({ io }: Session, task: Task, [name, ...extraArgs]: readonly 
 const docker: Program = () => {
   throw new ProgramError(
     "this cluster is simulated and has no Docker. Use 'kubectl get pods' to list pods, and 'kubelab status' to list the cluster's components.",
-    notFoundCode,
+    notFoundExitCode,
   );
 };
 
@@ -106,9 +106,9 @@ export function startShell(context: ShellEnvironment): Shell {
         stdin: io.stdin ?? Pipe.of(''),
       },
       new AbortController(),
-      interruptedCode,
+      sigintExitCode,
       async (task) => shell.runScript(task, await readContinuationLines(task, line)),
-    ).catch(exitCodeIfKilled(io.signal, interruptedCode));
+    ).catch(exitCodeIfKilled(io.signal, sigintExitCode));
     const code = lastExitCode;
     await Promise.all(session.cleanups);
     return code;

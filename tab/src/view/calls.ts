@@ -36,7 +36,7 @@ export function createWorkerCalls({ run, player, viewer }: ActiveRun): Omit<Work
     openStreams: async () => run.user.unattachedStreams(),
     moment: (atMs) =>
       player.runExclusive(() =>
-        encodeReplayPoint(atMs === undefined ? run.moment() : run.momentAt(Math.round(atMs * 1_000))),
+        encodeReplayPoint(atMs === undefined ? run.currentReplayPoint() : run.replayPointAt(Math.round(atMs * 1_000))),
       ),
   };
 }

@@ -1,7 +1,7 @@
 import type { FromWorker, InitialState, Phase, WebsiteAssets, ToWorker } from '@kubelab/dashboard/tab';
 import { realClock, realTimers } from '@kubelab/world';
 import { runLimits, TabError } from '../run/inputs.js';
-import { decodeReplayPoint, encodeReplayPoint, type Moment } from '../run/moment.js';
+import { decodeReplayPoint, encodeReplayPoint, type ReplayPoint } from '../run/moment.js';
 import { Player } from '../run/player.js';
 import { Replayer, type RunWithTranscript, startRunWithTranscript } from '../run/replayer.js';
 import type { SimulationRun } from '../run/run.js';
@@ -124,7 +124,7 @@ export class DashboardServer {
     this.#streamHistory(startedRun);
     const player = new Player({ clock: realClock, timers: realTimers }, run, {
       onTimeChanged: (time, rate) =>
-        this.#post({ type: 'time', time, rate, moment: encodeReplayPoint(run.moment()) }),
+        this.#post({ type: 'time', time, rate, moment: encodeReplayPoint(run.currentReplayPoint()) }),
       onTimeLimit: () => this.#setPhase({ type: 'ready', notice: timeLimitNotice }),
       onError: (error) => this.#fail(error),
     });
@@ -138,33 +138,33 @@ export class DashboardServer {
   /** Sends all past inputs and terminal output to the dashboard, and subscribes it to future ones. */
   #streamHistory({ run, transcript }: RunWithTranscript): void {
     run.onInput = (mark) => this.#post({ type: 'input', mark });
-    for (const mark of run.marks()) run.onInput(mark);
+    for (const mark of run.recordedActions()) run.onInput(mark);
     this.#unfollowTranscript = transcript.subscribe((event) => this.#post({ type: 'shell', event }));
   }
 
-  async #replay(website: WebsiteAssets, moment: Moment, replayer: Replayer) {
+  async #replay(website: WebsiteAssets, replayPoint: ReplayPoint, replayer: Replayer) {
     let nextReportAtMs = 0;
-    const startedRun = await replayer.replayTo(website, moment, (run) => {
+    const startedRun = await replayer.replayTo(website, replayPoint, (run) => {
       if (realClock.monotonicMs() >= nextReportAtMs) {
         nextReportAtMs = realClock.monotonicMs() + progressEveryMs;
-        this.#setPhase({ type: 'replaying', doneMs: run.nowUs / 1_000, totalMs: moment.atUs / 1_000 });
+        this.#setPhase({ type: 'replaying', doneMs: run.nowUs / 1_000, totalMs: replayPoint.atUs / 1_000 });
       }
       return this.#shouldContinueReplay;
     });
-    return { startedRun, notice: this.#divergenceNotice(startedRun.run, moment) };
+    return { startedRun, notice: this.#divergenceNotice(startedRun.run, replayPoint) };
   }
 
   /** Returns a notice if the result of a replay may differ from the run that the link recorded. */
-  #divergenceNotice(run: SimulationRun, moment: Moment): string | undefined {
-    const { version, build, hash } = run.moment();
-    if (build !== moment.build) {
+  #divergenceNotice(run: SimulationRun, replayPoint: ReplayPoint): string | undefined {
+    const { version, build, hash } = run.currentReplayPoint();
+    if (build !== replayPoint.build) {
       const outcome =
-        hash === moment.hash
+        hash === replayPoint.hash
           ? 'The replay produced the same cluster.'
           : 'The recorded actions were replayed, but the cluster may differ from the original.';
-      return `This link is from another version (kubelab ${moment.version}, build ${moment.build}). This site has kubelab ${version}, build ${build}. ${outcome}`;
+      return `This link is from another version (kubelab ${replayPoint.version}, build ${replayPoint.build}). This site has kubelab ${version}, build ${build}. ${outcome}`;
     }
-    if (!this.#shouldContinueReplay || moment.hash === '' || moment.hash === hash) return undefined;
+    if (!this.#shouldContinueReplay || replayPoint.hash === '' || replayPoint.hash === hash) return undefined;
     return 'Replaying the recorded actions produced different messages. The cluster may differ.';
   }
 

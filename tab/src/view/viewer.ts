@@ -44,9 +44,9 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
     tls,
     debug: {},
   });
-  const apiserver = await serveApiserver(world, { ...config, ...apiserverSettings, isReader: true }, store);
+  const apiserver = await serveApiserver(world, { ...config, ...apiserverSettings, isReadOnly: true }, store);
   const clients = createComponentClients(context, tls, cluster.user.components);
-  const live = createLiveData(context, clients, () => undefined);
+  const liveData = createLiveData(context, clients, () => undefined);
   const userIdentity = cluster.user.tls.identity;
   const user = {
     name: userIdentity.commonName,
@@ -55,13 +55,13 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
   const mintToken = () => {
     throw new WireError('unimplemented', 'a cluster in a browser tab has no sign-in');
   };
-  const dependencies = { world, clients, live, store, sessions: { mintToken }, isTestCluster: undefined };
+  const dependencies = { world, clients, liveData, store, sessions: { mintToken }, isTestCluster: undefined };
   return {
     api: createInProcessTransport(world, apiserver.handler, user),
-    live,
+    live: liveData,
     handleRequest: (path, body) => handleDashboardRequest(dependencies, path, body, userIdentity),
     stop: async () => {
-      live.stop();
+      liveData.stop();
       await Promise.all([clients.close(), apiserver.stop()]);
     },
   };

@@ -1,4 +1,4 @@
-import { machineAddress, topologyOf } from '@kubelab/supervisor/cluster';
+import { addressFromHost, topologyOf } from '@kubelab/supervisor/cluster';
 import { targetsByJob } from '@kubelab/supervisor/containers';
 import { UsageError } from '@kubelab/terminal';
 import { requireCluster } from '../../cluster/running-cluster.js';
@@ -18,7 +18,7 @@ export async function printPrometheusConfig(host: CommandHost, dataDirectory: st
       "Prometheus does not expand the '~' in KUBELAB_DATA; set it to a path that begins with / or ./, and run 'docker compose up' again",
     );
   // Each component serves its metrics on the port of kubelab's internal protocol, named 'wire'.
-  const targets = targetsByJob(topologyOf(cluster), (instance) => machineAddress(cluster, instance, 'wire'));
+  const targets = targetsByJob(topologyOf(cluster), (instance) => addressFromHost(cluster, instance, 'wire'));
   const comment = [
     'Scrapes all components of a kubelab cluster. Regenerate it after adding or removing components.',
     'prometheus --config.file=prometheus.yml --web.listen-address=127.0.0.1:9090',

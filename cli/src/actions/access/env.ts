@@ -1,4 +1,4 @@
-import { addressText, type ClusterOptions, machineAddress, topologyOf } from '@kubelab/supervisor/cluster';
+import { addressText, type ClusterOptions, addressFromHost, topologyOf } from '@kubelab/supervisor/cluster';
 import { instancesOf } from '@kubelab/topology';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { shellPathOnHost } from '../../features/access/host-paths.js';
@@ -28,5 +28,5 @@ export async function printEnv(
 function memberUrls(cluster: ClusterOptions): string[] {
   return instancesOf(topologyOf(cluster))
     .filter(({ description }) => description.kind === 'etcd-raft')
-    .map((member) => `https://${addressText(machineAddress(cluster, member, 'client'))}`);
+    .map((member) => `https://${addressText(addressFromHost(cluster, member, 'client'))}`);
 }

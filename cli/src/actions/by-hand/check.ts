@@ -34,9 +34,9 @@ export async function check(host: CommandHost, directory: string): Promise<numbe
   return 0;
 }
 
-function toTableRow({ name, pid, status, isStatic }: ComponentFacts): string[] {
+function toTableRow({ name, pid, status, isStaticPod }: ComponentFacts): string[] {
   const runningState = status === undefined ? 'silent' : status.ready ? 'ready' : 'not ready';
   const state = pid === undefined ? 'down' : runningState;
   // Only a static pod is restarted automatically, by the kubelet of the first node.
-  return [name, state, status?.role ?? '-', String(pid ?? '-'), isStatic ? firstNodeName : 'nobody'];
+  return [name, state, status?.role ?? '-', String(pid ?? '-'), isStaticPod ? firstNodeName : 'nobody'];
 }

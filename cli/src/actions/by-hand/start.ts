@@ -80,8 +80,8 @@ async function startComponent(
   const { world, terminal } = host;
   const { name, description } = instance;
   const facts = await observeMachine(host, originalCluster);
-  const { pid, isStatic, isAdded, isLearner } = factsOf(facts, name);
-  if (pid === undefined && isStatic)
+  const { pid, isStaticPod, isAdded, isLearner } = factsOf(facts, name);
+  if (pid === undefined && isStaticPod)
     throw new UsageError(
       `${name} is a static pod, which only its kubelet starts: '${startCommand(firstNodeName)}'`,
     );

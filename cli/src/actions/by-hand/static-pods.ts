@@ -81,7 +81,7 @@ export async function convertToStaticPods(
   // Stops the processes first. A pod that found its ports in use would go into restart backoff.
   await stopComponents(world, directory, (name) => instances.some((instance) => instance.name === name));
   await world.disk.makeDirectory(manifestFolder(cluster));
-  for (const instance of instances.filter(({ name }) => !factsOf(facts, name).isStatic)) {
+  for (const instance of instances.filter(({ name }) => !factsOf(facts, name).isStaticPod)) {
     const path = manifestPath(cluster, instance.name);
     await world.disk.writeFileAtomic(path, readableYaml(buildStaticPod(cluster, instance)));
     terminal.print(`wrote ${shortPath(host.root, path)}`);

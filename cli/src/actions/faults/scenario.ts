@@ -2,7 +2,7 @@ import {
   grantTemporarily,
   humanDuration,
   type LabSummary,
-  liveMethods,
+  checkerAndScenarioMethods,
   type ScenarioEvent,
 } from '@kubelab/chaos';
 import { readScenarioFile } from '@kubelab/chaos-engine';
@@ -52,7 +52,7 @@ export async function runScenario(
       for (const line of formatIntroduction(host, input.intro ?? lab)) host.terminal.print(line);
     }
     const stream = client.openStream(
-      liveMethods.run,
+      checkerAndScenarioMethods.run,
       { head, payload: noBytes },
       { deadlineMs: Number.POSITIVE_INFINITY },
     );
@@ -73,7 +73,7 @@ export async function runScenario(
         if ('state' in event && event.state === 'waiting') {
           progressLine.clear();
           await presenter.present(event);
-          if (!isInterrupted) await client.request(liveMethods.proceed, { head: {}, payload: noBytes });
+          if (!isInterrupted) await client.request(checkerAndScenarioMethods.proceed, { head: {}, payload: noBytes });
           continue;
         }
         // A `loan` event asks this command to grant chaos-0 temporary permissions, using the user's
@@ -146,16 +146,16 @@ type ScenarioIntro = Pick<LabSummary, 'title' | 'goal' | 'look'>;
 /** Returns the purpose of the scenario and the commands to try in another terminal. */
 function formatIntroduction({ terminal, env }: CommandHost, intro: ScenarioIntro | undefined): string[] {
   if (intro === undefined) return [];
-  const { title, goal, look } = intro;
+  const { title, goal, look: suggestedCommands } = intro;
   return [
     styled(terminal, 'bold', title),
     ...(goal === '' ? [] : wrapText(goal, introductionWidth)),
-    ...(look.length === 0
+    ...(suggestedCommands.length === 0
       ? []
       : [
           '',
           'Meanwhile, in another terminal:',
-          ...look.map((line) => `  ${withWrapper(line, env.KUBELAB_COMMAND)}`),
+          ...suggestedCommands.map((line) => `  ${withWrapper(line, env.KUBELAB_COMMAND)}`),
         ]),
     '',
   ];
@@ -216,7 +216,7 @@ function formatEvent(terminal: Terminal, event: ScenarioEvent): string[] {
 }
 
 async function fetchLabs(client: WireClient): Promise<readonly LabSummary[]> {
-  const { head } = await client.request(liveMethods.labs, { head: {}, payload: noBytes });
+  const { head } = await client.request(checkerAndScenarioMethods.labs, { head: {}, payload: noBytes });
   if (isLabList(head)) return head.labs;
   throw new Error('chaos-0 sent a malformed list of labs');
 }

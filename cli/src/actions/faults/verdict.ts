@@ -1,4 +1,4 @@
-import { describeOutage, liveMethods, type VerdictReport } from '@kubelab/chaos';
+import { describeOutage, checkerAndScenarioMethods, type VerdictReport } from '@kubelab/chaos';
 import { LiveLine, styled, type Terminal } from '@kubelab/terminal';
 import { noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { type EngineOptions, withEngine } from '../../features/faults/engine.js';
@@ -28,7 +28,7 @@ export function verdict(host: CommandHost, dataDirectory: string, options: Verdi
   return withEngine(host, dataDirectory, options, async (client) => {
     const { action, clients } = options;
     const method =
-      action === 'start' ? liveMethods.start : action === 'stop' ? liveMethods.stop : liveMethods.status;
+      action === 'start' ? checkerAndScenarioMethods.start : action === 'stop' ? checkerAndScenarioMethods.stop : checkerAndScenarioMethods.status;
     const head = clients === undefined ? {} : { clients };
     let report = parseVerdictReport(
       (await client.request(method, { head, payload: noBytes }, { deadlineMs })).head,
@@ -48,7 +48,7 @@ async function followVerdict(
   initialReport: VerdictReport,
 ): Promise<VerdictReport> {
   const stream = client.openStream(
-    liveMethods.follow,
+    checkerAndScenarioMethods.follow,
     { head: {}, payload: noBytes },
     { deadlineMs: Number.POSITIVE_INFINITY },
   );

@@ -67,10 +67,10 @@ export async function printLogs(
   let position = '';
   let printedCount = 0;
   let deferredGaps: Gap[] = [];
-  for await (const { lines, gaps, older, ...page } of readStoredPages(queryLogs, filter, lineLimit)) {
+  for await (const { lines, gaps, older: olderPageCursor, ...page } of readStoredPages(queryLogs, filter, lineLimit)) {
     // Omits gaps that are older than the first line shown by --tail. Defers gaps that are newer than this
     // page's last line.
-    const beginsTail = printedCount === 0 && (older !== undefined || lineLimit === 0);
+    const beginsTail = printedCount === 0 && (olderPageCursor !== undefined || lineLimit === 0);
     const fromMs = beginsTail ? (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY) : 0;
     const toMs = lines.at(-1)?.timeMs ?? 0;
     const unprintedGaps = [...deferredGaps, ...seenGaps.takeUnseen(gaps)].filter(({ timeMs }) => timeMs >= fromMs);
@@ -91,10 +91,10 @@ export async function printLogs(
     printer.printNotice(follow ? `${message}. Waiting for new lines.` : message);
   }
   if (!follow) return;
-  const note = (text: string) => printer.printNotice(text);
+  const printNotice = (text: string) => printer.printNotice(text);
   for await (const { lines, gaps } of followPages(queryLogs, filter, position, {
     timers: world.timers,
-    note,
+    printNotice,
   }))
     await printer.print(mergeLinesAndGaps(lines, seenGaps.takeUnseen(gaps)));
 }

@@ -42,16 +42,16 @@ export async function writeSite(host: SiteHost, folder: string, options: SiteOpt
   const hash = createHash('sha256').update(Buffer.concat([...bundleFiles.values()]));
   const build = hash.update(JSON.stringify(files)).digest('hex').slice(0, 8);
   const isLabOrExercise = ([path]: WebsiteAssets['files'][number]) => /^\w+\/(labs|exercises)\//.test(path);
-  const material = `material-${build}.json`;
+  const labsAndExercisesFile = `material-${build}.json`;
   const site: WebsiteAssets = {
     version: host.version,
     build,
     files: files.filter((file) => !isLabOrExercise(file)),
-    material,
+    material: labsAndExercisesFile,
   };
   const assets = new Map<string, string | Uint8Array>([[`site-${build}.json`, JSON.stringify(site)]]);
   for (const [name, bytes] of bundleFiles) assets.set(name.replace(/\.\w+$/, `-${build}$&`), bytes);
-  assets.set(material, JSON.stringify(files.filter(isLabOrExercise)));
+  assets.set(labsAndExercisesFile, JSON.stringify(files.filter(isLabOrExercise)));
   if (options.play !== false) await testCustomMaterial(host, options, { site, assets });
   await deferSignals(() => writeSiteFiles(host, folder, { build, assets, onlyOwn: options.onlyOwn }));
 }

@@ -5,7 +5,7 @@ import {
   type ListedMessage,
   MessageArchive,
   type OpenedMessage,
-  type OpenedPart,
+  type MessageWithBody,
 } from '@kubelab/telemetry/contents';
 import { styled, type Terminal } from '@kubelab/terminal';
 import { bytesText } from '@kubelab/world/helpers';
@@ -77,7 +77,7 @@ function formatMessageDetails(terminal: Terminal, message: OpenedMessage): strin
     `  ${styled(terminal, 'bold', title)}`,
     ...lines.map((line) => `    ${line}`),
   ];
-  const contentOf = ({ body }: OpenedPart) =>
+  const contentOf = ({ body }: MessageWithBody) =>
     body === undefined ? ['(not captured)'] : formatBodyLines(body);
   return [
     formatRecord(terminal, message),

@@ -13,7 +13,7 @@ import { reorderWindowMs, type TraceMerger } from './merger.js';
  * While no message matches the filter, a hint that lists the observed message kinds is refreshed at this
  * interval.
  */
-const noMatchHintMs = 3_000;
+const noMatchHintIntervalMs = 3_000;
 /**
  * If no component is connected for this time, the cluster has stopped. Restarting a killed component takes
  * less time than this.
@@ -82,7 +82,7 @@ export async function followMessages(
     terminal.progress('no component is responding: the cluster has stopped');
     abortController.abort();
   }, reorderWindowMs / 2);
-  const hintTimer = timers.setInterval(() => merger.explainNoOutput(), noMatchHintMs);
+  const hintTimer = timers.setInterval(() => merger.explainNoOutput(), noMatchHintIntervalMs);
   await Promise.all(readers);
   hintTimer.cancel();
   flushTimer.cancel();

@@ -3,7 +3,7 @@ import {
   formatAction,
   formatFieldChanges,
   isProblem,
-  nameOf,
+  formatRef,
   type ObjectChange,
   suggestRemedy,
 } from '@kubelab/history-service/diagnosis';
@@ -71,7 +71,7 @@ function formatFinding(finding: Finding, isCurrent: boolean): string[] {
   const { state, links: causeChain, changes, lastLogLine } = finding;
   const lines = causeChain.map((link, index) => {
     const prefix = index === 0 ? '' : `  ${link.isInferred ? 'probably ' : ''}because `;
-    return `${prefix}${nameOf(link)} ${link.text}`;
+    return `${prefix}${formatRef(link)} ${link.text}`;
   });
   if (lastLogLine !== undefined) lines.push(`Last log line: ${lastLogLine}`);
   if (state !== 'works' && !isProblem(finding))

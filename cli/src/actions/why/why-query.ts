@@ -84,7 +84,7 @@ async function explainObject(
   const [name = '', podNamespace] = object.split('/').reverse();
   const source: Target = target ?? { kind: 'Pod', namespace: podNamespace ?? namespace, name };
   const isImplicit = query.isNamespaceImplicit && (target !== undefined || podNamespace === undefined);
-  if (isImplicit && (await isOnlyInDefault(evidence, source))) {
+  if (isImplicit && (await existsOnlyInDefaultNamespace(evidence, source))) {
     terminal.progress(
       `${target ? object : `pod/${object}`} is not in namespace ${namespace}; using namespace default`,
     );
@@ -107,7 +107,7 @@ async function explainObject(
  * target's. The command then falls back to `default`, which scripts written for kubelab 0.11 and earlier rely
  * on.
  */
-async function isOnlyInDefault(evidence: Evidence, target: Target): Promise<boolean> {
+async function existsOnlyInDefaultNamespace(evidence: Evidence, target: Target): Promise<boolean> {
   if (target.namespace === '' || target.namespace === 'default') return false;
   const hasExisted = async (ref: Target) =>
     (await getObject(evidence, ref.kind, ref)) !== undefined || (await evidence.edits(ref)).length > 0;

@@ -2,7 +2,7 @@ import {
   addressesOf,
   addressText,
   type KnownCluster,
-  machineAddress,
+  addressFromHost,
   ports,
   reachableAddress,
 } from '@kubelab/supervisor/cluster';
@@ -21,7 +21,7 @@ export async function dashboardLink({ cluster, tls }: KnownCluster): Promise<str
   // port ('plain') on the user's machine.
   const { host, port } = reachableAddress(cluster, instance, 'secure');
   const token = await requestDashboardToken(tls, host, port);
-  return `http://${addressText(machineAddress(cluster, instance, 'plain'))}/login?token=${token}`;
+  return `http://${addressText(addressFromHost(cluster, instance, 'plain'))}/login?token=${token}`;
 }
 
 /** Creates the link from a kubeconfig that kubelab wrote: one cluster, one user, embedded certificates. */

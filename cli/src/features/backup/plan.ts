@@ -74,13 +74,13 @@ export function planRestore(
     );
   // `gaps` describes the volume data that could not be saved when the backup was made.
   if (withVolumes) notes.push(...archive.gaps.map((gap) => `the backup is incomplete: ${gap}`));
-  const otherDisks = [...volumesByPath.keys()].filter(
+  const unrestoredDisks = [...volumesByPath.keys()].filter(
     (path) => path.startsWith('disks/') && !(withVolumes && archive.volumes.has(path)),
   );
   return {
     keys,
     volumes,
-    unrestoredDisks: target.nodes.length > 0 ? otherDisks : [],
+    unrestoredDisks: target.nodes.length > 0 ? unrestoredDisks : [],
     members: etcdPeerAddresses(cluster),
     notes,
     minors,

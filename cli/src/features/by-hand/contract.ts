@@ -32,7 +32,7 @@ export interface ComponentFacts {
   /** An etcd member that has been added but not yet promoted. */
   readonly isLearner: boolean;
   /** Whether the component has a static pod manifest. */
-  readonly isStatic: boolean;
+  readonly isStaticPod: boolean;
   /** Undefined if the component is not running. */
   readonly pid?: number | undefined;
   /** Undefined if the component is not running or does not respond. */

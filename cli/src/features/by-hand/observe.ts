@@ -45,16 +45,16 @@ export async function observeMachine(host: CommandHost, cluster: ClusterOptions)
   const components = possibleInstances(cluster).map(async (instance): Promise<ComponentFacts> => {
     const { name } = instance;
     const pid = processes.find((candidate) => candidate.name === name)?.pid;
-    const isStatic = await host.world.disk.exists(manifestPath(cluster, name));
+    const isStaticPod = await host.world.disk.exists(manifestPath(cluster, name));
     const errorLines =
-      pid === undefined && !isStatic ? await readLines(host, logPaths(cluster, name).errors) : [];
+      pid === undefined && !isStaticPod ? await readLines(host, logPaths(cluster, name).errors) : [];
     // `cluster.own` holds per-instance settings. An etcd member is 'joining' until it is promoted.
     return {
       name,
       kind: instance.description.kind,
       isAdded: isAdded(cluster, name),
       isLearner: cluster.own?.[name]?.phase === 'joining',
-      isStatic,
+      isStaticPod,
       pid,
       certificateDefect: defects.get(name),
       takenPort: pid === undefined ? await findTakenPort(cluster, instance) : undefined,

@@ -7,8 +7,8 @@ import { controlPlaneKinds, firstMemberName, firstNodeName } from './layout.js';
 import { findTutorialProgress, startCommand } from './steps.js';
 
 const isRunning = ({ pid }: ComponentFacts) => pid !== undefined;
-const logCommand = ({ name, isStatic }: ComponentFacts) =>
-  isStatic ? `kubelab kubectl logs -n kube-system ${name}-${firstNodeName}` : `kubelab by-hand log ${name}`;
+const logCommand = ({ name, isStaticPod }: ComponentFacts) =>
+  isStaticPod ? `kubelab kubectl logs -n kube-system ${name}-${firstNodeName}` : `kubelab by-hand log ${name}`;
 
 /** Returns the observed state of one component. */
 export function factsOf({ components }: ClusterFacts, name: string): ComponentFacts {
@@ -49,7 +49,7 @@ export function findStartProblem(facts: ClusterFacts, component: ComponentFacts)
       ? undefined
       : `${name} is not an etcd member yet and would be ignored: 'kubelab by-hand add-learner ${name}'`;
   // When the control plane runs as static pods, their kubelet must be allowed to start before any apiserver.
-  if (name === firstNodeName && facts.components.some(({ isStatic }) => isStatic)) return undefined;
+  if (name === firstNodeName && facts.components.some(({ isStaticPod }) => isStaticPod)) return undefined;
   return findDependencyProblem(facts, name, dependenciesOf(descriptionOf(kind)));
 }
 
@@ -105,7 +105,7 @@ export function findQuorumProblem({ components }: ClusterFacts): string | undefi
   return `etcd has no quorum: it needs ${quorumSize} of ${voters.length} members and has ${runningCount}, so nothing can be written: '${restartCommand(stoppedVoter)}'`;
 }
 
-const restartCommand = ({ name, isStatic }: ComponentFacts) => startCommand(isStatic ? firstNodeName : name);
+const restartCommand = ({ name, isStaticPod }: ComponentFacts) => startCommand(isStaticPod ? firstNodeName : name);
 
 function describeCertificateProblem(defect: string): string {
   return `${defect}: 'kubelab by-hand certificates' replaces missing and invalid files`;
@@ -117,8 +117,8 @@ function findPortProblem({ name, takenPort }: ComponentFacts): string | undefine
 }
 
 function findProcessProblem(facts: ClusterFacts, component: ComponentFacts): string | undefined {
-  const { name, pid, status, isStatic, isLearner, lastError } = component;
-  if (pid === undefined && isStatic)
+  const { name, pid, status, isStaticPod, isLearner, lastError } = component;
+  if (pid === undefined && isStaticPod)
     return facts.components.some((other) => other.name === firstNodeName && isRunning(other))
       ? `${name} is not running. ${firstNodeName} restarts it with a growing back-off; see '${logCommand(component)}'`
       : `the kubelet that runs the static pods is not running: '${startCommand(firstNodeName)}'`;

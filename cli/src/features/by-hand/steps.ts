@@ -42,7 +42,7 @@ function pendingMemberChange({ components }: ClusterFacts): string | undefined {
 
 function pendingStaticPods({ components }: ClusterFacts): string | undefined {
   const controlPlane = components.filter(({ kind, isAdded }) => isAdded && controlPlaneKinds.includes(kind));
-  const isDone = controlPlane.length > 0 && controlPlane.every(({ isStatic }) => isStatic);
+  const isDone = controlPlane.length > 0 && controlPlane.every(({ isStaticPod }) => isStaticPod);
   return isDone ? undefined : 'kubelab by-hand static --all';
 }
 

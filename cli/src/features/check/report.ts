@@ -54,7 +54,7 @@ export interface CheckReport {
 
 export function buildCheckReport(results: {
   readonly recorder: Recorder;
-  readonly judgement: HistoryCheckResult;
+  readonly checkResult: HistoryCheckResult;
   readonly seed: number;
   readonly startedAtMs: number;
   readonly durationMs: number;
@@ -62,8 +62,8 @@ export function buildCheckReport(results: {
   readonly picture: string | undefined;
   readonly notMended: readonly string[];
 }): CheckReport {
-  const { recorder, judgement, seed, startedAtMs, durationMs, faults, picture, notMended } = results;
-  const { finding, undecided, configurations } = judgement;
+  const { recorder, checkResult, seed, startedAtMs, durationMs, faults, picture, notMended } = results;
+  const { finding, undecided, configurations } = checkResult;
   const seconds = durationMs / 1000;
   // `recorder.revisions` has one entry for each completed linearizable operation.
   const latencies = recorder.revisions

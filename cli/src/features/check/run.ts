@@ -24,9 +24,9 @@ const leaseTtlSeconds = 2;
  * The longest acceptable delay of a lease's expiry. It allows for the leader's next tick, the replication of
  * the deletion, the client's polling, and elections caused by faults.
  */
-const leaseLateMs = 5_000;
+const leaseLateToleranceMs = 5_000;
 /** How early a lease may expire. The time to live is counted in whole seconds. */
-const leaseEarlyMs = 1_100;
+const leaseEarlyToleranceMs = 1_100;
 /** The time after the last fault in which clients get their responses and watches catch up. */
 const settleMs = 20_000;
 const pollMs = 50;
@@ -121,13 +121,13 @@ export class ConsistencyCheck {
       fault.atMs + startedAtMs,
       fault.untilMs + startedAtMs,
     ]);
-    const leaseBounds = { lateToleranceMs: leaseLateMs, earlyToleranceMs: leaseEarlyMs, disturbedAtMs };
-    const judgement = checkHistory(this.#recorder, leaseBounds);
-    const picture = await this.#writeDiagram(judgement.finding?.renderHtml);
+    const leaseBounds = { lateToleranceMs: leaseLateToleranceMs, earlyToleranceMs: leaseEarlyToleranceMs, disturbedAtMs };
+    const checkResult = checkHistory(this.#recorder, leaseBounds);
+    const picture = await this.#writeDiagram(checkResult.finding?.renderHtml);
     const faults = this.#injectedFaults;
     return buildCheckReport({
       recorder: this.#recorder,
-      judgement,
+      checkResult,
       seed,
       startedAtMs,
       durationMs,

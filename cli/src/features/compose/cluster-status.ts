@@ -10,7 +10,7 @@ import {
   type ComponentStatus,
   connectSupervisor,
   containersDownAdvice,
-  NoSupervisor,
+  NoSupervisorError,
   queryComponentStatus,
   supervisorDownAdvice,
   supervisorMethods,
@@ -46,7 +46,7 @@ export async function fetchClusterStatus(
     }));
     return { ...supervisorStatus, api: apiUrl(cluster), components: statuses };
   } catch (error) {
-    if (!(error instanceof NoSupervisor) || cluster.containers !== true) throw error;
+    if (!(error instanceof NoSupervisorError) || cluster.containers !== true) throw error;
     const statuses = await queryContainersDirectly(host, knownCluster);
     const isAnyAlive = statuses.some(
       ({ pid, state, mayBeBusy }) => pid !== null || state === 'paused' || mayBeBusy,
@@ -59,7 +59,7 @@ export async function fetchClusterStatus(
   }
 }
 
-/** Throws NoSupervisor if the supervisor is down or does not respond to a quick probe. */
+/** Throws NoSupervisorError if the supervisor is down or does not respond to a quick probe. */
 async function requireSupervisor(host: CommandHost, knownCluster: KnownCluster): Promise<void> {
   const probeRequest = { head: { name: 'supervisor' }, payload: noBytes };
   const result = await withQueries(host.createWireContext('kubelab'), knownCluster, (queries) =>
@@ -72,7 +72,7 @@ async function requireSupervisor(host: CommandHost, knownCluster: KnownCluster):
   // An error response proves that the supervisor is running. A busy supervisor also passes, and the status
   // request then waits longer.
   if ('reason' in result && ['down', 'unresponsive'].includes(result.reason))
-    throw new NoSupervisor(knownCluster.cluster);
+    throw new NoSupervisorError(knownCluster.cluster);
 }
 
 /**

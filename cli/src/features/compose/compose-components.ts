@@ -3,7 +3,7 @@ import {
   fixedIp,
   machineIp,
   machineName,
-  netExpression,
+  networkPrefixExpression,
   publishedPorts,
 } from '@kubelab/supervisor/cluster';
 import {
@@ -12,7 +12,7 @@ import {
   flagsOf,
   type Instance,
   instancesOf,
-  machineOf,
+  hostNodeOf,
   mountedPathOf,
   nameOf,
   programPathOf,
@@ -45,9 +45,9 @@ export function buildComponentServices(topology: Topology): ComposeService[] {
   const layout = composeLayoutOf(topology, settings);
   const instances = instancesOf(topology);
   const instancesOn = (node: number | undefined) =>
-    instances.filter((instance) => machineOf(instance) === node);
+    instances.filter((instance) => hostNodeOf(instance) === node);
   const serviceOf = (instance: Instance) => buildComponentService(layout, instance);
-  const nodeNumbers = [...new Set(instances.flatMap((instance) => machineOf(instance) ?? []))].sort(
+  const nodeNumbers = [...new Set(instances.flatMap((instance) => hostNodeOf(instance) ?? []))].sort(
     (a, b) => a - b,
   );
   return [
@@ -58,7 +58,7 @@ export function buildComponentServices(topology: Topology): ComposeService[] {
         networkFields(
           topology,
           machineName(node),
-          machineIp(netExpression, node),
+          machineIp(networkPrefixExpression, node),
           instancesSharingNetwork(node),
         ),
       ),
@@ -83,7 +83,7 @@ function instancesSharingNetwork(node: number): Instance[] {
 function buildComponentService(layout: ClusterLayout, instance: Instance): ComposeService {
   const { name, index, description } = instance;
   const { hasDataVolume, capabilities, envVariables } = description.container;
-  const machineNumber = machineOf(instance);
+  const machineNumber = hostNodeOf(instance);
   // `own` holds per-instance settings. `program` is a user's executable that replaces kubelab's component.
   const program = layout.topology.own?.[name]?.program;
   const volumes = [`pki-${name}:/pki:ro`, ...(hasDataVolume ? [`${name}:/data`] : [])];
@@ -105,7 +105,7 @@ function buildComponentService(layout: ClusterLayout, instance: Instance): Compo
       ...(program === undefined ? {} : { security_opt: hostMountSecurityOptions }),
       ...(envVariables === undefined ? {} : { environment: buildEnvironment(envVariables) }),
       ...(machineNumber === undefined
-        ? networkFields(layout.topology, name, fixedIp(netExpression, instance), [instance])
+        ? networkFields(layout.topology, name, fixedIp(networkPrefixExpression, instance), [instance])
         : fieldsOnMachine(machineNumber, instance, volumes)),
       // Components wait for their dependencies at runtime instead of listing them here. Otherwise `docker
       // compose start NAME` would also start containers that the user stopped on purpose.

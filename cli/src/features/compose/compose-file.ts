@@ -1,4 +1,4 @@
-import { netExpression } from '@kubelab/supervisor/cluster';
+import { networkPrefixExpression } from '@kubelab/supervisor/cluster';
 import { type FileTopology, topologyOfFile } from '@kubelab/supervisor/containers';
 import { buildComponentServices } from './compose-components.js';
 import { profileServices } from './compose-profiles.js';
@@ -76,7 +76,7 @@ services:
 ${formatServices(services)}networks:
   cluster:
     ipam:
-      config: [{ subnet: "${netExpression}.0/24" }]
+      config: [{ subnet: "${networkPrefixExpression}.0/24" }]
 
 # \`pki\` holds all keys, including the CA key. \`pki-NAME\` holds the keys of one component.
 ${volumesText(volumeNames(services))}`;

@@ -1,7 +1,7 @@
 // Generates the node-related parts of docker-compose.yml. Each node has a machine-N container, whose network
 // namespace the node's components share.
 
-import { containerRanges, machineIp, machineName, netExpression } from '@kubelab/supervisor/cluster';
+import { containerRanges, machineIp, machineName, networkPrefixExpression } from '@kubelab/supervisor/cluster';
 import type { Instance, Settings } from '@kubelab/topology';
 import type { ComposeService } from './yaml-text.js';
 
@@ -67,7 +67,7 @@ export function machineService(nodeNumber: number, networkFields: ComposeService
       entrypoint: [
         `${scriptsFolder}/machine.sh`,
         lockPathOf(nodeNumber),
-        machineIp(netExpression, nodeNumber),
+        machineIp(networkPrefixExpression, nodeNumber),
       ],
       stop_grace_period: '0s',
       // A change of the runtime makes Compose recreate the machine, which clears the addresses of old pods.

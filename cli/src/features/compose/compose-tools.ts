@@ -1,7 +1,7 @@
 import {
   addressExpression,
   defaultPort,
-  netExpression,
+  networkPrefixExpression,
   portExpression,
   supervisorContainerAddress,
 } from '@kubelab/supervisor/cluster';
@@ -69,7 +69,7 @@ function buildSetUpService(topology: Topology, topologyEnv: EnvVariables): Compo
         programPathOf('kubelab'),
         '--data=/state',
         'set-up-containers',
-        `--net=${netExpression}`,
+        `--net=${networkPrefixExpression}`,
         `--address=${addressExpression}`,
         `--port=${portExpression(defaultPort, 'KUBELAB_PORT')}`,
         `--port-prefix=\${KUBELAB_PORT_PREFIX:-}`,
@@ -123,7 +123,7 @@ function buildSupervisorService(topology: Topology, topologyEnv: EnvVariables): 
         programPathOf('kubelab'),
         '--data=/state',
         'supervise-containers',
-        `--net=${netExpression}`,
+        `--net=${networkPrefixExpression}`,
         '--identities=/identities',
         '--reshapes',
       ],

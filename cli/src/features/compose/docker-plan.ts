@@ -2,7 +2,7 @@
 
 import { machineName, supervisorContainerAddress } from '@kubelab/supervisor/cluster';
 import type { InstanceOptions } from '@kubelab/supervisor/containers';
-import { instanceNamesOnNode, machineOf, parseInstanceName } from '@kubelab/topology';
+import { instanceNamesOnNode, hostNodeOf, parseInstanceName } from '@kubelab/topology';
 import type { PendingDockerWork } from './pending-docker-work.js';
 
 /**
@@ -32,7 +32,7 @@ export function joiningServices({ own: instanceSettings = {} }: InstanceOptions)
   return Object.entries(instanceSettings).flatMap(([name, { phase }]) => {
     const instance = parseInstanceName(name);
     if (instance === undefined || phase === undefined || phase === 'leaving') return [];
-    const machine = machineOf(instance);
+    const machine = hostNodeOf(instance);
     if (machine === undefined) return [name];
     return [machineName(machine), ...(instance.description.perNode ? instanceNamesOnNode(machine) : [name])];
   });
@@ -41,7 +41,7 @@ export function joiningServices({ own: instanceSettings = {} }: InstanceOptions)
 /** Whether a service is being removed, by itself or with its node. */
 export function isLeaving({ own: instanceSettings = {} }: InstanceOptions, service: string): boolean {
   const instance = parseInstanceName(service);
-  const node = instance === undefined ? Number(service.split('-').at(-1)) : machineOf(instance);
+  const node = instance === undefined ? Number(service.split('-').at(-1)) : hostNodeOf(instance);
   return [service, ...(node === undefined ? [] : instanceNamesOnNode(node))].some(
     (name) => instanceSettings[name]?.phase === 'leaving',
   );

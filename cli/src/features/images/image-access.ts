@@ -1,7 +1,7 @@
 import {
   type ImageManager,
   ImageStore,
-  isImageProblem,
+  isUserFixableImageError,
   machineArchitecture,
   manageImages,
   proxySettings,
@@ -78,7 +78,7 @@ function createImageManager(
 function rethrowAsUsageError(error: unknown): never {
   if (error instanceof DiskError && error.code === 'permission')
     throw new UsageError(`${error.message}; the cluster belongs to another user: sudo kubelab images ...`);
-  throw isImageProblem(error) ? new UsageError(error.message) : error;
+  throw isUserFixableImageError(error) ? new UsageError(error.message) : error;
 }
 
 /** Whether withImages() can work in this cluster. */

@@ -86,8 +86,8 @@ function createStalenessWarner({ terminal }: Host): (freshness: Freshness | unde
 }
 
 function isSameStep(a: IncidentStep, b: IncidentStep): boolean {
-  const isNear = Math.abs(a.timeMs - b.timeMs) <= correctionMaxMs;
-  return isNear && a.instance === b.instance && a.subject === b.subject && a.text === b.text;
+  const isCloseInTime = Math.abs(a.timeMs - b.timeMs) <= correctionMaxMs;
+  return isCloseInTime && a.instance === b.instance && a.subject === b.subject && a.text === b.text;
 }
 
 /**

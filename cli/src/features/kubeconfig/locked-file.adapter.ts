@@ -19,7 +19,7 @@ export async function changeKubeconfig(
   { disk, timers }: World,
   path: string,
   { change, backup }: { readonly change: (text: string) => string | undefined; readonly backup: boolean },
-): Promise<{ readonly isPublic: boolean }> {
+): Promise<{ readonly isReadableByOthers: boolean }> {
   const targetPath = await realpath(path).catch(() => path);
   // If `path` is a symbolic link, the lock file goes next to the link rather than its target, as in kubectl.
   const lockPath = `${path}.lock`;
@@ -30,15 +30,15 @@ export async function changeKubeconfig(
       const newText = applyChange(path, oldText ?? '', change);
       const oldStats = oldText === undefined ? undefined : await stat(targetPath);
       const mode = oldStats === undefined ? privateMode : oldStats.mode & 0o777;
-      const isPublic = (mode & readableByOthers) !== 0;
-      if (newText === undefined || newText === oldText) return { isPublic };
+      const isReadableByOthers = (mode & readableByOthers) !== 0;
+      if (newText === undefined || newText === oldText) return { isReadableByOthers };
       if (backup && oldText !== undefined)
         await disk.writeFileAtomic(`${targetPath}.before-kubelab`, oldText, { mode: privateMode });
       await disk.writeFileAtomic(targetPath, newText, { mode });
       // Keeps the owner. Under sudo the file would otherwise belong to root, and be unreadable to the user.
       if (oldStats !== undefined && process.getuid?.() === 0)
         await chown(targetPath, oldStats.uid, oldStats.gid);
-      return { isPublic };
+      return { isReadableByOthers };
     } finally {
       // The user may have removed the lock already, as the error message below advises.
       await rm(lockPath, { force: true });

@@ -46,7 +46,7 @@ export async function mergeKubeconfig(
     entry = withUnusedName(text, entry);
     return addContext(text, entry);
   };
-  const { isPublic } = await changeKubeconfig(host.world, path, { change, backup: true });
+  const { isReadableByOthers } = await changeKubeconfig(host.world, path, { change, backup: true });
   const { name: context } = entry;
   const mergeRecord = { path, context, previous, authority: authorityOf(entry) };
   await disk.writeFileAtomic(
@@ -58,7 +58,7 @@ export async function mergeKubeconfig(
     terminal.progress(
       `${path} already has a context ${defaultContext} for another cluster, so this one is named ${context}`,
     );
-  if (isPublic)
+  if (isReadableByOthers)
     terminal.progress(
       `warning: other users can read ${path}, which now contains the administrator's key: chmod 600 ${shellQuote(path)}`,
     );

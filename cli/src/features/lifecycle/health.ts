@@ -2,7 +2,7 @@
 // from the API.
 
 import { ApiError, type Service, serviceKind } from '@kubelab/api';
-import { restoringRole, lostRole } from '@kubelab/etcd-raft/roles';
+import { restoringRole, dataLostRole } from '@kubelab/etcd-raft/roles';
 import { withApiClient } from '@kubelab/supervisor/api-client';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
@@ -91,7 +91,7 @@ function mayBlockReads(components: readonly Component[]): boolean {
 function quorumOf(components: readonly Component[]): Quorum {
   const voters = components.filter(({ kind, role }) => kind === 'etcd-raft' && role !== 'learner');
   const absentVoters = voters.filter(
-    ({ role, mayBeBusy }) => ['', lostRole, restoringRole].includes(role) && !mayBeBusy,
+    ({ role, mayBeBusy }) => ['', dataLostRole, restoringRole].includes(role) && !mayBeBusy,
   );
   const quorumSize = Math.floor(voters.length / 2) + 1;
   return {

@@ -1,4 +1,4 @@
-import { restoringRole, lostRole } from '@kubelab/etcd-raft/roles';
+import { restoringRole, dataLostRole } from '@kubelab/etcd-raft/roles';
 import { type ComponentStatus, mergeDockerAdvice } from '@kubelab/supervisor/control';
 
 /**
@@ -11,8 +11,8 @@ export function remediesOf(components: readonly ComponentStatus[]): string[] {
 }
 
 function remedyOf(component: ComponentStatus, components: readonly ComponentStatus[]): string | undefined {
-  const { name, kind, state, role, lastError, certificateExpired: certificateExpiredAt, needsDocker, change } = component;
-  if (needsDocker !== undefined) return needsDocker;
+  const { name, kind, state, role, lastError, certificateExpired: certificateExpiredAt, needsDocker: dockerAdvice, change } = component;
+  if (dockerAdvice !== undefined) return dockerAdvice;
   if (change !== undefined) {
     const reason = typeof change.waitsFor === 'string' ? `; waiting: ${change.waitsFor}` : '';
     return `${name} is ${change.phase === 'replacing' ? 'being replaced' : change.phase}: ${change.step}${reason}`;
@@ -32,7 +32,7 @@ function remedyOf(component: ComponentStatus, components: readonly ComponentStat
 
 /** An etcd member that waits to join has lost its data, unless it is being added or replaced. */
 function hasLostData({ role, waitsToJoin, change }: ComponentStatus): boolean {
-  return role === lostRole || (waitsToJoin === true && change === undefined);
+  return role === dataLostRole || (waitsToJoin === true && change === undefined);
 }
 
 /**
@@ -45,7 +45,7 @@ function dataLossRemedy(name: string, components: readonly ComponentStatus[]): s
   const isQuorum = (count: number): boolean => count > voters.length / 2;
   if (!isQuorum(voters.length - membersWithoutData.length))
     return `the data of ${membersWithoutData.join(', ')} is lost, so etcd cannot regain its quorum; run 'kubelab restore FILE' with a backup`;
-  const runningVoters = voters.filter(({ role }) => role !== '' && role !== lostRole);
+  const runningVoters = voters.filter(({ role }) => role !== '' && role !== dataLostRole);
   const condition = isQuorum(runningVoters.length) ? '' : 'once the other members are back, ';
   return `${name} has lost its data; ${condition}run 'kubelab replace ${name}'`;
 }

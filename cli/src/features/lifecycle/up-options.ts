@@ -10,7 +10,7 @@ import {
   type RuntimeName,
   readCluster,
 } from '@kubelab/supervisor/cluster';
-import { NoSupervisor } from '@kubelab/supervisor/control';
+import { NoSupervisorError } from '@kubelab/supervisor/control';
 import { lowestAllowedPort } from '@kubelab/world/low-ports';
 import { clusterNameOf } from '../../cluster/data-directory.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -66,7 +66,7 @@ export async function clusterOf(
   requireSupportedOs(host);
   const previousOptions = await readCluster(world, dataDirectory);
   // With `byHand`, the user starts the components manually, so `kubelab up` does not apply.
-  if (previousOptions?.byHand) throw new NoSupervisor(previousOptions);
+  if (previousOptions?.byHand) throw new NoSupervisorError(previousOptions);
   const requestedOptions = {
     port: flags.port ?? previousOptions?.port ?? (await initialPort(host, dataDirectory)),
     ...(await chooseTopology(host, previousOptions, flags)),

@@ -98,8 +98,8 @@ const timeOfDayPattern = /^\d?\d:\d\d(:\d\d(\.\d{1,9})?)?$/;
 function parseUntil(text: string, sinceMs: number | undefined, nowMs: number): number {
   const timeMs = parseTime('--until', text, nowMs);
   if (!timeOfDayPattern.test(text)) return timeMs;
-  const isSoon = timeMs + dayMs - nowMs <= (timeMs < (sinceMs ?? 0) ? dayMs / 2 : dayMs / 24);
-  return isSoon && (sinceMs === undefined || timeMs < sinceMs) ? timeMs + dayMs : timeMs;
+  const isNextOccurrenceSoon = timeMs + dayMs - nowMs <= (timeMs < (sinceMs ?? 0) ? dayMs / 2 : dayMs / 24);
+  return isNextOccurrenceSoon && (sinceMs === undefined || timeMs < sinceMs) ? timeMs + dayMs : timeMs;
 }
 
 /** Parses a Go duration, optionally preceded by weeks and days, such as `1d12h`. */

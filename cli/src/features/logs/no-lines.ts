@@ -37,10 +37,10 @@ export async function explainNoLines(
       : `no logs from ${component} are stored`;
     return { message, isUnknownSource };
   }
-  const isUnknown = [pod, owner, node, container].some((name) => name !== undefined);
+  const namesSpecificSource = [pod, owner, node, container].some((name) => name !== undefined);
   return {
     message: `no lines${describeSourceFilter(sourceFilter)} are stored${await suggestSources(queryLogs, sourceFilter)}`,
-    isUnknownSource: isUnknown,
+    isUnknownSource: namesSpecificSource,
   };
 }
 

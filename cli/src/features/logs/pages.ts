@@ -46,7 +46,7 @@ export async function* readStoredPages(
 
 interface FollowOptions {
   readonly timers: World['timers'];
-  readonly note: (text: string) => void;
+  readonly printNotice: (text: string) => void;
 }
 
 /** Yields the lines that are stored after `position`, indefinitely. It waits while history-0 is down. */
@@ -54,12 +54,12 @@ export async function* followPages(
   queryLogs: QueryLogs,
   filter: LogFilter,
   position: string,
-  { timers, note }: FollowOptions,
+  { timers, printNotice }: FollowOptions,
 ): AsyncGenerator<LogResponse> {
   let cursor = position;
   let isWaiting = false;
   const startWaiting = (reason: string) => {
-    if (!isWaiting) note(`${reason}. Waiting for it.`);
+    if (!isWaiting) printNotice(`${reason}. Waiting for it.`);
     isWaiting = true;
   };
   for (;;) {
@@ -72,7 +72,7 @@ export async function* followPages(
         startWaiting(error.message);
         return undefined;
       });
-    if (isWaiting && response !== undefined) note('history-0 is responding again');
+    if (isWaiting && response !== undefined) printNotice('history-0 is responding again');
     isWaiting = response === undefined;
     if (response !== undefined) {
       cursor = response.position;

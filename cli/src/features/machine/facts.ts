@@ -128,7 +128,7 @@ async function examineContainers(
     workingRuntimes,
     failures,
     singleIdAdvice: (await findIdMappings()).singleIdAdvice,
-    cpuLimitsRequirement: (await probeSystemdScope(currentUser())).limitsRequirement,
+    cpuLimitsRequirement: (await probeSystemdScope(currentUser())).cpuLimitsAdvice,
     outboundProblem,
     translatesAddresses: natPrograms.some((path) => path !== undefined),
     missingForIpv6: await unmetRequirements(world, ['ipv6']),

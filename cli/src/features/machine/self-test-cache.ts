@@ -15,13 +15,13 @@ const formatVersion = 1;
  * Maps a tested network mode and OCI runtime, such as `machine crun` (crun in the host network), to its error
  * message, or to '' after a success.
  */
-export type Outcomes = Map<string, string>;
+export type SelfTestOutcomes = Map<string, string>;
 
 /**
  * Returns the outcomes that were cached for this machine fingerprint, or an empty map if the cache is
  * missing, stale or unreadable.
  */
-export async function readOutcomes(disk: Disk, path: string, fingerprint: string): Promise<Outcomes> {
+export async function readOutcomes(disk: Disk, path: string, fingerprint: string): Promise<SelfTestOutcomes> {
   if (!(await disk.exists(path))) return new Map();
   try {
     const cached = decodeDocument(path, await disk.readFile(path), formatVersion);
@@ -37,7 +37,7 @@ export function writeOutcomes(
   disk: Disk,
   path: string,
   fingerprint: string,
-  outcomes: Outcomes,
+  outcomes: SelfTestOutcomes,
 ): Promise<void> {
   return disk.writeFileAtomic(
     path,

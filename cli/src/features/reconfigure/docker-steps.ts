@@ -28,7 +28,7 @@ import {
   topologyFromEnv,
   topologyOfFile,
 } from '@kubelab/supervisor/containers';
-import { NoSupervisor } from '@kubelab/supervisor/control';
+import { NoSupervisorError } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
 import { isClusterListening, isSupervisorRunning } from '../../cluster/running-cluster.js';
@@ -65,13 +65,13 @@ type Host = Pick<CommandHost, 'world' | 'env' | 'terminal'>;
 export interface ContainerPaths {
   readonly checkout: string;
   /** The host's copy of the cluster's configuration and certificates. */
-  readonly machineCopy: string;
+  readonly hostCopyDirectory: string;
   readonly mountInfo: string;
 }
 
 const defaultPaths: ContainerPaths = {
   checkout: mountPoint,
-  machineCopy: hostComposeMountPath,
+  hostCopyDirectory: hostComposeMountPath,
   mountInfo: '/proc/self/mountinfo',
 };
 
@@ -96,7 +96,7 @@ export async function createDockerSteps(
     throw new UsageError(
       "this Compose file is from an earlier version that cannot add or remove components. Regenerate it with 'kubelab compose-file' and the same options, and run 'docker compose up -d --build'; the cluster keeps its state",
     );
-  const copiedCaPem = await readTextOrEmpty(world, `${clusterPaths(paths.machineCopy).pki}/ca.crt`);
+  const copiedCaPem = await readTextOrEmpty(world, `${clusterPaths(paths.hostCopyDirectory).pki}/ca.crt`);
   const mismatchedVariables = [
     [
       'COMPOSE_FILE',
@@ -141,13 +141,13 @@ export class DockerSteps {
    * first, because this command can be killed at any moment.
    */
   async requestChange(request: () => Promise<readonly string[]>): Promise<readonly string[]> {
-    const earlierWork = await readPendingWork(this.#host.world, this.#paths.machineCopy);
+    const earlierWork = await readPendingWork(this.#host.world, this.#paths.hostCopyDirectory);
     if (earlierWork === undefined) await this.#writePendingWork(noPendingWork);
     try {
       return await request();
     } catch (error) {
       // The change may have been stored although its response was lost.
-      if (error instanceof NoSupervisor) await this.#waitForSupervisor(unresponsiveMsMax);
+      if (error instanceof NoSupervisorError) await this.#waitForSupervisor(unresponsiveMsMax);
       // `own` has the settings of each instance by name. An instance has a `phase` while it is being added,
       // removed or replaced.
       const [previousSettings, { own: settings = {} }] = [
@@ -157,7 +157,7 @@ export class DockerSteps {
       const changingNames = Object.keys(settings).filter(
         (name) => settings[name]?.phase && !previousSettings?.[name]?.phase,
       );
-      if (error instanceof NoSupervisor && changingNames.length > 0) return changingNames;
+      if (error instanceof NoSupervisorError && changingNames.length > 0) return changingNames;
       if (
         earlierWork === undefined &&
         isDeepStrictEqual(await this.#readStoredCluster(), this.#knownCluster.cluster)
@@ -173,7 +173,7 @@ export class DockerSteps {
       try {
         return await call();
       } catch (error) {
-        const mayRetry = error instanceof NoSupervisor && attempt < attemptsMax;
+        const mayRetry = error instanceof NoSupervisorError && attempt < attemptsMax;
         if (!mayRetry || !(await this.#waitForSupervisor(unresponsiveMsMax))) throw error;
       }
     }
@@ -215,7 +215,7 @@ export class DockerSteps {
   async markStepsDone(): Promise<void> {
     await this.#writePendingWork(noPendingWork);
     if (!(await this.#waitForSupervisor(supervisorStartMsMax)))
-      throw new NoSupervisor(this.#knownCluster.cluster);
+      throw new NoSupervisorError(this.#knownCluster.cluster);
   }
 
   /** Writes the steps that remove the containers of instances that have left. */
@@ -236,14 +236,14 @@ export class DockerSteps {
     servicesToStart: (cluster: ClusterOptions) => readonly string[],
   ): Promise<PendingDockerWork> {
     const { world } = this.#host;
-    const { machineCopy } = this.#paths;
+    const { hostCopyDirectory } = this.#paths;
     const cluster = await this.#readStoredCluster();
     const previousServices = parseTopologyServices(
       this.#fileTopology,
       await this.#checkout.readTopologyFile(),
     );
     const newServices = serviceNames(topologyOfFile({ ...this.#fileTopology, ...pickInstances(cluster) }));
-    const { start, remove } = (await readPendingWork(world, machineCopy)) ?? noPendingWork;
+    const { start, remove } = (await readPendingWork(world, hostCopyDirectory)) ?? noPendingWork;
     // Skips leaving instances: the user may be removing an instance whose container failed to start.
     const pendingStarts = start.filter((name) => !isLeaving(cluster, name));
     const pendingWork = extendPendingWork(
@@ -254,9 +254,9 @@ export class DockerSteps {
     await this.#checkout.writeTopologyFile(
       generateTopologyFile(this.#fileTopology, cluster, previousServices),
     );
-    const hostCopy = (await readCluster(world, machineCopy)) ?? { ...cluster, fromMachine: true };
-    await writeCluster(world, { ...hostCopy, ...pickInstances(cluster), dataDirectory: machineCopy });
-    await copyOwnership(machineCopy, [clusterPaths(machineCopy).clusterFile]);
+    const hostCopy = (await readCluster(world, hostCopyDirectory)) ?? { ...cluster, fromMachine: true };
+    await writeCluster(world, { ...hostCopy, ...pickInstances(cluster), dataDirectory: hostCopyDirectory });
+    await copyOwnership(hostCopyDirectory, [clusterPaths(hostCopyDirectory).clusterFile]);
     return pendingWork;
   }
 
@@ -289,13 +289,13 @@ export class DockerSteps {
   }
 
   async #writePendingWork(pendingWork: PendingDockerWork): Promise<void> {
-    const { machineCopy } = this.#paths;
-    await writePendingWork(this.#host.world, machineCopy, pendingWork);
-    await copyOwnership(machineCopy, [pendingWorkPath(machineCopy)]);
+    const { hostCopyDirectory } = this.#paths;
+    await writePendingWork(this.#host.world, hostCopyDirectory, pendingWork);
+    await copyOwnership(hostCopyDirectory, [pendingWorkPath(hostCopyDirectory)]);
   }
 
   #removePendingWork(): Promise<void> {
-    return this.#host.world.disk.remove(pendingWorkPath(this.#paths.machineCopy));
+    return this.#host.world.disk.remove(pendingWorkPath(this.#paths.hostCopyDirectory));
   }
 
   #waitForSupervisor(timeoutMs: number): Promise<boolean> {

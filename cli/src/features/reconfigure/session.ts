@@ -5,7 +5,7 @@ import { components, type KnownCluster } from '@kubelab/supervisor/cluster';
 import {
   type Change,
   connectSupervisor,
-  NoSupervisor,
+  NoSupervisorError,
   type SupervisorClient,
 } from '@kubelab/supervisor/control';
 import { findScalableKind } from '@kubelab/supervisor/kinds';
@@ -92,8 +92,8 @@ export function parseChangeState(text = ''): ChangeState | undefined {
  * Throws UsageError if the new instance's program is unusable or one of its ports is in use. `change.own` has
  * the instance's settings.
  */
-export async function checkAddition(known: KnownCluster, change: Change & { action: 'add' }) {
-  const { cluster } = known;
+export async function checkAddition(knownCluster: KnownCluster, change: Change & { action: 'add' }) {
+  const { cluster } = knownCluster;
   if (change.own.program !== undefined) await checkProgram(cluster, change.kind, change.own.program);
   if (cluster.containers === true) return;
   const existingNames = components(cluster).map(({ name }) => name);
@@ -117,7 +117,7 @@ export async function followChange(context: FollowContext, name: string): Promis
   for (;;) {
     const { steps, waitsFor, done } = await (docker?.withRetry(fetchProgress) ?? fetchProgress()).catch(
       (error: unknown) => {
-        if (!(error instanceof NoSupervisor)) throw error;
+        if (!(error instanceof NoSupervisorError)) throw error;
         throw new UsageError(
           docker === undefined
             ? 'the supervisor exited. It will resume this change when the cluster starts again'

@@ -73,9 +73,9 @@ export class Baseline {
    * Whether the object's desired state after the stage `until` equals its desired state before the stage
    * `step`.
    */
-  isRestored(label: string, { step, until }: { readonly step: number; readonly until: number }): boolean {
+  isRestored(objectId: string, { step, until }: { readonly step: number; readonly until: number }): boolean {
     const desiredStateAt = (stageStep: number) =>
-      [...(this.stateAt(stageStep)?.fields(label) ?? [])]
+      [...(this.stateAt(stageStep)?.fields(objectId) ?? [])]
         .filter(([path]) => !/^\.(status|metadata\.annotations)\./.test(path))
         .sort()
         .join('\n');

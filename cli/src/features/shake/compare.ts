@@ -24,12 +24,12 @@ function allEqual(values: readonly unknown[]): boolean {
   return values.every((value) => value === values[0]);
 }
 
-function labelsOf(states: readonly State[]): string[] {
+function changedObjectIdsOf(states: readonly State[]): string[] {
   return [...new Set(states.flatMap(({ changedObjectIds }) => [...changedObjectIds]))].sort();
 }
 
-function pathsOf(states: readonly State[], label: string): string[] {
-  return [...new Set(states.flatMap((state) => [...state.fields(label).keys()]))].sort();
+function pathsOf(states: readonly State[], objectId: string): string[] {
+  return [...new Set(states.flatMap((state) => [...state.fields(objectId).keys()]))].sort();
 }
 
 /**
@@ -38,13 +38,13 @@ function pathsOf(states: readonly State[], label: string): string[] {
  */
 export function compareCheckpoints(references: readonly Checkpoint[], actual: Checkpoint): Difference[] {
   const referenceStates = references.map(({ now }) => now);
-  const labels = labelsOf([...referenceStates, actual.now]);
-  const comparableIds = labels.filter((label) =>
-    allEqual([...referenceStates, actual.now].map((state) => state.counts(label).existence)),
+  const objectIds = changedObjectIdsOf([...referenceStates, actual.now]);
+  const comparableIds = objectIds.filter((objectId) =>
+    allEqual([...referenceStates, actual.now].map((state) => state.counts(objectId).existence)),
   );
   return [
-    ...labels.flatMap((label) => compareCounts(referenceStates, actual.now, label)),
-    ...comparableIds.flatMap((label) => compareFields(referenceStates, actual.now, label)),
+    ...objectIds.flatMap((objectId) => compareCounts(referenceStates, actual.now, objectId)),
+    ...comparableIds.flatMap((objectId) => compareFields(referenceStates, actual.now, objectId)),
     ...compareRandomValues(references, actual, comparableIds),
   ];
 }
@@ -118,12 +118,12 @@ interface FieldLocation {
 function compareRandomValues(
   references: readonly Checkpoint[],
   actual: Checkpoint,
-  labels: readonly string[],
+  objectIds: readonly string[],
 ): Difference[] {
   const valueAt = (run: Checkpoint, { stateKey, object, path }: FieldLocation) =>
     run[stateKey].fields(object).get(path);
   const locations = (['before', 'now'] as const).flatMap((stateKey) =>
-    labels.flatMap((object) =>
+    objectIds.flatMap((object) =>
       pathsOf([actual[stateKey]], object).map((path) => ({ stateKey, object, path })),
     ),
   );
@@ -149,12 +149,12 @@ function compareRandomValues(
 
 /** Names the counts and fields in which the states differ from each other. */
 export function varyingFields(states: readonly State[]): string[] {
-  return labelsOf(states).flatMap((label) => {
-    const count = countNames.find((name) => !allEqual(states.map((state) => state.counts(label)[name])));
-    if (count === 'existence') return [`${label} (existence)`];
-    const paths = pathsOf(states, label).filter(
-      (path) => !allEqual(states.map((state) => state.fields(label).get(path))),
+  return changedObjectIdsOf(states).flatMap((objectId) => {
+    const count = countNames.find((name) => !allEqual(states.map((state) => state.counts(objectId)[name])));
+    if (count === 'existence') return [`${objectId} (existence)`];
+    const paths = pathsOf(states, objectId).filter(
+      (path) => !allEqual(states.map((state) => state.fields(objectId).get(path))),
     );
-    return [...(count === undefined ? [] : [`(${count})`]), ...paths].map((part) => `${label} ${part}`);
+    return [...(count === undefined ? [] : [`(${count})`]), ...paths].map((part) => `${objectId} ${part}`);
   });
 }

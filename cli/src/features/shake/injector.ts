@@ -146,7 +146,7 @@ export class Injector {
       this.#isDue() &&
       'trigger' in plan &&
       plan.trigger.action === action &&
-      plan.trigger.object === this.#dependencies.stableNames.label(target)
+      plan.trigger.object === this.#dependencies.stableNames.idOf(target)
     );
   }
 

@@ -43,7 +43,7 @@ export class StableNames {
   }
 
   /** `pods/default/web-*` */
-  label(target: ObjectIdentity): string {
+  idOf(target: ObjectIdentity): string {
     const key = keyWithoutSuffix(target);
     const prefix = this.#stableKeys.has(key)
       ? undefined
@@ -52,10 +52,10 @@ export class StableNames {
   }
 
   /** `pods/default/web-* of jobs.batch/default/web` */
-  labelWithOwner(target: ObjectIdentity): string {
-    const label = this.label(target);
-    return label.endsWith('*') && target.owner !== undefined
-      ? `${label} of ${this.label(target.owner)}`
-      : label;
+  idWithOwner(target: ObjectIdentity): string {
+    const objectId = this.idOf(target);
+    return objectId.endsWith('*') && target.owner !== undefined
+      ? `${objectId} of ${this.idOf(target.owner)}`
+      : objectId;
   }
 }

@@ -44,7 +44,7 @@ export function triggersOf(
   return entries.flatMap((entry) => {
     if (entry.step !== step || entry.is !== entryType || (entry.is === 'write' && !entry.hadEffect))
       return [];
-    const object = stableNames.label(entry.target);
+    const object = stableNames.idOf(entry.target);
     const key = `${entry.action} ${object}`;
     const occurrence = (occurrences.get(key) ?? 0) + 1;
     occurrences.set(key, occurrence);
@@ -88,14 +88,14 @@ function plansForUndoneChanges(
   return scenarioInputs
     .filter((input) => input.step === step)
     .flatMap(({ target }): Plan[] => {
-      const label = baseline.stableNames.label(target);
-      const trigger = events.find(({ object }) => object === label);
-      const isDeleted = baseline.stateAt(step)?.counts(label).existence === 0;
+      const objectId = baseline.stableNames.idOf(target);
+      const trigger = events.find(({ object }) => object === objectId);
+      const isDeleted = baseline.stateAt(step)?.counts(objectId).existence === 0;
       const until = scenarioInputs.find(
         (laterInput) =>
           laterInput.step > step &&
-          baseline.stableNames.label(laterInput.target) === label &&
-          (isDeleted || baseline.isRestored(label, { step, until: laterInput.step })),
+          baseline.stableNames.idOf(laterInput.target) === objectId &&
+          (isDeleted || baseline.isRestored(objectId, { step, until: laterInput.step })),
       )?.step;
       if (trigger === undefined || until === undefined) return [];
       // Never withhold watch events across a stage that deletes an object. The operator would not remove its

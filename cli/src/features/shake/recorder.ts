@@ -161,7 +161,7 @@ export class Recorder {
   /** Describes the busiest object of a stage that does not settle, as a difference in the category `rest`. */
   describeUnsettled(stableNames: StableNames): Difference {
     const [busiestObject] = [...this.#repeatsByObject.values()].sort((a, b) => b.count - a.count);
-    const object = busiestObject === undefined ? '' : stableNames.label(busiestObject.target);
+    const object = busiestObject === undefined ? '' : stableNames.idOf(busiestObject.target);
     const cause =
       busiestObject === undefined
         ? 'it keeps sending new requests'

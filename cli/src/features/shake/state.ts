@@ -49,21 +49,21 @@ export class State {
     const generatedNames = new Set<string>();
     for (const entry of entries) {
       if (entry.is !== 'change' || entry.step > step) continue;
-      this.#applyChange(stableNames.labelWithOwner(entry.target), entry);
-      const label = stableNames.label(entry.target);
-      this.#addPlaceholders(label, entry);
-      if (isGenerated(label)) generatedNames.add(entry.target.name);
+      this.#applyChange(stableNames.idWithOwner(entry.target), entry);
+      const objectId = stableNames.idOf(entry.target);
+      this.#addPlaceholders(objectId, entry);
+      if (isGenerated(objectId)) generatedNames.add(entry.target.name);
     }
     this.#generatedNamePattern = patternOfNames(generatedNames);
   }
 
-  counts(label: string): Readonly<Counts> {
-    return this.#groups.get(label) ?? { existence: 0, creations: 0, deletions: 0 };
+  counts(objectId: string): Readonly<Counts> {
+    return this.#groups.get(objectId) ?? { existence: 0, creations: 0, deletions: 0 };
   }
 
   /** Maps each field path to its sorted values across all objects of the group. */
-  fields(label: string): ReadonlyMap<string, string> {
-    const group = this.#groups.get(label);
+  fields(objectId: string): ReadonlyMap<string, string> {
+    const group = this.#groups.get(objectId);
     if (group === undefined) return new Map();
     group.fields ??= valuesByPath(
       [...group.members.values()]
@@ -73,22 +73,22 @@ export class State {
     return group.fields;
   }
 
-  #addPlaceholders(label: string, { type, target, object }: Change): void {
+  #addPlaceholders(objectId: string, { type, target, object }: Change): void {
     const isDeleted = type === 'DELETED';
-    const subject = isDeleted ? `a deleted ${label}` : label;
+    const subject = isDeleted ? `a deleted ${objectId}` : objectId;
     this.#placeholders.set(object.metadata.uid ?? '', `<uid of ${subject}>`);
     const ip = addressOf(target, object);
     if (typeof ip === 'string') this.#placeholders.set(ip, `<address of ${subject}>`);
-    if (!isGenerated(label)) return;
+    if (!isGenerated(objectId)) return;
     // Objects of several kinds can share a random name, so the placeholder has no resource.
-    const name = label.slice(label.lastIndexOf('/') + 1);
+    const name = objectId.slice(objectId.lastIndexOf('/') + 1);
     this.#placeholders.set(target.name, isDeleted ? `${name} (deleted)` : name);
   }
 
-  #applyChange(label: string, { step, type, target, object }: Change): void {
-    const group = this.#groups.get(label) ?? { existence: 0, creations: 0, deletions: 0, members: new Map() };
-    this.#groups.set(label, group);
-    if (step >= 0) this.changedObjectIds.add(label);
+  #applyChange(objectId: string, { step, type, target, object }: Change): void {
+    const group = this.#groups.get(objectId) ?? { existence: 0, creations: 0, deletions: 0, members: new Map() };
+    this.#groups.set(objectId, group);
+    if (step >= 0) this.changedObjectIds.add(objectId);
     if (type === 'ADDED') group.creations += 1;
     if (type === 'DELETED') {
       group.deletions += 1;
@@ -137,8 +137,8 @@ function addressOf({ resource }: ObjectIdentity, object: KubeObject): unknown {
 }
 
 /** In an object id, a star stands for the random part of a name. */
-function isGenerated(label: string): boolean {
-  return label.endsWith('*');
+function isGenerated(objectId: string): boolean {
+  return objectId.endsWith('*');
 }
 
 /** Longer names come first, because a pod's name begins with that of its owner. */

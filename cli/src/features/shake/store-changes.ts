@@ -11,8 +11,8 @@ export interface StoreChange {
 
 const decoder = new TextDecoder();
 /** The keys of objects are `/registry/GROUP/PLURAL/...`, with `core` for the group without a name. */
-const key = new TextEncoder().encode('/registry/');
-const allObjects = { key, rangeEnd: prefixEnd(key) };
+const registryPrefix = new TextEncoder().encode('/registry/');
+const allObjects = { key: registryPrefix, rangeEnd: prefixEnd(registryPrefix) };
 
 export function resourceOf({
   group,

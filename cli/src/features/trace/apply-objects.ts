@@ -36,7 +36,7 @@ export interface Target {
   readonly kind: KindInfo;
   readonly object: KubeObject;
   readonly namespace: string | undefined;
-  readonly label: string;
+  readonly displayName: string;
 }
 
 export async function resolveTarget(
@@ -54,8 +54,8 @@ export async function resolveTarget(
       `no kind ${object.kind} of ${object.apiVersion} is known; apply its CustomResourceDefinition first`,
     );
   const namespace = kind.namespaced ? (object.metadata.namespace ?? defaultNamespace) : undefined;
-  const label = `${kind.singular}/${object.metadata.name}`;
-  return { kind, namespace, object: { ...object, metadata: { ...object.metadata, namespace } }, label };
+  const displayName = `${kind.singular}/${object.metadata.name}`;
+  return { kind, namespace, object: { ...object, metadata: { ...object.metadata, namespace } }, displayName };
 }
 
 /**
@@ -67,7 +67,7 @@ export async function applyTarget(
   target: Target,
 ): Promise<void> {
   const span = tracer.start('apply', 'client', rootTraceparent);
-  span?.rename(`apply ${target.label}`);
+  span?.rename(`apply ${target.displayName}`);
   span?.set('url.path', objectPath(target.kind, target.namespace, target.object.metadata.name));
   const trace = span?.traceparent;
   const objectRef = { namespace: target.namespace, name: target.object.metadata.name };
@@ -83,7 +83,7 @@ export async function applyTarget(
       const isTransient = error instanceof ApiError && error.code >= 500;
       if (!isTransient || host.world.clock.monotonicMs() >= untilMs) {
         span?.end(error);
-        throw error instanceof ApiError ? new UsageError(`${target.label}: ${error.message}`) : error;
+        throw error instanceof ApiError ? new UsageError(`${target.displayName}: ${error.message}`) : error;
       }
     }
     await host.world.timers.sleep(pollMs);
@@ -100,7 +100,7 @@ export async function waitUntilServing(context: ApplyContext, targets: readonly 
       if (!(await isServing(context, target, pendingTargets.length === 1))) stillPending.push(target);
     pendingTargets = stillPending;
     if (pendingTargets.length === 0 || host.world.clock.monotonicMs() >= untilMs)
-      return pendingTargets.map(({ label }) => label);
+      return pendingTargets.map(({ displayName }) => displayName);
     await host.world.timers.sleep(pollMs);
   }
 }

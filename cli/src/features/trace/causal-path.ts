@@ -54,7 +54,7 @@ export function causalPathTo(spans: readonly SpanRecord[], effect: SpanRecord): 
   const steps = causes.flatMap((span, index) => {
     const nextSpan = causes[index + 1];
     if (nextSpan === undefined) return [span];
-    return isContinued(nextSpan)
+    return isFromUntracedClient(nextSpan)
       ? [span, untracedClientStep(span, nextSpan)]
       : [span, ...stepsBetween(spans, span, nextSpan, stepMsMin)];
   });
@@ -68,7 +68,7 @@ export function causalPathTo(spans: readonly SpanRecord[], effect: SpanRecord): 
  * Reports whether the apiserver has added the request to this trace, because the request had no trace
  * context.
  */
-export function isContinued({ attributes }: SpanRecord): boolean {
+export function isFromUntracedClient({ attributes }: SpanRecord): boolean {
   return attributes['kubelab.trace.continued'] === true;
 }
 
@@ -110,7 +110,7 @@ function stepsBetween(
 export function formatTimeShares(steps: readonly PathStep[], totalMs: number): string {
   const msByComponent = new Map<string, number>();
   for (const { span, tookMs } of steps) {
-    const owner = ownerOfTime(span);
+    const owner = responsibleComponentOf(span);
     msByComponent.set(owner, (msByComponent.get(owner) ?? 0) + tookMs);
   }
   const shares = [...msByComponent]
@@ -124,7 +124,7 @@ export function formatTimeShares(steps: readonly PathStep[], totalMs: number): s
  * Returns the component to which a span's time belongs. Waiting for a transaction belongs to the store, and
  * the time between an event and the reaction to it belongs to the watch.
  */
-function ownerOfTime({ name, component }: SpanRecord): string {
+function responsibleComponentOf({ name, component }: SpanRecord): string {
   if (name === 'store txn') return 'etcd';
   if (name.startsWith('watch ')) return 'watches';
   return component === 'cli' ? 'the command itself' : component;

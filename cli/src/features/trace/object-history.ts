@@ -6,7 +6,7 @@ import type { Change } from '@kubelab/history/changes';
 import { isSampled, type SpanRecord, traceIdOf } from '@kubelab/telemetry';
 import { describeChanges } from '@kubelab/telemetry/contents';
 import { withoutCredentials } from '@kubelab/telemetry/redaction';
-import { isContinued, spanSubject } from './causal-path.js';
+import { isFromUntracedClient, spanSubject } from './causal-path.js';
 import type { StoredState } from './object-states.js';
 
 export const changesShownMax = 4;
@@ -148,7 +148,7 @@ function reasonOf(causes: readonly SpanRecord[]): string | undefined {
   if (request === undefined) return undefined;
   const actor = causes.find((span) => !isRequest(span));
   // If the client reports no spans, describe the write from the apiserver's request span.
-  if (actor === undefined || isContinued(request))
+  if (actor === undefined || isFromUntracedClient(request))
     return `${request.instance}: ${request.name} by ${String(request.attributes['enduser.id'])}`;
   const watchSpan = causes.slice(causes.indexOf(actor)).find(({ name }) => name.startsWith('watch '));
   if (watchSpan === undefined) return decisionText(actor);

@@ -1,6 +1,6 @@
 import { findResourceByName } from '@kubelab/api';
 import type { ChangeList, ObjectLocation, ObjectRevisions, SpanList } from '@kubelab/history/changes';
-import { keyOf } from '@kubelab/history/object-key';
+import { etcdKeyOf } from '@kubelab/history/object-key';
 import { connectStore } from '@kubelab/store';
 import { addressesOf, type KnownCluster } from '@kubelab/supervisor/cluster';
 import { isSampled, type SpanRecord, traceIdOf } from '@kubelab/telemetry';
@@ -113,7 +113,7 @@ async function readStates({ host, cluster, history }: TimelineRequest, location:
   const addresses = addressesOf(cluster.cluster, 'etcd-raft');
   const connection = connectStore(host.createWireContext('kubelab-trace'), { addresses, tls: cluster.tls });
   try {
-    const store = new KeyRevisionReader(connection, keyOf(location), host.world);
+    const store = new KeyRevisionReader(connection, etcdKeyOf(location), host.world);
     const currentEntry = await store.read();
     let recordedRevisions = await queryRevisions();
     if (history !== undefined && !isUpToDate(recordedRevisions, currentEntry)) {
@@ -144,8 +144,8 @@ async function queryRecordedSpans(
   history: HistoryClient,
   traceIds: readonly string[],
 ): Promise<readonly SpanRecord[]> {
-  const { spans, isCut } = await history.query<SpanList>('spans', { traceIds });
-  if (!isCut || traceIds.length === 1) return spans;
+  const { spans, isCut: isTruncated } = await history.query<SpanList>('spans', { traceIds });
+  if (!isTruncated || traceIds.length === 1) return spans;
   const half = Math.ceil(traceIds.length / 2);
   return [
     ...(await queryRecordedSpans(history, traceIds.slice(0, half))),

@@ -223,7 +223,7 @@ export class Recorder {
     const { values } = await queryComponents(this.#options.host.world, members, (client, callOptions) =>
       client.request('debug.raft', { head: {}, payload: noBytes }, callOptions),
     );
-    return values.map(({ value }) => value.head).filter(isMember);
+    return values.map(({ value }) => value.head).filter(isRaftMemberStatus);
   }
 
   #targets(): (ComponentSpec & QueryTarget)[] {
@@ -239,6 +239,6 @@ function isSpan(value: unknown): value is SpanRecord {
   return isRecord(value) && typeof value.spanId === 'string' && typeof value.endMs === 'number';
 }
 
-function isMember(value: unknown): value is RaftMemberStatus {
+function isRaftMemberStatus(value: unknown): value is RaftMemberStatus {
   return isRecord(value) && typeof value.name === 'string' && typeof value.term === 'number';
 }

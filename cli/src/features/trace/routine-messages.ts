@@ -29,19 +29,19 @@ const bucketsMax = 10_000;
  */
 export class RoutineMessages {
   readonly #routineWrites = new TimeBuckets();
-  readonly #otherWrites = new TimeBuckets();
+  readonly #nonRoutineWrites = new TimeBuckets();
   readonly #observerReads = new TimeBuckets();
-  readonly #otherReads = new TimeBuckets();
+  readonly #nonRoutineReads = new TimeBuckets();
 
   /** Must be called for every message before hides() is called for any message from about the same time. */
   observe(record: MessageRecord): void {
     if (readPattern.test(record.kind)) {
-      if (isObservation(record)) this.#observerReads.add(record.timeMs);
+      if (isObserverMessage(record)) this.#observerReads.add(record.timeMs);
       else if (!storeReadPattern.test(record.kind) && !this.isRoutine(record))
-        this.#otherReads.add(record.timeMs);
+        this.#nonRoutineReads.add(record.timeMs);
     }
     if (!writeKinds.includes(record.kind)) return;
-    (isRoutineMessage(record) ? this.#routineWrites : this.#otherWrites).add(record.timeMs);
+    (isRoutineMessage(record) ? this.#routineWrites : this.#nonRoutineWrites).add(record.timeMs);
   }
 
   /** Reports whether a message that matches the filter is left out, because the user has not asked for it. */
@@ -50,7 +50,7 @@ export class RoutineMessages {
     const isRequested = [filter.from && record.from, filter.to && record.to].some((name) =>
       observerPattern.test(name ?? ''),
     );
-    if (isObservation(record) && !isRequested) return true;
+    if (isObserverMessage(record) && !isRequested) return true;
     return hidesRoutine(filter) && this.isRoutine(record);
   }
 
@@ -63,18 +63,18 @@ export class RoutineMessages {
     if (isRoutineMessage(record)) return true;
     // Empty AAAA answers are routine: resolvers query both families, and most names have only one.
     if (kind === 'dns AAAA' && record.key.endsWith(' NODATA')) return true;
-    if (storeReadPattern.test(kind) && !isObservation(record))
-      return this.#observerReads.hasTimeNear(timeMs) && !this.#otherReads.hasTimeNear(timeMs);
+    if (storeReadPattern.test(kind) && !isObserverMessage(record))
+      return this.#observerReads.hasTimeNear(timeMs) && !this.#nonRoutineReads.hasTimeNear(timeMs);
     return (
       replicationPattern.test(kind) &&
       this.#routineWrites.hasTimeNear(timeMs) &&
-      !this.#otherWrites.hasTimeNear(timeMs)
+      !this.#nonRoutineWrites.hasTimeNear(timeMs)
     );
   }
 }
 
 /** Whether a kubelab command or history-0 is only reading. Writes, as by `trace apply`, do not count. */
-function isObservation({ from, to, kind }: MessageRecord): boolean {
+function isObserverMessage({ from, to, kind }: MessageRecord): boolean {
   const observer = [from, to].find((name) => observerPattern.test(name));
   return observer !== undefined && !(observer.startsWith('kubelab') && mutationPattern.test(kind));
 }

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import { ingressClassAnnotation, ingressControllerName } from '@kubelab/cloud-controller-manager';
 import { backendsOf, hasOtherController } from '@kubelab/history-service/diagnosis';
-import { ingressControllerAt, type PolicyIndex } from '@kubelab/network-policy';
+import { ingressControllerPod, type PolicyIndex } from '@kubelab/network-policy';
 import { UsageError } from '@kubelab/terminal';
 import type { Target } from './connection-target.js';
 
@@ -57,7 +57,7 @@ export function findSource(
     return {
       name: 'the ingress controller',
       // If no ingress controller is running, a placeholder pod represents it.
-      pod: policyIndex.ingressServers[0]?.pod ?? ingressControllerAt(''),
+      pod: policyIndex.ingressServers[0]?.pod ?? ingressControllerPod(''),
       namespace,
       problem: findClassProblem(ingress, objects),
       defaults: { name: `the backends of ${namespace}/${name}`, targets: targetsOf(ingress) },

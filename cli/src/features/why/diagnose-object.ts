@@ -7,7 +7,7 @@ import {
   findSpecOwner,
   getObject,
   isProblem,
-  nameOf,
+  formatRef,
   type ObjectChange,
   prependSymptom,
   refOf,
@@ -92,7 +92,7 @@ export async function diagnoseObject(
 }
 
 export function isSameChange(a: ObjectChange, b: ObjectChange): boolean {
-  return a.timeMs === b.timeMs && nameOf(a) === nameOf(b);
+  return a.timeMs === b.timeMs && formatRef(a) === formatRef(b);
 }
 
 async function backendPods(evidence: LiveEvidence, target: Target): Promise<Pod[]> {
@@ -114,7 +114,7 @@ function withDependencies(
 ): readonly Finding[] {
   const rootCauseKey = ({ links, changes }: Finding) => {
     const [link, change] = [links.at(-1), changes.at(-1)];
-    return change ? `${nameOf(change)} ${change.timeMs}` : link && `${nameOf(link)} ${link.text}`;
+    return change ? `${formatRef(change)} ${change.timeMs}` : link && `${formatRef(link)} ${link.text}`;
   };
   const rootCauseKeys = new Set(directFindings.map(rootCauseKey));
   const healthyText = directFindings.find(({ state }) => state === 'works')?.links[0]?.text;

@@ -6,7 +6,7 @@ import {
   getObject,
   isProblem,
   mostSevere,
-  nameOf,
+  formatRef,
   prependSymptom,
   refOf,
   servicesNamedBy,
@@ -59,7 +59,7 @@ export async function findFailingDependencies(
   // Each path lists its edges from the server back to the first client. The loop appends to `paths`.
   for (const path of paths) {
     const [edge] = path;
-    const key = `${nameOf(edge.server)} ${edge.port?.name}`;
+    const key = `${formatRef(edge.server)} ${edge.port?.name}`;
     if (visitedServers.has(key)) continue;
     const servers = await podsOf(evidence, edge.server);
     if (servers.some((pod) => sourcePods.has(keyOf(pod)))) continue;
@@ -83,7 +83,7 @@ export async function findFailingDependencies(
       notes.push(
         chain.links
           .slice(0, path.length + 1)
-          .map((link) => `${nameOf(link)} ${link.text}`)
+          .map((link) => `${formatRef(link)} ${link.text}`)
           .join('; '),
       );
   }
@@ -92,8 +92,8 @@ export async function findFailingDependencies(
 
 function edgeText({ server, lastSeenAtMs }: Edge, nowMs: number): string {
   return lastSeenAtMs === undefined
-    ? `names ${nameOf(server)} in its settings`
-    : `connects to ${nameOf(server)} (last seen ${formatAgo(nowMs - lastSeenAtMs)})`;
+    ? `names ${formatRef(server)} in its settings`
+    : `connects to ${formatRef(server)} (last seen ${formatAgo(nowMs - lastSeenAtMs)})`;
 }
 
 /** Returns the observed connections, latest first, and then the other Services that the settings name. */
@@ -124,7 +124,7 @@ async function findOutgoingEdges(evidence: LiveEvidence, clientPods: readonly Po
   }
   for (const service of await servicesNamedBy(evidence, firstPod)) {
     const server: Target = { ...refOf(service), kind: 'Service' };
-    if (edges.every((edge) => nameOf(edge.server) !== nameOf(server)))
+    if (edges.every((edge) => formatRef(edge.server) !== formatRef(server)))
       edges.push({ client: firstPod, server, port: undefined, lastSeenAtMs: undefined });
   }
   return edges.filter(({ server }) => !systemServiceKeys.includes(`${server.namespace}/${server.name}`));

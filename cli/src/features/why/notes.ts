@@ -5,7 +5,7 @@ import {
   type Finding,
   getSocketSample,
   hasOldValue,
-  nameOf,
+  formatRef,
   type ObjectChange,
   pluralize,
   type Traffic,
@@ -72,7 +72,7 @@ export function oldSettingsNotes(pods: readonly Pod[], changes: readonly ObjectC
       const count = pods.filter((pod) => hasOldValue(pod, change)).length;
       return count === 0
         ? []
-        : `${pluralize(count, 'pod')} started before ${nameOf(change)} changed, and will use the old value until restarted`;
+        : `${pluralize(count, 'pod')} started before ${formatRef(change)} changed, and will use the old value until restarted`;
     });
   return [...new Set(notes)];
 }

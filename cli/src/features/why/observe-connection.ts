@@ -6,7 +6,7 @@ import {
   type Finding,
   getSocketSample,
   mostSevere,
-  nameOf,
+  formatRef,
   pluralize,
 } from '@kubelab/history-service/diagnosis';
 import { hasOwnNetwork, isFinished } from '@kubelab/network-policy';
@@ -47,18 +47,18 @@ export async function observeConnection(
   }
   const targetService = (await evidence.list('Service')).find((candidate) => keyOf(candidate) === service);
   const clusterIp = targetService?.spec?.clusterIP;
-  const lacksProxy =
+  const proxyFailure =
     clusterIp && clusterIp !== 'None' && !evidence.isProxyInKernel && findKindFailure(evidence, 'kube-proxy');
   const dnsFailure = from && targetService && (await findDnsFailure(evidence, from, targetService));
-  const dnsReasons = (dnsFailure?.links ?? []).map((link) => `${nameOf(link)} ${link.text}`);
+  const dnsReasons = (dnsFailure?.links ?? []).map((link) => `${formatRef(link)} ${link.text}`);
   const isDnsBroken = dnsFailure?.state === 'broken';
   const problems = [
-    ...(lacksProxy ? ['no kube-proxy is running'] : []),
+    ...(proxyFailure ? ['no kube-proxy is running'] : []),
     ...(isDnsBroken
       ? [`the name of the Service cannot be resolved, because ${dnsReasons.join(', because ')}`]
       : []),
   ];
-  const isDnsMainProblem = isDnsBroken && !lacksProxy && report.problem === undefined;
+  const isDnsMainProblem = isDnsBroken && !proxyFailure && report.problem === undefined;
   // `lastKnown` is set while the API is down. Stale objects cannot prove that a connection is possible.
   const { lastKnown } = evidence;
   const isOpen = report.open && problems.length === 0 && answers.some(({ open }) => open);

@@ -3,7 +3,7 @@
 // `quiet` omits the body of a successful response. `settle` waits until objects stop changing.
 
 import type { Scenario } from '../../contract.js';
-import { idleSpec, runScript } from './script.js';
+import { unscheduledPodSpec, runScript } from './script.js';
 
 const rbacApi = 'rbac.authorization.k8s.io/v1';
 const authorizationPath = '/apis/authorization.k8s.io/v1';
@@ -78,11 +78,11 @@ export const accessScenarios: readonly Scenario[] = [
         GET v1/secrets/a ${asNode}
         GET v1/secrets ${asNode}
         GET /api/v1/pods ${asNode}
-        POST v1/pods ${asNode} {metadata: {name: a}, spec: {${idleSpec}}}
+        POST v1/pods ${asNode} {metadata: {name: a}, spec: {${unscheduledPodSpec}}}
         POST /api/v1/nodes?dryRun=All ${asNode} {metadata: {name: other}}
         POST /api/v1/nodes?dryRun=All ${asNode} {metadata: {name: $NS, labels: {node-role.kubernetes.io/a:
           ''}}}
-        POST v1/pods quiet {metadata: {name: a}, spec: {${idleSpec}}}
+        POST v1/pods quiet {metadata: {name: a}, spec: {${unscheduledPodSpec}}}
         MERGE v1/pods/a/status ${asNode} {status: {message: a}}
         DELETE v1/pods/a ${asNode}
         POST v1/serviceaccounts/default/token ${asNode} {}`,

@@ -3,7 +3,7 @@
 // `quiet` omits the body of a successful response. `settle` waits until objects stop changing.
 
 import type { Scenario } from '../../contract.js';
-import { idleSpec, idleWorkloadSpec, runScript } from './script.js';
+import { unscheduledPodSpec, unscheduledWorkloadSpec, runScript } from './script.js';
 
 const podSecurityPrefix = 'pod-security.kubernetes.io';
 const admissionPath = '/apis/admissionregistration.k8s.io/v1';
@@ -28,18 +28,18 @@ export const admissionScenarios: readonly Scenario[] = [
         settle
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {serviceAccountName: a, containers: [{name: c,
           image: i}]}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {serviceAccountName: absent, ${idleSpec}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priorityClassName: $NS, ${idleSpec}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priorityClassName: absent, ${idleSpec}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priority: 3, ${idleSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {serviceAccountName: absent, ${unscheduledPodSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priorityClassName: $NS, ${unscheduledPodSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priorityClassName: absent, ${unscheduledPodSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priority: 3, ${unscheduledPodSpec}}}
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priorityClassName: $NS, preemptionPolicy:
-          PreemptLowerPriority, ${idleSpec}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {runtimeClassName: $NS, ${idleSpec}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {runtimeClassName: absent, ${idleSpec}}}
+          PreemptLowerPriority, ${unscheduledPodSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {runtimeClassName: $NS, ${unscheduledPodSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {runtimeClassName: absent, ${unscheduledPodSpec}}}
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {runtimeClassName: $NS, nodeSelector: {a: c},
-          ${idleSpec}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {overhead: {cpu: 1}, ${idleSpec}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {tolerations: [{operator: Exists}], ${idleSpec}}}`,
+          ${unscheduledPodSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {overhead: {cpu: 1}, ${unscheduledPodSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {tolerations: [{operator: Exists}], ${unscheduledPodSpec}}}`,
       ),
   },
   {
@@ -53,7 +53,7 @@ export const admissionScenarios: readonly Scenario[] = [
           PersistentVolumeClaim, max: {storage: 1Gi}}]}}
         settle
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {initContainers: [{name: i, image: i}],
-          ${idleSpec}}}
+          ${unscheduledPodSpec}}}
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {containers: [{name: a, image: i}, {name: b,
           image: i}]}}
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {containers: [{name: a, image: i, resources:
@@ -71,21 +71,21 @@ export const admissionScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST v1/pods quiet {metadata: {name: b}, spec: {hostPID: true, ${idleSpec}}}
-        POST v1/pods quiet {metadata: {name: c}, spec: {${idleSpec}}}
-        POST v1/pods quiet {metadata: {name: d}, spec: {${idleSpec}}}
+        POST v1/pods quiet {metadata: {name: b}, spec: {hostPID: true, ${unscheduledPodSpec}}}
+        POST v1/pods quiet {metadata: {name: c}, spec: {${unscheduledPodSpec}}}
+        POST v1/pods quiet {metadata: {name: d}, spec: {${unscheduledPodSpec}}}
         MERGE /api/v1/namespaces/$NS {metadata: {labels: {${podSecurityPrefix}/enforce: strict, ${podSecurityPrefix}/other:
           a}}}
         MERGE /api/v1/namespaces/$NS {metadata: {labels: {${podSecurityPrefix}/enforce: restricted}}}
         settle
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {${idleSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {${unscheduledPodSpec}}}
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {hostNetwork: true, volumes: [{name: a,
           hostPath: {path: /a}}], securityContext: {runAsUser: 0, sysctls: [{name: kernel.msgmax, value:
           '1'}], seLinuxOptions: {user: a}}, containers: [{name: a, image: i, ports: [{containerPort:
           80}], livenessProbe: {tcpSocket: {host: a, port: 1}}, securityContext: {privileged: true,
           capabilities: {add: [SYS_ADMIN]}, seccompProfile: {type: Unconfined}, appArmorProfile: {type:
           Unconfined}}}]}}
-        POST apps/v1/deployments?dryRun=All quiet {metadata: {name: a}, spec: {${idleWorkloadSpec}}}
+        POST apps/v1/deployments?dryRun=All quiet {metadata: {name: a}, spec: {${unscheduledWorkloadSpec}}}
         MERGE v1/pods/b quiet {metadata: {labels: {a: b}}}
         STRATEGIC v1/pods/b {spec: {containers: [{name: c, image: j}]}}`,
       ),

@@ -4,7 +4,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { bindingsPath, namespaceSelector, policiesPath, secretCreationRule } from './admission.js';
-import { idleSpec, idleWorkloadSpec, runScript } from './script.js';
+import { unscheduledPodSpec, unscheduledWorkloadSpec, runScript } from './script.js';
 
 const unreachableWebhook = `{name: a.example.com, ${namespaceSelector}, rules: [${secretCreationRule}], sideEffects: None,
             failurePolicy: Ignore, admissionReviewVersions: [v1],
@@ -45,9 +45,9 @@ export const auditScenarios: readonly Scenario[] = [
         DELETE v1/configmaps/a {propagationPolicy: Background}
         POST v1/secrets {metadata: {name: a}}
         POST v1/secrets {metadata: {generateName: a-}}
-        POST v1/pods quiet {metadata: {name: a}, spec: {hostPID: true, ${idleSpec}}}
+        POST v1/pods quiet {metadata: {name: a}, spec: {hostPID: true, ${unscheduledPodSpec}}}
         MERGE v1/pods/a/status quiet {status: {message: a}}
-        POST apps/v1/deployments?dryRun=All quiet {metadata: {name: a}, spec: {${idleWorkloadSpec}}}
+        POST apps/v1/deployments?dryRun=All quiet {metadata: {name: a}, spec: {${unscheduledWorkloadSpec}}}
         GET v1/endpoints
         GET v1/services
         GET /livez/log

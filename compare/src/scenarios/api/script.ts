@@ -4,7 +4,7 @@ import { isObject, parseDocuments } from '@kubelab/api';
 import { patchTypes } from '@kubelab/e2e/connection';
 import type { ApiResult, Request, Scenario, Session } from '../../contract.js';
 import { untilEvent, untilGone, untilPhase } from '../cluster/steps.js';
-import { exitPodWithCode, makeReady, untilCondition } from '../workloads/steps.js';
+import { exitPodWithCode, markPodsReady, untilCondition } from '../workloads/steps.js';
 
 export const tableMediaType = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 const patchTypeByVerb = new Map(Object.entries(patchTypes).map(([name, type]) => [name.toUpperCase(), type]));
@@ -51,7 +51,7 @@ const actionsByVerb = new Map<string, (session: Session, words: string[]) => Pro
   ['step', async (session, [number]) => session.record(`step ${number}`, true)],
   ['settle', (session) => session.settle()],
   ['snapshot', (session, [label = '', ...nondeterministic]) => session.snapshot(label, { nondeterministic })],
-  ['ready', (session, [podCount = '1']) => makeReady(session, Number(podCount))],
+  ['ready', (session, [podCount = '1']) => markPodsReady(session, Number(podCount))],
   ['exit', (session, [code]) => exitPodWithCode(session, Number(code))],
   ['condition', (session, [target = '', name = '']) => untilCondition(session, target, name)],
   ['phase', (session, [target = '', phase = '']) => untilPhase(session, target, phase)],
@@ -132,7 +132,7 @@ export function normalizeResponse(response: ApiResult): ApiResult {
 }
 
 /** The spec of a pod that is never scheduled, and that admission plugins barely change. */
-export const idleSpec =
+export const unscheduledPodSpec =
   'schedulerName: none, automountServiceAccountToken: false, containers: [{name: c, image: i}]';
-export const idleTemplate = `template: {metadata: {labels: {app: a}}, spec: {${idleSpec}}}`;
-export const idleWorkloadSpec = `selector: {matchLabels: {app: a}}, ${idleTemplate}`;
+export const unscheduledPodTemplate = `template: {metadata: {labels: {app: a}}, spec: {${unscheduledPodSpec}}}`;
+export const unscheduledWorkloadSpec = `selector: {matchLabels: {app: a}}, ${unscheduledPodTemplate}`;

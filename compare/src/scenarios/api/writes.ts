@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Scenario } from '../../contract.js';
-import { idleSpec, idleTemplate, idleWorkloadSpec, runScript } from './script.js';
+import { unscheduledPodSpec, unscheduledPodTemplate, unscheduledWorkloadSpec, runScript } from './script.js';
 
 const scaleHeader = 'apiVersion: autoscaling/v1, kind: Scale, metadata: {name: a}';
 
@@ -85,7 +85,7 @@ export const writeScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST v1/podtemplates quiet {metadata: {name: a, labels: {a: b}}, ${idleTemplate}}
+        POST v1/podtemplates quiet {metadata: {name: a, labels: {a: b}}, ${unscheduledPodTemplate}}
         JSON v1/podtemplates/a [{op: add, path: /metadata/labels/c~1d, value: e}]
         JSON v1/podtemplates/a [{op: test, path: /metadata/name, value: b}]
         JSON v1/podtemplates/a [{op: remove, path: /metadata/annotations}]
@@ -142,9 +142,9 @@ export const writeScenarios: readonly Scenario[] = [
         DELETE /api/v1/configmaps
         DELETE /api/v1/namespaces/default?dryRun=All
         DELETE /api/v1/namespaces/$NS?dryRun=All
-        POST v1/pods quiet {metadata: {name: a}, spec: {${idleSpec}}}
+        POST v1/pods quiet {metadata: {name: a}, spec: {${unscheduledPodSpec}}}
         DELETE v1/pods/a
-        POST v1/pods quiet {metadata: {name: b}, spec: {nodeName: absent, ${idleSpec}}}
+        POST v1/pods quiet {metadata: {name: b}, spec: {nodeName: absent, ${unscheduledPodSpec}}}
         DELETE v1/pods/b?gracePeriodSeconds=100
         DELETE v1/pods/b?gracePeriodSeconds=200
         DELETE v1/pods/b?gracePeriodSeconds=50
@@ -157,7 +157,7 @@ export const writeScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST apps/v1/deployments {metadata: {name: a}, spec: {replicas: 0, paused: true, ${idleWorkloadSpec}}}
+        POST apps/v1/deployments {metadata: {name: a}, spec: {replicas: 0, paused: true, ${unscheduledWorkloadSpec}}}
         settle
         GET apps/v1/deployments/a/scale
         GET apps/v1/deployments/a/scale table
@@ -187,7 +187,7 @@ export const writeScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST v1/pods {metadata: {name: a}, spec: {schedulingGates: [{name: a}], ${idleSpec}}}
+        POST v1/pods {metadata: {name: a}, spec: {schedulingGates: [{name: a}], ${unscheduledPodSpec}}}
         POST v1/pods/a/binding {metadata: {name: a}, target: {name: absent}}
         MERGE v1/pods/a quiet {spec: {schedulingGates: null}}
         MERGE v1/pods/a/status {status: {nominatedNodeName: b, conditions: [{type: PodScheduled, status:

@@ -12,19 +12,19 @@ import { createCa, issueServingCert } from '../authority.js';
  * Sends the webhook's HTTP response. The second argument is a valid response body, which the reply can
  * corrupt.
  */
-type Reply = (out: ServerResponse, validBody: { readonly response: object }) => void;
+type Reply = (httpResponse: ServerResponse, validBody: { readonly response: object }) => void;
 
 const replyWith =
   (fields: object): Reply =>
-  (out, validBody) =>
-    sendResponse(out, { ...validBody, response: { ...validBody.response, ...fields } });
+  (httpResponse, validBody) =>
+    sendResponse(httpResponse, { ...validBody, response: { ...validBody.response, ...fields } });
 const replyWithPatch = (patch: unknown) =>
   replyWith({ patchType: 'JSONPatch', patch: btoa(JSON.stringify(patch)) });
 const replyAdding = (path: string, value: unknown) => replyWithPatch([{ op: 'add', path, value }]);
 const rawReply =
   (body: unknown, code?: number, type?: string): Reply =>
-  (out) =>
-    sendResponse(out, body, code, type);
+  (httpResponse) =>
+    sendResponse(httpResponse, body, code, type);
 const failureStatus = {
   apiVersion: 'v1',
   kind: 'Status',
@@ -51,21 +51,21 @@ const httpReplies: Readonly<Record<string, Reply>> = {
   array: rawReply([]),
   'null-body': rawReply('null'),
   nothing: rawReply({}),
-  'as-text': (out, validBody) => sendResponse(out, validBody, 200, 'text/plain'),
-  untyped: (out, validBody) => sendResponse(out, validBody, 200, ''),
-  'no-kind': (out, { response }) => sendResponse(out, { response }),
-  'no-version': (out, validBody) => sendResponse(out, { ...validBody, apiVersion: undefined }),
-  'other-kind': (out, validBody) => sendResponse(out, { ...validBody, kind: 'Other' }),
-  'text-response': (out, validBody) => sendResponse(out, { ...validBody, response: 'a' }),
+  'as-text': (httpResponse, validBody) => sendResponse(httpResponse, validBody, 200, 'text/plain'),
+  untyped: (httpResponse, validBody) => sendResponse(httpResponse, validBody, 200, ''),
+  'no-kind': (httpResponse, { response }) => sendResponse(httpResponse, { response }),
+  'no-version': (httpResponse, validBody) => sendResponse(httpResponse, { ...validBody, apiVersion: undefined }),
+  'other-kind': (httpResponse, validBody) => sendResponse(httpResponse, { ...validBody, kind: 'Other' }),
+  'text-response': (httpResponse, validBody) => sendResponse(httpResponse, { ...validBody, response: 'a' }),
   'no-uid': replyWith({ uid: undefined }),
-  hangup: (out) => out.destroy(),
-  moved: (out) => out.writeHead(307, { location: '/good' }).end(),
-  loop: (out) => out.writeHead(307, { location: '/loop' }).end(),
+  hangup: (httpResponse) => httpResponse.destroy(),
+  moved: (httpResponse) => httpResponse.writeHead(307, { location: '/good' }).end(),
+  loop: (httpResponse) => httpResponse.writeHead(307, { location: '/loop' }).end(),
 };
 
 const admissionReplies: Readonly<Record<string, Reply>> = {
   ...httpReplies,
-  beta: (out, validBody) => sendResponse(out, { ...validBody, apiVersion: 'admission.k8s.io/v1beta1' }),
+  beta: (httpResponse, validBody) => sendResponse(httpResponse, { ...validBody, apiVersion: 'admission.k8s.io/v1beta1' }),
   'text-allowed': replyWith({ allowed: 'true' }),
   'text-warnings': replyWith({ warnings: 'a' }),
   'number-warning': replyWith({ warnings: [1] }),
@@ -104,14 +104,14 @@ const admissionReplies: Readonly<Record<string, Reply>> = {
 
 const replyConverting =
   (fields: object, metadata: object = {}): Reply =>
-  (out, validBody) => {
+  (httpResponse, validBody) => {
     const { convertedObjects } = validBody.response as { convertedObjects: { metadata: object }[] };
     const changedObjects = convertedObjects.map((object) => ({
       ...object,
       metadata: { ...object.metadata, ...metadata },
       ...fields,
     }));
-    replyWith({ convertedObjects: changedObjects })(out, validBody);
+    replyWith({ convertedObjects: changedObjects })(httpResponse, validBody);
   };
 
 const conversionReplies: Readonly<Record<string, Reply>> = {
@@ -130,7 +130,7 @@ const conversionReplies: Readonly<Record<string, Reply>> = {
 /** Chooses the reply by the object's name. */
 const createHandler =
   (replies: Readonly<Record<string, Reply>>): Handler =>
-  (body, out, { url }) => {
+  (body, httpResponse, { url }) => {
     const { apiVersion, kind, request } = JSON.parse(body);
     const { uid, name, objects, desiredAPIVersion } = request;
     const convertedObjects = objects?.map((object: object) => ({ ...object, apiVersion: desiredAPIVersion }));
@@ -139,7 +139,7 @@ const createHandler =
       : { uid, allowed: true };
     const validBody = { apiVersion, kind, response };
     const reply = url === '/good' ? undefined : replies[name ?? objects[0].metadata.name];
-    (reply ?? replyWith({}))(out, validBody);
+    (reply ?? replyWith({}))(httpResponse, validBody);
   };
 
 const maskPorts = (response: ApiResult): unknown =>

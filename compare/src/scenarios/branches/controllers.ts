@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Pod } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
 import { bindingsPath, policiesPath } from '../api/admission.js';
-import { idleWorkloadSpec, runScript, scriptedScenario } from '../api/script.js';
+import { unscheduledWorkloadSpec, runScript, scriptedScenario } from '../api/script.js';
 import { podYaml, pvcSpec } from './script-fragments.js';
 
 const createDaemonSet = (
@@ -56,7 +56,7 @@ export const controllerScenarios: readonly Scenario[] = [
   scriptedScenario(
     'deployment-rollback-annotation',
     `
-    POST apps/v1/deployments quiet {metadata: {name: a, annotations: {a: b}}, spec: {replicas: 0, ${idleWorkloadSpec}}}
+    POST apps/v1/deployments quiet {metadata: {name: a, annotations: {a: b}}, spec: {replicas: 0, ${unscheduledWorkloadSpec}}}
     settle
     ${rollBack(0)}
     MERGE apps/v1/deployments/a quiet {metadata: {annotations: {a: c}}, spec: {template: {spec: {hostname: a}}}}

@@ -31,12 +31,12 @@ function createWidgetHandler(apiVersion: string, widgets: Set<KubeObject>): Hand
       verbs: ['get', 'list', 'watch', 'create', 'delete'],
     },
   ];
-  return (_body, out, { url = '', method }) => {
+  return (_body, response, { url = '', method }) => {
     const [path = '', query = ''] = url.split('?');
     const sendStatus = (code: number, reason: string) =>
-      sendResponse(out, { apiVersion: 'v1', kind: 'Status', status: 'Failure', code, reason }, code);
+      sendResponse(response, { apiVersion: 'v1', kind: 'Status', status: 'Failure', code, reason }, code);
     if (path === `/apis/${apiVersion}`)
-      return sendResponse(out, {
+      return sendResponse(response, {
         apiVersion: 'v1',
         kind: 'APIResourceList',
         groupVersion: apiVersion,
@@ -46,17 +46,17 @@ function createWidgetHandler(apiVersion: string, widgets: Set<KubeObject>): Hand
       /(?:namespaces\/([^/]+)\/)?widgets(?:\/(.+))?$/.exec(path) ?? [];
     if (!widgetPathMatch || query.includes('sendInitialEvents')) return sendStatus(404, 'NotFound');
     if (query.includes('watch='))
-      return out.writeHead(200, { 'content-type': 'application/json' }).flushHeaders();
+      return response.writeHead(200, { 'content-type': 'application/json' }).flushHeaders();
     const items = [...widgets].filter(
       ({ metadata }) => namespace === undefined || metadata.namespace === namespace,
     );
     if (name === undefined && method !== 'GET') return sendStatus(405, 'MethodNotAllowed');
     if (name === undefined)
-      return sendResponse(out, { apiVersion, kind: 'WidgetList', metadata: { resourceVersion: '1' }, items });
+      return sendResponse(response, { apiVersion, kind: 'WidgetList', metadata: { resourceVersion: '1' }, items });
     const widget = items.find(({ metadata }) => metadata.name === name);
     if (widget === undefined) return sendStatus(404, 'NotFound');
     if (method === 'DELETE') widgets.delete(widget);
-    sendResponse(out, widget);
+    sendResponse(response, widget);
   };
 }
 

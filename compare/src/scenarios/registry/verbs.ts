@@ -4,7 +4,7 @@
 // difference.
 
 import type { Scenario } from '../../contract.js';
-import { idleSpec, scriptedScenario } from '../api/script.js';
+import { unscheduledPodSpec, scriptedScenario } from '../api/script.js';
 import { manifestHeader } from '../usage/script-fragments.js';
 import { registerWebhook, webhookScenario } from '../usage/webhooks.js';
 import { joinSteps } from './script-fragments.js';
@@ -142,7 +142,7 @@ export const verbScenarios: readonly Scenario[] = [
     GET apps/v1/statefulsets?fieldSelector=status.successful%3D1
     POST v1/events quiet {metadata: {name: a}, involvedObject: {namespace: $NS}}
     DELETE v1/events/a?propagationPolicy=Foreground
-    POST v1/pods quiet {metadata: {name: a}, spec: {nodeName: none, ${idleSpec}}}
+    POST v1/pods quiet {metadata: {name: a}, spec: {nodeName: none, ${unscheduledPodSpec}}}
     DELETE v1/pods/a quiet
     DELETE v1/pods/a?propagationPolicy=Orphan`,
   ),

@@ -11,7 +11,7 @@ import type { ApiResult } from '../../contract.js';
 const ignoredPaths = /^\.metadata\.(uid|resourceVersion|creationTimestamp|managedFields)$|^\.spec\.extra$/;
 const allocatedPaths = /\.(clusterIP|clusterIPs\.\d|nodePort|healthCheckNodePort)$/;
 
-export interface OutcomeContext {
+export interface SummaryOptions {
   /** The object that was sent, as JSON. IPs and ports that occur in the request are not masked. */
   readonly requestJson: string;
   /** The fields of the response to the unchanged sample. */
@@ -23,7 +23,7 @@ export interface OutcomeContext {
 }
 
 /** Reduces a response to its error, or to the fields that differ from the baseline. */
-export function summarizeResponse({ code, warnings, body }: ApiResult, context: OutcomeContext): unknown {
+export function summarizeResponse({ code, warnings, body }: ApiResult, context: SummaryOptions): unknown {
   const codeAndWarnings = { code, ...(warnings.length > 0 ? { warnings: warnings.map(maskRandom) } : {}) };
   if (code >= 300) return { ...codeAndWarnings, ...summarizeError(body, context) };
   const fields = flattenFields(body, context.requestJson);
@@ -64,7 +64,7 @@ function maskRandom(text: string): string {
     .replace(/a{300}/g, 'LONG');
 }
 
-function summarizeError(status: unknown, { ignoresCauseOrder }: OutcomeContext): object {
+function summarizeError(status: unknown, { ignoresCauseOrder }: SummaryOptions): object {
   if (!isObject(status)) return { body: status };
   const { reason, message, details } = status;
   const causes = isObject(details) && Array.isArray(details.causes) ? details.causes.filter(isObject) : [];

@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { anySchema, crdPrefix, crdsPath, thingsPath } from '../api/custom.js';
-import { idleSpec, scriptedScenario } from '../api/script.js';
+import { unscheduledPodSpec, scriptedScenario } from '../api/script.js';
 import { manifestHeader } from './script-fragments.js';
 import { registerWebhook, webhookScenario } from './webhooks.js';
 
@@ -80,9 +80,9 @@ export const rareScenarios: readonly Scenario[] = [
     APPLY events.k8s.io/v1/events/a?fieldManager=a ${eventYaml}
     APPLY v1/events/a?fieldManager=b {${manifestHeader('v1', 'Event', 'a')}, message: b}
     POST batch/v1/jobs quiet {metadata: {name: a}, spec: {managedBy: a.io/b,
-      template: {spec: {restartPolicy: Never, ${idleSpec}}}}}
+      template: {spec: {restartPolicy: Never, ${unscheduledPodSpec}}}}}
     MERGE batch/v1/jobs/a/status {status: {completedIndexes: '1'}}
-    POST v1/pods quiet {metadata: {name: a}, spec: {${idleSpec}}}
+    POST v1/pods quiet {metadata: {name: a}, spec: {${unscheduledPodSpec}}}
     MERGE v1/pods/a/status quiet {status: {phase: Running}}
     POST policy/v1/poddisruptionbudgets quiet {metadata: {name: a}, spec: {minAvailable: 1, selector: {},
       unhealthyPodEvictionPolicy: AlwaysAllow}}

@@ -4,7 +4,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { makeBudget, makeDeployment, makeJob, makePod, makeStatefulSet, makeTemplate } from './manifests.js';
-import { makeReady, setImage, setSpec, untilCondition, untilStatus, waitForRunningPod } from './steps.js';
+import { markPodsReady, setImage, setSpec, untilCondition, untilStatus, waitForRunningPod } from './steps.js';
 
 const webBudget = 'poddisruptionbudgets/web';
 
@@ -64,7 +64,7 @@ export const budgetScenarios: readonly Scenario[] = [
         makeDeployment({ replicas: 2, template: makeTemplate('unready') }),
         makeStatefulSet(),
       );
-      await makeReady(session, 2);
+      await markPodsReady(session, 2);
       await session.create(makeBudget({ maxUnavailable: '34%' }));
       await session.snapshot('two owners');
       await setImage(session, 'deployments/web', 'pending');

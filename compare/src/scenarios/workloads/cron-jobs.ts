@@ -10,7 +10,7 @@ const webCronJob = 'cronjobs/web';
 /**
  * Schedules the CronJob for the first day of `month`, and backdates its last run so that a run is due now.
  */
-async function makeDue(session: Session, month: number, lastRunYear = 2020): Promise<void> {
+async function triggerRunForMonth(session: Session, month: number, lastRunYear = 2020): Promise<void> {
   await setSpec(session, webCronJob, { suspend: true, schedule: `0 0 1 ${month} *` });
   await session.patch(`${webCronJob}/status`, {
     status: { lastScheduleTime: `${lastRunYear}-01-01T00:00:00Z` },
@@ -34,7 +34,7 @@ export const cronJobScenarios: readonly Scenario[] = [
     covers: ['cronjob'],
     run: async (session) => {
       await session.create(makeCronJob({ timeZone: 'Asia/Kolkata' }));
-      await makeDue(session, 1);
+      await triggerRunForMonth(session, 1);
       await untilJobsReady(session);
       await session.snapshot('active');
       await exitPodWithCode(session, 0);
@@ -50,15 +50,15 @@ export const cronJobScenarios: readonly Scenario[] = [
     covers: ['cronjob'],
     run: async (session) => {
       await session.create(makeCronJob({ concurrencyPolicy: 'Forbid' }));
-      await makeDue(session, 1);
+      await triggerRunForMonth(session, 1);
       await untilJobsReady(session);
-      await makeDue(session, 2);
+      await triggerRunForMonth(session, 2);
       await session.snapshot('forbidden');
       await setSpec(session, webCronJob, { concurrencyPolicy: 'Replace' });
       await untilJobsReady(session);
       await session.snapshot('replaced');
       await setSpec(session, webCronJob, { concurrencyPolicy: 'Allow' });
-      await makeDue(session, 3);
+      await triggerRunForMonth(session, 3);
       await untilJobsReady(session);
       await session.snapshot('allowed');
     },
@@ -68,13 +68,13 @@ export const cronJobScenarios: readonly Scenario[] = [
     covers: ['cronjob'],
     run: async (session) => {
       await session.create(makeCronJob());
-      await makeDue(session, 1);
+      await triggerRunForMonth(session, 1);
       await exitPodWithCode(session, 1);
       await untilNoActiveJob(session);
       await setSpec(session, webCronJob, { failedJobsHistoryLimit: 0 });
       await untilCount(session, 'jobs', 0);
       await session.snapshot('a failed Job is removed');
-      await makeDue(session, 2);
+      await triggerRunForMonth(session, 2);
       await untilJobsReady(session);
       await session.kubectl('delete jobs --all');
       await untilCount(session, 'pods', 0);
@@ -102,7 +102,7 @@ export const cronJobScenarios: readonly Scenario[] = [
         makeCronJob({ startingDeadlineSeconds: 1 }),
         makeCronJob({ schedule: '0 0 31 2 *' }, { name: 'never' }),
       );
-      await makeDue(session, 1, 1900);
+      await triggerRunForMonth(session, 1, 1900);
       await session.snapshot('too late');
       await setSpec(session, webCronJob, { startingDeadlineSeconds: null });
       await untilJobsReady(session);

@@ -4,7 +4,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { labels, makeDaemonSet, makeTemplate } from './manifests.js';
-import { exitPodWithCode, makeReady, setImage, setSpec, untilCount, untilStatus } from './steps.js';
+import { exitPodWithCode, markPodsReady, setImage, setSpec, untilCount, untilStatus } from './steps.js';
 
 const webDaemonSet = 'daemonsets/web';
 
@@ -67,7 +67,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
       await session.snapshot('two pods');
       await setImage(session, webDaemonSet, 'unready:3');
       await session.snapshot('the new pod is replaced');
-      await makeReady(session);
+      await markPodsReady(session);
       await session.snapshot('complete');
     },
   },
@@ -129,7 +129,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
       // Records only the status, because nodes are updated in random order.
       for (const step of [1, 2, 3]) {
         session.record(`step ${step}`, (await session.get(webDaemonSet))?.status);
-        await makeReady(session);
+        await markPodsReady(session);
       }
       await session.snapshot('complete');
     },

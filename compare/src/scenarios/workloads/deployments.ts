@@ -5,7 +5,7 @@
 import type { Scenario, Session } from '../../contract.js';
 import { labels, makeDeployment, makeReplicaSet, makeTemplate, serviceAccount } from './manifests.js';
 import {
-  makeReady,
+  markPodsReady,
   setImage,
   setSpec,
   untilCondition,
@@ -21,7 +21,7 @@ const rollingUpdateSpec = (maxSurge: number | string, maxUnavailable: number | s
 
 async function startDeployment(session: Session, replicas: number, spec: object = {}): Promise<void> {
   await session.create(makeDeployment({ replicas, template: makeTemplate('unready:1'), ...spec }));
-  await makeReady(session, replicas);
+  await markPodsReady(session, replicas);
   await untilStatus(session, webDeployment, { availableReplicas: replicas });
 }
 
@@ -33,7 +33,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       await session.create(makeDeployment({ replicas: 2, template: makeTemplate('unready') }));
       await untilStatus(session, webDeployment, { replicas: 2 });
       await session.snapshot('unready');
-      await makeReady(session, 2);
+      await markPodsReady(session, 2);
       await session.snapshot('ready');
       await session.kubectl('get deployments,replicasets -o wide');
       await session.kubectl('describe deployment web');
@@ -47,7 +47,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       await startDeployment(session, 1);
       await session.kubectl('scale deployment web --replicas=3');
       await session.snapshot('scaled up');
-      await makeReady(session, 2);
+      await markPodsReady(session, 2);
       await session.snapshot('ready');
       await setSpec(session, webDeployment, { replicas: 0 });
       await session.snapshot('empty');
@@ -66,10 +66,10 @@ export const deploymentScenarios: readonly Scenario[] = [
       await session.snapshot('begun', {
         nondeterministic: ['Deployment.status.conditions.reason', 'Deployment.status.conditions.message'],
       });
-      await makeReady(session);
+      await markPodsReady(session);
       await session.snapshot('one replaced');
       await session.kubectl('rollout status deployment/web --watch=false');
-      await makeReady(session, 2);
+      await markPodsReady(session, 2);
       await session.snapshot('complete');
     },
   },
@@ -80,7 +80,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       await startDeployment(session, 2, rollingUpdateSpec(0, 1));
       await setImage(session, webDeployment, 'unready:2');
       await session.snapshot('begun');
-      await makeReady(session, 2);
+      await markPodsReady(session, 2);
       await session.snapshot('complete');
     },
   },
@@ -93,7 +93,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       await session.snapshot('begun');
       await setSpec(session, webDeployment, rollingUpdateSpec('100%', 0));
       await session.snapshot('more surge');
-      await makeReady(session, 4);
+      await markPodsReady(session, 4);
       await session.snapshot('complete');
     },
   },
@@ -105,7 +105,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       await setImage(session, webDeployment, 'pending');
       await setImage(session, webDeployment, 'unready:3');
       await session.snapshot('three sets');
-      await makeReady(session, 2);
+      await markPodsReady(session, 2);
       await session.snapshot('complete');
     },
   },
@@ -118,10 +118,10 @@ export const deploymentScenarios: readonly Scenario[] = [
       await setImage(session, webDeployment, 'unready:2');
       await session.snapshot('old pods terminate');
       await session.kubelet.holdTermination(false);
-      await makeReady(session, 2);
+      await markPodsReady(session, 2);
       await session.snapshot('complete');
       await session.kubectl('rollout undo deployment/web');
-      await makeReady(session, 2);
+      await markPodsReady(session, 2);
       await session.snapshot('undone');
     },
   },
@@ -134,7 +134,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       await setImage(session, webDeployment, 'unready:2');
       await session.snapshot('paused');
       await setSpec(session, webDeployment, { replicas: 2 });
-      await makeReady(session);
+      await markPodsReady(session);
       await session.snapshot('scaled');
       await session.kubectl('rollout resume deployment/web');
       await session.snapshot('resumed');
@@ -161,15 +161,15 @@ export const deploymentScenarios: readonly Scenario[] = [
       await session.kubectl('annotate deployment web kubernetes.io/change-cause=first');
       await session.snapshot('annotated');
       await setImage(session, webDeployment, 'unready:2');
-      await makeReady(session, 2);
+      await markPodsReady(session, 2);
       await session.kubectl('annotate deployment web kubernetes.io/change-cause=second');
       await session.settle();
       await session.kubectl('rollout undo deployment/web');
       // Replace a pod before the snapshot. Until then, the reason of the Progressing condition depends on a
       // race between status updates.
-      await makeReady(session);
+      await markPodsReady(session);
       await session.snapshot('undoing');
-      await makeReady(session);
+      await markPodsReady(session);
       await session.kubectl('rollout history deployment/web');
       await session.kubectl('rollout history deployment/web --revision=2');
       await session.snapshot('undone');
@@ -199,7 +199,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       await setSpec(session, webDeployment, { paused: true });
       await session.snapshot('paused');
       await setSpec(session, webDeployment, { paused: false });
-      await makeReady(session);
+      await markPodsReady(session);
       await session.snapshot('complete');
       await setSpec(session, webDeployment, { progressDeadlineSeconds: 2 ** 31 - 1 });
       await session.snapshot('without a deadline');
@@ -238,7 +238,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       await untilCondition(session, webDeployment, 'ReplicaFailure');
       await session.snapshot('refused');
       await session.create(serviceAccount('late'));
-      await makeReady(session);
+      await markPodsReady(session);
       await session.snapshot('created');
     },
   },
@@ -267,7 +267,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       await session.kubelet.setPod(await waitForRunningPod(session), 'unready');
       await session.snapshot('a pod is unready');
       await session.delete(replicaSetTarget);
-      await makeReady(session);
+      await markPodsReady(session);
       await session.snapshot('the set was deleted');
     },
   },

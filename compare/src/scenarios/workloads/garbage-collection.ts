@@ -4,7 +4,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { makeConfigMap, makeDeployment, makeTemplate } from './manifests.js';
-import { makeReady, ownerReferenceTo, untilCount } from './steps.js';
+import { markPodsReady, ownerReferenceTo, untilCount } from './steps.js';
 
 const withFinalizer = { finalizers: ['example.com/keep'] };
 const blocksOwnerDeletion = { blockOwnerDeletion: true };
@@ -29,7 +29,7 @@ export const garbageCollectionScenarios: readonly Scenario[] = [
     covers: ['garbage-collector'],
     run: async (session) => {
       await session.create(makeDeployment({ template: makeTemplate('unready') }));
-      await makeReady(session);
+      await markPodsReady(session);
       await session.kubelet.holdTermination(true);
       await session.delete('deployments/web', foregroundDeletion);
       await session.snapshot('the owners wait');
@@ -43,7 +43,7 @@ export const garbageCollectionScenarios: readonly Scenario[] = [
     covers: ['garbage-collector'],
     run: async (session) => {
       await session.create(makeDeployment({ template: makeTemplate('unready') }));
-      await makeReady(session);
+      await markPodsReady(session);
       await session.kubectl('delete deployment web --cascade=orphan');
       await session.snapshot('orphaned');
       await session.create(makeDeployment({ template: makeTemplate('unready') }));

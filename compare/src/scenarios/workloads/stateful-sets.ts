@@ -4,7 +4,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { makePod, makeStatefulSet, makeTemplate, serviceAccount } from './manifests.js';
-import { makeReady, setImage, setSpec, untilCount, untilStatus } from './steps.js';
+import { markPodsReady, setImage, setSpec, untilCount, untilStatus } from './steps.js';
 
 const webStatefulSet = 'statefulsets/web';
 const parallelPolicy = { podManagementPolicy: 'Parallel' };
@@ -37,7 +37,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(makeStatefulSet({ replicas: 3, template: makeTemplate('unready') }));
       await session.snapshot('the first pod');
-      await makeReady(session, 3);
+      await markPodsReady(session, 3);
       await session.snapshot('ready');
       await session.kubectl('describe statefulset web');
       await session.kubelet.setPod('web-0', 'unready');
@@ -45,7 +45,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
       await setSpec(session, webStatefulSet, { replicas: 1 });
       await session.snapshot('an unready pod stops the scaling');
       await session.kubelet.holdTermination(true);
-      await makeReady(session);
+      await markPodsReady(session);
       await session.snapshot('the last pod terminates');
     },
   },

@@ -77,7 +77,7 @@ export async function exitPodWithCode(session: Session, exitCode: number, index?
 }
 
 /** Makes unready pods ready, one at a time, so that a rollout has the same steps in every run. */
-export async function makeReady(session: Session, podCount = 1): Promise<void> {
+export async function markPodsReady(session: Session, podCount = 1): Promise<void> {
   const findUnreadyPod = async () =>
     (await listRunningPods(session)).find(({ status }) => status?.containerStatuses?.[0]?.ready !== true);
   for (let readyCount = 0; readyCount < podCount; readyCount += 1) {

@@ -194,7 +194,7 @@ class Estimator {
     const range = this.estimate(fold.range);
     const init = this.estimate(fold.init);
     this.#locals.push([fold.accumulator, { ...init, cost: accessCost }]);
-    if (isBinding(fold)) {
+    if (isCelBind(fold)) {
       const result = this.estimate(fold.result);
       this.#locals.pop();
       return { ...result, cost: sum(range.cost, init.cost, result.cost) };
@@ -228,7 +228,7 @@ class Estimator {
 /**
  * Whether the comprehension (a `Fold` node) only binds a variable, as `cel.bind()` does, instead of looping.
  */
-function isBinding({ range, condition, accumulator }: Fold): boolean {
+function isCelBind({ range, condition, accumulator }: Fold): boolean {
   return (
     range.node === 'list' &&
     range.items.length === 0 &&

@@ -8,7 +8,7 @@ type ScanResult = readonly [at: number, context?: string];
  * Returns the error message that Go's encoding/json gives for invalid JSON. The message quotes at most one
  * character of the input.
  */
-export function jsonSyntaxError(text: string): string {
+export function jsonSyntaxErrorMessage(text: string): string {
   const [at, errorContext] = findFirstError(text);
   if (at >= text.length) return 'unexpected end of JSON input';
   const character = text.charAt(at);

@@ -113,7 +113,7 @@ function mergeOldUpdates(entries: readonly Entry[]): Entry[] {
 }
 
 /** Returns why managedFields cannot be read, or undefined if they can. */
-export function managedFieldsError(entries: readonly ManagedFieldsEntry[]): string | undefined {
+export function managedFieldsErrorMessage(entries: readonly ManagedFieldsEntry[]): string | undefined {
   for (const [at, { operation, apiVersion, fieldsType }] of entries.entries()) {
     if (operation !== 'Apply' && operation !== 'Update') return 'operation must be `Apply` or `Update`';
     if (!apiVersion) return 'apiVersion must not be empty';

@@ -118,9 +118,9 @@ export function fieldSetOf(
   selection: PathSelection,
 ): FieldSet | undefined {
   if (isLeaf(type, field, value)) return emptySet;
-  const isMember = selection === 'all' || field === undefined;
+  const includesSelf = selection === 'all' || field === undefined;
   const set: Record<string, FieldSet> = {};
-  if (isMember) set[selfElement] = emptySet;
+  if (includesSelf) set[selfElement] = emptySet;
   if (type.is === 'list' && field !== undefined && Array.isArray(value)) {
     const itemType = field.listType === 'set' ? anyType : type.of;
     for (const item of value) {
@@ -136,7 +136,7 @@ export function fieldSetOf(
       set[`f:${key}`] = fieldSetOf(type.of, undefined, value[key], selection) ?? emptySet;
   } else if (type.is === 'object' && isObject(value)) addObjectFields(type.name, value, selection, set);
   if (hasChildren(set)) return set;
-  return isMember || (isObject(value) && Object.keys(value).length === 0) ? emptySet : undefined;
+  return includesSelf || (isObject(value) && Object.keys(value).length === 0) ? emptySet : undefined;
 }
 
 const anyType: FieldType = { is: 'scalar', scalar: 'any' };

@@ -12,7 +12,7 @@ import { apiError } from '../status-errors.js';
 import { timestamp } from '../values/names-and-times.js';
 import { isAtomicItem } from './atomic.js';
 import { compareObjects, isEmptyContainer } from './compare.js';
-import { type Entry, managedFieldsError, readEntries, writeEntries } from './entries.js';
+import { type Entry, managedFieldsErrorMessage, readEntries, writeEntries } from './entries.js';
 import {
   difference,
   pathElementOf,
@@ -132,7 +132,7 @@ function managedFieldsSource(
   after: KubeObject,
 ): KubeObject {
   const sentEntries = after.metadata.managedFields ?? [];
-  const areValid = managedFieldsError(sentEntries) === undefined;
+  const areValid = managedFieldsErrorMessage(sentEntries) === undefined;
   return subresource === '' && areValid && sentEntries.length > 0 ? after : before;
 }
 
@@ -198,7 +198,7 @@ export function applyIntent(
   const abandonedPaths =
     writerEntry === undefined
       ? emptySet
-      : removeAbandoned(context, result, { mine: writerEntry, others: otherEntries, wanted: intentFields });
+      : removeAbandoned(context, result, { writerEntry: writerEntry, otherEntries: otherEntries, wanted: intentFields });
   if (context.manager === kubectlManager) updateLastApplied(result, sent ?? intent);
   const removed = isEmpty(abandonedPaths)
     ? emptySet
@@ -223,10 +223,10 @@ function removeAbandoned(
   context: WriteContext,
   mergedObject: KubeObject,
   {
-    mine: writerEntry,
-    others: otherEntries,
+    writerEntry: writerEntry,
+    otherEntries: otherEntries,
     wanted: intentFields,
-  }: { readonly mine: Entry; readonly others: readonly Entry[]; readonly wanted: FieldSet },
+  }: { readonly writerEntry: Entry; readonly otherEntries: readonly Entry[]; readonly wanted: FieldSet },
 ): FieldSet {
   const { kind } = context;
   const fieldsOwnedBy = (entries: readonly Entry[]) =>

@@ -10,8 +10,8 @@ const messagesMax = 100;
  * Returns a message for each value with a wrong type in a server-side apply request. The wording matches
  * Kubernetes' structured-merge-diff library.
  */
-export function typeMismatchMessages(typeName: string, intent: unknown): string[] {
-  return findTypeMismatches({ is: 'object', name: typeName }, undefined, intent, '').slice(0, messagesMax);
+export function typeMismatchMessages(typeName: string, appliedObject: unknown): string[] {
+  return findTypeMismatches({ is: 'object', name: typeName }, undefined, appliedObject, '').slice(0, messagesMax);
 }
 
 function findTypeMismatches(

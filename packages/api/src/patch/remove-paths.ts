@@ -85,7 +85,7 @@ interface Removal {
 function removePath(removal: Removal, object: JsonObject, path: readonly string[]): void {
   const { typeName, itemCache, memberCounts, isOwned } = removal;
   const permanentFields = removal.isCustom ? ['f:metadata'] : builtInStructs;
-  const steps: { readonly inside: Container; readonly remove: () => void }[] = [];
+  const steps: { readonly container: Container; readonly remove: () => void }[] = [];
   let value: unknown = object;
   let type: FieldType = { is: 'object', name: typeName };
   let field: Field | undefined;
@@ -94,7 +94,7 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
       const name = element.slice(2);
       const container = value;
       if (!isObject(container) || !Object.hasOwn(container, name)) return;
-      steps.push({ inside: container, remove: () => void delete container[name] });
+      steps.push({ container: container, remove: () => void delete container[name] });
       field = type.is === 'object' ? objectType(type.name).get(name) : undefined;
       const containerPath = path.slice(0, depth + 1);
       if (
@@ -110,7 +110,7 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
       if (!Array.isArray(container)) return;
       const index = container.indexOf(itemAt(container, element, field, itemCache));
       if (index < 0) return;
-      steps.push({ inside: container, remove: () => void container.splice(index, 1) });
+      steps.push({ container: container, remove: () => void container.splice(index, 1) });
       type = type.is === 'list' ? type.of : type;
       if (isAtomicItem(type) && depth < path.length - 1) return;
       value = container[index];
@@ -121,13 +121,13 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
     const step = steps[length - 1];
     if (step === undefined) return;
     // The size is cached, because counting the members after each removal would take quadratic time.
-    const remainingCount = (memberCounts.get(step.inside) ?? Object.keys(step.inside).length) - 1;
-    memberCounts.set(step.inside, remainingCount);
+    const remainingCount = (memberCounts.get(step.container) ?? Object.keys(step.container).length) - 1;
+    memberCounts.set(step.container, remainingCount);
     step.remove();
     const containerPath = path.slice(0, length - 1);
     const isField = containerPath.at(-1)?.startsWith('f:') === true;
     if (!isField || remainingCount > 0) return;
-    const parent = steps[length - 2]?.inside;
+    const parent = steps[length - 2]?.container;
     if (removal.isCustom && isOwned(containerPath) && containerPath[0] !== 'f:metadata' && isObject(parent))
       setField(parent, containerPath.at(-1)?.slice(2) ?? '', null);
     if (

@@ -15,7 +15,7 @@ export interface Column {
   /** Columns with priority 1 or higher are shown only with `-o wide`. */
   readonly priority?: number;
   /** Rows have the cell, but the table does not define the column, so kubectl does not show it. */
-  readonly isUnlisted?: true;
+  readonly omitsColumnDefinition?: true;
   /** The table has the column only while this feature is enabled. */
   readonly featureGate?: FeatureName;
   readonly cell: (object: KubeObject, nowMs: number) => Cell;

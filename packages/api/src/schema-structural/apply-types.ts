@@ -8,7 +8,7 @@ import {
 } from '../schema.js';
 import {
   additionalPropertiesOf,
-  isEmbedded,
+  isEmbeddedResource,
   isIntOrString,
   itemsOf,
   preservesUnknown,
@@ -37,14 +37,14 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
       return { is: 'map', of: defineFieldType(mapValueSchema, `${typeName}{}`), isAtomic };
     if (
       subschema.properties === undefined &&
-      !isEmbedded(subschema) &&
+      !isEmbeddedResource(subschema) &&
       !isAtomic &&
       (preservesUnknown(subschema) || subschema.additionalProperties === true)
     )
       return schemalessType;
     if (subschema.type !== 'object')
       return subschema.type === undefined ? schemalessType : scalarTypeOf(subschema);
-    defineObject(subschema, typeName, isEmbedded(subschema));
+    defineObject(subschema, typeName, isEmbeddedResource(subschema));
     return { is: 'object', name: typeName, isAtomic };
   };
   const defineObject = (subschema: Schema, typeName: string, isResource: boolean) => {

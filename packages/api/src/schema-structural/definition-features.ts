@@ -1,6 +1,6 @@
 import type { FieldError } from '../contract.js';
 import { fieldErrors } from '../status-errors.js';
-import { childSchemas, isEmbedded, itemsOf, propertiesOf, propertyOf, type Schema } from './model.js';
+import { childSchemas, isEmbeddedResource, itemsOf, propertiesOf, propertyOf, type Schema } from './model.js';
 import { resolveFieldPath } from './path.js';
 
 /** Checks that a CRD's schema uses only the features of OpenAPI that Kubernetes supports. */
@@ -64,7 +64,7 @@ function childLocation(
   if (isMeta && relativePath === 'additionalProperties')
     return { path, isMeta, noDefaultsReason: 'inside additionalProperties applying to object metadata' };
   const name =
-    (isRoot || isEmbedded(schema)) && /^properties\[(apiVersion|kind|metadata)\]$/.exec(relativePath)?.[1];
+    (isRoot || isEmbeddedResource(schema)) && /^properties\[(apiVersion|kind|metadata)\]$/.exec(relativePath)?.[1];
   if (!name) return { path, isMeta, noDefaultsReason };
   return { path, isMeta: true, noDefaultsReason: isRoot ? `in top-level ${name}` : noDefaultsReason };
 }
@@ -84,7 +84,7 @@ function* keywordErrors(
     yield forbidden(`${path}.type`, 'type cannot be set to null, use nullable as an alternative');
   if (Array.isArray(schema.items))
     yield forbidden(`${path}.items`, 'items must be a schema object and not an array');
-  if (isMeta && isEmbedded(schema))
+  if (isMeta && isEmbeddedResource(schema))
     yield forbidden(`${path}.x-kubernetes-embedded-resource`, 'must not be used inside of resource meta');
   if (schema.uniqueItems)
     yield forbidden(

@@ -5,7 +5,7 @@ import { hasUnsupportedKeyword, schemaFeatureErrors } from './definition-feature
 import { completenessErrors, structuralErrors } from './definition-structure.js';
 import { embeddedErrors } from './embedded.js';
 import { toCrdGoStruct } from './go-structs.js';
-import { allSchemas, isEmbedded, itemsOf, propertiesOf, type Schema } from './model.js';
+import { allSchemas, isEmbeddedResource, itemsOf, propertiesOf, type Schema } from './model.js';
 import { prune } from './prune.js';
 import { schemaValueErrors } from './value.js';
 
@@ -79,7 +79,7 @@ function defaultErrors(schema: Schema, path: string, isMetadata: boolean): Field
       defaultErrors(
         property,
         `${path}.properties[${name}]`,
-        isMetadata || (isEmbedded(schema) && name === 'metadata'),
+        isMetadata || (isEmbeddedResource(schema) && name === 'metadata'),
       ),
     ),
   ];
@@ -88,7 +88,7 @@ function defaultErrors(schema: Schema, path: string, isMetadata: boolean): Field
 /** A default must be valid as it is written, without the defaults of its own fields. */
 function* defaultValueErrors(schema: Schema, field: string, isMetadata: boolean): Iterable<FieldError> {
   const value = schema.default;
-  if (!isMetadata && prune(schema, deepClone(value), isEmbedded(schema)).length > 0)
+  if (!isMetadata && prune(schema, deepClone(value), isEmbeddedResource(schema)).length > 0)
     yield fieldErrors.invalid(field, value, 'must not have unknown fields');
   const embeddedObjectErrors = embeddedErrors(schema, value, field);
   if (embeddedObjectErrors.length > 0) return yield* embeddedObjectErrors;

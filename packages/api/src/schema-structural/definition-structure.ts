@@ -4,7 +4,7 @@ import { fieldErrors } from '../status-errors.js';
 import { compilePattern } from '../values/regex.js';
 import {
   additionalPropertiesOf,
-  isEmbedded,
+  isEmbeddedResource,
   isIntOrString,
   itemsOf,
   preservesUnknown,
@@ -38,7 +38,7 @@ export function structuralErrors(schema: Schema, level: Level, path: string): Fi
     errors.push(...structuralErrors(mapValueSchema, 'field', `${path}.additionalProperties`));
   errors.push(...extensionConflictErrors(schema, path));
   errors.push(...valueValidationErrors(schema, path));
-  if (isEmbedded(schema) && type !== 'object') {
+  if (isEmbeddedResource(schema) && type !== 'object') {
     const detail = 'must be object if x-kubernetes-embedded-resource is true';
     errors.push(
       type === ''
@@ -64,16 +64,16 @@ function extensionConflictErrors(schema: Schema, path: string): FieldError[] {
   const detail = 'must be false if x-kubernetes-int-or-string is true';
   if (isIntOrString(schema) && preservesUnknown(schema))
     errors.push(fieldErrors.invalid(`${path}.x-kubernetes-preserve-unknown-fields`, true, detail));
-  if (isIntOrString(schema) && isEmbedded(schema))
+  if (isIntOrString(schema) && isEmbeddedResource(schema))
     errors.push(fieldErrors.invalid(`${path}.x-kubernetes-embedded-resource`, true, detail));
-  if (isEmbedded(schema) && schema.additionalProperties !== undefined)
+  if (isEmbeddedResource(schema) && schema.additionalProperties !== undefined)
     errors.push(
       fieldErrors.forbidden(
         `${path}.additionalProperties`,
         'must not be used if x-kubernetes-embedded-resource is set',
       ),
     );
-  if (isEmbedded(schema) && !preservesUnknown(schema) && propertiesOf(schema).length === 0)
+  if (isEmbeddedResource(schema) && !preservesUnknown(schema) && propertiesOf(schema).length === 0)
     errors.push(
       fieldErrors.required(
         `${path}.properties`,
@@ -85,7 +85,7 @@ function extensionConflictErrors(schema: Schema, path: string): FieldError[] {
 
 function resourceFieldErrors(schema: Schema, level: Level, path: string): FieldError[] {
   const errors: FieldError[] = [];
-  const isResource = level === 'root' || isEmbedded(schema);
+  const isResource = level === 'root' || isEmbeddedResource(schema);
   for (const name of ['apiVersion', 'kind']) {
     const property = propertyOf(schema, name);
     if (isResource && property !== undefined && property.type !== 'string')

@@ -11,7 +11,7 @@ import {
   versionFieldErrors,
   versionSchemas,
 } from './definition-version.js';
-import { kindErrors } from './embedded.js';
+import { kindNameErrors } from './embedded.js';
 import { isKnownFormat } from './formats.js';
 import { toCrdGoStruct } from './go-structs.js';
 import { allSchemas, type Schema } from './model.js';
@@ -124,8 +124,8 @@ export function* namesErrors(names: Partial<Spec['names']>, path: string): Itera
   const { plural, singular, kind, listKind, shortNames = [], categories = [] } = names;
   if (plural) yield* dnsLabelErrors(`${path}.plural`, plural);
   if (singular) yield* dnsLabelErrors(`${path}.singular`, singular);
-  if (kind) yield* kindErrors(`${path}.kind`, kind);
-  if (listKind) yield* kindErrors(`${path}.listKind`, listKind);
+  if (kind) yield* kindNameErrors(`${path}.kind`, kind);
+  if (listKind) yield* kindNameErrors(`${path}.listKind`, listKind);
   for (const [at, name] of shortNames.entries()) yield* dnsLabelErrors(`${path}.shortNames[${at}]`, name);
   if (kind && kind === listKind)
     yield fieldErrors.invalid(`${path}.listKind`, listKind, 'kind and listKind may not be the same');

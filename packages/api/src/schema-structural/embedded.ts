@@ -5,7 +5,7 @@ import { fieldErrors } from '../status-errors.js';
 import { FieldCursor } from '../validate/cursor.js';
 import { validateDns1035Label, validateDnsLabel, pathSegment } from '../validate/formats.js';
 import { checkMetadata } from '../validate/metadata.js';
-import { additionalPropertiesOf, isEmbedded, itemsOf, propertyOf, type Schema } from './model.js';
+import { additionalPropertiesOf, isEmbeddedResource, itemsOf, propertyOf, type Schema } from './model.js';
 
 const metadataType = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 const typeMetaFields = ['apiVersion', 'kind'];
@@ -23,7 +23,7 @@ export function embeddedTypeErrors(schema: Schema, value: unknown, path: string)
   return checkEmbeddedObjects(schema, value, path, typeErrors);
 }
 
-export function kindErrors(field: string, kind: string): FieldError[] {
+export function kindNameErrors(field: string, kind: string): FieldError[] {
   const detail = validateDns1035Label(kind.toLowerCase()).join(',');
   return detail === ''
     ? []
@@ -45,7 +45,7 @@ function checkEmbeddedObjects(
     const itemPath = property === undefined ? `${path}[${name}]` : `${path}${path && '.'}${name}`;
     return checkEmbeddedObjects(property ?? additionalPropertiesOf(schema), item, itemPath, check);
   });
-  return isEmbedded(schema) ? [...check(value, path), ...nestedErrors] : nestedErrors;
+  return isEmbeddedResource(schema) ? [...check(value, path), ...nestedErrors] : nestedErrors;
 }
 
 function* typeErrors(object: JsonObject, path: string): Iterable<FieldError> {
@@ -80,7 +80,7 @@ function* objectErrors(object: JsonObject, path: string): Iterable<FieldError> {
       apiVersion,
       `unexpected GroupVersion string: ${apiVersion}`,
     );
-  if (kind) yield* kindErrors(`${path}.kind`, String(kind));
+  if (kind) yield* kindNameErrors(`${path}.kind`, String(kind));
   const metadata = new FieldCursor(decodeMetadata(object), metadataType).reportedAt(`${path}.metadata`);
   metadata.ifSet('namespace')?.checkFormat(validateDnsLabel);
   checkMetadata(metadata, pathSegment);

@@ -10,7 +10,7 @@ export {
   additionalPropertiesOf,
   allSchemas,
   findOldItem,
-  isEmbedded,
+  isEmbeddedResource,
   isIntOrString,
   isUnchangedValue,
   itemsOf,

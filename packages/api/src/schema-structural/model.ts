@@ -40,7 +40,7 @@ export function preservesUnknown(schema: Schema): boolean {
   return schema['x-kubernetes-preserve-unknown-fields'] === true;
 }
 
-export function isEmbedded(schema: Schema): boolean {
+export function isEmbeddedResource(schema: Schema): boolean {
   return schema['x-kubernetes-embedded-resource'] === true;
 }
 

@@ -3,7 +3,7 @@ import { normalize } from '../normalize/normalize.js';
 import { type FieldType, objectType } from '../schema.js';
 import {
   additionalPropertiesOf,
-  isEmbedded,
+  isEmbeddedResource,
   itemsOf,
   preservesUnknown,
   propertyOf,
@@ -38,7 +38,7 @@ function pruneValue(
   if (Array.isArray(value)) {
     const itemSchema = itemsOf(schema) ?? {};
     for (const [at, item] of value.entries())
-      pruneValue(itemSchema, item, `${path}[${at}]`, isEmbedded(itemSchema), droppedPaths, keepsUnknown);
+      pruneValue(itemSchema, item, `${path}[${at}]`, isEmbeddedResource(itemSchema), droppedPaths, keepsUnknown);
   } else if (isObject(value)) pruneObject(schema, value, path, isResource, droppedPaths, keepsUnknown);
 }
 
@@ -65,7 +65,7 @@ function pruneObject(
         fieldSchema,
         value,
         fieldPath,
-        isEmbedded(fieldSchema),
+        isEmbeddedResource(fieldSchema),
         droppedPaths,
         fieldSchema === mapValueSchema && keepsUnknown,
       );

@@ -1,6 +1,6 @@
 import { goQuote } from '../go/scalars.js';
 import { statusErrors } from '../status-errors.js';
-import { labelValue, qualifiedName } from '../validate/formats.js';
+import { validateLabelValue, qualifiedName } from '../validate/formats.js';
 import { matchesAll, parseInt64, type Requirement } from './selectors.js';
 
 /** The names in error messages follow k8s.io/apimachinery pkg/labels. */
@@ -150,7 +150,7 @@ function assertKey(key: string): void {
 function assertValues(key: string, operator: Requirement['operator'], values: readonly string[]): void {
   const errors = values.toSorted().flatMap((value, at) => {
     const messagePrefix = `Invalid value: ${goQuote(value)}`;
-    const detail = labelValue(value).join('; ');
+    const detail = validateLabelValue(value).join('; ');
     return [
       ...((operator === 'Gt' || operator === 'Lt') && parseInt64(value) === undefined
         ? [`values[${at}]: ${messagePrefix}: for 'Gt', 'Lt' operators, the value must be an integer`]

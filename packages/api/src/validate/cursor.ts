@@ -221,7 +221,7 @@ export class FieldCursor<T> {
   }
 
   /** Checks that the value is in `supportedValues`, which defaults to the field's enum values in `rules/`. */
-  oneOf(supportedValues = this.#enumValues()): boolean {
+  checkEnum(supportedValues = this.#enumValues()): boolean {
     if (supportedValues.includes(this.text)) return true;
     this.unsupported(supportedValues);
     return false;

@@ -86,7 +86,7 @@ const namePattern = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]';
 const nameRuleText = `consist of alphanumeric characters, '-', '_' or '.', ${alphanumericEndsText}`;
 const namePartFormat = regexFormat(namePattern, `must ${nameRuleText}`, ['MyName', 'my.name', '123-abc'], 63);
 
-export const labelValue = regexFormat(
+export const validateLabelValue = regexFormat(
   `(${namePattern})?`,
   `a valid label must be an empty string or ${nameRuleText}`,
   ['MyValue', 'my_value', '12345'],

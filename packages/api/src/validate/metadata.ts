@@ -1,7 +1,7 @@
 import type { ObjectMeta, OwnerReference } from '../contract.js';
 import type { Condition } from '../generated/types.js';
 import type { FieldCursor } from './cursor.js';
-import { asPrefix, type Format, labelValue, qualifiedName, regexFormat } from './formats.js';
+import { asPrefix, type Format, validateLabelValue, qualifiedName, regexFormat } from './formats.js';
 
 export type StringMap = Record<string, string>;
 
@@ -25,7 +25,7 @@ export function checkLabelsAndAnnotations(metadata: FieldCursor<ObjectMeta>): vo
 export function checkLabels(labels: FieldCursor<StringMap>): void {
   for (const [key, value] of Object.entries(labels.value ?? {})) {
     for (const detail of qualifiedName(key)) labels.invalid(detail, key);
-    for (const detail of labelValue(value)) labels.invalid(detail, value);
+    for (const detail of validateLabelValue(value)) labels.invalid(detail, value);
   }
 }
 
@@ -87,7 +87,7 @@ export function checkConditions(conditions: FieldCursor<Condition[]>): void {
   for (const condition of conditions.items()) {
     condition.at('type').unique(seenTypes);
     condition.at('type').checkFormat(qualifiedName);
-    condition.at('status').oneOf(conditionStatuses);
+    condition.at('status').checkEnum(conditionStatuses);
     condition.at('observedGeneration').atLeast(0, 'must be greater than or equal to zero');
     condition.requireField('lastTransitionTime');
     condition.requireField('reason')?.checkFormat(reasonFormat);

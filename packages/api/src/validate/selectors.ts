@@ -8,7 +8,7 @@ import type {
   NodeSelectorTerm,
 } from '../generated/types.js';
 import type { FieldCursor } from './cursor.js';
-import { validateDnsSubdomain, type Format, labelValue, qualifiedName } from './formats.js';
+import { validateDnsSubdomain, type Format, validateLabelValue, qualifiedName } from './formats.js';
 import { checkLabels } from './metadata.js';
 
 export const invalidOperatorMessage = 'not a valid selector operator';
@@ -20,7 +20,7 @@ export function checkSelector(selector: FieldCursor<LabelSelector>): boolean {
     for (const requirement of selector.itemsAt('matchExpressions')) {
       checkOperator(requirement);
       requirement.at('key').checkFormat(qualifiedName);
-      for (const value of requirement.itemsAt('values')) value.checkFormat(labelValue);
+      for (const value of requirement.itemsAt('values')) value.checkFormat(validateLabelValue);
     }
   });
 }
@@ -38,7 +38,7 @@ export function checkOperator(requirement: FieldCursor<LabelSelectorRequirement>
 
 export function checkNodeSelector(selector: FieldCursor<NodeSelector>): void {
   selector.requireField('nodeSelectorTerms', 'must have at least one node selector term');
-  for (const term of selector.itemsAt('nodeSelectorTerms')) checkNodeTerm(term, labelValue);
+  for (const term of selector.itemsAt('nodeSelectorTerms')) checkNodeTerm(term, validateLabelValue);
 }
 
 export function checkNodeTerm(term: FieldCursor<NodeSelectorTerm>, valueFormat: Format): void {

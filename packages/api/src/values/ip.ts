@@ -128,8 +128,8 @@ export function standardIp(text: string): string {
   if (ipv4Pattern.test(text)) return text;
   const address = parseIp(text.replace(/\b0+(?=[\da-f])/gi, ''));
   if (address === undefined) return text;
-  const isMapped = address.bits >> 32n === 0xffffn;
-  return formatIp(isMapped ? { version: 4, bits: address.bits & 0xffff_ffffn } : address);
+  const isIpv4Mapped = address.bits >> 32n === 0xffffn;
+  return formatIp(isIpv4Mapped ? { version: 4, bits: address.bits & 0xffff_ffffn } : address);
 }
 
 /** Like `standardIp`, for a CIDR. */

@@ -18,7 +18,7 @@ export const diskDriver = 'disk.csi.kubelab.dev';
 export const diskGuardPrefix = 'guard-';
 
 /** Whether the id of a disk or node is valid as a folder name. */
-export function isDiskName(id: string): boolean {
+export function isValidFolderName(id: string): boolean {
   return /^[A-Za-z0-9][\w.-]{0,252}$/.test(id);
 }
 

@@ -1,6 +1,6 @@
 import type { NodeSelectorTerm } from '../generated/types.js';
 import type { FieldCursor } from '../validate/cursor.js';
-import { labelValue } from '../validate/formats.js';
+import { validateLabelValue } from '../validate/formats.js';
 import { betaLabels } from '../values/beta-labels.js';
 
 /** Returns the deprecation advice for a node label, or undefined if the label is not deprecated. */
@@ -23,6 +23,6 @@ export function* nodeTermWarnings(term: FieldCursor<NodeSelectorTerm>): Iterable
   for (const requirement of term.itemsAt('matchExpressions')) {
     yield* deprecatedLabelWarnings(requirement.at('key'));
     for (const value of requirement.itemsAt('values'))
-      for (const formatError of labelValue(value.text)) yield `${value.path}: ${value.text} is invalid, ${formatError}`;
+      for (const formatError of validateLabelValue(value.text)) yield `${value.path}: ${value.text} is invalid, ${formatError}`;
   }
 }

@@ -17,7 +17,7 @@ import {
  * maps "manager operation" to the field paths that it owns at the end. `conflicts` lists the expected
  * conflicts as "manager path".
  */
-export const leafRows: readonly ApplyCase[] = [
+export const fieldCases: readonly ApplyCase[] = [
   {
     name: 'the first apply creates the object and owns the fields that it sets',
     steps: [apply('a', withData({ x: '1', y: '2' }))],

@@ -19,7 +19,7 @@ const pathB = '.spec.containers[name="b"]';
  * field manager. The kind is ConfigMap unless a case names another. `owners` maps "manager operation" to the
  * field paths that it owns at the end. `conflicts` lists the expected conflicts as "manager path".
  */
-export const listRows: readonly ApplyCase[] = [
+export const listCases: readonly ApplyCase[] = [
   {
     name: 'a list item is owned by the manager that applied it',
     kind: podKind,

@@ -11,18 +11,18 @@ function apply(manager: string, liveObject: KubeObject | undefined, spec: object
   return applyIntent(context, liveObject, decodeIntent(kind, sent).object);
 }
 
-const live = apply('a', undefined, { replicas: 2, strategy: { type: 'Recreate' } });
+const liveDeployment = apply('a', undefined, { replicas: 2, strategy: { type: 'Recreate' } });
 
 t.test('applying null counts as a change of a scalar, but keeps the fields of a struct', async (t) => {
-  t.throws(() => apply('b', live, { replicas: null }), /conflict with "a": .spec.replicas/);
-  t.strictSame(apply('b', live, { strategy: null }).spec, live.spec);
-  const withUnownedField = { ...live, spec: { paused: true } };
+  t.throws(() => apply('b', liveDeployment, { replicas: null }), /conflict with "a": .spec.replicas/);
+  t.strictSame(apply('b', liveDeployment, { strategy: null }).spec, liveDeployment.spec);
+  const withUnownedField = { ...liveDeployment, spec: { paused: true } };
   t.strictSame(apply('b', withUnownedField, { paused: null }).spec, {});
 });
 
 t.test('the error for a value of the wrong type has its path', async (t) => {
   t.throws(
-    () => apply('a', live, { replicas: '2' }),
+    () => apply('a', liveDeployment, { replicas: '2' }),
     /typed patch object .*: .spec.replicas: expected numeric/,
   );
 });

@@ -13,8 +13,8 @@ import {
   trackUpdate,
 } from '../../src/index.js';
 import { type FieldSet, memberPaths, pathText } from '../../src/patch/field-set.js';
-import { leafRows } from './apply-leaf-rows.js';
-import { listRows } from './apply-list-rows.js';
+import { fieldCases } from './apply-leaf-rows.js';
+import { listCases } from './apply-list-rows.js';
 import {
   type ApplyCase,
   apply,
@@ -28,7 +28,7 @@ import {
  * Each row lists item names in order: those of the stored list, those that another manager applies, and those
  * of the merged list.
  */
-const orderCases: readonly (readonly [live: string, intent: string, result: string])[] = [
+const listOrders: readonly (readonly [live: string, intent: string, result: string])[] = [
   ['a b', 'a', 'a b'],
   ['a b', 'b', 'a b'],
   ['a b', 'c', 'a b c'],
@@ -46,7 +46,7 @@ const orderCases: readonly (readonly [live: string, intent: string, result: stri
   ['', 'b a', 'b a'],
 ];
 
-const orderRows: readonly ApplyCase[] = orderCases.flatMap(([live, intent, result]): ApplyCase[] => {
+const orderRows: readonly ApplyCase[] = listOrders.flatMap(([live, intent, result]): ApplyCase[] => {
   const splitNames = (text: string) => text.split(' ').filter((name) => name !== '');
   const finalizerNames = (...names: string[]) => names.map((name) => `x/${name}`);
   return [
@@ -70,7 +70,7 @@ const orderRows: readonly ApplyCase[] = orderCases.flatMap(([live, intent, resul
   ];
 });
 
-for (const row of [...leafRows, ...listRows, ...orderRows]) t.test(row.name, async (t) => runCase(t, row));
+for (const row of [...fieldCases, ...listCases, ...orderRows]) t.test(row.name, async (t) => runCase(t, row));
 
 function runCase(t: Test, row: ApplyCase): void {
   const { kind = configMapKind, steps, expected, owners } = row;

@@ -332,7 +332,7 @@ const updateErrors = (oldSpec: object, newSpec: object) =>
   validationErrors(podKind, podWith(newSpec), podWith(oldSpec)).map((text) =>
     text.replace(/ than `spec.*/, ''),
   );
-const immutableError = 'spec: Forbidden: pod updates may not change fields other';
+const immutableErrorPrefix = 'spec: Forbidden: pod updates may not change fields other';
 
 t.test('a pod update may add tolerations or change tolerationSeconds, but not remove any', async (t) => {
   const tolerationA = { key: 'a', operator: 'Exists', effect: 'NoExecute' };
@@ -368,15 +368,15 @@ t.test('a pod update may change images, shorten the deadline and remove scheduli
   );
   t.strictSame(
     updateErrors({ containers: containersNamed('a') }, { containers: [{ name: 'a', image: 'i:1' }] }),
-    [immutableError],
+    [immutableErrorPrefix],
     'the new tag changes the default imagePullPolicy, which is immutable',
   );
   const specWithPullAlways = (image: string) => ({
     containers: [{ name: 'a', image, imagePullPolicy: 'Always' }],
   });
   t.strictSame(updateErrors(specWithPullAlways('i'), specWithPullAlways('j')), []);
-  t.strictSame(updateErrors({}, { nodeName: 'n' }), [immutableError]);
-  t.strictSame(updateErrors({}, { terminationGracePeriodSeconds: 1 }), [immutableError]);
+  t.strictSame(updateErrors({}, { nodeName: 'n' }), [immutableErrorPrefix]);
+  t.strictSame(updateErrors({}, { terminationGracePeriodSeconds: 1 }), [immutableErrorPrefix]);
   const withDeadline = (seconds?: number) =>
     seconds === undefined ? {} : { activeDeadlineSeconds: seconds };
   t.strictSame(updateErrors(withDeadline(), withDeadline(9)), []);

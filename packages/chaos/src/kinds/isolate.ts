@@ -8,7 +8,7 @@ import {
   componentsOnNodeNetwork,
   groupPodUidsByNode,
   hostNetworkWarnings,
-  nodeControllerCuts,
+  blockControllerManagerLinks,
   proxyCutEffects,
   requireCapability,
   requireLookupResults,
@@ -111,7 +111,7 @@ function nodeEffects(
   return [
     ...nodes.map((instance): Effect => ({ kind: 'node', at: instance, fault: cut })),
     ...linkEffects,
-    ...(from === undefined ? nodes.flatMap((node) => nodeControllerCuts(cluster, node)) : []),
+    ...(from === undefined ? nodes.flatMap((node) => blockControllerManagerLinks(cluster, node)) : []),
     ...(from === undefined ? proxyCutEffects(cluster, { from: { ranges }, to: allAddresses }, oneWay) : []),
   ];
 }

@@ -5,7 +5,7 @@ import {
   allAddresses,
   componentsOnNodeNetwork,
   hostNetworkWarnings,
-  nodeControllerCuts,
+  blockControllerManagerLinks,
   proxyCutEffects,
   requireCapability,
   resolveInstances,
@@ -38,7 +38,7 @@ export const powerOffFaultType: FaultType<PowerOffFault> = {
     // network before that component is killed.
     const effectsOnNode = (node: string): Effect[] => [
       { kind: 'node', at: node, fault: { action: 'powerOff' } },
-      ...nodeControllerCuts(cluster, node),
+      ...blockControllerManagerLinks(cluster, node),
       ...componentsOnNodeNetwork(cluster, node).map(
         (component): Effect => ({
           kind: 'down',

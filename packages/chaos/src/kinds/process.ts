@@ -133,9 +133,9 @@ function podEffects({ kind, target, durationMs }: ProcessFault, cluster: TargetR
 
 function pauseWarnings(node: string, cluster: TargetResolver): string[] {
   const problem = unsupportedReason(cluster, node, 'freeze');
-  const nodeOnlyComponents = componentsOnNodeNetwork(cluster, node);
+  const dedicatedComponents = componentsOnNodeNetwork(cluster, node);
   const sharedComponents = componentsOnNode(cluster, node).filter(
-    (name) => !nodeOnlyComponents.includes(name),
+    (name) => !dedicatedComponents.includes(name),
   );
   return [
     ...(problem === undefined ? [] : [`the pods may keep running: ${problem}`]),

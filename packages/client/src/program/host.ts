@@ -138,7 +138,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
       resolve(Object.assign(new Error(message), { stack: message }));
     });
   });
-  const mayMakeNoRequests = !isKubernetesProgram(program, options.lease);
+  const isCustomProgram = !isKubernetesProgram(program, options.lease);
   return {
     program: { name, pid: child.pid, memoryBytes: child.memoryBytes, failure: () => failure },
     failed,
@@ -148,7 +148,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
       if (isStopping || failure !== undefined || ageMs < startupGraceMs) return false;
       wasReady =
         calls.anySucceeded ||
-        (mayMakeNoRequests && !calls.anySent && ageMs >= readyWithoutRequestsMs) ||
+        (isCustomProgram && !calls.anySent && ageMs >= readyWithoutRequestsMs) ||
         wasReady;
       return wasReady;
     },

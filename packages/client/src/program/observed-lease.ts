@@ -31,7 +31,7 @@ export interface ObservedLeaseOptions {
 export class ObservedLease {
   readonly #options: ObservedLeaseOptions;
   /** The Lease as the program last saw it. */
-  #lease: Lease | undefined;
+  #lastSeenLease: Lease | undefined;
   #usesElection = false;
   #hasLed = false;
   #term: { readonly identity: string; readonly controller: AbortController } | undefined;
@@ -55,8 +55,8 @@ export class ObservedLease {
     if (isElectionLeasePath) this.#usesElection = true;
     const lease = isElectionLeasePath || path === leasesPath ? parseLease(response) : undefined;
     if (lease?.metadata.name !== this.#options.lease || query?.dryRun !== undefined) return response;
-    const previousLease = this.#lease;
-    this.#lease = lease;
+    const previousLease = this.#lastSeenLease;
+    this.#lastSeenLease = lease;
     this.#usesElection = true;
     const holder = lease.spec?.holderIdentity ?? '';
     if (this.#term !== undefined && this.#term.identity !== holder) this.#loseLease(undefined);
@@ -98,7 +98,7 @@ export class ObservedLease {
     const { telemetry, lease, name } = this.#options;
     telemetry.log.info({ lease }, 'stopped leading');
     // A released Lease is not recorded as lost: the program releases it on a normal shutdown.
-    if (this.#lease?.spec?.holderIdentity)
+    if (this.#lastSeenLease?.spec?.holderIdentity)
       recordLeaseLost({ tracer: telemetry.tracer, name: lease, identity: name }, expiredAfterMs);
     this.stop();
   }
@@ -112,7 +112,7 @@ export class ObservedLease {
   async #annotate({ metadata }: Lease, identity: string): Promise<Uint8Array | undefined> {
     const { transport, telemetry, lease, name, address } = this.#options;
     const annotations = { ...metadata.annotations, ...holderAnnotations(identity, address, name) };
-    const body = JSON.stringify({ ...this.#lease, metadata: { ...metadata, annotations } });
+    const body = JSON.stringify({ ...this.#lastSeenLease, metadata: { ...metadata, annotations } });
     try {
       const path = `${leasesPath}/${lease}`;
       const response = await transport.request({

@@ -1,5 +1,5 @@
 import type { Architecture } from '../executable.js';
-import { AT, errno, NEW, O, PR } from '../linux.js';
+import { AT, errno, CLONE_NEW, O, PR } from '../linux.js';
 import { Plan, type Value, type Variable } from '../plan.js';
 import { open } from '../syscall-helpers.js';
 
@@ -88,13 +88,13 @@ function openSocket(
     const namespace = plan.tryCall('openat', AT.FDCWD, path, O.RDONLY);
     plan.set(socket, namespace);
     plan.when(namespace, 'succeeded', () => {
-      plan.set(socket, plan.tryCall('setns', namespace, NEW.network));
+      plan.set(socket, plan.tryCall('setns', namespace, CLONE_NEW.network));
       plan.tryCall('close', namespace);
     });
     plan.when(socket, 'succeeded', () => {
       createSocket();
       // Leave the pod's network namespace. Otherwise the relay would keep it alive after the pod is deleted.
-      plan.call('leave the network namespace', 'setns', ownNamespace, NEW.network);
+      plan.call('leave the network namespace', 'setns', ownNamespace, CLONE_NEW.network);
     });
   });
 }

@@ -38,7 +38,7 @@ export class ProgressCheck {
   readonly #source: ProgressSource;
   readonly #range: KeyRange;
   readonly #hasFilters: boolean;
-  #isServerExact: Promise<boolean> | undefined;
+  #isProgressReliable: Promise<boolean> | undefined;
   /** Number of keys in the range after the last delivered event; undefined before the first check. */
   #keyCount: number | undefined;
 
@@ -49,9 +49,9 @@ export class ProgressCheck {
   }
 
   /** Whether the server is new enough that its progress responses need no verification. */
-  isExact(): Promise<boolean> {
-    this.#isServerExact ??= this.#source.version().then(reportsProgressInOrder);
-    return this.#isServerExact;
+  isProgressReliable(): Promise<boolean> {
+    this.#isProgressReliable ??= this.#source.version().then(reportsProgressInOrder);
+    return this.#isProgressReliable;
   }
 
   recordDelivered(events: readonly StoreEvent[]): void {

@@ -155,7 +155,7 @@ export class EtcdWatch implements StoreWatch {
     progress: ProgressCheck,
   ): Promise<WatchResponse | undefined> {
     const header = headerOf(response);
-    if (response.watchId >= 0 || (await progress.isExact())) {
+    if (response.watchId >= 0 || (await progress.isProgressReliable())) {
       this.#advanceToRevision(header.revision + 1);
       return { header, events: [] };
     }

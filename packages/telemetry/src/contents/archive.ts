@@ -32,16 +32,16 @@ export interface ListedMessage extends MessageRecord {
   readonly id: number;
 }
 
-export interface OpenedPart extends ListedMessage {
+export interface MessageWithBody extends ListedMessage {
   /** Absent if the message was not captured, or its content has been dropped. */
   readonly body?: unknown;
 }
 
 /** A message with its response. Opening a response gives the same result as opening its request. */
-export interface OpenedMessage extends OpenedPart {
+export interface OpenedMessage extends MessageWithBody {
   readonly purpose: string;
   readonly expectsAnswer: boolean;
-  readonly answer?: (OpenedPart & { readonly afterMs: number }) | undefined;
+  readonly answer?: (MessageWithBody & { readonly afterMs: number }) | undefined;
   readonly writes: readonly WriteDifference[];
 }
 

@@ -10,7 +10,7 @@ export {
   type ListedMessage,
   MessageArchive,
   type OpenedMessage,
-  type OpenedPart,
+  type MessageWithBody,
 } from './archive.js';
 export { formatBodyLines } from './body-lines.js';
 export { ContentBudget } from './budget.js';

@@ -46,8 +46,8 @@ export const apiserver = defineComponent({
     ],
   },
   ports: {
-    wire: { offset: 11, containerPort: 6444 },
-    secure: { offset: 1, containerPort: 6443 },
+    wire: { hostPortOffset: 11, containerPort: 6444 },
+    secure: { hostPortOffset: 1, containerPort: 6443 },
   },
   flags: (context) => ({
     'secure-listen': context.listenAddress('secure'),
@@ -60,12 +60,12 @@ export const apiserver = defineComponent({
     'preferred-node-ports': context.topology.nodePorts && rangeText(context.topology.nodePorts),
     'reserved-node-ports': context.topology.nodePorts && [exampleNodePort, ...ingressNodePorts].join(','),
     'advertise-address': context.advertisedAddress('secure'),
-    'service-account-signing-key-file': context.keyFile('sa.key'),
-    'service-account-key-file': context.keyFile('sa.pub'),
+    'service-account-signing-key-file': context.pkiFile('sa.key'),
+    'service-account-key-file': context.pkiFile('sa.pub'),
     // With this certificate, apiservers identify themselves to aggregated APIs.
-    'requestheader-client-ca-file': context.keyFile('front-proxy-ca.crt'),
-    'proxy-client-cert-file': context.keyFile('front-proxy-client.crt'),
-    'proxy-client-key-file': context.keyFile('front-proxy-client.key'),
+    'requestheader-client-ca-file': context.pkiFile('front-proxy-ca.crt'),
+    'proxy-client-cert-file': context.pkiFile('front-proxy-client.crt'),
+    'proxy-client-key-file': context.pkiFile('front-proxy-client.key'),
     ...auditFlags(context),
   }),
   process: {

@@ -11,10 +11,10 @@ export const chaos = defineComponent({
   about: 'Injects and heals faults on request, and checks what clients observed during them.',
   main: 'services/chaos/dist/src/main.js',
   instanceCount: () => 1,
-  observer: true,
+  isExemptFromFaults: true,
   calledKinds: ['apiserver'],
   identity: { user: (name) => `kubelab:${name}`, groups: [groups.operators] },
-  ports: { wire: { offset: 54, containerPort: 6500, envVariable: 'KUBELAB_CHAOS_PORT' } },
+  ports: { wire: { hostPortOffset: 54, containerPort: 6500, envVariable: 'KUBELAB_CHAOS_PORT' } },
   flags: (context) => ({
     components: memberList(context.otherInstances().filter(({ kind }) => kind !== 'dashboard')),
     apiserver: addressList(context.peers('apiserver')),

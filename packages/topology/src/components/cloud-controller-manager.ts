@@ -15,7 +15,7 @@ export const cloudControllerManager = defineComponent({
   usesLeaderElection: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:cloud-controller-manager' },
-  ports: { wire: { offset: 73, containerPort: 10_258 } },
+  ports: { wire: { hostPortOffset: 73, containerPort: 10_258 } },
   flags: (context) => {
     const nodeNames = context.peers('kubelet').map(({ name }) => name);
     return {

@@ -14,13 +14,13 @@ export const controllerManager = defineComponent({
   usesLeaderElection: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-controller-manager', sharedKeys: ['sa.key', 'ca.key'] },
-  ports: { wire: { offset: 31, containerPort: 6500 } },
+  ports: { wire: { hostPortOffset: 31, containerPort: 6500 } },
   flags: (context) => ({
     apiserver: addressList(context.peers('apiserver')),
-    'service-account-private-key-file': context.keyFile('sa.key'),
+    'service-account-private-key-file': context.pkiFile('sa.key'),
     // The cluster's CA also signs approved certificate requests.
-    'cluster-signing-cert-file': context.keyFile('ca.crt'),
-    'cluster-signing-key-file': context.keyFile('ca.key'),
+    'cluster-signing-cert-file': context.pkiFile('ca.crt'),
+    'cluster-signing-key-file': context.pkiFile('ca.key'),
     timings: context.settings.timings,
     strict: context.settings.strict,
     'kubernetes-version': context.topology.kubernetesVersion,

@@ -11,15 +11,15 @@ export const dashboard = defineComponent({
   about: 'Serves the dashboard, which shows the messages between all other components.',
   main: 'services/dashboard/dist/src/main.js',
   instanceCount: () => 1,
-  observer: true,
+  isExemptFromFaults: true,
   calledKinds: [],
   waitsFor: ['apiserver'],
   identity: { groups: [groups.operators], servesUsers: true },
   ports: {
-    wire: { offset: 57, containerPort: 6500 },
-    secure: { offset: 55, containerPort: 8443, isExposed: true, envVariable: 'KUBELAB_DASHBOARD_PORT' },
+    wire: { hostPortOffset: 57, containerPort: 6500 },
+    secure: { hostPortOffset: 55, containerPort: 8443, isExposed: true, envVariable: 'KUBELAB_DASHBOARD_PORT' },
     // HTTP, for browsers on this machine.
-    plain: { offset: 56, containerPort: 8080, envVariable: 'KUBELAB_DASHBOARD_PLAIN_PORT' },
+    plain: { hostPortOffset: 56, containerPort: 8080, envVariable: 'KUBELAB_DASHBOARD_PLAIN_PORT' },
   },
   flags: (context) => ({
     'secure-listen': context.listenAddress('secure'),

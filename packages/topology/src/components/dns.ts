@@ -12,7 +12,7 @@ export const dns = defineComponent({
   instanceCount: (topology) => topology.dnsServers ?? 0,
   calledKinds: ['apiserver'],
   identity: { user: () => 'kubelab:dns' },
-  ports: { wire: { offset: 71, containerPort: 6500 } },
+  ports: { wire: { hostPortOffset: 71, containerPort: 6500 } },
   flags: (context) => ({
     apiserver: addressList(context.peers('apiserver')),
     'dns-listen': context.network.dnsListen(context.index),

@@ -14,8 +14,8 @@ export const endpoint = defineComponent({
   waitsFor: ['apiserver'],
   identity: {},
   ports: {
-    wire: { offset: 51, containerPort: 6495 },
-    api: { offset: 0, containerPort: 6443, isExposed: true, envVariable: 'KUBELAB_PORT' },
+    wire: { hostPortOffset: 51, containerPort: 6495 },
+    api: { hostPortOffset: 0, containerPort: 6443, isExposed: true, envVariable: 'KUBELAB_PORT' },
   },
   flags: (context) => {
     const peers = context.peers('apiserver', 'secure');

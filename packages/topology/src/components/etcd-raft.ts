@@ -14,9 +14,9 @@ export const etcdRaft = defineComponent({
   calledKinds: ['etcd-raft'],
   identity: { groups: [groups.etcdMembers] },
   ports: {
-    wire: { offset: 21, containerPort: 2380 },
+    wire: { hostPortOffset: 21, containerPort: 2380 },
     // For etcdctl and other clients of etcd (gRPC).
-    client: { offset: 61, containerPort: 2379 },
+    client: { hostPortOffset: 61, containerPort: 2379 },
   },
   flags: (context) => ({
     'data-dir': context.dataDirectory,

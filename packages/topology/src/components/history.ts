@@ -11,10 +11,10 @@ export const history = defineComponent({
   about: 'Records incidents, logs, object changes, traces and resource usage, even during an outage.',
   main: 'services/history/dist/src/main.js',
   instanceCount: (topology) => (topology.withoutHistory === true ? 0 : 1),
-  observer: true,
+  isExemptFromFaults: true,
   calledKinds: [],
   identity: { user: () => 'kubelab:history', groups: [groups.operators] },
-  ports: { wire: { offset: 59, containerPort: 6500 } },
+  ports: { wire: { hostPortOffset: 59, containerPort: 6500 } },
   flags: ({ otherInstances, peers, settings, dataDirectory, topology }) => {
     const supervisor = settings.supervisor ?? settings.containerSupervisor;
     return {

@@ -13,7 +13,7 @@ export const hollowKubelet = defineComponent({
   instanceCount: (topology) => topology.hollowKubelets ?? 0,
   calledKinds: ['apiserver'],
   identity: { user: (name) => `kubelab:${name}`, groups: [groups.hollowNodes] },
-  ports: { wire: { offset: 53, containerPort: 6500 } },
+  ports: { wire: { hostPortOffset: 53, containerPort: 6500 } },
   flags: (context) => ({
     apiserver: addressList(context.peers('apiserver')),
     nodes: context.settings.hollowNodes,

@@ -16,7 +16,7 @@ export const loadBalancer = defineComponent({
   // Nodes are not listed: the load balancer checks their health, but must start without waiting for them.
   calledKinds: ['apiserver'],
   identity: { user: () => 'kubelab:load-balancer' },
-  ports: { wire: { offset: 58, containerPort: 6500 } },
+  ports: { wire: { hostPortOffset: 58, containerPort: 6500 } },
   flags: ({ topology, peers, publishedAddress }) => ({
     apiserver: addressList(peers('apiserver')),
     'node-ports': publishedNodePorts(topology)

@@ -14,7 +14,7 @@ export const scheduler = defineComponent({
   usesLeaderElection: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-scheduler' },
-  ports: { wire: { offset: 41, containerPort: 6500 } },
+  ports: { wire: { hostPortOffset: 41, containerPort: 6500 } },
   flags: (context) => ({
     apiserver: addressList(context.peers('apiserver')),
     timings: context.settings.timings,

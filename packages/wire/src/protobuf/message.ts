@@ -94,23 +94,23 @@ export function message(fields: Fields): MessageType<Record<string, unknown>> {
   };
 }
 
-function plainField<Out, In>(id: number, kind: ValueCodec<Out, In>): Field<Out, In, false> {
-  return { ...singularField(id, kind), optional: false };
+function plainField<Out, In>(id: number, codec: ValueCodec<Out, In>): Field<Out, In, false> {
+  return { ...singularField(id, codec), optional: false };
 }
 
-function singularField<Out, In>(id: number, kind: ValueCodec<Out, In>): Omit<Field<Out, In>, 'optional'> {
-  const { wire } = kind;
+function singularField<Out, In>(id: number, codec: ValueCodec<Out, In>): Omit<Field<Out, In>, 'optional'> {
+  const { wire } = codec;
   return {
     id,
     wire,
-    initial: () => kind.zero,
+    initial: () => codec.zero,
     read: (reader, actualWireType) => {
       requireWireType(id, actualWireType, wire);
-      return kind.read(reader);
+      return codec.read(reader);
     },
     write: (writer, value) => {
-      if (kind.isZero(value)) return;
-      kind.write(writer, value);
+      if (codec.isZero(value)) return;
+      codec.write(writer, value);
       writer.tag(id, wire);
     },
   };
@@ -144,7 +144,7 @@ const textKind: ValueCodec<string> = {
   },
 };
 
-const intKind: ValueCodec<number> = {
+const intCodec: ValueCodec<number> = {
   wire: varint,
   zero: 0,
   isZero: (value) => value === 0,
@@ -160,7 +160,7 @@ const boolCodec: ValueCodec<boolean> = {
   write: (writer) => writer.varint(1),
 };
 
-const int64Kind: ValueCodec<bigint> = {
+const int64Codec: ValueCodec<bigint> = {
   wire: varint,
   zero: 0n,
   isZero: (value) => value === 0n,
@@ -172,7 +172,7 @@ const int64Kind: ValueCodec<bigint> = {
  * Small ids are numbers, which are faster. A given value is always a number or always a bigint, so ids can be
  * compared and used as keys.
  */
-const idKind: ValueCodec<number | bigint> = {
+const idCodec: ValueCodec<number | bigint> = {
   wire: varint,
   zero: 0,
   isZero: (value) => value === 0,
@@ -225,7 +225,7 @@ function enumCodec<const Names extends readonly string[]>(
 }
 
 /** `type` is a function, because messages may refer to each other. */
-function messageKind<Out, In>(type: () => MessageType<Out, In>): ValueCodec<Out, In> {
+function messageCodec<Out, In>(type: () => MessageType<Out, In>): ValueCodec<Out, In> {
   return {
     wire: lengthDelimited,
     zero: undefined,
@@ -239,8 +239,8 @@ function messageKind<Out, In>(type: () => MessageType<Out, In>): ValueCodec<Out,
   };
 }
 
-function repeatedField<Out, In>(id: number, kind: ValueCodec<Out, In>): Field<Out[], readonly In[], false> {
-  const { wire } = kind;
+function repeatedField<Out, In>(id: number, codec: ValueCodec<Out, In>): Field<Out[], readonly In[], false> {
+  const { wire } = codec;
   const isPacked = wire === varint;
   return {
     id,
@@ -251,16 +251,16 @@ function repeatedField<Out, In>(id: number, kind: ValueCodec<Out, In>): Field<Ou
     read: (reader, actualWireType, before = []) => {
       if (!(isPacked && actualWireType === lengthDelimited)) {
         requireWireType(id, actualWireType, wire);
-        before.push(kind.read(reader));
+        before.push(codec.read(reader));
       } else
-        for (const submessage = reader.subReader(); !submessage.done; ) before.push(kind.read(submessage));
+        for (const submessage = reader.subReader(); !submessage.done; ) before.push(codec.read(submessage));
       return before;
     },
     write: (writer, values) => {
       if (values.length === 0) return;
       const startSize = writer.size;
       for (const value of values.toReversed()) {
-        kind.write(writer, value);
+        codec.write(writer, value);
         if (!isPacked) writer.tag(id, wire);
       }
       if (!isPacked) return;
@@ -278,10 +278,10 @@ export function optionalBytes(id: number): Field<Uint8Array, Uint8Array, true> {
 export const text = (id: number) => plainField(id, textKind);
 export const bool = (id: number) => plainField(id, boolCodec);
 /** Any of protobuf's varint types. Values beyond 2^53 are clamped to the safe integers. */
-export const int = (id: number) => plainField(id, intKind);
-export const int64 = (id: number) => plainField(id, int64Kind);
+export const int = (id: number) => plainField(id, intCodec);
+export const int64 = (id: number) => plainField(id, int64Codec);
 /** An int64 that is usually small and must be exact: a number, or a bigint beyond 2^53. */
-export const exactId = (id: number) => plainField(id, idKind);
+export const exactId = (id: number) => plainField(id, idCodec);
 /** A uint64 that serves as an id, as 16 hex digits. */
 export const hex = (id: number) => plainField(id, hexCodec);
 /** An enum. `names` are in the order of their numbers, from 0. */
@@ -291,13 +291,13 @@ export const enumField = <const Names extends readonly string[]>(
   onUnknown?: () => never,
 ) => plainField(id, enumCodec(names, onUnknown));
 export function packedReader<Out, In>(id: number, type: () => MessageType<Out, In>): Field<Out, In, true> {
-  return { ...singularField(id, messageKind(type)), optional: true };
+  return { ...singularField(id, messageCodec(type)), optional: true };
 }
 export const messageList = <Out, In>(id: number, type: () => MessageType<Out, In>) =>
-  repeatedField(id, messageKind(type));
+  repeatedField(id, messageCodec(type));
 export const bytesList = (id: number) => repeatedField(id, bytesCodec);
 export const textList = (id: number) => repeatedField(id, textKind);
-export const intList = (id: number) => repeatedField(id, intKind);
+export const intList = (id: number) => repeatedField(id, intCodec);
 /** A `map<string, string>`, which has the format of a list of pairs. */
 export function textMap(id: number): Field<Record<string, string>, Readonly<Record<string, string>>, false> {
   const pair = message({ key: text(1), value: text(2) });
@@ -318,7 +318,7 @@ export function textMap(id: number): Field<Record<string, string>, Readonly<Reco
 }
 /** A repeated enum. Numbers without a name are ignored, like in etcd. */
 export function enumList<const Names extends readonly string[]>(id: number, names: Names) {
-  const numberField = repeatedField(id, intKind);
+  const numberField = repeatedField(id, intCodec);
   const toNames = (list: readonly number[]) =>
     list.flatMap((index): Names[number][] => {
       const name: Names[number] | undefined = names[index];

@@ -1,5 +1,5 @@
 import { type Disk, DiskError, type DiskFile } from '../world.js';
-import type { Kernel } from './kernel.js';
+import type { SimulationKernel } from './kernel.js';
 
 const sectorBytes = 512;
 const lockPollMs = 20;
@@ -42,14 +42,14 @@ export class SimulatedDisk {
   readonly faults: DiskFaults = { failing: false, full: false, syncMsMax: 2 };
   /** If true, disk operations take no virtual time. */
   isInstant = false;
-  readonly #kernel: Kernel;
+  readonly #kernel: SimulationKernel;
   #filesByPath = new Map<string, FileState>();
   #durableFilesByPath = new Map<string, FileState>();
   #nameChanges: NameChange[] = [];
   readonly #folders = new Set<string>(['/']);
   readonly #locks = new Map<string, { readonly holder: string }>();
 
-  constructor(kernel: Kernel) {
+  constructor(kernel: SimulationKernel) {
     this.#kernel = kernel;
   }
 

@@ -4,7 +4,7 @@ import type { Random } from '../world.js';
  * The simulation's clock, random numbers and event scheduler, as used by the simulated disk, network and
  * processes. Times are virtual milliseconds.
  */
-export interface Kernel {
+export interface SimulationKernel {
   readonly nowMs: number;
   readonly random: Random;
   isUp(host: string): boolean;

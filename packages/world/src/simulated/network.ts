@@ -9,7 +9,7 @@ import {
   NetworkError,
   type Random,
 } from '../world.js';
-import type { Kernel } from './kernel.js';
+import type { SimulationKernel } from './kernel.js';
 
 /** Faults of the link from one host to another (one direction). */
 export interface WireFaults {
@@ -56,7 +56,7 @@ interface HostListener {
 
 /** All connections between simulated hosts. Host names are addresses. */
 export class SimulatedNetwork {
-  readonly #kernel: Kernel;
+  readonly #kernel: SimulationKernel;
   readonly #listeners = new Map<string, HostListener>();
   readonly #pipes = new Set<Pipe>();
   readonly #faults = new Map<string, WireFaults>();
@@ -68,7 +68,7 @@ export class SimulatedNetwork {
   /** Returns the generator for the delays and losses of a link. */
   readonly randomOf: (from: string, to: string) => Random;
 
-  constructor(kernel: Kernel, randomOf: SimulatedNetwork['randomOf'] = () => kernel.random) {
+  constructor(kernel: SimulationKernel, randomOf: SimulatedNetwork['randomOf'] = () => kernel.random) {
     this.#kernel = kernel;
     this.randomOf = randomOf;
   }
@@ -180,7 +180,7 @@ class Pipe {
   readonly server: ConnectionEnd;
   readonly listenerId: symbol;
 
-  constructor(kernel: Kernel, network: SimulatedNetwork, client: EndpointInfo, listener: HostListener) {
+  constructor(kernel: SimulationKernel, network: SimulatedNetwork, client: EndpointInfo, listener: HostListener) {
     const { tls, messageBytesMax } = listener.options;
     const server = { host: listener.host, identity: tls.identity, messageBytesMax };
     this.listenerId = listener.id;
@@ -209,7 +209,7 @@ class ConnectionEnd implements Connection {
   readonly remote: string;
   readonly host: string;
   readonly #messageBytesMax: number;
-  readonly #kernel: Kernel;
+  readonly #kernel: SimulationKernel;
   readonly #network: SimulatedNetwork;
   readonly #pipe: Pipe;
   readonly #otherHost: string;
@@ -225,7 +225,7 @@ class ConnectionEnd implements Connection {
   #pendingClose: { readonly code: number; readonly reason: string } | undefined;
 
   constructor(
-    kernel: Kernel,
+    kernel: SimulationKernel,
     network: SimulatedNetwork,
     pipe: Pipe,
     local: EndpointInfo,

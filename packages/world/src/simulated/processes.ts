@@ -1,5 +1,5 @@
 import type { ChildProcess, InteractiveProcess, Processes, ProcessReference, Signal } from '../world.js';
-import type { Kernel } from './kernel.js';
+import type { SimulationKernel } from './kernel.js';
 
 /**
  * Behaviour of a simulated command: it exits after `runMs`, or runs until it is killed if `runMs` is absent.
@@ -21,12 +21,12 @@ interface RunningProcess {
 
 /** Simulated child processes: no program runs. A crash of the host kills them all. */
 export class SimulatedProcesses {
-  readonly #kernel: Kernel;
+  readonly #kernel: SimulationKernel;
   readonly #behaviours = new Map<string, Behaviour>();
   readonly #processesByPid = new Map<number, RunningProcess>();
   #nextPid = 100;
 
-  constructor(kernel: Kernel) {
+  constructor(kernel: SimulationKernel) {
     this.#kernel = kernel;
   }
 

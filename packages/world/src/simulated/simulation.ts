@@ -1,7 +1,7 @@
 import type { Random, Timer, Timers, World } from '../world.js';
 import { type DiskFaults, SimulatedDisk } from './disk.js';
 import { EventQueue, type SimEvent } from './event-queue.js';
-import type { Kernel } from './kernel.js';
+import type { SimulationKernel } from './kernel.js';
 import { SimulatedNetwork } from './network.js';
 import { SimulatedProcesses } from './processes.js';
 import { SeededRandom } from './random.js';
@@ -213,7 +213,7 @@ export class Simulation {
     return event;
   }
 
-  #createKernel(hostName: string | undefined, random: Random): Kernel {
+  #createKernel(hostName: string | undefined, random: Random): SimulationKernel {
     const scheduleOn = (name: string, delayMs: number, run: () => void, data?: Uint8Array) => {
       const host = this.#ensureHost(name);
       this.#scheduleOn(host, host.incarnation, delayMs, () => {

@@ -1,6 +1,6 @@
 import { type KindInfo, secretKind } from '@kubelab/api';
 import type { TxnAdditions, Storage } from '../storage/storage.js';
-import { noCompanions } from '../storage/storage.js';
+import { noTxnAdditions } from '../storage/storage.js';
 import type {
   AdmissionObserver,
   AdmissionOptions,
@@ -138,19 +138,19 @@ export class Admission {
   }
 
   async #reserve(attributes: Attributes): Promise<TxnAdditions> {
-    let reservations = noCompanions;
+    let reservations = noTxnAdditions;
     for (const plugin of this.#reservingPlugins) {
       if (plugin.reserve === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind))
         continue;
       const reservation = await plugin.reserve(attributes);
-      if (reservation !== undefined) reservations = mergeCompanions(reservations, reservation);
+      if (reservation !== undefined) reservations = mergeTxnAdditions(reservations, reservation);
     }
     return reservations;
   }
 }
 
-export function mergeCompanions(first: TxnAdditions, second: TxnAdditions): TxnAdditions {
-  if (second === noCompanions) return first;
+export function mergeTxnAdditions(first: TxnAdditions, second: TxnAdditions): TxnAdditions {
+  if (second === noTxnAdditions) return first;
   return {
     compare: [...first.compare, ...second.compare],
     operations: [...first.operations, ...second.operations],

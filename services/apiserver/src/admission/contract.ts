@@ -103,10 +103,10 @@ export interface AdmissionOptions {
   readonly plugins?: ReadonlyMap<string, boolean> | undefined;
 }
 
-type Observe<Label extends string> = (labels: Readonly<Record<Label, string>>, seconds: number) => void;
+type RecordMetric<Label extends string> = (labels: Readonly<Record<Label, string>>, seconds: number) => void;
 
 /** Returns a function that records durations with these labels. */
-type ObserverOf<Label extends string> = (
+type DurationRecorderFactory<Label extends string> = (
   labels: Readonly<Record<Label, string>>,
 ) => (seconds: number) => void;
 
@@ -114,12 +114,12 @@ type ObserverOf<Label extends string> = (
 export interface AdmissionObserver {
   readonly clock: Pick<World['clock'], 'monotonicMs'>;
   /** The duration of one plugin call. */
-  readonly plugin: ObserverOf<'name' | 'type' | 'operation' | 'rejected'>;
+  readonly plugin: DurationRecorderFactory<'name' | 'type' | 'operation' | 'rejected'>;
   /** The duration of one phase (`admit` or `validate`) of all plugins together. */
-  readonly phase: ObserverOf<'type' | 'operation' | 'rejected'>;
-  readonly webhook: Observe<'name' | 'type' | 'operation' | 'rejected'>;
+  readonly phase: DurationRecorderFactory<'type' | 'operation' | 'rejected'>;
+  readonly webhook: RecordMetric<'name' | 'type' | 'operation' | 'rejected'>;
   /** Counts the failed validations of policies. */
-  readonly policy: Observe<'policy' | 'policy_binding' | 'error_type' | 'enforcement_action'>;
+  readonly policy: RecordMetric<'policy' | 'policy_binding' | 'error_type' | 'enforcement_action'>;
 }
 
 /** Dependencies of the plugins. */

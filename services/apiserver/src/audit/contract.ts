@@ -1,7 +1,7 @@
 /** The types of audit.k8s.io/v1 (https://kubernetes.io/docs/reference/config-api/apiserver-audit.v1/). */
 
 export const auditApiVersion = 'audit.k8s.io/v1';
-export const levels = ['None', 'Metadata', 'Request', 'RequestResponse'] as const;
+export const auditLevels = ['None', 'Metadata', 'Request', 'RequestResponse'] as const;
 export const stages = ['RequestReceived', 'ResponseStarted', 'ResponseComplete', 'Panic'] as const;
 export type Stage = (typeof stages)[number];
 
@@ -16,7 +16,7 @@ export interface GroupResources {
  * matches every request.
  */
 export interface AuditRule {
-  readonly level: (typeof levels)[number];
+  readonly level: (typeof auditLevels)[number];
   readonly users: readonly string[];
   readonly userGroups: readonly string[];
   readonly verbs: readonly string[];

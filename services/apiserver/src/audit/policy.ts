@@ -1,7 +1,7 @@
 import { parseYamlNodes, type YamlNode } from '@kubelab/api';
 import { type Disk, readUserBytes } from '@kubelab/world';
 import { parseUserFile, UserFileError } from '@kubelab/world/user-file';
-import { type AuditRule, auditApiVersion, type GroupResources, levels, stages } from './contract.js';
+import { type AuditRule, auditApiVersion, type GroupResources, auditLevels, stages } from './contract.js';
 
 const rulesMax = 1_000;
 const commonFields = ['omitStages', 'omitManagedFields'];
@@ -45,7 +45,7 @@ function parseRule(node: YamlNode, policy: FieldReader): AuditRule {
   if (!nonResourceURLs.every((url) => /^(\*|\/[^*]*\*?)$/.test(url)))
     throw policyError(node, 'nonResourceURLs begin with /, and may have a * only at their end');
   return {
-    level: rule.readEnum('level', levels),
+    level: rule.readEnum('level', auditLevels),
     users: rule.readStrings('users'),
     userGroups: rule.readStrings('userGroups'),
     verbs: rule.readStrings('verbs'),

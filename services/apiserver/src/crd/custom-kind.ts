@@ -10,7 +10,7 @@ import {
   embeddedTypeErrors,
   type FieldError,
   groupVersionOf,
-  isEmbedded,
+  isEmbeddedResource,
   type KindInfo,
   listTypeErrors,
   prune,
@@ -129,7 +129,7 @@ function buildCustomKind(
 ): CustomKind {
   const scale = scalePathsOf(version);
   const statusSchema = { properties: { status: schema.properties?.status ?? {} } };
-  const hasEmbeddedResources = allSchemas(schema).some(isEmbedded);
+  const hasEmbeddedResources = allSchemas(schema).some(isEmbeddedResource);
   let rules: CompiledRules | undefined;
   return {
     storedApiVersion,

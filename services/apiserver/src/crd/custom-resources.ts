@@ -20,7 +20,7 @@ import type { CustomDocuments } from '../openapi/documents.js';
 import type { GroupVersion } from '../request/group-version.js';
 import { type RequestScope, serverScope } from '../request/scope.js';
 import { followCache } from '../storage/follow-cache.js';
-import { Lookup } from '../storage/lookup.js';
+import { CachedObjectReader } from '../storage/lookup.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import type { WebhookDependencies } from '../webhook/post.js';
 import { webhookConverter } from './conversion.js';
@@ -88,7 +88,7 @@ export class CustomResources {
     this.#groupVersions = groupVersions(world);
     this.#apiObjects = apiObjects;
     this.#log = log;
-    const lookup = new Lookup(apiObjects.storage);
+    const lookup = new CachedObjectReader(apiObjects.storage);
     this.#webhookDependencies = { callWebhook, lookup };
     this.#synced = new Promise((resolve) => {
       this.#markSynced = resolve;

@@ -129,7 +129,7 @@ export function readPatch(request: BodyRequest, parentKind = request.kind): Patc
     };
   }
   checkPatchShape(type, value);
-  const bodyProblems = Array.isArray(value) ? operationFindings(value, duplicates) : duplicates;
+  const bodyProblems = Array.isArray(value) ? jsonPatchFieldProblems(value, duplicates) : duplicates;
   const onUnknownFields = (fields: readonly string[], patchedObject: unknown) => {
     const problems = [...bodyProblems, ...fields.map((field) => `unknown field "${field}"`)];
     validatePatchFields(call, problems, scope, () =>
@@ -175,7 +175,7 @@ function jsonKindOf(value: unknown): string {
 }
 
 /** Returns the repeated and unknown fields in a JSON patch. Throws 400 for a field of a wrong type. */
-function operationFindings(operations: readonly unknown[], duplicates: readonly string[]): string[] {
+function jsonPatchFieldProblems(operations: readonly unknown[], duplicates: readonly string[]): string[] {
   const wrongTypeError = (value: unknown, target: string) =>
     statusErrors.badRequest(
       `error decoding patch: json: cannot unmarshal ${jsonKindOf(value)} into Go ${target}`,

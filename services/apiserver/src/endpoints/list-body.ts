@@ -20,7 +20,7 @@ interface ListHead {
 }
 
 /** Encodes a list in parts: the text before the items, each item, and the text after them. */
-interface ListWriter {
+interface ListEncoder {
   readonly head: string;
   item(stored: StoredObject, isFirst: boolean): readonly Uint8Array[];
   readonly tail: string;
@@ -45,7 +45,7 @@ function listForAudit(context: ListContext, page: readonly StoredObject[]): unkn
 
 const bytesOf = (page: readonly StoredObject[]) => page.reduce((sum, stored) => sum + stored.sizeBytes, 0);
 
-function encodeWhole(writer: ListWriter, page: readonly StoredObject[]): Buffer {
+function encodeWhole(writer: ListEncoder, page: readonly StoredObject[]): Buffer {
   const encodedItems = page.flatMap((stored, at) => writer.item(stored, at === 0));
   return Buffer.concat([textEncoder.encode(writer.head), ...encodedItems, textEncoder.encode(writer.tail)]);
 }
@@ -60,7 +60,7 @@ async function encodeList(context: ListContext, page: readonly StoredObject[]): 
 }
 
 async function* encodeChunks(
-  writer: ListWriter,
+  writer: ListEncoder,
   page: readonly StoredObject[],
   context: ListContext,
 ): AsyncGenerator<StreamChunk> {
@@ -85,18 +85,18 @@ async function* encodeChunks(
   yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
 }
 
-function createListEncoder(context: ListContext, isEmpty: boolean): ListWriter {
+function createListEncoder(context: ListContext, isEmpty: boolean): ListEncoder {
   const { form, kind, metadata, call, nowMs, kubernetesVersion } = context;
   if (form.representation === 'table') {
     const includeObject = includeObjectOf(call);
     const head = tableHead(kind, { metadata, version: form.version, kubernetesVersion });
-    return jsonWriter(call, head, 'rows', isEmpty, (stored) =>
+    return jsonListEncoder(call, head, 'rows', isEmpty, (stored) =>
       tableRow(kind, stored.object, { nowMs, includeObject, version: form.version, kubernetesVersion }),
     );
   }
   if (form.representation === 'partial') {
     const head = { kind: 'PartialObjectMetadataList', apiVersion: `meta.k8s.io/${form.version}`, metadata };
-    return jsonWriter(call, head, 'items', isEmpty, ({ object }) => partialMetadata(object, form.version));
+    return jsonListEncoder(call, head, 'items', isEmpty, ({ object }) => partialMetadata(object, form.version));
   }
   const head = {
     kind: kind.listKind,
@@ -104,7 +104,7 @@ function createListEncoder(context: ListContext, isEmpty: boolean): ListWriter {
     metadata: kind.custom === undefined ? metadata : { continue: '', ...metadata },
   };
   if (form.type === 'application/yaml') return yamlWriter(kind, head, isEmpty);
-  if (wantsPretty(call)) return jsonWriter(call, head, 'items', isEmpty, (stored) => itemOf(kind, stored));
+  if (wantsPretty(call)) return jsonListEncoder(call, head, 'items', isEmpty, (stored) => itemOf(kind, stored));
   const openHeadJson = JSON.stringify(head).slice(0, -1);
   return {
     head: `${openHeadJson},"items":[`,
@@ -132,13 +132,13 @@ function encodeBuiltInItem({ json }: StoredObject, isFirst: boolean): Uint8Array
   ];
 }
 
-function jsonWriter(
+function jsonListEncoder(
   call: ApiCall,
   head: object,
   key: 'items' | 'rows',
   isEmpty: boolean,
   toItem: (stored: StoredObject) => unknown,
-): ListWriter {
+): ListEncoder {
   if (!wantsPretty(call)) {
     return {
       head: `${JSON.stringify(head).slice(0, -1)},"${key}":[`,
@@ -155,7 +155,7 @@ function jsonWriter(
 }
 
 /** Kubernetes sorts the keys of YAML, so `items` comes between `apiVersion` and `kind`. */
-function yamlWriter(kind: KindInfo, { apiVersion, ...rest }: ListHead, isEmpty: boolean): ListWriter {
+function yamlWriter(kind: KindInfo, { apiVersion, ...rest }: ListHead, isEmpty: boolean): ListEncoder {
   return {
     head: `${yamlText({ apiVersion })}items:${isEmpty ? ' []' : ''}\n`,
     item: (stored) => [textEncoder.encode(yamlText([itemOf(kind, stored)]))],

@@ -12,7 +12,7 @@ import {
 import type { World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ApiObjects } from '../objects/api-objects.js';
-import { type MergeRule, mainAspect, statusAspect } from '../objects/aspects.js';
+import { type MergeRule, mainMergeRule, statusAspect } from '../objects/aspects.js';
 import type { ObjectRef } from '../objects/preconditions.js';
 import { checkNameMatchesUrl, checkNamespace } from '../objects/preconditions.js';
 import { continueTrace } from '../objects/trace-annotation.js';
@@ -213,7 +213,7 @@ function mergeRuleOf({ subresource }: ObjectCall): MergeRule {
   if (subresource === 'approval') return approvalMergeRule;
   if (subresource === 'ephemeralcontainers') return ephemeralContainersMergeRule;
   if (subresource === 'resize') return resizeAspect;
-  return mainAspect;
+  return mainMergeRule;
 }
 
 function readDeleteOptions(call: ApiCall): DeleteOptions {

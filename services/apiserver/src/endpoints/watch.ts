@@ -25,7 +25,7 @@ const initialEventsPerYield = 100;
  * change with thousands of watchers would otherwise push all other traces out of the buffer.
  */
 const spansPerChangeMax = 64;
-const lastChanges = new WeakMap<WatchCache, { readonly revision: number; watchers: number }>();
+const watcherCountsByCache = new WeakMap<WatchCache, { readonly revision: number; watchers: number }>();
 
 export interface WatchDependencies {
   readonly world: World;
@@ -34,7 +34,7 @@ export interface WatchDependencies {
   /** Counts events for /metrics. */
   readonly sentEvents: { value: number };
   /** Wraps the watch's output in a gate, through which injected faults can delay or withhold events. */
-  readonly openGate: (outlet: WatchSink) => WatchGate;
+  readonly openGate: (sink: WatchSink) => WatchGate;
   /** Lets an injected fault start the watch from an old revision. */
   readonly staleReads: StaleReads | undefined;
 }
@@ -69,11 +69,11 @@ export async function serveWatch(
   try {
     const start = await resolveStart(dependencies, kind, options, call.signal);
     const stream = startStream(dependencies, call, options, { ...start, selects, encoder });
-    return { code: 200, headers, messages: 'events', ...stream };
+    return { code: 200, headers, streamContent: 'events', ...stream };
   } catch (error) {
     if (!(error instanceof ApiError) || !['Expired', 'Timeout'].includes(error.reason)) throw error;
     const body = singleChunk({ bytes: encoder.encodeError(error), trace: undefined });
-    return { code: 200, headers, body, messages: 'events' };
+    return { code: 200, headers, body, streamContent: 'events' };
   }
 }
 
@@ -240,9 +240,9 @@ async function* singleChunk(chunk: StreamChunk): AsyncGenerator<StreamChunk> {
 
 /** Counts one more watcher that received the change at `revision`, and returns the total so far. */
 function incrementWatcherCount(cache: WatchCache, revision: number): number {
-  const last = lastChanges.get(cache);
+  const last = watcherCountsByCache.get(cache);
   if (last?.revision === revision) return ++last.watchers;
-  lastChanges.set(cache, { revision, watchers: 1 });
+  watcherCountsByCache.set(cache, { revision, watchers: 1 });
   return 1;
 }
 

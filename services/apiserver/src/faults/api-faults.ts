@@ -108,13 +108,13 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
     call: ApiCall,
     info: ResourceInfo,
     knownRequest: ObservedRequest | undefined,
-    outlet: WatchSink,
+    sink: WatchSink,
   ): WatchGate {
     let request = knownRequest;
     const watch: FaultyWatch = new FaultyWatch({
       world: this.#context.world,
       call,
-      outlet,
+      sink,
       getRequest: () => {
         request ??= describeRequest(call, info);
         return request;

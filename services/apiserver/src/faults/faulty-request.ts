@@ -85,7 +85,7 @@ export class FaultyRequest {
     if (!isLost) return response;
     void discardBody(response.body);
     response.upgrade?.close();
-    return { ...reply(this.#call, 504, timeoutError().status, jsonForm), lost: true };
+    return { ...reply(this.#call, 504, timeoutError().status, jsonForm), isDroppedByFault: true };
   }
 
   get #observers(): readonly ClientObserver[] {

@@ -11,7 +11,7 @@ export interface FaultyWatchOptions {
   readonly call: ApiCall;
   readonly getRequest: () => ObservedRequest;
   readonly getObservers: () => readonly ClientObserver[] | undefined;
-  readonly outlet: WatchSink;
+  readonly sink: WatchSink;
   readonly onClose: () => void;
 }
 
@@ -64,11 +64,11 @@ export class FaultyWatch implements WatchGate {
   }
 
   sendChange(change: WatchChange): void {
-    const { outlet, getRequest } = this.#options;
+    const { sink, getRequest } = this.#options;
     const observers = this.#options.getObservers();
     if (this.#isClosed) return;
     if (observers === undefined && this.#armedFaults.length === 0 && this.#isUnaffected) {
-      outlet.send(change);
+      sink.send(change);
       return;
     }
     const { type, stored, revision } = change;
@@ -80,7 +80,7 @@ export class FaultyWatch implements WatchGate {
       this.#applyIfHit(activeFault);
     }
     this.#enqueue(stored.sizeBytes, () => {
-      outlet.send(change);
+      sink.send(change);
       for (const observer of this.#options.getObservers() ?? []) observer.onDelivered?.(getRequest(), event);
     });
   }
@@ -90,13 +90,13 @@ export class FaultyWatch implements WatchGate {
   }
 
   end(finalEvent: Uint8Array | undefined): void {
-    const { outlet } = this.#options;
-    if (this.#holdFaults.length === 0) this.#enqueue(0, () => outlet.finish(finalEvent));
+    const { sink } = this.#options;
+    if (this.#holdFaults.length === 0) this.#enqueue(0, () => sink.finish(finalEvent));
     // A hold with a `count` or `delayMs` ends with 410. Any other ends the watch normally, and then holds the
     // client's next watch too.
     else if (this.#holdFaults.every(({ fault }) => (fault.count ?? fault.delayMs) !== undefined))
       this.#expire();
-    else outlet.finish(undefined);
+    else sink.finish(undefined);
   }
 
   close(): void {
@@ -189,7 +189,7 @@ export class FaultyWatch implements WatchGate {
   }
 
   #expire(): void {
-    this.#options.outlet.expire();
+    this.#options.sink.expire();
     this.close();
   }
 }

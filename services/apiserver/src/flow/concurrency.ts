@@ -53,10 +53,10 @@ export function rebalanceSeats(
 ): Map<string, number> {
   const bounds = [...demands].map(([name, { nominal, lower, upper, peak, smoothed }]) => {
     const minimum = Math.max(lower, Math.min(nominal, peak));
-    return { name, least: minimum, upper: Math.max(minimum, upper), target: Math.max(1, minimum, smoothed) };
+    return { name, minimum: minimum, upper: Math.max(minimum, upper), target: Math.max(1, minimum, smoothed) };
   });
   const seatsAt = (proportion: number) =>
-    bounds.map(({ least: minimum, upper, target }) =>
+    bounds.map(({ minimum: minimum, upper, target }) =>
       Math.min(upper, Math.max(minimum, proportion * target)),
     );
   const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);

@@ -11,11 +11,11 @@ import {
   type SubresourceInfo,
   statusErrors,
 } from '@kubelab/api';
-import { type Admission, mergeCompanions } from '../admission/admission.js';
+import { type Admission, mergeTxnAdditions } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
 import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
-import { noCompanions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
+import { noTxnAdditions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
 import { isReadAsStored, simulateStorage } from '../storage/stored-form.js';
 import type { MergeRule } from './aspects.js';
 import { canBeRemoved, isAlreadyTerminating, planDeletion } from './deletion.js';
@@ -123,7 +123,7 @@ export class ApiObjects {
         if (existingObject === undefined) return simulateStorage(kind, object);
         throw alreadyExistsError(kind, object, existingObject);
       }
-      const allTxnAdditions = mergeCompanions(txnAdditions ?? noCompanions, reservations);
+      const allTxnAdditions = mergeTxnAdditions(txnAdditions ?? noTxnAdditions, reservations);
       return writeWithSizeFallback(scope, object, (toStore) =>
         this.storage.create(kind, toStore, { scope, txnAdditions: allTxnAdditions }),
       );
@@ -281,7 +281,7 @@ export class ApiObjects {
       try {
         return await this.#admission.withReservations(attributes, async (reservations) => {
           if (scope.dryRun) return simulateStorage(kind, newObject);
-          const allTxnAdditions = mergeCompanions(txnAdditions ?? noCompanions, reservations);
+          const allTxnAdditions = mergeTxnAdditions(txnAdditions ?? noTxnAdditions, reservations);
           const writeOptions: WriteOptions = { scope, txnAdditions: allTxnAdditions };
           if (canBeRemoved(newObject)) return this.#finishDelete(kind, old, newObject, writeOptions);
           return writeWithSizeFallback(scope, annotateTrace(scope, newObject), (toStore) =>
@@ -304,7 +304,7 @@ export class ApiObjects {
     newObject: KubeObject,
     writeOptions: WriteOptions,
   ): Promise<KubeObject> {
-    const txnAdditions = (await this.#strategyOf(kind).txnAdditions?.(old, undefined)) ?? noCompanions;
+    const txnAdditions = (await this.#strategyOf(kind).txnAdditions?.(old, undefined)) ?? noTxnAdditions;
     await this.storage.remove(kind, old, { ...writeOptions, txnAdditions });
     return newObject;
   }
@@ -327,13 +327,13 @@ export class ApiObjects {
       if (isAlreadyTerminating(old, options)) return { object: old, isRemoved: false };
       const operation = 'DELETE';
       await this.#admission.validate({ scope, operation, kind, subresource: '', object: old, old, options });
-      const { next: newObject, staysStored } = planDeletion(scope, strategy, old, options);
+      const { newObject: newObject, staysStored } = planDeletion(scope, strategy, old, options);
       if (scope.dryRun || (staysStored && deepEqual(newObject, old)))
         return { object: newObject, isRemoved: !staysStored };
       try {
         if (staysStored)
           return { object: await this.storage.replace(kind, old, newObject, { scope }), isRemoved: false };
-        const txnAdditions = (await strategy.txnAdditions?.(old, undefined)) ?? noCompanions;
+        const txnAdditions = (await strategy.txnAdditions?.(old, undefined)) ?? noTxnAdditions;
         const revision = await this.storage.remove(kind, old, { scope, txnAdditions });
         const finalState = strategy.decideDelete === undefined ? old : newObject;
         return {

@@ -25,7 +25,7 @@ export function withoutIgnoredFields(kind: KindInfo, object: KubeObject): KubeOb
 }
 
 /** The main endpoint changes everything but the status. */
-export const mainAspect: MergeRule = {
+export const mainMergeRule: MergeRule = {
   subresource: '',
   filterApply: withoutIgnoredFields,
   merge: (kind, old, sentObject) => {

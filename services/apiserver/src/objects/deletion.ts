@@ -29,11 +29,11 @@ export function planDeletion(
   strategy: Strategy,
   old: KubeObject,
   options: DeleteOptions,
-): { readonly next: KubeObject; readonly staysStored: boolean } {
+): { readonly newObject: KubeObject; readonly staysStored: boolean } {
   const { graceSeconds = 0, isRemovalBlocked = false } =
     strategy.decideDelete?.(old, options.gracePeriodSeconds) ?? {};
-  const next = withDeletionTime(scope, old, graceSeconds);
-  const { metadata } = next;
+  const newObject = withDeletionTime(scope, old, graceSeconds);
+  const { metadata } = newObject;
   // Namespaces and CRDs are only marked, and have no grace period.
   if (isRemovalBlocked)
     Object.assign(metadata, { generation: old.metadata.generation, deletionGracePeriodSeconds: undefined });
@@ -43,9 +43,9 @@ export function planDeletion(
   const finalizers = finalizersFor(metadata.finalizers ?? [], policy, strategy);
   if (finalizers.length > 0) metadata.finalizers = finalizers;
   else delete metadata.finalizers;
-  if (old.metadata.deletionTimestamp === undefined) strategy.markDeleted?.(next);
+  if (old.metadata.deletionTimestamp === undefined) strategy.markDeleted?.(newObject);
   return {
-    next,
+    newObject,
     staysStored: isRemovalBlocked || (metadata.deletionGracePeriodSeconds ?? 0) > 0 || finalizers.length > 0,
   };
 }

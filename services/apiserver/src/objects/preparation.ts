@@ -3,7 +3,7 @@ import {
   applyLateRules,
   type KindInfo,
   type KubeObject,
-  managedFieldsError,
+  managedFieldsErrorMessage,
   normalizeObject,
   roundResources,
   statusErrors,
@@ -65,7 +65,7 @@ export class ObjectPreparer {
   ): Promise<KubeObject> {
     clearIdentity(kind, namespace, object);
     dedupeOwnerReferences(scope, object);
-    const dropsStatus = kind.hasStatus && this.#strategyOf(kind).keepsStatus !== true;
+    const dropsStatus = kind.hasStatus && this.#strategyOf(kind).keepsStatusOnCreate !== true;
     if (dropsStatus && kind.custom === undefined) delete object.status;
     applyDefaults(kind, object, { keepsNulls: keepsManagedFields });
     normalizeObject(kind, object);
@@ -160,7 +160,7 @@ export class ObjectPreparer {
     const { scope, object } = attributes;
     const { managedFields } = object.metadata;
     await this.#admission.admit(attributes);
-    const problem = managedFieldsError(object.metadata.managedFields ?? []);
+    const problem = managedFieldsErrorMessage(object.metadata.managedFields ?? []);
     if (problem !== undefined) {
       object.metadata.managedFields = managedFields;
       scope.warn(

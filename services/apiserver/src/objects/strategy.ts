@@ -15,7 +15,7 @@ export interface DeleteDecision {
  */
 export interface Strategy {
   /** The status is kept when an object is created. */
-  readonly keepsStatus?: true;
+  readonly keepsStatusOnCreate?: true;
   /** Sets fields of a new object, in place. As with defaults, the creator becomes their field manager. */
   applyCreateDefaults?(object: KubeObject): void;
   /** Applies defaults to a status that a client sends, in place. */

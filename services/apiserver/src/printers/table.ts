@@ -51,7 +51,7 @@ export function tableHead(
 }
 
 function buildHead(columns: readonly Column[], options: Pick<TableOptions, 'metadata' | 'version'>) {
-  const listedColumns = columns.filter(({ isUnlisted }) => !isUnlisted);
+  const listedColumns = columns.filter(({ omitsColumnDefinition }) => !omitsColumnDefinition);
   return {
     kind: 'Table',
     apiVersion: `meta.k8s.io/${options.version}`,

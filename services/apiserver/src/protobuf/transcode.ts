@@ -24,29 +24,29 @@ export function transcodeMessage(kind: KindInfo, json: Uint8Array): Uint8Array |
 }
 
 /** The precomputed data for transcoding one field of a protobuf message. */
-interface Member {
+interface FieldLayout {
   readonly field: FieldEncoding;
   readonly name: Uint8Array;
-  /** The position in `Layout.members`. */
+  /** The position in `MessageLayout.members`. */
   readonly index: number;
   /** Set if the field's values are messages. */
-  readonly nestedLayout: Layout | undefined;
+  readonly nestedLayout: MessageLayout | undefined;
   readonly isString: boolean;
   readonly isRawJson: boolean;
   /** The encoded zero value, which Go writes if the JSON omits the field. */
   readonly zeroBytes: Uint8Array | undefined;
 }
 
-interface Layout {
+interface MessageLayout {
   /** The message's fields, in the order in which they are written. */
-  readonly members: readonly Member[];
+  readonly members: readonly FieldLayout[];
   /** The same fields, indexed by the nameHash() of their JSON names. */
-  readonly byNameHash: ReadonlyMap<number, readonly Member[]>;
+  readonly byNameHash: ReadonlyMap<number, readonly FieldLayout[]>;
 }
 
-const layouts = new WeakMap<MessageSpec | KindInfo, Layout | undefined>();
+const layouts = new WeakMap<MessageSpec | KindInfo, MessageLayout | undefined>();
 
-function layoutOfKind(kind: KindInfo): Layout | undefined {
+function layoutOfKind(kind: KindInfo): MessageLayout | undefined {
   if (!layouts.has(kind)) {
     // CRD schemas are recursive, and contain integers that JSON.parse would round.
     const isSupported = kind.custom === undefined && kind.kind !== 'CustomResourceDefinition';
@@ -56,10 +56,10 @@ function layoutOfKind(kind: KindInfo): Layout | undefined {
   return layouts.get(kind);
 }
 
-function layoutOf(spec: MessageSpec): Layout {
+function layoutOf(spec: MessageSpec): MessageLayout {
   const cached = layouts.get(spec);
   if (cached !== undefined) return cached;
-  const members = fieldEncodingsOf(spec).map((field, index): Member => {
+  const members = fieldEncodingsOf(spec).map((field, index): FieldLayout => {
     const inner = findPlainMessage(field.type, spec.scope);
     return {
       field,
@@ -71,7 +71,7 @@ function layoutOf(spec: MessageSpec): Layout {
       zeroBytes: field.hasZeroValue ? bytesWrittenBy(() => writeField(field, undefined, 0)) : undefined,
     };
   });
-  const byNameHash = new Map<number, Member[]>();
+  const byNameHash = new Map<number, FieldLayout[]>();
   for (const member of members) {
     const hash = nameHash(member.name, 0, member.name.length);
     byNameHash.set(hash, [...(byNameHash.get(hash) ?? []), member]);
@@ -84,7 +84,7 @@ function layoutOf(spec: MessageSpec): Layout {
 /** The letter `n`, which begins the literal `null`. */
 const startOfNull = 0x6e;
 
-function writeObject(layout: Layout, json: Buffer, object: Token): void {
+function writeObject(layout: MessageLayout, json: Buffer, object: Token): void {
   const valueTokens = new Array<Token | undefined>(layout.members.length);
   // Tokens are linked backwards, and keys and values alternate, so `value.previous` is the key.
   for (let value = object.lastChild; value?.previous !== undefined; value = value.previous.previous) {
@@ -111,14 +111,14 @@ function nameHash(bytes: Uint8Array, start: number, end: number): number {
   return ((end - start) << 8) | (bytes[start] ?? 0);
 }
 
-function findMember({ byNameHash }: Layout, json: Buffer, key: Token): Member | undefined {
+function findMember({ byNameHash }: MessageLayout, json: Buffer, key: Token): FieldLayout | undefined {
   const candidates = byNameHash.get(nameHash(json, key.start + 1, key.end - 1));
   if (candidates === undefined) return undefined;
   for (const member of candidates) if (hasText(json, key, member.name)) return member;
   return undefined;
 }
 
-function writeValue({ field, nestedLayout, isString, isRawJson }: Member, json: Buffer, value: Token): void {
+function writeValue({ field, nestedLayout, isString, isRawJson }: FieldLayout, json: Buffer, value: Token): void {
   const { start, end } = value;
   const sizeBefore = writer.size;
   if (isString && json[start] === quote && !value.hasEscapes) {

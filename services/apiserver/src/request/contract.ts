@@ -78,7 +78,7 @@ export interface ApiReply {
    * Set if WebSocket clients can receive the streamed body as messages: one for each event of a watch, or
    * bytes of a log. Otherwise they get an ordinary response.
    */
-  readonly messages?: 'events' | 'bytes';
+  readonly streamContent?: 'events' | 'bytes';
   /**
    * The streamed body is one response that ends by itself, such as a long list.
    * Transports without streams collect it.
@@ -88,7 +88,7 @@ export interface ApiReply {
    * Set if a fault drops the response. The transport then breaks the connection or stream without sending
    * anything.
    */
-  readonly lost?: true;
+  readonly isDroppedByFault?: true;
   /**
    * Details for message inspection: the request, including its body if it was read, and the first few store
    * writes that it caused.

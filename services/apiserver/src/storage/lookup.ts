@@ -6,7 +6,7 @@ import type { Storage } from './storage.js';
  * Reads objects that admission plugins need from the watch cache, after it has been loaded. Like in
  * Kubernetes, plugins may miss the latest changes.
  */
-export class Lookup {
+export class CachedObjectReader {
   readonly #storage: Storage;
 
   constructor(storage: Storage) {

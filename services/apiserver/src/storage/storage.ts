@@ -46,7 +46,7 @@ export interface TxnAdditions {
   readonly operations: readonly Operation[];
 }
 
-export const noCompanions: TxnAdditions = { compare: [], operations: [] };
+export const noTxnAdditions: TxnAdditions = { compare: [], operations: [] };
 
 export interface PageOptions {
   /** Empty for all namespaces. */
@@ -391,7 +391,7 @@ export class Storage {
     const keyText = objectKeyText(kind, object.metadata.namespace ?? '', object.metadata.name);
     const writtenValue = new WrittenValue(storedText(kind, objectToStore, !skipsPruning));
     const [key, value] = [Buffer.from(keyText), writtenValue.bytes];
-    if (isStoredAsServed(kind)) this.#caches.get(kind.schema)?.ownWrites.add(keyText, writtenValue);
+    if (isStoredAsServed(kind)) this.#caches.get(kind.schema)?.pendingWrites.add(keyText, writtenValue);
     const { revision, timeMs } = await this.#execute(
       { type: 'put', key, value },
       expectedRevision,

@@ -89,12 +89,12 @@ export class StoredObject {
     }
   }
 
-  get isPacked(): boolean {
+  get isCompressed(): boolean {
     return this.#packedRange !== undefined;
   }
 
   get object(): KubeObject {
-    if (this.isPacked) return this.copy();
+    if (this.isCompressed) return this.copy();
     if (this.#object === undefined) {
       this.#object = this.copy();
       this.shareParts();
@@ -151,7 +151,7 @@ export class StoredObject {
 
   /** Returns the protobuf message, which is created once and then shared. */
   protobufMessage(encode: () => Uint8Array): Uint8Array {
-    if (this.isPacked) return encode();
+    if (this.isCompressed) return encode();
     this.#protobufMessage ??= encode();
     return this.#protobufMessage;
   }

@@ -55,7 +55,7 @@ export class WatchCache implements FeedListener {
   readonly #prefix: string;
   readonly #objects = new SortedObjects();
   /** This server's writes whose watch events have not arrived yet. */
-  readonly ownWrites = new PendingWrites();
+  readonly pendingWrites = new PendingWrites();
   /** Keys with values that cannot be decoded, and the previous object, which watchers still have. */
   readonly #undecodableEntries = new Map<string, StoredObject | undefined>();
   readonly #window = new EventWindow();
@@ -352,7 +352,7 @@ export class WatchCache implements FeedListener {
   #decodeAndApply(type: 'put' | 'delete', key: string, kv: ConvertedValue): void {
     // The loaded state was newer than the feed and already contains this event.
     if (kv.modRevision <= this.#revision) return;
-    const current = type === 'put' ? tryDecode(this.kind, kv, this.ownWrites.take(key, kv)) : undefined;
+    const current = type === 'put' ? tryDecode(this.kind, kv, this.pendingWrites.take(key, kv)) : undefined;
     const previousObject = this.#objects.get(key) ?? this.#undecodableEntries.get(key);
     if (current instanceof UndecodableError) {
       this.#objects.delete(key);
@@ -400,9 +400,9 @@ export class WatchCache implements FeedListener {
   coldObjects(): StoredObject[] {
     const candidates: StoredObject[] = [];
     for (const { previous } of this.#window.events)
-      if (previous?.isPacked === false) candidates.push(previous);
+      if (previous?.isCompressed === false) candidates.push(previous);
     if (this.kind.kind === eventKind.kind && this.kind.custom === undefined)
-      for (const stored of this.#objects.values()) if (!stored.isPacked) candidates.push(stored);
+      for (const stored of this.#objects.values()) if (!stored.isCompressed) candidates.push(stored);
     return candidates;
   }
 

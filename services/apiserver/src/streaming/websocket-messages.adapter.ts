@@ -11,7 +11,7 @@ type StreamedReply = ApiReply & { readonly body: AsyncIterable<StreamChunk> };
 export function isWebSocketStream(client: UpgradeRequest, response: ApiReply): response is StreamedReply {
   return (
     client.protocol === 'websocket' &&
-    response.messages !== undefined &&
+    response.streamContent !== undefined &&
     !(response.body instanceof Uint8Array)
   );
 }
@@ -27,7 +27,7 @@ const byteProtocols = ['binary.k8s.io', base64Protocol];
 export function streamOverWebSocket(client: UpgradeRequest, response: StreamedReply): Promise<void> {
   const { request, socket, head } = client;
   const clientProtocols = offeredProtocols(request);
-  const isLog = response.messages === 'bytes';
+  const isLog = response.streamContent === 'bytes';
   const protocol =
     (isLog ? clientProtocols.find((name) => byteProtocols.includes(name)) : clientProtocols[0]) ?? '';
   const isProtobuf = !isLog && response.headers['content-type'] !== 'application/json';

@@ -93,7 +93,7 @@ function recordRequest(
     apiRequestContent(head, noBytes),
   );
   return (reply) => {
-    if (reply.lost === true) return reply;
+    if (reply.isDroppedByFault === true) return reply;
     const sentBytes = reply.body instanceof Uint8Array ? reply.body.byteLength : 0;
     recordMessage(
       options,

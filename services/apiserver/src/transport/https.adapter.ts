@@ -165,7 +165,7 @@ async function serve(
     signal: abortController.signal,
     upgrade: upgradeRequest?.protocol,
   });
-  if (reply.lost === true) return void request.socket.destroy();
+  if (reply.isDroppedByFault === true) return void request.socket.destroy();
   if (upgradeRequest !== undefined && isWebSocketStream(upgradeRequest, reply)) {
     if (upgradeRequest.socket instanceof TLSSocket) response.detachSocket(upgradeRequest.socket);
     return streamOverWebSocket(upgradeRequest, reply);

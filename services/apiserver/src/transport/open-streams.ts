@@ -14,8 +14,8 @@ export class OpenStreams {
    * Aborts `controller` when the server stops, if the response is endless. Returns a function to call when
    * the response ends.
    */
-  add(controller: AbortController, { body, messages }: ApiReply, query: Query): () => void {
-    const isEndless = messages === 'events' || (messages === 'bytes' && readBoolean(query, 'follow'));
+  add(controller: AbortController, { body, streamContent }: ApiReply, query: Query): () => void {
+    const isEndless = streamContent === 'events' || (streamContent === 'bytes' && readBoolean(query, 'follow'));
     if (body instanceof Uint8Array || !isEndless) return () => {};
     if (this.#isStopping) controller.abort();
     this.#controllers.add(controller);

@@ -51,11 +51,11 @@ export function createWireService(
         const controller = new AbortController();
         context.signal.addEventListener('abort', () => controller.abort(), { once: true });
         const call = toApiCall(options, request, context);
-        const { code, headers, body, isFiniteStream, lost, served } = await handler({
+        const { code, headers, body, isFiniteStream, isDroppedByFault, served } = await handler({
           ...call,
           signal: controller.signal,
         });
-        if (lost === true) dropResponse(controller);
+        if (isDroppedByFault === true) dropResponse(controller);
         if (!(body instanceof Uint8Array) && isFiniteStream === true)
           return { head: { code, headers }, payload: await collectBody(body) };
         if (!(body instanceof Uint8Array)) {
@@ -74,11 +74,11 @@ export function createWireService(
       'api.stream': async (stream, request, context) => {
         const abortController = new AbortController();
         stream.signal.addEventListener('abort', () => abortController.abort(), { once: true });
-        const { code, headers, body, lost } = await handler({
+        const { code, headers, body, isDroppedByFault } = await handler({
           ...toApiCall(options, request, context),
           signal: abortController.signal,
         });
-        if (lost === true) dropResponse(abortController);
+        if (isDroppedByFault === true) dropResponse(abortController);
         if (body instanceof Uint8Array) {
           stream.send({ head: { code, headers }, payload: body });
           return;

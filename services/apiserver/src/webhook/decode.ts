@@ -5,7 +5,7 @@ import {
   base64ErrorMessage,
   isObject,
   type JsonObject,
-  jsonSyntaxError,
+  jsonSyntaxErrorMessage,
   jsonTypeOf,
   parseExact,
 } from '@kubelab/api';
@@ -92,7 +92,7 @@ function parseBody(text: string): JsonObject {
   try {
     body = parseExact(text) ?? {};
   } catch {
-    if (text.trimStart().startsWith('{')) throw parseError(jsonSyntaxError(text));
+    if (text.trimStart().startsWith('{')) throw parseError(jsonSyntaxErrorMessage(text));
     body = text; // Kubernetes tries YAML, in which most texts are a string.
   }
   if (isObject(body)) return body;

@@ -1,5 +1,5 @@
 import { endpointSliceKind, isCaBundle, type Service, serviceKind } from '@kubelab/api';
-import type { Lookup } from '../storage/lookup.js';
+import type { CachedObjectReader } from '../storage/lookup.js';
 import type { WebhookCaller, WebhookReply, WebhookTarget } from './webhook-caller.js';
 
 /**
@@ -20,7 +20,7 @@ export interface ClientConfig {
 export interface WebhookDependencies {
   readonly callWebhook: WebhookCaller;
   /** Reads the webhook's Service and its EndpointSlices. */
-  readonly lookup: Lookup;
+  readonly lookup: CachedObjectReader;
 }
 
 const redirectsMax = 10;
@@ -84,7 +84,7 @@ function redirectTarget({ code, location }: WebhookReply, requestUrl: string): s
 }
 
 async function resolveService(
-  lookup: Lookup,
+  lookup: CachedObjectReader,
   { namespace, name, port = 443 }: NonNullable<ClientConfig['service']>,
 ): Promise<Pick<WebhookTarget, 'connectTo' | 'endpointsVersion'>> {
   const service = await lookup.get<Service>(serviceKind, namespace, name);

@@ -168,7 +168,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
       });
     }
     const uidOf = async (name: string) => (await call('GET', `${podsPath}/${name}`)).at('metadata.uid');
-    const [localUid, remoteUid] = [await uidOf('here'), await uidOf('there')];
+    const [node1PodUid, remoteUid] = [await uidOf('here'), await uidOf('there')];
     const requestToken = (ref?: object, audiences: readonly string[] = []) => {
       const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', ...ref };
       const body = { spec: ref === undefined ? {} : { audiences, boundObjectRef } };
@@ -176,7 +176,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
     };
     await eventually(
       'the apiserver has seen the bound pods',
-      async () => (await requestToken({ name: 'here', uid: localUid })).code === 201,
+      async () => (await requestToken({ name: 'here', uid: node1PodUid })).code === 201,
     );
     const cases: readonly (readonly [object | undefined, string])[] = [
       [undefined, 'node requested token not bound to a pod'],
@@ -194,14 +194,14 @@ t.test('a kubelet may write its own objects only', async (t) => {
     ];
     for (const [ref, reason] of cases)
       t.equal(await messageOf(requestToken(ref)), `serviceaccounts "runner" is forbidden: ${reason}`);
-    const localPod = { name: 'here', uid: localUid };
-    t.equal((await requestToken(localPod, ['vault'])).code, 201);
+    const node1PodRef = { name: 'here', uid: node1PodUid };
+    t.equal((await requestToken(node1PodRef, ['vault'])).code, 201);
     t.equal(
-      await messageOf(requestToken(localPod, ['elsewhere'])),
+      await messageOf(requestToken(node1PodRef, ['elsewhere'])),
       'serviceaccounts "runner" is forbidden: audience "elsewhere" not found in pod spec volume, ' +
         'system:node:node-1 is not authorized to request tokens for this audience',
     );
-    t.equal((await requestToken(localPod, ['vault', 'elsewhere'])).code, 403);
+    t.equal((await requestToken(node1PodRef, ['vault', 'elsewhere'])).code, 403);
     t.match(
       await messageOf(call('POST', `${accountsPath}/other/token`, { ...asNode1, body: { spec: {} } })),
       /no relationship found between node 'node-1' and this object$/,

@@ -14,8 +14,8 @@ const metadataMediaType = (kind: string) => `application/json;as=${kind};v=v1;g=
  * token after c1.
  */
 interface Revisions {
-  readonly old: string;
-  readonly now: string;
+  readonly beforeC3: string;
+  readonly current: string;
   readonly future: string;
   readonly continue: string;
 }
@@ -40,20 +40,20 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ['unset', () => ({}), allNames],
   ['an empty resourceVersion', () => ({ resourceVersion: '' }), allNames],
   ['0', () => ({ resourceVersion: '0' }), allNames],
-  ['n', ({ old }) => ({ resourceVersion: old }), allNames],
-  ['now', ({ now }) => ({ resourceVersion: now }), allNames],
+  ['n', ({ beforeC3 }) => ({ resourceVersion: beforeC3 }), allNames],
+  ['now', ({ current }) => ({ resourceVersion: current }), allNames],
   ['limit', () => ({ limit: '2' }), ['c1', 'c2']],
   ['limit 0', () => ({ limit: '0' }), allNames],
   ['limit below 0', () => ({ limit: '-1' }), allNames],
   ['limit as large as the list', () => ({ limit: '3' }), allNames],
   ['limit is ignored at resourceVersion 0', () => ({ limit: '2', resourceVersion: '0' }), allNames],
-  ['limit at n lists exactly at n', ({ old }) => ({ limit: '5', resourceVersion: old }), ['c1', 'c2']],
-  ['limit, NotOlderThan', ({ old }) => ({ limit: '5', ...versionMatch('NotOlderThan', old) }), allNames],
-  ['limit 1, NotOlderThan', ({ old }) => ({ limit: '1', ...versionMatch('NotOlderThan', old) }), ['c1']],
-  ['Exact', ({ old }) => versionMatch('Exact', old), ['c1', 'c2']],
-  ['Exact now', ({ now }) => versionMatch('Exact', now), allNames],
-  ['Exact, limit', ({ old }) => ({ limit: '1', ...versionMatch('Exact', old) }), ['c1']],
-  ['NotOlderThan', ({ old }) => versionMatch('NotOlderThan', old), allNames],
+  ['limit at n lists exactly at n', ({ beforeC3 }) => ({ limit: '5', resourceVersion: beforeC3 }), ['c1', 'c2']],
+  ['limit, NotOlderThan', ({ beforeC3 }) => ({ limit: '5', ...versionMatch('NotOlderThan', beforeC3) }), allNames],
+  ['limit 1, NotOlderThan', ({ beforeC3 }) => ({ limit: '1', ...versionMatch('NotOlderThan', beforeC3) }), ['c1']],
+  ['Exact', ({ beforeC3 }) => versionMatch('Exact', beforeC3), ['c1', 'c2']],
+  ['Exact now', ({ current }) => versionMatch('Exact', current), allNames],
+  ['Exact, limit', ({ beforeC3 }) => ({ limit: '1', ...versionMatch('Exact', beforeC3) }), ['c1']],
+  ['NotOlderThan', ({ beforeC3 }) => versionMatch('NotOlderThan', beforeC3), allNames],
   ['NotOlderThan 0', () => versionMatch('NotOlderThan', '0'), allNames],
   [
     'Exact 0',
@@ -72,7 +72,7 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ],
   [
     'an unknown match',
-    ({ old }) => versionMatch('Newest', old),
+    ({ beforeC3 }) => versionMatch('Newest', beforeC3),
     invalidOptionsError(
       'resourceVersionMatch: Unsupported value: "Newest": supported values: "Exact", "NotOlderThan", ""',
     ),
@@ -112,12 +112,12 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ['continue at 0', (revisions) => ({ continue: revisions.continue, resourceVersion: '0' }), ['c2', 'c3']],
   [
     "continue with a resourceVersion",
-    (revisions) => ({ continue: revisions.continue, resourceVersion: revisions.now }),
+    (revisions) => ({ continue: revisions.continue, resourceVersion: revisions.current }),
     [400, /^specifying resource version is not allowed when using continue$/],
   ],
   [
     'continue, match',
-    (revisions) => ({ continue: revisions.continue, ...versionMatch('Exact', revisions.now) }),
+    (revisions) => ({ continue: revisions.continue, ...versionMatch('Exact', revisions.current) }),
     invalidOptionsError('resourceVersionMatch is forbidden when continue is provided'),
   ],
   [
@@ -149,7 +149,7 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ['labels, limit', () => ({ labelSelector: 'odd', limit: '1' }), ['c1']],
   [
     'labels, Exact, limit',
-    ({ now }) => ({ labelSelector: 'odd', limit: '2', ...versionMatch('Exact', now) }),
+    ({ current }) => ({ labelSelector: 'odd', limit: '2', ...versionMatch('Exact', current) }),
     ['c1', 'c3'],
   ],
   ['labels, continue', (revisions) => ({ labelSelector: 'odd', continue: revisions.continue }), ['c3']],
@@ -163,7 +163,7 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
 const getCases: readonly (readonly [string, QueryBuilder, number | readonly [number, RegExp]])[] = [
   ['unset', () => ({}), 200],
   ['0', () => ({ resourceVersion: '0' }), 200],
-  ['n', ({ old }) => ({ resourceVersion: old }), 200],
+  ['n', ({ beforeC3 }) => ({ resourceVersion: beforeC3 }), 200],
   ['no number', () => ({ resourceVersion: 'x' }), [400, /invalid syntax/]],
   ['in the future', ({ future }) => ({ resourceVersion: future }), [504, /Too large resource version/]],
 ];
@@ -175,18 +175,18 @@ const getCases: readonly (readonly [string, QueryBuilder, number | readonly [num
 const watchCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = [
   ['unset', () => ({}), ['ADDED c1', 'ADDED c2', 'ADDED c3']],
   ['0', () => ({ resourceVersion: '0' }), ['ADDED c1', 'ADDED c2', 'ADDED c3']],
-  ['n', ({ old }) => ({ resourceVersion: old }), ['ADDED c3']],
-  ['now', ({ now }) => ({ resourceVersion: now }), []],
+  ['n', ({ beforeC3 }) => ({ resourceVersion: beforeC3 }), ['ADDED c3']],
+  ['now', ({ current }) => ({ resourceVersion: current }), []],
   ['a future revision: no events yet', ({ future }) => ({ resourceVersion: future }), []],
   ['too old', () => ({ resourceVersion: '1' }), ['ERROR 410 Expired']],
   [
     'bookmarks',
-    ({ old }) => ({ resourceVersion: old, allowWatchBookmarks: 'true' }),
+    ({ beforeC3 }) => ({ resourceVersion: beforeC3, allowWatchBookmarks: 'true' }),
     ['ADDED c3', 'BOOKMARK'],
   ],
   [
     'allowWatchBookmarks without a value',
-    ({ now }) => ({ resourceVersion: now, allowWatchBookmarks: '' }),
+    ({ current }) => ({ resourceVersion: current, allowWatchBookmarks: '' }),
     ['BOOKMARK'],
   ],
   [
@@ -196,10 +196,10 @@ const watchCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] =
   ],
   [
     'initial events not older than n',
-    ({ old }) => ({
+    ({ beforeC3 }) => ({
       sendInitialEvents: 'true',
       allowWatchBookmarks: 'true',
-      ...versionMatch('NotOlderThan', old),
+      ...versionMatch('NotOlderThan', beforeC3),
     }),
     ['ADDED c1', 'ADDED c2', 'ADDED c3', 'BOOKMARK end', 'BOOKMARK'],
   ],
@@ -211,7 +211,7 @@ const watchCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] =
   ['no initial events', () => ({ sendInitialEvents: 'false', ...versionMatch('NotOlderThan') }), []],
   [
     'no initial events, n',
-    ({ old }) => ({ sendInitialEvents: 'false', ...versionMatch('NotOlderThan', old) }),
+    ({ beforeC3 }) => ({ sendInitialEvents: 'false', ...versionMatch('NotOlderThan', beforeC3) }),
     ['ADDED c3'],
   ],
   [
@@ -228,12 +228,12 @@ const watchCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] =
   ],
   [
     'resourceVersionMatch without sendInitialEvents',
-    ({ old }) => versionMatch('NotOlderThan', old),
+    ({ beforeC3 }) => versionMatch('NotOlderThan', beforeC3),
     invalidOptionsError('resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided'),
   ],
   [
     'Exact',
-    ({ old }) => ({ sendInitialEvents: 'true', ...versionMatch('Exact', old) }),
+    ({ beforeC3 }) => ({ sendInitialEvents: 'true', ...versionMatch('Exact', beforeC3) }),
     invalidOptionsError('Unsupported value: "Exact": supported values: "NotOlderThan"'),
   ],
   ['no number', () => ({ resourceVersion: 'x' }), [400, /invalid syntax/]],
@@ -290,14 +290,14 @@ t.test('reading', async (t) => {
   await call('GET', configMapsPath); // The first request for a kind starts its cache, which then keeps events.
   await createConfigMap('c1', { odd: 'yes' });
   await createConfigMap('c2', {});
-  const old = String((await call('GET', configMapsPath)).at('metadata.resourceVersion'));
+  const beforeC3 = String((await call('GET', configMapsPath)).at('metadata.resourceVersion'));
   await createConfigMap('c3', { odd: 'yes' });
   const firstPage = await call('GET', configMapsPath, { query: { limit: '1' } });
-  const now = String(firstPage.at('metadata.resourceVersion'));
+  const current = String(firstPage.at('metadata.resourceVersion'));
   const revisions = {
-    old,
-    now,
-    future: String(Number(now) + 1e6),
+    beforeC3,
+    current,
+    future: String(Number(current) + 1e6),
     continue: String(firstPage.at('metadata.continue')),
   };
 
@@ -361,14 +361,14 @@ t.test('reading', async (t) => {
       query: { limit: '1', continue: revisions.continue },
     });
     t.equal(secondPage.at('metadata.remainingItemCount'), 1);
-    t.equal(secondPage.at('metadata.resourceVersion'), now);
+    t.equal(secondPage.at('metadata.resourceVersion'), current);
   });
 
   t.test('a forged continue token cannot reach another collection', async (t) => {
     const secretsPath = '/api/v1/namespaces/reading/secrets';
     await call('POST', secretsPath, { body: { metadata: { name: 's' } } });
     const start = '../../secrets/reading/';
-    for (const rv of [-1, Number(revisions.now)]) {
+    for (const rv of [-1, Number(revisions.current)]) {
       const response = await call('GET', configMapsPath, {
         query: { continue: encodeContinueToken({ v: 'meta.k8s.io/v1', rv, start }) },
       });

@@ -47,10 +47,10 @@ t.test('the API surface', async (t) => {
     for (const root of ['/api', '/apis']) {
       const { json } = await call('GET', root, { headers: { accept } });
       for (const item of asArray(pick(json, 'items')))
-        for (const makeVersion of asArray(pick(item, 'versions')))
-          for (const resource of asArray(pick(makeVersion, 'resources'))) {
+        for (const versionEntry of asArray(pick(item, 'versions')))
+          for (const resource of asArray(pick(versionEntry, 'resources'))) {
             const group = String(pick(item, 'metadata.name') ?? '');
-            const groupVersion = groupVersionOf({ group, version: String(pick(makeVersion, 'version')) });
+            const groupVersion = groupVersionOf({ group, version: String(pick(versionEntry, 'version')) });
             const name = String(pick(resource, 'resource'));
             aggregatedEntries.push(`${groupVersion} ${name} ${String(pick(resource, 'responseKind.kind'))}`);
             for (const subresource of asArray(pick(resource, 'subresources')))

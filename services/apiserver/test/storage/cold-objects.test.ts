@@ -62,7 +62,7 @@ t.test('packColdObjects() packs about 1 MiB per call, and skips caches with litt
     const value = Buffer.alloc(bytes);
     const kv = { key: Buffer.from('a'), value, createRevision: 1, modRevision: 1, version: 1, lease: 0n };
     const objects = Array.from({ length: count }, () => new StoredObject(configMapKind, kv, value));
-    return { coldObjects: () => objects.filter(({ isPacked }) => !isPacked) };
+    return { coldObjects: () => objects.filter(({ isCompressed }) => !isCompressed) };
   };
   const caches = [makeCache(3, 1_000), makeCache(6, 2 ** 18), makeCache(1, 2 ** 18)];
   for (const expectedUnpackedCounts of [

@@ -21,10 +21,10 @@ const keyValueOf = (value: string) => ({
 });
 
 t.test('an object built from a pending write equals the object decoded from etcd\'s value', async (t) => {
-  const ownWrites = new PendingWrites();
+  const pendingWrites = new PendingWrites();
   const kv = keyValueOf(configMapJson('ü\n"resourceVersion"'));
-  ownWrites.add(key, new WrittenValue(kv.value.toString()));
-  const json = ownWrites.take(key, kv);
+  pendingWrites.add(key, new WrittenValue(kv.value.toString()));
+  const json = pendingWrites.take(key, kv);
   t.ok(json);
   const storedObject = new StoredObject(configMapKind, kv, json);
   // Neither dropping the cached encodings nor changing a copy may affect the object.
@@ -36,9 +36,9 @@ t.test('an object built from a pending write equals the object decoded from etcd
 });
 
 t.test("the cached value of a failed write is not used for another writer's event", async (t) => {
-  const ownWrites = new PendingWrites();
-  ownWrites.add(key, new WrittenValue(configMapJson('mine')));
-  t.equal(ownWrites.take(key, keyValueOf(configMapJson('ours'))), undefined);
+  const pendingWrites = new PendingWrites();
+  pendingWrites.add(key, new WrittenValue(configMapJson('mine')));
+  t.equal(pendingWrites.take(key, keyValueOf(configMapJson('ours'))), undefined);
 });
 
 t.test('a filter matches namespace and name against the etcd key, without decoding the object', async (t) => {

@@ -239,9 +239,9 @@ t.test('a stopping server closes watches and followed logs, but does not truncat
   const streams = new OpenStreams();
   async function* body() {}
   const response = { code: 200, headers: {}, body: body() };
-  const logReply = { ...response, messages: 'bytes' } as const;
+  const logReply = { ...response, streamContent: 'bytes' } as const;
   const cases = [
-    ['a watch', { ...response, messages: 'events' }, {}, true],
+    ['a watch', { ...response, streamContent: 'events' }, {}, true],
     ['a followed log', logReply, { follow: ['true'] }, true],
     ['a log', logReply, {}, false],
     ['a download from a pod', response, {}, false],
@@ -259,8 +259,8 @@ t.test('a stopping server closes watches and followed logs, but does not truncat
 t.test('a client that sends its body too slowly gets 504', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('apiserver-0');
-  const memory = new BodyMemory(100_000);
-  const share = memory.newReservation();
+  const bodyMemoryPool = new BodyMemory(100_000);
+  const share = bodyMemoryPool.newReservation();
   async function* trickle() {
     for (;;) {
       yield Buffer.alloc(20_000);
@@ -274,7 +274,7 @@ t.test('a client that sends its body too slowly gets 504', async (t) => {
   await simulation.run({ untilMs: 300_000 });
   await rejectionCheck;
   t.doesNotThrow(
-    () => memory.newReservation().add(99_000),
+    () => bodyMemoryPool.newReservation().add(99_000),
     'a body that arrives after the timeout takes no memory',
   );
 });

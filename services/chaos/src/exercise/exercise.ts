@@ -59,7 +59,7 @@ export interface ExerciseDependencies {
 }
 
 /** Namespaces with this label are deleted when the exercise ends. */
-export const namespaceLabel = 'kubelab.dev/exercise';
+export const exerciseNamespaceLabel = 'kubelab.dev/exercise';
 /** Faults with this reason are healed when the exercise ends. */
 export const exerciseFaultReason = 'the set-up of an exercise';
 

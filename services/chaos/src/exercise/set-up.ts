@@ -17,7 +17,7 @@ import {
   type Exercise,
   type ExerciseDependencies,
   exerciseFaultReason,
-  namespaceLabel,
+  exerciseNamespaceLabel,
   type SetUpStep,
 } from './exercise.js';
 
@@ -97,7 +97,7 @@ export async function setUp(
     }
   };
   for (const name of exercise.namespaces) {
-    const metadata = { name, labels: { [namespaceLabel]: 'true' } };
+    const metadata = { name, labels: { [exerciseNamespaceLabel]: 'true' } };
     await client.for<KubeObject>(namespaceKind).create({ apiVersion: 'v1', kind: 'Namespace', metadata });
     await runner.expect(defaultAccountExpectation(name), caller.signal);
   }

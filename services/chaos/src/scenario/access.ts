@@ -40,11 +40,11 @@ export async function checkPolicies(
           .allowed === allow,
     ),
   );
-  const otherClients =
+  const otherSourcePods =
     holds && condition.isExclusive
-      ? await listOtherClients(client, { sources, targets }, namespaces.items)
+      ? await listOtherSourcePods(client, { sources, targets }, namespaces.items)
       : [];
-  for (const [text, party] of otherClients)
+  for (const [text, party] of otherSourcePods)
     if (
       targets.some((pod) => allowed(policyIndex, { from: party, to: { pod }, protocol: 'TCP', port }).allowed)
     )
@@ -59,7 +59,7 @@ export async function checkPolicies(
  * Returns the pods that must be blocked for an `allow only` condition (`isExclusive`) to be true: all other
  * running pods, and hypothetical new pods in each namespace.
  */
-async function listOtherClients(
+async function listOtherSourcePods(
   client: Client,
   { sources, targets }: Readonly<Record<'sources' | 'targets', readonly Pod[]>>,
   namespaces: readonly Namespace[],

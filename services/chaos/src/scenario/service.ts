@@ -1,4 +1,4 @@
-import { liveMethods, type ScenarioEvent } from '@kubelab/chaos';
+import { checkerAndScenarioMethods, type ScenarioEvent } from '@kubelab/chaos';
 import { requireOperator } from '@kubelab/component';
 import type { Logger } from '@kubelab/telemetry';
 import { noBytes, WireError, type WireService, type WireStream } from '@kubelab/wire';
@@ -64,11 +64,11 @@ export class ScenarioService {
     return {
       authorize: requireOperator,
       unary: {
-        [liveMethods.labs]: async () =>
+        [checkerAndScenarioMethods.labs]: async () =>
           toResponse({ labs: await this.#labs.list().catch(rethrowAsInvalidArgument) }),
-        [liveMethods.loan]: ({ head }) =>
+        [checkerAndScenarioMethods.loan]: ({ head }) =>
           toResponse(this.#currentRun?.grantRequests.pendingTask(idOf(head)) ?? {}),
-        [liveMethods.proceed]: ({ head }) => {
+        [checkerAndScenarioMethods.proceed]: ({ head }) => {
           if (this.#currentRun !== undefined && idOf(head) !== undefined)
             this.#currentRun.grantRequests.finish(head);
           else if (this.#currentRun?.proceed() !== true)
@@ -77,7 +77,7 @@ export class ScenarioService {
         },
       },
       stream: {
-        [liveMethods.run]: (stream, { head }, { peer }) =>
+        [checkerAndScenarioMethods.run]: (stream, { head }, { peer }) =>
           this.#runScenario(stream, head, resolveActingUser(peer, head)),
       },
     };

@@ -124,7 +124,7 @@ export class LiveVerdict {
       world,
       clients: Math.min(clients, clientsMax),
       operationsPerSecond: this.#dependencies.operationsPerSecond,
-      log: operations,
+      operationLog: operations,
       members: this.#members,
       connect: (member) =>
         connectStore(context, { addresses: member ? [member] : this.#memberAddresses, tls }),
@@ -250,7 +250,7 @@ export class LiveVerdict {
     const span = { fromMs, toMs, healedAtMs, desiredReplicas: getDesiredPods() };
     // A stopped verdict does not check any more operations.
     if (checkers !== undefined)
-      await waitUntil(() => checkers !== this.#checkers || checkers.store.judgedToMs >= toMs);
+      await waitUntil(() => checkers !== this.#checkers || checkers.store.checkedToMonotonicMs >= toMs);
     checkers?.store.flushToLog();
     const { context, tls, components } = this.#dependencies;
     const address = currentValueOf(components)['history-0'];
@@ -259,7 +259,7 @@ export class LiveVerdict {
     return buildFailoverReport(
       record,
       measurements,
-      { ...span, verifiedUntilMs: checkers?.store.judgedToMs },
+      { ...span, verifiedUntilMs: checkers?.store.checkedToMonotonicMs },
       incident,
     );
   }
@@ -348,9 +348,9 @@ export class LiveVerdict {
   #schedulePoll(): void {
     if (this.#pollTimer !== undefined || this.#closed) return;
     const { clock, timers } = this.#dependencies.context.world;
-    const isNearFault =
+    const hasRecentFault =
       this.#activeFaultIds.size > 0 || clock.monotonicMs() - this.#faultChangedAtMs < fastPollingWindowMs;
-    if (!isNearFault && this.#checkers === undefined && this.#pendingReports === 0) return;
+    if (!hasRecentFault && this.#checkers === undefined && this.#pendingReports === 0) return;
     const sample = async () => {
       try {
         await this.#sampleRaftState();
@@ -361,7 +361,7 @@ export class LiveVerdict {
     };
     this.#pollTimer = timers.setTimeout(
       () => void sample(),
-      isNearFault ? raftPollMs.duringFault : raftPollMs.normal,
+      hasRecentFault ? raftPollMs.duringFault : raftPollMs.normal,
     );
   }
 

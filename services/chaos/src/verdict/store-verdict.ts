@@ -47,7 +47,7 @@ export interface StoreVerdictDependencies {
   /** The number of clients that use all members. In addition, one client per member uses only that member. */
   readonly clients: number;
   readonly operationsPerSecond?: number | undefined;
-  readonly log: OperationLog;
+  readonly operationLog: OperationLog;
 }
 
 export interface StoreStatus {
@@ -110,7 +110,7 @@ export class StoreVerdict {
    * monotonic time.
    */
   #checkedToEpochMs = 0;
-  #judgedToMs = Number.NEGATIVE_INFINITY;
+  #checkedToMonotonicMs = Number.NEGATIVE_INFINITY;
   #checkedWindowCount = 0;
   #latestResponse: RevisionEntry | undefined;
   #undecidedKeys: string[] = [];
@@ -174,13 +174,13 @@ export class StoreVerdict {
   }
 
   /** Monotonic time. All operations that completed before this moment have been checked. */
-  get judgedToMs(): number {
-    return this.#judgedToMs;
+  get checkedToMonotonicMs(): number {
+    return this.#checkedToMonotonicMs;
   }
 
   /** Adds the operations of windows that are not checked yet to the log. */
   flushToLog(): void {
-    for (const { recorder } of this.#uncheckedWindows()) this.#dependencies.log.importFrom(recorder);
+    for (const { recorder } of this.#uncheckedWindows()) this.#dependencies.operationLog.importFrom(recorder);
   }
 
   #uncheckedWindows(): readonly Window[] {
@@ -297,15 +297,15 @@ export class StoreVerdict {
   }
 
   async #checkWindow(window: Window, closedAt: { epochMs: number; monotonicMs: number }): Promise<void> {
-    const { world, log } = this.#dependencies;
+    const { world, operationLog } = this.#dependencies;
     const { recorder } = window;
     while (window.clients.size > 0) await world.timers.sleep(pollMs);
     await this.#waitForWatches(window);
     window.watchController.abort();
     await Promise.all(window.watchers);
     const { revisions } = recorder;
-    log.importFrom(recorder);
-    log.addOutcomes(classifyMissingWrites(recorder));
+    operationLog.importFrom(recorder);
+    operationLog.addOutcomes(classifyMissingWrites(recorder));
     const answeredCount = recorder.completedCount;
     if (this.#latestResponse !== undefined) revisions.push(this.#latestResponse);
     const bounds = { lateToleranceMs: 0, earlyToleranceMs: 0, disturbedAtMs: [] };
@@ -319,7 +319,7 @@ export class StoreVerdict {
     this.#unknownCount += recorder.unknownCount;
     this.#checkedWindowCount += 1;
     this.#checkedToEpochMs = closedAt.epochMs;
-    this.#judgedToMs = closedAt.monotonicMs;
+    this.#checkedToMonotonicMs = closedAt.monotonicMs;
     this.#undecidedKeys = [...this.#undecidedKeys, ...undecided].slice(-undecidedKeysMax);
     // Keep the first finding that has an HTML visualization of its counterexample. Until then, keep the
     // latest.

@@ -9,7 +9,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, keyOf } from '@kubelab/client';
 import type { CloudContext, CloudController } from '../controller.js';
-import type { IngressProxyOptions, IngressFront } from '../ingress/front.js';
+import type { IngressProxyOptions, IngressProxy } from '../ingress/front.js';
 import {
   ingressClassAnnotation,
   ingressClassKind,
@@ -75,7 +75,7 @@ class IngressReconciler {
   readonly #context: CloudContext;
   readonly #options: IngressOptions;
   readonly #reconcileSoon: () => void;
-  #activeProxy: { readonly proxy: IngressFront; readonly address: ServerAddress } | undefined;
+  #activeProxy: { readonly proxy: IngressProxy; readonly address: ServerAddress } | undefined;
   /** Whether the class was created or found. From then on it is not recreated if a user deletes it. */
   #wasClassEnsured = false;
   /** The missing Secrets that already have an Event, as `INGRESS-UID/NAME`. */
@@ -123,7 +123,7 @@ class IngressReconciler {
     this.#options.onServingChanged?.(false);
   }
 
-  #reportMissingSecrets(proxy: IngressFront, ingresses: readonly Ingress[], { trace }: CallContext): void {
+  #reportMissingSecrets(proxy: IngressProxy, ingresses: readonly Ingress[], { trace }: CallContext): void {
     const missingSecretKeys = new Set<string>();
     for (const ingress of ingresses) {
       for (const name of proxy.missingSecrets(ingress)) {
@@ -156,9 +156,9 @@ class IngressReconciler {
 
   /** Returns undefined if the controllers were stopped meanwhile. */
   async #startProxy(): Promise<
-    { readonly proxy: IngressFront; readonly address: ServerAddress } | undefined
+    { readonly proxy: IngressProxy; readonly address: ServerAddress } | undefined
   > {
-    const { IngressFront } = await import('../ingress/front.js');
+    const { IngressProxy: IngressFront } = await import('../ingress/front.js');
     const proxy = new IngressFront(this.#context, {
       ...this.#options,
       onSecretsChanged: this.#reconcileSoon,

@@ -159,8 +159,8 @@ class LoadBalancerReconciler {
 }
 
 function wantsBalancer({ metadata, spec }: Service): boolean {
-  const isOfDefaultClass = (spec?.loadBalancerClass ?? '') === '';
-  return metadata.deletionTimestamp === undefined && spec?.type === 'LoadBalancer' && isOfDefaultClass;
+  const hasDefaultClass = (spec?.loadBalancerClass ?? '') === '';
+  return metadata.deletionTimestamp === undefined && spec?.type === 'LoadBalancer' && hasDefaultClass;
 }
 
 function hasFinalizer({ metadata }: Service): boolean {

@@ -19,7 +19,7 @@ export class DelayedSlices {
 
   constructor(world: World, slices: Informer<EndpointSlice>) {
     this.#slices = slices;
-    this.#slicesByService = slices.index((slice) => [serviceKeyOf(slice)]);
+    this.#slicesByService = slices.addIndex((slice) => [serviceKeyOf(slice)]);
     // The limiter takes a snapshot at each sync, and calls the returned function after the delay to publish
     // it.
     this.#pacer = EndpointSyncLimiter.createIfNeeded(world, () => {

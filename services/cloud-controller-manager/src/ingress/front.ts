@@ -11,7 +11,7 @@ import {
   serviceKind,
 } from '@kubelab/api';
 import { type ControllerDependencies, type ControllerRunContext, Informer } from '@kubelab/client';
-import { allowed, ingressControllerAt, PolicyFeed, type Verdict, verdictText } from '@kubelab/network-policy';
+import { allowed, ingressControllerPod, PolicyFeed, type Verdict, verdictText } from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
 import { waitForAbort } from '@kubelab/world';
 import { type Backend, type Route, resolveBackends } from './backends.js';
@@ -38,7 +38,7 @@ export interface IngressProxyOptions {
  * The Ingress controller's reverse proxy, which routes requests by the Ingress rules. The proxy and its
  * informers run only while Ingresses exist.
  */
-export class IngressFront {
+export class IngressProxy {
   readonly #context: ControllerDependencies & ControllerRunContext;
   readonly #options: IngressProxyOptions;
   readonly #reports: RequestReports;
@@ -67,7 +67,7 @@ export class IngressFront {
       options.onSecretsChanged?.();
     };
     this.#secrets.addHandlers({ changed: invalidateCertificates, deleted: invalidateCertificates });
-    this.#controllerPod = ingressControllerAt(options.host);
+    this.#controllerPod = ingressControllerPod(options.host);
     this.#policies = new PolicyFeed({
       createCache: (kind) => new Informer(client, kind, { world, log }),
       slices: this.#slices,

@@ -49,7 +49,7 @@ export function getLostPodTracker(context: ControllerContext): LostPodTracker {
 export class LostPodTracker {
   readonly #context: ControllerContext;
   /** By the uid of the pod, oldest first. */
-  readonly #losses = new Map<string, Loss>();
+  readonly #lossesByPodUid = new Map<string, Loss>();
   /** Uids of pods that their owner is deleting itself. */
   readonly #deletedByOwner = new Set<string>();
 
@@ -111,11 +111,11 @@ export class LostPodTracker {
   #takeLoss({ metadata }: KubeObject, pod: Pod): Loss | undefined {
     const windowStartMs = this.#context.world.clock.monotonicMs() - replacementWindowMs;
     const hasFixedName = controllerOf(pod)?.kind === 'StatefulSet';
-    for (const [uid, loss] of this.#losses) {
+    for (const [uid, loss] of this.#lossesByPodUid) {
       if (loss.ownerUid !== metadata.uid) continue;
       const hasSameName = loss.pod.metadata.name === pod.metadata.name;
       if (!hasSameName && (hasFixedName || loss.lostAtMs < windowStartMs)) continue;
-      this.#losses.delete(uid);
+      this.#lossesByPodUid.delete(uid);
       return loss;
     }
     return undefined;
@@ -130,9 +130,9 @@ export class LostPodTracker {
       (pod.status?.phase === 'Succeeded' || predatesLeadership) && deletionTimestamp === undefined;
     if (ownerUid === undefined || needsNoReplacement || this.#deletedByOwner.has(uid)) return;
     const lostAtMs = this.#context.world.clock.monotonicMs();
-    this.#losses.set(uid, { pod: { metadata: { namespace, name } }, ownerUid, lostAtMs, predatesLeadership });
-    const [oldestUid = ''] = this.#losses.keys();
-    if (this.#losses.size > trackedLossesMax) this.#losses.delete(oldestUid);
+    this.#lossesByPodUid.set(uid, { pod: { metadata: { namespace, name } }, ownerUid, lostAtMs, predatesLeadership });
+    const [oldestUid = ''] = this.#lossesByPodUid.keys();
+    if (this.#lossesByPodUid.size > trackedLossesMax) this.#lossesByPodUid.delete(oldestUid);
   }
 
   #recordRemoval(pod: Pod, outcome: string): void {

@@ -58,7 +58,7 @@ export const garbageCollector: Controller = {
       },
     });
     return async (uid, callContext) => {
-      const node = graph.node(uid);
+      const node = graph.getNode(uid);
       if (node === undefined) return undefined;
       if (isBeingDeleted(node.object))
         await processFinalizers(context, queue, node, graph.dependents(uid), callContext);
@@ -85,7 +85,7 @@ class OwnerGraph {
     this.#queue = queue;
   }
 
-  node(uid: string): GraphNode | undefined {
+  getNode(uid: string): GraphNode | undefined {
     return this.#nodesByUid.get(uid);
   }
 
@@ -236,7 +236,7 @@ async function lookUpOwnerState(
   owner: OwnerReference,
   callContext: CallContext,
 ): Promise<OwnerState> {
-  const ownerNode = graph.node(owner.uid);
+  const ownerNode = graph.getNode(owner.uid);
   const ownerKind = ownerNode?.kind.kind === owner.kind ? ownerNode.kind : resolveOwnerKind(context, owner);
   if (ownerKind === undefined) {
     const deletedKind = graph.kindOfDeleted(owner.uid);

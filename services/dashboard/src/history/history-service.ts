@@ -1,6 +1,6 @@
 import { isObject, type JsonObject } from '@kubelab/api';
 import type { ChangeList, ObjectAtRevision, ObjectLocation, TraceList } from '@kubelab/history/changes';
-import { keyOf } from '@kubelab/history/object-key';
+import { etcdKeyOf } from '@kubelab/history/object-key';
 import { type Store, StoreError } from '@kubelab/store';
 import { isSampled, traceIdOf } from '@kubelab/telemetry';
 import { withoutCredentials } from '@kubelab/telemetry/redaction';
@@ -83,7 +83,7 @@ async function readObjectAt({ world, store, query }: HistorySources, fields: Jso
   const location = parseObjectRef(fields);
   if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision < 1)
     throw new WireError('invalidArgument', "'revision' must be a revision of the store");
-  const key = Buffer.from(keyOf(location));
+  const key = Buffer.from(etcdKeyOf(location));
   const rangeResponse = await queryStore(world, (signal) => store.range({ key, revision }, { signal }));
   if (rangeResponse === undefined) {
     const { change, object, modRevision } = (await query('object', {

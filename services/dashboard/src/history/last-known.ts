@@ -51,7 +51,7 @@ async function buildLastKnownTable(
   })) as LastKnownObjects<KubeObject>;
   const kind = findResource(group, version, resource);
   const columns = ((kind && builtInOf(kind)?.columns) ?? [nameColumn, ageColumn]).filter(
-    ({ isUnlisted }) => !isUnlisted,
+    ({ omitsColumnDefinition }) => !omitsColumnDefinition,
   );
   const matchingObjects = items.filter(
     (object) =>

@@ -27,7 +27,7 @@ export interface LiveData {
    * the request parameters.
    */
   relay(component: string, method: string, user?: Identity): SocketHandler;
-  readonly openMessage: MessageFeed['getDetails'];
+  readonly getMessageDetails: MessageFeed['getDetails'];
   stop(): void;
 }
 
@@ -57,7 +57,7 @@ export function createLiveData(
     createLiveHandler: () => viewers.createSocketHandler(),
     createHealthHandler: () => apiMonitor.createSocketHandler(),
     relay: (component, method, user) => relay(clients, component, method, user),
-    openMessage: (messageRef) => feed.getDetails(messageRef),
+    getMessageDetails: (messageRef) => feed.getDetails(messageRef),
     stop: () => {
       statusPolls.stop();
       viewers.stop();

@@ -31,7 +31,7 @@ interface Viewer {
   hasNameTables: boolean;
   /** The link whose messages the browser shows, in both directions. */
   selectedEdge: readonly [string, string] | undefined;
-  messages: MessageRecord[];
+  unsentMessages: MessageRecord[];
   wantsContents: boolean;
 }
 
@@ -68,7 +68,7 @@ export class Viewers {
       onOpen: (send, close) => {
         if (this.#viewers.size >= viewersMax)
           return close(`the limit of ${viewersMax} open dashboards is reached`);
-        viewer = { send, hasNameTables: false, selectedEdge: undefined, messages: [], wantsContents: false };
+        viewer = { send, hasNameTables: false, selectedEdge: undefined, unsentMessages: [], wantsContents: false };
         this.#startStreams();
         send(
           JSON.stringify({ hello: { nowMs: this.#context.world.clock.nowMs() }, states: this.#getStates() }),
@@ -109,7 +109,7 @@ export class Viewers {
       return;
     }
     viewer.selectedEdge = [from, to];
-    viewer.messages = [];
+    viewer.unsentMessages = [];
     viewer.send(
       JSON.stringify({
         messages: {
@@ -148,9 +148,9 @@ export class Viewers {
   }
 
   #bufferMessage(record: MessageRecord): void {
-    for (const { selectedEdge, messages } of this.#viewers)
-      if (selectedEdge !== undefined && isOnEdge(selectedEdge, record) && messages.length < edgeMessagesMax)
-        messages.push(record);
+    for (const { selectedEdge, unsentMessages } of this.#viewers)
+      if (selectedEdge !== undefined && isOnEdge(selectedEdge, record) && unsentMessages.length < edgeMessagesMax)
+        unsentMessages.push(record);
   }
 
   #sendFrame(): void {
@@ -158,9 +158,9 @@ export class Viewers {
     const connections = this.#feed.connections.takeAssembled();
     if (connections.length > 0) this.#broadcast({ connections });
     for (const viewer of this.#viewers) {
-      if (viewer.selectedEdge === undefined || viewer.messages.length === 0) continue;
-      viewer.send(JSON.stringify({ messages: { edge: viewer.selectedEdge, records: viewer.messages } }));
-      viewer.messages = [];
+      if (viewer.selectedEdge === undefined || viewer.unsentMessages.length === 0) continue;
+      viewer.send(JSON.stringify({ messages: { edge: viewer.selectedEdge, records: viewer.unsentMessages } }));
+      viewer.unsentMessages = [];
     }
   }
 

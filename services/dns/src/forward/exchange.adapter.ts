@@ -23,7 +23,7 @@ export interface UpstreamClientOptions {
  * Queries upstream servers over the network. Each query has a random id and source port, to defend against
  * spoofed responses.
  */
-export class NetworkExchange implements UpstreamClient {
+export class NetworkUpstreamClient implements UpstreamClient {
   readonly #world: World;
   readonly #egressSocket: string | undefined;
 

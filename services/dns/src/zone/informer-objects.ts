@@ -13,11 +13,11 @@ interface Informers {
  * query sees the latest cached state.
  */
 export function objectsFromInformers({ namespaces, services, slices }: Informers): ClusterObjects {
-  const slicesByService = slices.index(({ metadata }) => [
+  const slicesByService = slices.addIndex(({ metadata }) => [
     `${metadata.namespace}/${metadata.labels?.[serviceNameLabel] ?? ''}`,
   ]);
-  const servicesByIp = services.index(clusterIpsOf);
-  const slicesByIp = slices.index(endpointIpsOf);
+  const servicesByIp = services.addIndex(clusterIpsOf);
+  const slicesByIp = slices.addIndex(endpointIpsOf);
   return {
     hasNamespace: (name) => namespaces.get(name) !== undefined,
     service: (namespace, name) => services.get(`${namespace}/${name}`),

@@ -18,7 +18,7 @@ import { lostDataRemedy, UnusableDataError } from './contract.js';
 import { isFenced, MemberFolder } from './member-folder.js';
 import { restoreService } from './restore-service.js';
 import { withRetainedPort } from './retained-port.js';
-import { dataLossStep, restoringRole, lostRole } from './roles.js';
+import { dataLossStep, restoringRole, dataLostRole } from './roles.js';
 import { serveWithoutStore } from './stand-by.js';
 
 /**
@@ -74,7 +74,7 @@ async function startOrStandBy(context: WireContext, config: GuardedConfig): Prom
     if (!isDataError || config.remoteRestore !== true) throw error;
     telemetry.log[isRestoring ? 'warn' : 'error']({}, error.message);
     if (!isRestoring) telemetry.tracer.recordStep(dataLossStep(name, 'component.started'));
-    return await standBy(context, config, isRestoring ? restoringRole : lostRole);
+    return await standBy(context, config, isRestoring ? restoringRole : dataLostRole);
   } finally {
     await interimServer?.close(0);
   }

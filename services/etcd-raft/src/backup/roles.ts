@@ -4,7 +4,7 @@ import type { Step } from '@kubelab/telemetry';
 export const restoringRole = 'restoring';
 
 /** The role of a member whose data is missing or damaged. It does not vote, and only serves a restore. */
-export const lostRole = 'lost';
+export const dataLostRole = 'lost';
 
 /**
  * Returns the incident timeline step that reports a member's data loss. `after` is the preceding step: the

@@ -5,7 +5,7 @@ import { varintBytes } from '@kubelab/wire';
 import * as protobuf from '@kubelab/wire/protobuf';
 import {
   lengthPrefixedSize,
-  keyValueBytes,
+  keyValueSize,
   type RevisionKey,
   revisionBytes,
   revisionSeparator,
@@ -53,7 +53,7 @@ export function readRevisionKey(key: Buffer): RevisionKey {
 export function tracedKeyValueBytes(version: Version): number {
   const { traceLength } = version;
   const traceBytes = traceLength === 0 ? 0 : varintBytes(traceTag) + lengthPrefixedSize(traceLength);
-  return keyValueBytes(version) + traceBytes;
+  return keyValueSize(version) + traceBytes;
 }
 
 /** `body` is the concatenation of key, value and trace context. */

@@ -75,7 +75,7 @@ export function electionHandlers(server: EtcdServer): readonly GrpcHandler[] {
         return await runIfKeyOwned(server, leader, { type: 'deleteRange', key }, caller);
       } catch (error) {
         // The caller is already not the leader, so resigning succeeds.
-        if (!(error instanceof NotLeading)) throw error;
+        if (!(error instanceof NotLeaderError)) throw error;
         return { header: error.header };
       }
     }),
@@ -114,7 +114,7 @@ function isSameVersion(kv: KeyValue, lastSentKv: KeyValue | undefined): boolean 
   return lastSentKv?.modRevision === kv.modRevision && compareKeys(lastSentKv.key, kv.key) === 0;
 }
 
-class NotLeading extends StoreError {
+class NotLeaderError extends StoreError {
   readonly header: ResponseHeader;
   constructor(header: ResponseHeader) {
     super('invalidArgument', 'election: not leader');
@@ -181,7 +181,7 @@ async function runIfKeyOwned(
     failure: [],
   });
   const { header, succeeded } = await server.txn(request, caller);
-  if (!succeeded) throw new NotLeading(header);
+  if (!succeeded) throw new NotLeaderError(header);
   return { header };
 }
 

@@ -1,5 +1,5 @@
 import { crc32c } from './crc32c.js';
-import { keyValueBytes, revisionKeyBytes, writeKeyValue, writeRevisionKey } from './key-value.js';
+import { keyValueSize, revisionKeyBytes, writeKeyValue, writeRevisionKey } from './key-value.js';
 import type { Version } from './version.js';
 
 /**
@@ -48,7 +48,7 @@ export function* hashVersions({
     for (const version of segment) {
       if (!isIncluded(version)) continue;
       const keyBytes = revisionKeyBytes(version);
-      const entryBytes = keyBytes + keyValueBytes(version);
+      const entryBytes = keyBytes + keyValueSize(version);
       if (scratch.byteLength < entryBytes) scratch = Buffer.allocUnsafe(2 * entryBytes);
       writeRevisionKey(scratch, 0, version);
       writeKeyValue(scratch, keyBytes, version, readBody(version));

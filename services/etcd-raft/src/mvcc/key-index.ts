@@ -5,7 +5,7 @@ import { type KeyName, keyName, type Version } from './version.js';
 const leafLengthMax = 512;
 
 /** Pass this as a revision to read the newest state, including changes of the transaction in progress. */
-export const now = Number.POSITIVE_INFINITY;
+export const latestRevision = Number.POSITIVE_INFINITY;
 
 /** A key's versions, oldest first. Most keys have only one, which needs no list. */
 type Versions = Version | Version[];
@@ -135,7 +135,7 @@ export class KeyIndex {
   /** Number of keys in the range that exist at `revision`. */
   count(range: NameRange, revision: number): number {
     let count = 0;
-    if (revision !== now) {
+    if (revision !== latestRevision) {
       this.visit(range, revision, () => {
         count += 1;
         return true;
@@ -152,7 +152,7 @@ export class KeyIndex {
       if (start === 0 && end === leaf.names.length) count += leaf.liveCount;
       else
         for (let position = start; position < end; position += 1)
-          if (liveVersion(leaf.versions[position], now) !== undefined) count += 1;
+          if (liveVersion(leaf.versions[position], latestRevision) !== undefined) count += 1;
       if (end < leaf.names.length) break;
     }
     return count;

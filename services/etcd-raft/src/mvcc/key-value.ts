@@ -44,7 +44,7 @@ const fieldTags = {
   lease: 0x30,
 };
 
-export function keyValueBytes(version: Version): number {
+export function keyValueSize(version: Version): number {
   const { name, valueLength, createRevision, main, lease } = version;
   const keyBytes = 1 + lengthPrefixedSize(name.length);
   if (version.deleted) return keyBytes;

@@ -13,7 +13,7 @@ import type { Traceparent } from '@kubelab/telemetry';
 import type { Timers } from '@kubelab/world';
 import type { Backend, BackendMeta, BackendState } from './backend.js';
 import { createHashFilter, type HashedVersions, hashMeta, hashVersions } from './hash.js';
-import { KeyIndex, nameBounds, now } from './key-index.js';
+import { KeyIndex, nameBounds, latestRevision } from './key-index.js';
 import { type RangeResult, readRange } from './range.js';
 import { ReaderTracker } from './readers.js';
 import { readSnapshot, type SnapshotOptions, writeSnapshot } from './snapshot.js';
@@ -84,14 +84,14 @@ export class MvccStore {
     this.#readers = new ReaderTracker(options.timers);
     this.#sweeper = new Sweeper({
       backend: this.#backend,
-      index: this.#keyIndex,
-      log: this.#versionLog,
+      keyIndex: this.#keyIndex,
+      versionLog: this.#versionLog,
       readers: this.#readers,
       isPaused: () => this.#isClosed || this.#isRestoring,
     });
     this.#txnTarget = {
-      currentVersion: (name) => this.#keyIndex.versionAt(name, now),
-      visit: (range, visitor) => this.#keyIndex.visit(range, now, visitor),
+      currentVersion: (name) => this.#keyIndex.versionAt(name, latestRevision),
+      visit: (range, visitor) => this.#keyIndex.visit(range, latestRevision, visitor),
       toKv: this.#toKv,
       leases: options.leases,
       write: (version, parts) => {
@@ -386,7 +386,7 @@ export class MvccStore {
 
   #readRange(request: RangeRequest): RangeResult {
     const { revision = 0 } = request;
-    return readRange(this.#keyIndex, request, revision <= 0 ? now : revision, this.#toKv);
+    return readRange(this.#keyIndex, request, revision <= 0 ? latestRevision : revision, this.#toKv);
   }
 
   #checkNotRestoring(): StoreError | undefined {

@@ -5,8 +5,8 @@ import type { VersionLog } from './version-log.js';
 
 interface SweeperDependencies {
   readonly backend: Backend;
-  readonly index: KeyIndex;
-  readonly log: VersionLog;
+  readonly keyIndex: KeyIndex;
+  readonly versionLog: VersionLog;
   /** Tracks running hashes and snapshots, during which nothing may be freed. */
   readonly readers: ReaderTracker;
   /** No sweep begins while this is true. */
@@ -51,12 +51,12 @@ export class Sweeper {
   }
 
   async #sweep(): Promise<void> {
-    const { backend, index, log, readers } = this.#dependencies;
+    const { backend, keyIndex, versionLog, readers } = this.#dependencies;
     // The generation changes when the store is restored or closed, which aborts the sweep.
     const { generation } = readers;
     const compactRevision = this.#targetRevision;
     await readers.nextTurn();
-    const steps = log.compact(compactRevision, (version) => version.isCompactedAt(compactRevision));
+    const steps = versionLog.compact(compactRevision, (version) => version.isCompactedAt(compactRevision));
     for (;;) {
       await readers.waitForNoReaders(generation);
       if (generation !== readers.generation) return;
@@ -64,7 +64,7 @@ export class Sweeper {
       if (step.done === true) break;
       if (step.value.length > 0) backend.remove(step.value);
       for (const name of new Set(step.value.map((version) => version.name)))
-        index.compact(name, compactRevision);
+        keyIndex.compact(name, compactRevision);
       await readers.nextTurn();
     }
     await this.drainSparseSlabs();
@@ -75,10 +75,10 @@ export class Sweeper {
    * Moves the remaining keys and values out of mostly empty memory slabs, so that those slabs can be freed.
    */
   async drainSparseSlabs(): Promise<void> {
-    const { backend, log, readers } = this.#dependencies;
+    const { backend, versionLog, readers } = this.#dependencies;
     const { generation } = readers;
     if (!backend.hasSparseSlabs) return;
-    for (const segment of log.segments()) {
+    for (const segment of versionLog.segments()) {
       if (generation !== readers.generation) return;
       for (const version of segment) backend.moveBody(version);
       await readers.nextTurn();

@@ -61,7 +61,7 @@ interface Watcher {
 
 interface Group extends WatchFilter {
   readonly groupKey: string;
-  readonly members: Set<Watcher>;
+  readonly watchers: Set<Watcher>;
   /** Versions collected by publish(). */
   pendingVersions: Version[];
 }
@@ -136,7 +136,7 @@ export class WatchHub {
     if (revision <= this.#publishedRevision) return;
     const groups = this.#groups.size === 0 ? [] : this.#collectVersions();
     // Copy each group's watchers, because a sink may register or cancel watches while it is called.
-    const recipients = groups.map((group) => ({ group, members: [...group.members] }));
+    const recipients = groups.map((group) => ({ group, members: [...group.watchers] }));
     this.#publishedRevision = revision;
     for (const { group, members } of recipients) this.#deliverToGroup(group, members);
     if (this.#futureRevisionMin <= revision) this.#wakeFutureWatchers();
@@ -234,7 +234,7 @@ export class WatchHub {
       this.#futureRevisionMin = Math.min(this.#futureRevisionMin, position.main);
     } else {
       watcher.state = 'synced';
-      this.#getOrCreateGroup(watcher).members.add(watcher);
+      this.#getOrCreateGroup(watcher).watchers.add(watcher);
     }
     if (watcher.progressRequested) this.#sendProgress(watcher);
   }
@@ -355,7 +355,7 @@ export class WatchHub {
   #getOrCreateGroup({ groupKey, filter }: Watcher): Group {
     const existingGroup = this.#groups.get(groupKey);
     if (existingGroup !== undefined) return existingGroup;
-    const group: Group = { ...filter, groupKey, members: new Set(), pendingVersions: [] };
+    const group: Group = { ...filter, groupKey, watchers: new Set(), pendingVersions: [] };
     this.#groups.set(groupKey, group);
     if (group.isSingleKey)
       this.#groupsByKey.set(group.low, [...(this.#groupsByKey.get(group.low) ?? []), group]);
@@ -368,7 +368,7 @@ export class WatchHub {
     this.#readingWatchers.delete(watcher);
     this.#futureWatchers.delete(watcher);
     const group = this.#groups.get(watcher.groupKey);
-    if (group === undefined || !group.members.delete(watcher) || group.members.size > 0) return;
+    if (group === undefined || !group.watchers.delete(watcher) || group.watchers.size > 0) return;
     this.#groups.delete(group.groupKey);
     this.#groupsByRange.delete(group);
     const otherGroups = (this.#groupsByKey.get(group.low) ?? []).filter((other) => other !== group);

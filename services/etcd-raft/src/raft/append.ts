@@ -20,7 +20,7 @@ export function appendToFollower(
   if (prevIndex < log.commit) return { ok: true, matchIndex: log.commit, firstNewIndex: log.lastIndex + 1 };
   if (log.termAt(prevIndex) !== prevTerm) {
     // The hint gives the leader the last index at which the two logs can still agree.
-    const hintIndex = log.lastIndexNotAfter(Math.min(prevIndex, log.lastIndex), prevTerm);
+    const hintIndex = log.lastIndexWithTermAtMost(Math.min(prevIndex, log.lastIndex), prevTerm);
     return { ok: false, rejectedIndex: prevIndex, hintIndex, hintTerm: log.termAt(hintIndex) ?? 0 };
   }
   const firstNewIndex = log.merge(entries);

@@ -298,7 +298,7 @@ export class Leader {
       this.#sendCommit(message.from, progress);
       this.#maybeSendTimeoutNow(message.from, progress);
     } else {
-      const retryAfterIndex = log.lastIndexNotAfter(message.hintIndex, message.hintTerm);
+      const retryAfterIndex = log.lastIndexWithTermAtMost(message.hintIndex, message.hintTerm);
       progress.recordRejection(message.rejectedIndex, retryAfterIndex);
     }
     this.#sendAppends(message.from, progress);
@@ -398,11 +398,11 @@ export class Leader {
     if (this.#reads.size === 0 || log.termAt(log.commit) !== term) return;
     const confirmed = this.#confirmedRound();
     if (this.#leaseHolds(confirmed)) {
-      this.#reads.number(log.commit);
+      this.#reads.assignNextRound(log.commit);
       this.#respondToReads(Number.MAX_SAFE_INTEGER);
       return;
     }
-    if (this.#reads.number(log.commit)) this.#broadcastHeartbeat();
+    if (this.#reads.assignNextRound(log.commit)) this.#broadcastHeartbeat();
     this.#respondToReads(this.#confirmedRound());
   }
 

@@ -172,7 +172,7 @@ export class RaftLog {
   /**
    * Returns the last index, at most `index`, whose term is at most `term`. Two logs cannot agree beyond it.
    */
-  lastIndexNotAfter(index: number, term: number): number {
+  lastIndexWithTermAtMost(index: number, term: number): number {
     let candidateIndex = Math.min(index, this.lastIndex);
     while (candidateIndex > this.#snapshot.index && (this.termAt(candidateIndex) ?? 0) > term)
       candidateIndex -= 1;

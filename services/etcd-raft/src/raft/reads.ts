@@ -76,7 +76,7 @@ export class ReadBarriers {
    * Assigns the next round and the commit index to reads that have none yet. Returns true if there were any;
    * then the next round must be sent.
    */
-  number(commitIndex: number): boolean {
+  assignNextRound(commitIndex: number): boolean {
     let hasAssigned = false;
     for (const read of this.#reads) {
       if (read.round !== unassignedRound) continue;

@@ -327,7 +327,7 @@ async function resolveIdentity(
       `${name} is not in its initial cluster (${Object.keys(initialCluster).join(', ')}): add it to --initial-cluster`,
     );
   const storedRecord = await readMemberRecord(world, dataDirectory);
-  const isRestoredHere =
+  const isRestoredAtThisAddress =
     storedRecord?.restored === true &&
     storedRecord.initialMembers.some(
       ({ id, peerUrls }) => id === storedRecord.id && peerUrls.includes(urlOf(localAddress)),
@@ -335,7 +335,7 @@ async function resolveIdentity(
   // For a new cluster, the flags determine the ids. A member that joined or was restored uses its stored
   // record; a joining member without a record queries the cluster.
   const expectedRecord =
-    config.initialClusterState !== 'existing' && !isRestoredHere
+    config.initialClusterState !== 'existing' && !isRestoredAtThisAddress
       ? createMemberRecord(config)
       : storedRecord === undefined
         ? await joinCluster(context, config, localAddress)

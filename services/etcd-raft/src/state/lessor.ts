@@ -97,7 +97,7 @@ export class Lessor {
   /** Removes the lease. Returns its keys in order; the caller deletes them. */
   revoke(id: LeaseId): readonly Key[] | StoreError {
     if (!this.#leases.has(id)) return storeError('leaseNotFound');
-    const keys = this.keys(id);
+    const keys = this.keysOf(id);
     this.#leases.delete(id);
     this.#keysByLease.delete(id);
     this.#deadlines.remove(id);
@@ -124,13 +124,13 @@ export class Lessor {
   attach(key: Key, id: LeaseId): void {
     const keys = this.#keysByLease.get(id) ?? new Set<string>();
     if (keys.size === 0) this.#keysByLease.set(id, keys);
-    keys.add(nameOf(key));
+    keys.add(keyToString(key));
   }
 
   detach(key: Key, id: LeaseId): void {
     const keys = this.#keysByLease.get(id);
     if (keys === undefined) return;
-    keys.delete(nameOf(key));
+    keys.delete(keyToString(key));
     if (keys.size === 0) this.#keysByLease.delete(id);
   }
 
@@ -141,7 +141,7 @@ export class Lessor {
   }
 
   /** The keys of a lease. They are sorted, so that every member processes them in the same order. */
-  keys(id: LeaseId): readonly Key[] {
+  keysOf(id: LeaseId): readonly Key[] {
     return [...(this.#keysByLease.get(id) ?? [])].sort().map((name) => Buffer.from(name, 'latin1'));
   }
 
@@ -248,6 +248,6 @@ function metaKey(id: LeaseId): string {
   return `${metaPrefix}${id.toString(16).padStart(16, '0')}`;
 }
 
-function nameOf(key: Key): string {
+function keyToString(key: Key): string {
   return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1');
 }

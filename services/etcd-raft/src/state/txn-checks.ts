@@ -72,7 +72,7 @@ export function checkLeaseKeys(
   { auth, lessor }: { readonly auth: AuthStore; readonly lessor: Lessor },
 ): StoreError | undefined {
   if (!auth.enabled || principal.internal) return undefined;
-  for (const key of lessor.keys(lease)) {
+  for (const key of lessor.keysOf(lease)) {
     const error = auth.checkRange(principal, { key }, access);
     if (error !== undefined) return error;
   }

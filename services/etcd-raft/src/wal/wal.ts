@@ -182,8 +182,8 @@ export class Wal {
     await this.#file.close();
   }
 
-  async #write(record: WalRecord, isSegmentHead = false): Promise<void> {
-    const parts = encodeRecord(record, isSegmentHead);
+  async #write(record: WalRecord, isFirstRecord = false): Promise<void> {
+    const parts = encodeRecord(record, isFirstRecord);
     const { header, size } = encodeHeader(this.#position, parts);
     const end = this.#position + headerBytes + size;
     const mustGrow = end > this.#fileSize;
@@ -252,15 +252,15 @@ async function truncate(disk: Disk, path: string, size: number): Promise<void> {
  * Format: [u8 flags][version, in a segment's first record][hard state][snapshot][number of entries], then the
  * entries as encoded by entries.ts.
  */
-function encodeRecord(record: WalRecord, isSegmentHead: boolean): Uint8Array[] {
+function encodeRecord(record: WalRecord, isFirstRecord: boolean): Uint8Array[] {
   const writer = new ByteWriter(128);
   const { hardState, snapshot, entries } = record;
   writer.u8(
     (hardState === undefined ? 0 : recordFlags.hardState) |
       (snapshot === undefined ? 0 : recordFlags.snapshot) |
-      (isSegmentHead ? recordFlags.segmentHead : 0),
+      (isFirstRecord ? recordFlags.segmentHead : 0),
   );
-  if (isSegmentHead) writer.uint(formatVersion);
+  if (isFirstRecord) writer.uint(formatVersion);
   if (hardState !== undefined)
     writer
       .uint(hardState.term)
@@ -273,10 +273,10 @@ function encodeRecord(record: WalRecord, isSegmentHead: boolean): Uint8Array[] {
 }
 
 /** Throws BytesError or NewerFormatError. */
-function decodeRecord(path: string, bytes: Uint8Array, isSegmentHead: boolean): WalRecord {
+function decodeRecord(path: string, bytes: Uint8Array, isFirstRecord: boolean): WalRecord {
   const reader = new ByteReader(bytes);
   const flags = reader.u8();
-  if (isSegmentHead && (flags & recordFlags.segmentHead) === 0)
+  if (isFirstRecord && (flags & recordFlags.segmentHead) === 0)
     throw new BytesError('it is of format 1, which is no longer read');
   if ((flags & recordFlags.segmentHead) !== 0) {
     const foundFormat = reader.uint();

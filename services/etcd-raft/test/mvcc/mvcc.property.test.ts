@@ -86,8 +86,8 @@ function assertSameHistory({ store, leases }: TestStore, model: Model): void {
   );
 }
 
-async function checkAgainstModel(kind: BackendKind, steps: readonly Step[]): Promise<void> {
-  let fixture = kind.open();
+async function checkAgainstModel(backendKind: BackendKind, steps: readonly Step[]): Promise<void> {
+  let fixture = backendKind.open();
   try {
     const model = new Model();
     for (const [index, action] of steps.entries()) await applyStep(fixture, model, action, index + 1);
@@ -98,7 +98,7 @@ async function checkAgainstModel(kind: BackendKind, steps: readonly Step[]): Pro
     await fixture.store.waitForCompaction();
     assertSame(fixture.store.hashSync(), hash, 'hash after the physical compaction');
     assertSameHistory(fixture, model);
-    if (!kind.isDurable) return;
+    if (!backendKind.isDurable) return;
     fixture = await fixture.reopen();
     assertSame(fixture.store.appliedIndex, steps.length + 1, 'appliedIndex');
     assertSame(fixture.store.durableIndex, steps.length + 1, 'durableIndex');
@@ -111,10 +111,10 @@ async function checkAgainstModel(kind: BackendKind, steps: readonly Step[]): Pro
   }
 }
 
-for (const kind of backendKinds)
-  t.test(`${kind.name}: responses, history and events match a naive model`, async (t) => {
+for (const backendKind of backendKinds)
+  t.test(`${backendKind.name}: responses, history and events match a naive model`, async (t) => {
     const property = fc.asyncProperty(fc.array(stepArbitrary, { minLength: 10, maxLength: 60 }), (steps) =>
-      checkAgainstModel(kind, steps),
+      checkAgainstModel(backendKind, steps),
     );
-    await t.resolves(fc.assert(property, { numRuns: kind.isDurable ? 40 : 300 }));
+    await t.resolves(fc.assert(property, { numRuns: backendKind.isDurable ? 40 : 300 }));
   });

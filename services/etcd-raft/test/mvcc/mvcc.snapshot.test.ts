@@ -122,10 +122,10 @@ for (const kind of backendKinds)
         copy.writeUInt8(copy.readUInt8(index) ^ 0x10, index);
         return copy;
       };
-      const offsets = [0, 12, 20, 40, 60, 200, snapshotBytes.byteLength - 3];
+      const corruptedOffsets = [0, 12, 20, 40, 60, 200, snapshotBytes.byteLength - 3];
       const truncatedLengths = [5, 13, 50, 300, snapshotBytes.byteLength - 1];
       const invalidSnapshots = [
-        ...offsets.map(withFlippedBit),
+        ...corruptedOffsets.map(withFlippedBit),
         ...truncatedLengths.map((index) => snapshotBytes.subarray(0, index)),
         Buffer.concat([snapshotBytes, snapshotBytes]),
       ];
@@ -134,11 +134,11 @@ for (const kind of backendKinds)
         fixture.store.txn(txnRequest(put('old', '')), undefined);
         fixture.store.commit(5);
         // Byte 12 is the format version, so flipping a bit there makes the snapshot look newer.
-        const name =
+        const errorName =
           invalidSnapshot[12] === snapshotBytes[12] || invalidSnapshot.byteLength < 13
             ? 'SnapshotError'
             : 'NewerFormatError';
-        await t.rejects(fixture.store.restore([invalidSnapshot]), { name });
+        await t.rejects(fixture.store.restore([invalidSnapshot]), { name: errorName });
         t.match(
           fixture.store.range(allKeys),
           { code: 'unavailable' },

@@ -134,7 +134,7 @@ t.test('the same entries give the same state, whatever the batch sizes and snaps
     applyAll(restoredState, commands.slice(150), 152, 3);
     t.equal(restoredState.fingerprint(), referenceState.fingerprint());
     for (const id of referenceState.lessor.ids())
-      t.strictSame(restoredState.lessor.keys(id), referenceState.lessor.keys(id));
+      t.strictSame(restoredState.lessor.keysOf(id), referenceState.lessor.keysOf(id));
   }
 });
 
@@ -157,7 +157,7 @@ t.test('a reopened LMDB state reports its applied index and the configuration at
   t.equal(reopenedState.appliedIndex, 202);
   t.equal(reopenedState.fingerprint(), fingerprint);
   t.strictSame(reopenedState.lessor.ids(), state.lessor.ids());
-  for (const id of state.lessor.ids()) t.strictSame(reopenedState.lessor.keys(id), state.lessor.keys(id));
+  for (const id of state.lessor.ids()) t.strictSame(reopenedState.lessor.keysOf(id), state.lessor.keysOf(id));
   t.equal(reopenedState.members.list.length, 2);
   t.ok(reopenedState.members.wasRemoved(memberIds[2] ?? ''));
   await reopenedState.store.close('over');

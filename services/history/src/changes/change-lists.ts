@@ -19,11 +19,11 @@ const excludedResourcesMax = 100;
  * Returns the latest matching writes. `more` counts the omitted writes, and `gaps` lists where records of
  * writes were lost.
  */
-export async function listChanges(log: ChangeLog, gaps: Gaps, query: Query): Promise<ChangeList> {
+export async function listChanges(changeLog: ChangeLog, gaps: Gaps, query: Query): Promise<ChangeList> {
   const { fields } = query;
-  const { position, oldestMs } = log.log;
+  const { position, oldestMs } = changeLog.log;
   const search = { after: readPosition(fields), afterRevision: readNumber(fields, 'afterRevision') };
-  const { changes, more } = await findLatestChanges(log, query, search);
+  const { changes, more } = await findLatestChanges(changeLog, query, search);
   return {
     changes,
     more,
@@ -33,9 +33,9 @@ export async function listChanges(log: ChangeLog, gaps: Gaps, query: Query): Pro
   };
 }
 
-export async function listRollouts(log: ChangeLog, query: Query): Promise<RolloutList> {
+export async function listRollouts(changeLog: ChangeLog, query: Query): Promise<RolloutList> {
   const search = { tags: [tags.rollout] };
-  const { changes } = await findLatestChanges(log, query, search, ({ isRollout }) => isRollout === true);
+  const { changes } = await findLatestChanges(changeLog, query, search, ({ isRollout }) => isRollout === true);
   return {
     rollouts: changes.map(({ timeMs, kind, namespace, name, revision }) => ({
       timeMs,
@@ -48,14 +48,14 @@ export async function listRollouts(log: ChangeLog, query: Query): Promise<Rollou
 }
 
 /** Lists the objects that were created, updated or deleted between the etcd revisions `from` and `to`. */
-export async function listDifferences(log: ChangeLog, query: Query): Promise<DifferenceList> {
+export async function listDifferences(changeLog: ChangeLog, query: Query): Promise<DifferenceList> {
   const [fromRevision, toRevision] = [readRevision(query.fields, 'from'), readRevision(query.fields, 'to')];
   const search = {
     afterRevision: Math.min(fromRevision, toRevision),
     untilRevision: Math.max(fromRevision, toRevision),
   };
   const firstAndLastByKey = new Map<string, { first: Change; last: Change }>();
-  for await (const change of matchingChanges(log, query, search)) {
+  for await (const change of matchingChanges(changeLog, query, search)) {
     const key = `${change.group}/${change.resource}/${change.namespace}/${change.name}`;
     const { first, last } = firstAndLastByKey.get(key) ?? { first: change, last: change };
     firstAndLastByKey.set(key, {
@@ -90,14 +90,14 @@ export async function listDifferences(log: ChangeLog, query: Query): Promise<Dif
 }
 
 async function findLatestChanges(
-  log: ChangeLog,
+  changeLog: ChangeLog,
   query: Query,
   search: Partial<ChangeSearch>,
   matchesFilter?: (change: Change) => boolean,
 ): Promise<Pick<ChangeList, 'changes' | 'more'>> {
   const newestChanges = new LatestItems<Change>(readLimit(query.fields, changesMax));
   for await (const change of matchingChanges(
-    log,
+    changeLog,
     query,
     { ...search, cutoffMs: () => newestChanges.cutoffMs },
     matchesFilter,
@@ -111,7 +111,7 @@ async function findLatestChanges(
  * see.
  */
 async function* matchingChanges(
-  log: ChangeLog,
+  changeLog: ChangeLog,
   { fields, reader, signal }: Query,
   search: Partial<ChangeSearch>,
   matchesFilter: (change: Change) => boolean = () => true,
@@ -129,7 +129,7 @@ async function* matchingChanges(
   ].flat();
   // `byPeople` leaves out the writes of components and service accounts.
   const filter = { requiredTags, byPeople: fields.byPeople === true, ...readPeriod(fields) };
-  for await (const { change } of log.search({ signal, ...filter, ...search })) {
+  for await (const { change } of changeLog.search({ signal, ...filter, ...search })) {
     // Heartbeat records stand for periodic status writes, which are not listed.
     if (change.heartbeats !== undefined || !matchesFilter(change)) continue;
     if (filterFields.some((field) => (objectFilter[field] ?? change[field]) !== change[field])) continue;

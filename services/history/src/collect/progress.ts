@@ -7,7 +7,7 @@ export class CollectionProgress {
   readonly #listeners: ((lane: Lane, fromMs: number) => void)[] = [];
 
   /** The time of the oldest record that is known to be waiting. Infinite if there is none. */
-  oldestWaitingMs(): number {
+  oldestPendingAtMs(): number {
     return Math.min(...this.#waitingSinceMs.values());
   }
 

@@ -3,7 +3,7 @@ import { findSuspectedChanges, type Suspect } from './blame.js';
 import { configEditSuspects } from './config-edit-suspects.js';
 import type { Evidence, ObjectChange } from './contract.js';
 import { refOf } from './findings.js';
-import { nameOf } from './formatting.js';
+import { formatRef } from './formatting.js';
 import { findSpecOwner } from './workload-state.js';
 
 const objectsMax = 20;
@@ -26,7 +26,7 @@ export async function findConfigChanges(evidence: Evidence, pods: readonly Pod[]
       templateSuspect,
       ...containers.flatMap((container) => configEditSuspects(pod, container)),
     ])
-      suspectsByName.set(nameOf(suspect), suspect);
+      suspectsByName.set(formatRef(suspect), suspect);
   }
   const suspects = [...suspectsByName.values()]
     .slice(0, objectsMax)

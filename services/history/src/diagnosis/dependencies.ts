@@ -5,7 +5,7 @@ import { findSuspectedChanges } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { countReadyEndpoints } from './endpoints.js';
 import { conditionOf, createFinding, refOf, timeOf } from './findings.js';
-import { kubectlArgsOf, nameOf } from './formatting.js';
+import { kubectlArgsOf, formatRef } from './formatting.js';
 import { getSocketSample, timingToleranceMs } from './observed-traffic.js';
 import { diagnosePolicyDenial } from './policies.js';
 import { isKind, selects } from './workload-state.js';
@@ -87,7 +87,7 @@ async function diagnoseDeletedService(
     untilMs: failingSinceMs + timingToleranceMs,
   });
   return (
-    deletion && createFinding('broken', refOf(pod), `uses ${nameOf(deletion)}, which was deleted`, [deletion])
+    deletion && createFinding('broken', refOf(pod), `uses ${formatRef(deletion)}, which was deleted`, [deletion])
   );
 }
 

@@ -5,7 +5,7 @@ import type { FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 const verbs = { created: 'create', updated: 'change', deleted: 'delete' } as const;
 
 /** Formats a reference like `Service default/web`. */
-export function nameOf({ kind, namespace, name }: Ref): string {
+export function formatRef({ kind, namespace, name }: Ref): string {
   return `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 }
 
@@ -25,7 +25,7 @@ export function pluralize(count: number, noun: string): string {
  */
 export function formatAction(change: ObjectChange, tense: 'present' | 'past' = 'present'): string {
   const verb = `${verbs[change.type]}${tense === 'past' ? 'd' : 's'}`;
-  return `${verb} ${nameOf(change)}${change.manager === '' ? '' : ` with ${change.manager}`}`;
+  return `${verb} ${formatRef(change)}${change.manager === '' ? '' : ` with ${change.manager}`}`;
 }
 
 /** Returns one line per changed field, such as `spec.replicas: 3 -> 0`. */
@@ -53,11 +53,11 @@ function formatUndoAdvice(change: ObjectChange): string {
   const [{ field, old } = { field: '', old: undefined }] = fields;
   const kubectlArgs = kubectlArgsOf(change);
   if (type === 'deleted' || field.endsWith('deletionTimestamp'))
-    return `Create ${nameOf(change)} again; 'kubelab trace ${kubectlArgs}' shows its history.`;
+    return `Create ${formatRef(change)} again; 'kubelab trace ${kubectlArgs}' shows its history.`;
   const isImmutable =
     /^(Pod|Job|PersistentVolumeClaim)$/.test(kind) || field.startsWith('spec.volumeClaimTemplates');
   if (isImmutable && type === 'created')
-    return `Correct the manifest of ${nameOf(change)}, and create it again.`;
+    return `Correct the manifest of ${formatRef(change)}, and create it again.`;
   if (type === 'created') return `To fix it, run 'kubectl edit ${kubectlArgs}'.`;
   if (field === 'spec.unschedulable') return `To undo the change, run 'kubectl uncordon ${change.name}'.`;
   if (field === 'spec.replicas' && fields.length === 1)

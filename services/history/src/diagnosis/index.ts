@@ -30,7 +30,7 @@ export {
   formatAction,
   formatFieldChanges,
   kubectlArgsOf,
-  nameOf,
+  formatRef,
   pluralize,
   suggestRemedy,
 } from './formatting.js';

@@ -133,8 +133,8 @@ export async function diagnoseTargetPort(
     const isStale = evidence.nowMs - failures.toMs > trafficAgeMaxMs;
     const isBrief = !keepsFailing(traffic);
     const hasRecovered = succeededMs > failures.toMs && (isStale || isBrief);
-    const isOutdated = isStale && (isBrief || state === 'listening');
-    if (!hasRecovered && !isOutdated) return diagnoseFailures(portCase, isUndeclared);
+    const canIgnoreOldFailures = isStale && (isBrief || state === 'listening');
+    if (!hasRecovered && !canIgnoreOldFailures) return diagnoseFailures(portCase, isUndeclared);
   }
   // Clients of a headless Service connect to the pods directly, so its target ports do not matter.
   if (!isUndeclared || service.spec?.clusterIP === 'None') return undefined;

@@ -3,7 +3,7 @@ import { findSuspectedChanges, markCircumstantial, mentionsChange } from './blam
 import type { Evidence, FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 import { diagnoseDependencies } from './dependencies.js';
 import { appendProbableCause, createFinding, refOf, timeOf } from './findings.js';
-import { kubectlArgsOf, nameOf } from './formatting.js';
+import { kubectlArgsOf, formatRef } from './formatting.js';
 import { findSpecOwner } from './workload-state.js';
 
 /** The input for diagnosing one container. */
@@ -84,11 +84,11 @@ async function diagnoseStaleConfig(
     if (!hasOldValue(candidatePod, change)) continue;
     const owner = refOf(await findSpecOwner(evidence, candidatePod));
     // If new pods fail and old ones work, the new value is suspect. A restart would spread the outage.
-    if (candidatePod !== pod && (change.kind !== 'Secret' || nameOf(owner) === nameOf(specOwner))) continue;
-    const text = `started before ${nameOf(change)} changed, and still has the old value`;
+    if (candidatePod !== pod && (change.kind !== 'Secret' || formatRef(owner) === formatRef(specOwner))) continue;
+    const text = `started before ${formatRef(change)} changed, and still has the old value`;
     const action = /^(Deployment|StatefulSet|DaemonSet)$/.test(owner.kind)
       ? `run 'kubectl rollout restart ${kubectlArgsOf(owner)}'`
-      : `recreate ${nameOf(refOf(candidatePod))}`;
+      : `recreate ${formatRef(refOf(candidatePod))}`;
     return {
       ...createFinding('broken', refOf(candidatePod), text, [{ ...change, isCircumstantial: undefined }]),
       fix: `If the new value is correct, ${action} to load it.`,

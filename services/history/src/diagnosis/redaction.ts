@@ -16,7 +16,7 @@ export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | 
   const secretCache = new Map<string, Promise<KnownSecret | undefined>>();
   const listCache = new Map<string, Promise<readonly unknown[]>>();
 
-  const loadOutputSource = async (pod: Pod | undefined): Promise<OutputSource> => {
+  const loadRedactionContext = async (pod: Pod | undefined): Promise<OutputSource> => {
     if (pod === undefined || secretClient === undefined) return { pod };
     const { namespace = '', creationTimestamp } = pod.metadata;
     const secretValues: string[] = [];
@@ -36,7 +36,7 @@ export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | 
     const pods = await rawEvidence.list('Pod', namespace);
     const hasMessage = ({ status = {} }: Pod) => JSON.stringify(status).includes('"message"');
     return Promise.all(
-      pods.map(async (pod) => (hasMessage(pod) ? redactMessages(pod, await loadOutputSource(pod)) : pod)),
+      pods.map(async (pod) => (hasMessage(pod) ? redactMessages(pod, await loadRedactionContext(pod)) : pod)),
     );
   };
   const redactEvents = async (namespace: string | undefined): Promise<Event[]> => {
@@ -44,7 +44,7 @@ export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | 
     const pods = new Map((await rawEvidence.list('Pod', namespace)).map((pod) => [pod.metadata.uid, pod]));
     return Promise.all(
       events.map(async (event) =>
-        redactMessages(event, await loadOutputSource(pods.get(event.involvedObject.uid))),
+        redactMessages(event, await loadRedactionContext(pods.get(event.involvedObject.uid))),
       ),
     );
   };
@@ -58,7 +58,7 @@ export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | 
         listCache.set(key, kind === 'Pod' ? redactPods(namespace) : redactEvents(namespace));
       return listCache.get(key) as Promise<readonly ObjectsByKind[Kind][]>;
     },
-    redactOutput: async (pod, text) => redactOutput(text, await loadOutputSource(pod)),
+    redactOutput: async (pod, text) => redactOutput(text, await loadRedactionContext(pod)),
   };
 }
 

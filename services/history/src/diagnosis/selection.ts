@@ -6,7 +6,7 @@ import { createFinding, markExpected, mostSevere, refOf } from './findings.js';
 import { diagnoseLostPod } from './lost-pods.js';
 import { diagnoseUnreadyPods } from './pod.js';
 import { diagnoseWorkload } from './workload.js';
-import { controllerOf, isWorkload, labelsOf, selects, workloadKinds } from './workload-state.js';
+import { controllerOf, isWorkload, podLabelsOf, selects, workloadKinds } from './workload-state.js';
 
 /**
  * Explains why a Service has no ready pod. The first finding is the direct cause. Any others are separate
@@ -90,18 +90,18 @@ async function diagnoseUnmatchedSelector(
     previousTarget ??
     candidates.find(({ metadata }) => metadata.name === ref.name) ??
     candidates.find((candidate) =>
-      selectorEntries.some(([key, value]) => labelsOf(candidate)[key] === value),
+      selectorEntries.some(([key, value]) => podLabelsOf(candidate)[key] === value),
     );
   const unexposedObjects = candidates.filter(
     (candidate) =>
       !controllerOf(candidate) &&
-      selectorEntries.every(([key]) => key in labelsOf(candidate)) &&
+      selectorEntries.every(([key]) => key in podLabelsOf(candidate)) &&
       !services.some((otherService) => selects(otherService, candidate)),
   );
   const likelyTarget = similarObject ?? (unexposedObjects.length === 1 ? unexposedObjects[0] : undefined);
   const hint =
     likelyTarget &&
-    `; ${likelyTarget.kind} ${likelyTarget.metadata.name} has ${labelSelectorText({ matchLabels: labelsOf(likelyTarget) })}`;
+    `; ${likelyTarget.kind} ${likelyTarget.metadata.name} has ${labelSelectorText({ matchLabels: podLabelsOf(likelyTarget) })}`;
   // The selector is blamed only if there are pods that it was probably meant to match.
   const change = removal ?? (likelyTarget && selectorChange);
   const workloadFindings =

@@ -112,10 +112,10 @@ function templateOf(object: KubeObject | undefined): PodTemplateSpec | undefined
   return object && isWorkload(object) ? object.spec?.template : undefined;
 }
 
-export const labelsOf = (object: KubeObject | undefined) => templateOf(object)?.metadata?.labels ?? {};
+export const podLabelsOf = (object: KubeObject | undefined) => templateOf(object)?.metadata?.labels ?? {};
 
 /** Whether a Service selects a pod, or the pods of a workload. */
 export function selects(service: KubeObject | undefined, object: KubeObject | undefined): boolean {
   const matchLabels = (isKind('Service', service) && service.spec?.selector) || {};
-  return Object.keys(matchLabels).length > 0 && matchesSelector({ matchLabels }, labelsOf(object));
+  return Object.keys(matchLabels).length > 0 && matchesSelector({ matchLabels }, podLabelsOf(object));
 }

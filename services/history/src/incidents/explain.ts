@@ -51,10 +51,10 @@ export function analyze(
   addOlderMeasurements: (rawMeasurements: Measurements) => Measurements,
 ): Analysis {
   const model = buildModel(evidence);
-  const measured = addOlderMeasurements(measureAvailability(model));
+  const unsortedMeasurements = addOlderMeasurements(measureAvailability(model));
   const measurements = {
-    ...measured,
-    blindSpots: measured.blindSpots.toSorted(
+    ...unsortedMeasurements,
+    blindSpots: unsortedMeasurements.blindSpots.toSorted(
       (a, b) => a.fromMs - b.fromMs || a.observer.localeCompare(b.observer),
     ),
   };

@@ -48,7 +48,7 @@ export class FreshnessMeter {
     const diskFullSinceMs = folder.notStoringSinceMs();
     const asOfMs = Math.min(
       updatedUntilMs,
-      progress.oldestWaitingMs(),
+      progress.oldestPendingAtMs(),
       diskFullSinceMs ?? nowMs,
       isResuming ? this.#resumedFromMs : nowMs,
     );
@@ -56,9 +56,9 @@ export class FreshnessMeter {
     if (diskFullSinceMs !== undefined) incomplete.push({ reason: 'disk-full', timeMs: diskFullSinceMs });
     const { createdMs = 0, limits } = folder;
     // In a new cluster, other components may start a little earlier than the history service.
-    const isClusterOlder =
+    const isClusterOlderThanHistory =
       this.#oldestSourceStartMs < createdMs - longestTimeoutMs && nowMs - createdMs < limits.ageMaxMs;
-    if (isClusterOlder || this.#archive.entries().some(({ summary }) => summary.isPartial)) {
+    if (isClusterOlderThanHistory || this.#archive.entries().some(({ summary }) => summary.isPartial)) {
       incomplete.push({ reason: 'data-lost', timeMs: createdMs });
     }
     return { asOfMs, ageMs: Math.max(0, nowMs - asOfMs), incomplete };

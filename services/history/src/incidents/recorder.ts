@@ -16,7 +16,7 @@ import type { EvidenceSource } from './updates/tracker.js';
 import { watchSources } from './watcher.js';
 
 const periodDefaultMs = 900_000;
-const overlappingMax = 4;
+const overlappingIncidentsMax = 4;
 /**
  * The fraction of the history's disk budget for trace steps, which are the events that components report,
  * such as exits and elections.
@@ -178,7 +178,7 @@ function findOverlapping(
   return allIncidents
     .filter((other) => other.id !== incident.id && overlap(spanOf(other), spanOf(incident)))
     .sort((a, b) => distance(a) - distance(b))
-    .slice(0, overlappingMax)
+    .slice(0, overlappingIncidentsMax)
     .map((other) => ({
       id: other.id,
       title: other.title,

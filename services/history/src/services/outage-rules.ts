@@ -2,7 +2,7 @@
 // should become an incident.
 
 import type { Finding, Ref, Traffic } from '../diagnosis/contract.js';
-import { nameOf } from '../diagnosis/formatting.js';
+import { formatRef } from '../diagnosis/formatting.js';
 import { keepsFailing, timingToleranceMs, trafficAgeMaxMs } from '../diagnosis/observed-traffic.js';
 import type { Outage } from './outage-steps.js';
 
@@ -44,7 +44,7 @@ export function detectOutage(finding: Finding, context: OutageContext): Outage |
     { Service: serviceSymptom, Ingress: ingressSymptom, Pod: podSymptom }[target.kind] ?? workloadSymptom;
   const [text, sinceMs] = findSymptom(finding, context) ?? [];
   if (sinceMs === undefined) return undefined;
-  const title = `${nameOf(target)} ${text}`;
+  const title = `${formatRef(target)} ${text}`;
   const outage = { target, title, sinceMs, finding: dropOldInferredCauses(finding, context) };
   return mayBeRestarting(outage, context) ? undefined : outage;
 }

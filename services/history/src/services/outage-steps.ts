@@ -7,7 +7,7 @@ import {
   formatAction,
   formatFieldChanges,
   kubectlArgsOf,
-  nameOf,
+  formatRef,
   suggestRemedy,
 } from '../diagnosis/formatting.js';
 
@@ -15,7 +15,7 @@ export function subjectOf({ kind, namespace, name }: Ref): Subject {
   return `${kind.toLowerCase()}/${namespace}/${name}`;
 }
 
-const describeLink = (link: CauseLink) => `${nameOf(link)} ${link.text}`;
+const describeLink = (link: CauseLink) => `${formatRef(link)} ${link.text}`;
 const toCause = ({ kind, subject }: Step, isInferred = false): StepCause => ({
   kind,
   subject,
@@ -91,7 +91,7 @@ export function createOutageSteps({ target, title, sinceMs, finding }: Outage, i
 /** Records why an outage stays open although nothing is failing at the moment. */
 export function createUnconfirmedStep(target: Ref, timeMs: number): Step {
   const subject = subjectOf(target);
-  const text = `cannot confirm that ${nameOf(target)} has recovered: no connection was observed after the last failure`;
+  const text = `cannot confirm that ${formatRef(target)} has recovered: no connection was observed after the last failure`;
   return { kind: 'app.affected', subject, text, timeMs, causes: [{ kind: 'app.failing', subject }] };
 }
 

@@ -58,7 +58,7 @@ export async function recordServices(
   const traffic = new RecentTraffic();
   const endpoints = new EndpointSeries((record) => {
     storeRecord(record);
-    handleEndpointChange(measurements, record);
+    handleEndpointChange(handlerState, record);
   });
   const failedConnections = new FailedConnections(context);
   const reachability = trackReachability(context);
@@ -73,7 +73,7 @@ export async function recordServices(
   };
   const collectEvidence = () => gatherEvidence(client, recordedEvidence, tracer.nowMs());
   const watch = new OutageWatch({ ...context, endpoints, traffic, collectEvidence, store: storeRecord });
-  const measurements: HandlerState = { endpoints, traffic, watch };
+  const handlerState: HandlerState = { endpoints, traffic, watch };
   for await (const { body } of endpointsLog.blocks())
     for (const record of parseLines<EndpointRecord | BackendRecord | OutageRecord>(body))
       if ('target' in record) watch.load(record);
@@ -85,16 +85,16 @@ export async function recordServices(
       // Records without a `method` are connection counts from proxies. The others come from sockets or
       // clients.
       if (record.method === undefined && record.service !== apiEndpoint)
-        handleConnections(measurements, record);
+        handleConnections(handlerState, record);
       if (record.service === systemServices.dns && record.denied)
-        void failedConnections.list().then((list) => handleDeniedDnsQueries(measurements, list, record.toMs));
+        void failedConnections.list().then((list) => handleDeniedDnsQueries(handlerState, list, record.toMs));
     },
   );
   const feed = new ObjectFeed(context, client, watchedKinds, (update) => {
     context.sockets.directory.update(update);
     const { object, timeMs, isDeleted } = update;
     if (isKind('EndpointSlice', object)) backends.updateSlice(object, timeMs, isDeleted);
-    handleObjectUpdate(measurements, update);
+    handleObjectUpdate(handlerState, update);
   });
   changes.onChange((change) => feed.handleChange(change));
   const feedDone = feed.run();

@@ -40,7 +40,7 @@ export class DataFolder {
   /** The times of the first and last failed write in the latest series of failures. */
   #failurePeriod: { readonly fromMs: number; readonly toMs: number } | undefined;
   readonly #world: World;
-  readonly #log: Logger;
+  readonly #logger: Logger;
   readonly #parts = new Map<string, Part>();
 
   private constructor(
@@ -50,7 +50,7 @@ export class DataFolder {
   ) {
     this.createdMs = createdMs;
     this.#world = world;
-    this.#log = log;
+    this.#logger = log;
     this.path = path;
     this.limits = limits;
   }
@@ -94,7 +94,7 @@ export class DataFolder {
   async tryWrite(write: () => Promise<void>): Promise<boolean> {
     try {
       await write();
-      if (this.writeError !== undefined) this.#log.info({}, 'the history can be written again');
+      if (this.writeError !== undefined) this.#logger.info({}, 'the history can be written again');
       this.writeError = undefined;
       return true;
     } catch (error) {
@@ -128,7 +128,7 @@ export class DataFolder {
 
   #recordWriteError(error: unknown): void {
     if (!(error instanceof DiskError)) throw error;
-    if (this.writeError === undefined) this.#log.error({ error }, 'the history cannot be written');
+    if (this.writeError === undefined) this.#logger.error({ error }, 'the history cannot be written');
     const nowMs = this.#world.clock.nowMs();
     this.#failurePeriod = { fromMs: this.notStoringSinceMs() ?? nowMs, toMs: nowMs };
     this.writeError ??= error.message;

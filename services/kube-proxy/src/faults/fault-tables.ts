@@ -110,7 +110,7 @@ function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly s
   const podCidr = podCidrs.find((cidr) => cidr.includes(':') === (version === 6));
   if (podCidr === undefined) return [];
   // A fault that blocks connections is a partition.
-  if (fault.segment.blocks !== 'connections') return linkRules(fault, family, podCidr);
+  if (fault.segment.blocks !== 'connections') return lossAndResetRules(fault, family, podCidr);
   const [forward, reverse] = directionMatches(fault, family);
   const blockedMatches = fault.segment.oneWay
     ? [
@@ -140,7 +140,7 @@ function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly s
  * Returns the rules for packet loss and TCP resets. They match only on the sending pod's node, so that the
  * loss rate applies once.
  */
-function linkRules(fault: ActivePodFault, family: Family, podCidr: string): string[] {
+function lossAndResetRules(fault: ActivePodFault, family: Family, podCidr: string): string[] {
   const { lossRate, reset } = fault.segment;
   const lossThreshold = Math.ceil(lossRate * lossScale);
   const samplingMatch = lossThreshold < lossScale ? `numgen random mod ${lossScale} < ${lossThreshold} ` : '';

@@ -39,7 +39,7 @@ export interface PodFaultsOptions {
   /** True if connections to a pod's own address use `openLink` too, as on a simulated node. */
   readonly seesAllConnections?: boolean;
   /** Called when the faults or the pods that they select have changed. */
-  readonly linksChanged?: () => void;
+  readonly onFaultsChanged?: () => void;
 }
 
 /** Controls one injected fault. `hits` (affected connections and packets) and `warnings` are live values. */
@@ -196,7 +196,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       .filter(({ spec }) => spec?.nodeName === this.#options.nodeName)
       .flatMap(addressesOf);
     for (const side of this.#faults.flatMap(({ from, to }) => [from, to])) side.update(pods);
-    this.#options.linksChanged?.();
+    this.#options.onFaultsChanged?.();
     for (const wake of [...this.#linkDependencies.waiters]) wake();
     if (!this.#isKernelSyncQueued)
       this.#kernelSyncQueue = this.#kernelSyncQueue.then(() => this.#syncKernel());

@@ -48,13 +48,13 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   const healthChecks = new HealthChecks(world, wireProbes(context, tls));
   const health = new NodeHealth(healthChecks, config.healthPorts);
   const failureCounter = new ConnectionCounter(world.timers, telemetry.journal);
-  const mirror = new StallPropagator(world.timers, log);
+  const stallPropagator = new StallPropagator(world.timers, log);
   // A hop is the trace record of one proxied connection.
   const proxy = new TcpProxy({
     world,
     telemetry,
     health,
-    mirror,
+    stallPropagator,
     hops: new HopRecorder({ timers: world.timers, telemetry, role: 'load-balancer' }),
     // Keep listening even without backends. Closing the port would not make clients see a refusal, because
     // Docker's proxy accepts connections to a published port anyway.
@@ -85,7 +85,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
     stop: async () => {
       stopController.abort();
       await controllersDone;
-      for (const part of [proxy, mirror, healthChecks, events]) part.stop();
+      for (const part of [proxy, stallPropagator, healthChecks, events]) part.stop();
       failureCounter.flush();
       await server.close();
       await transport.close();

@@ -69,7 +69,7 @@ export class NodeServices {
       zone: node === undefined ? undefined : topologyOf(node).zone,
       nodePortHosts:
         network === 'loopback' ? nodeIps : nodeIps.map((ip) => (isIP(ip) === 6 ? '::' : '0.0.0.0')),
-      insideSources: [
+      localSources: [
         ...hostCidrs(nodeIps),
         ...(node === undefined ? [] : cidrsOf(node)).flatMap((text) => parseCidr(text) ?? []),
       ],

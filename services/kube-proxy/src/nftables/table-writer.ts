@@ -20,7 +20,7 @@ export class TableWriter {
   readonly #watcher: RemovalWatcher | undefined;
   /** The contents of the table in the kernel. Undefined: unknown, so the next change replaces the table. */
   #appliedTable: NftTable | undefined;
-  #isAbsent = false;
+  #isKnownAbsent = false;
   /** Another process has removed the table, perhaps while it was being changed. */
   #wasRemoved = false;
 
@@ -41,17 +41,17 @@ export class TableWriter {
       else await this.#update(desiredTable);
     } catch (error) {
       this.#appliedTable = undefined;
-      this.#isAbsent = false;
+      this.#isKnownAbsent = false;
       throw error;
     }
   }
 
   async #remove(): Promise<void> {
-    if (this.#isAbsent) return;
+    if (this.#isKnownAbsent) return;
     this.#watcher?.watch?.unwatch(this.#tableName);
     await this.#runNft(`add table ${this.#tableName}\ndelete table ${this.#tableName}`);
     this.#appliedTable = undefined;
-    this.#isAbsent = true;
+    this.#isKnownAbsent = true;
   }
 
   async #update(desiredTable: NftTable): Promise<void> {
@@ -59,7 +59,7 @@ export class TableWriter {
     this.#wasRemoved = false;
     const { apply, cleanUp } = diffTables(this.#tableName, this.#appliedTable, desiredTable);
     if (apply !== '') await this.#runNft(apply);
-    this.#isAbsent = false;
+    this.#isKnownAbsent = false;
     if (cleanUp !== '') await this.#runNft(cleanUp);
     this.#appliedTable = desiredTable;
     this.#watcher?.watch?.watch(this.#tableName, () => {

@@ -2,7 +2,7 @@ import { type Cidr, formatIp, isIP, type Pod } from '@kubelab/api';
 import {
   type Direction,
   includesPort,
-  isSelected,
+  peerSelectsPod,
   type Peer,
   type PodFacts,
   type PolicyIndex,
@@ -198,7 +198,7 @@ function peerMatches({ index, family, pod, direction, rule, name, sets }: RuleIn
     const elements = new Map<string, string>();
     for (const peerPod of index.pods) {
       const facts = index.factsOf(peerPod);
-      if (rule.peers.some((peer) => peer.kind === 'pods' && isSelected(peer, namespace, facts)))
+      if (rule.peers.some((peer) => peer.kind === 'pods' && peerSelectsPod(peer, namespace, facts)))
         for (const address of facts[family.addresses]) elements.set(address, '');
     }
     sets.set(setName, { type: family.type, elements });

@@ -29,14 +29,14 @@ export interface DataPlaneOptions {
   /** The hosts at which the healthCheckNodePorts of Services respond, one of each IP family. */
   readonly healthHosts: readonly string[];
   /** The TCP address through which the kube-proxies of one machine notify each other. */
-  readonly meetingAddress: Address | undefined;
+  readonly coordinationAddress: Address | undefined;
   /** Called for a Service whose port this process lacks permission to bind. */
   readonly onDenied: (service: string) => void;
 }
 
 /** The part of `DataPlane` that kube-proxy depends on, so that a simulation can replace the real sockets. */
 export type ServicePlane = Pick<DataPlane, 'reportsSharedProblems' | 'apply' | 'stop'> &
-  Partial<Pick<DataPlane, 'hostsInUse' | 'linksChanged'>>;
+  Partial<Pick<DataPlane, 'hostsInUse' | 'onFaultsChanged'>>;
 
 /** The userspace data plane of a node: its TCP proxy, UDP proxy and health check servers. */
 export class DataPlane {
@@ -51,10 +51,10 @@ export class DataPlane {
   /** True if this process may not bind low ports, which are then also served at a fixed offset. */
   readonly #needsFallbackPorts = lowestAllowedPort() > 0;
 
-  constructor({ healthHosts, meetingAddress, ...options }: DataPlaneOptions) {
+  constructor({ healthHosts, coordinationAddress, ...options }: DataPlaneOptions) {
     const { world, telemetry, spans } = options;
     this.#spans = spans;
-    this.#neighbours = meetingAddress === undefined ? undefined : new LocalNeighbours(world, meetingAddress);
+    this.#neighbours = coordinationAddress === undefined ? undefined : new LocalNeighbours(world, coordinationAddress);
     this.#counter = new ConnectionCounter(world.timers, telemetry.journal);
     this.#stallCounter = new StallCounter(world.timers, telemetry);
     this.#stallPropagator = new StallPropagator(world.timers, telemetry.log);
@@ -62,7 +62,7 @@ export class DataPlane {
     const proxyOptions = { ...options, counter, neighbours: this.#neighbours };
     this.#tcpProxy = new TcpProxy({
       ...proxyOptions,
-      mirror: this.#stallPropagator,
+      stallPropagator: this.#stallPropagator,
       onStalled: this.#stallCounter.add,
     });
     this.#udpProxy = new UdpProxy(proxyOptions);
@@ -102,7 +102,7 @@ export class DataPlane {
   }
 
   /** Applies a change of the faults to open connections immediately, including idle ones. */
-  linksChanged(): void {
+  onFaultsChanged(): void {
     this.#stallPropagator.sync();
   }
 

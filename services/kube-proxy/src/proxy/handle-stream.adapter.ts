@@ -170,7 +170,7 @@ export class HandleStream implements TcpStream {
     const { bytes } = buffer;
     this.#reader.onData(bytesOrError === bytes.length ? bytes : bytes.subarray(0, bytesOrError));
     if (this.#isPaused || this.#isClosed) return undefined;
-    const nextBuffer = buffer.next(bytesOrError);
+    const nextBuffer = buffer.resizeForNextRead(bytesOrError);
     return nextBuffer === bytes ? undefined : nextBuffer;
   }
 }

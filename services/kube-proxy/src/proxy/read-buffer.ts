@@ -20,7 +20,7 @@ export class ReadBuffer {
   }
 
   /** Chooses the buffer for the next read, when `bytesRead` bytes have been read and used. */
-  next(bytesRead: number): Buffer {
+  resizeForNextRead(bytesRead: number): Buffer {
     const { length } = this.bytes;
     if (length === smallBytes && bytesRead === length) this.#replace(takeFromPool(pools.large, largeBytes));
     else if (length === largeBytes && bytesRead < smallBytes)

@@ -25,7 +25,7 @@ export interface TcpConnectionOptions {
   readonly timers: Timers;
   readonly connect: ConnectStream;
   readonly openLink?: OpenLink | undefined;
-  readonly mirror?: Pick<StallPropagator, 'add' | 'delete'> | undefined;
+  readonly stallPropagator?: Pick<StallPropagator, 'add' | 'delete'> | undefined;
   /**
    * Whether to extend the connect timeout, so that the attempt continues until the client or the kernel gives
    * up.
@@ -88,7 +88,7 @@ export class TcpConnection implements MonitoredConnection {
     this.#openedAtMs = openedAtMs;
     this.#client = client;
     this.#options = options;
-    options.mirror?.add(this, client);
+    options.stallPropagator?.add(this, client);
   }
 
   /** Connects to a backend. If it does not accept the connection, tries the next one. */
@@ -183,7 +183,7 @@ export class TcpConnection implements MonitoredConnection {
     this.trace?.end('reset', 'the proxy stopped serving this address');
     this.#timeout?.cancel();
     for (const direction of this.#pipes) direction.close();
-    this.#options.mirror?.delete(this);
+    this.#options.stallPropagator?.delete(this);
     this.#client.close();
     this.#backendStream?.close();
     this.#options.onClosed(this);
@@ -204,7 +204,7 @@ export class TcpConnection implements MonitoredConnection {
     // Under a reset fault, the connection is reset before it has carried a request and a response.
     const willBeReset = this.#link?.shouldReset('toBackend') || this.#link?.shouldReset('toClient');
     this.#options.onOutcome(willBeReset ? 'failed' : successOutcome, this.#openedAtMs);
-    this.#options.mirror?.add(this, backend);
+    this.#options.stallPropagator?.add(this, backend);
     const toClient = new Pipe(this, {
       direction: 'toClient',
       from: backend,

@@ -62,7 +62,7 @@ export interface TcpProxyOptions {
    * Propagates stalls from one side of a connection to the other. Without it, the proxy acknowledges packets
    * even for a peer that is unreachable.
    */
-  readonly mirror?: StallPropagator;
+  readonly stallPropagator?: StallPropagator;
   /** Called repeatedly while an open connection cannot reach a current endpoint of this Service port. */
   readonly onStalled?: (port: string, backend: Backend) => void;
   /** Connections of a removed listener are closed after this time. Default: they stay open. */
@@ -153,10 +153,10 @@ class ProxyListener {
       timers: options.world.timers,
       connect: connectStream,
       openLink: options.openLink,
-      mirror: options.mirror,
+      stallPropagator: options.stallPropagator,
       beginResponseWait: options.beginResponseWait,
       shouldKeepConnecting: (connection) =>
-        options.world.isStrict === true && !options.mirror?.hasClientClosed(connection),
+        options.world.isStrict === true && !options.stallPropagator?.hasClientClosed(connection),
       avoidedFailure: (client) =>
         this.#balancer.avoidsFailure(
           this.#spec,

@@ -75,7 +75,7 @@ export interface RulesInput extends NodeTopology {
    * addresses. A shared external address acts like a load balancer in front of all nodes, so it uses all
    * endpoints regardless of externalTrafficPolicy.
    */
-  readonly ownHosts?: readonly string[] | undefined;
+  readonly unsharedHosts?: readonly string[] | undefined;
   /**
    * The zone and pod CIDRs of every node. At an address that nodes share, the endpoints depend on the node of
    * the client's pod. Clients that are not pods count as local to every node.
@@ -84,7 +84,7 @@ export interface RulesInput extends NodeTopology {
   /** Selects which externalIPs this node serves. Default: all. */
   readonly servesExternalIp?: (address: string) => boolean;
   /** The addresses of this node and its pods. externalTrafficPolicy Local does not restrict them. */
-  readonly insideSources?: readonly Cidr[];
+  readonly localSources?: readonly Cidr[];
   /**
    * The source addresses of kubelab's load balancer. Its connections prefer this node's pods, because it has
    * already chosen a healthy node.
@@ -235,7 +235,7 @@ function backendsAt(
   { spec, input, places: clientNodes, endpointsOf }: BackendsInput,
 ): Pick<DesiredListener, 'backends' | 'bySource' | 'preferred' | 'sourceRanges'> {
   const { cluster, local } = endpointsOf(input);
-  const isShared = input.ownHosts !== undefined && !input.ownHosts.includes(host);
+  const isShared = input.unsharedHosts !== undefined && !input.unsharedHosts.includes(host);
   const isLocalOnly = kind === 'cluster' && spec.internalTrafficPolicy === 'Local';
   const bySource = isShared
     ? clientNodes?.map((clientNode): SourceBackends => {
@@ -258,8 +258,8 @@ function backendsAt(
   if (spec.externalTrafficPolicy !== 'Local' || isShared)
     return { backends: cluster, bySource, sourceRanges };
   const sources = [
-    ...(input.insideSources ?? []),
-    ...(input.ownHosts === undefined ? nodeSourcesFor(host) : []),
+    ...(input.localSources ?? []),
+    ...(input.unsharedHosts === undefined ? nodeSourcesFor(host) : []),
   ];
   return { backends: local, bySource: [{ sources, backends: cluster }], sourceRanges };
 }

@@ -1,5 +1,5 @@
 import { readlink, rm, symlink } from 'node:fs/promises';
-import { diskDriver, diskPaths, isDiskName } from '@kubelab/api/machine-disks';
+import { diskDriver, diskPaths, isValidFolderName } from '@kubelab/api/machine-disks';
 import { createIdentityService, type NodePlugin } from '@kubelab/wire/csi';
 import { GrpcError, grpcCode, requireFields } from '@kubelab/wire/grpc';
 import { ignoreErrorCodes, type World } from '@kubelab/world';
@@ -32,7 +32,7 @@ export function createDiskPlugin({
     nodePublishVolume: async ({ volumeId, targetPath, volumeCapability }) => {
       requireFields({ volumeId, targetPath, volumeCapability });
       const { data, device: devicePathFor } = diskPaths(diskDirectory, volumeId);
-      if (!isDiskName(volumeId) || !(await world.disk.exists(data)))
+      if (!isValidFolderName(volumeId) || !(await world.disk.exists(data)))
         throw new GrpcError(grpcCode.notFound, `there is no disk ${volumeId}`);
       const device = devicePathFor(nodeName);
       const assertAttached = async () => {

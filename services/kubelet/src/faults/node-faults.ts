@@ -39,7 +39,7 @@ export class NodeFaults implements FaultableNode {
   readonly #frozenContainers = new Map<string, readonly string[]>();
   #faultFile: FaultFile | undefined;
   /** The pod IPs that must be probed from `probeAddress` while the node is isolated. */
-  #isolatedHosts: ReadonlySet<string> = new Set();
+  #isolatedPodIps: ReadonlySet<string> = new Set();
 
   constructor(options: NodeFaultsOptions) {
     const { world, dataDirectory, runtime } = options;
@@ -173,9 +173,9 @@ export class NodeFaults implements FaultableNode {
     );
     const podIps = new Set(sharesNetwork && isIsolated ? sandboxes.map(({ ip }) => ip) : []);
     // Switch the probes' source address before the isolation begins, and back only after it has ended.
-    if (isIsolated) this.#isolatedHosts = podIps;
+    if (isIsolated) this.#isolatedPodIps = podIps;
     await this.#partitions.write(partitions);
-    this.#isolatedHosts = podIps;
+    this.#isolatedPodIps = podIps;
   }
 
   async #resetOldConnections(): Promise<void> {
@@ -240,6 +240,6 @@ export class NodeFaults implements FaultableNode {
   }
 
   #withProbeSource<Target extends { readonly host: string }>(target: Target): Target {
-    return this.#isolatedHosts.has(target.host) ? { localAddress: probeAddress, ...target } : target;
+    return this.#isolatedPodIps.has(target.host) ? { localAddress: probeAddress, ...target } : target;
   }
 }

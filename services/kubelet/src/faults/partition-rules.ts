@@ -70,27 +70,27 @@ export function parseDropCounts(listing: string): Map<string, number> {
 function matchesOf(node: PartitionNode, { addresses, peers }: Partition): Match[] {
   if (addresses === undefined && peers === undefined && !node.sharesNetwork) return uplinkMatches(node);
   return (addresses ?? node.ranges).flatMap((localRange): Match[] => {
-    const ip = familyOf(localRange);
+    const family = familyOf(localRange);
     if (peers !== undefined) {
       return peers
-        .filter(({ range }) => familyOf(range) === ip)
+        .filter(({ range }) => familyOf(range) === family)
         .flatMap((peer) => peerMatches(localRange, peer));
     }
     if (addresses === undefined) return sharedNodeMatches(localRange);
     return [
-      ['out', 'prerouting', `${ip} saddr ${localRange}`],
-      ['in', 'postrouting', `${ip} daddr ${localRange}`],
+      ['out', 'prerouting', `${family} saddr ${localRange}`],
+      ['in', 'postrouting', `${family} daddr ${localRange}`],
     ];
   });
 }
 
 function peerMatches(localRange: string, { range, port }: Peer): Match[] {
-  const ip = familyOf(localRange);
+  const family = familyOf(localRange);
   const portMatch = (field: string) =>
     port === undefined ? '' : ` meta l4proto { tcp, udp } th ${field} ${port}`;
   return (['prerouting', 'forward', 'postrouting'] as const).flatMap((hook): Match[] => [
-    ['out', hook, `${ip} saddr ${localRange} ${ip} daddr ${range}${portMatch('dport')}`],
-    ['in', hook, `${ip} saddr ${range} ${ip} daddr ${localRange}${portMatch('sport')}`],
+    ['out', hook, `${family} saddr ${localRange} ${family} daddr ${range}${portMatch('dport')}`],
+    ['in', hook, `${family} saddr ${range} ${family} daddr ${localRange}${portMatch('sport')}`],
   ]);
 }
 
@@ -99,17 +99,17 @@ function peerMatches(localRange: string, { range, port }: Peer): Match[] {
  * contains the node's address.
  */
 function sharedNodeMatches(podCidr: string): Match[] {
-  const ip = familyOf(podCidr);
-  const outbound = `${ip} saddr ${podCidr} ${ip} daddr != ${podCidr}`;
-  const inbound = `${ip} saddr != ${podCidr} ${ip} daddr ${podCidr}`;
-  const exceptProbes = ip === 'ip' ? ` ip saddr != ${probeAddress} ip daddr != ${probeAddress}` : '';
+  const family = familyOf(podCidr);
+  const outbound = `${family} saddr ${podCidr} ${family} daddr != ${podCidr}`;
+  const inbound = `${family} saddr != ${podCidr} ${family} daddr ${podCidr}`;
+  const exceptProbes = family === 'ip' ? ` ip saddr != ${probeAddress} ip daddr != ${probeAddress}` : '';
   return [
     ['out', 'forward', outbound],
     ['out', 'output', `${outbound}${exceptProbes}`],
-    ['out', 'input', `${ip} saddr ${podCidr}${exceptProbes}`],
+    ['out', 'input', `${family} saddr ${podCidr}${exceptProbes}`],
     ['in', 'forward', inbound],
     ['in', 'input', `${inbound}${exceptProbes}`],
-    ['in', 'output', `${ip} daddr ${podCidr}${exceptProbes}`],
+    ['in', 'output', `${family} daddr ${podCidr}${exceptProbes}`],
   ];
 }
 

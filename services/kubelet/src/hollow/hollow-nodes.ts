@@ -49,7 +49,7 @@ export interface HollowNodesOptions {
    * Set to the node's name if this kubelet serves just one node. That Node does not get the label
    * `type=hollow`.
    */
-  readonly onlyNode?: string;
+  readonly singleNodeName?: string;
 }
 
 /**
@@ -69,11 +69,11 @@ export class HollowNodes {
 
   constructor(options: HollowNodesOptions) {
     this.#options = options;
-    const { client, world, log, onlyNode } = options;
+    const { client, world, log, singleNodeName } = options;
     const selector =
-      onlyNode === undefined
+      singleNodeName === undefined
         ? { labelSelector: 'type=hollow' }
-        : { fieldSelector: `metadata.name=${onlyNode}` };
+        : { fieldSelector: `metadata.name=${singleNodeName}` };
     this.#nodeNames = new Set(options.nodes.map(({ name }) => name));
     this.#informer = new Informer<Node>(client, nodeKind, { world, log, ...selector });
     this.#informer.addHandlers({
@@ -188,8 +188,8 @@ export class HollowNodes {
   }
 
   async #createNode({ name, podCidr }: HollowNodeSpec): Promise<void> {
-    const { client, tainted, onlyNode } = this.#options;
-    const type: Record<string, string> = onlyNode === undefined ? { type: 'hollow' } : {};
+    const { client, tainted, singleNodeName } = this.#options;
+    const type: Record<string, string> = singleNodeName === undefined ? { type: 'hollow' } : {};
     const labels = { ...type, ...nodeLabels(name, { os: 'linux', architecture: 'amd64' }) };
     const taints = [{ key: `${hollowDomain}/node`, value: 'hollow', effect: 'NoSchedule' }];
     try {

@@ -165,8 +165,8 @@ export class LineJoiner {
     return lines;
   }
 
-  #emitLine(stream: Stream, { timeMs, text: lastPart }: PartialLine, isPartial: boolean): void {
-    const text = this.#carriedBytes[stream] + lastPart;
+  #emitLine(stream: Stream, { timeMs, text: newText }: PartialLine, isPartial: boolean): void {
+    const text = this.#carriedBytes[stream] + newText;
     const carriedBytes = isPartial ? (incompleteUtf8.exec(text.slice(-3))?.[0] ?? '') : '';
     this.#carriedBytes[stream] = carriedBytes;
     this.#unfinishedLines.delete(stream);

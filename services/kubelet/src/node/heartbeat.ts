@@ -5,7 +5,7 @@ import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { type Machine, readDiskSize, readMachineUsage } from '../machine/machine.adapter.js';
 import { shutdownMessages } from '../pod/status/shutdown-messages.js';
-import type { OpenRuntime } from '../runtime/open.js';
+import type { OpenedRuntime } from '../runtime/open.js';
 import type { Threshold } from './eviction.js';
 import { nodeLabels } from './labels.js';
 import type { NodeOverrides } from './node-flags.js';
@@ -41,7 +41,7 @@ export interface HeartbeatOptions {
   readonly traits?: NodeOverrides | undefined;
   /** The node reports pressure when a resource falls below its threshold. */
   readonly thresholds: readonly Threshold[];
-  readonly runtimeInfo: Omit<OpenRuntime, 'runtime'>;
+  readonly runtimeInfo: Omit<OpenedRuntime, 'runtime'>;
 }
 
 /** The same as in Kubernetes: a quarter of the lease's duration. */

@@ -64,7 +64,7 @@ export interface RuntimeCondition {
   readonly message: string;
 }
 
-export interface OpenRuntime {
+export interface OpenedRuntime {
   readonly runtime: LocalRuntime;
   /** The value of the Node's `status.runtimeHandlers`: the handlers that RuntimeClasses may name. */
   readonly handlers: readonly NodeRuntimeHandler[];
@@ -87,7 +87,7 @@ const defaultHandler = 'runc';
 /**
  * Opens the runtime and restores the containers that an earlier kubelet of this data directory left running.
  */
-export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime> {
+export async function openRuntime(options: RuntimeOptions): Promise<OpenedRuntime> {
   const { runtime: name, dataDirectory, podCidr, serviceCidr, clusterCidr } = options;
   const podNetwork = { name: nodeResourceNames(dataDirectory).bridge, podCidr, serviceCidr, clusterCidr };
   if (options.runtimeSocket !== undefined) {

@@ -9,9 +9,9 @@ const plainTextType = 'text/plain; charset=utf-8';
 const prometheusTextType = 'text/plain; version=0.0.4; charset=utf-8';
 
 /** A folder listing (subfolder names end with a slash), or the content of a file. */
-type LogEntry = readonly string[] | Uint8Array;
+type VarLogEntry = readonly string[] | Uint8Array;
 /** Returns the entry at a path below the node's /var/log. */
-export type LogReader = (path: string) => Promise<LogEntry | undefined>;
+export type VarLogReader = (path: string) => Promise<VarLogEntry | undefined>;
 
 const statsEndpoints: Readonly<Record<string, (snapshot: StatsSnapshot) => { type: string; text: string }>> =
   {
@@ -32,7 +32,7 @@ export function httpEndpointHandler(
   getSnapshot?: () => Promise<StatsSnapshot>,
   metrics?: KubeletMetrics,
   scrapeCadvisor?: () => Promise<string>,
-  readLog?: LogReader,
+  readLog?: VarLogReader,
 ): UnaryHandler {
   return async ({ head }) => {
     const path: unknown = typeof head === 'object' && head !== null ? propertiesOf(head).path : '';
@@ -56,7 +56,7 @@ export function httpEndpointHandler(
 }
 
 /** Serves /logs/. Query parameters are ignored, as with Kubernetes' default `enableSystemLogQuery: false`. */
-async function serveNodeLogs(path: string, readLog: LogReader | undefined) {
+async function serveNodeLogs(path: string, readLog: VarLogReader | undefined) {
   // A simulated node has no files, and responds like a kubelet with `enableSystemLogHandler: false`.
   if (readLog === undefined) return respond(405, plainTextType, 'logs endpoint is disabled.\n');
   const entry = await readLog(path);

@@ -1,6 +1,6 @@
 import { DiskError, type World } from '@kubelab/world';
 import { podLogFolders } from '../pod/volumes/node-logs.adapter.js';
-import type { LogReader } from './http-endpoints.js';
+import type { VarLogReader } from './http-endpoints.js';
 
 /** A response is a single message of at most 8 MiB, so only the tail of a longer file is returned. */
 const fileBytesMax = 7 * 2 ** 20;
@@ -12,7 +12,7 @@ const fileBytesMax = 7 * 2 ** 20;
 export function createVarLogReader(
   world: World,
   listFiles: () => Promise<ReadonlyMap<string, string>>,
-): LogReader {
+): VarLogReader {
   return async (path) => {
     const files = await listFiles();
     const file = files.get(path);

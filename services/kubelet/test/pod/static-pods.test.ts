@@ -211,9 +211,9 @@ t.test(
       nodeIp: '127.32.0.1',
       pendingResizeOf: () => undefined,
     });
-    const memory = { knownSinceMs: 0, containers: new Map(), terminationMessages: new Map() };
+    const podState = { knownSinceMs: 0, containers: new Map(), terminationMessages: new Map() };
     for (const pod of [staticPods.get(staticPodKey) ?? []].flat())
-      await reporter.report(pod, memory, undefined);
+      await reporter.report(pod, podState, undefined);
     t.match(requests(), [{ args: [{ method: 'PATCH', deadlineMs: 3_000 }] }]);
   },
 );

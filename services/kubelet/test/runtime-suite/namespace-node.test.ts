@@ -125,7 +125,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test('pods reach other networks, but pods of a node that is down are unreachable', async (t) => {
     // The node, an external peer and the pod each get a network namespace, so the test does not touch the
     // real host network.
-    const [machinePid, neighbourPid, podPid] = [
+    const [machinePid, peerPid, podPid] = [
       await createNetworkNamespace(t),
       await createNetworkNamespace(t),
       await createNetworkNamespace(t),
@@ -144,9 +144,9 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       },
     };
     const connectScript = `ip link set lo up; ${enableForwardingScript}
-      ip link add lan type veth peer name eth0 netns ${neighbourPid}
+      ip link add lan type veth peer name eth0 netns ${peerPid}
       ip addr add 198.51.100.1/30 dev lan; ip link set lan up; ip route add default via 198.51.100.2
-      nsenter --net=/proc/${neighbourPid}/ns/net sh -ec 'ip addr add 198.51.100.2/30 dev eth0; ip link set eth0 up'`;
+      nsenter --net=/proc/${peerPid}/ns/net sh -ec 'ip addr add 198.51.100.2/30 dev eth0; ip link set eth0 up'`;
     execFileSync('nsenter', nsenterArgs(machinePid, 'sh', '-ec', connectScript));
     const [runningNetwork, stoppedNetwork] = [1, 2].map((number) => ({
       name: `kl-test000${number}`,
@@ -164,7 +164,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     await attachPod(machineWorld, runningNetwork, { pid: podPid, address: '10.64.1.7' });
     const serverScript = `require('net').createServer((client) => client.end(client.remoteAddress))
       .listen(80, '0.0.0.0', () => console.log('up'))`;
-    const server = spawn('nsenter', nsenterArgs(neighbourPid, process.execPath, '-e', serverScript));
+    const server = spawn('nsenter', nsenterArgs(peerPid, process.execPath, '-e', serverScript));
     t.teardown(() => server.kill());
     await once(server.stdout, 'data');
     const clientScript = `require('net').connect(80, '198.51.100.2').setTimeout(20000, process.exit)

@@ -155,10 +155,10 @@ const nodePorts = [
 ];
 
 async function testSharedMachine(t: Test): Promise<void> {
-  const lab = await startSharedMachine(t);
+  const sharedMachine = await startSharedMachine(t);
   for (const addresses of [ipv4, ipv6])
-    await t.test(addresses.family, (inner) => testFamily(inner, lab, addresses));
-  const { machine, b, applyServices, networks, stopProxies } = lab;
+    await t.test(addresses.family, (inner) => testFamily(inner, sharedMachine, addresses));
+  const { machine, b, applyServices, networks, stopProxies } = sharedMachine;
 
   await t.test('rules that another program removes are restored', async (t) => {
     await applyServices([makeService('web', { clusterIP: ipv4.clusterIp })], { web: [ipA] });
@@ -178,8 +178,8 @@ async function testSharedMachine(t: Test): Promise<void> {
   });
 }
 
-async function testFamily(t: Test, lab: SharedMachine, addresses: FamilyAddresses): Promise<void> {
-  const { machine, a, b, c, outside, applyServices } = lab;
+async function testFamily(t: Test, sharedMachine: SharedMachine, addresses: FamilyAddresses): Promise<void> {
+  const { machine, a, b, c, outside, applyServices } = sharedMachine;
   const { family, fromIpv4 } = addresses;
   const webService = makeService('web', {
     clusterIP: addresses.clusterIp,

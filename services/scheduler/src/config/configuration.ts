@@ -72,7 +72,7 @@ export function parseConfiguration(text: string): Configuration {
   ];
   root.allowFields('apiVersion', 'kind', ...supportedFields, ...ignoredFields);
   const readSecondsAsMs = (name: string, fallback: number) =>
-    (root.field(name).optional((field) => field.int(1, 3_600)) ?? fallback) * 1_000;
+    (root.field(name).optional((field) => field.integerInRange(1, 3_600)) ?? fallback) * 1_000;
   const backoffInitialMs = readSecondsAsMs('podInitialBackoffSeconds', 1);
   const backoffMaxMs = readSecondsAsMs('podMaxBackoffSeconds', 10);
   if (backoffMaxMs < backoffInitialMs)
@@ -92,7 +92,7 @@ export function parseConfiguration(text: string): Configuration {
 
 /** Reads percentageOfNodesToScore. 0 means unset, in which case the default depends on the cluster size. */
 function parsePercentage(reader: ConfigReader): number | undefined {
-  const value = reader.field('percentageOfNodesToScore').optional((field) => field.int(0, 100));
+  const value = reader.field('percentageOfNodesToScore').optional((field) => field.integerInRange(0, 100));
   return value === 0 ? undefined : value;
 }
 
@@ -127,7 +127,7 @@ function parsePluginSet(reader: ConfigReader): PluginSet {
       .list()
       .map((entry) => ({
         name: parsePluginName(entry.allowFields('name', 'weight').field('name')),
-        weight: entry.field('weight').optional((weight) => weight.int(0, 1_000_000)),
+        weight: entry.field('weight').optional((weight) => weight.integerInRange(0, 1_000_000)),
       })),
     disabled: reader
       .field('disabled')

@@ -77,7 +77,7 @@ export class ConfigReader {
     return allowed.find((known) => known === this.value) ?? this.fail(`must be one of ${allowed.join(', ')}`);
   }
 
-  int(min: number, max: number): number {
+  integerInRange(min: number, max: number): number {
     const { value } = this;
     if (typeof value !== 'number' || !Number.isInteger(value) || value < min || value > max)
       this.fail(`must be a whole number from ${min} to ${max}`);

@@ -142,7 +142,7 @@ export interface PostFilterResult {
 }
 
 export interface QueueingHint {
-  readonly on: readonly EventKind[];
+  readonly eventKinds: readonly EventKind[];
   /**
    * Returns whether the event may make the pod schedulable. If omitted, every listed event requeues the pod.
    */

@@ -7,7 +7,7 @@ const ellipsis = ' ...';
 /** Why no node fits a pod. This is the input for the message of the FailedScheduling Event. */
 export interface Diagnosis {
   /** The total number of nodes in the cluster. */
-  readonly nodes: number;
+  readonly nodeCount: number;
   /** The nodes that a filter plugin rejected. */
   readonly rejectedNodes: readonly RejectedNode[];
   /** The status of nodes that were excluded from the search. */
@@ -18,7 +18,7 @@ export interface Diagnosis {
 
 /** Returns a summary: `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.` */
 export function formatFitError(diagnosis: Diagnosis): string {
-  const prefix = `0/${diagnosis.nodes} nodes are available:`;
+  const prefix = `0/${diagnosis.nodeCount} nodes are available:`;
   if (diagnosis.preFilterRejection !== undefined)
     return `${prefix} ${diagnosis.preFilterRejection.reasons.join(', ')}.`;
   const nodeCountByReason = new Map<string, number>();
@@ -27,7 +27,7 @@ export function formatFitError(diagnosis: Diagnosis): string {
       nodeCountByReason.set(reason, (nodeCountByReason.get(reason) ?? 0) + nodes);
   };
   for (const [status, nodes] of countStatuses(diagnosis.rejectedNodes)) countReasons(status, nodes);
-  const excludedCount = diagnosis.nodes - diagnosis.rejectedNodes.length;
+  const excludedCount = diagnosis.nodeCount - diagnosis.rejectedNodes.length;
   if (excludedCount > 0 && diagnosis.exclusionStatus !== undefined)
     countReasons(diagnosis.exclusionStatus, excludedCount);
   // Sorts as text, like Kubernetes: `10 x` is before `2 y`.

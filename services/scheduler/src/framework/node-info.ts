@@ -29,8 +29,8 @@ export class NodeInfo {
   /**
    * The total CPU requested by the node's pods. The next three fields are the totals of the other resources.
    */
-  milliCpu = 0;
-  memoryBytes = 0;
+  requestedMilliCpu = 0;
+  requestedMemoryBytes = 0;
   requestedEphemeralBytes = 0;
   scalars: Map<string, number> | undefined;
   /** Total CPU requests for scoring, with defaults for containers that request nothing. */
@@ -109,8 +109,8 @@ export class NodeInfo {
   /** Copies the lists and sums. The pods themselves are shared. */
   clone(): NodeInfo {
     const copy = new NodeInfo(this.node, this);
-    copy.milliCpu = this.milliCpu;
-    copy.memoryBytes = this.memoryBytes;
+    copy.requestedMilliCpu = this.requestedMilliCpu;
+    copy.requestedMemoryBytes = this.requestedMemoryBytes;
     copy.requestedEphemeralBytes = this.requestedEphemeralBytes;
     copy.scalars = this.scalars === undefined ? undefined : new Map(this.scalars);
     copy.scoredMilliCpu = this.scoredMilliCpu;
@@ -135,8 +135,8 @@ export class NodeInfo {
 
   #updateTotals(info: PodInfo, sign: 1 | -1): void {
     const { requests, scoredRequests, affinities } = info;
-    this.milliCpu += sign * requests.milliCpu;
-    this.memoryBytes += sign * requests.memoryBytes;
+    this.requestedMilliCpu += sign * requests.milliCpu;
+    this.requestedMemoryBytes += sign * requests.memoryBytes;
     this.requestedEphemeralBytes += sign * requests.ephemeralBytes;
     this.scoredMilliCpu += sign * scoredRequests.milliCpu;
     this.scoredMemoryBytes += sign * scoredRequests.memoryBytes;

@@ -72,7 +72,7 @@ export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
   const { profile, snapshot } = context;
   if (snapshot.nodes.length === 0) {
     const diagnosis = {
-      nodes: 0,
+      nodeCount: 0,
       rejectedNodes: [],
       exclusionStatus: undefined,
       preFilterRejection: undefined,
@@ -131,7 +131,7 @@ function selectBestNode(
 function unschedulableDecision(context: CycleContext, search: NodeSearch): Decision {
   const { exclusionStatus, preFilterRejection, rejectedNodes } = search;
   const diagnosis = {
-    nodes: context.snapshot.nodes.length,
+    nodeCount: context.snapshot.nodes.length,
     rejectedNodes,
     exclusionStatus,
     preFilterRejection,

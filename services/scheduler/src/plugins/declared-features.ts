@@ -18,6 +18,6 @@ export function declaredFeatures(): Plugin {
   return {
     name: pluginName,
     preFilter: ({ pod }) => (hasRestartAllRule(pod) ? { filter } : undefined),
-    queueingHints: [{ on: ['Node/Add', 'Node/UpdateDeclaredFeatures'] }],
+    queueingHints: [{ eventKinds: ['Node/Add', 'Node/UpdateDeclaredFeatures'] }],
   };
 }

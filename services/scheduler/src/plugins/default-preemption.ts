@@ -108,9 +108,9 @@ function noCandidateResult(
   { snapshot }: FailedCycle,
   rejectedNodes: readonly RejectedNode[],
 ): PostFilterResult {
-  const nodes = snapshot.nodes.length;
+  const nodeCount = snapshot.nodes.length;
   const text = formatFitError({
-    nodes,
+    nodeCount,
     rejectedNodes,
     exclusionStatus: notHelpfulStatus,
     preFilterRejection: undefined,

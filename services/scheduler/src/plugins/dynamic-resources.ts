@@ -168,7 +168,7 @@ function deallocateBlockingClaim(
 function queueingHints(listers: Listers): QueueingHint[] {
   return [
     {
-      on: [
+      eventKinds: [
         'TargetPod/UpdateClaims',
         'Node/Add',
         'Node/UpdateLabel',
@@ -178,7 +178,7 @@ function queueingHints(listers: Listers): QueueingHint[] {
       ],
     },
     {
-      on: ['ResourceClaim/Change'],
+      eventKinds: ['ResourceClaim/Change'],
       shouldRequeue: ({ pod }, event) => {
         const claims = resourceClaimsOf(pod, listers);
         if (!('object' in event) || typeof claims === 'string') return false;
@@ -190,7 +190,7 @@ function queueingHints(listers: Listers): QueueingHint[] {
     },
     {
       // A failed binding also emits this event, and releases the devices assumed for that pod.
-      on: ['AssignedPod/Delete'],
+      eventKinds: ['AssignedPod/Delete'],
       shouldRequeue: (_info, event) => {
         const deletedPod = 'pod' in event ? event.pod.before : undefined;
         return deletedPod?.spec?.resourceClaims !== undefined && deletedPod.status?.startTime === undefined;

@@ -39,7 +39,7 @@ export function interPodAffinity(args: InterPodAffinityArgs, { listers }: Pick<H
     preScore: (info, _nodes, snapshot) => createAffinityScorer(info, snapshot, lookup, args),
     queueingHints: [
       {
-        on: ['AssignedPod/Add', 'AssignedPod/UpdateLabel', 'AssignedPod/Delete'],
+        eventKinds: ['AssignedPod/Add', 'AssignedPod/UpdateLabel', 'AssignedPod/Delete'],
         shouldRequeue: (info, event) => {
           if (!('pod' in event)) return false;
           const { required, requiredAnti } = info.affinities;
@@ -57,9 +57,9 @@ export function interPodAffinity(args: InterPodAffinityArgs, { listers }: Pick<H
           );
         },
       },
-      { on: ['TargetPod/UpdateLabel', 'Node/Add'] },
+      { eventKinds: ['TargetPod/UpdateLabel', 'Node/Add'] },
       {
-        on: ['Node/UpdateLabel'],
+        eventKinds: ['Node/UpdateLabel'],
         shouldRequeue: ({ affinities: { required, requiredAnti } }, event) =>
           required.length + requiredAnti.length === 0 || changesDomain(event, [...required, ...requiredAnti]),
       },
@@ -246,7 +246,7 @@ function createAffinityScorer(
 ): NodeScorer | undefined {
   const { preferred, preferredAnti } = info.affinities;
   const hardWeight = args.hardPodAffinityWeight ?? 1;
-  const weightedTerms: { topologyKey: string; weight: number; in: (domain: string) => number }[] = [];
+  const weightedTerms: { topologyKey: string; weight: number; podsIn: (domain: string) => number }[] = [];
   const addIncomingTerms = (terms: readonly AffinityTerm[], sign: 1 | -1) => {
     for (const term of terms) {
       const counts = countMatchingPods([term], term.topologyKey, snapshot, lookup);
@@ -254,7 +254,7 @@ function createAffinityScorer(
         weightedTerms.push({
           topologyKey: term.topologyKey,
           weight: sign * term.weight,
-          in: (domain) => counts.podsIn(domain),
+          podsIn: (domain) => counts.podsIn(domain),
         });
     }
   };
@@ -269,7 +269,7 @@ function createAffinityScorer(
         weightedTerms.push({
           topologyKey: term.topologyKey,
           weight,
-          in: (domain) => podCountByDomain.get(domain) ?? 0,
+          podsIn: (domain) => podCountByDomain.get(domain) ?? 0,
         });
     }
   };
@@ -284,7 +284,7 @@ function createAffinityScorer(
       let sum = 0;
       for (const weightedTerm of weightedTerms) {
         const domain = getField(labels, weightedTerm.topologyKey);
-        if (domain !== undefined) sum += weightedTerm.weight * weightedTerm.in(domain);
+        if (domain !== undefined) sum += weightedTerm.weight * weightedTerm.podsIn(domain);
       }
       return sum;
     },

@@ -76,7 +76,7 @@ export function nodeAffinity(args: { readonly addedAffinity?: NodeAffinity } = {
     },
     queueingHints: [
       {
-        on: ['Node/Add', 'Node/UpdateLabel'],
+        eventKinds: ['Node/Add', 'Node/UpdateLabel'],
         shouldRequeue: (info, event) => {
           if (!('node' in event) || event.node.after === undefined) return false;
           const { before, after } = event.node;

@@ -18,7 +18,7 @@ export function nodeName(): Plugin {
     },
     queueingHints: [
       {
-        on: ['Node/Add'],
+        eventKinds: ['Node/Add'],
         shouldRequeue: ({ pod }, event) =>
           'node' in event && event.node.after?.metadata.name === pod.spec?.nodeName,
       },

@@ -20,13 +20,13 @@ export function nodePorts(): Plugin {
     },
     queueingHints: [
       {
-        on: ['AssignedPod/Delete'],
+        eventKinds: ['AssignedPod/Delete'],
         shouldRequeue: ({ hostPorts }, event) =>
           'pod' in event &&
           event.pod.before !== undefined &&
           hostPortsConflict(hostPorts, createPodInfo(event.pod.before).hostPorts),
       },
-      { on: ['Node/Add'] },
+      { eventKinds: ['Node/Add'] },
     ],
   };
 }

@@ -22,14 +22,14 @@ export function nodeUnschedulable(): Plugin {
     },
     queueingHints: [
       {
-        on: ['Node/Add', 'Node/UpdateTaint'],
+        eventKinds: ['Node/Add', 'Node/UpdateTaint'],
         shouldRequeue: (_pod, event) =>
           'node' in event &&
           event.node.after?.spec?.unschedulable !== true &&
           (event.node.before === undefined || event.node.before.spec?.unschedulable === true),
       },
       {
-        on: ['TargetPod/UpdateToleration'],
+        eventKinds: ['TargetPod/UpdateToleration'],
         shouldRequeue: (_info, event) =>
           'pod' in event && toleratesCordon(event.pod.after?.spec?.tolerations),
       },

@@ -18,7 +18,7 @@ const operators = ['In', 'NotIn', 'Exists', 'DoesNotExist', 'Gt', 'Lt'] as const
 function parseResourceWeights(reader: ConfigReader): ResourceWeight[] {
   return reader.list().map((item) => ({
     name: item.allowFields('name', 'weight').field('name').string(),
-    weight: item.field('weight').optional((weight) => weight.int(1, 100)) ?? 1,
+    weight: item.field('weight').optional((weight) => weight.integerInRange(1, 100)) ?? 1,
   }));
 }
 
@@ -48,8 +48,8 @@ function parseScoringStrategy(reader: ConfigReader): ScoringStrategy {
 /** Parses the `shape` field: the points of a piecewise linear function from utilization to score. */
 function parseShape(shape: ConfigReader): ScoringStrategy['shape'] {
   const points = shape.list().map((point) => ({
-    utilization: point.field('utilization').int(0, 100),
-    score: point.field('score').int(0, 10),
+    utilization: point.field('utilization').integerInRange(0, 100),
+    score: point.field('score').integerInRange(0, 10),
   }));
   const isSorted = points.every((point, index) => point.utilization > (points[index - 1]?.utilization ?? -1));
   if (!isSorted) shape.fail('utilization values must be sorted in increasing order');
@@ -75,7 +75,7 @@ export function parseNodeAffinityArgs(args: Args): { readonly addedAffinity?: No
         nodeSelectorTerms: selector.field('nodeSelectorTerms').list().map(parseNodeSelectorTerm),
       })),
       preferredDuringSchedulingIgnoredDuringExecution: preferredReader.list().map((term) => ({
-        weight: term.field('weight').int(1, 100),
+        weight: term.field('weight').integerInRange(1, 100),
         preference: parseNodeSelectorTerm(term.field('preference')),
       })),
     },
@@ -101,7 +101,7 @@ export function parseInterPodAffinityArgs(args: Args): InterPodAffinityArgs {
   if (args === undefined) return {};
   args.allowFields(...typeMetaFields, 'hardPodAffinityWeight', 'ignorePreferredTermsOfExistingPods');
   return {
-    hardPodAffinityWeight: args.field('hardPodAffinityWeight').optional((field) => field.int(0, 100)),
+    hardPodAffinityWeight: args.field('hardPodAffinityWeight').optional((field) => field.integerInRange(0, 100)),
     ignorePreferredTermsOfExistingPods: args
       .field('ignorePreferredTermsOfExistingPods')
       .optional((field) => field.boolean()),
@@ -113,7 +113,7 @@ export function parseTopologySpreadArgs(args: Args): TopologySpreadArgs {
   args.allowFields(...typeMetaFields, 'defaultConstraints', 'defaultingType');
   const listReader = args.field('defaultConstraints');
   const constraints = listReader.list().map((entry) => ({
-    maxSkew: entry.field('maxSkew').int(1, 2 ** 31 - 1),
+    maxSkew: entry.field('maxSkew').integerInRange(1, 2 ** 31 - 1),
     topologyKey: entry.field('topologyKey').string(),
     whenUnsatisfiable: entry.field('whenUnsatisfiable').oneOf(['DoNotSchedule', 'ScheduleAnyway']),
   }));
@@ -131,10 +131,10 @@ export function parsePreemptionArgs(args: Args): PreemptionArgs {
   return {
     minCandidateNodesPercentage: args
       .field('minCandidateNodesPercentage')
-      .optional((field) => field.int(0, 100)),
+      .optional((field) => field.integerInRange(0, 100)),
     minCandidateNodesAbsolute: args
       .field('minCandidateNodesAbsolute')
-      .optional((field) => field.int(0, 2 ** 31 - 1)),
+      .optional((field) => field.integerInRange(0, 2 ** 31 - 1)),
   };
 }
 
@@ -142,6 +142,6 @@ export function parseVolumeBindingArgs(args: Args): VolumeBindingArgs {
   const seconds = args
     ?.allowFields(...typeMetaFields, 'bindTimeoutSeconds', 'shape')
     .field('bindTimeoutSeconds')
-    .optional((field) => field.int(0, 86_400));
+    .optional((field) => field.integerInRange(0, 86_400));
   return { bindTimeoutSeconds: seconds, shape: args?.field('shape').optional(parseShape) };
 }

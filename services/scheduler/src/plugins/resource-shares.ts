@@ -59,11 +59,11 @@ export function resourceShares(
     if (resource.name === 'cpu') {
       share.capacity = node.allocatableMilliCpu;
       share.requested =
-        (mode === 'withDefaults' ? node.scoredMilliCpu : node.milliCpu) + podRequests.milliCpu;
+        (mode === 'withDefaults' ? node.scoredMilliCpu : node.requestedMilliCpu) + podRequests.milliCpu;
     } else if (resource.name === 'memory') {
       share.capacity = node.allocatableMemoryBytes;
       share.requested =
-        (mode === 'withDefaults' ? node.scoredMemoryBytes : node.memoryBytes) + podRequests.memoryBytes;
+        (mode === 'withDefaults' ? node.scoredMemoryBytes : node.requestedMemoryBytes) + podRequests.memoryBytes;
     } else if (resource.name === 'ephemeral-storage') {
       share.capacity = node.allocatable.ephemeralBytes;
       share.requested = node.requestedEphemeralBytes + podRequests.ephemeralBytes;

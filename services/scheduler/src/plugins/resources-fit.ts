@@ -71,9 +71,9 @@ function checkResources(
   isIgnored: (resource: string) => boolean,
 ): Status | undefined {
   const lacksPodSlot = node.podCount + 1 > node.podsMax;
-  const lacksCpu = requests.milliCpu > 0 && requests.milliCpu > node.allocatableMilliCpu - node.milliCpu;
+  const lacksCpu = requests.milliCpu > 0 && requests.milliCpu > node.allocatableMilliCpu - node.requestedMilliCpu;
   const lacksMemory =
-    requests.memoryBytes > 0 && requests.memoryBytes > node.allocatableMemoryBytes - node.memoryBytes;
+    requests.memoryBytes > 0 && requests.memoryBytes > node.allocatableMemoryBytes - node.requestedMemoryBytes;
   const lacksDisk =
     requests.ephemeralBytes > 0 &&
     requests.ephemeralBytes > node.allocatable.ephemeralBytes - node.requestedEphemeralBytes;
@@ -123,18 +123,18 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
       score: (node) => scoreShares(resourceShares(info, node, scoredResources, 'withDefaults')),
     }),
     queueingHints: [
-      { on: ['AssignedPod/Delete'] },
+      { eventKinds: ['AssignedPod/Delete'] },
       {
-        on: ['AssignedPod/ScaleDown'],
+        eventKinds: ['AssignedPod/ScaleDown'],
         shouldRequeue: (info, event) =>
           'pod' in event &&
           event.pod.before !== undefined &&
           event.pod.after !== undefined &&
           freesRequestedResource(info, createPodInfo(event.pod.before), createPodInfo(event.pod.after)),
       },
-      { on: ['TargetPod/ScaleDown'] },
+      { eventKinds: ['TargetPod/ScaleDown'] },
       {
-        on: ['Node/Add', 'Node/UpdateAllocatable'],
+        eventKinds: ['Node/Add', 'Node/UpdateAllocatable'],
         shouldRequeue: ({ requests }, event) => {
           if (!('node' in event) || event.node.after === undefined) return false;
           const { amounts, podsMax } = nodeAmounts(event.node.after);

@@ -9,6 +9,6 @@ export function schedulingGates(): Plugin {
   return {
     name,
     preEnqueue: ({ pod }) => ((pod.spec?.schedulingGates ?? []).length === 0 ? undefined : gatedStatus),
-    queueingHints: [{ on: ['TargetPod/GatesEliminated'] }],
+    queueingHints: [{ eventKinds: ['TargetPod/GatesEliminated'] }],
   };
 }

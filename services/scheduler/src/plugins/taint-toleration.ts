@@ -70,7 +70,7 @@ export function taintToleration(): Plugin {
     },
     queueingHints: [
       {
-        on: ['Node/Add', 'Node/UpdateTaint'],
+        eventKinds: ['Node/Add', 'Node/UpdateTaint'],
         shouldRequeue: ({ pod }, event) => {
           const isTolerated = (node: Node | undefined) =>
             node !== undefined &&
@@ -78,7 +78,7 @@ export function taintToleration(): Plugin {
           return 'node' in event && isTolerated(event.node.after) && !isTolerated(event.node.before);
         },
       },
-      { on: ['TargetPod/UpdateToleration'] },
+      { eventKinds: ['TargetPod/UpdateToleration'] },
     ],
   };
 }

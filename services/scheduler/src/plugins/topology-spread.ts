@@ -58,7 +58,7 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
     },
     queueingHints: [
       {
-        on: ['AssignedPod/Add', 'AssignedPod/Delete', 'AssignedPod/UpdateLabel'],
+        eventKinds: ['AssignedPod/Add', 'AssignedPod/Delete', 'AssignedPod/UpdateLabel'],
         shouldRequeue: ({ pod, namespace }, event) => {
           if (!('pod' in event)) return false;
           return constraintsOf(pod, 'DoNotSchedule').some(({ selector }) => {
@@ -68,9 +68,9 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
           });
         },
       },
-      { on: ['TargetPod/UpdateLabel', 'TargetPod/UpdateToleration'] },
+      { eventKinds: ['TargetPod/UpdateLabel', 'TargetPod/UpdateToleration'] },
       {
-        on: ['Node/Add', 'Node/Delete', 'Node/UpdateLabel', 'Node/UpdateTaint'],
+        eventKinds: ['Node/Add', 'Node/Delete', 'Node/UpdateLabel', 'Node/UpdateTaint'],
         shouldRequeue: ({ pod, matchesNode }, event) => {
           if (!('node' in event)) return false;
           const constraints = constraintsOf(pod, 'DoNotSchedule');

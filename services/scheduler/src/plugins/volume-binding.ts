@@ -100,7 +100,7 @@ export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
     queueingHints: [
       podPvcChangedHint,
       {
-        on: [
+        eventKinds: [
           'PersistentVolume/Change',
           'StorageClass/Change',
           'CSINode/Change',

@@ -27,7 +27,7 @@ export function claimKey({ metadata }: PersistentVolumeClaim): string {
 
 /** Requeues a pod when one of its PVCs changes. */
 export const podPvcChangedHint: QueueingHint = {
-  on: ['PersistentVolumeClaim/Change'],
+  eventKinds: ['PersistentVolumeClaim/Change'],
   shouldRequeue: ({ claimKeys }, event) => 'object' in event && claimKeys.includes(claimKey(event.object)),
 };
 

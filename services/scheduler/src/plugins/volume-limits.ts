@@ -69,7 +69,7 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
     queueingHints: [
       podPvcChangedHint,
       {
-        on: [
+        eventKinds: [
           'CSINode/Change',
           'CSIDriver/Change',
           'AssignedPod/Delete',

@@ -83,11 +83,11 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
     },
     queueingHints: [
       {
-        on: ['AssignedPod/Delete'],
+        eventKinds: ['AssignedPod/Delete'],
         shouldRequeue: (info, event) => 'pod' in event && sharesVolume(info, event.pod.before),
       },
       podPvcChangedHint,
-      { on: ['Node/Add'] },
+      { eventKinds: ['Node/Add'] },
     ],
   };
 }

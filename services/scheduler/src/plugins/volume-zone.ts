@@ -59,7 +59,7 @@ export function volumeZone({ listers }: Pick<Handle, 'listers'>): Plugin {
     queueingHints: [
       podPvcChangedHint,
       {
-        on: ['Node/Add', 'Node/UpdateLabel', 'PersistentVolume/Change', 'StorageClass/Change'],
+        eventKinds: ['Node/Add', 'Node/UpdateLabel', 'PersistentVolume/Change', 'StorageClass/Change'],
       },
     ],
   };

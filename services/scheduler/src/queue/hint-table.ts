@@ -21,7 +21,7 @@ export class HintTable {
       }
       const hintsByKind = new Map<EventKind, QueueingHint[]>();
       for (const hint of queueingHints)
-        for (const kind of hint.on) hintsByKind.set(kind, [...(hintsByKind.get(kind) ?? []), hint]);
+        for (const kind of hint.eventKinds) hintsByKind.set(kind, [...(hintsByKind.get(kind) ?? []), hint]);
       this.#hintsByPlugin.set(name, hintsByKind);
     }
   }

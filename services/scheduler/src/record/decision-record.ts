@@ -85,7 +85,7 @@ export function describeDecision(metadata: DecisionMetadata, decision: Decision)
         scores: bestScores(decision.feasibleNodes, decision.nodeScores),
       };
     case 'unfit': {
-      const { rejectedNodes: nodeRefusals, preFilterRejection } = decision.diagnosis;
+      const { rejectedNodes: rejectedNodes, preFilterRejection } = decision.diagnosis;
       const preFilterRefusals =
         preFilterRejection === undefined
           ? []
@@ -96,9 +96,9 @@ export function describeDecision(metadata: DecisionMetadata, decision: Decision)
         node: undefined,
         nominatedNode: decision.nominatedNode === '' ? undefined : decision.nominatedNode,
         message: decision.message,
-        looked: nodeRefusals.length,
+        looked: rejectedNodes.length,
         feasible: 0,
-        refused: [...preFilterRefusals, ...groupRejections(nodeRefusals)],
+        refused: [...preFilterRefusals, ...groupRejections(rejectedNodes)],
         scores: [],
       };
     }

@@ -10,7 +10,7 @@ async function* encodeChunks(pipe: Pipe): AsyncGenerator<Uint8Array> {
 export type OutputPipes = Readonly<Record<'stdout' | 'stderr', Pipe>>;
 
 /**
- * Exposes a running command as the streams of `exec` or `attach`. `killer` aborts when the client
+ * Exposes a running command as the streams of `exec` or `attach`. `disconnectController` aborts when the client
  * disconnects.
  */
 export function createCommandStreams(
@@ -18,18 +18,18 @@ export function createCommandStreams(
   run: (output: OutputPipes, abortController: AbortController) => Promise<number>,
 ): CommandStreams {
   const [stdout, stderr] = [new Pipe(), new Pipe()];
-  const killer = new AbortController();
+  const disconnectController = new AbortController();
   const decoder = new TextDecoder();
   return {
     stdout: encodeChunks(stdout),
     stderr: encodeChunks(stderr),
-    exited: run({ stdout, stderr }, killer).finally(() => {
+    exited: run({ stdout, stderr }, disconnectController).finally(() => {
       stdout.end();
       stderr.end();
     }),
     write: async (data) => stdin.write(decoder.decode(data, { stream: true })),
     endInput: () => stdin.end(),
     resize: async () => {},
-    close: () => killer.abort(),
+    close: () => disconnectController.abort(),
   };
 }

@@ -17,7 +17,7 @@ import { Container, killedExitCode } from './container.js';
 import type { Machine } from './machine.js';
 
 /** Simulated durations of runtime operations, long enough for users to see the ContainerCreating status. */
-const delaysMs = { sandbox: 100, firstPull: 800, laterPull: 100, start: 20 };
+const delaysMs = { sandbox: 100, firstPull: 800, cachedPull: 100, start: 20 };
 
 /**
  * The container runtime (CRI) of a simulated machine, for one kubelet process. Each blocking call finishes by
@@ -133,7 +133,7 @@ export class MachineRuntime implements SimulatedRuntime {
   }
 
   async PullImage(name: string) {
-    await this.#timers.sleep(this.#hasImage(name) ? delaysMs.laterPull : delaysMs.firstPull);
+    await this.#timers.sleep(this.#hasImage(name) ? delaysMs.cachedPull : delaysMs.firstPull);
     const image = requireImage(name);
     this.#machine.pulledImages.add(name);
     return image;

@@ -192,7 +192,7 @@ export class Interpreter implements RunningShell {
       case 'if':
         return this.#run(
           task,
-          (await this.#runCondition(task, command.condition)) ? command.body : command.otherwise,
+          (await this.#runCondition(task, command.condition)) ? command.body : command.elseBody,
         );
       case 'while':
       case 'until':

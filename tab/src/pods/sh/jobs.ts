@@ -10,7 +10,7 @@ export interface ShellJob {
   readonly number: number;
   readonly pid: number;
   readonly commandLine: string;
-  readonly killer: AbortController;
+  readonly killController: AbortController;
   readonly exited: Promise<number>;
 }
 
@@ -41,8 +41,8 @@ export class Jobs {
     if (this.runningJobs.length >= jobsMax)
       throw new ProgramError(`can't fork: ${jobsMax} jobs are running`, 2);
     const signal = this.#lifetime ?? task.signal;
-    const killer = new AbortController();
-    const exited = runKillable({ ...task, signal, stdin: Pipe.of('') }, killer, terminatedCode, work)
+    const killController = new AbortController();
+    const exited = runKillable({ ...task, signal, stdin: Pipe.of('') }, killController, terminatedCode, work)
       .catch(exitCodeIfKilled(signal, terminatedCode))
       .finally(() => {
         this.runningJobs = this.runningJobs.filter((other) => other !== job);
@@ -52,7 +52,7 @@ export class Jobs {
       number: (this.runningJobs.at(-1)?.number ?? 0) + 1,
       pid: this.lastPid,
       commandLine,
-      killer,
+      killController,
       exited,
     };
     this.runningJobs = [...this.runningJobs, job];

@@ -11,7 +11,7 @@ export function parseCondition(scanner: Source, wordParser: WordParser): Conditi
     return { kind, operands };
   };
   const parseOr = (): Condition => parseChain('||', () => parseChain('&&', parsePrimary));
-  const operand = (): Word => {
+  const parseOperandWord = (): Word => {
     if (scanner.acceptToken(/(?=\]\](?![^\s;&|)]))/y)) throw scanner.syntaxError();
     return wordParser.parseWord();
   };
@@ -23,12 +23,12 @@ export function parseCondition(scanner: Source, wordParser: WordParser): Conditi
       return inner;
     }
     const unaryOperator = scanner.takeToken(/-[A-Za-z](?=\s)/y);
-    if (unaryOperator !== undefined) return { kind: 'unary', operator: unaryOperator, word: operand() };
-    const left = operand();
+    if (unaryOperator !== undefined) return { kind: 'unary', operator: unaryOperator, word: parseOperandWord() };
+    const left = parseOperandWord();
     const operator = scanner.takeToken(/(=~|[=!]?=|-[a-z]{2})(?=\s)|[<>]/y);
     if (operator === undefined) return { kind: 'unary', operator: '-n', word: left };
     if (operator === '<' || operator === '>') throw new UnsupportedError(`the operator ${operator} in [[ ]]`);
-    const right = operator === '=~' ? parseRegexWord(scanner, wordParser) : operand();
+    const right = operator === '=~' ? parseRegexWord(scanner, wordParser) : parseOperandWord();
     if (scanner.lookingAt(/\(/y)) throw new UnsupportedError('extended patterns such as @(a|b)');
     return { kind: 'binary', operator, left, right };
   };

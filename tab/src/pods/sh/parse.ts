@@ -238,10 +238,10 @@ class Parser {
     const body = this.#parseBody();
     const nextKeyword = scanner.takeToken(keywordPattern('elif|else|fi'));
     if (nextKeyword === undefined) throw scanner.syntaxError('fi');
-    if (nextKeyword === 'fi') return { kind: 'if', condition, body, otherwise: emptyList };
-    const otherwise =
+    if (nextKeyword === 'fi') return { kind: 'if', condition, body, elseBody: emptyList };
+    const elseBody =
       nextKeyword === 'elif' ? scanner.parseNested(() => this.#parseIf()) : this.#parseBodyUntil('fi');
-    return { kind: 'if', condition, body, otherwise };
+    return { kind: 'if', condition, body, elseBody };
   }
 
   #parseCountingLoop(): Command {

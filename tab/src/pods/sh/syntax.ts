@@ -12,7 +12,7 @@ export type Command =
   | { readonly kind: 'test'; readonly condition: Condition }
   /** `((...))` */
   | { readonly kind: 'calculation'; readonly expression: Word }
-  | { readonly kind: 'if'; readonly condition: Command; readonly body: Command; readonly otherwise: Command }
+  | { readonly kind: 'if'; readonly condition: Command; readonly body: Command; readonly elseBody: Command }
   | { readonly kind: 'while' | 'until'; readonly condition: Command; readonly body: Command }
   | { readonly kind: 'for'; readonly name: string; readonly words: readonly Word[]; readonly body: Command }
   | CountingLoop;

@@ -13,8 +13,8 @@ import { Tty } from './tty.js';
 const tasksMax = 64;
 /** Starting a program takes simulated time, so that no script can keep the cluster's clock from advancing. */
 const startDelayMs = 1;
-export const notFoundCode = 127;
-export const interruptedCode = 130;
+export const notFoundExitCode = 127;
+export const sigintExitCode = 130;
 export const terminatedCode = 143;
 
 /** Finds a program by its name or by a path such as `/bin/sh`. Any other file runs as a script. */
@@ -33,7 +33,7 @@ export async function runProgram(parent: Task, [name = '', ...args]: readonly st
   const title = [name, ...args].join(' ');
   if (program !== undefined) return fork({ ...parent, title }, name, (task) => program(task, args));
   parent.stderr(`sh: ${name}: not found${parent.system.notFoundHint}\n`);
-  return notFoundCode;
+  return notFoundExitCode;
 }
 
 /** Runs `work` as a child process. A ProgramError is printed with `name` as its prefix. */
@@ -112,7 +112,7 @@ export function runInterruptible(task: Task, work: (task: Task) => Promise<numbe
     controller.abort();
   });
   onAbort(controller.signal, removeInterruptHandler);
-  return runKillable(task, controller, interruptedCode, (child) => rejectIfKilled(child.signal, work(child)));
+  return runKillable(task, controller, sigintExitCode, (child) => rejectIfKilled(child.signal, work(child)));
 }
 
 export function sleep({ system, signal }: Task, delayMs: number): Promise<void> {

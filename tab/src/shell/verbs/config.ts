@@ -109,9 +109,9 @@ export const configVerbs: readonly TabVerb[] = [
     ),
   ),
   defineWriteVerb('use-context|use', 'NAME', [], (config, kubectl) => {
-    // `newName` returns the command's NAME argument.
-    requireEntry(config, 'context', kubectl.newName());
-    config.fields['current-context'] = kubectl.newName();
+    // `newObjectName` returns the command's NAME argument.
+    requireEntry(config, 'context', kubectl.newObjectName());
+    config.fields['current-context'] = kubectl.newObjectName();
     return `Switched to context "${config.currentContext}".`;
   }),
   defineWriteVerb(
@@ -119,23 +119,23 @@ export const configVerbs: readonly TabVerb[] = [
     '(NAME | --current) [--namespace=NAME]',
     ['--current', '--cluster=NAME', '--user=NAME'],
     (config, kubectl) => {
-      const name = kubectl.args.isEnabled('current') ? config.currentContext : kubectl.newName();
+      const name = kubectl.args.isEnabled('current') ? config.currentContext : kubectl.newObjectName();
       const outcome = config.entries('context').has(name) ? 'modified' : 'created';
       mergeFlagsIntoEntry(config, 'context', name, kubectl);
       return `Context "${name}" ${outcome}.`;
     },
   ),
   defineWriteVerb('set-cluster', 'NAME --server=URL', ['--certificate-authority=FILE'], (config, kubectl) => {
-    mergeFlagsIntoEntry(config, 'cluster', kubectl.newName(), kubectl);
-    return `Cluster "${kubectl.newName()}" set.`;
+    mergeFlagsIntoEntry(config, 'cluster', kubectl.newObjectName(), kubectl);
+    return `Cluster "${kubectl.newObjectName()}" set.`;
   }),
   defineWriteVerb(
     'set-credentials',
     'NAME',
     ['--token=TOKEN', '--username=NAME', '--password=TEXT', '--client-certificate=FILE', '--client-key=FILE'],
     (config, kubectl) => {
-      mergeFlagsIntoEntry(config, 'user', kubectl.newName(), kubectl);
-      return `User "${kubectl.newName()}" set.`;
+      mergeFlagsIntoEntry(config, 'user', kubectl.newObjectName(), kubectl);
+      return `User "${kubectl.newObjectName()}" set.`;
     },
   ),
   defineWriteVerb('rename-context', 'NAME NEW_NAME', [], (config, kubectl) => {
@@ -148,7 +148,7 @@ export const configVerbs: readonly TabVerb[] = [
     return `Context "${oldName}" renamed to "${name}".`;
   }),
   defineWriteVerb('unset', 'users.NAME | contexts.NAME[.FIELD] | current-context', [], (config, kubectl) => {
-    const [topLevelKey = '', name, field] = kubectl.newName().split('.');
+    const [topLevelKey = '', name, field] = kubectl.newObjectName().split('.');
     const section = sections.find((candidate) => `${candidate}s` === topLevelKey);
     if (section && name)
       config.set(
@@ -157,13 +157,13 @@ export const configVerbs: readonly TabVerb[] = [
         field ? { ...requireEntry(config, section, name), [field]: undefined } : undefined,
       );
     else delete config.fields[topLevelKey];
-    return `Property "${kubectl.newName()}" unset.`;
+    return `Property "${kubectl.newObjectName()}" unset.`;
   }),
   ...sections.map((section) =>
     defineWriteVerb(`delete-${section}`, 'NAME', [], (config, kubectl) => {
-      requireEntry(config, section, kubectl.newName());
-      config.set(section, kubectl.newName(), undefined);
-      return `deleted ${section} ${kubectl.newName()} from ${config.path}`;
+      requireEntry(config, section, kubectl.newObjectName());
+      config.set(section, kubectl.newObjectName(), undefined);
+      return `deleted ${section} ${kubectl.newObjectName()} from ${config.path}`;
     }),
   ),
 ];

@@ -165,7 +165,7 @@ async function proxyToPod(
   return sendRequest(session, pod, resolvePort(pod, service, port), { ...request, path: `/${podPath}` });
 }
 
-async function proxyToApi({ link }: KubectlSession, request: HttpRequest): Promise<HttpResponse> {
+async function proxyToApi({ connection }: KubectlSession, request: HttpRequest): Promise<HttpResponse> {
   const [path = '/', search] = request.path.split('?');
   const query = Object.fromEntries(new URLSearchParams(search));
   const method = methods.find((candidate) => candidate === request.method.replace('HEAD', 'GET'));
@@ -174,7 +174,7 @@ async function proxyToApi({ link }: KubectlSession, request: HttpRequest): Promi
       status: 400,
       body: `The simulated proxy supports only ${methods.join(', ')}, without watches.\n`,
     };
-  const stream = await link.transport.stream({
+  const stream = await connection.transport.stream({
     method,
     path,
     query,

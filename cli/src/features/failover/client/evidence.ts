@@ -3,7 +3,7 @@
  * service, which includes them in incident reports.
  */
 import { matchesSelector, type Pod, type Service, serviceKind } from '@kubelab/api';
-import { liveMethods, observationsPerCallMax } from '@kubelab/chaos';
+import { checkerAndScenarioMethods, observationsPerCallMax } from '@kubelab/chaos';
 import type { Observation } from '@kubelab/telemetry/connections';
 import { WireError } from '@kubelab/wire';
 import type { Timer } from '@kubelab/world';
@@ -125,7 +125,7 @@ export class ObservationFeed {
     try {
       while (unsentObservations.length > 0) {
         const observations = unsentObservations.splice(0, observationsPerCallMax);
-        await callChaos(this.#session.engine, liveMethods.observe, { observations });
+        await callChaos(this.#session.engine, checkerAndScenarioMethods.observe, { observations });
         this.#sentUntilMs = observations.at(-1)?.toMs ?? toMs;
       }
       return undefined;

@@ -71,11 +71,11 @@ export async function checkMachineRequirements(
   const requirements = cases
     .flatMap(kernelRequirementsOf)
     .filter(({ fault }) => isStrict || !podNetworkFaults.includes(fault));
-  const nftDependents = [
+  const reasonsForNft = [
     ...requirements.map(({ fault }) => fault),
     ...(cluster.proxyMode === 'nftables' ? ['the proxy mode'] : []),
   ];
-  await requirePrograms(host, [...new Set(nftDependents)]);
+  await requirePrograms(host, [...new Set(reasonsForNft)]);
   const problems: string[] = [];
   for (const feature of new Set(requirements.map((requirement) => requirement.feature))) {
     const support = await tryRules(host.world, featureRulesets[feature]);
@@ -89,14 +89,14 @@ export async function checkMachineRequirements(
     throw new UsageError(`the kernel needs ${problems.join('; ')}. Use another kernel, or omit these faults`);
 }
 
-async function requirePrograms({ world, uid }: Host, nftDependents: readonly string[]): Promise<void> {
+async function requirePrograms({ world, uid }: Host, reasonsForNft: readonly string[]): Promise<void> {
   const isInstalled = async (program: string) => (await findProgram(world, program)) !== undefined;
   const missingPrograms: string[] = [];
   const packages: string[] = [];
-  const packageByProgram = { ...neededPackages, ...(nftDependents.length > 0 && { nft: 'nftables' }) };
+  const packageByProgram = { ...neededPackages, ...(reasonsForNft.length > 0 && { nft: 'nftables' }) };
   for (const [program, name] of Object.entries(packageByProgram)) {
     if (await isInstalled(program)) continue;
-    missingPrograms.push(`${program} (for ${program === 'nft' ? nftDependents.join(', ') : 'containers'})`);
+    missingPrograms.push(`${program} (for ${program === 'nft' ? reasonsForNft.join(', ') : 'containers'})`);
     packages.push(name);
   }
   if (missingPrograms.length === 0) return;

@@ -4,7 +4,7 @@
  */
 import type { Deployment, PodDisruptionBudget } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
-import { backendsOf, isProblem, nameOf, servicesNamedBy } from '@kubelab/history-service/diagnosis';
+import { backendsOf, isProblem, formatRef, servicesNamedBy } from '@kubelab/history-service/diagnosis';
 import { describeOverload } from '@kubelab/supervisor/control';
 import { printable } from '@kubelab/telemetry';
 import { redactText } from '@kubelab/telemetry/redaction';
@@ -184,7 +184,7 @@ async function readFindings(evidence: LiveEvidence, namespace: string): Promise<
       const workload = { ...idOf(object), kind };
       const { findings } = await diagnoseObject(evidence, workload);
       for (const { links: causeChain } of findings.filter(isProblem)) {
-        const sentences = causeChain.map((link) => printable(redactText(`${nameOf(link)} ${link.text}.`)));
+        const sentences = causeChain.map((link) => printable(redactText(`${formatRef(link)} ${link.text}.`)));
         problems.push({ workload, sentences });
       }
     }

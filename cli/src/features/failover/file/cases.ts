@@ -30,7 +30,7 @@ const durationMarginMs = 10_000;
  */
 const strictReplicasMax = 5;
 /** How long a strict test keeps observing the application after it has recovered. */
-const observationsMs = { afterFailure: 20_000, otherwise: 5_000 };
+const observationDurationsMs = { afterFailure: 20_000, otherwise: 5_000 };
 
 type TestSettings = Pick<FailoverTest, 'isStrict' | 'workloads' | 'client'>;
 
@@ -48,7 +48,7 @@ export function buildSuiteCases(root: YamlMap, test: TestSettings): SuiteCase[] 
       ...specificLimits,
     };
     const durationMsMin = Math.max(limits.outage ?? 0, limits.recovery ?? 0) + durationMarginMs;
-    const observationMs = isUnplannedFailure ? observationsMs.afterFailure : observationsMs.otherwise;
+    const observationMs = isUnplannedFailure ? observationDurationsMs.afterFailure : observationDurationsMs.otherwise;
     const settings = {
       name,
       limits,
@@ -133,7 +133,7 @@ export function buildStepsCase(root: YamlMap, file: ScenarioFile, test: TestSett
     id: 'steps',
     limits: { ...(client?.printsOperations && !isStrict && defaultLimits), ...explicitLimits },
     allowsErrors: allowsErrors(explicitLimits),
-    observationMs: isStrict ? observationsMs.afterFailure : 0,
+    observationMs: isStrict ? observationDurationsMs.afterFailure : 0,
   };
 }
 

@@ -29,10 +29,10 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
   const { clock, timers } = host.world;
   const { items: pods } = await api.for<Pod>(podKind).list();
   const minMs = Math.max(round.durationMs, test.isStrict ? await strictHoldMs(round) : 0);
-  const isAdaptive = test.isStrict && period.kind !== 'api';
+  const endsAtVerdict = test.isStrict && period.kind !== 'api';
   const recoveryBudgetMs = recoveryDeadlineMs(period, round) - period.fromMs;
   // Always set a duration, so that the fault expires even if this command is killed.
-  const durationMs = isAdaptive
+  const durationMs = endsAtVerdict
     ? Math.round(Math.max(minMs, recoveryBudgetMs, livenessRestartMs(victim))) + recoveryWindowMs
     : minMs;
   const request = { fault: { ...fault, durationMs }, reason: test.title };
@@ -43,7 +43,7 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
     const expiresAtMs = injectedAtMs + durationMs;
     if (error === undefined) {
       const remainingMs = Math.max(0, expiresAtMs - clock.nowMs());
-      await (isAdaptive
+      await (endsAtVerdict
         ? waitForOutcome(round, { leastMs: minMs, mostMs: remainingMs })
         : timers.sleep(remainingMs, signal));
     }

@@ -1,5 +1,5 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
-import { type FaultRecord, grantTemporarily, liveMethods, type ScenarioEvent } from '@kubelab/chaos';
+import { type FaultRecord, grantTemporarily, checkerAndScenarioMethods, type ScenarioEvent } from '@kubelab/chaos';
 import type { Step } from '@kubelab/chaos-engine/scenario';
 import { UsageError } from '@kubelab/terminal';
 import { noBytes } from '@kubelab/wire';
@@ -44,7 +44,7 @@ export async function runSteps(
   // Read the clock before sending the request, so that a step's computed start time is never later than the
   // real one.
   const startedAtMs = host.world.clock.nowMs();
-  const stream = engine.openStream(liveMethods.run, request, {
+  const stream = engine.openStream(checkerAndScenarioMethods.run, request, {
     deadlineMs: Number.POSITIVE_INFINITY,
     signal,
   });

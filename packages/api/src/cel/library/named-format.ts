@@ -1,6 +1,6 @@
 import { matchesFormat } from '../../schema-structural/formats.js';
 import { nameFormatMessages } from '../../validate/common.js';
-import { labelValue, qualifiedName } from '../../validate/formats.js';
+import { validateLabelValue, qualifiedName } from '../../validate/formats.js';
 import { patternCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { Opaque, Optional } from '../values.js';
@@ -51,7 +51,7 @@ const formats: readonly NamedFormat[] = [
     nameFormatMessages('subdomain', maskTrailingDash(text)),
   ),
   new NamedFormat('dns1035LabelPrefix', 30, (text) => nameFormatMessages('dns1035', maskTrailingDash(text))),
-  new NamedFormat('labelValue', 40, labelValue),
+  new NamedFormat('labelValue', 40, validateLabelValue),
   new NamedFormat('uri', 1_000, uriProblems),
   new NamedFormat('uuid', 80, formatValidator('uuid', 'does not match the UUID format')),
   new NamedFormat('byte', 90, formatValidator('byte', 'invalid base64')),

@@ -16,7 +16,7 @@ export const signingRequestValidator: Validator<CertificateSigningRequest> = {
     if (parsePemBlocks(spec.at('request').text)[0]?.type !== 'CERTIFICATE REQUEST')
       spec.at('request').invalid('PEM block type must be CERTIFICATE REQUEST');
     const [usages, seenUsages] = [spec.requireField('usages')?.items() ?? [], new Set()];
-    for (const usage of usages) usage.oneOf();
+    for (const usage of usages) usage.checkEnum();
     for (const usage of usages) usage.unique(seenUsages);
     if (spec.fields.signerName === 'kubernetes.io/legacy-unknown')
       spec.at('signerName').invalid('the legacy signerName is not allowed via this API version');
@@ -89,7 +89,7 @@ function checkRequestConditions(
     condition.requireField('type');
     condition
       .requireField('status')
-      ?.oneOf(permanentConditionTypes.includes(type.text) ? ['True'] : conditionStatuses);
+      ?.checkEnum(permanentConditionTypes.includes(type.text) ? ['True'] : conditionStatuses);
     if (
       decisionTypes.includes(type.text) &&
       decisionTypes.some((other) => other !== type.text && seenTypes.has(other))

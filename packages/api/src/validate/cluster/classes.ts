@@ -37,7 +37,7 @@ export const priorityClassValidator: Validator<PriorityClass> = {
       reportReservedName(`value of ${name.text} PriorityClass must be ${systemPriority}`);
     else if (priorityClass.fields.globalDefault)
       reportReservedName(`globalDefault of ${name.text} PriorityClass must be false`);
-    priorityClass.requireField('preemptionPolicy')?.oneOf(preemptionPolicies);
+    priorityClass.requireField('preemptionPolicy')?.checkEnum(preemptionPolicies);
   },
 };
 

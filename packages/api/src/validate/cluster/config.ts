@@ -1,6 +1,6 @@
 import type { ConfigMap, Secret } from '../../generated/types.js';
 import { jsonTypeOf } from '../../go/decode-errors.js';
-import { jsonSyntaxError } from '../../go/json-syntax.js';
+import { jsonSyntaxErrorMessage } from '../../go/json-syntax.js';
 import { deepEqual, getField, isObject } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
@@ -74,17 +74,17 @@ function checkSecretType(secret: FieldCursor<Secret>): void {
 }
 
 function checkJsonObject(base64Json: FieldCursor<string>): void {
-  const error = jsonObjectError(Buffer.from(base64Json.text, 'base64').toString().trim());
+  const error = jsonObjectErrorMessage(Buffer.from(base64Json.text, 'base64').toString().trim());
   if (error !== undefined) base64Json.invalid(error, '<secret contents redacted>');
 }
 
 /** Imitates Go's messages, because those of JSON.parse would quote the secret. */
-function jsonObjectError(text: string): string | undefined {
+function jsonObjectErrorMessage(text: string): string | undefined {
   try {
     const value: unknown = JSON.parse(text);
     if (value === null || isObject(value)) return undefined;
     return `json: cannot unmarshal ${jsonTypeOf(value)} into Go value of type map[string]interface {}`;
   } catch {
-    return jsonSyntaxError(text);
+    return jsonSyntaxErrorMessage(text);
   }
 }

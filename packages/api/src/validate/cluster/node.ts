@@ -43,7 +43,7 @@ function checkTaints(taints: FieldCursor<Taint[]>): void {
   for (const taint of taints.items()) {
     taint.at('key').checkFormat(qualifiedName);
     taint.at('value').checkFormat(taintValueFormat);
-    taint.requireField('effect')?.oneOf(taintEffects);
+    taint.requireField('effect')?.checkEnum(taintEffects);
     if (wasSeenBefore(seenTaints, `${taint.fields.key}:${taint.fields.effect}`))
       taint.duplicate(taint.printedValue, 'taints must be unique by key and effect pair');
   }

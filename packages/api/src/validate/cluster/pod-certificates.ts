@@ -65,7 +65,7 @@ export function checkBundleSource(source: FieldCursor<ClusterTrustBundleProjecti
 export function checkCertificateSource(source: FieldCursor<PodCertificateProjection>): void {
   source.requireField('signerName')?.check(checkSigner);
   source.ifSet('userAnnotations')?.check(checkUserAnnotations);
-  source.at('keyType').oneOf(keyTypes);
+  source.at('keyType').checkEnum(keyTypes);
   const [expirationSeconds, max] = [
     source.ifSet('maxExpirationSeconds'),
     lifetimeSecondsMax(source.fields.signerName),
@@ -106,12 +106,12 @@ export const podCertificateValidator: Validator<PodCertificateRequest> = {
     const conditions = status.at('conditions');
     for (const [at, condition] of conditions.items().entries()) {
       const conditionCursor = condition.reportedAt(conditions, `.[${at}]`);
-      if (!conditionCursor.at('type').oneOf(outcomeTypes)) continue;
+      if (!conditionCursor.at('type').checkEnum(outcomeTypes)) continue;
       if (at > 0)
         conditionCursor
           .at('type')
           .invalid('There may be at most one condition with type "Issued", "Denied", or "Failed"');
-      conditionCursor.at('status').oneOf(['True']);
+      conditionCursor.at('status').checkEnum(['True']);
     }
     checkConditions(conditions);
     if (request.errors.length > 0) return;

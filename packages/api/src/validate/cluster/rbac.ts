@@ -38,17 +38,17 @@ export const roleBindingValidator: Validator<RoleBinding> = {
   check(binding, old) {
     const isNamespaced = binding.fields.kind === 'RoleBinding';
     const roleRef = binding.at('roleRef');
-    roleRef.at('apiGroup').oneOf([rbacGroup]);
-    roleRef.at('kind').oneOf(isNamespaced ? ['Role', 'ClusterRole'] : ['ClusterRole']);
+    roleRef.at('apiGroup').checkEnum([rbacGroup]);
+    roleRef.at('kind').checkEnum(isNamespaced ? ['Role', 'ClusterRole'] : ['ClusterRole']);
     roleRef.requireField('name')?.checkFormat(pathSegment);
     for (const subject of binding.itemsAt('subjects')) {
       const name = subject.requireField('name');
       if (subject.fields.kind === 'ServiceAccount') {
         name?.checkFormat(validateDnsSubdomain);
-        subject.at('apiGroup').oneOf(['']);
+        subject.at('apiGroup').checkEnum(['']);
         if (!isNamespaced) subject.requireField('namespace');
-      } else if (subject.at('kind').oneOf(['ServiceAccount', 'User', 'Group']))
-        subject.at('apiGroup').oneOf([rbacGroup]);
+      } else if (subject.at('kind').checkEnum(['ServiceAccount', 'User', 'Group']))
+        subject.at('apiGroup').checkEnum([rbacGroup]);
     }
     if (old !== undefined) roleRef.immutable(old.roleRef, 'cannot change roleRef');
   },

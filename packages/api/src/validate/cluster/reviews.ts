@@ -1,7 +1,7 @@
 import type { FieldError } from '../../contract.js';
 import type { ResourceAttributes } from '../../generated/types.js';
 import { FieldCursor } from '../cursor.js';
-import { labelValue, qualifiedName } from '../formats.js';
+import { validateLabelValue, qualifiedName } from '../formats.js';
 import { checkOperator } from '../selectors.js';
 
 const knownOperators = ['In', 'NotIn', 'Exists', 'DoesNotExist'];
@@ -29,7 +29,7 @@ export function reviewSelectorErrors(attributes: ResourceAttributes): FieldError
       if (knownOperators.includes(requirement.at('operator').text)) checkOperator(requirement);
       if (name === 'fieldSelector') continue;
       requirement.at('key').checkFormat(qualifiedName);
-      for (const value of requirement.itemsAt('values')) value.checkFormat(labelValue);
+      for (const value of requirement.itemsAt('values')) value.checkFormat(validateLabelValue);
     }
   }
   return root.errors;

@@ -17,7 +17,7 @@ import { type FieldCursor, wasSeenBefore } from '../cursor.js';
 import { validateDnsLabel, validateDnsSubdomain } from '../formats.js';
 import { checkConditions, checkTemplateMetadata } from '../metadata.js';
 import { checkDriverName } from '../names.js';
-import { interfaceAddress } from '../network/addresses.js';
+import { validateInterfaceAddress } from '../network/addresses.js';
 import { checkNodeSelector } from '../selectors.js';
 import { requireFields } from '../storage/sources.js';
 import {
@@ -43,8 +43,8 @@ export const resourceClaimValidator: Validator<ResourceResourceClaim> = {
     const status = claim.at('status');
     const [allocation, consumers] = [status.ifSet('allocation'), status.at('reservedFor')];
     checkList(consumers, requireFields('resource', 'name', 'uid'), {
-      max: 256,
-      key: (consumer) => consumer.at('uid'),
+      itemsMax: 256,
+      uniqueBy: (consumer) => consumer.at('uid'),
     });
     checkDeviceStatuses(status);
     const oldConsumerUids = new Set(old.status?.reservedFor?.map(({ uid }) => uid));
@@ -89,12 +89,12 @@ function checkRequestName(name: FieldCursor<string>, declaredNames: ReadonlySet<
 }
 
 function checkRequestNames(names: FieldCursor<string[]>, declaredNames: ReadonlySet<string>): void {
-  checkList(names, (name) => checkRequestName(name, declaredNames), { key: (name) => name });
+  checkList(names, (name) => checkRequestName(name, declaredNames), { uniqueBy: (name) => name });
 }
 
 function checkDeviceClaim(claim: FieldCursor<DeviceClaim>): void {
   const declaredNames = requestNamesOf(claim.value);
-  checkList(claim.at('requests'), checkDeviceRequest, { key: (request) => request.at('name') });
+  checkList(claim.at('requests'), checkDeviceRequest, { uniqueBy: (request) => request.at('name') });
   checkList(claim.at('constraints'), (constraint) => {
     checkRequestNames(constraint.at('requests'), declaredNames);
     const attribute = constraint.ifSet('matchAttribute') ?? constraint.requireField('matchAttribute');
@@ -118,7 +118,7 @@ function checkDeviceRequest(request: FieldCursor<DeviceRequest>): void {
   if (exactRequest && subRequests) request.invalid(`${exactlyOneText}, but multiple fields are set`, null);
   else if (exactRequest) checkExactRequest(exactRequest);
   else if (subRequests)
-    checkList(subRequests, checkSubRequest, { max: 8, key: (subRequest) => subRequest.at('name') });
+    checkList(subRequests, checkSubRequest, { itemsMax: 8, uniqueBy: (subRequest) => subRequest.at('name') });
   else request.required(exactlyOneText);
 }
 
@@ -127,7 +127,7 @@ function checkExactRequest(request: FieldCursor<ExactDeviceRequest>): void {
   checkList(request.at('selectors'), checkDeviceSelector);
   if (request.fields.allocationMode === 'All')
     request.ifSet('count')?.invalid("must not be specified when allocationMode is 'All'");
-  else if (request.at('allocationMode').oneOf()) request.at('count').atLeast(1, 'must be greater than zero');
+  else if (request.at('allocationMode').checkEnum()) request.at('count').atLeast(1, 'must be greater than zero');
 }
 
 type DeviceName = Pick<AllocatedDeviceStatus, 'driver' | 'pool' | 'device'>;
@@ -144,11 +144,11 @@ function checkAllocation(allocation: FieldCursor<AllocationResult>, declaredName
     checkDeviceName(result);
   });
   const checkAllocationConfig = (configuration: FieldCursor<DeviceAllocationConfiguration>) => {
-    configuration.requireField('source')?.oneOf(['FromClaim', 'FromClass']);
+    configuration.requireField('source')?.checkEnum(['FromClaim', 'FromClass']);
     checkRequestNames(configuration.at('requests'), declaredNames);
     checkConfiguration(configuration);
   };
-  checkList(allocation.at('devices').at('config'), checkAllocationConfig, { max: 2 * entriesMax });
+  checkList(allocation.at('devices').at('config'), checkAllocationConfig, { itemsMax: 2 * entriesMax });
   allocation.ifSet('nodeSelector')?.check(checkNodeSelector);
 }
 
@@ -170,9 +170,9 @@ function checkDeviceStatuses(status: FieldCursor<ResourceClaimStatus>): void {
     const network = device.at('networkData');
     network.at('interfaceName').maxBytes(256);
     network.at('hardwareAddress').maxBytes(128);
-    checkList(network.at('ips'), (address) => address.checkFormat(interfaceAddress), {
-      max: 16,
-      key: (address) => address,
+    checkList(network.at('ips'), (address) => address.checkFormat(validateInterfaceAddress), {
+      itemsMax: 16,
+      uniqueBy: (address) => address,
     });
     if (wasSeenBefore(seenIds, idOf(device.fields)))
       device.reportedAt(device, '.deviceID').duplicate(printedDeviceId);

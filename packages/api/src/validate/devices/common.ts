@@ -20,21 +20,21 @@ export const entriesMax = 32;
 const rawBytesMax = 10 * 1024;
 
 interface ListRules<T> {
-  readonly max?: number;
+  readonly itemsMax?: number;
   /** Returns the part of an item that must be unique. */
-  readonly key?: (item: FieldCursor<T>) => FieldCursor<unknown>;
+  readonly uniqueBy?: (item: FieldCursor<T>) => FieldCursor<unknown>;
 }
 
 export function checkList<T>(
   list: FieldCursor<T[]>,
   check: (item: FieldCursor<T>) => void,
-  { max = entriesMax, key }: ListRules<T> = {},
+  { itemsMax = entriesMax, uniqueBy }: ListRules<T> = {},
 ): void {
   const [items, seenKeys] = [list.items(), new Set()];
   for (const item of items) check(item);
   // A list with too many items is reported as "Too long", not as "Too many".
-  list.maxBytes(max, list.length);
-  if (key !== undefined) for (const item of items) key(item).unique(seenKeys);
+  list.maxBytes(itemsMax, list.length);
+  if (uniqueBy !== undefined) for (const item of items) uniqueBy(item).unique(seenKeys);
 }
 
 /** CEL expressions are not compiled here. The apiserver does that after the object has passed validation. */

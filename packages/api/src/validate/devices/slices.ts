@@ -10,7 +10,7 @@ import type {
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, labelValue, qualifiedName } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, validateLabelValue, qualifiedName } from '../formats.js';
 import { checkConditions } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { checkNodeSelector } from '../selectors.js';
@@ -63,7 +63,7 @@ export const resourceSliceValidator: Validator<ResourceSlice> = {
       spec.at('nodeName').immutable(old.spec.nodeName);
     }
     checkNodeSelection(spec);
-    checkList(spec.at('devices'), checkDevice, { max: 128, key: (device) => device.at('name') });
+    checkList(spec.at('devices'), checkDevice, { itemsMax: 128, uniqueBy: (device) => device.at('name') });
   },
 };
 
@@ -84,8 +84,8 @@ export const taintRuleValidator: Validator<DeviceTaintRule> = {
 
 function checkTaint(taint: FieldCursor<DeviceTaint>): void {
   taint.at('key').checkFormat(qualifiedName);
-  taint.ifSet('value')?.checkFormat(labelValue);
-  taint.requireField('effect')?.oneOf();
+  taint.ifSet('value')?.checkFormat(validateLabelValue);
+  taint.requireField('effect')?.checkEnum();
 }
 
 function checkNodeSelection(spec: FieldCursor<ResourceSliceSpec>): void {
@@ -104,7 +104,7 @@ function checkNodeSelection(spec: FieldCursor<ResourceSliceSpec>): void {
 
 function checkDevice(device: FieldCursor<Device>): void {
   device.at('name').checkFormat(validateDnsLabel);
-  checkList(device.at('taints'), checkTaint, { max: 16 });
+  checkList(device.at('taints'), checkTaint, { itemsMax: 16 });
   const [attributes, capacities] = [device.at('attributes'), device.at('capacity')];
   const entryCount = attributes.entries().length + capacities.entries().length;
   if (entryCount > entriesMax)

@@ -75,7 +75,7 @@ function checkFlowStatus(status: FieldCursor<FlowSchemaStatus>): void {
 
 function checkSubject(subject: FieldCursor<FlowcontrolSubject>): void {
   const subjectField = subjectFields.find(([kind]) => kind === subject.fields.kind);
-  if (!subject.at('kind').oneOf() || subjectField === undefined) return;
+  if (!subject.at('kind').checkEnum() || subjectField === undefined) return;
   const [kind, field] = subjectField;
   const name = subject
     .requireField(field, `${field} is required when subject kind is '${kind}'`)
@@ -146,7 +146,7 @@ export const priorityLevelValidator: Validator<PriorityLevelConfiguration> = {
     if (type.text === 'Exempt') {
       spec.ifSet('limited')?.forbidden('must be nil if the type is not Limited');
       checkShares(spec.at('exempt'));
-    } else if (type.oneOf()) {
+    } else if (type.checkEnum()) {
       spec.ifSet('exempt')?.forbidden('must be nil if the type is Limited');
       spec.requireField('limited', 'must not be empty when type is Limited')?.check(checkLimitedLevel);
     }
@@ -164,7 +164,7 @@ function checkLimitedLevel(level: FieldCursor<LimitedPriorityLevelConfiguration>
   const response = level.at('limitResponse');
   if (response.fields.type === 'Reject')
     response.ifSet('queuing')?.forbidden('must be nil if limited.limitResponse.type is not Limited');
-  else if (response.at('type').oneOf())
+  else if (response.at('type').checkEnum())
     response
       .requireField('queuing', 'must not be empty if limited.limitResponse.type is Limited')
       ?.check(checkQueuing);

@@ -14,14 +14,14 @@ export function checkRule(rule: FieldCursor<NamedRuleWithOperations>): void {
   }
   rule.requireField('operations');
   checkWildcard(rule.at('operations'), 'operations');
-  for (const operation of rule.itemsAt('operations')) operation.oneOf();
+  for (const operation of rule.itemsAt('operations')) operation.checkEnum();
   rule.requireField('apiGroups');
   checkWildcard(rule.at('apiGroups'), 'API groups');
   rule.requireField('apiVersions');
   checkWildcard(rule.at('apiVersions'), 'API versions');
   for (const version of rule.itemsAt('apiVersions')) if (version.text === '') version.required();
   rule.requireField('resources')?.check(checkRuleResources);
-  rule.ifSet('scope')?.oneOf();
+  rule.ifSet('scope')?.checkEnum();
 }
 
 function checkRuleResources(resources: FieldCursor<string[]>): void {
@@ -41,7 +41,7 @@ function checkRuleResources(resources: FieldCursor<string[]>): void {
 }
 
 export function checkMatchResources(match: FieldCursor<MatchResources>): void {
-  match.at('matchPolicy').oneOf();
+  match.at('matchPolicy').checkEnum();
   checkSelector(match.at('namespaceSelector'));
   checkSelector(match.at('objectSelector'));
   [...match.itemsAt('resourceRules'), ...match.itemsAt('excludeResourceRules')].forEach(checkRule);

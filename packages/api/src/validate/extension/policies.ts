@@ -64,13 +64,13 @@ export const mutatingPolicyValidator: Validator<MutatingAdmissionPolicy> = {
   check(policy) {
     const spec = policy.at('spec');
     checkPolicy(spec);
-    for (const mutation of spec.itemsAt('mutations')) mutation.requireField('patchType')?.oneOf();
-    spec.requireField('reinvocationPolicy')?.oneOf();
+    for (const mutation of spec.itemsAt('mutations')) mutation.requireField('patchType')?.checkEnum();
+    spec.requireField('reinvocationPolicy')?.checkEnum();
   },
 };
 
 function checkPolicy(spec: FieldCursor<ValidatingAdmissionPolicySpec>): void {
-  spec.at('failurePolicy').oneOf();
+  spec.at('failurePolicy').checkEnum();
   spec.ifSet('paramKind')?.check(checkParamKind);
   const constraints = spec.requireField('matchConstraints');
   constraints?.check(checkMatchResources);
@@ -109,7 +109,7 @@ function checkValidation(validation: FieldCursor<Validation>): void {
   for (const field of [validation.ifSet('messageExpression'), message])
     if (field?.text.trim() === '') field.invalid('must be non-empty if specified');
   if (message?.text.trim().includes('\n')) message.invalid('must not contain line breaks');
-  validation.ifSet('reason')?.oneOf();
+  validation.ifSet('reason')?.checkEnum();
 }
 
 function checkAuditAnnotations(annotations: FieldCursor<AuditAnnotation[]>, policyName: string | undefined): void {
@@ -136,7 +136,7 @@ export const validatingBindingValidator: Validator<ValidatingAdmissionPolicyBind
       .requireField('validationActions', 'at least one validation action is required');
     const seenActions = new Set();
     for (const action of actions?.items() ?? []) {
-      action.oneOf();
+      action.checkEnum();
       action.unique(seenActions);
     }
     const reason =
@@ -159,5 +159,5 @@ function checkParamRef(param: FieldCursor<ParamRef>): void {
   if (name && selector)
     for (const field of [name, selector]) field.forbidden('name and selector are mutually exclusive');
   if (!name && !selector) param.required('one of name or selector must be specified');
-  param.requireField('parameterNotFoundAction')?.oneOf(['Deny', 'Allow']);
+  param.requireField('parameterNotFoundAction')?.checkEnum(['Deny', 'Allow']);
 }

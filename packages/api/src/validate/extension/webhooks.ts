@@ -28,16 +28,16 @@ function checkWebhook(webhook: FieldCursor<MutatingWebhook>): void {
   if (name?.checkFormat(withJoinedErrors(validateDnsSubdomain)) && name.text.split('.').length < 3)
     name.invalid('should be a domain with at least three segments separated by dots');
   webhook.itemsAt('rules').forEach(checkRule);
-  webhook.ifSet('failurePolicy')?.oneOf();
-  webhook.ifSet('matchPolicy')?.oneOf();
+  webhook.ifSet('failurePolicy')?.checkEnum();
+  webhook.ifSet('matchPolicy')?.checkEnum();
   (
     webhook.ifSet('sideEffects') ??
     webhook.requireField('sideEffects', 'must specify one of None, NoneOnDryRun')
-  )?.oneOf();
+  )?.checkEnum();
   webhook.ifSet('timeoutSeconds')?.between(1, 30, 'the timeout value must be between 1 and 30 seconds');
   checkSelector(webhook.at('namespaceSelector'));
   checkSelector(webhook.at('objectSelector'));
-  webhook.ifSet('reinvocationPolicy')?.oneOf();
+  webhook.ifSet('reinvocationPolicy')?.checkEnum();
   const clientConfig = webhook.at('clientConfig');
   webhook.errors.push(...clientConfigErrors(clientConfig.fields, clientConfig.path));
   checkMatchConditions(webhook.at('matchConditions'));

@@ -12,18 +12,18 @@ const invalidCidrMessage = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 200
 export const protocols = ['SCTP', 'TCP', 'UDP'];
 
 /** Legacy IP fields accept leading zeros and IPv4-mapped addresses, with a warning (KEP-4858). */
-const legacyIp: Format = (text) => (isIP(standardIp(text)) === 0 ? [invalidIpMessage] : []);
-export const legacyCidr: Format = (text) =>
+const validateLegacyIp: Format = (text) => (isIP(standardIp(text)) === 0 ? [invalidIpMessage] : []);
+export const validateLegacyCidr: Format = (text) =>
   parseCidr(canonicalCidr(text)) === undefined ? [invalidCidrMessage] : [];
 
 const unambiguousIp: Format = (text) => {
-  if (legacyIp(text).length > 0) return [invalidIpMessage];
+  if (validateLegacyIp(text).length > 0) return [invalidIpMessage];
   if (isIP(text) === 0) return ['must not have leading 0s'];
   return isIP(text) === isIP(standardIp(text)) ? [] : ['must not be an IPv4-mapped IPv6 address'];
 };
 
 const unambiguousCidr: Format = (text) => {
-  if (legacyCidr(text).length > 0) return [invalidCidrMessage];
+  if (validateLegacyCidr(text).length > 0) return [invalidCidrMessage];
   const cidr = parseCidr(text);
   if (cidr === undefined || /\/0\d/.test(text)) return ['must not have leading 0s in IP or prefix length'];
   if (cidr.address.version !== parseCidr(canonicalCidr(text))?.address.version)
@@ -40,11 +40,11 @@ export const strictCidr: Format = (text) =>
 
 /** Checks a legacy IP field, and returns whether it is valid. */
 export function checkIp(address: FieldCursor<string>): boolean {
-  return address.checkFormat(isEnforced(address, 'StrictIPCIDRValidation') ? unambiguousIp : legacyIp);
+  return address.checkFormat(isEnforced(address, 'StrictIPCIDRValidation') ? unambiguousIp : validateLegacyIp);
 }
 
 export function checkCidr(range: FieldCursor<string>): boolean {
-  return range.checkFormat(isEnforced(range, 'StrictIPCIDRValidation') ? unambiguousCidr : legacyCidr);
+  return range.checkFormat(isEnforced(range, 'StrictIPCIDRValidation') ? unambiguousCidr : validateLegacyCidr);
 }
 
 export function serviceNameFormat(cluster: Versioned): Format {
@@ -52,8 +52,8 @@ export function serviceNameFormat(cluster: Versioned): Format {
 }
 
 /** An IP address with a prefix length, such as `10.9.8.7/24`. */
-export const interfaceAddress: Format = (text) =>
-  legacyCidr(text).length > 0
+export const validateInterfaceAddress: Format = (text) =>
+  validateLegacyCidr(text).length > 0
     ? ['must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)']
     : nonCanonicalMessages(text, canonicalCidr(text));
 
@@ -73,8 +73,8 @@ export const validateEndpointIp: Format = (text) => {
     : [];
 };
 
-export const notAnIp: Format = (text) =>
-  legacyIp(text).length === 0 ? ['must be a DNS name, not an IP address'] : [];
+export const validateNotAnIp: Format = (text) =>
+  validateLegacyIp(text).length === 0 ? ['must be a DNS name, not an IP address'] : [];
 
 export function checkPort(port: FieldCursor<number | string>): void {
   if (typeof port.value === 'string') port.checkFormat(portName);

@@ -6,7 +6,7 @@ import {
   validateDnsLabel,
   validateDnsSubdomain,
   type Format,
-  labelValue,
+  validateLabelValue,
   qualifiedName,
   withJoinedErrors,
 } from '../formats.js';
@@ -36,7 +36,7 @@ function checkSubset(subset: FieldCursor<EndpointSubset>): void {
   for (const port of ports) {
     (ports.length > 1 ? port.requireField('name') : port.ifSet('name'))?.checkFormat(validateDnsLabel);
     checkPort(port.at('port'));
-    port.requireField('protocol')?.oneOf(protocols);
+    port.requireField('protocol')?.checkEnum(protocols);
     port.ifSet('appProtocol')?.checkFormat(qualifiedName);
   }
 }
@@ -49,7 +49,7 @@ export const endpointSliceValidator: Validator<EndpointSlice> = {
       slice.at('endpoints'),
       slice.at('ports'),
     ];
-    slice.requireField('addressType')?.oneOf(['FQDN', 'IPv4', 'IPv6']);
+    slice.requireField('addressType')?.checkEnum(['FQDN', 'IPv4', 'IPv6']);
     const isChanged = old === undefined || !deepEqual(endpoints.value, old.endpoints);
     if (isChanged && endpoints.maxItems(sliceEndpointsMax))
       for (const endpoint of endpoints.items()) checkEndpoint(endpoint, addressType.text);
@@ -57,7 +57,7 @@ export const endpointSliceValidator: Validator<EndpointSlice> = {
     for (const port of ports.maxItems(slicePortsMax) ? ports.items() : []) {
       if (port.fields.name) port.at('name').checkFormat(validateDnsLabel);
       port.at('name').unique(seenNames);
-      port.at('protocol').oneOf(protocols);
+      port.at('protocol').checkEnum(protocols);
       port.ifSet('appProtocol')?.checkFormat(qualifiedName);
     }
     if (old !== undefined) addressType.immutable(old.addressType);
@@ -81,7 +81,7 @@ function checkEndpoint(endpoint: FieldCursor<Endpoint>, addressType: string): vo
   endpoint.ifSet('hostname')?.checkFormat(validateDnsLabel);
   const hints = endpoint.ifSet('hints');
   if (hints === undefined) return;
-  checkHints(hints.at('forZones'), labelValue);
+  checkHints(hints.at('forZones'), validateLabelValue);
   checkHints(hints.at('forNodes'), validateDnsSubdomain);
 }
 

@@ -9,7 +9,7 @@ import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
 import { validateDnsLabel, validateDnsSubdomain, type Format, pathSegment, wildcardDomain } from '../formats.js';
 import { checkDomainPath } from '../names.js';
-import { checkPort, notAnIp, serviceNameFormat } from './addresses.js';
+import { checkPort, validateNotAnIp, serviceNameFormat } from './addresses.js';
 import { checkLoadBalancerIngress } from './service.js';
 
 export const ingressClassKey = 'kubernetes.io/ingress.class';
@@ -32,7 +32,7 @@ export const ingressValidator: Validator<Ingress> = {
     if (!rules && !defaultBackend) spec.invalid('either `defaultBackend` or `rules` must be specified', null);
     spec.ifSet('defaultBackend')?.check(checkBackend);
     for (const rule of spec.itemsAt('rules')) {
-      rule.ifSet('host')?.checkFormat(notAnIp);
+      rule.ifSet('host')?.checkFormat(validateNotAnIp);
       rule.ifSet('host')?.checkFormat(hostFormat);
       rule.ifSet('http')?.requireField('paths')?.items().forEach(checkHttpPath);
     }
@@ -57,7 +57,7 @@ function checkHttpPath(route: FieldCursor<HTTPIngressPath>): void {
     type.required('pathType must be specified');
     return;
   }
-  if (type.oneOf()) {
+  if (type.checkEnum()) {
     const isImplementationSpecific = type.text === 'ImplementationSpecific';
     if (!path.text.startsWith('/') && !(isImplementationSpecific && path.text === ''))
       path.invalid('must be an absolute path');
@@ -99,7 +99,7 @@ export const ingressClassValidator: Validator<IngressClass> = {
     checkTypedReference(parameters);
     const [scope, namespace] = [parameters.at('scope'), parameters.ifSet('namespace')];
     const scopeDetail = `\`parameters.scope\` is set to '${scope.text}'`;
-    if (!scope.oneOf()) return;
+    if (!scope.checkEnum()) return;
     if (scope.text === 'Cluster') namespace?.forbidden(scopeDetail);
     else (namespace ?? parameters.requireField('namespace', scopeDetail))?.checkFormat(validateDnsLabel);
   },

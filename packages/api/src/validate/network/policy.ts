@@ -20,13 +20,13 @@ export const networkPolicyValidator: Validator<NetworkPolicy> = {
     }
     const policyTypes = spec.at('policyTypes');
     if (policyTypes.length > 2) policyTypes.invalid('may not specify more than two policyTypes');
-    else for (const type of policyTypes.items()) type.oneOf(['Ingress', 'Egress']);
+    else for (const type of policyTypes.items()) type.checkEnum(['Ingress', 'Egress']);
   },
 };
 
 function checkPolicyPort(policyPort: FieldCursor<NetworkPolicyPort>): void {
   const [port, endPort] = [policyPort.ifSet('port'), policyPort.ifSet('endPort')];
-  policyPort.ifSet('protocol')?.oneOf(['TCP', 'UDP', 'SCTP']);
+  policyPort.ifSet('protocol')?.checkEnum(['TCP', 'UDP', 'SCTP']);
   if (typeof port?.value !== 'number')
     endPort?.invalid(`may not be specified when \`port\` is ${port ? 'non-numeric' : 'not specified'}`);
   port?.check(checkPort);

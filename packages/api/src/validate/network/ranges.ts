@@ -1,7 +1,7 @@
 import type { IPAddress, ServiceCIDR } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import { validateDnsSubdomain, pathSegment } from '../formats.js';
-import { isDualStack, legacyCidr, strictCidr, strictIp } from './addresses.js';
+import { isDualStack, validateLegacyCidr, strictCidr, strictIp } from './addresses.js';
 
 export const ipAddressValidator: Validator<IPAddress> = {
   nameFormat: strictIp,
@@ -26,7 +26,7 @@ export const serviceCidrValidator: Validator<ServiceCIDR> = {
     else {
       for (const cidr of cidrs.items()) cidr.checkFormat(strictCidr);
       if (
-        cidrs.value?.filter((cidr) => legacyCidr(cidr).length === 0).length === 2 &&
+        cidrs.value?.filter((cidr) => validateLegacyCidr(cidr).length === 0).length === 2 &&
         !isDualStack(cidrs.value ?? [])
       )
         cidrs.invalid(

@@ -39,10 +39,10 @@ export function checkFamilies(spec: FieldCursor<ServiceSpec>): void {
   else if (clusterIP !== '' && addresses[0] !== clusterIP)
     clusterIps.invalid('first value must match `clusterIP`');
   for (const family of spec.itemsAt('ipFamilies')) {
-    family.oneOf(['IPv4', 'IPv6']);
+    family.checkEnum(['IPv4', 'IPv6']);
     family.unique(seenFamilies);
   }
-  spec.ifSet('ipFamilyPolicy')?.oneOf(['PreferDualStack', 'RequireDualStack', 'SingleStack']);
+  spec.ifSet('ipFamilyPolicy')?.checkEnum(['PreferDualStack', 'RequireDualStack', 'SingleStack']);
   const isHeadless = addresses[0] === 'None';
   if (isHeadless && addresses.length > 1) clusterIps.invalid("'None' must be the first and only value");
   const malformedIps = clusterIps

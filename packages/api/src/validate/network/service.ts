@@ -8,7 +8,7 @@ import {
   checkIp,
   checkPort,
   validateEndpointIp,
-  notAnIp,
+  validateNotAnIp,
   protocols,
   serviceNameFormat,
 } from './addresses.js';
@@ -37,7 +37,7 @@ export const serviceValidator: Validator<Service> = {
     checkTypeSpecificFields(spec);
     checkServicePorts(spec.at('ports'));
     checkLabels(spec.at('selector'));
-    spec.at('sessionAffinity').oneOf(['ClientIP', 'None']);
+    spec.at('sessionAffinity').checkEnum(['ClientIP', 'None']);
     if (spec.fields.sessionAffinity === 'ClientIP')
       spec
         .at('sessionAffinityConfig')
@@ -46,7 +46,7 @@ export const serviceValidator: Validator<Service> = {
         .between(1, 86_400, 'must be greater than 0 and less than 86400');
     if (spec.fields.type !== 'ExternalName') checkFamilies(spec);
     for (const address of spec.itemsAt('externalIPs')) if (checkIp(address)) address.checkFormat(validateEndpointIp);
-    spec.at('type').oneOf(['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']);
+    spec.at('type').checkEnum(['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']);
     checkPortNumbers(spec);
     checkLoadBalancer(spec, annotations);
     checkTrafficPolicies(spec);
@@ -60,10 +60,10 @@ export const serviceValidator: Validator<Service> = {
 
 export function checkLoadBalancerIngress(address: FieldCursor<LoadBalancerIngress>): void {
   address.ifSet('ip')?.check(checkIp);
-  if (address.fields.ip) address.ifSet('ipMode')?.oneOf(['Proxy', 'VIP']);
+  if (address.fields.ip) address.ifSet('ipMode')?.checkEnum(['Proxy', 'VIP']);
   else address.ifSet('ipMode')?.forbidden('may not be specified when `ip` is not set');
   address.ifSet('hostname')?.checkFormat(validateDnsSubdomain);
-  address.ifSet('hostname')?.checkFormat(notAnIp);
+  address.ifSet('hostname')?.checkFormat(validateNotAnIp);
 }
 
 function checkServiceChanges(spec: FieldCursor<ServiceSpec>, old: ServiceSpec): void {
@@ -100,7 +100,7 @@ function checkServicePorts(ports: FieldCursor<ServicePort[]>): void {
     name?.checkFormat(validateDnsLabel);
     name?.unique(seenNames);
     checkPort(port.at('port'));
-    port.requireField('protocol')?.oneOf(protocols);
+    port.requireField('protocol')?.checkEnum(protocols);
     checkPort(port.at('targetPort'));
     port.ifSet('appProtocol')?.checkFormat(qualifiedName);
   }
@@ -140,13 +140,13 @@ function checkTrafficPolicies(spec: FieldCursor<ServiceSpec>): void {
   const { type, externalIPs } = spec.fields;
   const policy = spec.ifSet('externalTrafficPolicy');
   if (type === 'LoadBalancer' || type === 'NodePort' || (type === 'ClusterIP' && externalIPs !== undefined))
-    policy?.oneOf(trafficPolicies);
+    policy?.checkEnum(trafficPolicies);
   else policy?.invalid('may only be set for externally-accessible services');
   if (needsHealthCheckNodePort(spec.fields)) spec.ifSet('healthCheckNodePort')?.check(checkPort);
   else
     spec
       .ifSet('healthCheckNodePort')
       ?.invalid("may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'");
-  spec.ifSet('internalTrafficPolicy')?.oneOf(trafficPolicies);
-  spec.ifSet('trafficDistribution')?.oneOf(['PreferClose', 'PreferSameZone', 'PreferSameNode']);
+  spec.ifSet('internalTrafficPolicy')?.checkEnum(trafficPolicies);
+  spec.ifSet('trafficDistribution')?.checkEnum(['PreferClose', 'PreferSameZone', 'PreferSameNode']);
 }

@@ -98,12 +98,12 @@ export const trimmedImage: Format = (image) =>
 function checkContainer(container: FieldCursor<Container>, pod: PodContext): void {
   container.requireField('name')?.checkFormat(validateDnsLabel);
   container.requireField('image');
-  container.requireField('terminationMessagePolicy')?.oneOf(['File', 'FallbackToLogsOnError']);
+  container.requireField('terminationMessagePolicy')?.checkEnum(['File', 'FallbackToLogsOnError']);
   container.ifSet('ports')?.check(checkContainerPorts);
   checkEnvironment(container);
   checkMounts(container, pod.volumes);
   checkBlockDevices(container, pod.volumes);
-  container.requireField('imagePullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']);
+  container.requireField('imagePullPolicy')?.checkEnum(['Always', 'IfNotPresent', 'Never']);
   const resources = container.at('resources');
   checkResourceRequirements(resources);
   resources.ifSet('claims')?.check((claims) => checkUsedClaims(claims, pod.claims));
@@ -121,7 +121,7 @@ function checkContainerPorts(ports: FieldCursor<ContainerPort[]>): void {
     if (containerPort.number === 0) containerPort.required();
     else checkPort(containerPort);
     port.ifSet('hostPort')?.check(checkPort);
-    port.requireField('protocol')?.oneOf(protocols);
+    port.requireField('protocol')?.checkEnum(protocols);
   }
 }
 
@@ -164,9 +164,9 @@ function checkResizePolicies(policies: FieldCursor<ContainerResizePolicy[]>, { s
     const resource = policy.at('resourceName').reportedAt(policies);
     const restartPolicy = policy.at('restartPolicy').reportedAt(policies);
     if (resource.text === '') resource.required();
-    else resource.oneOf(['cpu', 'memory']);
+    else resource.checkEnum(['cpu', 'memory']);
     if (restartPolicy.text === '') restartPolicy.required();
-    else restartPolicy.oneOf(['NotRequired', 'RestartContainer']);
+    else restartPolicy.checkEnum(['NotRequired', 'RestartContainer']);
     if (spec.restartPolicy === 'Never' && restartPolicy.text !== 'NotRequired')
       restartPolicy.invalid("must be 'NotRequired' when `restartPolicy` is 'Never'");
   }
@@ -174,13 +174,13 @@ function checkResizePolicies(policies: FieldCursor<ContainerResizePolicy[]>, { s
 
 /** Checks a container's restartPolicy and restartPolicyRules (KEP-5307, KEP-5532). */
 function checkRestartRules(container: FieldCursor<Container>): void {
-  container.ifSet('restartPolicy')?.oneOf(['Always', 'Never', 'OnFailure']);
+  container.ifSet('restartPolicy')?.checkEnum(['Always', 'Never', 'OnFailure']);
   const rules = container.ifSet('restartPolicyRules');
   if (rules === undefined) return;
   container.requireField('restartPolicy', 'must specify restartPolicy when restart rules are used');
   const mayRestartAll = hasFeature(container, 'RestartAllContainersOnContainerExits');
   for (const rule of rules.items()) {
-    rule.at('action').oneOf(mayRestartAll ? ['Restart', 'RestartAllContainers'] : ['Restart']);
-    rule.requireField('exitCodes', 'must be specified')?.at('operator').oneOf(['In', 'NotIn']);
+    rule.at('action').checkEnum(mayRestartAll ? ['Restart', 'RestartAllContainers'] : ['Restart']);
+    rule.requireField('exitCodes', 'must be specified')?.at('operator').checkEnum(['In', 'NotIn']);
   }
 }

@@ -135,14 +135,14 @@ export function checkFieldReference(
   else if (mapPath === 'metadata.annotations')
     reference.withValue(key?.toLowerCase()).checkFormat(qualifiedName);
   else if (mapPath !== undefined) reportConversionError(`field label does not support subscript: ${name}`);
-  else if (knownPaths.has(name)) path.withValue(name).oneOf(downwardApiPaths[exposedAs]);
+  else if (knownPaths.has(name)) path.withValue(name).checkEnum(downwardApiPaths[exposedAs]);
   else reportConversionError(`field label not supported: ${name}`);
 }
 
 export function checkResourceReference(reference: FieldCursor<ResourceFieldSelector>): void {
   const { resource = '', divisor = '0' } = reference.fields;
   const isHugePages = /^(limits|requests)\.hugepages-/.test(resource);
-  if ((!isHugePages && !reference.requireField('resource')?.oneOf(readableResources)) || divisor === '0')
+  if ((!isHugePages && !reference.requireField('resource')?.checkEnum(readableResources)) || divisor === '0')
     return;
   const name = isHugePages
     ? 'hugepages'

@@ -27,7 +27,7 @@ export function checkMounts(container: FieldCursor<Container>, volumes: Volumes)
       mount.ifSet('subPathExpr')?.invalid('subPathExpr and subPath are mutually exclusive');
     options.ifSet('subPathExpr')?.checkFormat(validateDescendingPath);
     const propagation = options.ifSet('mountPropagation');
-    propagation?.oneOf(['Bidirectional', 'HostToContainer', 'None']);
+    propagation?.checkEnum(['Bidirectional', 'HostToContainer', 'None']);
     if (propagation?.text === 'Bidirectional' && securityContext?.privileged !== true)
       propagation.forbidden('Bidirectional mount propagation is available only to privileged containers');
     checkRecursiveReadOnly(options);
@@ -36,7 +36,7 @@ export function checkMounts(container: FieldCursor<Container>, volumes: Volumes)
 
 function checkRecursiveReadOnly(mount: FieldCursor<VolumeMount>): void {
   const mode = mount.ifSet('recursiveReadOnly');
-  if (!mode?.oneOf(['Disabled', 'Enabled', 'IfPossible']) || mode.text === 'Disabled') return;
+  if (!mode?.checkEnum(['Disabled', 'Enabled', 'IfPossible']) || mode.text === 'Disabled') return;
   const { readOnly, mountPropagation = 'None' } = mount.fields;
   if (readOnly !== true) mode.forbidden('may only be specified when readOnly is true');
   if (mountPropagation !== 'None')

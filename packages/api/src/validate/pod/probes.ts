@@ -53,7 +53,7 @@ function checkHandler(handler: FieldCursor<Handler>, graceSeconds: number): void
 function checkHttpGet(action: FieldCursor<HTTPGetAction>): void {
   action.requireField('path');
   checkPort(action.at('port'));
-  action.at('scheme').oneOf(['HTTP', 'HTTPS']);
+  action.at('scheme').checkEnum(['HTTP', 'HTTPS']);
   for (const { name } of action.fields.httpHeaders ?? [])
     action.at('httpHeaders').withValue(name).checkFormat(headerNameFormat);
 }

@@ -8,13 +8,13 @@ import type {
   TopologySpreadConstraint,
 } from '../../generated/types.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { acceptAnyText, validateDnsLabel, labelValue, qualifiedName, withJoinedErrors } from '../formats.js';
+import { acceptAnyText, validateDnsLabel, validateLabelValue, qualifiedName, withJoinedErrors } from '../formats.js';
 import { checkNodeSelector, checkNodeTerm, checkSelector } from '../selectors.js';
 
 export const requiredTermsField = 'requiredDuringSchedulingIgnoredDuringExecution';
 export const preferredTermsField = 'preferredDuringSchedulingIgnoredDuringExecution';
 export const taintEffects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
-export const taintValueFormat = withJoinedErrors(labelValue, ';');
+export const taintValueFormat = withJoinedErrors(validateLabelValue, ';');
 const weightText = 'must be in the range 1-100';
 
 export function checkAffinity(affinity: FieldCursor<Affinity>): void {
@@ -73,7 +73,7 @@ export function checkTopologySpread(list: FieldCursor<TopologySpreadConstraint[]
     const [action, minDomains] = [constraint.at('whenUnsatisfiable'), constraint.ifSet('minDomains')];
     constraint.at('maxSkew').atLeast(1, 'must be greater than zero');
     constraint.requireField('topologyKey', 'can not be empty');
-    action.oneOf(['DoNotSchedule', 'ScheduleAnyway']);
+    action.checkEnum(['DoNotSchedule', 'ScheduleAnyway']);
     if (lastByKey.get(constraintKeyOf(constraint)) !== constraint)
       constraint
         .reportedAt(constraint, '.{topologyKey, whenUnsatisfiable}')
@@ -81,8 +81,8 @@ export function checkTopologySpread(list: FieldCursor<TopologySpreadConstraint[]
     minDomains?.atLeast(1, 'must be greater than zero');
     if (action.text !== 'DoNotSchedule')
       minDomains?.invalid(`can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ${action.text}`);
-    constraint.ifSet('nodeAffinityPolicy')?.oneOf(['Honor', 'Ignore']);
-    constraint.ifSet('nodeTaintsPolicy')?.oneOf(['Honor', 'Ignore']);
+    constraint.ifSet('nodeAffinityPolicy')?.checkEnum(['Honor', 'Ignore']);
+    constraint.ifSet('nodeTaintsPolicy')?.checkEnum(['Honor', 'Ignore']);
     checkLabelKeys(constraint);
     checkSelector(constraint.at('labelSelector'));
   }
@@ -100,7 +100,7 @@ export function checkToleration(toleration: FieldCursor<Toleration>): void {
     toleration.at('effect').invalid("effect must be 'NoExecute' when `tolerationSeconds` is set");
   if (operator.text === 'Equal' || operator.text === '')
     operator.withValue(value).checkFormat(taintValueFormat);
-  else if (operator.oneOf(['Equal', 'Exists']) && value !== undefined)
+  else if (operator.checkEnum(['Equal', 'Exists']) && value !== undefined)
     operator.invalid("value must be empty when `operator` is 'Exists'", value);
-  toleration.ifSet('effect')?.oneOf(taintEffects);
+  toleration.ifSet('effect')?.checkEnum(taintEffects);
 }

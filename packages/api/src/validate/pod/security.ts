@@ -30,12 +30,12 @@ export function checkPodSecurity(spec: FieldCursor<PodSpec>): void {
       .reportedAt(context, '.shareProcessNamespace')
       .invalid('ShareProcessNamespace and HostPID cannot both be enabled', true);
   context.ifSet('sysctls')?.check((sysctls) => checkSysctls(sysctls, spec.fields));
-  context.ifSet('fsGroupChangePolicy')?.oneOf(['Always', 'OnRootMismatch']);
+  context.ifSet('fsGroupChangePolicy')?.checkEnum(['Always', 'OnRootMismatch']);
   context.ifSet('seccompProfile')?.check(checkSeccomp);
   context.ifSet('windowsOptions')?.check(checkWindowsOptions);
   context.ifSet('appArmorProfile')?.check(checkAppArmor);
-  context.ifSet('supplementalGroupsPolicy')?.oneOf(['Merge', 'Strict']);
-  context.ifSet('seLinuxChangePolicy')?.oneOf(['Recursive']);
+  context.ifSet('supplementalGroupsPolicy')?.checkEnum(['Merge', 'Strict']);
+  context.ifSet('seLinuxChangePolicy')?.checkEnum(['Recursive']);
 }
 
 function checkSysctls(sysctls: FieldCursor<Sysctl[]>, { hostNetwork, hostIPC }: Partial<PodSpec>): void {
@@ -53,7 +53,7 @@ function checkSysctls(sysctls: FieldCursor<Sysctl[]>, { hostNetwork, hostIPC }: 
 }
 
 function checkSeccomp(profile: FieldCursor<SeccompProfile>): void {
-  profile.requireField('type', 'type is required when seccompProfile is set')?.oneOf(profileTypes);
+  profile.requireField('type', 'type is required when seccompProfile is set')?.checkEnum(profileTypes);
   const path = profile.ifSet('localhostProfile');
   if (profile.fields.type !== 'Localhost')
     path?.invalid('can only be set when seccomp type is Localhost', profile.printedValue);
@@ -63,7 +63,7 @@ function checkSeccomp(profile: FieldCursor<SeccompProfile>): void {
 }
 
 function checkAppArmor(profile: FieldCursor<AppArmorProfile>): void {
-  if (!profile.requireField('type', 'type is required when appArmorProfile is set')?.oneOf(profileTypes))
+  if (!profile.requireField('type', 'type is required when appArmorProfile is set')?.checkEnum(profileTypes))
     return;
   if (profile.fields.type !== 'Localhost') {
     profile.ifSet('localhostProfile')?.invalid('can only be set when AppArmor type is Localhost');
@@ -81,7 +81,7 @@ export function checkContainerSecurity(
   const { procMount, allowPrivilegeEscalation, privileged, capabilities } = context.fields;
   context.ifSet('runAsUser')?.check(checkUserOrGroupId);
   context.ifSet('runAsGroup')?.check(checkUserOrGroupId);
-  context.ifSet('procMount')?.oneOf(['Default', 'Unmasked']);
+  context.ifSet('procMount')?.checkEnum(['Default', 'Unmasked']);
   if (procMount === 'Unmasked' && hostUsers !== false)
     context.at('procMount').invalid('`hostUsers` must be false to use `Unmasked`');
   context.ifSet('seccompProfile')?.check(checkSeccomp);

@@ -39,8 +39,8 @@ export function checkPodSpec(spec: FieldCursor<PodSpec>, podName?: string): void
   checkContainers(spec, volumes);
   if (spec.fields.resources !== undefined) checkPodResources(spec);
   if (spec.fields.hostNetwork) checkHostNetwork(spec);
-  spec.requireField('restartPolicy')?.oneOf(['Always', 'OnFailure', 'Never']);
-  spec.requireField('dnsPolicy')?.oneOf(['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None']);
+  spec.requireField('restartPolicy')?.checkEnum(['Always', 'OnFailure', 'Never']);
+  spec.requireField('dnsPolicy')?.checkEnum(['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None']);
   spec.ifSet('nodeSelector')?.check(checkLabels);
   checkPodSecurity(spec);
   spec.ifSet('affinity')?.check(checkAffinity);
@@ -65,7 +65,7 @@ export function checkPodSpec(spec: FieldCursor<PodSpec>, podName?: string): void
   spec.ifSet('priorityClassName')?.checkFormat(validateDnsSubdomain);
   spec.ifSet('runtimeClassName')?.checkFormat(validateDnsSubdomain);
   if (spec.fields.preemptionPolicy !== undefined)
-    spec.requireField('preemptionPolicy')?.oneOf(preemptionPolicies);
+    spec.requireField('preemptionPolicy')?.checkEnum(preemptionPolicies);
   spec.ifSet('overhead')?.check(checkOverhead);
   if (spec.fields.os !== undefined) checkOperatingSystem(spec, containers);
 }

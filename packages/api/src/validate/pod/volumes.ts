@@ -89,7 +89,7 @@ const sourceChecks: SourceChecks<Volume> = {
       .checkFormat(validateDnsSubdomain);
   },
   ephemeral: (source) => source.requireField('volumeClaimTemplate')?.check(checkClaimTemplate),
-  image: (source) => source.ifSet('pullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']),
+  image: (source) => source.ifSet('pullPolicy')?.checkEnum(['Always', 'IfNotPresent', 'Never']),
 };
 const checkSource = createSourceUnionCheck(sourceChecks);
 
@@ -163,11 +163,11 @@ function checkProjected(projected: FieldCursor<ProjectedVolumeSource>): void {
       projected.invalid('conflicting duplicate paths', printedValue);
   };
   for (const source of projected.itemsAt('sources')) {
-    for (const keySource of [source.ifSet('secret'), source.ifSet('configMap')]) {
-      keySource?.requireField('name');
-      for (const file of keySource?.itemsAt('items') ?? []) {
+    for (const secretOrConfigMap of [source.ifSet('secret'), source.ifSet('configMap')]) {
+      secretOrConfigMap?.requireField('name');
+      for (const file of secretOrConfigMap?.itemsAt('items') ?? []) {
         checkKeyToPath(file);
-        checkUniquePath(file.fields, keySource?.fields.name ?? '');
+        checkUniquePath(file.fields, secretOrConfigMap?.fields.name ?? '');
       }
     }
     for (const file of source.ifSet('downwardAPI')?.itemsAt('items') ?? []) {

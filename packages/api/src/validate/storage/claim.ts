@@ -42,7 +42,7 @@ export const pvcValidator: Validator<PersistentVolumeClaim> = {
 };
 
 function checkResourceName(name: FieldCursor<string>): boolean {
-  return name.checkFormat(qualifiedName) && (!isNativeResource(name.text) || name.oneOf(['storage']));
+  return name.checkFormat(qualifiedName) && (!isNativeResource(name.text) || name.checkEnum(['storage']));
 }
 
 export function checkStorageQuantity(amount: FieldCursor<string>): void {
@@ -51,11 +51,11 @@ export function checkStorageQuantity(amount: FieldCursor<string>): void {
 }
 
 export function checkAccessModes(list: FieldCursor<string[]>): void {
-  // Without arguments, `oneOf` checks the value against the field's enum values.
+  // Without arguments, `checkEnum` checks the value against the field's enum values.
   const modes = new Set(
     list
       .items()
-      .filter((mode) => mode.reportedAt(list).oneOf())
+      .filter((mode) => mode.reportedAt(list).checkEnum())
       .map(({ text }) => text),
   );
   if (modes.has('ReadWriteOncePod') && modes.size > 1)
@@ -74,7 +74,7 @@ export function checkClaimSpec(spec: FieldCursor<PersistentVolumeClaimSpec>): vo
     .requireField('storage')
     ?.checkFormat(positiveAmount);
   if (storageClassName) spec.at('storageClassName').checkFormat(validateDnsSubdomain);
-  spec.ifSet('volumeMode')?.oneOf();
+  spec.ifSet('volumeMode')?.checkEnum();
   spec.ifSet('dataSource')?.check(checkDataSource);
   spec.ifSet('dataSourceRef')?.check(checkDataSource);
   // Kubernetes passes a field path as the invalid value here, and it prints as an empty struct.

@@ -29,9 +29,9 @@ export const storageClassValidator: Validator<StorageClass> = {
   check(storageClass, old) {
     storageClass.requireField('provisioner')?.check(checkProvisioner);
     checkParameters(storageClass.at('parameters'));
-    // Without arguments, `oneOf` checks the value against the field's enum values.
-    if (storageClass.fields.reclaimPolicy) storageClass.at('reclaimPolicy').oneOf();
-    storageClass.at('volumeBindingMode').oneOf();
+    // Without arguments, `checkEnum` checks the value against the field's enum values.
+    if (storageClass.fields.reclaimPolicy) storageClass.at('reclaimPolicy').checkEnum();
+    storageClass.at('volumeBindingMode').checkEnum();
     checkTopologies(storageClass.at('allowedTopologies'));
     if (old === undefined) return;
     forbidChanges(storageClass, old, ['parameters', 'provisioner', 'reclaimPolicy']);
@@ -93,7 +93,7 @@ export const driverValidator: Validator<CSIDriver> = {
   strictFinalizers: true,
   check(driver, old) {
     const spec = driver.at('spec');
-    spec.ifSet('fsGroupPolicy')?.oneOf();
+    spec.ifSet('fsGroupPolicy')?.checkEnum();
     spec
       .ifSet('nodeAllocatableUpdatePeriodSeconds')
       ?.atLeast(10, 'must be greater than or equal to 10 seconds');
@@ -102,7 +102,7 @@ export const driverValidator: Validator<CSIDriver> = {
       if (request.at('audience').unique(seenAudiences))
         request.ifSet('expirationSeconds')?.check(checkTokenLifetime);
     const modes = spec.at('volumeLifecycleModes');
-    for (const mode of modes.items()) mode.reportedAt(modes).oneOf(['Persistent', 'Ephemeral']);
+    for (const mode of modes.items()) mode.reportedAt(modes).checkEnum(['Persistent', 'Ephemeral']);
     if (old === undefined) return;
     // Kubernetes misspells the field name in this error.
     spec.at('attachRequired').reportedAt('spec.attachedRequired').immutable(old.spec.attachRequired);

@@ -60,8 +60,8 @@ export const sharedSourceChecks = {
   hostPath: (source) => {
     if (source.requireField('path') === undefined) return;
     source.at('path').checkFormat(withoutBacksteps);
-    // Without arguments, `oneOf` checks the value against the field's enum values.
-    source.ifSet('type')?.oneOf();
+    // Without arguments, `checkEnum` checks the value against the field's enum values.
+    source.ifSet('type')?.checkEnum();
   },
   gcePersistentDisk: (source) => {
     source.requireField('pdName');
@@ -108,8 +108,8 @@ export const sharedSourceChecks = {
   azureDisk: (source) => {
     source.requireField('diskName');
     source.requireField('diskURI');
-    source.ifSet('cachingMode')?.oneOf();
-    source.ifSet('kind')?.oneOf();
+    source.ifSet('cachingMode')?.checkEnum();
+    source.ifSet('kind')?.checkEnum();
     const [prefix, uriTemplate] = azureDiskUriFormats[source.fields.kind === 'Managed' ? 'managed' : 'blob'];
     if (!source.fields.diskURI?.startsWith(prefix)) source.at('diskURI').unsupported([prefix + uriTemplate]);
   },

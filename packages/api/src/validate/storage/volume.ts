@@ -88,8 +88,8 @@ export const volumeValidator: Validator<PersistentVolume> = {
     const spec = volume.at('spec');
     spec.requireField('accessModes')?.check(checkAccessModes);
     checkCapacity(spec.at('capacity'));
-    // Without arguments, `oneOf` checks the value against the field's enum values.
-    spec.ifSet('persistentVolumeReclaimPolicy')?.oneOf();
+    // Without arguments, `checkEnum` checks the value against the field's enum values.
+    spec.ifSet('persistentVolumeReclaimPolicy')?.checkEnum();
     spec
       .ifSet('nodeAffinity')
       ?.requireField('required', 'must specify required node constraints')
@@ -106,7 +106,7 @@ export const volumeValidator: Validator<PersistentVolume> = {
     )
       spec.at('persistentVolumeReclaimPolicy').forbidden("may not be 'recycle' for a hostPath mount of '/'");
     spec.ifSet('storageClassName')?.checkFormat(validateDnsSubdomain);
-    spec.ifSet('volumeMode')?.oneOf();
+    spec.ifSet('volumeMode')?.checkEnum();
     checkAttributesClass(spec);
     if (old !== undefined) checkVolumeChanges(spec, old.spec ?? {});
   },

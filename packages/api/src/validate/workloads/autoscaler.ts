@@ -47,16 +47,16 @@ const sourceNames = ['object', 'external', 'pods', 'resource', 'containerResourc
 function checkMetric(metric: FieldCursor<MetricSpec>): void {
   metric.requireField('type', 'must specify a metric source type');
   const type = metric.at('type');
-  // Without arguments, `oneOf` checks the value against the field's enum values. It returns whether the value
+  // Without arguments, `checkEnum` checks the value against the field's enum values. It returns whether the value
   // is valid.
-  type.oneOf();
+  type.checkEnum();
   const presentSources = sourceNames.filter((sourceName) => metric.fields[sourceName] !== undefined);
   const [firstSource] = presentSources;
   if (firstSource === 'resource' || firstSource === 'containerResource')
     checkResourceMetric(metric, firstSource);
   else if (firstSource !== undefined) checkCustomMetric(metric, firstSource);
   // The type is checked again, because Kubernetes reports an unknown type twice.
-  const expectedSource = type.oneOf()
+  const expectedSource = type.checkEnum()
     ? sourceNames.find((sourceName) => sourceName.toLowerCase() === type.text.toLowerCase())
     : undefined;
   if (expectedSource !== undefined)
@@ -114,9 +114,9 @@ function checkTarget(target: FieldCursor<MetricTarget>): void {
 function checkScalingRules(rules: FieldCursor<HPAScalingRules>): void {
   rules.at('stabilizationWindowSeconds').atLeast(0, 'must be greater than or equal to zero');
   rules.at('stabilizationWindowSeconds').atMost(3_600);
-  rules.ifSet('selectPolicy')?.oneOf();
+  rules.ifSet('selectPolicy')?.checkEnum();
   for (const policy of rules.requireField('policies', 'must specify at least one Policy')?.items() ?? []) {
-    policy.at('type').oneOf();
+    policy.at('type').checkEnum();
     policy.at('value').atLeast(1, 'must be greater than zero');
     policy.at('periodSeconds').atLeast(1, 'must be greater than zero');
     policy.at('periodSeconds').atMost(1_800);

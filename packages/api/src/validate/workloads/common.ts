@@ -43,7 +43,7 @@ export function checkSelectorMatchesTemplate(
 /** Checks a template whose pods run until they are deleted. */
 export function checkLongRunningTemplate(template: FieldCursor<PodTemplateSpec>, kind: string): void {
   const spec = template.at('spec');
-  spec.at('restartPolicy').oneOf(['Always']);
+  spec.at('restartPolicy').checkEnum(['Always']);
   spec.ifSet('activeDeadlineSeconds')?.forbidden(`activeDeadlineSeconds in ${kind} is not Supported`);
 }
 

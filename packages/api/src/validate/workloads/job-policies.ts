@@ -13,15 +13,15 @@ export function checkFailurePolicy(spec: FieldCursor<JobSpec>): void {
   if (!rules.maxItems(rulesMax)) return;
   for (const rule of rules.items()) {
     const { action, onExitCodes, onPodConditions } = rule.fields;
-    // Without arguments, `oneOf` checks the value against the field's enum values.
-    rule.requireField('action', 'valid values: ["Count" "FailIndex" "FailJob" "Ignore"]')?.oneOf();
+    // Without arguments, `checkEnum` checks the value against the field's enum values.
+    rule.requireField('action', 'valid values: ["Count" "FailIndex" "FailJob" "Ignore"]')?.checkEnum();
     if (action === 'FailIndex' && spec.fields.backoffLimitPerIndex === undefined)
       rule.at('action').invalid('requires the backoffLimitPerIndex to be set');
     if (onExitCodes !== undefined) checkExitCodes(rule.at('onExitCodes'), spec.at('template').at('spec'));
     rule.at('onPodConditions').maxItems(rulesMax);
     for (const pattern of rule.itemsAt('onPodConditions')) {
       pattern.at('type').checkFormat(qualifiedName);
-      pattern.requireField('status', 'valid values: ["False" "True" "Unknown"]')?.oneOf();
+      pattern.requireField('status', 'valid values: ["False" "True" "Unknown"]')?.checkEnum();
     }
     // With `omittedValue`, the error message does not print the field's value.
     if (onExitCodes && onPodConditions)
@@ -36,7 +36,7 @@ function checkExitCodes(
   pod: FieldCursor<PodSpec>,
 ): void {
   const { containerName, operator, values = [] } = requirement.fields;
-  requirement.requireField('operator', 'valid values: ["In" "NotIn"]')?.oneOf();
+  requirement.requireField('operator', 'valid values: ["In" "NotIn"]')?.checkEnum();
   if (!allContainers(pod).some(({ fields }) => fields.name === containerName))
     requirement
       .ifSet('containerName')

@@ -98,7 +98,7 @@ function checkJobSpec(spec: FieldCursor<JobSpec>): void {
     spec.requireField('backoffLimitPerIndex', 'when maxFailedIndexes is specified');
   spec.ifSet('managedBy')?.check(checkDomainPath);
   spec.ifSet('managedBy')?.maxBytes(63);
-  spec.ifSet('completionMode')?.oneOf(['NonIndexed', 'Indexed']);
+  spec.ifSet('completionMode')?.checkEnum(['NonIndexed', 'Indexed']);
   if (completionMode === 'Indexed') checkIndexedJob(spec);
   else if ((completionMode ?? 'NonIndexed') === 'NonIndexed') {
     spec.ifSet('backoffLimitPerIndex')?.invalid(requiresIndexedMessage);
@@ -107,14 +107,14 @@ function checkJobSpec(spec: FieldCursor<JobSpec>): void {
   checkFailurePolicy(spec);
   if (completionMode === 'Indexed') checkSuccessPolicy(spec);
   else spec.ifSet('successPolicy')?.invalid(requiresIndexedMessage);
-  // Without a list, `oneOf` accepts all of the field's enum values.
-  spec.ifSet('podReplacementPolicy')?.oneOf(podFailurePolicy === undefined ? undefined : ['Failed']);
+  // Without a list, `checkEnum` accepts all of the field's enum values.
+  spec.ifSet('podReplacementPolicy')?.checkEnum(podFailurePolicy === undefined ? undefined : ['Failed']);
   checkPodTemplate(spec.at('template'));
   const restartPolicy = spec.at('template').at('spec').at('restartPolicy');
   // `Always` is reported as missing, because it usually means that the user omitted the field and got the pod
   // default.
   if (restartPolicy.text === 'Always') restartPolicy.required('valid values: "OnFailure", "Never"');
-  else if (restartPolicy.oneOf(['OnFailure', 'Never']) && podFailurePolicy !== undefined)
+  else if (restartPolicy.checkEnum(['OnFailure', 'Never']) && podFailurePolicy !== undefined)
     restartPolicy.mustEqual('Never', 'only "Never" is supported when podFailurePolicy is specified');
 }
 
@@ -193,7 +193,7 @@ export const cronJobValidator: Validator<CronJob> = {
     spec.requireField('schedule')?.checkFormat(cronScheduleFormat);
     spec.nonNegative('startingDeadlineSeconds');
     spec.ifSet('timeZone')?.checkFormat((zone) => [timeZoneError(zone) ?? []].flat());
-    spec.at('concurrencyPolicy').oneOf();
+    spec.at('concurrencyPolicy').checkEnum();
     const job = spec.at('jobTemplate').at('spec');
     checkJobSpec(job);
     job.ifSet('selector')?.invalid('`selector` will be auto-generated');

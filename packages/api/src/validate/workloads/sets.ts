@@ -87,7 +87,7 @@ export const statefulSetValidator: Validator<StatefulSet> = {
       policy.invalid("must be 'OrderedReady' or 'Parallel'");
     checkStatefulRollout(spec.at('updateStrategy'));
     for (const name of ['whenDeleted', 'whenScaled'] as const)
-      spec.at('persistentVolumeClaimRetentionPolicy').at(name).oneOf(['Retain', 'Delete']);
+      spec.at('persistentVolumeClaimRetentionPolicy').at(name).checkEnum(['Retain', 'Delete']);
     if (old === undefined)
       for (const claim of spec.itemsAt('volumeClaimTemplates')) checkClaimSpec(claim.at('spec'));
     spec.nonNegative('replicas', 'minReadySeconds');
@@ -170,8 +170,8 @@ export const pdbValidator: Validator<PodDisruptionBudget> = {
       checkAtMost100Percent(amount);
     }
     checkSelector(spec.at('selector'));
-    // Without arguments, `oneOf` checks the value against the field's enum values.
-    spec.ifSet('unhealthyPodEvictionPolicy')?.oneOf();
+    // Without arguments, `checkEnum` checks the value against the field's enum values.
+    spec.ifSet('unhealthyPodEvictionPolicy')?.checkEnum();
   },
   checkStatus(budget) {
     checkConditions(budget.at('status').at('conditions'));

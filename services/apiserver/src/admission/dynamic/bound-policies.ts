@@ -10,7 +10,7 @@ import {
   reviewKinds,
 } from '@kubelab/api';
 import { fromJson } from '@kubelab/api/cel';
-import { Lookup } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/lookup.js';
 import type { PluginDependencies, ReviewedAttributes } from '../contract.js';
 import { EquivalentKinds } from './equivalents.js';
 import { authorizerValues, type CelVariables } from './expressions.js';
@@ -44,14 +44,14 @@ export interface PolicyMatch<P, B> {
  */
 export class BoundPolicies<P extends Policy, B extends Binding> {
   readonly #dependencies: PluginDependencies;
-  readonly #lookup: Lookup;
+  readonly #lookup: CachedObjectReader;
   readonly #equivalentKinds: EquivalentKinds;
   readonly #policyKind: KindInfo;
   readonly #bindingKind: KindInfo;
 
   constructor(dependencies: PluginDependencies, policyKind: KindInfo, bindingKind: KindInfo) {
     this.#dependencies = dependencies;
-    this.#lookup = new Lookup(dependencies.storage);
+    this.#lookup = new CachedObjectReader(dependencies.storage);
     this.#equivalentKinds = new EquivalentKinds(dependencies.groupVersions);
     this.#policyKind = policyKind;
     this.#bindingKind = bindingKind;

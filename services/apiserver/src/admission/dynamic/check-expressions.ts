@@ -127,15 +127,15 @@ function policyErrors({ spec }: ValidatingAdmissionPolicy): FieldError[] {
 
 function mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): FieldError[] {
   const { matchConstraints, matchConditions = [], variables = [], mutations = [] } = spec ?? {};
-  const names = policyDeclarations(spec, variables);
+  const declarations = policyDeclarations(spec, variables);
   return [
     ...operationErrors(matchConstraints, 'spec.matchConstraints'),
-    ...conditionErrors(policyExpressions, matchConditions, 'spec', names),
+    ...conditionErrors(policyExpressions, matchConditions, 'spec', declarations),
     ...variableErrors(spec),
     ...(mutations.length > 0
       ? []
       : [fieldErrors.required('spec.mutations', 'mutations must contain at least one item')]),
-    ...mutations.flatMap((mutation, index) => mutationErrors(mutation, `spec.mutations[${index}]`, names)),
+    ...mutations.flatMap((mutation, index) => mutationErrors(mutation, `spec.mutations[${index}]`, declarations)),
   ];
 }
 

@@ -72,8 +72,8 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
         const snapshot = previousSnapshots?.get(invocation.key);
         if (again === true && (snapshot === undefined || snapshot === jsonText(object))) continue;
         const values = await policies.celVariables(attributes, invocation.matchedKind);
-        const isInvoked = await invokePolicy(attributes, invocation, { values, failures });
-        if (isInvoked && invocation.policy.spec?.reinvocationPolicy === 'IfNeeded')
+        const metConditions = await invokePolicy(attributes, invocation, { values, failures });
+        if (metConditions && invocation.policy.spec?.reinvocationPolicy === 'IfNeeded')
           snapshots.set(invocation.key, jsonText(object));
       }
       if (failures.length > 0) throw denialError(kind, object, failures);

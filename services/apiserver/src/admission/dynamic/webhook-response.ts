@@ -1,4 +1,4 @@
-import { ApiError, isObject, jsonSyntaxError, jsonTypeOf, parseExact, type Status } from '@kubelab/api';
+import { ApiError, isObject, jsonSyntaxErrorMessage, jsonTypeOf, parseExact, type Status } from '@kubelab/api';
 import type { DecodedReview } from '../../webhook/decode.js';
 
 /** An AdmissionResponse, as decodeReview returns it. */
@@ -63,7 +63,7 @@ function decodePatch(text: string): unknown[] | undefined {
   try {
     patch = parseExact(text) ?? [];
   } catch {
-    throw decodeError(jsonSyntaxError(text));
+    throw decodeError(jsonSyntaxErrorMessage(text));
   }
   if (!Array.isArray(patch)) throw wrongTypeError(patch, 'Patch');
   for (const operation of patch) if (!isObject(operation ?? {})) throw wrongTypeError(operation, 'Operation');

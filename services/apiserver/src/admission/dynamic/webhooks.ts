@@ -16,7 +16,7 @@ import {
 import { fromJson } from '@kubelab/api/cel';
 import { messageOf } from '@kubelab/world/helpers';
 import type { Authorizer } from '../../auth/authorize.js';
-import { Lookup } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/lookup.js';
 import { decodeReview } from '../../webhook/decode.js';
 import { caBundleError, postReview, type WebhookDependencies } from '../../webhook/post.js';
 import type {
@@ -55,13 +55,13 @@ interface MatchedWebhook {
 class Webhooks {
   readonly #callDependencies: WebhookDependencies;
   readonly #authorizer: Authorizer;
-  readonly #lookup: Lookup;
+  readonly #lookup: CachedObjectReader;
   readonly #configurationKind: KindInfo;
   readonly #equivalents: EquivalentKinds;
   readonly #observer: AdmissionObserver;
 
   constructor(dependencies: PluginDependencies, kind: KindInfo) {
-    this.#lookup = new Lookup(dependencies.storage);
+    this.#lookup = new CachedObjectReader(dependencies.storage);
     this.#authorizer = dependencies.authorizer;
     this.#callDependencies = { callWebhook: dependencies.callWebhook, lookup: this.#lookup };
     this.#configurationKind = kind;

@@ -1,11 +1,11 @@
 import { compareQuantities, type PersistentVolumeClaim, type StorageClass, statusErrors } from '@kubelab/api';
-import { Lookup } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { persistentVolumeClaimKind, storageClassKind } from '../kinds.js';
 
 /** Admission plugin that allows a PVC to grow only if it is bound and its StorageClass allows expansion. */
 export function persistentVolumeClaimResize({ storage }: PluginDependencies): AdmissionPlugin {
-  const lookup = new Lookup(storage);
+  const lookup = new CachedObjectReader(storage);
   return {
     name: 'PersistentVolumeClaimResize',
     kinds: [persistentVolumeClaimKind],

@@ -1,5 +1,5 @@
 import type { Ingress, KubeObject, PersistentVolumeClaim } from '@kubelab/api';
-import { Lookup } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { ingressClassKind, ingressKind, persistentVolumeClaimKind, storageClassKind } from '../kinds.js';
 
@@ -23,7 +23,7 @@ function defaultClassName(
 
 /** Admission plugin that sets the default StorageClass on PVCs that specify none. */
 export function defaultStorageClass({ storage }: PluginDependencies): AdmissionPlugin {
-  const lookup = new Lookup(storage);
+  const lookup = new CachedObjectReader(storage);
   const defaultAnnotations = [
     'storageclass.kubernetes.io/is-default-class',
     'storageclass.beta.kubernetes.io/is-default-class',
@@ -45,7 +45,7 @@ export function defaultStorageClass({ storage }: PluginDependencies): AdmissionP
 
 /** Admission plugin that sets the default IngressClass on Ingresses that specify none. */
 export function defaultIngressClass({ storage }: PluginDependencies): AdmissionPlugin {
-  const lookup = new Lookup(storage);
+  const lookup = new CachedObjectReader(storage);
   return {
     name: 'DefaultIngressClass',
     kinds: [ingressKind],

@@ -12,7 +12,7 @@ import {
   type Resources,
   statusErrors,
 } from '@kubelab/api';
-import { Lookup } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/lookup.js';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
 import { limitRangeKind, persistentVolumeClaimKind } from '../kinds.js';
 
@@ -23,7 +23,7 @@ const defaultsAnnotation = 'kubernetes.io/limit-ranger';
  * (https://kubernetes.io/docs/concepts/policy/limit-range/).
  */
 export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
-  const lookup = new Lookup(storage);
+  const lookup = new CachedObjectReader(storage);
   const listLimitRanges = ({ object }: Attributes) =>
     lookup.list<LimitRange>(limitRangeKind, object.metadata.namespace ?? '');
   return {

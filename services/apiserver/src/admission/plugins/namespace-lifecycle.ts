@@ -1,5 +1,5 @@
 import { namespaceKind, statusErrors } from '@kubelab/api';
-import { Lookup } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { nameForError } from '../name-for-error.js';
 
@@ -12,7 +12,7 @@ const undeletableNamespaces = new Set(['default', 'kube-system', 'kube-public'])
  * of Kubernetes' own namespaces.
  */
 export function namespaceLifecycle({ storage }: PluginDependencies): AdmissionPlugin {
-  const lookup = new Lookup(storage);
+  const lookup = new CachedObjectReader(storage);
   return {
     name: 'NamespaceLifecycle',
     operations: ['CREATE', 'DELETE'],

@@ -10,7 +10,7 @@ import {
   type RuntimeClass,
   statusErrors,
 } from '@kubelab/api';
-import { Lookup } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/lookup.js';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
 import { runtimeClassKind } from '../kinds.js';
 import type { Violation } from '../pod-security/checks.js';
@@ -42,7 +42,7 @@ const templatePaths: Readonly<Record<string, readonly string[]>> = {
  * adds warnings for pods and workloads. `audit` adds an annotation to their audit events.
  */
 export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
-  const lookup = new Lookup(storage);
+  const lookup = new CachedObjectReader(storage);
   const getNamespaceLabels = async (namespace: string) =>
     (await lookup.get(namespaceKind, '', namespace))?.metadata.labels;
   return {
@@ -91,7 +91,7 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
  * for Windows HostProcess pods.
  */
 async function findViolations(
-  lookup: Lookup,
+  lookup: CachedObjectReader,
   policy: Policy,
   pod: { readonly metadata: Partial<Pod['metadata']>; readonly spec: PodSpec },
 ): Promise<Violation[]> {
@@ -133,7 +133,7 @@ function needsCheck({ object, old, subresource }: Attributes): boolean {
 
 async function validateNamespaceLabels(
   { kind, object, old, subresource, scope, operation }: Attributes,
-  lookup: Lookup,
+  lookup: CachedObjectReader,
 ): Promise<void> {
   if (subresource !== '') return;
   const { labels, name } = object.metadata;

@@ -1,5 +1,5 @@
 import { type Pod, type PriorityClass, podKind, statusErrors } from '@kubelab/api';
-import { Lookup } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { priorityClassKind } from '../kinds.js';
 import { nameForError } from '../name-for-error.js';
@@ -9,7 +9,7 @@ import { nameForError } from '../name-for-error.js';
  * look it up. It also ensures that only one class is the global default.
  */
 export function priority({ storage }: PluginDependencies): AdmissionPlugin {
-  const lookup = new Lookup(storage);
+  const lookup = new CachedObjectReader(storage);
   /** If there are several default classes, the class with the lowest value is used. */
   const findDefaultClass = async () => {
     const classes = await lookup.list<PriorityClass>(priorityClassKind);

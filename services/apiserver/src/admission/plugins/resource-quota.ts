@@ -18,7 +18,7 @@ import {
 } from '@kubelab/api';
 import type { Compare, Operation } from '@kubelab/store';
 import { objectKey } from '../../storage/keys.js';
-import { Lookup } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/lookup.js';
 import { revisionOf } from '../../storage/storage.js';
 import { encodeStored } from '../../storage/stored-object.js';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
@@ -38,7 +38,7 @@ const isChargedOnUpdate = (kind: KindInfo) =>
  * The quota controller recalculates the usage after deletions.
  */
 export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin {
-  const lookup = new Lookup(storage);
+  const lookup = new CachedObjectReader(storage);
   const findQuotas = async ({ kind, object, old, operation, subresource }: Attributes) => {
     if (!kind.namespaced) return [];
     const isResize = kind === podKind && subresource === 'resize';
@@ -103,8 +103,8 @@ function computeNewUsage(quota: ResourceQuota, { kind, object, old }: Attributes
   const resourceNames = trackedResources(quota, kind);
   const forbiddenError = (why: string) => statusErrors.forbidden(kind, name, why);
   if (kind === podKind) {
-    const missing = missingResourcesMessage(resourceNames, object as Pod);
-    if (missing !== undefined) throw forbiddenError(`failed quota: ${quota.metadata.name}: ${missing}`);
+    const missingMessage = missingResourcesMessage(resourceNames, object as Pod);
+    if (missingMessage !== undefined) throw forbiddenError(`failed quota: ${quota.metadata.name}: ${missingMessage}`);
   }
   const { hard = {}, used = {} } = quota.status ?? {};
   const objectUsage = pick(quotaUsage(kind, object), resourceNames);

@@ -10,14 +10,14 @@ import {
   statusErrors,
   type Toleration,
 } from '@kubelab/api';
-import { Lookup } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { runtimeClassKind } from '../kinds.js';
 import { nameForError } from '../name-for-error.js';
 
 /** Copies the overhead, node selector and tolerations of the RuntimeClass into the pod (KEP-688, KEP-894). */
 export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
-  const lookup = new Lookup(storage);
+  const lookup = new CachedObjectReader(storage);
   const getRuntimeClass = async ({ metadata, spec }: Pod) => {
     const name = spec?.runtimeClassName;
     if (!name) return undefined;

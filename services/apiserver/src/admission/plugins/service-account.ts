@@ -11,7 +11,7 @@ import {
   statusErrors,
 } from '@kubelab/api';
 import type { Timers } from '@kubelab/world';
-import { Lookup } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { nameForError } from '../name-for-error.js';
 import { mountToken } from './token-volume.js';
@@ -31,7 +31,7 @@ const enforceAnnotation = 'kubernetes.io/enforce-mountable-secrets';
  * without imagePullSecrets gets those of the ServiceAccount.
  */
 export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin {
-  const lookup = new Lookup(storage);
+  const lookup = new CachedObjectReader(storage);
   const getAccount = async (timers: Timers, pod: Pod) => {
     const [namespace = '', name = ''] = [pod.metadata.namespace, pod.spec?.serviceAccountName];
     for (let attempt = 1; ; attempt += 1) {

@@ -1,7 +1,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { type Secret, secretKind } from '@kubelab/api';
 import type { World } from '@kubelab/world';
-import type { LookUp } from './service-account.js';
+import type { ObjectGetter } from './service-account.js';
 import { invalidToken, type TokenVerifier } from './token-result.js';
 
 const tokenPattern = /^([a-z0-9]{6})\.([a-z0-9]{16})$/;
@@ -15,7 +15,7 @@ const groupPattern = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/;
  */
 export function bootstrapTokenVerifier(dependencies: {
   readonly world: Pick<World, 'clock'>;
-  readonly lookUp: LookUp;
+  readonly lookUp: ObjectGetter;
 }): TokenVerifier {
   return async (token, audiences) => {
     const [, tokenId = '', tokenSecret = ''] = tokenPattern.exec(token) ?? [];

@@ -9,7 +9,7 @@ import { objectKeyText } from '../../storage/keys.js';
 import type { Storage } from '../../storage/storage.js';
 import type { TokenAuthenticator } from '../authenticate.js';
 import { bootstrapTokenVerifier } from './bootstrap-token.js';
-import { type LookUp, serviceAccountTokenVerifier } from './service-account.js';
+import { type ObjectGetter, serviceAccountTokenVerifier } from './service-account.js';
 import { type StaticTokens, staticTokenVerifier } from './static-tokens.js';
 import { invalidToken } from './token-result.js';
 
@@ -45,7 +45,7 @@ export function defaultTokenConfig(keys = parseServiceAccountKeys(generateSignin
  */
 export class Tokens implements TokenAuthenticator {
   readonly config: TokenConfig;
-  readonly lookUp: LookUp;
+  readonly lookUp: ObjectGetter;
   readonly #verifiers;
 
   constructor(world: Pick<World, 'clock'>, storage: Storage, config: TokenConfig) {
@@ -90,7 +90,7 @@ export class Tokens implements TokenAuthenticator {
 }
 
 /** Looks for an object in the cache, and then in the store, because the cache may not contain it yet. */
-function createLookUp(storage: Storage): LookUp {
+function createLookUp(storage: Storage): ObjectGetter {
   return async (kind, namespace, name) => {
     const cache = storage.cache(kind);
     const cached = cache.loaded ? cache.get(objectKeyText(kind, namespace, name))?.object : undefined;

@@ -24,7 +24,7 @@ import type { UserInfo } from '../../request/scope.js';
 import { audiencesText, invalidToken, type TokenResult, type TokenVerifier } from './token-result.js';
 
 /** Returns the current object, or undefined if it does not exist. */
-export type LookUp = (
+export type ObjectGetter = (
   kind: typeof podKind,
   namespace: string,
   name: string,
@@ -34,7 +34,7 @@ export interface ServiceAccountTokenDependencies {
   readonly world: Pick<World, 'clock'>;
   readonly issuer: string;
   readonly keys: ServiceAccountKeys;
-  readonly lookUp: LookUp;
+  readonly lookUp: ObjectGetter;
 }
 
 /**

@@ -4,7 +4,7 @@ import {
   fieldErrors,
   findOldItem,
   getField,
-  isEmbedded,
+  isEmbeddedResource,
   isObject,
   isUnchangedValue,
   itemsOf,
@@ -160,7 +160,7 @@ class Compiler {
         path: `${path}.properties[${name}]`,
         name: propertyTypeName(typeName, name),
         occurrencesMax,
-        isResource: isEmbedded(property),
+        isResource: isEmbeddedResource(property),
         keylessListPath,
       });
       if (child !== undefined) properties.set(name, child);
@@ -174,7 +174,7 @@ class Compiler {
             path: `${path}.items`,
             name: itemTypeName(typeName),
             occurrencesMax,
-            isResource: isEmbedded(items),
+            isResource: isEmbeddedResource(items),
             keylessListPath:
               keylessListPath ?? (schema['x-kubernetes-list-type'] === 'map' ? undefined : path),
           });
@@ -185,7 +185,7 @@ class Compiler {
             path: `${path}.additionalProperties`,
             name: valueTypeName(typeName),
             occurrencesMax,
-            isResource: isEmbedded(additionalSchema),
+            isResource: isEmbeddedResource(additionalSchema),
             keylessListPath,
           });
     const validations = schema['x-kubernetes-validations'] ?? [];

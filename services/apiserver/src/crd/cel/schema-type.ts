@@ -1,6 +1,6 @@
 import {
   additionalPropertiesOf,
-  isEmbedded,
+  isEmbeddedResource,
   isIntOrString,
   itemsOf,
   preservesUnknown,
@@ -73,7 +73,7 @@ export class SchemaTypes {
       case 'array': {
         const items = itemsOf(schema);
         const item =
-          items === undefined ? undefined : this.typeOf(items, isEmbedded(items), itemTypeName(typeName));
+          items === undefined ? undefined : this.typeOf(items, isEmbeddedResource(items), itemTypeName(typeName));
         if (item === undefined) return undefined;
         const sizeMax = schema.maxItems ?? Math.floor((requestBytesMax - 2) / (item.bytesMin + 1));
         const listKeys =
@@ -90,7 +90,7 @@ export class SchemaTypes {
   #objectTypeOf(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
     const valueSchema = additionalPropertiesOf(schema);
     if (valueSchema !== undefined) {
-      const value = this.typeOf(valueSchema, isEmbedded(valueSchema), valueTypeName(typeName));
+      const value = this.typeOf(valueSchema, isEmbeddedResource(valueSchema), valueTypeName(typeName));
       if (value === undefined) return undefined;
       const sizeMax = schema.maxProperties ?? Math.floor((requestBytesMax - 2) / (value.bytesMin + 6));
       return { type: { ...mapOf(types.string, value.type), sizeMax }, bytesMin: 2 };
@@ -103,7 +103,7 @@ export class SchemaTypes {
     for (const [property, propertySchema] of propertiesOf(isResource ? withResourceFields(schema) : schema)) {
       const propertyType = this.typeOf(
         propertySchema,
-        isEmbedded(propertySchema),
+        isEmbeddedResource(propertySchema),
         propertyTypeName(typeName, property),
       );
       if (propertyType === undefined) continue;

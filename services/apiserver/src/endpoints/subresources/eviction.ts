@@ -20,7 +20,7 @@ import { assertEvictsOwnPod } from '../../admission/node-restriction.js';
 import { checkDeletePreconditions, type ObjectRef } from '../../objects/preconditions.js';
 import type { ApiReply } from '../../request/contract.js';
 import type { DeleteOptions } from '../../request/delete-options.js';
-import { Lookup } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/lookup.js';
 import { parseOptionalBody, reply } from '../negotiate.js';
 import { type ObjectCall, parseDeleteOptions } from '../objects.js';
 
@@ -142,7 +142,7 @@ async function chargeBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptio
   const phase = pod.status?.phase;
   const isNotRunning = phase !== 'Running' && phase !== 'Unknown';
   if (isNotRunning || pod.metadata.deletionTimestamp !== undefined) return undefined;
-  const namespaceBudgets = await new Lookup(request.apiObjects.storage).list<PodDisruptionBudget>(
+  const namespaceBudgets = await new CachedObjectReader(request.apiObjects.storage).list<PodDisruptionBudget>(
     disruptionBudgetKind,
     pod.metadata.namespace ?? '',
   );

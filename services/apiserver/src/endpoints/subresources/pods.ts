@@ -182,7 +182,7 @@ export async function servePodLog(
     code: 200,
     headers: { 'content-type': 'text/plain', 'transfer-encoding': 'chunked' },
     body: readChunks(),
-    messages: 'bytes',
+    streamContent: 'bytes',
   };
 }
 

@@ -6,7 +6,7 @@ import type { Strategy } from '../strategy.js';
  * `status.capacity`.
  */
 export const nodeStrategy: Strategy = {
-  keepsStatus: true,
+  keepsStatusOnCreate: true,
   applyStatusDefaults: ({ status }: Node) => {
     if (status?.capacity !== undefined && Object.keys(status.allocatable ?? {}).length === 0)
       status.allocatable = { ...status.capacity };

@@ -15,7 +15,7 @@ import {
 } from '@kubelab/api';
 import { type Compare, type Operation, prefixEnd } from '@kubelab/store';
 import type { World } from '@kubelab/world';
-import { mergeCompanions } from '../../admission/admission.js';
+import { mergeTxnAdditions } from '../../admission/admission.js';
 import { ipAddressKind, serviceCidrKind } from '../../admission/kinds.js';
 import { bytesOf, collectionPrefix, internalPrefix, textOf } from '../../storage/keys.js';
 import { type TxnAdditions, type Storage, withStatusErrors } from '../../storage/storage.js';
@@ -124,7 +124,7 @@ export class ServiceAllocator {
     const compare = addedKeys.map((key): Compare => ({ key, target: 'version', result: 'equal', number: 0 }));
     const puts = addedKeys.map((key): Operation => ({ type: 'put', key, value: owner }));
     const deletes = releasedKeys.map((key): Operation => ({ type: 'deleteRange', key }));
-    return mergeCompanions(
+    return mergeTxnAdditions(
       { compare, operations: [...puts, ...deletes] },
       ipAddressTxnAdditions(this.#world, oldService, newService),
     );

@@ -21,7 +21,7 @@ export async function relayCommandOverSpdy(
   transport: ByteTransport,
   upgrade: Extract<Upgrade, { type: 'command' }>,
 ): Promise<void> {
-  const { stream: kubelet, requestedStreams } = upgrade;
+  const { stream: kubeletStream, requestedStreams } = upgrade;
   const streamsByChannel = new Map<number, SpdyStream>();
   const channelByStreamId = new Map<number, number>();
   const expectedChannels = [
@@ -49,12 +49,12 @@ export async function relayCommandOverSpdy(
     },
     onData: async ({ id }, payload) => {
       const channel = channelByStreamId.get(id);
-      if (channel !== undefined) kubelet.send({ head: { channel }, payload });
-      if (kubelet.queuedBytes > queuedBytesMax) await kubelet.waitUntilWritable();
+      if (channel !== undefined) kubeletStream.send({ head: { channel }, payload });
+      if (kubeletStream.queuedBytes > queuedBytesMax) await kubeletStream.waitUntilWritable();
     },
     onEnd: ({ id }) => {
       const channel = channelByStreamId.get(id);
-      if (channel === channels.stdin) kubelet.send({ head: { channel, end: true }, payload: noBytes });
+      if (channel === channels.stdin) kubeletStream.send({ head: { channel, end: true }, payload: noBytes });
     },
     onReset: () => {},
   });
@@ -63,7 +63,7 @@ export async function relayCommandOverSpdy(
   try {
     await Promise.race([allOpen, connectionDone]);
     openTimer.cancel();
-    await relayOutput(kubelet, streamsByChannel);
+    await relayOutput(kubeletStream, streamsByChannel);
     for (const stream of streamsByChannel.values()) await stream.end();
   } finally {
     openTimer.cancel();
@@ -73,11 +73,11 @@ export async function relayCommandOverSpdy(
 }
 
 async function relayOutput(
-  kubelet: Extract<Upgrade, { type: 'command' }>['stream'],
+  kubeletStream: Extract<Upgrade, { type: 'command' }>['stream'],
   streamsByChannel: ReadonlyMap<number, SpdyStream>,
 ): Promise<void> {
   try {
-    for await (const { head, payload } of kubelet) {
+    for await (const { head, payload } of kubeletStream) {
       const channel = parseChannelHeader(head)?.channel;
       if (channel !== undefined) await streamsByChannel.get(channel)?.write(payload);
     }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { diskDriver, isDiskName } from '@kubelab/api/machine-disks';
+import { diskDriver, isValidFolderName } from '@kubelab/api/machine-disks';
 import {
   type CapacityRange,
   type ControllerPlugin,
@@ -29,7 +29,7 @@ export function createDiskController(disks: DiskStore, hasNode: (name: string) =
     createVolume: (request) => createVolume(disks, request),
     deleteVolume: async ({ volumeId }) => {
       requireFields({ volumeId });
-      if (!isDiskName(volumeId)) return {};
+      if (!isValidFolderName(volumeId)) return {};
       await assertDetached(disks, volumeId, 'deleted');
       await disks.remove(volumeId);
       return {};
@@ -37,7 +37,7 @@ export function createDiskController(disks: DiskStore, hasNode: (name: string) =
     controllerPublishVolume: async ({ volumeId, nodeId, volumeCapability }) => {
       requireFields({ volumeId, nodeId, volumeCapability });
       await requireDisk(disks, volumeId);
-      if (!isDiskName(nodeId) || !hasNode(nodeId))
+      if (!isValidFolderName(nodeId) || !hasNode(nodeId))
         throw new GrpcError(notFound, `there is no node ${nodeId}`);
       const rejectionReason = explainUnsupported(volumeCapability === undefined ? [] : [volumeCapability]);
       if (rejectionReason !== undefined) throw new GrpcError(invalidArgument, rejectionReason);
@@ -49,7 +49,7 @@ export function createDiskController(disks: DiskStore, hasNode: (name: string) =
     },
     controllerUnpublishVolume: async ({ volumeId, nodeId }) => {
       requireFields({ volumeId });
-      const attachedNode = isDiskName(volumeId) ? await disks.attachedNodeOf(volumeId) : undefined;
+      const attachedNode = isValidFolderName(volumeId) ? await disks.attachedNodeOf(volumeId) : undefined;
       if (attachedNode === undefined || (nodeId !== '' && nodeId !== attachedNode)) return {};
       if (await disks.detach(volumeId, attachedNode)) return {};
       const message = `a pod on ${attachedNode} still has the disk and cannot be ended; if the node is frozen, resume or kill it`;
@@ -85,7 +85,7 @@ async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>
   if (rejectionReason !== undefined) throw new GrpcError(invalidArgument, rejectionReason);
   if (contentSource?.snapshot !== undefined)
     throw new GrpcError(invalidArgument, 'snapshots are not supported');
-  const volumeId = isDiskName(name) ? name : createHash('sha256').update(name).digest('hex');
+  const volumeId = isValidFolderName(name) ? name : createHash('sha256').update(name).digest('hex');
   const source = contentSource?.volume?.volumeId;
   const capacityBytes = chooseSize(capacityRange);
   const existingDisk = await disks.find(volumeId);

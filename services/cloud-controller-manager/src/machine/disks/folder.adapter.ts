@@ -1,6 +1,6 @@
 import { chmod, mkdir, mkdtemp, readdir, rename, rm, symlink } from 'node:fs/promises';
 import { dirname, relative } from 'node:path';
-import { diskGuardPrefix, diskPaths, isDiskName } from '@kubelab/api/machine-disks';
+import { diskGuardPrefix, diskPaths, isValidFolderName } from '@kubelab/api/machine-disks';
 import { GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { ignoreErrorCodes, type World, writeToPipe } from '@kubelab/world';
 
@@ -34,13 +34,13 @@ export class DiskFolder {
   }
 
   async list(): Promise<string[]> {
-    return (await listDirectory(this.#root)).filter(isDiskName).sort();
+    return (await listDirectory(this.#root)).filter(isValidFolderName).sort();
   }
 
   async find(id: string): Promise<DiskRecord | undefined> {
     const { disk } = this.#world;
     const { data, recordFile } = diskPaths(this.#root, id);
-    if (!isDiskName(id) || !(await disk.exists(data))) return undefined;
+    if (!isValidFolderName(id) || !(await disk.exists(data))) return undefined;
     if (!(await disk.exists(recordFile))) return { capacityBytes: 0 };
     return JSON.parse(new TextDecoder().decode(await disk.readFile(recordFile)));
   }

@@ -26,7 +26,7 @@ export const resourceClaimController: Controller = {
   start: (context, queue) => {
     const pods = context.informer<Pod>(podKind);
     const claims = context.informer<ResourceClaim>(resourceClaimKind);
-    const podsByClaim = pods.index(claimKeysOf);
+    const podsByClaim = pods.addIndex(claimKeysOf);
     const enqueuePods = (candidates: readonly Pod[]) => {
       for (const pod of candidates)
         if (pod.spec?.resourceClaims !== undefined) queue.add(`pod ${keyOf(pod)}`);

@@ -29,7 +29,7 @@ export interface PodAccounting {
 /** The condition of a job that is about to end. */
 export type EndingCondition = 'FailureTarget' | 'SuccessCriteriaMet';
 
-export const isTracked = (pod: Pod): boolean => pod.metadata.finalizers?.includes(trackingFinalizer) === true;
+export const hasTrackingFinalizer = (pod: Pod): boolean => pod.metadata.finalizers?.includes(trackingFinalizer) === true;
 
 /**
  * Computes a Job's pod counts so that each pod is counted exactly once (KEP-2307). The uids of terminated
@@ -40,7 +40,7 @@ export const isTracked = (pod: Pod): boolean => pod.metadata.finalizers?.include
  */
 export function countPods(job: Job, pods: readonly Pod[], endingCondition?: EndingCondition): PodAccounting {
   const oldStatus = job.status ?? {};
-  const trackedPods = pods.filter(isTracked);
+  const trackedPods = pods.filter(hasTrackingFinalizer);
   const trackedUids = new Set(trackedPods.map(uidOf));
   const { succeeded: uncountedSucceeded = [], failed: uncountedFailed = [] } =
     oldStatus.uncountedTerminatedPods ?? {};

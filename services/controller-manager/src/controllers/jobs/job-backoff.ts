@@ -1,6 +1,6 @@
 import type { Job, Pod } from '@kubelab/api';
 import { readyConditionOf } from '../../pods.js';
-import { indexFailureKey, indexIgnoredKey } from './job-indexes.js';
+import { indexFailureCountAnnotation, indexIgnoredCountAnnotation } from './job-indexes.js';
 import { isSucceeded, matchFailurePolicy } from './job-policy.js';
 
 /**
@@ -56,7 +56,7 @@ export class Backoff {
  * backoffLimitPerIndex.
  */
 export function readFailureCounts({ metadata }: Pod): { counted: number; ignored: number; total: number } {
-  const [counted = 0, ignored = 0] = [indexFailureKey, indexIgnoredKey].map((key) =>
+  const [counted = 0, ignored = 0] = [indexFailureCountAnnotation, indexIgnoredCountAnnotation].map((key) =>
     Math.max(0, Number(metadata.annotations?.[key]) || 0),
   );
   return { counted, ignored, total: counted + ignored };
@@ -74,12 +74,12 @@ export function indexBackoffEndMs(failedPod: Pod | undefined): number {
  */
 export function failureAnnotations(job: Job, failedPod: Pod | undefined): Record<string, string> {
   if (job.spec?.backoffLimitPerIndex === undefined) return {};
-  if (failedPod === undefined) return { [indexFailureKey]: '0' };
+  if (failedPod === undefined) return { [indexFailureCountAnnotation]: '0' };
   let { counted, ignored } = readFailureCounts(failedPod);
   if (matchFailurePolicy(job, failedPod).action === 'Ignore') ignored += 1;
   else counted += 1;
   return {
-    [indexFailureKey]: String(counted),
-    ...(ignored === 0 ? {} : { [indexIgnoredKey]: String(ignored) }),
+    [indexFailureCountAnnotation]: String(counted),
+    ...(ignored === 0 ? {} : { [indexIgnoredCountAnnotation]: String(ignored) }),
   };
 }

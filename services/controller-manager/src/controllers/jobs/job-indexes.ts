@@ -1,9 +1,9 @@
 /** The annotation and label with the index of a pod in an Indexed job. */
 export const completionIndexKey = 'batch.kubernetes.io/job-completion-index';
 /** The annotation that counts how many earlier pods with the same index have failed. */
-export const indexFailureKey = 'batch.kubernetes.io/job-index-failure-count';
+export const indexFailureCountAnnotation = 'batch.kubernetes.io/job-index-failure-count';
 /** The annotation with the number of earlier failures that the podFailurePolicy has ignored. */
-export const indexIgnoredKey = 'batch.kubernetes.io/job-index-ignored-failure-count';
+export const indexIgnoredCountAnnotation = 'batch.kubernetes.io/job-index-ignored-failure-count';
 
 /** Parses `1,3-5,7`. Ignores indexes that are not below `indexCount`. */
 export function parseIndexes(text: string | undefined, indexCount: number): Set<number> {

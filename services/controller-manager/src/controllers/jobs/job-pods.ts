@@ -4,7 +4,7 @@ import { burstMax, podFromTemplate } from '../../common/pod-control.js';
 import { jobKind } from '../../kinds.js';
 import {
   hasValidIndex,
-  isTracked,
+  hasTrackingFinalizer,
   type PodAccounting,
   totalPodCount,
   trackingFinalizer,
@@ -96,7 +96,7 @@ function findPendingIndexes(
 function buildPod(job: Job, index?: number, predecessor?: Pod): Pod {
   const template = job.spec?.template;
   const basePod = podFromTemplate(job, jobKind, template);
-  const finalizers = isTracked(basePod)
+  const finalizers = hasTrackingFinalizer(basePod)
     ? basePod.metadata.finalizers
     : [...(basePod.metadata.finalizers ?? []), trackingFinalizer];
   const metadata = { ...basePod.metadata, ...(finalizers === undefined ? {} : { finalizers }) };

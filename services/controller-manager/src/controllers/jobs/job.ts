@@ -26,7 +26,7 @@ import { controllerOf, isOwnedBy } from '../../owners.js';
 import { isActive, isFinished, isReady, isTerminating } from '../../pods.js';
 import {
   countPods,
-  isTracked,
+  hasTrackingFinalizer,
   type PodAccounting,
   releasePods,
   trackingFinalizer,
@@ -113,7 +113,7 @@ class JobManager {
 
   /** Returns whether a pod has the finalizer although it has no job that could count it. */
   #isAbandoned(pod: Pod): boolean {
-    if (!isTracked(pod)) return false;
+    if (!hasTrackingFinalizer(pod)) return false;
     const owner = controllerOf(pod);
     if (owner === undefined) return true;
     return (
@@ -137,7 +137,7 @@ class JobManager {
     if (finalConditionOf(job) !== undefined) {
       await releasePods(
         context,
-        candidates.filter((pod) => isTracked(pod) && isOwnedBy(pod, job)),
+        candidates.filter((pod) => hasTrackingFinalizer(pod) && isOwnedBy(pod, job)),
         callContext,
       );
       return undefined;
@@ -182,7 +182,7 @@ class JobManager {
       : {};
     const removedPods = new Set(plan.podsToDelete);
     // Remove the finalizer first, so that pods deleted by a suspension or scale-down do not count as failed.
-    await releasePods(this.#context, [...removedPods].filter(isTracked), callContext);
+    await releasePods(this.#context, [...removedPods].filter(hasTrackingFinalizer), callContext);
     const { createdCount, failure } = await this.#applyPlan(job, plan, callContext);
     const remainingPods = active.filter((pod) => !removedPods.has(pod));
     // While earlier changes are not confirmed, keep the old counts. Otherwise they would go back and forth.

@@ -55,7 +55,7 @@ interface WatchedKubelet {
  */
 export class NodeHeartbeats {
   readonly #context: Pick<ControllerContext, 'world' | 'watchProcess'>;
-  readonly #limits: NodeTimeouts;
+  readonly #timeouts: NodeTimeouts;
   readonly #onExit: ((node: string) => void) | undefined;
   readonly #observedTime: ObservedTime;
   readonly #heartbeats = new Map<string, Heartbeat>();
@@ -69,14 +69,14 @@ export class NodeHeartbeats {
   constructor(
     context: Pick<ControllerContext, 'world' | 'watchProcess'>,
     options: {
-      readonly limits: NodeTimeouts;
+      readonly timeouts: NodeTimeouts;
       readonly checkIntervalMs: number;
       /** Called immediately for each node whose kubelet exits. */
       readonly onKubeletExit?: (node: string) => void;
     },
   ) {
     this.#context = context;
-    this.#limits = options.limits;
+    this.#timeouts = options.timeouts;
     this.#onExit = options.onKubeletExit;
     this.#observedTime = new ObservedTime(context.world.clock, options.checkIntervalMs);
   }
@@ -105,7 +105,7 @@ export class NodeHeartbeats {
     const watch = this.#kubeletsByAddress.get(this.#addressesByNode.get(name) ?? '')?.watch;
     if (watch?.exitedAtMs === undefined || !watch.hasResponded) return;
     const { exitedAtMs } = watch;
-    if (heartbeat.atMs - exitedAtMs > this.#limits.restartGraceMs) return;
+    if (heartbeat.atMs - exitedAtMs > this.#timeouts.restartGraceMs) return;
     if ((await watch.confirmExited()) && this.#heartbeats.get(name) === heartbeat)
       this.#heartbeats.set(name, { ...heartbeat, atMs: exitedAtMs });
   }
@@ -125,7 +125,7 @@ export class NodeHeartbeats {
     }
     const sinceHeartbeatMs = this.#lastLeaseEventAtMs - heartbeat.observedAtMs;
     if (this.#hasExited(heartbeat, watch)) return 'ended';
-    return sinceHeartbeatMs > this.#limits.heartbeatTimeoutMs ? 'silent' : undefined;
+    return sinceHeartbeatMs > this.#timeouts.heartbeatTimeoutMs ? 'silent' : undefined;
   }
 
   /**
@@ -135,9 +135,9 @@ export class NodeHeartbeats {
   #hasExited(heartbeat: Heartbeat, watch: ProcessWatch | undefined): boolean {
     const exitedAtMs = watch?.exitedAtMs;
     if (exitedAtMs === undefined || heartbeat.atMs > exitedAtMs) return false;
-    const { restartGraceMs } = this.#limits;
-    const limitMs = watch?.hasResponded === true ? restartGraceMs : Math.max(twoRenewalsMs, restartGraceMs);
-    return this.#context.world.clock.monotonicMs() - exitedAtMs > limitMs;
+    const { restartGraceMs } = this.#timeouts;
+    const timeoutMs = watch?.hasResponded === true ? restartGraceMs : Math.max(twoRenewalsMs, restartGraceMs);
+    return this.#context.world.clock.monotonicMs() - exitedAtMs > timeoutMs;
   }
 
   forget(name: string): void {

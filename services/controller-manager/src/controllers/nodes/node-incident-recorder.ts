@@ -14,15 +14,15 @@ const unreachableTaint: Taint = { key: 'node.kubernetes.io/unreachable', effect:
  */
 export class NodeIncidentRecorder {
   readonly #tracer: Tracer | undefined;
-  readonly #limits: NodeTimeouts;
+  readonly #timeouts: NodeTimeouts;
   readonly #lossesByNode = new Map<
     string,
     { readonly trace: string; isEvictionDelayed?: true; isTainted?: true }
   >();
 
-  constructor(tracer: Tracer | undefined, limits: NodeTimeouts) {
+  constructor(tracer: Tracer | undefined, timeouts: NodeTimeouts) {
     this.#tracer = tracer;
-    this.#limits = limits;
+    this.#timeouts = timeouts;
   }
 
   /** Callers read this time before an API write, and pass it as `timeMs` once the write has succeeded. */
@@ -64,7 +64,7 @@ export class NodeIncidentRecorder {
       subject,
       text: `declares ${node} lost: ${hasExited ? 'its kubelet has not come back' : 'it sends no heartbeats'}`,
       causes: hasExited
-        ? [{ kind: 'node.missed', subject, withinMs: 2 * this.#limits.restartGraceMs + 5_000 }, inferredCause]
+        ? [{ kind: 'node.missed', subject, withinMs: 2 * this.#timeouts.restartGraceMs + 5_000 }, inferredCause]
         : [inferredCause],
       wait: this.#describeWait(reason),
       trace,
@@ -178,7 +178,7 @@ export class NodeIncidentRecorder {
 
   /** Names the setting that made the controller wait, with its value in kubelab and in Kubernetes. */
   #describeWait(reason: 'ended' | 'silent'): StepWait {
-    const { restartGraceMs, heartbeatTimeoutMs } = this.#limits;
+    const { restartGraceMs, heartbeatTimeoutMs } = this.#timeouts;
     if (reason === 'silent')
       return {
         setting: '--node-monitor-grace-period-ms',

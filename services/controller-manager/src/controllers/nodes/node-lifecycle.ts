@@ -30,14 +30,14 @@ export const nodeLifecycleController: Controller = {
   eventSource: 'node-controller',
   workers: 1,
   start: (context, queue) => {
-    const checkIntervalMs = timingsOf(context.world).nodeCheckMs;
-    const limits = resolveNodeTimeouts(context.options);
-    const incidents = new NodeIncidentRecorder(context.tracer, limits);
+    const checkIntervalMs = timingsOf(context.world).nodeCheckIntervalMs;
+    const timeouts = resolveNodeTimeouts(context.options);
+    const incidents = new NodeIncidentRecorder(context.tracer, timeouts);
     const onKubeletExit = (node: string) => incidents.recordKubeletExit(node);
-    const heartbeats = new NodeHeartbeats(context, { limits, checkIntervalMs: checkIntervalMs, onKubeletExit });
+    const heartbeats = new NodeHeartbeats(context, { timeouts, checkIntervalMs: checkIntervalMs, onKubeletExit });
     context.stopping.addEventListener('abort', () => heartbeats.stop(), { once: true });
     const rateLimiter = new EvictionRateLimiter(context.world);
-    const podsByNode = context.informer<Pod>(podKind).index((pod) => [pod.spec?.nodeName ?? '']);
+    const podsByNode = context.informer<Pod>(podKind).addIndex((pod) => [pod.spec?.nodeName ?? '']);
     context.informer<Node>(nodeKind).addHandlers({
       changed: (node, oldNode, trace) => {
         if (oldNode === undefined)

@@ -25,7 +25,7 @@ export const podGarbageCollector: Controller = {
     const orphanGraceMs = timingsOf(context.world).orphanPodGraceMs;
     const pods = context.informer<Pod>(podKind);
     const nodes = context.informer<Node>(nodeKind);
-    const podsByNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);
+    const podsByNode = pods.addIndex((pod) => [pod.spec?.nodeName ?? '']);
     const nodeOf = (pod: Pod) => nodes.get(pod.spec?.nodeName ?? '');
     const isTerminatingOutOfService = (pod: Pod) =>
       pod.metadata.deletionTimestamp !== undefined && isOutOfService(nodeOf(pod));

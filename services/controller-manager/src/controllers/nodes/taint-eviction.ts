@@ -45,7 +45,7 @@ export const taintEvictionController: Controller = {
     const nodes = context.informer<Node>(nodeKind);
     // Starts tracking lost pods for incident reports.
     getLostPodTracker(context);
-    const podsByNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);
+    const podsByNode = pods.addIndex((pod) => [pod.spec?.nodeName ?? '']);
     const noExecuteTaintsOf = (node: Node | undefined) =>
       (node?.spec?.taints ?? []).filter((taint) => taint.effect === 'NoExecute');
     /**

@@ -244,7 +244,7 @@ function describeMissingRequest(
  * Describes how the pods' usage compares with a metric's target. All amounts are in thousandths, such as
  * millicores.
  */
-interface Load {
+interface UsageModel {
   /** The usage of all measured pods. */
   readonly totalUsage: number;
   /** Returns the ratio to the target if these pods have this usage together. */
@@ -261,7 +261,7 @@ interface Load {
 function computeReplicas(
   { currentReplicas, tolerance }: ScalingInput,
   { measuredPods, podsWithoutMetrics, unreadyPods }: PodGroups,
-  { totalUsage, ratioOf, assumedUsageOf }: Load,
+  { totalUsage, ratioOf, assumedUsageOf }: UsageModel,
 ): number {
   const ratio = ratioOf(totalUsage, measuredPods);
   const countedPods = [

@@ -76,7 +76,7 @@ export class SliceWriter {
       for (const key of serviceKeysOf(slice)) queue.add(key, this.#lastWrites.get(key)?.trace);
     };
     const informer = context.informer<EndpointSlice>(endpointSliceKind);
-    this.#slices = informer.index(serviceKeysOf);
+    this.#slices = informer.addIndex(serviceKeysOf);
     informer.addHandlers({
       changed: (slice, oldSlice) => {
         onSliceEvent(slice);
@@ -219,12 +219,12 @@ function createChangeRecorder(
   const timeMs = tracer?.nowMs();
   const { namespace, name: service } = splitKey(key);
   return (before: readonly Endpoint[], after: readonly Endpoint[]) => {
-    for (const { subject, pod, isAdded, isLeaving } of endpointChanges(
+    for (const { subject, pod, isAdded, isTerminatingOrGone } of endpointChanges(
       { namespace, service },
       before,
       after,
     )) {
-      const removalCauseKinds = isLeaving
+      const removalCauseKinds = isTerminatingOrGone
         ? (['pod.evicted', 'pod.deleted'] as const)
         : (['pod.notReady'] as const);
       // The causes are alternatives: only the first kind that has a recent entry in the timeline counts.

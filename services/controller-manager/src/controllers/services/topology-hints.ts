@@ -138,12 +138,12 @@ export class HintEventRecorder {
     this.#events = events;
   }
 
-  update(service: Service, addressType: string, obstacle: string | undefined): void {
+  update(service: Service, addressType: string, disabledReason: string | undefined): void {
     const key = `${keyOf(service)} ${addressType}`;
     const previousState = this.#reportedStates.get(key);
     const stateIfNotAuto =
       previousState === enabledMessage ? 'Topology Aware Hints has been disabled' : previousState;
-    const state = isTopologyAware(service) ? (obstacle ?? enabledMessage) : stateIfNotAuto;
+    const state = isTopologyAware(service) ? (disabledReason ?? enabledMessage) : stateIfNotAuto;
     if (state === undefined || state === previousState) return;
     this.#reportedStates.set(key, state);
     const message = `${state}, addressType: ${addressType}`;

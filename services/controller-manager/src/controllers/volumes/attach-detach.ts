@@ -82,12 +82,12 @@ class AttachDetach {
     this.#context = context;
     const pods = context.informer<Pod>(podKind);
     const attachments = context.informer<VolumeAttachment>(volumeAttachmentKind);
-    this.#podsByNode = pods.index((pod) => (claimNamesOf(pod).length > 0 ? [pod.spec?.nodeName ?? ''] : []));
-    this.#podsByClaim = pods.index(claimKeysOf);
-    this.#attachmentsByNode = attachments.index((attachment) =>
+    this.#podsByNode = pods.addIndex((pod) => (claimNamesOf(pod).length > 0 ? [pod.spec?.nodeName ?? ''] : []));
+    this.#podsByClaim = pods.addIndex(claimKeysOf);
+    this.#attachmentsByNode = attachments.addIndex((attachment) =>
       isManaged(attachment) ? [attachment.spec.nodeName] : [],
     );
-    this.#attachmentsByVolume = attachments.index(({ spec }) => [spec.source.persistentVolumeName ?? '']);
+    this.#attachmentsByVolume = attachments.addIndex(({ spec }) => [spec.source.persistentVolumeName ?? '']);
   }
 
   watch(queue: WorkQueue): void {

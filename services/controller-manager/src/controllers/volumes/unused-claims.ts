@@ -34,7 +34,7 @@ export const unusedClaimController: Controller = {
   start: (context, queue) => {
     const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
     const pods = context.informer<Pod>(podKind);
-    const podsByClaim = pods.index(claimKeysOf);
+    const podsByClaim = pods.addIndex(claimKeysOf);
     const enqueueClaimsOf = (pod: Pod) => {
       for (const key of claimKeysOf(pod)) queue.add(key);
     };

@@ -24,7 +24,7 @@ export const volumeBinderController: Controller = {
   start: (context, queue) => {
     const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
     const volumes = context.informer<PersistentVolume>(persistentVolumeKind);
-    const volumesByClaim = volumes.index((volume) => [claimKeyOf(volume)]);
+    const volumesByClaim = volumes.addIndex((volume) => [claimKeyOf(volume)]);
     const enqueueUnbound = (isAffected: (claim: PersistentVolumeClaim) => boolean) => {
       // Without this setting, pending PVCs wait for their periodic recheck.
       if (!timingsOf(context.world).bindsPvcsImmediately) return;

@@ -11,13 +11,13 @@ import type { DeploymentReplicaSets } from './deployment-status.js';
 export function planRollback(
   deployment: Deployment,
   { currentSet, oldSets }: DeploymentReplicaSets,
-): { readonly next: Deployment; readonly event: EventInput } | undefined {
+): { readonly updatedDeployment: Deployment; readonly event: EventInput } | undefined {
   const { metadata } = deployment;
   const { [rollbackAnnotation]: revisionText = '', ...annotations } = metadata.annotations ?? {};
   if (!/^-?\d{1,18}$/.test(revisionText)) return undefined;
-  const next = { ...deployment, metadata: { ...metadata, annotations } };
+  const updatedDeployment = { ...deployment, metadata: { ...metadata, annotations } };
   const rejectRollback = (reason: string, message: string) => ({
-    next,
+    updatedDeployment,
     event: { type: 'Warning', reason, message } as const,
   });
   const targetRevision = BigInt(revisionText);
@@ -37,7 +37,7 @@ export function planRollback(
     );
   const message = `Rolled back deployment "${metadata.name}" to revision ${revisionOf(targetSet)}`;
   return {
-    next: rollBackTo(next, targetSet),
+    updatedDeployment: rollBackTo(updatedDeployment, targetSet),
     event: { type: 'Normal', reason: 'DeploymentRollback', message },
   };
 }

@@ -23,10 +23,10 @@ const annotationsPath = '/metadata/annotations';
 export async function createReplicaSet(
   context: ControllerContext,
   deployment: Deployment,
-  old: readonly ReplicaSet[],
+  oldSets: readonly ReplicaSet[],
   callContext: CallContext,
 ): Promise<ReplicaSet> {
-  const set = buildReplicaSet(deployment, old);
+  const set = buildReplicaSet(deployment, oldSets);
   const { namespace, name } = set.metadata;
   const replicas = set.spec?.replicas ?? 0;
   const client = context.client.for<ReplicaSet>(replicaSetKind);
@@ -63,10 +63,10 @@ export async function createReplicaSet(
 export async function syncCurrentSet(
   context: ControllerContext,
   deployment: Deployment,
-  { currentSet, old }: { readonly currentSet: ReplicaSet; readonly old: readonly ReplicaSet[] },
+  { currentSet, oldSets }: { readonly currentSet: ReplicaSet; readonly oldSets: readonly ReplicaSet[] },
   callContext: CallContext,
 ): Promise<ReplicaSet> {
-  const annotations = missingAnnotations(deployment, currentSet, old);
+  const annotations = missingAnnotations(deployment, currentSet, oldSets);
   const minReadySeconds = deployment.spec?.minReadySeconds ?? 0;
   if (Object.keys(annotations).length === 0 && (currentSet.spec?.minReadySeconds ?? 0) === minReadySeconds)
     return currentSet;
@@ -136,11 +136,11 @@ function recordScaling(
 export async function pruneOldReplicaSets(
   context: ControllerContext,
   deployment: Deployment,
-  old: readonly ReplicaSet[],
+  oldSets: readonly ReplicaSet[],
   callContext: CallContext,
 ): Promise<void> {
   const limit = deployment.spec?.revisionHistoryLimit ?? 10;
-  const liveSets = old.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const liveSets = oldSets.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const excessSets = liveSets
     .sort(byRevision)
     .slice(0, Math.max(0, liveSets.length - limit))

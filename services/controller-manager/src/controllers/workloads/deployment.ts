@@ -71,11 +71,11 @@ async function reconcile(
     (await syncReplicas(context, deployment, sets, callContext));
   const rollback = mayAdvanceRollout ? planRollback(cachedDeployment, sets) : undefined;
   if (rollback !== undefined) {
-    await context.client.for<Deployment>(deploymentKind).update(rollback.next, callContext);
+    await context.client.for<Deployment>(deploymentKind).update(rollback.updatedDeployment, callContext);
     context.events.record(cachedDeployment, rollback.event);
     return undefined;
   }
-  const next = mayAdvanceRollout
+  const updatedDeployment = mayAdvanceRollout
     ? await advanceRollout(context, deployment, sets, callContext)
     : {
         ...deployment,
@@ -85,11 +85,11 @@ async function reconcile(
   // The revision is written with the status, because changing the annotation through the status subresource
   // does not increase the generation.
   if (
-    next.metadata !== cachedDeployment.metadata ||
-    !sameStatus(deploymentKind, next.status, cachedDeployment.status)
+    updatedDeployment.metadata !== cachedDeployment.metadata ||
+    !sameStatus(deploymentKind, updatedDeployment.status, cachedDeployment.status)
   )
-    await context.client.for<Deployment>(deploymentKind).updateStatus(next, callContext);
-  const remainingMs = mayAdvanceRollout ? msUntilDeadline(next, nowMs) : undefined;
+    await context.client.for<Deployment>(deploymentKind).updateStatus(updatedDeployment, callContext);
+  const remainingMs = mayAdvanceRollout ? msUntilDeadline(updatedDeployment, nowMs) : undefined;
   // Reconciles again one second after the progress deadline, to report a stuck rollout.
   return remainingMs === undefined ? undefined : { requeueAfterMs: Math.max(0, remainingMs) + 1_000 };
 }
@@ -112,7 +112,7 @@ async function claimReplicaSets(
   return {
     oldSets,
     currentSet:
-      currentSet && (await syncCurrentSet(context, deployment, { currentSet, old: oldSets }, callContext)),
+      currentSet && (await syncCurrentSet(context, deployment, { currentSet, oldSets: oldSets }, callContext)),
   };
 }
 

@@ -23,7 +23,7 @@ export default function ChapterGuide() {
   const chapterIndex = chapters.indexOf(chapter);
   const [previousChapter, nextChapter] =
     chapterIndex < 0 ? [] : [chapters[chapterIndex - 1], chapters[chapterIndex + 1]];
-  const navigateTo =
+  const createNavigationHandler =
     (chapterName: string | undefined, pageNumber = 1) =>
     () =>
       chapterName === undefined
@@ -33,10 +33,10 @@ export default function ChapterGuide() {
     <Pager
       onBack={
         page > 1
-          ? navigateTo(name, page - 1)
-          : navigateTo(previousChapter?.name, previousChapter?.sections.length)
+          ? createNavigationHandler(name, page - 1)
+          : createNavigationHandler(previousChapter?.name, previousChapter?.sections.length)
       }
-      onNext={isLastPage ? navigateTo(nextChapter?.name) : navigateTo(name, page + 1)}
+      onNext={isLastPage ? createNavigationHandler(nextChapter?.name) : createNavigationHandler(name, page + 1)}
       nextLabel={!isLastPage ? 'Next' : nextChapter === undefined ? 'All chapters' : 'Next chapter'}
     >
       <PageIndicator page={page} pageCount={chapter.sections.length} />

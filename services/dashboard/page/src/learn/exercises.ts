@@ -10,7 +10,7 @@ import {
 } from '@kubelab/chaos';
 import { signal } from '@preact/signals';
 import { callComponent, followStream, request } from '../api.js';
-import { browserCluster, onRewind } from '../tab/tab.js';
+import { browserCluster, onClusterRewind } from '../tab/tab.js';
 import { markCompleted } from './progress.js';
 
 const chaosComponent = 'chaos-0';
@@ -125,7 +125,7 @@ async function* streamLatestMessages<Message>(method: string, params: object): A
 }
 
 // The user can rewind an in-browser cluster to an earlier time, which makes this state obsolete.
-onRewind(() => {
+onClusterRewind(() => {
   activeExercise.value = undefined;
   actionError.value = undefined;
   followExercises();

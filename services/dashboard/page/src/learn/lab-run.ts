@@ -3,7 +3,7 @@
 import { type Grantor, grantTemporarily, type LabSummary, type ScenarioEvent } from '@kubelab/chaos';
 import { computed, signal } from '@preact/signals';
 import { callComponent, followStream, request } from '../api.js';
-import { browserCluster, onRewind } from '../tab/tab.js';
+import { browserCluster, onClusterRewind } from '../tab/tab.js';
 import { storedList } from '../ui/stored-list.js';
 import { announcedLab } from './lab-notice.js';
 import { requestErrorMessage } from './material.js';
@@ -131,7 +131,7 @@ function restorePage(): void {
 
 // After the cluster is rewound, reset the lab only if it was not running at the target time. Otherwise keep
 // the current slide.
-onRewind(async () => {
+onClusterRewind(async () => {
   const streams = await browserCluster.value?.openStreams();
   if (!streams?.some(({ method }) => method === 'scenario.run')) stopLab();
 });

@@ -2,7 +2,7 @@ import { signal } from '@preact/signals';
 import { clusterNowMs } from '../cluster-clock.js';
 import type { ActivityEntry } from '../model/activity-entry.js';
 import { ActivityLog } from '../model/activity-log.js';
-import { onRewind } from '../tab/tab.js';
+import { onClusterRewind } from '../tab/tab.js';
 import { components, onRaft } from './live.js';
 
 /**
@@ -23,7 +23,7 @@ components.subscribe((states) =>
 );
 onRaft(({ members, atMs }) => updateActivity((activityLog) => activityLog.recordRaft(members, atMs)));
 
-onRewind(() => {
+onClusterRewind(() => {
   activityLog = new ActivityLog();
   activityEntries.value = [];
 });

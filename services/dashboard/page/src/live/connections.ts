@@ -5,7 +5,7 @@ import { computed, signal } from '@preact/signals';
 import { clockSpeed, clusterNowMs } from '../cluster-clock.js';
 import { Rates } from '../model/rates.js';
 import { lastSeenMs, RecentConnections, unresolvedFailures } from '../model/recent-connections.js';
-import { onRewind } from '../tab/tab.js';
+import { onClusterRewind } from '../tab/tab.js';
 
 /**
  * A reported connection counts as current traffic only if it was last seen within this time. Components also
@@ -25,7 +25,7 @@ export const newConnections = signal<readonly Connection[]>([]);
 let recentConnections = new RecentConnections();
 let serviceRates = new Rates();
 let isPublishScheduled = false;
-onRewind(() => {
+onClusterRewind(() => {
   [recentConnections, serviceRates] = [new RecentConnections(), new Rates()];
   connections.value = [];
   newConnections.value = [];

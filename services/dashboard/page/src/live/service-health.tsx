@@ -15,7 +15,7 @@ export const servicesWithoutEndpoints = signal<readonly string[]>([]);
 export function ServiceHealth() {
   const sliceFeed = useSlices();
   useEffect(() => {
-    const hasEndpointsByService = computeServiceReadiness(sliceFeed?.items.items() ?? []);
+    const hasEndpointsByService = computeServiceReadiness(sliceFeed?.items.toSortedArray() ?? []);
     servicesWithoutEndpoints.value = [...hasEndpointsByService.keys()].filter(
       (service) => !hasEndpointsByService.get(service),
     );

@@ -32,7 +32,7 @@ export function useLog(filter: LogFilter, shouldFollow: boolean) {
     return failure;
   };
   const loadNewData = async () => {
-    if (reader.log === undefined) await reader.readFirst().then(rerender);
+    if (reader.logRows === undefined) await reader.readFirst().then(rerender);
     if (reader.histogram === undefined) await reader.readHistogram(clusterNowMs()).then(rerender);
     else if (await reader.readNewer()) rerender();
   };
@@ -49,5 +49,5 @@ export function useLog(filter: LogFilter, shouldFollow: boolean) {
     };
   }, []);
   const readOlder = () => runAndRecordError(() => reader.readOlder().then(rerender));
-  return { log: reader.log, histogram: reader.histogram, error, readOlder };
+  return { log: reader.logRows, histogram: reader.histogram, error, readOlder };
 }

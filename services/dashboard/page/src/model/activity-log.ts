@@ -132,16 +132,16 @@ export class ActivityLog {
    * Adds only one entry per workload with failing pods, even though a crashing pod keeps changing its status.
    */
   recordPods(
-    pods: readonly Pick<PodCell, 'uid' | 'key' | 'owner' | 'tone' | 'status'>[],
+    pods: readonly Pick<PodCell, 'uid' | 'key' | 'ownerUid' | 'tone' | 'status'>[],
     atMs: number,
   ): void {
     const failedPods = pods.filter(({ uid, tone }) => tone === 'failed' || this.#failedPodUids.has(uid));
     const reportedOwners = new Set(
-      failedPods.filter(({ uid }) => this.#failedPodUids.has(uid)).map(({ owner, uid }) => owner || uid),
+      failedPods.filter(({ uid }) => this.#failedPodUids.has(uid)).map(({ ownerUid, uid }) => ownerUid || uid),
     );
-    for (const { uid, owner, key, status } of failedPods) {
-      if (reportedOwners.has(owner || uid)) continue;
-      reportedOwners.add(owner || uid);
+    for (const { uid, ownerUid, key, status } of failedPods) {
+      if (reportedOwners.has(ownerUid || uid)) continue;
+      reportedOwners.add(ownerUid || uid);
       this.add({
         atMs,
         name: `Pod ${key}`,
@@ -269,7 +269,7 @@ export class ActivityLog {
       };
       this.add(end);
       if (before?.state === 'silent' && before.restarts === after.restarts)
-        this.#setEntries(this.#overloadDetector.merge({ start: outage, end }, this.#entries));
+        this.#setEntries(this.#overloadDetector.recordDelay({ start: outage, end }, this.#entries));
     } else if (before !== undefined && after.restarts > before.restarts) {
       // The dashboard was not connected while the component was down.
       this.add({ atMs: sinceMs, name, text: 'was restarted', tone: 'good' });

@@ -20,7 +20,7 @@ export interface ApiHealth {
  * During an API outage, `POST /dashboard/last-known/table` returns the last known objects as a Kubernetes
  * Table with these extra fields.
  */
-export interface LastKnownFacts {
+export interface LastKnownTableMetadata {
   readonly asOfMs?: number | undefined;
   /** False if objects that have not changed recently may be missing. */
   readonly isComplete: boolean;

@@ -26,7 +26,7 @@ export interface IngressCard {
   /** `shop.example/cart → cart` */
   readonly rules: readonly string[];
   /** An ingress controller has assigned an address. */
-  readonly isServed: boolean;
+  readonly hasAddress: boolean;
 }
 
 /** The card at the beginning of a row. A workload gets a header only if no Service selects its pods. */
@@ -81,7 +81,7 @@ export function toIngressCard({ metadata: { namespace, name }, spec, status }: I
     (http?.paths ?? []).map(({ path = '/', backend }) => formatRule(host + path, backend)),
   );
   if (spec?.defaultBackend !== undefined) rules.push(formatRule('any request', spec.defaultBackend));
-  return { key: `${namespace}/${name}`, rules, isServed: Boolean(status?.loadBalancer?.ingress?.length) };
+  return { key: `${namespace}/${name}`, rules, hasAddress: Boolean(status?.loadBalancer?.ingress?.length) };
 }
 
 /** Returns the names by which a tutorial can show or highlight this pod. */

@@ -37,12 +37,12 @@ export function mergeActivity(
   const failure = collapsedEntries.findLast(
     ({ tone, atMs }) => (tone === 'bad' || tone === 'warn') && nowMs - atMs < pinDurationMs,
   );
-  const lines = [...collapsedEntries, ...changes].sort((a, b) => b.atMs - a.atMs);
-  if (failure === undefined) return lines;
-  const isPinned = (line: ActivityEntry) =>
-    line.atMs >= failure.atMs &&
-    (collapsedEntries.includes(line) || (line === changes[0] && line.count === undefined));
-  return [...lines.filter(isPinned), ...lines.filter((line) => !isPinned(line))];
+  const allEntries = [...collapsedEntries, ...changes].sort((a, b) => b.atMs - a.atMs);
+  if (failure === undefined) return allEntries;
+  const isPinned = (entry: ActivityEntry) =>
+    entry.atMs >= failure.atMs &&
+    (collapsedEntries.includes(entry) || (entry === changes[0] && entry.count === undefined));
+  return [...allEntries.filter(isPinned), ...allEntries.filter((entry) => !isPinned(entry))];
 }
 
 /** Groups the traces of equal requests with equal results, in the order of each group's first trace. */

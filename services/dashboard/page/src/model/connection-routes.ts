@@ -56,13 +56,13 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
     );
     const corners = legs.flat();
     const arrowheads = legs.map(arrowheadOf).join('');
-    const lastStop = visibleStops.at(-1);
-    if (lastStop && corners.length > 1)
+    const lastWaypoint = visibleStops.at(-1);
+    if (lastWaypoint && corners.length > 1)
       routes.push({
         route: roundCorners(corners),
         arrowheads,
         isFailed,
-        failureMark: placeFailureMark(lastStop),
+        failureMark: placeFailureMark(lastWaypoint),
       });
   };
   for (const hop of hops) {

@@ -32,10 +32,10 @@ export class ElectionTimers {
     const index = this.#reports.findLastIndex((report) => report.atMs <= atMs);
     const [previousReport, nextReport] = [this.#reports[index], this.#reports[index + 1]];
     if (previousReport?.timer === undefined || atMs - previousReport.atMs > reportAgeMsMax) return undefined;
-    const isReset =
+    const wasReset =
       nextReport?.timer !== undefined &&
       nextReport.atMs - (nextReport.timer.timeoutMs - nextReport.timer.leftMs) <= atMs;
-    const [reportedAtMs, { timeoutMs, leftMs }] = isReset
+    const [reportedAtMs, { timeoutMs, leftMs }] = wasReset
       ? [nextReport.atMs, nextReport.timer]
       : [previousReport.atMs, previousReport.timer];
     return { timeoutMs, leftMs: Math.max(0, leftMs - (atMs - reportedAtMs)) };

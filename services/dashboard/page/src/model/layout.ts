@@ -1,8 +1,8 @@
-import { type Appearance, machineOf, parseInstanceName } from '@kubelab/topology';
+import { type Appearance, hostNodeOf, parseInstanceName } from '@kubelab/topology';
 import { bottomOf, cardHeight, gap, margin, type PlacedCard, type Size, sideWidth } from './boxes.js';
 import {
   channelHeight,
-  isGuest,
+  isColocated,
   layOutMachines,
   type MachineContents,
   type MachineLayout,
@@ -33,14 +33,14 @@ export interface Layout extends Size, Omit<MachineLayout, 'places'> {
 }
 
 export interface DiagramContents {
-  readonly names: readonly string[];
+  readonly componentNames: readonly string[];
   /** The diagram parts to draw, such as `pods` or `apiserver`. Undefined means all parts. */
   readonly show?: Scene['show'];
   /** Undefined in a recording, which is replayed without pod data. */
   readonly rows: readonly RowSize[] | undefined;
   /** Whether to draw the card for external clients, which is needed if a Service or Ingress is shown. */
   readonly hasExternalClients?: boolean;
-  /** Whether some nodes have no separate box and are grouped in the box `otherNodes`. */
+  /** Whether some nodes have no separate box and are grouped in the box `otherNodesBoxName`. */
   readonly hasOtherNodes: boolean;
   /** Nodes whose kubelet is not a component, and that get a box of their own. Default: none. */
   readonly foreignNodes?: readonly string[];
@@ -48,7 +48,7 @@ export interface DiagramContents {
 
 /** The name of the card for clients of the API that are not components. */
 export const clientName = 'client';
-export const otherNodes = 'other nodes';
+export const otherNodesBoxName = 'other nodes';
 /** The space between the two columns of a narrow layout. */
 export const columnGap = 82;
 
@@ -57,7 +57,7 @@ const cardSpacing = cardHeight + 5;
 const captionHeight = 20;
 /** The space next to a column, in the middle of which its links run. */
 export const linkChannelWidth = 44;
-const memberWidth = { min: 116, max: 140 };
+const etcdMemberWidth = { min: 116, max: 140 };
 const apiserverWidth = 132;
 /** The width of apiservers that are arranged in two rows. */
 const apiserverWidthMin = 116;
@@ -203,23 +203,23 @@ export function showsNodes(show: Scene['show']): boolean {
 }
 
 function groupParts({
-  names,
+  componentNames,
   show,
   rows,
   hasExternalClients: hasExternalClients = false,
   hasOtherNodes,
   foreignNodes = [],
 }: DiagramContents): Omit<Parts, 'isCompact'> {
-  const visibleNames = [clientName, ...names].filter((name) => showsAny(show, partsOfComponent(name)));
+  const visibleNames = [clientName, ...componentNames].filter((name) => showsAny(show, partsOfComponent(name)));
   const cardsByMachine = new Map<string, string[]>();
   if (showsNodes(show)) {
     // Sort kubelets and kube-proxies first, so that the boxes appear in node order.
-    const sortedNames = names.toSorted((a, b) => Number(isGuest(a)) - Number(isGuest(b)));
-    const machineByComponent = new Map(sortedNames.map((name) => [name, machineNameOf(name, names)]));
+    const sortedNames = componentNames.toSorted((a, b) => Number(isColocated(a)) - Number(isColocated(b)));
+    const machineByComponent = new Map(sortedNames.map((name) => [name, machineNameOf(name, componentNames)]));
     for (const machine of new Set([
       ...machineByComponent.values(),
       ...foreignNodes,
-      hasOtherNodes ? otherNodes : undefined,
+      hasOtherNodes ? otherNodesBoxName : undefined,
     ]))
       if (machine !== undefined)
         cardsByMachine.set(
@@ -259,9 +259,9 @@ function machineNameOf(name: string, names: readonly string[]): string | undefin
   const instance = parseInstanceName(name);
   if (instance === undefined) return undefined;
   const { perNode, appearance } = instance.description;
-  const machineNumber = perNode || runsInContainers(names) ? machineOf(instance) : undefined;
+  const machineNumber = perNode || runsInContainers(names) ? hostNodeOf(instance) : undefined;
   if (machineNumber !== undefined) return `node-${machineNumber}`;
-  return appearance.zone === 'machine' ? otherNodes : undefined;
+  return appearance.zone === 'machine' ? otherNodesBoxName : undefined;
 }
 
 /**
@@ -273,7 +273,7 @@ function slotCount(cards: number): number {
 }
 
 function centreWidthMin({ namesInZone }: Parts): number {
-  const etcdWidth = slotCount(namesInZone('store').length) * (memberWidth.min + gap);
+  const etcdWidth = slotCount(namesInZone('store').length) * (etcdMemberWidth.min + gap);
   const apiserverCount = namesInZone('api').length;
   return (
     Math.max(
@@ -308,10 +308,10 @@ function placeEtcdMembers(members: readonly string[], middle: number, availableS
   const step = Math.min(220, (availableSpace + gap) / Math.max(1, slotCount(members.length)));
   const y = margin + captionHeight + 12;
   if (members.length <= cardsPerRowMax) {
-    const width = Math.max(memberWidth.min, Math.min(memberWidth.max, step - 40));
+    const width = Math.max(etcdMemberWidth.min, Math.min(etcdMemberWidth.max, step - 40));
     return placeRow(members, 'store', { middle, y, width, step });
   }
-  const row = placeRow(members, 'store', { middle, y: y - 14, width: memberWidth.min, step: step / 2 });
+  const row = placeRow(members, 'store', { middle, y: y - 14, width: etcdMemberWidth.min, step: step / 2 });
   return staggerInTwoRows(row, 24);
 }
 

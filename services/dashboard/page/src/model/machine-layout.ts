@@ -40,7 +40,7 @@ export interface Band extends Box {
   /** The index of its row. */
   readonly row: number;
   readonly machines: readonly Machine[];
-  readonly look: PodVariant;
+  readonly podVariant: PodVariant;
   readonly pod: Size;
 }
 
@@ -201,11 +201,11 @@ function layOutBands(
   return rows.flatMap((shape, row) => {
     const pods = Math.max(...names.map((name) => shape.podsPerMachine[name] ?? 0));
     if (pods === 0 && (tier > 0 || shape.headerCount === 0)) return [];
-    const { look, pod } = choosePodStyle(shape, { pods, width, isLarge: hasLargePods });
+    const { look: podVariant, pod } = choosePodStyle(shape, { pods, width, isLarge: hasLargePods });
     const lineCount = Math.ceil(pods / podsPerLine(pod, width));
     const podsHeight =
       spaceAbove(pod) + (lineCount - 1) * podSpacingOf(pod).height + pod.height + (hasLargePods ? 8 : 4);
-    const band = { row, look, pod, y: nextY, height: Math.max(shape.headerCount * cardHeight, podsHeight) };
+    const band = { row, podVariant, pod, y: nextY, height: Math.max(shape.headerCount * cardHeight, podsHeight) };
     nextY += band.height + bandGap;
     return band;
   });
@@ -258,7 +258,7 @@ export function podBox({ pod, y }: Band, machine: Machine, index: number): Box {
  * Returns true for a component, such as a cloud-controller-manager, that only shares a node's machine and is
  * not part of the node.
  */
-export function isGuest(name: string): boolean {
+export function isColocated(name: string): boolean {
   return parseInstanceName(name)?.description.appearance.zone !== 'machine';
 }
 
@@ -269,7 +269,7 @@ export function isGuest(name: string): boolean {
  */
 function placeCards(names: readonly string[], boxWidth: number): PlacedCard[] {
   const innerWidth = boxWidth - 2 * padding;
-  const [nodeComponents, colocatedComponents] = [names.filter((name) => !isGuest(name)).sort(), names.filter(isGuest)];
+  const [nodeComponents, colocatedComponents] = [names.filter((name) => !isColocated(name)).sort(), names.filter(isColocated)];
   const colocatedWidth = colocatedComponents.length * (sideWidth + gap);
   const fitsInOneRow = innerWidth - colocatedWidth + gap >= nodeComponents.length * (cardWidthMin + gap);
   const componentWidth =
@@ -279,11 +279,11 @@ function placeCards(names: readonly string[], boxWidth: number): PlacedCard[] {
   let x = padding;
   return [...nodeComponents, ...colocatedComponents].map((name): PlacedCard => {
     const card = { name, zone: 'machine', height: cardHeight } as const;
-    if (isGuest(name) && !fitsInOneRow) {
+    if (isColocated(name) && !fitsInOneRow) {
       const y = padding + cardHeight + laneHeight;
       return { ...card, x: padding + gap, y, width: innerWidth - gap, railX: boxWidth / 2 + extraProxyWidth };
     }
-    const width = isGuest(name)
+    const width = isColocated(name)
       ? sideWidth
       : componentWidth + (name === nodeComponents[0] ? extraProxyWidth : -extraProxyWidth);
     const placedCard = { ...card, x, y: padding, width, railX: x + width / 2 };

@@ -27,7 +27,7 @@ export class OverloadDetector {
    * Records a delay and returns the updated feed. `entries` already contains the delay's start and end
    * entries.
    */
-  merge(delay: Delay, entries: readonly ActivityEntry[]): readonly ActivityEntry[] {
+  recordDelay(delay: Delay, entries: readonly ActivityEntry[]): readonly ActivityEntry[] {
     if (durationOf(delay) > delayMsMax) return entries;
     if (delay.start.atMs - (this.#delays.at(-1)?.end.atMs ?? 0) > episodeGapMs) {
       this.#delays = [];

@@ -36,13 +36,13 @@ export class PodMoveTracker {
     this.#updateLostPods(previousPods, currentPods, nowMs);
     const missingCountByOwner = new Map(owners.map(({ uid, desired }) => [uid, desired]));
     for (const pod of pods) {
-      const count = missingCountByOwner.get(pod.owner);
+      const count = missingCountByOwner.get(pod.ownerUid);
       if (count !== undefined && previousPods.has(pod.uid) && !isLost(pod))
-        missingCountByOwner.set(pod.owner, count - 1);
+        missingCountByOwner.set(pod.ownerUid, count - 1);
     }
     // If the owner still has all its desired pods, the pod was scaled down and gets no replacement.
     for (const [uid, { pod }] of this.#lostPods)
-      if ((missingCountByOwner.get(pod.owner) ?? 1) <= 0) this.#lostPods.delete(uid);
+      if ((missingCountByOwner.get(pod.ownerUid) ?? 1) <= 0) this.#lostPods.delete(uid);
     for (const uid of this.#unscheduledReplacements.keys())
       if (!currentPods.has(uid)) this.#unscheduledReplacements.delete(uid);
     return pods.flatMap((to) => {
@@ -71,7 +71,7 @@ export class PodMoveTracker {
     for (const pod of previousPods.values()) {
       const currentPod = currentPods.get(pod.uid);
       if (
-        pod.owner !== '' &&
+        pod.ownerUid !== '' &&
         pod.node !== '' &&
         !isLost(pod) &&
         (currentPod === undefined || isLost(currentPod))
@@ -80,10 +80,10 @@ export class PodMoveTracker {
     }
   }
 
-  #takePredecessor({ owner, name }: PodCell): PodCell | undefined {
+  #takePredecessor({ ownerUid, name }: PodCell): PodCell | undefined {
     const candidates = [...this.#lostPods.values()]
       .map(({ pod }) => pod)
-      .filter((pod) => pod.owner === owner);
+      .filter((pod) => pod.ownerUid === ownerUid);
     // Prefer the lost pod of the same name, because a StatefulSet reuses names.
     const predecessor = candidates.find((pod) => pod.name === name) ?? candidates[0];
     if (predecessor !== undefined) this.#lostPods.delete(predecessor.uid);

@@ -1,7 +1,7 @@
 // Rewinding an in-browser cluster replays it from the start. To make rewinds fast, spare Web Workers replay
 // the cluster in advance and pause at likely rewind targets.
 
-import type { InputMark } from '../tab/contract.js';
+import type { RecordedUserAction } from '../tab/contract.js';
 
 /**
  * The cluster ages at which the first and the second spare worker start. A younger cluster is replayed
@@ -16,7 +16,7 @@ const catchUpStepMs = 30_000;
  * just before the user's last action. The second worker pauses before the second-to-last action or, if the
  * user is idle, near the current time.
  */
-export function spareWorkerTimes(inputs: readonly InputMark[], nowMs: number): number[] {
+export function spareWorkerTimes(inputs: readonly RecordedUserAction[], nowMs: number): number[] {
   const actionTimesMs = inputs.filter(({ isFollowUp }) => !isFollowUp).map(({ atMs }) => atMs);
   const [lastActionAtMs, previousActionAtMs] = new Set(actionTimesMs.toReversed());
   const roundedNowMs = nowMs - (nowMs % catchUpStepMs);

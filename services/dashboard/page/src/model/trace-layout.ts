@@ -19,7 +19,7 @@ export interface TraceRow {
 export interface TimelineNode extends TraceNode {
   readonly children: readonly TimelineNode[];
   /** The etcd member that received a write. Stored here because the Raft spans are removed. */
-  readonly member?: string;
+  readonly etcdMember?: string;
 }
 
 /**
@@ -33,8 +33,8 @@ export function essentialSpans(nodes: readonly TraceNode[]): TimelineNode[] {
     const isEvent = /^(POST|PATCH) events$/.test(span.name);
     const isWatchOrReconcile = span.name.startsWith('watch ') || span.name.startsWith('reconcile ');
     if (isEvent || (isWatchOrReconcile && essentialChildren.length === 0)) return [];
-    const member = children.find((child) => child.span.name === 'raft propose')?.span.instance;
-    return [{ span, children: essentialChildren, ...(member === undefined ? {} : { member }) }];
+    const etcdMember = children.find((child) => child.span.name === 'raft propose')?.span.instance;
+    return [{ span, children: essentialChildren, ...(etcdMember === undefined ? {} : { etcdMember }) }];
   });
 }
 
@@ -85,9 +85,9 @@ export function buildSequence(nodes: readonly TimelineNode[]): {
 } {
   const arrows: SequenceArrow[] = [];
   const visit = (node: TimelineNode, from: string, causeSpanId: string) => {
-    const { span, children, member } = node;
+    const { span, children, etcdMember } = node;
     // A write goes to the store, which then notifies the watchers.
-    const to = member ?? span.instance;
+    const to = etcdMember ?? span.instance;
     const hasArrow = from !== to || children.length === 0;
     if (hasArrow) arrows.push({ from, to, span, causeSpanId });
     for (const child of children) visit(child, to, hasArrow ? span.spanId : causeSpanId);

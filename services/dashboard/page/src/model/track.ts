@@ -35,7 +35,7 @@ export function buildTrack(route: Route): Track {
  * of travel. It does not allocate memory, because it is called thousands of times per frame. A reversed
  * position is measured from the end of the track.
  */
-export function moveAlong(
+export function computePointOnTrack(
   { points, length }: Track,
   position: { readonly distance: number; readonly isReversed: boolean; readonly sideOffset: number },
   result: { x: number; y: number },

@@ -1,6 +1,6 @@
 import { computed, signal } from '@preact/signals';
 import { ApiError } from '../api.js';
-import type { ApiHealth, LastKnownFacts } from '../model/api-health.js';
+import type { ApiHealth, LastKnownTableMetadata } from '../model/api-health.js';
 import { transport } from '../transport.js';
 
 const reconnectMs = 1_000;
@@ -13,10 +13,10 @@ export const apiHealth = signal<ApiHealth>({ state: 'current' });
 export const apiState = computed(() => apiHealth.value.state);
 
 /** The displayed lists that have fallen back to the last known objects from the history service. */
-export const lastKnownLists = signal<ReadonlyMap<object, LastKnownFacts>>(new Map());
+export const lastKnownLists = signal<ReadonlyMap<object, LastKnownTableMetadata>>(new Map());
 
 /** Adds a list to `lastKnownLists`, or removes the list if the second argument is undefined. */
-export function markLastKnown(list: object, metadata: LastKnownFacts | undefined): void {
+export function markLastKnown(list: object, metadata: LastKnownTableMetadata | undefined): void {
   const lists = new Map(lastKnownLists.peek());
   if (metadata !== undefined) lastKnownLists.value = lists.set(list, metadata);
   else if (lists.delete(list)) lastKnownLists.value = lists;
@@ -34,6 +34,6 @@ export function followApiHealth(): void {
  * Whether the error is a client error, such as 403, rather than an outage. Callers must then not fall back to
  * the history service.
  */
-export function isRejection(error: unknown): boolean {
+export function isClientError(error: unknown): boolean {
   return error instanceof ApiError && error.code < 500 && error.code !== 429;
 }

@@ -19,7 +19,7 @@ import { ApiError, list } from '../api.js';
 import { type SliceState, toSliceState } from '../model/empty-services.js';
 import { poll } from './clock.js';
 import type { Feed, FeedOptions } from './feed.js';
-import { type NodeCard, toNodeCard } from './model/nodes.js';
+import { type NodeInfo, toNodeCard } from './model/nodes.js';
 import { type ResourceAmounts, type PodCell, toPodCell } from './model/pods.js';
 import type { Column, RawRow } from './model/table.js';
 import {
@@ -55,11 +55,11 @@ export function useObjects<T extends KubeObject, Item extends { readonly key: st
 ) {
   const feed = useFeed(JSON.stringify(source), () => ({
     ...source,
-    include: 'Object' as const,
+    includeObject: 'Object' as const,
     project: (row) => project(objectOf<T>(row)),
   }));
   const [version = 0, state] = [feed?.version.value, feed?.state.value];
-  const items = useMemo(() => [...(feed?.items.items() ?? [])], [feed, version]);
+  const items = useMemo(() => [...(feed?.items.toSortedArray() ?? [])], [feed, version]);
   return { items, isLoading: version === 0, error: state?.kind === 'broken' ? state.error.message : '' };
 }
 
@@ -67,15 +67,15 @@ export function usePods(namespace: string): Feed<PodCell> | undefined {
   const path = namespace === '' ? '/api/v1/pods' : `/api/v1/namespaces/${namespace}/pods`;
   return useFeed(path, () => ({
     path,
-    include: 'Object' as const,
+    includeObject: 'Object' as const,
     project: (row, columns) => toPodCell(objectOf<Pod>(row), statusOf(row, columns)),
   }));
 }
 
-export function useNodes(): Feed<NodeCard> | undefined {
+export function useNodes(): Feed<NodeInfo> | undefined {
   return useFeed('nodes', () => ({
     path: '/api/v1/nodes',
-    include: 'Object' as const,
+    includeObject: 'Object' as const,
     project: (row, columns) => toNodeCard(objectOf<Node>(row), statusOf(row, columns)),
   }));
 }
@@ -85,7 +85,7 @@ export function useSlices(): Feed<SliceState> | undefined {
   return useFeed('slices', () => ({
     path: '/apis/discovery.k8s.io/v1/endpointslices',
     labelSelector: 'endpointslice.kubernetes.io/managed-by=endpointslice-controller.k8s.io',
-    include: 'Object' as const,
+    includeObject: 'Object' as const,
     project: (row) => toSliceState(objectOf<EndpointSlice>(row)),
   }));
 }
@@ -104,7 +104,7 @@ export function useWorkloads(
   const group = resource === 'jobs' ? 'batch' : 'apps';
   const namespacePath = namespace === '' ? '' : `/namespaces/${namespace}`;
   const path = `/apis/${group}/v1${namespacePath}/${resource}`;
-  return useFeed(path, () => ({ path, include: 'Object' as const, project: workloadConverters[resource] }));
+  return useFeed(path, () => ({ path, includeObject: 'Object' as const, project: workloadConverters[resource] }));
 }
 
 export function useReplicaSets(namespace: string): Feed<ReplicaSetCard> | undefined {
@@ -112,7 +112,7 @@ export function useReplicaSets(namespace: string): Feed<ReplicaSetCard> | undefi
   const path = `/apis/apps/v1${namespacePath}/replicasets`;
   return useFeed(path, () => ({
     path,
-    include: 'Object' as const,
+    includeObject: 'Object' as const,
     project: (row) => replicaSetCard(objectOf<ReplicaSet>(row)),
   }));
 }

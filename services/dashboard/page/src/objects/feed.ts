@@ -1,9 +1,9 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { type ReadonlySignal, type Signal, signal } from '@preact/signals';
 import { ApiError, requestJson } from '../api.js';
-import type { LastKnownFacts } from '../model/api-health.js';
+import type { LastKnownTableMetadata } from '../model/api-health.js';
 import { type Socket, transport } from '../transport.js';
-import { apiState, isRejection, markLastKnown } from './api-health.js';
+import { apiState, isClientError, markLastKnown } from './api-health.js';
 import { poll, runLater, scheduleRender } from './clock.js';
 import { Collection } from './model/collection.js';
 import { RequestSlots } from './model/request-slots.js';
@@ -25,12 +25,12 @@ const cachedReadTimeoutMs = 1_000;
 /** If a list request takes longer than this, the last known objects are shown until it completes. */
 const slowReadMs = 3_000;
 /** Limits concurrent list requests, so that a slow API cannot occupy all six of the browser's connections. */
-const listSlots = new RequestSlots(4);
+const listRequestLimiter = new RequestSlots(4);
 
 export interface FeedOptions<Item extends { readonly key: string }> {
   readonly path: string;
   /** Whether a row contains the whole object or only its metadata. */
-  readonly include: 'Object' | 'Metadata';
+  readonly includeObject: 'Object' | 'Metadata';
   readonly project: (row: RawRow, columns: readonly Column[]) => Item;
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
@@ -159,7 +159,7 @@ export class Feed<Item extends { readonly key: string }> {
       else await this.#readPages(AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]), '0');
       return true;
     } catch (error) {
-      if (state === 'current' || signal.aborted || isRejection(error)) throw error;
+      if (state === 'current' || signal.aborted || isClientError(error)) throw error;
       return false;
     }
   }
@@ -171,7 +171,7 @@ export class Feed<Item extends { readonly key: string }> {
     do {
       const query = { ...this.#buildQuery(), resourceVersion, limit: pageSize, continue: continueToken };
       const table = this.#appendRows(
-        await listSlots.run(() => requestJson(this.#options.path, { query, accept: tableMediaType, signal })),
+        await listRequestLimiter.run(() => requestJson(this.#options.path, { query, accept: tableMediaType, signal })),
         items,
       );
       if (this.items.size === 0 && table.continueToken !== '') this.#publishItems(items, undefined);
@@ -182,16 +182,16 @@ export class Feed<Item extends { readonly key: string }> {
     this.#publishItems(items, undefined);
   }
 
-  #readLastKnown(signal: AbortSignal): Promise<LastKnownFacts> {
+  #readLastKnown(signal: AbortSignal): Promise<LastKnownTableMetadata> {
     const body = { path: this.#options.path, ...this.#buildQuery() };
     return requestJson('/dashboard/last-known/table', { method: 'POST', body, signal });
   }
 
-  #showLastKnown(table: LastKnownFacts): void {
+  #showLastKnown(table: LastKnownTableMetadata): void {
     const items: Item[] = [];
     this.#appendRows(table, items);
     // An incomplete list must not remove objects that the dashboard already knows.
-    this.#publishItems(table.isComplete ? items : [...this.items.items(), ...items], {
+    this.#publishItems(table.isComplete ? items : [...this.items.toSortedArray(), ...items], {
       asOfMs: table.asOfMs,
       isComplete: table.isComplete,
     });
@@ -206,7 +206,7 @@ export class Feed<Item extends { readonly key: string }> {
     return table;
   }
 
-  #publishItems(items: readonly Item[], lastKnown: LastKnownFacts | undefined): void {
+  #publishItems(items: readonly Item[], lastKnown: LastKnownTableMetadata | undefined): void {
     this.items.replace(items);
     this.#state.value = { kind: lastKnown === undefined ? 'live' : 'last-known' };
     markLastKnown(this, lastKnown);
@@ -290,10 +290,10 @@ export class Feed<Item extends { readonly key: string }> {
   }
 
   #buildQuery(): Record<string, string | undefined> {
-    const { include, labelSelector, fieldSelector } = this.#options;
+    const { includeObject, labelSelector, fieldSelector } = this.#options;
     const omitIfEmpty = (text: string | undefined) => (text === '' ? undefined : text);
     return {
-      includeObject: include,
+      includeObject: includeObject,
       labelSelector: omitIfEmpty(labelSelector),
       fieldSelector: omitIfEmpty(fieldSelector),
     };

@@ -33,7 +33,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
   // A feed is a list of objects that a watch keeps up to date.
   const feed = useFeed(`${kindKey(kind)} ${kind.version} ${namespace} ${labels}`, () => ({
     path: pathOf(kind, { namespace }),
-    include: 'Metadata' as const,
+    includeObject: 'Metadata' as const,
     labelSelector: labels,
     watchable: kind.verbs.includes('watch'),
     project: parseRow,
@@ -149,7 +149,7 @@ function Rows(props: {
   const columns = useMemo(() => visibleColumns.map(({ column }) => column), [visibleColumns]);
   const rows = useMemo(() => {
     const words = splitWords(props.searchText);
-    const projectedRows = feed.items.items().map((row) => {
+    const projectedRows = feed.items.toSortedArray().map((row) => {
       return { ...row, cells: visibleColumns.map(({ cellOf }) => cellOf(row)) };
     });
     const matchingRows =

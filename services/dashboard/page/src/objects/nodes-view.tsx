@@ -11,7 +11,7 @@ import {
   computeNodeLoads,
   isUnhealthyCondition,
   missingFeatureNotes,
-  type NodeCard,
+  type NodeInfo,
   type NodeLoad,
   taintText,
   usageFractions,
@@ -48,7 +48,7 @@ export default function NodesView() {
           />
         </label>
         <span class="spacer" />
-        {pods === undefined || pods.version.value < 0 ? null : <ToneLegend pods={pods.items.items()} />}
+        {pods === undefined || pods.version.value < 0 ? null : <ToneLegend pods={pods.items.toSortedArray()} />}
       </header>
       {nodes === undefined || pods === undefined ? (
         <Spinner subject="nodes" />
@@ -60,7 +60,7 @@ export default function NodesView() {
 }
 
 function NodeGrid(props: {
-  readonly nodes: Feed<NodeCard>;
+  readonly nodes: Feed<NodeInfo>;
   readonly pods: Feed<PodCell>;
   readonly searchText: string;
 }) {
@@ -69,7 +69,7 @@ function NodeGrid(props: {
   const versions = `${nodes.version.value} ${pods.version.value}`;
   const loads = useMemo(
     () =>
-      computeNodeLoads(nodes.items.items(), pods.items.items(), byNode)
+      computeNodeLoads(nodes.items.toSortedArray(), pods.items.toSortedArray(), byNode)
         .filter(({ node }) => matchesSearch(node, searchText))
         .sort((a, b) => compareByTaints(a.node, b.node) || nameCollator.compare(a.node.name, b.node.name)),
     [versions, byNode, searchText],
@@ -110,11 +110,11 @@ function NodeGrid(props: {
 }
 
 /** Sorts nodes without taints before those with taints. */
-function compareByTaints(a: NodeCard, b: NodeCard): number {
+function compareByTaints(a: NodeInfo, b: NodeInfo): number {
   return Number(a.taints.length > 0) - Number(b.taints.length > 0);
 }
 
-function matchesSearch({ name, labels, taints }: NodeCard, searchText: string): boolean {
+function matchesSearch({ name, labels, taints }: NodeInfo, searchText: string): boolean {
   if (searchText === '') return true;
   const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
   return [name, ...pairs, ...taints.map(taintText)].some((text) => text.toLowerCase().includes(searchText));
@@ -177,7 +177,7 @@ function Card({ load }: { readonly load: NodeLoad }) {
 }
 
 /** Shows taints and problematic conditions. */
-function NodeBadges({ node }: { readonly node: NodeCard }) {
+function NodeBadges({ node }: { readonly node: NodeInfo }) {
   const unhealthyConditions = node.conditions.filter(isUnhealthyCondition);
   const missingFeatures = node.conditions.filter(
     ({ type, status }) => missingFeatureNotes.has(type) && status !== 'True',
@@ -263,7 +263,7 @@ function Meter(props: {
   );
 }
 
-function CordonButton({ node }: { readonly node: NodeCard }) {
+function CordonButton({ node }: { readonly node: NodeInfo }) {
   const [error, setError] = useState('');
   const label = node.unschedulable ? 'Uncordon' : 'Cordon';
   const toggleCordon = () => {

@@ -14,19 +14,19 @@ const titleByState = {
 /** During an API outage, warns that the displayed objects are stale and shows their age. */
 export function ObjectsBanner() {
   const health = apiHealth.value;
-  const lists = [...lastKnownLists.value.values()];
-  if (health.state === 'current' && lists.length === 0) return null;
+  const staleLists = [...lastKnownLists.value.values()];
+  if (health.state === 'current' && staleLists.length === 0) return null;
   // Without a timestamp from the health check, the age is unknown. The history service's timestamp could be
   // too recent, because apiservers keep reporting to it after they lose etcd.
   const isAgeUnknown = health.state === 'cached' && health.asOfMs === undefined;
-  const timestampsMs = isAgeUnknown ? [] : [health, ...lists].flatMap(({ asOfMs }) => asOfMs ?? []);
+  const timestampsMs = isAgeUnknown ? [] : [health, ...staleLists].flatMap(({ asOfMs }) => asOfMs ?? []);
   const ageMs = timestampsMs.length === 0 ? undefined : nowMs.value - Math.min(...timestampsMs);
   if (ageMs !== undefined && ageMs < gracePeriodMs) return null;
   return (
     <Banner tone="warn" title={titleByState[health.state]}>
       Objects show their last known state,{' '}
       {ageMs === undefined ? 'of unknown age' : `from ${ageText(ageMs)} ago`}.
-      {lists.every(({ isComplete }) => isComplete) ? '' : ' Some may be missing.'}
+      {staleLists.every(({ isComplete }) => isComplete) ? '' : ' Some may be missing.'}
     </Banner>
   );
 }

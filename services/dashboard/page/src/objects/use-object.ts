@@ -27,7 +27,7 @@ export function useObject(
     path,
     (): FeedOptions<KeyedObject> => ({
       path: pathOf(kind, { namespace }),
-      include: 'Object',
+      includeObject: 'Object',
       fieldSelector: `metadata.name=${name}`,
       watchable: kind.verbs.includes('watch'),
       project: keyedObjectOf,
@@ -35,7 +35,7 @@ export function useObject(
   );
   const [lastSeenObject, setLastSeenObject] = useState<JsonObject | undefined>(undefined);
   const version = feed?.version.value;
-  const [item] = feed?.items.items() ?? [];
+  const [item] = feed?.items.toSortedArray() ?? [];
   useEffect(() => {
     if (item !== undefined) setLastSeenObject(item.object);
   }, [item, version]);

@@ -35,7 +35,7 @@ export default function WorkloadsView() {
     useWorkloads('daemonsets', namespace),
     useWorkloads('jobs', namespace),
   ].filter((feed) => feed !== undefined);
-  const isReady = pods !== undefined && replicaSets !== undefined && feeds.length === resources.length;
+  const areFeedsOpen = pods !== undefined && replicaSets !== undefined && feeds.length === resources.length;
   return (
     <div class="o-page">
       <header class="view-head">
@@ -53,9 +53,9 @@ export default function WorkloadsView() {
           </label>
         </CollapsibleFilters>
         <span class="spacer" />
-        {pods === undefined || pods.version.value < 0 ? null : <ToneLegend pods={pods.items.items()} />}
+        {pods === undefined || pods.version.value < 0 ? null : <ToneLegend pods={pods.items.toSortedArray()} />}
       </header>
-      {isReady ? (
+      {areFeedsOpen ? (
         <WorkloadList
           feeds={feeds}
           pods={pods}
@@ -81,11 +81,11 @@ function WorkloadList(props: {
   const { feeds, pods, replicaSets, searchText, showsAllNamespaces } = props;
   const versions = [...feeds, replicaSets].map(({ version }) => version.value).join();
   const podVersion = pods.version.value;
-  const byOwner = useMemo(() => podsByOwner(pods.items.items()), [pods, podVersion]);
+  const byOwner = useMemo(() => podsByOwner(pods.items.toSortedArray()), [pods, podVersion]);
   const workloads = useMemo(
     () =>
       feeds
-        .flatMap(({ items }) => items.items())
+        .flatMap(({ items }) => items.toSortedArray())
         .filter(({ name }) => name.includes(searchText))
         .sort(byNamespaceAndName),
     [versions, searchText],
@@ -119,7 +119,7 @@ function WorkloadList(props: {
             workload={workload}
             byOwner={byOwner}
             showsAllNamespaces={showsAllNamespaces}
-            replicaSets={replicaSets.items.items()}
+            replicaSets={replicaSets.items.toSortedArray()}
           />
         ))}
       </ul>

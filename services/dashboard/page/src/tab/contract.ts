@@ -60,7 +60,7 @@ export interface StepResult {
 }
 
 /** A recorded user action, which a replay repeats. */
-export interface InputMark {
+export interface RecordedUserAction {
   readonly atMs: number;
   readonly label: string;
   /** The input continues an earlier action, as Ctrl+C does. */

@@ -1,4 +1,4 @@
-import type { InputMark, Phase, ShellEvent, TabCalls, TimeState } from './contract.js';
+import type { RecordedUserAction, Phase, ShellEvent, TabCalls, TimeState } from './contract.js';
 
 export type * from './contract.js';
 export { Transcript } from './transcript.js';
@@ -78,5 +78,5 @@ export type FromWorker =
   | { readonly type: 'phase'; readonly phase: Phase }
   /** `rate` is the simulation speed actually achieved. The dashboard stores `moment` for a reload. */
   | { readonly type: 'time'; readonly time: TimeState; readonly rate: number; readonly moment: string }
-  | { readonly type: 'input'; readonly mark: InputMark }
+  | { readonly type: 'input'; readonly mark: RecordedUserAction }
   | { readonly type: 'shell'; readonly event: ShellEvent };

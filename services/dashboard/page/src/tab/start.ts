@@ -4,7 +4,7 @@ import { spareWorkerTimes } from '../model/spare-worker-times.js';
 import { route, setQuery } from '../router.js';
 import { replaceTransport } from '../transport.js';
 import { workersOutliveReloads } from './cluster-worker.js';
-import type { FromWorker, InitialState, InputMark, Phase, WebsiteAssets, TimeState } from './protocol.js';
+import type { FromWorker, InitialState, RecordedUserAction, Phase, WebsiteAssets, TimeState } from './protocol.js';
 import { buildShareUrl, chooseInitialState, saveHandover, saveState, startOver } from './saved-moment.js';
 import { announceRewind, type BrowserCluster, browserCluster } from './tab.js';
 import { Transcript } from './transcript.js';
@@ -13,7 +13,7 @@ import { Workers } from './workers.js';
 
 const phase = signal<Phase>({ type: 'starting' });
 const time = signal<TimeState>({ startMs: 0, elapsedMs: 0, readyAtMs: 0, paused: true, speed: 1, hash: '' });
-const inputs = signal<readonly InputMark[]>([]);
+const inputs = signal<readonly RecordedUserAction[]>([]);
 let transcript = new Transcript();
 
 /**

@@ -1,12 +1,12 @@
 import { type ReadonlySignal, signal } from '@preact/signals';
-import type { InputMark, Phase, ShellEvent, TabCalls, TimeState } from './contract.js';
+import type { RecordedUserAction, Phase, ShellEvent, TabCalls, TimeState } from './contract.js';
 
 /** The dashboard's handle on a simulated cluster that runs inside this browser tab. */
 export interface BrowserCluster extends TabCalls {
   readonly phase: ReadonlySignal<Phase>;
   /** Updated at least once a second. Calls such as pause() resolve only after this signal reflects them. */
   readonly time: ReadonlySignal<TimeState>;
-  readonly inputs: ReadonlySignal<readonly InputMark[]>;
+  readonly inputs: ReadonlySignal<readonly RecordedUserAction[]>;
   /** Reports the transcript so far, then new events, until the returned function is called. */
   followShell(listener: (event: ShellEvent) => void): () => void;
   /**
@@ -28,7 +28,7 @@ const rewindEvents = new EventTarget();
  * A rewind closes all views and sockets. Modules that keep other cluster state clear it in
  * `reset`.
  */
-export function onRewind(reset: () => void): void {
+export function onClusterRewind(reset: () => void): void {
   rewindEvents.addEventListener('rewind', reset);
 }
 

@@ -5,7 +5,7 @@ import type uPlot from 'uplot';
 import { formatLogTime } from '../logs/times.js';
 import { effectiveTheme } from '../theme.js';
 import { useSize } from '../ui/use-size.js';
-import { type Chart, type Mark, valuesAt, valueText } from './model/charts.js';
+import { type Chart, type ChartMarker, valuesAt, valueText } from './model/charts.js';
 import type { Period } from './model/view-state.js';
 import { createPlot, swatchClassOf, timeRangeOf, toPlotData } from './plot.js';
 
@@ -21,7 +21,7 @@ export interface Cursor {
 interface Props {
   readonly chart: Chart;
   readonly response: UsageResponse;
-  readonly marks: readonly Mark[];
+  readonly marks: readonly ChartMarker[];
   readonly cursor: Signal<Cursor | undefined>;
   /** The index of the highlighted series. */
   readonly highlightedSeries: Signal<number | undefined>;
@@ -43,7 +43,7 @@ export function ChartCard(props: Props) {
   const { chart, response, marks } = props;
   const { metric } = chart;
   const element = usePlot(props);
-  const markStyle = ({ fromMs, toMs }: Pick<Mark, 'fromMs' | 'toMs'>) => ({
+  const markStyle = ({ fromMs, toMs }: Pick<ChartMarker, 'fromMs' | 'toMs'>) => ({
     left: `${percentOf(response, fromMs)}%`,
     right: `${100 - percentOf(response, toMs)}%`,
   });

@@ -8,7 +8,7 @@ import { clusterNowMs } from '../cluster-clock.js';
 import { queryHistory } from '../history-client.js';
 import { poll } from '../objects/clock.js';
 import { session } from '../session.js';
-import { buildMarks, type Mark } from './model/charts.js';
+import { buildMarks, type ChartMarker } from './model/charts.js';
 import { periodLengths, periodOf, toUsageQuery, type UsageViewState } from './model/view-state.js';
 
 const slowRefreshMs = 60_000;
@@ -17,7 +17,7 @@ export interface Usage {
   /** The view state that the response belongs to. The URL may have changed since. */
   readonly viewState: UsageViewState;
   readonly response: UsageResponse;
-  readonly marks: readonly Mark[];
+  readonly marks: readonly ChartMarker[];
   /** The error from loading the incident and rollout markers, or ''. */
   readonly marksError: string;
 }

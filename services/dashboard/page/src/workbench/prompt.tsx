@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals';
-import { applyCompletion, isUnfinished } from './model/transcript.js';
+import { applyCompletion, needsContinuationLine } from './model/transcript.js';
 import { clearTranscript, commandHistory, endInput, enterLine, interrupt, runningCommand } from './shell.js';
 import { getCluster, showErrorOnFailure } from './state.js';
 
@@ -71,7 +71,7 @@ function actionForKey(event: KeyboardEvent, field: HTMLTextAreaElement): (() => 
   if (shiftKey || isComposing) return undefined;
   if (ctrlKey && key === 'c' && selectionStart === selectionEnd) return cancel;
   if (ctrlKey && controlKeys.has(key)) return controlKeys.get(key);
-  if (key === 'Enter' && !isUnfinished(value)) return submit;
+  if (key === 'Enter' && !needsContinuationLine(value)) return submit;
   if (key === 'Tab' && value !== '') return () => showErrorOnFailure(completeLine());
   if (key === 'ArrowUp' && !value.slice(0, selectionStart).includes('\n')) return () => moveInHistory(1);
   if (key === 'ArrowDown' && !value.slice(selectionEnd).includes('\n')) return () => moveInHistory(-1);

@@ -5,7 +5,7 @@ import { effect, signal } from '@preact/signals';
 import { injectFault } from '../live/chaos/chaos.js';
 import { nextMessage } from '../live/next-message.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
-import { onRewind } from '../tab/tab.js';
+import { onClusterRewind } from '../tab/tab.js';
 import { getCluster, isPaused, openPane, showErrorOnFailure, showPane } from './state.js';
 
 const steppedMessagesMax = 30;
@@ -81,7 +81,7 @@ export function stepIntoElection(): void {
   });
 }
 
-onRewind(() => {
+onClusterRewind(() => {
   nextMessage.value = undefined;
   steppedMessages.value = [];
 });

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { onRewind } from '../tab/tab.js';
+import { onClusterRewind } from '../tab/tab.js';
 import '../ui/prose.css';
 import './workbench.css';
 import { registerTools } from '../learn/steps.js';
@@ -69,7 +69,7 @@ function Banner({ text, dismiss }: { readonly text: string; readonly dismiss: ()
   );
 }
 
-onRewind(() => {
+onClusterRewind(() => {
   transcript.value = [];
   queuedCommands.value = [];
   activeDialog.value = undefined;

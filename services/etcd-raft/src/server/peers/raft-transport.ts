@@ -43,7 +43,7 @@ export interface SnapshotSink {
 
 /** Handles input from other members. */
 export interface RaftReceiver {
-  message(message: RaftMessage): void;
+  onMessage(message: RaftMessage): void;
   snapshot(transfer: SnapshotTransfer): Promise<SnapshotSink>;
 }
 
@@ -181,7 +181,7 @@ export function raftService(receiver: RaftReceiver): WireService {
     datagram: {
       [messageMethod]: (message) => {
         const raftMessage = tryDecode(fromWire(message));
-        if (raftMessage !== undefined) receiver.message(raftMessage);
+        if (raftMessage !== undefined) receiver.onMessage(raftMessage);
       },
     },
     stream: {

@@ -43,7 +43,7 @@ export class ElectionSteps {
   /** The grants that have arrived in the current round of pre-votes or votes. */
   #grantedVotes: StepCause[] = [];
   /** The subject of the last pre-vote. It avoids duplicate steps when a candidate keeps retrying. */
-  #lastPreVote = '';
+  #lastPreVoteSubject = '';
   /** The index of this leader's first entry in its term. Cleared once that entry is committed. */
   #firstIndex: number | undefined;
   /** Whether this member has known a leader since it started. */
@@ -81,33 +81,33 @@ export class ElectionSteps {
     for (const message of ready.messagesAfterPersist) this.#recordVoteSent(message);
   }
 
-  /** Records a change of role, term or leader. `isRefused`: a connection has just been refused. */
-  recordChanges(isRefused = false): void {
+  /** Records a change of role, term or leader. `isConnectionRefused`: a connection has just been refused. */
+  recordChanges(isConnectionRefused = false): void {
     const { role, term, leader, id } = this.#dependencies.raft;
     if (role === this.#role && term === this.#term && leader === this.#leader) return;
     const previousState = { role: this.#role, term: this.#term, leader: this.#leader };
     [this.#role, this.#term, this.#leader] = [role, term, leader];
     if (previousState.leader === id) this.#recordStepDown(term > previousState.term);
     else if (previousState.leader !== undefined && leader === undefined && term === previousState.term)
-      this.#recordLeaderLost(previousState.leader, isRefused);
+      this.#recordLeaderLost(previousState.leader, isConnectionRefused);
     if (role === 'preCandidate') this.#recordPreCampaign();
     else if (role === 'candidate') this.#recordCampaign();
     else if (role === 'leader') this.#recordElected();
     else if (leader !== undefined) this.#recordNewLeader(leader);
   }
 
-  #recordLeaderLost(leader: MemberId, isRefused: boolean): void {
+  #recordLeaderLost(leader: MemberId, isConnectionRefused: boolean): void {
     const name = this.#dependencies.nameOf(leader);
     const kubernetes = 'etcd always waits for its election timeout, 1 to 2 s';
     this.#leaderLossStep = { kind: 'raft.leaderLost', subject: this.#selfSubject() };
     this.#dependencies.telemetry.tracer.recordStep({
       kind: 'raft.leaderLost',
       subject: this.#selfSubject(),
-      text: isRefused
+      text: isConnectionRefused
         ? `finds that the leader ${name} is down: the connection closed, and the next one is refused`
         : `has not heard from the leader ${name} for an election timeout`,
-      causes: [{ ...failureCauseOf(name), inferred: isRefused ? undefined : true }],
-      wait: isRefused
+      causes: [{ ...failureCauseOf(name), inferred: isConnectionRefused ? undefined : true }],
+      wait: isConnectionRefused
         ? { setting: '--elect-on-disconnect', value: 'true', kubernetes }
         : this.#electionTimeoutWait(),
     });
@@ -206,7 +206,7 @@ export class ElectionSteps {
     });
     this.#hasKnownLeader = true;
     this.#leaderLossStep = undefined;
-    this.#lastPreVote = '';
+    this.#lastPreVoteSubject = '';
   }
 
   #recordVoteSent(message: RaftMessage): void {
@@ -226,8 +226,8 @@ export class ElectionSteps {
         text,
         causes: [{ kind: 'raft.campaign', subject: ballot }],
       });
-    } else if (subject !== this.#lastPreVote) {
-      this.#lastPreVote = subject;
+    } else if (subject !== this.#lastPreVoteSubject) {
+      this.#lastPreVoteSubject = subject;
       const text = `would elect ${name} in term ${message.term}`;
       const causes = [{ kind: 'raft.preCampaign', subject: ballot } as const];
       tracer.recordStep({ kind: 'raft.preVote', subject, text, causes });

@@ -154,7 +154,7 @@ export class Proposals {
   }
 
   /** Called when this member loses leadership. Its proposals may or may not be committed. */
-  lost(leader: MemberId | undefined): void {
+  onLeadershipLost(leader: MemberId | undefined): void {
     this.rejectAll(
       new RaftUnavailableError('leadershipLost', 'leadership was lost', { leader, mayHaveCommitted: true }),
     );

@@ -40,7 +40,7 @@ export class RaftClock {
   /** The core has received all ticks up to this time. */
   #tickedUntilMs: number;
   /** Delay of recent wake-ups: the largest one, halved with each later wake-up. */
-  #lateMs = 0;
+  #recentWakeDelayMs = 0;
   /** The end of an extended election timeout, in adjusted time. */
   #extendedUntilMs = 0;
   /** The additional wait since the leader stopped responding. */
@@ -119,8 +119,8 @@ export class RaftClock {
 
   #wake(): void {
     if (this.#isStopped) return;
-    const lateMs = this.#world.clock.monotonicMs() - this.#overdueMs - this.#wakeAtMs;
-    this.#lateMs = Math.max(lateMs, this.#lateMs / 2);
+    const wakeDelayMs = this.#world.clock.monotonicMs() - this.#overdueMs - this.#wakeAtMs;
+    this.#recentWakeDelayMs = Math.max(wakeDelayMs, this.#recentWakeDelayMs / 2);
     const nowMs = this.#adjustedNowMs();
     const { ticksUntilDue } = this.#raft;
     const isDue = this.#elapsedTicks(nowMs) >= ticksUntilDue;
@@ -136,8 +136,8 @@ export class RaftClock {
     if (!this.#isFollowing()) return false;
     if (nowMs < this.#extendedUntilMs) return true;
     const remainingMs = extraTimeoutsMax * this.#options.electionTimeoutMs - this.#extraWaitMs;
-    if (this.#lateMs < lateThresholdMs || remainingMs <= 0) return false;
-    const extensionMs = Math.min(remainingMs, timeoutFactor * this.#lateMs);
+    if (this.#recentWakeDelayMs < lateThresholdMs || remainingMs <= 0) return false;
+    const extensionMs = Math.min(remainingMs, timeoutFactor * this.#recentWakeDelayMs);
     this.#extraWaitMs += extensionMs;
     this.#extendedUntilMs = nowMs + extensionMs;
     return true;

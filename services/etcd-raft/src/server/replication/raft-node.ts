@@ -261,7 +261,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#scheduleRun();
   }
 
-  message(message: RaftMessage): void {
+  onMessage(message: RaftMessage): void {
     if (this.#stopReason !== undefined || message.to !== this.#raft.id) return;
     this.#clock.catchUp();
     this.#electionSteps.onMessage(message);
@@ -401,13 +401,13 @@ class RaftLoop implements RaftNode, RaftReceiver {
   }
 
   #apply(committed: readonly Entry[]): void {
-    const last = committed.at(-1);
-    if (last === undefined) return;
+    const lastEntry = committed.at(-1);
+    if (lastEntry === undefined) return;
     const applied = this.#spans.startApply(committed);
     for (const entry of committed) this.#proposals.onApplied(entry, this.#applyEntry(entry));
     applied?.();
-    this.#raft.appliedTo(last.index);
-    this.#options.stateMachine.finishBatch(last.index);
+    this.#raft.appliedTo(lastEntry.index);
+    this.#options.stateMachine.finishBatch(lastEntry.index);
   }
 
   #applyEntry({ index, type, data }: Entry): unknown {
@@ -433,7 +433,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     const status = this.status();
     this.#lastStatus = status;
     if (previousStatus.role === 'leader' && (status.role !== 'leader' || status.term !== previousStatus.term))
-      this.#proposals.lost(status.leader);
+      this.#proposals.onLeadershipLost(status.leader);
     this.#options.telemetry.log.info({ role: status.role, term, leader }, 'raft state');
     for (const listener of this.#statusListeners) listener(status);
   }

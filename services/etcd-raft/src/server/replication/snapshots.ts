@@ -83,10 +83,10 @@ export class Snapshots {
     const { raft, options, stateMachine, store } = this.#dependencies;
     const { log } = raft;
     const { durable } = stateMachine;
-    const last = durable === undefined ? log.applied : Math.min(log.applied, durable.index);
+    const lastCoveredIndex = durable === undefined ? log.applied : Math.min(log.applied, durable.index);
     const compactIndex = Math.min(
-      last - 1,
-      Math.max(last - options.snapshotKeepEntries, log.compactionIndexFor(this.#logBytesMax * retainedRatio)),
+      lastCoveredIndex - 1,
+      Math.max(lastCoveredIndex - options.snapshotKeepEntries, log.compactionIndexFor(this.#logBytesMax * retainedRatio)),
     );
     if (compactIndex <= log.snapshot.index) return;
     // After a restart the newest snapshot is often recent enough, because the log was

@@ -113,7 +113,7 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
   const leader = new LeaderMonitor(world, node, electionTimeoutMs);
   const server: EtcdServer = {
     ...createKvApi(dependencies, quota, options.maxRequestBytes),
-    ...createLeaseApi(dependencies, quota, leaseTtlMin(options)),
+    ...createLeaseApi(dependencies, quota, leaseTtlMinSeconds(options)),
     ...createMaintenanceApi(dependencies),
     ...createClusterServer(dependencies),
     auth: createAuthServer(dependencies, options.hasher),
@@ -140,7 +140,7 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
  * Shortest time to live of a lease, in seconds. As in etcd it is 1.5 election timeouts, so that no lease
  * expires during an election.
  */
-function leaseTtlMin({ electionTimeoutMs }: EtcdServerOptions): number {
+function leaseTtlMinSeconds({ electionTimeoutMs }: EtcdServerOptions): number {
   return Math.ceil((1.5 * electionTimeoutMs) / 1000);
 }
 
@@ -168,7 +168,7 @@ function createKvApi(
       throwIfError(validateTxn(request));
       if (isReadOnly(request)) return runReadOnlyTxn(dependencies, request, caller);
       checkBacklog(dependencies);
-      if (quota.isExceededBy(request, bytes.byteLength)) await quota.rejectWithNoSpace();
+      if (quota.isExceededByTxn(request, bytes.byteLength)) await quota.rejectWithNoSpace();
       const write = () => submitEntry(dependencies, caller, (origin) => encodeTxnEntry(bytes, origin));
       const { revision, txn } = await traceWrite(dependencies, caller, write);
       if (txn === undefined) throw storeError('corrupt', { detail: 'a transaction gave no result' });
@@ -251,7 +251,7 @@ function createLeaseApi(
       if (request.ttl > leaseLimits.ttlMax) throw storeError('leaseTtlTooLarge');
       if (request.id < 0n) throw invalidArgument('lease ID is negative');
       checkBacklog(dependencies);
-      if (quota.isExceeded(leaseBytes)) await quota.rejectWithNoSpace();
+      if (quota.isExceededByBytes(leaseBytes)) await quota.rejectWithNoSpace();
       const ttl = Math.max(Math.ceil(request.ttl), ttlMinSeconds);
       const id = request.id === 0n ? randomLeaseId(dependencies) : request.id;
       const grantHeader = await submitCommand(dependencies, { type: 'leaseGrant', id, ttl }, caller);
@@ -274,7 +274,7 @@ function createLeaseApi(
       if (!keys) return { header: header(), id, ttl, grantedTtl, keys: [] };
       await readBarrier(dependencies);
       throwIfError(checkLeaseKeys(id, 'read', authenticateCaller(dependencies, caller), state));
-      return { header: header(), id, ttl, grantedTtl, keys: lessor.keys(id) };
+      return { header: header(), id, ttl, grantedTtl, keys: lessor.keysOf(id) };
     },
     leaseLeases: async (caller) => {
       await readBarrier(dependencies);

@@ -149,11 +149,11 @@ export class Quota {
   }
 
   /** Whether the request would exceed the quota. */
-  isExceededBy(request: TxnRequest, requestBytes: number): boolean {
-    return this.isExceeded(requestBytes + putOverheadBytes) && mayPut(request);
+  isExceededByTxn(request: TxnRequest, requestBytes: number): boolean {
+    return this.isExceededByBytes(requestBytes + putOverheadBytes) && mayPut(request);
   }
 
-  isExceeded(extraBytes: number): boolean {
+  isExceededByBytes(extraBytes: number): boolean {
     return this.#dependencies.state.store.bytes + extraBytes > this.#bytesMax;
   }
 

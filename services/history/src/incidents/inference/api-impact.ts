@@ -7,7 +7,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { createEvent, type Event, is, isAbout, isExit, roleOf } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
 import { isComponentKind, servesApi } from '../model/names.js';
-import { covers, lengthOf, overlap, type Span, widenSpan } from '../model/spans.js';
+import { covers, totalDurationMs, overlap, type Span, widenSpan } from '../model/spans.js';
 import { expiryMs, inFlightMs, lateReportMs, reactionMs, timingErrorMs } from '../model/tolerances.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 
@@ -102,7 +102,7 @@ export function findUnexplainedStalls(model: ClusterModel): Event[] {
   return api.writes
     .filter(
       (outage) =>
-        lengthOf([outage], evidence.nowMs) >= lateReportMs && triggerOf(outage, suspects) === undefined,
+        totalDurationMs([outage], evidence.nowMs) >= lateReportMs && triggerOf(outage, suspects) === undefined,
     )
     .filter((outage) => !shutdowns.some(({ timeMs }) => Math.abs(timeMs - outage.fromMs) < expiryMs))
     .filter(

@@ -55,7 +55,7 @@ class Grouping {
   readonly #allGraphs: IncidentGraph[] = [];
   /** The incidents that still accept events. */
   #openGraphs: IncidentGraph[] = [];
-  readonly #ledger = new ConditionLedger();
+  readonly #conditionLedger = new ConditionLedger();
   readonly #incidentByGroup = new Map<string, IncidentGraph>();
   readonly #startTimesMs = new Map<string, number>();
   readonly #recordedLinks: ReadonlyMap<Event, readonly Link[]>;
@@ -134,8 +134,8 @@ class Grouping {
 
   #assignToIncidents(event: Event, reportedLinks: readonly Link[]): void {
     const recordedLinks = reportedLinks.filter(({ cause }) => this.#isPlausible(event, cause, reportedLinks));
-    const repairedKeys = [...this.#ledger.keysRepairedBy(event), ...this.#totalFailuresEndedBy(event)];
-    const repairedConditions = this.#ledger.find(...repairedKeys);
+    const repairedKeys = [...this.#conditionLedger.keysRepairedBy(event), ...this.#totalFailuresEndedBy(event)];
+    const repairedConditions = this.#conditionLedger.find(...repairedKeys);
     const links = [...recordedLinks, ...this.#inferCauses(event, recordedLinks)];
     const incidents = this.#incidentsFor(event, links, repairedConditions);
     const waitingIncidents = new Map(
@@ -143,7 +143,7 @@ class Grouping {
         this.#openIncidentsByEvent.list(condition.openedBy).map((graph) => [graph, condition] as const),
       ),
     );
-    this.#ledger.close(event, repairedKeys);
+    this.#conditionLedger.close(event, repairedKeys);
     for (const graph of incidents) this.#addToIncident(graph, event, links);
     for (const [graph, condition] of [...waitingIncidents].reverse()) {
       if (incidents.includes(graph)) continue;
@@ -165,7 +165,7 @@ class Grouping {
       graphs: this.#openGraphs,
       hasContextCause: this.#hasContextCause(recordedLinks),
       findOpeningEvent: (...keys) => {
-        const openers = this.#ledger.find(...keys).map(({ openedBy }) => openedBy);
+        const openers = this.#conditionLedger.find(...keys).map(({ openedBy }) => openedBy);
         const graph = newestIncident(openers.flatMap((opener) => this.#openIncidentsByEvent.list(opener)));
         return graph && openers.findLast((opener) => this.#openIncidentsByEvent.list(opener).includes(graph));
       },
@@ -202,9 +202,9 @@ class Grouping {
 
   #conditionsConcerning(event: Event, repairedConditions: readonly Condition[]): readonly Condition[] {
     // A partitioned leader steps down because of the partition, even if other members have failed since.
-    if (is(event, 'raft.steppedDown')) return this.#ledger.find(['unresponsive', event.instance]);
+    if (is(event, 'raft.steppedDown')) return this.#conditionLedger.find(['unresponsive', event.instance]);
     if (isAbout(event, 'raft')) return is(event, 'raft.majorityBack') ? repairedConditions : [];
-    return [...repairedConditions, ...this.#ledger.find(['down', event.name], ...keysOpenedBy(event))];
+    return [...repairedConditions, ...this.#conditionLedger.find(['down', event.name], ...keysOpenedBy(event))];
   }
 
   #incidentForRoot(event: Event, links: readonly Link[]): IncidentGraph | undefined {
@@ -262,7 +262,7 @@ class Grouping {
     const keys = keysOpenedBy(event).filter(
       (key) => affectsCluster(key, event, graph) && !this.#pausesOnlyPods(key, event, graph),
     );
-    graph.conditions.push(...this.#ledger.open(event, [...keys, ...totalFailureKeys]));
+    graph.conditions.push(...this.#conditionLedger.open(event, [...keys, ...totalFailureKeys]));
   }
 
   /**
@@ -271,7 +271,7 @@ class Grouping {
    */
   #pausesOnlyPods([type, name]: ConditionKey, event: Event, graph: IncidentGraph): boolean {
     if (type !== 'paused' || !graph.has('fault.injected')) return false;
-    const downSinceMs = this.#ledger.find(['down', name]).at(-1)?.openedBy.timeMs;
+    const downSinceMs = this.#conditionLedger.find(['down', name]).at(-1)?.openedBy.timeMs;
     const latestTimeOf = (kind: Event['kind']) =>
       this.#suspects.index.latest(kind, `component/${name}`, event)?.timeMs ?? 0;
     return (

@@ -130,10 +130,10 @@ function findRiskPeriods(
   for (const [graph, { open, exposure }] of progress) {
     const leadMs = isAbout(graph.root, 'app', 'container') ? sampleGapMs : simultaneousMs;
     const fromMs = Math.min(graph.startMs, graph.root.earliestMs) - leadMs;
-    const last = graph.eventsAbout(service).findLast((event) => !is(event, 'endpoint.added', 'proxy.added'));
-    if (last !== undefined) {
+    const lastServiceEvent = graph.eventsAbout(service).findLast((event) => !is(event, 'endpoint.added', 'proxy.added'));
+    if (lastServiceEvent !== undefined) {
       const isOpen = open.some(({ type, name }) => type === 'appFailing' && name === `service/${service}`);
-      serviceRisks.push({ graph, fromMs, toMs: isOpen ? forever : last.timeMs + sampleGapMs });
+      serviceRisks.push({ graph, fromMs, toMs: isOpen ? forever : lastServiceEvent.timeMs + sampleGapMs });
     }
     const before = { fromMs: fromMs - detectionMs, toMs: fromMs };
     if (threatensTraffic(graph) && !failures.some((sample) => covers(before, failedPeriod(sample).toMs))) {
@@ -174,7 +174,7 @@ function computeImpact(
   );
   const down = mergeSpans([...noPod, ...failing], simultaneousMs);
   const endMs = Math.max(...down.map(({ toMs }) => toMs));
-  const leads = measured.unprobed.filter((precedingSpan) =>
+  const unprobedLeadIns = measured.unprobed.filter((precedingSpan) =>
     down.some((span) => overlapsOrAdjoins(widenSpan(precedingSpan, 0, simultaneousMs), span)),
   );
   const hasClientFailures = failures.some(({ method }) => method === 'client');
@@ -183,7 +183,7 @@ function computeImpact(
     noPod,
     failing,
     down,
-    possiblyDown: without(leads, down),
+    possiblyDown: without(unprobedLeadIns, down),
     failures,
     failed: failures.filter(isConnection).reduce((sum, { failed }) => sum + failed, 0),
     succeeded: failing

@@ -55,9 +55,9 @@ export function addMachineFailures(events: readonly Event[], components: readonl
     const machine = machineNameOf(firstFailure.name);
     if (machine === undefined || replacements.has(firstFailure)) continue;
     const machineComponents = allComponents.filter((name) => machineNameOf(name) === machine);
-    const isNear = ({ timeMs }: Event) => Math.abs(timeMs - firstFailure.timeMs) < timingErrorMs;
+    const isSimultaneous = ({ timeMs }: Event) => Math.abs(timeMs - firstFailure.timeMs) < timingErrorMs;
     const hitsMachine = (event: Event) =>
-      isNear(event) && [event.name, ...event.targets].some((name) => machineComponents.includes(name));
+      isSimultaneous(event) && [event.name, ...event.targets].some((name) => machineComponents.includes(name));
     const machineFailures = failures.filter((event) => hitsMachine(event) && !replacements.has(event));
     const isMachineKnownDown = machineFailures.some((failure) => failure.machine !== undefined);
     const haveAllFailed =
@@ -65,7 +65,7 @@ export function addMachineFailures(events: readonly Event[], components: readonl
       machineComponents.every((name) => machineFailures.some((failure) => failure.name === name));
     const hasOtherCause =
       actions.some(hitsMachine) ||
-      failures.some((event) => isNear(event) && isComponentKind(event.name, 'history'));
+      failures.some((event) => isSimultaneous(event) && isComponentKind(event.name, 'history'));
     if (!isMachineKnownDown && (!haveAllFailed || hasOtherCause)) continue;
     const commonCause = createEvent({
       kind: machineFailures.some(isExit) ? 'machine.ended' : 'machine.silent',

@@ -1,6 +1,6 @@
 // Classifies components by their instance names, such as `apiserver-0`.
 
-import { machineOf, parseInstanceName } from '@kubelab/topology';
+import { hostNodeOf, parseInstanceName } from '@kubelab/topology';
 
 /** Returns `default/web` for the subject `service/default/web`. */
 export const nameOf = (subject: string): string => subject.slice(subject.indexOf('/') + 1);
@@ -9,7 +9,7 @@ export const componentKindOf = (name: string): string | undefined =>
   parseInstanceName(name)?.description.kind;
 
 /** Whether the component only monitors the cluster, as the history service does. */
-export const isObserver = (name: string): boolean => parseInstanceName(name)?.description.observer === true;
+export const isObserver = (name: string): boolean => parseInstanceName(name)?.description.isExemptFromFaults === true;
 
 export function isComponentKind(name: string, ...kinds: readonly string[]): boolean {
   const kind = componentKindOf(name);
@@ -25,6 +25,6 @@ export const carriesTraffic = (name: string): boolean =>
 /** Returns the Docker Compose container, such as `machine-1`, whose network the component shares, if any. */
 export function machineNameOf(component: string): string | undefined {
   const instance = parseInstanceName(component);
-  const machineNumber = instance && machineOf(instance);
+  const machineNumber = instance && hostNodeOf(instance);
   return machineNumber === undefined ? undefined : `machine-${machineNumber}`;
 }

@@ -37,7 +37,7 @@ export function intersectSpans(lists: readonly (readonly Span[])[], count = list
   return result.filter((span) => span.toMs > span.fromMs);
 }
 
-export function lengthOf(spans: readonly Span[], nowMs: number): number {
+export function totalDurationMs(spans: readonly Span[], nowMs: number): number {
   return spans.reduce((sum, { fromMs, toMs }) => sum + Math.max(0, Math.min(toMs, nowMs) - fromMs), 0);
 }
 

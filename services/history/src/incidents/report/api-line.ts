@@ -5,7 +5,7 @@ import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
-import { lengthOf, mergeSpans, overlap } from '../model/spans.js';
+import { totalDurationMs, mergeSpans, overlap } from '../model/spans.js';
 import { simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
@@ -24,7 +24,7 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
   const downSpans = mergeSpans(spansIn(observed.api, 'down'));
   if (downSpans.length > 0) {
     const text = markUnattributed(`API writes stalled for ${durationText(downSpans, nowMs)}`);
-    return { subject, severity: 'unattributed', lengthMs: lengthOf(downSpans, nowMs), text };
+    return { subject, severity: 'unattributed', lengthMs: totalDurationMs(downSpans, nowMs), text };
   }
   if (spansIn(observed.api, 'not-observed').length > 0) {
     return { subject, severity: 'unknown', text: 'The impact on API clients is unknown' };
@@ -44,7 +44,7 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
 export function apiCaveats(assessment: Assessment, model: ClusterModel): string[] {
   const { api } = assessment;
   const hasStalled = api.writes.length > 0;
-  const thresholdMs = hasStalled ? lengthOf(api.writes, model.evidence.nowMs) + simultaneousMs : 0;
+  const thresholdMs = hasStalled ? totalDurationMs(api.writes, model.evidence.nowMs) + simultaneousMs : 0;
   const serverStalls = hasStalled ? serverStallText(assessment, model, thresholdMs) : undefined;
   const slowByKind = Multimap.of(isProlonged(api, model) ? [] : api.slow, ({ request }) => [request]);
   const slowRequestTexts = [...slowByKind].flatMap(([request, spans]) => {
@@ -60,8 +60,8 @@ export function notableServerStalls({ api }: Assessment, model: ClusterModel): A
   return api.byServer.filter((span) => {
     const apiWideOutages = model.api.writes.filter((outage) => overlap(outage, span));
     return (
-      lengthOf([span], nowMs) >
-      lengthOf(apiWideOutages, nowMs) + (apiWideOutages.length === 0 ? 0 : simultaneousMs)
+      totalDurationMs([span], nowMs) >
+      totalDurationMs(apiWideOutages, nowMs) + (apiWideOutages.length === 0 ? 0 : simultaneousMs)
     );
   });
 }
@@ -69,7 +69,7 @@ export function notableServerStalls({ api }: Assessment, model: ClusterModel): A
 function serverStallText(assessment: Assessment, model: ClusterModel, lengthMinMs = 0): string | undefined {
   const byServer = Multimap.of(notableServerStalls(assessment, model), ({ server }) => [server]);
   const stalls = [...byServer]
-    .filter(([, spans]) => lengthOf(spans, model.evidence.nowMs) >= lengthMinMs)
+    .filter(([, spans]) => totalDurationMs(spans, model.evidence.nowMs) >= lengthMinMs)
     .map(([server, spans]) => `through ${server} for ${durationText(spans, model.evidence.nowMs)}`);
   return stalls.length === 0 ? undefined : `API writes stalled ${listText(stalls)}`;
 }
@@ -82,8 +82,8 @@ function isProlonged({ writes }: ApiImpact, model: ClusterModel): boolean {
 
 function describeOutage({ api, servedMs }: Assessment, model: ClusterModel): ImpactLine {
   const { nowMs } = model.evidence;
-  const lengthMs = lengthOf(api.writes, nowMs);
-  const includesReads = api.reads.length > 0 && lengthMs - lengthOf(api.reads, nowMs) < simultaneousMs;
+  const lengthMs = totalDurationMs(api.writes, nowMs);
+  const includesReads = api.reads.length > 0 && lengthMs - totalDurationMs(api.reads, nowMs) < simultaneousMs;
   const laterStalls = api.writes.slice(1).filter(({ fromMs }) => servedMs !== undefined && fromMs > servedMs);
   const initialStalls = api.writes.slice(0, api.writes.length - laterStalls.length);
   const clauses = [

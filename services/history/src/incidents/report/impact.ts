@@ -4,7 +4,7 @@ import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
-import { lengthOf, mergeSpans, type Span } from '../model/spans.js';
+import { totalDurationMs, mergeSpans, type Span } from '../model/spans.js';
 import { apiCaveats, describeApiImpact } from './api-line.js';
 import { formatBySeverity, type ImpactLine } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
@@ -72,7 +72,7 @@ function withDuration(line: ImpactLine, spans: readonly Span[], nowMs: number): 
   const periods = mergeSpans(spans);
   return {
     ...line,
-    lengthMs: lengthOf(periods, nowMs),
+    lengthMs: totalDurationMs(periods, nowMs),
     text: `${line.text} for ${durationText(periods, nowMs)}`,
   };
 }
@@ -111,7 +111,7 @@ function symptomLines({ symptoms, services, failedChecks }: Assessment, nowMs: n
     ([title, spans]): ImpactLine => ({
       subject: spans[0]?.onset.subject ?? title,
       severity: 'degraded',
-      lengthMs: lengthOf(mergeSpans(spans), nowMs),
+      lengthMs: totalDurationMs(mergeSpans(spans), nowMs),
       text: `${title} (${durationText(mergeSpans(spans), nowMs)})`,
     }),
   );

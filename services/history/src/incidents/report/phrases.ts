@@ -1,5 +1,5 @@
 import { formatTimeSpan } from '@kubelab/history/incident-text';
-import { lengthOf, type Span } from '../model/spans.js';
+import { totalDurationMs, type Span } from '../model/spans.js';
 
 const namesMax = 3;
 
@@ -16,7 +16,7 @@ export function listText(names: readonly string[]): string {
 
 export function durationText(spans: readonly Span[], nowMs: number): string {
   const totalSuffix = spans.length > 1 ? ' in total' : '';
-  return `${formatTimeSpan(lengthOf(spans, nowMs))}${totalSuffix}${spans.some(({ toMs }) => toMs > nowMs) ? ' so far' : ''}`;
+  return `${formatTimeSpan(totalDurationMs(spans, nowMs))}${totalSuffix}${spans.some(({ toMs }) => toMs > nowMs) ? ' so far' : ''}`;
 }
 
 /** Returns `Service web` or `Services web and shop/db`. */

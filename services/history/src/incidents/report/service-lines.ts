@@ -8,7 +8,7 @@ import type { Assessment, ObservedService } from '../inference/assessment.js';
 import type { ServiceImpact } from '../inference/service-impact.js';
 import { isAbout } from '../model/events.js';
 import { nameOf } from '../model/names.js';
-import { intersectSpans, lengthOf } from '../model/spans.js';
+import { intersectSpans, totalDurationMs } from '../model/spans.js';
 import { sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText, servicesText } from './phrases.js';
@@ -63,7 +63,7 @@ function describeClientFailure(
   const builtInName = builtInNames[measured.service];
   if (callers.length === 0 && builtInName === undefined) return undefined;
   const subject = builtInName ?? servicesText([measured.service]);
-  const lengthMs = lengthOf(down, nowMs);
+  const lengthMs = totalDurationMs(down, nowMs);
   const callerNames = callers.map((caller) => (caller.includes('/') ? `pod ${nameOf(caller)}` : caller));
   const connections =
     callerNames.length === 0 ? 'Some connections' : `Connections from ${listText(callerNames)}`;
@@ -96,14 +96,14 @@ function describeOutage(impact: ServiceImpact, nowMs: number): ImpactLine {
   const portNames = ports.length < measured.ports.length ? ports.flatMap(({ port }) => port ?? []) : [];
   const subject = `${servicesText([measured.service])}${portNames.length > 0 ? ` (port ${listText(portNames)})` : ''}`;
   const findings = findingsText(impact);
-  const lengthMs = lengthOf(down, nowMs);
+  const lengthMs = totalDurationMs(down, nowMs);
   if (lengthMs < 1)
     return { subject, severity: 'degraded', text: `${subject} had a brief failure: ${findings}` };
   const partialSpans = intersectSpans([
     ports.flatMap(({ spans }) => spans.filter(({ isPartial }) => isPartial)),
     down,
   ]);
-  const fullyDownMs = lengthMs - lengthOf(partialSpans, nowMs);
+  const fullyDownMs = lengthMs - totalDurationMs(partialSpans, nowMs);
   // Samples at the edges of an outage contain successes too.
   const isDegraded = lengthMs - fullyDownMs > Math.min(2 * sampleGapMs, fullyDownMs);
   const duration = durationText(down, nowMs);
@@ -135,7 +135,7 @@ function describeUnattributed(
   const subject = servicesText([service]);
   const outage = `${subject} had ${hasNoEndpoints ? 'no ready pod' : 'failed requests'} for ${durationText(outages, nowMs)}`;
   return [
-    { subject, severity: 'unattributed', lengthMs: lengthOf(outages, nowMs), text: markUnattributed(outage) },
+    { subject, severity: 'unattributed', lengthMs: totalDurationMs(outages, nowMs), text: markUnattributed(outage) },
   ];
 }
 
@@ -176,7 +176,7 @@ function isKnownUp(
 ): boolean {
   const isUp = (port: TargetStates) =>
     spansIn(port, 'up').length > 0 &&
-    spansIn(port, 'not-observed').every((span) => lengthOf([span], nowMs) <= sampleGapMs);
+    spansIn(port, 'not-observed').every((span) => totalDurationMs([span], nowMs) <= sampleGapMs);
   const hasBlindSpot = observed.blindSpots.some(({ hides }) => hides !== 'api');
   const isReported = graph.eventsAbout(service).some((event) => isAbout(event, 'app'));
   // A scenario sees failures that are not measured here, such as HTTP errors.
@@ -191,10 +191,10 @@ export function serviceCaveats(assessment: Assessment, nowMs: number): string[] 
   const idleServices = unaffectedServices.flatMap(({ service, hasTraffic }) => (hasTraffic ? [] : service));
   const retryCount = observed.services.reduce((sum, service) => sum + service.retried, 0);
   const upperBoundTexts = services
-    .filter(({ possiblyDown }) => lengthOf(possiblyDown, nowMs) >= 2 * simultaneousMs)
+    .filter(({ possiblyDown }) => totalDurationMs(possiblyDown, nowMs) >= 2 * simultaneousMs)
     .slice(0, upperBoundsMax)
     .map(({ measured, down, possiblyDown }) => {
-      const longest = formatTimeSpan(lengthOf([...down, ...possiblyDown], nowMs));
+      const longest = formatTimeSpan(totalDurationMs([...down, ...possiblyDown], nowMs));
       return `${servicesText([measured.service])} may have been down for up to ${longest}, counted from its last successful readiness probe`;
     });
   return [

@@ -104,9 +104,9 @@ class Exporter {
   async #exportBatch(): Promise<boolean> {
     const { world, store, telemetry } = this.#dependencies;
     const endPosition = formatPosition(store.endOffsets());
-    const isBehind = ({ log }: LogStore['parts'][number], index: number) =>
+    const hasLostUnexportedSegment = ({ log }: LogStore['parts'][number], index: number) =>
       (log.segments()[0]?.number ?? 0) > (this.#offsets[index]?.segment ?? 0) + 1;
-    if (store.parts.some(isBehind)) this.#reportOverrun();
+    if (store.parts.some(hasLostUnexportedSegment)) this.#reportOverrun();
     try {
       const scanner = new Scanner(selectAll, new TimeSlicer(world, new AbortController().signal));
       const { lines, offsets } = await readLinesAfter(store, scanner, this.#offsets, batchLimits);

@@ -17,7 +17,7 @@ import { createMemoryLogService } from './log-shipment.js';
 import { startUsageSampling } from './usage.js';
 import { setUpSimulatedVolumes } from './volumes.js';
 
-interface MachineKubeletConfig extends ComponentConfig {
+interface SimulatedKubeletConfig extends ComponentConfig {
   readonly apiservers: MaybeLive<readonly Address[]>;
   readonly containerRestartBackoffMs: number;
   /** Whether the pods' Events are written. Default: true. */
@@ -31,7 +31,7 @@ interface MachineKubeletConfig extends ComponentConfig {
 export async function startSimulatedKubelet(
   machine: SimulatedMachine,
   world: World,
-  config: MachineKubeletConfig,
+  config: SimulatedKubeletConfig,
 ): Promise<RunningComponent> {
   const { telemetry, links, tls } = config;
   const { log, tracer } = telemetry;
@@ -69,7 +69,7 @@ export async function startSimulatedKubelet(
     ...commonOptions,
     wheel,
     nodes: [{ name: nodeName, podCidr }],
-    onlyNode: nodeName,
+    singleNodeName: nodeName,
     address: { host: nodeIp, port: server.address.port },
     capacity,
     tainted: false,

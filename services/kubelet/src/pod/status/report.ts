@@ -24,7 +24,7 @@ const staticPodWriteTimeoutMs = 3_000;
  * A write that has waited this long is cancelled if the status changes. Otherwise, the outdated status would
  * be written when the API is back.
  */
-const outdatedWriteMs = 5_000;
+const cancelOutdatedWriteAfterMs = 5_000;
 
 const restartingAllState = { reason: 'RestartingAllContainers' };
 
@@ -108,7 +108,7 @@ export class StatusReporter {
     const nowMs = world.clock.monotonicMs();
     const { slowWrite } = podState;
     if (slowWrite !== undefined) {
-      if (slowWrite.statusJson !== statusJson && nowMs - slowWrite.startedAtMs >= outdatedWriteMs)
+      if (slowWrite.statusJson !== statusJson && nowMs - slowWrite.startedAtMs >= cancelOutdatedWriteAfterMs)
         slowWrite.abortController.abort();
       return undefined;
     }

@@ -86,8 +86,8 @@ export function buildDefaultProfile(
   for (const [capability, names] of deniedSyscalls)
     if (capability !== '' && hasCapability(capability))
       for (const name of split(names)) deniedNames.delete(name);
-  const isAdmin = hasCapability('sys_admin');
-  const filteredByArgument = ['socket', 'personality', ...(isAdmin ? [] : ['clone', 'clone3'])];
+  const hasSysAdmin = hasCapability('sys_admin');
+  const filteredByArgument = ['socket', 'personality', ...(hasSysAdmin ? [] : ['clone', 'clone3'])];
   const argumentRule = (name: string, op: string, value: number, valueTwo = 0) => ({
     names: [name],
     args: [{ index: 0, op, value, valueTwo }],
@@ -104,7 +104,7 @@ export function buildDefaultProfile(
     argumentRule('socket', 'SCMP_CMP_EQ', deniedSocketFamilies.alg + 1),
     argumentRule('socket', 'SCMP_CMP_GT', deniedSocketFamilies.vsock),
     ...personalities.map((value) => argumentRule('personality', 'SCMP_CMP_EQ', value)),
-    ...(isAdmin
+    ...(hasSysAdmin
       ? []
       : [
           argumentRule(
@@ -117,7 +117,7 @@ export function buildDefaultProfile(
   const denyRules = [
     { names: [...deniedNames] },
     ...Object.values(deniedSocketFamilies).map((family) => argumentRule('socket', 'SCMP_CMP_EQ', family)),
-    ...(isAdmin
+    ...(hasSysAdmin
       ? []
       : cloneNamespaceFlags.map((flag) => argumentRule('clone', 'SCMP_CMP_MASKED_EQ', flag, flag))),
   ];

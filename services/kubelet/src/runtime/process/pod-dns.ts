@@ -47,7 +47,7 @@ export class PodDnsSetup {
 
   /** Writes the pod's resolv.conf. */
   async prepare({ directory, linux }: PodSandbox): Promise<void> {
-    if (linux?.dnsConfig === undefined || !(await this.#mayBind())) return;
+    if (linux?.dnsConfig === undefined || !(await this.#canBindMount())) return;
     const text = formatResolvConf(linux.dnsConfig);
     await writeScratch(this.#world, `${directory}/${fileName}`, text, 0o644);
   }
@@ -66,7 +66,7 @@ export class PodDnsSetup {
     const resolvConfPath = `${directory}/${fileName}`;
     // Pods of earlier releases have no such file. Pods that ran in the namespace runtime have one even if it
     // cannot be mounted.
-    const hasResolvConf = (await this.#world.disk.exists(resolvConfPath)) && (await this.#mayBind());
+    const hasResolvConf = (await this.#world.disk.exists(resolvConfPath)) && (await this.#canBindMount());
     return hasResolvConf ? [...resolvConfWrapper(resolvConfPath), ...argv] : argv;
   }
 
@@ -74,7 +74,7 @@ export class PodDnsSetup {
    * Checks once whether the bind mount works. Always false if `kube-dns` has no address, because a private
    * resolv.conf would be useless.
    */
-  #mayBind(): Promise<boolean> {
+  #canBindMount(): Promise<boolean> {
     this.#bindCheckResult ??=
       this.#servers.serviceIps.length === 0 ? Promise.resolve(false) : this.#tryBind();
     return this.#bindCheckResult;

@@ -17,12 +17,12 @@ export interface ProcessUsage {
 export function sharedNetworkPods(
   sandboxes: readonly SharedNetworkPod['sandbox'][],
   containers: readonly (readonly [id: string, file: ContainerFile])[],
-  leadersOf: (id: string, file: ContainerFile) => Promise<readonly number[]>,
+  findRootPids: (id: string, file: ContainerFile) => Promise<readonly number[]>,
 ): SharedNetworkPod[] {
   return sandboxes.flatMap((sandbox) => {
     const podContainers = containers.filter(([, { podSandboxId }]) => podSandboxId === sandbox.id);
     const leaders = async () =>
-      (await Promise.all(podContainers.map(([id, file]) => leadersOf(id, file)))).flat();
+      (await Promise.all(podContainers.map(([id, file]) => findRootPids(id, file)))).flat();
     return podContainers.length === 0 ? [] : { sandbox, leaders };
   });
 }
@@ -30,7 +30,7 @@ export function sharedNetworkPods(
 /** Measures containers without cgroups. Returns nothing where there is no /proc. */
 export async function readProcessStats(
   containers: readonly (readonly [id: string, file: ContainerFile])[],
-  leadersOf: (id: string, file: ContainerFile) => Promise<readonly number[]>,
+  findRootPids: (id: string, file: ContainerFile) => Promise<readonly number[]>,
   { withDetails = false }: StatsRequest,
 ): Promise<ContainerStats[]> {
   const allProcesses = containers.length === 0 ? undefined : await readProcessTable();
@@ -38,7 +38,7 @@ export async function readProcessStats(
   return Promise.all(
     containers.map(async ([id, file]) => {
       const { config, podSandboxId } = file;
-      const leaders = await leadersOf(id, file);
+      const leaders = await findRootPids(id, file);
       const { cpuNanoSeconds, rssBytes, processes } = processUsageOf(allProcesses, leaders);
       const stats = { id, podSandboxId, name: config.name, cpuNanoSeconds, memoryBytes: rssBytes, processes };
       if (!withDetails) return stats;

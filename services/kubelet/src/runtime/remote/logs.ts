@@ -16,7 +16,7 @@ export const logLinkName = 'log-file';
 /** Prepares the log of a new container. */
 export async function createLog({ disk, ...world }: World, directory: string): Promise<void> {
   await disk.makeDirectory(`${directory}/log`);
-  await linkToPart({ disk, ...world }, directory, 0);
+  await linkToLogFile({ disk, ...world }, directory, 0);
 }
 
 /** Begins a new file if the newest is full. Returns whether the runtime has to open the log again. */
@@ -28,13 +28,13 @@ export async function rotateLog(world: World, directory: string): Promise<boolea
   const file = await disk.open(`${directory}/log/${newestPart}`);
   const size = await file.size().finally(() => file.close());
   if (size < fileBytesMax) return false;
-  await linkToPart(world, directory, newestPart + 1);
+  await linkToLogFile(world, directory, newestPart + 1);
   for (const oldPart of parts.slice(0, Math.max(0, parts.length + 1 - filesMax)))
     await removePart(world, `${directory}/log`, oldPart);
   return true;
 }
 
-async function linkToPart(world: World, directory: string, part: number): Promise<void> {
+async function linkToLogFile(world: World, directory: string, part: number): Promise<void> {
   const args = [`log/${part}`, `${directory}/${logLinkName}`];
   await runScriptFile(world, 'replace-link.sh', args, 'the log of a container');
 }

@@ -36,7 +36,7 @@ import {
   toResources,
   toSandboxConfig,
 } from './convert.js';
-import { LateError, NotFoundError, rethrowAsRuntimeError } from './errors.js';
+import { DeadlineExceededError, NotFoundError, rethrowAsRuntimeError } from './errors.js';
 import { resolveImageUser } from './image-user.js';
 import { createLog, logLinkName, rotateLog } from './logs.js';
 import {
@@ -393,7 +393,7 @@ export class RemoteRuntime implements ContainerRuntime {
       const decoder = new TextDecoder();
       return { exitCode, output: decoder.decode(stdout) + decoder.decode(stderr), timedOut: false };
     } catch (error) {
-      if (error instanceof LateError) return { exitCode: 137, output: '', timedOut: true };
+      if (error instanceof DeadlineExceededError) return { exitCode: 137, output: '', timedOut: true };
       throw error;
     }
   }

@@ -2,7 +2,7 @@
 
 import { RuntimeError } from '../cri.js';
 import type { ContainerStats, PodSandboxStats } from '../cri-stats.js';
-import { LateError } from './errors.js';
+import { DeadlineExceededError } from './errors.js';
 import type { RemotePodStats, RemoteStats } from './messages.js';
 
 /** Maps the kubelet's id of each container or sandbox to the CRI runtime's id. */
@@ -63,7 +63,7 @@ export async function listPodStats(
   try {
     return await requestStats();
   } catch (error) {
-    if (!(error instanceof RuntimeError) || error instanceof LateError) throw error;
+    if (!(error instanceof RuntimeError) || error instanceof DeadlineExceededError) throw error;
     const results = await Promise.allSettled(uids.map((uid) => requestStats(uid)));
     const records = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
     if (records.length === 0) throw error;

@@ -1,7 +1,7 @@
 import { enforceLengthLimit, ProgramError, UnsupportedError } from '../../system/errors.js';
 import { applyFunction, applyOperator, substitute } from './functions.js';
 import { AwkMemory, type Reference } from './memory.js';
-import { type Expression, isTarget, type Statement, type Target, wholeRecord } from './syntax.js';
+import { type Expression, isAssignable, type Statement, type Target, wholeRecord } from './syntax.js';
 import { compileRegex, isTrue, parseInputValue, splitText, toNumber, toText, type Value } from './values.js';
 
 /**
@@ -59,7 +59,7 @@ export class AwkInterpreter {
         );
         return undefined;
       case 'if':
-        return this.run(this.evaluateCondition(statement.condition) ? statement.body : statement.otherwise);
+        return this.run(this.evaluateCondition(statement.condition) ? statement.body : statement.elseBody);
       case 'while':
         while (this.evaluateCondition(statement.condition)) {
           const jump = this.run(statement.body);
@@ -154,7 +154,7 @@ export class AwkInterpreter {
     if (name === 'split') return this.#split(this.#evaluateText(first), second, third);
     if (name === 'sub' || name === 'gsub') {
       const target = third ?? wholeRecord;
-      if (!isTarget(target)) throw new UnsupportedError(`${name}() on a value that cannot be assigned to`);
+      if (!isAssignable(target)) throw new UnsupportedError(`${name}() on a value that cannot be assigned to`);
       const regex = compileRegex(this.#regexText(first));
       const replacement = this.#evaluateText(second);
       const reference = this.#resolveTarget(target);

@@ -5,7 +5,7 @@ import {
   type Expression,
   type FunctionName,
   isFunctionName,
-  isTarget,
+  isAssignable,
   type Target,
 } from './syntax.js';
 import { compileRegex, unescapeString } from './values.js';
@@ -138,7 +138,7 @@ export class ExpressionParser {
       throw new UnsupportedError('++ and -- directly after $NAME; use parentheses');
     }
     const target = this.#parsePrimary();
-    if (!isTarget(target)) {
+    if (!isAssignable(target)) {
       if (prefix !== undefined) throw scanner.syntaxError();
       return target;
     }

@@ -140,7 +140,7 @@ class Parser {
       kind: 'if',
       condition,
       body,
-      otherwise: scanner.acceptToken(/else\b/y) ? this.#parseStatement() : emptyStatement,
+      elseBody: scanner.acceptToken(/else\b/y) ? this.#parseStatement() : emptyStatement,
     };
   }
 

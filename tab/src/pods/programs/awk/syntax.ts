@@ -20,7 +20,7 @@ export type Statement =
       readonly kind: 'if';
       readonly condition: Expression;
       readonly body: Statement;
-      readonly otherwise: Statement;
+      readonly elseBody: Statement;
     }
   | {
       readonly kind: 'while';
@@ -95,6 +95,6 @@ export function isFunctionName(name: string): name is FunctionName {
   return Object.hasOwn(argumentCounts, name);
 }
 
-export function isTarget(expression: Expression): expression is Target {
+export function isAssignable(expression: Expression): expression is Target {
   return expression.kind === 'variable' || expression.kind === 'element' || expression.kind === 'field';
 }

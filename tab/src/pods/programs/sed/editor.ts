@@ -171,13 +171,13 @@ export class Editor {
   }
 
   /** Closes the range at its last line. Returns false if that line has already passed. */
-  async #continueRange(command: Command, last: EndAddress, startLine: number): Promise<boolean> {
+  async #continueRange(command: Command, endAddress: EndAddress, startLine: number): Promise<boolean> {
     let isLast: boolean;
-    if (last.kind === 'offset') isLast = this.#lineNumber >= startLine + last.count;
-    else if (last.kind === 'line') isLast = this.#lineNumber >= last.number;
-    else isLast = await this.#matches(last);
+    if (endAddress.kind === 'offset') isLast = this.#lineNumber >= startLine + endAddress.count;
+    else if (endAddress.kind === 'line') isLast = this.#lineNumber >= endAddress.number;
+    else isLast = await this.#matches(endAddress);
     if (isLast) this.#openRanges.delete(command);
-    return last.kind !== 'line' || this.#lineNumber <= last.number;
+    return endAddress.kind !== 'line' || this.#lineNumber <= endAddress.number;
   }
 
   async #matches(address: Address): Promise<boolean> {

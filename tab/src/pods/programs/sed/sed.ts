@@ -7,7 +7,7 @@ import { parseSed } from './parse.js';
 
 /** Everything after the `i` is the suffix of the backup file, so `-ie` is not `-i -e`. */
 const inPlaceWithSuffix = /^(-[nEr]*i|--in-place(?==))=?(.+)$/s;
-const missingFileCode = 2;
+const missingFileExitCode = 2;
 
 /** The `sed` command of the simulated shell. It supports a subset of GNU sed. */
 export async function sed(task: Task, args: readonly string[]): Promise<number> {
@@ -49,7 +49,7 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
   } else {
     await runScript(fileNames, task.stdout);
   }
-  return missingFiles.length > 0 ? missingFileCode : 0;
+  return missingFiles.length > 0 ? missingFileExitCode : 0;
 }
 
 async function* readLines(task: Task, fileNames: readonly string[]): AsyncGenerator<Line> {

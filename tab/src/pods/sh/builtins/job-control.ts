@@ -2,7 +2,7 @@
 
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
-import { fork, notFoundCode, onAbort, printLines, requireContainer, runProgram } from '../../system/task.js';
+import { fork, notFoundExitCode, onAbort, printLines, requireContainer, runProgram } from '../../system/task.js';
 import type { Builtin } from './contract.js';
 
 const jobs: Builtin = (task, args, { state }) => {
@@ -19,14 +19,14 @@ const wait: Builtin = (task, args, { state }) => {
     if (positionals.length === 0)
       return Promise.all(state.jobs.runningJobs.map(({ exited }) => exited)).then(() => 0);
     const exitCodes = await Promise.all(positionals.map((jobSpec) => state.jobs.waitFor(jobSpec)));
-    return exitCodes.at(-1) ?? notFoundCode;
+    return exitCodes.at(-1) ?? notFoundExitCode;
   });
 };
 
 const fg: Builtin = (task, [jobSpec = '%%'], { state }) => {
   const job = state.jobs.find(jobSpec);
   if (job === undefined) throw new ProgramError('fg: no such job');
-  return job.exited.finally(onAbort(task.signal, () => job.killer.abort()));
+  return job.exited.finally(onAbort(task.signal, () => job.killController.abort()));
 };
 
 const kill: Builtin = async (task, args, { state }) => {
@@ -36,7 +36,7 @@ const kill: Builtin = async (task, args, { state }) => {
     if (jobSpec.startsWith('-')) throw new UnsupportedError(`kill ${jobSpec}`);
     const job = state.jobs.find(jobSpec);
     if (job === undefined) throw new ProgramError(`kill: ${jobSpec}: no such job`);
-    job.killer.abort();
+    job.killController.abort();
     await job.exited;
   }
   return 0;
@@ -48,7 +48,7 @@ const pkill: Builtin = async (task, args, { state }) => {
   const [mainProcess] = task.system.tasks;
   if (task.system.container && mainProcess?.title?.startsWith(name)) return runProgram(task, ['kill', '1']);
   const matchingJobs = state.jobs.runningJobs.filter(({ commandLine }) => commandLine.includes(name));
-  for (const { killer } of matchingJobs) killer.abort();
+  for (const { killController } of matchingJobs) killController.abort();
   await Promise.all(matchingJobs.map(({ exited }) => exited));
   return matchingJobs.length > 0 ? 0 : 1;
 };

@@ -40,7 +40,7 @@ import { budgetText } from './blocked.js';
 /** After an outage, the callers may need this long to become ready again. */
 const callerRecoveryMsMax = 15_000;
 /** The tolerance when timestamps of pod statuses are compared with those in the client's log. */
-const marginMs = 300;
+const timestampToleranceMs = 300;
 
 interface Outage extends Period {
   readonly workload: WorkloadRecord;
@@ -86,7 +86,7 @@ export function detectUnreadyBystanders(row: Row, workload: WorkloadRecord): Fin
         JSON.stringify(stateAt(changes, fault.fromMs)?.containers);
     if (!bystanders.every(keptRunning) || probeFailures.some((event) => event?.message.includes('refused')))
       return [];
-    const periodBefore = { fromMs: Math.max(fault.fromMs, fromMs - 3_000), toMs: fromMs - marginMs };
+    const periodBefore = { fromMs: Math.max(fault.fromMs, fromMs - 3_000), toMs: fromMs - timestampToleranceMs };
     if ((successRate(row, periodBefore) ?? 0) < 0.95) return [];
     const hasErrorStatus = probeFailures.every((event) => event?.message.includes('statuscode'));
     return [
@@ -126,11 +126,11 @@ function successRateDuring(row: Row, outage: Outage): number {
       // If requests worked without the workload at first, something else made them fail later.
       const earlyPeriod = {
         fromMs: fromMs + propagationMs,
-        toMs: Math.min(toMs - marginMs, fromMs + 2 * propagationMs),
+        toMs: Math.min(toMs - timestampToleranceMs, fromMs + 2 * propagationMs),
       };
       return Math.max(
         successRate(row, earlyPeriod) ?? 0,
-        successRate(row, { fromMs, toMs: toMs - marginMs }) ?? 0,
+        successRate(row, { fromMs, toMs: toMs - timestampToleranceMs }) ?? 0,
       );
     });
   return Math.min(1, ...rates);

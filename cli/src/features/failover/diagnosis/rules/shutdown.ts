@@ -11,7 +11,7 @@ import { findServingContainer, graceSeconds, preStopSeconds } from '../workload-
 
 /** The client may notice an exit this long before the pod's status shows it. */
 const statusDelayMs = 1_500;
-const marginMs = 300;
+const timestampToleranceMs = 300;
 
 interface Shutdown {
   readonly pod: PodRecord;
@@ -42,7 +42,7 @@ function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
     const hasHookFailed = eventsOf(row, pod, /^FailedPreStopHook/).some(
       // Counts only early failures, because a hook that is cut off by the grace period also reports a
       // failure.
-      ({ timeMs }) => timeMs < deletedAtMs + Math.min(propagationMs, graceMs - marginMs),
+      ({ timeMs }) => timeMs < deletedAtMs + Math.min(propagationMs, graceMs - timestampToleranceMs),
     );
     const hookMs = hasHookFailed ? 0 : (preStopSeconds(container) ?? 0) * 1_000;
     const isOverdue = exitedAtMs - deletedAtMs >= graceMs - statusDelayMs;
@@ -58,7 +58,7 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
     // Selects errors that began before the endpoint removal had propagated. Later requests reach the pod only
     // over existing connections.
     const routedErrors = row.symptoms.filter(
-      ({ fromMs, toMs }) => fromMs <= deletedAtMs + propagationMs && toMs >= deletedAtMs + sigtermDelayMs - marginMs,
+      ({ fromMs, toMs }) => fromMs <= deletedAtMs + propagationMs && toMs >= deletedAtMs + sigtermDelayMs - timestampToleranceMs,
     );
     const errorsAtExit = routedErrors.filter(({ toMs }) => toMs >= exitedAtMs - statusDelayMs);
     const isRejected = ({ fromMs, result }: Attempt): boolean =>

@@ -3,7 +3,7 @@ import { computed, signal } from '@preact/signals';
 import { ApiError, callComponent, followStream } from '../../api.js';
 import { clockSpeed } from '../../cluster-clock.js';
 import type { FaultInput } from '../../model/fault-fields.js';
-import { onRewind } from '../../tab/tab.js';
+import { onClusterRewind } from '../../tab/tab.js';
 
 /**
  * The dashboard's client for the chaos service (chaos-0). Injects and heals faults, and streams fault records
@@ -124,7 +124,7 @@ async function withErrorMessage<T>(work: () => Promise<T>): Promise<T | undefine
   }
 }
 
-onRewind(() => {
+onClusterRewind(() => {
   faultsById.value = new Map();
   verdict.value = undefined;
   chaosError.value = '';

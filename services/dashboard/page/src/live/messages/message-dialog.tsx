@@ -2,7 +2,7 @@ import {
   formatBodyLines,
   type ListedMessage,
   type OpenedMessage,
-  type OpenedPart,
+  type MessageWithBody,
 } from '@kubelab/telemetry/contents';
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -128,7 +128,7 @@ function MessageContents({ message }: { readonly message: OpenedMessage }) {
   );
 }
 
-function MessageBody({ title, part }: { readonly title: string; readonly part: OpenedPart }) {
+function MessageBody({ title, part }: { readonly title: string; readonly part: MessageWithBody }) {
   return (
     <section>
       <h3>

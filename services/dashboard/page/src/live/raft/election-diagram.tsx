@@ -58,7 +58,7 @@ export function ElectionDiagram(props: {
             {[...boxes].map(([name, box], index) => (
               <ElectionMember
                 key={name}
-                snapshot={{ name, status: snapshots.find((moment) => moment.name === name)?.status }}
+                snapshot={{ name, status: snapshots.find((snapshot) => snapshot.name === name)?.status }}
                 momentMs={raftNowMs()}
                 card={buildCard(name, states[index], snapshots)}
                 box={box}

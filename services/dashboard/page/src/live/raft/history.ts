@@ -1,7 +1,7 @@
 import { computed, signal } from '@preact/signals';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { RaftHistory } from '../../model/raft-history.js';
-import { onRewind } from '../../tab/tab.js';
+import { onClusterRewind } from '../../tab/tab.js';
 import { components, onRaft } from '../live.js';
 
 /**
@@ -55,7 +55,7 @@ components.subscribe((states) => {
   if (unavailableMembers.length > 0 || wereMembersRemoved) raftChangeCount.value += 1;
 });
 
-onRewind(() => {
+onClusterRewind(() => {
   raftHistory = new RaftHistory();
   lastReportAtMs = 0;
 });

@@ -21,14 +21,14 @@ export function RaftArrows({
   const recentFlows = useRecentMessages();
   const memberNames = snapshots.map(({ name }) => name);
   const voteArrows = snapshots.flatMap(({ name, status }) =>
-    status?.vote ? [{ from: name, to: status.vote, text: `vote in term ${status.term}`, look: 'vote' }] : [],
+    status?.vote ? [{ from: name, to: status.vote, text: `vote in term ${status.term}`, variant: 'vote' }] : [],
   );
   const messageArrows = memberNames.flatMap((from) =>
     memberNames.map((to) => {
       const kinds = recentFlows
         .filter((flow) => flow.from === from && flow.to === to)
         .map(({ kind }) => kind);
-      return { from, to, text: kinds.sort().join(', '), look: 'message' };
+      return { from, to, text: kinds.sort().join(', '), variant: 'message' };
     }),
   );
   const arrows = [...voteArrows, ...(isLive ? messageArrows : [])].filter(
@@ -51,13 +51,13 @@ export function RaftArrows({
         <p class="card-body muted">None observed.</p>
       ) : (
         <ul style={{ backgroundSize: columnsToPercent(1) }}>
-          {arrows.map(({ from, to, text, look }) => {
+          {arrows.map(({ from, to, text, variant }) => {
             const fromColumn = memberNames.indexOf(from);
             const toColumn = memberNames.indexOf(to);
             return (
               <li
-                key={`${look} ${from} ${to}`}
-                class={`raft-arrow-${look} ${toColumn < fromColumn ? 'raft-arrow-left' : ''}`}
+                key={`${variant} ${from} ${to}`}
+                class={`raft-arrow-${variant} ${toColumn < fromColumn ? 'raft-arrow-left' : ''}`}
                 style={{
                   marginLeft: columnsToPercent(Math.min(fromColumn, toColumn) + 0.5),
                   width: columnsToPercent(Math.abs(toColumn - fromColumn)),

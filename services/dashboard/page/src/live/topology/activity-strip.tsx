@@ -68,7 +68,7 @@ export function ActivityStrip() {
 function useActivityEntries(): ActivityEntry[] {
   const podFeed = usePods('');
   useEffect(() => {
-    const podCells = podFeed?.items.items() ?? [];
+    const podCells = podFeed?.items.toSortedArray() ?? [];
     if (podCells.length > 0)
       updateActivity((activityLog) => activityLog.recordPods(podCells, clusterNowMs()));
   }, [podFeed?.version.value]);

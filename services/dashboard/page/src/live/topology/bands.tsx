@@ -41,7 +41,7 @@ export function Bands(props: {
     const isDown = kind === 'service' && !endpoints && pods?.every(({ tone }) => tone !== 'ready');
     const isUnreachable = kind === 'service' && pods?.every((pod) => podProblems.value.has(pod.key));
     const hasProblem =
-      isDown || isUnreachable || failure !== undefined || placedHeader.header.isServed === false;
+      isDown || isUnreachable || failure !== undefined || placedHeader.header.hasAddress === false;
     return (
       <button
         type="button"
@@ -114,8 +114,8 @@ function collectCallers({ pods }: Chart, sinceMs: number): Map<string, Set<strin
   return callersByService;
 }
 
-function statusText({ pods, endpoints = [], rules, isServed }: RowHeader): string {
-  if (isServed === false) return 'no address';
+function statusText({ pods, endpoints = [], rules, hasAddress }: RowHeader): string {
+  if (hasAddress === false) return 'no address';
   if (rules !== undefined) return rules.length === 1 ? '1 rule' : `${rules.length} rules`;
   if (endpoints.length > 0)
     return endpoints.length === 1 ? `to ${endpoints[0]}` : `${endpoints.length} endpoints`;

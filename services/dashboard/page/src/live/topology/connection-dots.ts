@@ -1,7 +1,7 @@
 import type { Connection } from '@kubelab/telemetry/connections';
 import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
 import type { ConnectionRoute } from '../../model/connection-routes.js';
-import { buildTrack, moveAlong, type Track } from '../../model/track.js';
+import { buildTrack, computePointOnTrack, type Track } from '../../model/track.js';
 
 /** The maximum number of dots that move at the same time. */
 const dotsMax = 120;
@@ -71,7 +71,7 @@ export class ConnectionDots {
         const { element, track, startMs } = dot;
         const progress =
           (nowMs - startMs) / Math.min(travelMs.max, Math.max(travelMs.min, track.length / pixelsPerMs));
-        moveAlong(track, { distance: progress * track.length, isReversed: false, sideOffset: 0 }, point);
+        computePointOnTrack(track, { distance: progress * track.length, isReversed: false, sideOffset: 0 }, point);
         element.style.transform = `translate(${point.x}px, ${point.y}px)`;
         if (progress >= 1 && this.#dots.delete(dot)) element.remove();
       }

@@ -7,7 +7,7 @@ import type { Layout } from '../../model/layout.js';
 import { type MessageGroup, messageGroupOf, messageGroups } from '../../model/message-groups.js';
 import { linkKey } from '../../model/rates.js';
 import { routeOf } from '../../model/routes.js';
-import { buildTrack, moveAlong, type Track } from '../../model/track.js';
+import { buildTrack, computePointOnTrack, type Track } from '../../model/track.js';
 
 /** The maximum number of visible particles. Additional messages make particles wider instead. */
 const sparksMax = 1_200;
@@ -167,8 +167,8 @@ export class FlowCanvas {
       const isReversed = !key.startsWith(`${from}|`);
       const sparkCount = Math.min(messages, sparksPerFlow, sparksMax - this.#sparks.length);
       const flightMs = Math.max(flightMsMin, line.track.length / pixelsPerMs);
-      const messagesPerSpark = messages / Math.max(1, sparkCount);
-      const widthIndex = messagesPerSpark <= 1 ? 0 : messagesPerSpark <= 4 ? 1 : 2;
+      const messagesPerParticle = messages / Math.max(1, sparkCount);
+      const widthIndex = messagesPerParticle <= 1 ? 0 : messagesPerParticle <= 4 ? 1 : 2;
       for (let spark = 0; spark < sparkCount; spark += 1) {
         const startMs = nowMs + ((spark + 0.5) / sparkCount) * staggerMs;
         this.#sparks.push({ isReversed, startMs, flightMs, widthIndex, group, ...line });
@@ -285,8 +285,8 @@ export class FlowCanvas {
           const { track, isReversed } = spark;
           const distance = ((nowMs - spark.startMs) / spark.flightMs) * track.length;
           // Each direction keeps to its right, so that requests and responses do not overlap.
-          moveAlong(track, { distance: distance - sparkLength, isReversed, sideOffset: laneOffset }, tail);
-          moveAlong(track, { distance, isReversed, sideOffset: laneOffset }, head);
+          computePointOnTrack(track, { distance: distance - sparkLength, isReversed, sideOffset: laneOffset }, tail);
+          computePointOnTrack(track, { distance, isReversed, sideOffset: laneOffset }, head);
           context.moveTo(tail.x, tail.y);
           context.lineTo(head.x, head.y);
         }

@@ -2,10 +2,10 @@ import { useMemo } from 'preact/hooks';
 import type { Card } from '../../model/cards.js';
 import type { Chart } from '../../model/chart.js';
 import { pluralize } from '../../model/format.js';
-import { otherNodes } from '../../model/layout.js';
+import { otherNodesBoxName } from '../../model/layout.js';
 import { type Machine, noMachine } from '../../model/machine-layout.js';
 import { objectLink } from '../../objects/links.js';
-import { describeNode, type NodeCard, taintText } from '../../objects/model/nodes.js';
+import { describeNode, type NodeInfo, taintText } from '../../objects/model/nodes.js';
 import { boxStyle } from './box-style.js';
 import type { BoxContents } from './placement.js';
 import { Pod } from './pod.js';
@@ -31,7 +31,7 @@ export function MachineBox(props: {
 }) {
   const { box, chart, contents, placeholder, kubeletState, isContainer, hasExternalKubelet } = props;
   const { nodes = [], pods = [] } = contents ?? {};
-  const isOtherNodesBox = box.name === otherNodes;
+  const isOtherNodesBox = box.name === otherNodesBoxName;
   const notReadyNodes = nodes.filter(({ ready }) => !ready).map(({ name }) => name);
   const isNotReady = nodes.length > 0 && notReadyNodes.length === nodes.length;
   // The kubelet is down or not responding, but the Node has not been marked NotReady yet.
@@ -45,7 +45,7 @@ export function MachineBox(props: {
           <Pod
             key={pod.uid}
             pod={pod}
-            variant={band.look}
+            variant={band.podVariant}
             box={{ x: x - box.x, y: y - box.y, ...band.pod }}
             isNodeNotReady={notReadyNodes.includes(pod.node)}
             isUnconfirmed={isStatusStale}
@@ -107,7 +107,7 @@ function NodeFacts({
   node,
   hasExternalKubelet,
 }: {
-  readonly node: NodeCard;
+  readonly node: NodeInfo;
   readonly hasExternalKubelet: boolean;
 }) {
   const taints = node.taints.filter(({ key }) => key !== 'node.kubernetes.io/unschedulable').map(taintText);

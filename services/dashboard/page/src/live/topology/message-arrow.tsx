@@ -3,7 +3,7 @@ import { parseInstanceName } from '@kubelab/topology';
 import { clientName, type Layout } from '../../model/layout.js';
 import { messageGroupOf } from '../../model/message-groups.js';
 import { routeOf } from '../../model/routes.js';
-import { buildTrack, moveAlong } from '../../model/track.js';
+import { buildTrack, computePointOnTrack } from '../../model/track.js';
 import { nextMessage } from '../next-message.js';
 import { boxStyle } from './box-style.js';
 
@@ -29,8 +29,8 @@ export function MessageArrow({ layout }: { readonly layout: Layout }) {
     { x: 0, y: 0 },
     { x: 0, y: 0 },
   ];
-  moveAlong(track, { distance: track.length / 2 - 2, isReversed: false, sideOffset: 0 }, tail);
-  moveAlong(track, { distance: track.length / 2, isReversed: false, sideOffset: 0 }, head);
+  computePointOnTrack(track, { distance: track.length / 2 - 2, isReversed: false, sideOffset: 0 }, tail);
+  computePointOnTrack(track, { distance: track.length / 2, isReversed: false, sideOffset: 0 }, head);
   const degrees = (Math.atan2(head.y - tail.y, head.x - tail.x) * 180) / Math.PI;
   return (
     <div

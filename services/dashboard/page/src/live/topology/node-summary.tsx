@@ -13,10 +13,10 @@ const podsMax = 3;
  */
 export function NodeSummary({ placement: { nodes, pods } }: { readonly placement: Placement }) {
   if (pods.length === 0 || nodes.length === 0) return null;
-  const isDown = (node: string) =>
+  const isKubeletDown = (node: string) =>
     components.value.some(({ name, state }) => name === node && (state === 'down' || state === 'silent'));
   const sortedNodes = nodes.toSorted(
-    (a, b) => Number(a.ready && !isDown(a.name)) - Number(b.ready && !isDown(b.name)),
+    (a, b) => Number(a.ready && !isKubeletDown(a.name)) - Number(b.ready && !isKubeletDown(b.name)),
   );
   // A pod's `tone` is its status category. Categories that are not listed here get -1, so unhealthy pods sort
   // first.
@@ -29,7 +29,7 @@ export function NodeSummary({ placement: { nodes, pods } }: { readonly placement
           .sort((a, b) => healthRank(a) - healthRank(b));
         const [tone, status] = !ready
           ? ['bad', 'NotReady']
-          : isDown(name)
+          : isKubeletDown(name)
             ? ['warn', 'no response']
             : ['good', 'Ready'];
         return (
@@ -45,7 +45,7 @@ export function NodeSummary({ placement: { nodes, pods } }: { readonly placement
                 pod={pod}
                 variant="wide"
                 isNodeNotReady={!ready}
-                isUnconfirmed={isDown(name)}
+                isUnconfirmed={isKubeletDown(name)}
               />
             ))}
           </li>

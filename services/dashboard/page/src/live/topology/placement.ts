@@ -8,17 +8,17 @@ import {
   toServiceCard,
   toSliceCard,
 } from '../../model/application.js';
-import { otherNodes } from '../../model/layout.js';
+import { otherNodesBoxName } from '../../model/layout.js';
 import { type PodMove, PodMoveTracker } from '../../model/pod-moves.js';
 import type { Scene } from '../../model/scene.js';
 import { useNodes, useObjects, usePods, useReplicaSets, useWorkloads } from '../../objects/cluster-feeds.js';
-import { externalNodeNames, type NodeCard } from '../../objects/model/nodes.js';
+import { externalNodeNames, type NodeInfo } from '../../objects/model/nodes.js';
 import type { PodCell } from '../../objects/model/pods.js';
 import { updateActivity } from '../activity-feed.js';
 
 /** The nodes and pods in one box of the diagram. */
 export interface BoxContents {
-  readonly nodes: readonly NodeCard[];
+  readonly nodes: readonly NodeInfo[];
   readonly pods: readonly PodCell[];
 }
 
@@ -46,7 +46,7 @@ export interface Placement {
   readonly error: string;
   /** The text shown instead of the pods until they have been listed. */
   readonly placeholder: string | undefined;
-  readonly nodes: readonly NodeCard[];
+  readonly nodes: readonly NodeInfo[];
 }
 
 const slicesWithoutSelector = {
@@ -66,10 +66,10 @@ export function usePlacement(
 ): Placement {
   const [podFeed, nodeFeed] = [usePods(''), useNodes()];
   const [podsVersion = 0, nodesVersion = 0] = [podFeed?.version.value, nodeFeed?.version.value];
-  const pods = useMemo(() => podFeed?.items.items() ?? [], [podsVersion]);
-  const nodes = useMemo(() => nodeFeed?.items.items() ?? [], [nodesVersion]);
+  const pods = useMemo(() => podFeed?.items.toSortedArray() ?? [], [podsVersion]);
+  const nodes = useMemo(() => nodeFeed?.items.toSortedArray() ?? [], [nodesVersion]);
   const [replicaSets, statefulSets] = [useReplicaSets(''), useWorkloads('statefulsets', '')];
-  const listOwners = () => [...(replicaSets?.items.items() ?? []), ...(statefulSets?.items.items() ?? [])];
+  const listOwners = () => [...(replicaSets?.items.toSortedArray() ?? []), ...(statefulSets?.items.toSortedArray() ?? [])];
   const services = useObjects({ path: '/api/v1/services' }, toServiceCard).items;
   const ingresses = useObjects({ path: '/apis/networking.k8s.io/v1/ingresses' }, toIngressCard).items;
   const slices = useObjects(slicesWithoutSelector, toSliceCard).items;
@@ -86,11 +86,11 @@ export function usePlacement(
   const placeholderText = error === '' ? 'Loading pods…' : 'Pods unknown';
   const placeholder = podsVersion === 0 ? placeholderText : undefined;
   return useMemo(() => {
-    const contentsByBox = new Map<string, { nodes: NodeCard[]; pods: PodCell[] }>();
+    const contentsByBox = new Map<string, { nodes: NodeInfo[]; pods: PodCell[] }>();
     const foreignNodes = externalNodeNames(nodes, componentNames);
     // The empty name collects the unscheduled pods.
     const boxNames = new Set(['', ...componentNames, ...foreignNodes]);
-    const boxOf = (node: string) => (boxNames.has(node) ? node : otherNodes);
+    const boxOf = (node: string) => (boxNames.has(node) ? node : otherNodesBoxName);
     const getOrCreateContents = (node: string) => {
       const box = boxOf(node);
       const contents = contentsByBox.get(box) ?? { nodes: [], pods: [] };
@@ -101,7 +101,7 @@ export function usePlacement(
     for (const pod of pods) getOrCreateContents(pod.node).pods.push(pod);
     return {
       contentsOf: (box) => contentsByBox.get(box) ?? emptyBox,
-      hasOtherNodes: contentsByBox.has(otherNodes),
+      hasOtherNodes: contentsByBox.has(otherNodesBoxName),
       foreignNodes,
       boxOf,
       show,
@@ -135,7 +135,7 @@ function reportMoves(moves: readonly PodMove[]): void {
   });
 }
 
-function useReadinessReports(nodes: readonly NodeCard[]): void {
+function useReadinessReports(nodes: readonly NodeInfo[]): void {
   const previousReadiness = useRef(new Map<string, boolean>());
   useEffect(() => {
     updateActivity((activityLog) => {

@@ -1,5 +1,5 @@
 import { animationNowMs } from '../../cluster-clock.js';
-import { otherNodes } from '../../model/layout.js';
+import { otherNodesBoxName } from '../../model/layout.js';
 import type { PodMove } from '../../model/pod-moves.js';
 
 const animationMs = 1_800;
@@ -23,7 +23,7 @@ export function animatePodMoves(root: HTMLElement, moves: readonly PodMove[]): v
     const origin =
       findByAttribute('data-pod', from.uid) ??
       findByAttribute('data-machine', from.node) ??
-      findByAttribute('data-machine', otherNodes);
+      findByAttribute('data-machine', otherNodesBoxName);
     if (target === null || origin === null) return;
     target.dataset.replaces = from.name;
     setTimeout(() => delete target.dataset.replaces, highlightMs + (reducedMotion ? 0 : animationMs));

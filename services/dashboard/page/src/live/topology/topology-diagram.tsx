@@ -52,7 +52,7 @@ const recordingClock: SparkClock = { nowMs: () => performance.now(), isPaused: (
 const Bands = lazyComponent(async () => (await import('./bands.js')).Bands);
 const PodLinks = lazyComponent(async () => (await import('./pod-links.js')).PodLinks);
 
-const isObserver = (name: string) => parseInstanceName(name)?.description.observer === true;
+const isObserver = (name: string) => parseInstanceName(name)?.description.isExemptFromFaults === true;
 
 /**
  * Matches links that the canvas omits: load balancer traffic is drawn as connections, and DNS queries are
@@ -96,7 +96,7 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
   const plannedKeys = useMemo(() => plannedLinks(componentNames), [componentNames]);
   useEffect(() => {
     const brokenKeys = findBrokenLinks(faults, componentNames);
-    const isDown = (name: string) => joinedInactiveNames.split(',').includes(name);
+    const isInactive = (name: string) => joinedInactiveNames.split(',').includes(name);
     // Monitoring components (observers) poll every component. Their links would clutter the diagram, so they
     // appear only when selected.
     const shouldDraw = ({ key, a, b }: LinkRate) =>
@@ -105,7 +105,7 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
       !(isObserver(a) || isObserver(b) || isDrawnElsewhere(key));
     const busyKeys = new Set(
       links
-        .filter((link) => link.perSecond > 0 && shouldDraw(link) && !isDown(link.a) && !isDown(link.b))
+        .filter((link) => link.perSecond > 0 && shouldDraw(link) && !isInactive(link.a) && !isInactive(link.b))
         .map(({ key }) => key),
     );
     const drawnLinks = [...new Set([...busyKeys, ...plannedKeys])].map((key) => ({

@@ -10,7 +10,7 @@ import { type LinkRate, Rates } from '../../model/rates.js';
 import { plannedLinks } from '../../model/routes.js';
 import { type Scene, showsAny } from '../../model/scene.js';
 import { route, setQuery } from '../../router.js';
-import { onRewind } from '../../tab/tab.js';
+import { onClusterRewind } from '../../tab/tab.js';
 import { CollapsibleFilters } from '../../ui/collapsible-filters.js';
 import { isPhone } from '../../ui/phone.js';
 import { activeFaults, subscribeToChaos } from '../chaos/chaos.js';
@@ -41,7 +41,7 @@ const NodeSummary = lazyComponent(async () => (await import('./node-summary.js')
 const ConnectionsStrip = lazyComponent(async () => (await import('./connections-strip.js')).ConnectionsStrip);
 /** The message rate of each link. This is module state, so that it survives a switch to another view. */
 let rates = new Rates();
-onRewind(() => {
+onClusterRewind(() => {
   rates = new Rates();
 });
 onFlow((flows) => {

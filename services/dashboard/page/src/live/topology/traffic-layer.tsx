@@ -28,12 +28,12 @@ export function TrafficLayer(props: {
   const routesOf = useMemo(() => memoizeRoutes(chart), [chart]);
   const openConnection = ({ id }: Connection) => select(`connection/${id}`);
   const dotLayerRef = useRef<HTMLDivElement>(null);
-  const latestProps = useRef({ ways: routesOf, selected, open: openConnection });
-  latestProps.current = { ways: routesOf, selected, open: openConnection };
+  const latestProps = useRef({ ways: routesOf, selected, openConnection: openConnection });
+  latestProps.current = { ways: routesOf, selected, openConnection: openConnection };
   useEffect(() => {
     if (dotLayerRef.current === null) return;
     const dots = new ConnectionDots(dotLayerRef.current, (connection) =>
-      latestProps.current.open(connection),
+      latestProps.current.openConnection(connection),
     );
     const unsubscribe = newConnections.subscribe((reportedConnections) => {
       const visibleConnections = reportedConnections.filter(

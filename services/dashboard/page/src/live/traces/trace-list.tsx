@@ -166,14 +166,14 @@ function TraceRow({
       ? [firstSpan.name, objectOfPath(firstSpan.about)]
       : [request.action, request.object];
   const user = request?.user ?? (firstSpan.user || firstSpan.instance);
-  const isRefused = request !== undefined && request.code >= 400;
+  const hasErrorStatus = request !== undefined && request.code >= 400;
   return (
     <tr>
       <td class="trace-time">{formatDateTime(trace.startMs, clusterNowMs())}</td>
       <td class="trace-what">
-        {isRefused || trace.error !== undefined ? (
+        {hasErrorStatus || trace.error !== undefined ? (
           <span class="badge badge-bad" title={trace.error}>
-            {isRefused ? `failed: ${request.code}` : 'a step failed'}
+            {hasErrorStatus ? `failed: ${request.code}` : 'a step failed'}
           </span>
         ) : null}
         {children}

@@ -17,7 +17,7 @@ export class LogReader {
   #followCursor = '';
   #countedUntilMs = 0;
   /** Undefined until the first response. */
-  log: LogRows | undefined;
+  logRows: LogRows | undefined;
   histogram: LogHistogram | undefined;
 
   constructor(queryLogs: (query: LogQuery) => Promise<LogResponse>, filter: LogFilter) {
@@ -27,7 +27,7 @@ export class LogReader {
 
   async readFirst(): Promise<void> {
     const response = await this.#queryLogs({ limit: linesPerPage });
-    this.log = new LogRows(linesMax, response);
+    this.logRows = new LogRows(linesMax, response);
     this.#followCursor = response.position;
   }
 
@@ -42,8 +42,8 @@ export class LogReader {
       };
       return (await this.#queryLogs({ ...period, limit: 1, buckets: targetBucketCount })).histogram;
     };
-    const firstLineAtMs = this.log?.firstLineMs ?? untilMs - defaultHistogramSpanMs;
-    const isStartEstimated = sinceMs === undefined && this.log?.hasOlder === true;
+    const firstLineAtMs = this.logRows?.firstLineMs ?? untilMs - defaultHistogramSpanMs;
+    const isStartEstimated = sinceMs === undefined && this.logRows?.hasOlder === true;
     let histogram = await countSince(
       sinceMs ??
         (isStartEstimated ? Math.min(firstLineAtMs, untilMs - defaultHistogramSpanMs) : firstLineAtMs),
@@ -66,15 +66,15 @@ export class LogReader {
       .filter((timeMs) => timeMs > this.#countedUntilMs);
     if (this.histogram !== undefined && timesMs.length > 0)
       this.histogram = addToHistogram(this.histogram, timesMs);
-    return this.log?.addNewer(response) ?? false;
+    return this.logRows?.addNewer(response) ?? false;
   }
 
   async readOlder(): Promise<void> {
-    const before = this.log?.olderCursor;
+    const before = this.logRows?.olderCursor;
     if (before === undefined) return;
     const response = await this.#queryLogs({ before, limit: linesPerPage });
     // Discard the page if new lines evicted the oldest rows during the request, because it would no longer be
     // adjacent to them.
-    if (this.log?.olderCursor === before) this.log.addOlder(response);
+    if (this.logRows?.olderCursor === before) this.logRows.addOlder(response);
   }
 }

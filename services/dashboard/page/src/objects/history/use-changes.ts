@@ -17,24 +17,24 @@ export function useChanges(query: ChangeQuery) {
   const [error, setError] = useState<Error | undefined>(undefined);
   useEffect(() => {
     const abortController = new AbortController();
-    let loadedPage: ChangeList | undefined;
+    let loadedList: ChangeList | undefined;
     const refresh = async () => {
       try {
         const response = await queryHistory<ChangeList>(
           'changes',
-          { ...query, after: loadedPage?.position },
+          { ...query, after: loadedList?.position },
           abortController.signal,
         );
         const mergedChanges = mergeChanges(
-          loadedPage?.changes ?? [],
+          loadedList?.changes ?? [],
           response.changes,
           Number.POSITIVE_INFINITY,
         );
         // `more` is the number of matching changes that a list leaves out.
         const omittedCount =
-          (loadedPage?.more ?? 0) + response.more + Math.max(0, mergedChanges.length - changesMax);
-        loadedPage = { ...response, changes: mergedChanges.slice(-changesMax), more: omittedCount };
-        setPage(loadedPage);
+          (loadedList?.more ?? 0) + response.more + Math.max(0, mergedChanges.length - changesMax);
+        loadedList = { ...response, changes: mergedChanges.slice(-changesMax), more: omittedCount };
+        setPage(loadedList);
         setError(undefined);
       } catch (failure) {
         if (abortController.signal.aborted) return;

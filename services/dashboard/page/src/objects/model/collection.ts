@@ -50,7 +50,7 @@ export class Collection<Item extends { readonly key: string }> {
   }
 
   /** Sorted by key. Returns the same array until something changes. */
-  items(): readonly Item[] {
+  toSortedArray(): readonly Item[] {
     if (this.#sortedCache?.version !== this.#version) {
       const items = [...this.#items.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
       this.#sortedCache = { version: this.#version, items };

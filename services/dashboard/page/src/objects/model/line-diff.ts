@@ -84,7 +84,7 @@ function findShortestEdit(a: readonly string[], b: readonly string[]): DiffLine[
     const furthestX = new Int32Array(2 * d + 1).fill(-1);
     rounds.push(previousFrontier);
     for (let k = -d; k <= d; k += 2) {
-      let x = isDown(previousFrontier, k, d)
+      let x = movesDown(previousFrontier, k, d)
         ? furthestXOn(previousFrontier, k + 1)
         : furthestXOn(previousFrontier, k - 1) + 1;
       while (x < a.length && x - k < b.length && a[x] === b[x - k]) x += 1;
@@ -100,7 +100,7 @@ function findShortestEdit(a: readonly string[], b: readonly string[]): DiffLine[
  * Whether the path goes down (a line was added), which is the case if that leads further or on the lowest
  * diagonal. Otherwise it goes right (a line was removed).
  */
-function isDown(previousFrontier: Frontier, k: number, d: number): boolean {
+function movesDown(previousFrontier: Frontier, k: number, d: number): boolean {
   return k === -d || (k !== d && furthestXOn(previousFrontier, k - 1) < furthestXOn(previousFrontier, k + 1));
 }
 
@@ -111,7 +111,7 @@ function backtrack(rounds: readonly Frontier[], aLength: number, bLength: number
   let y = bLength;
   for (const [d, previousFrontier] of [...rounds.entries()].reverse()) {
     if (d === 0) break;
-    const isAddition = isDown(previousFrontier, x - y, d);
+    const isAddition = movesDown(previousFrontier, x - y, d);
     const diagonal = x - y + (isAddition ? 1 : -1);
     const startX = furthestXOn(previousFrontier, diagonal);
     for (const edgeX = isAddition ? startX : startX + 1; x > edgeX; x -= 1) kinds.push('same');

@@ -3,7 +3,7 @@ import { quantityValue } from '@kubelab/api/quantity';
 import { type ResourceAmounts, addAmounts, bytesText, cpuText, type PodCell, zeroAmounts } from './pods.js';
 
 /** The data that the Nodes view stores per node. */
-export interface NodeCard {
+export interface NodeInfo {
   readonly key: string;
   readonly name: string;
   readonly uid: string;
@@ -22,7 +22,7 @@ export interface NodeCard {
   readonly systemSummary: string;
 }
 
-export function toNodeCard(node: Node, status: string): NodeCard {
+export function toNodeCard(node: Node, status: string): NodeInfo {
   const { metadata, spec } = node;
   const conditions = node.status?.conditions ?? [];
   const info = node.status?.nodeInfo;
@@ -57,19 +57,19 @@ export function toNodeCard(node: Node, status: string): NodeCard {
 const externalNodesMax = 8;
 
 /** Returns the real nodes whose kubelet is not run by kubelab, such as a node that joined with kubeadm. */
-export function externalNodeNames(nodes: readonly NodeCard[], componentNames: readonly string[]): string[] {
+export function externalNodeNames(nodes: readonly NodeInfo[], componentNames: readonly string[]): string[] {
   const externalNodes = nodes.filter(
     ({ name, labels }) => labels.type !== 'hollow' && !componentNames.includes(name),
   );
   return externalNodes.length > externalNodesMax ? [] : externalNodes.map(({ name }) => name).sort();
 }
 
-export function zoneOf({ labels }: NodeCard): string | undefined {
+export function zoneOf({ labels }: NodeInfo): string | undefined {
   return labels['topology.kubernetes.io/zone'];
 }
 
 /** Returns `zone a · 2 CPU · 4Gi`, without the parts that the node has not reported. */
-export function describeNode(node: NodeCard): string {
+export function describeNode(node: NodeInfo): string {
   const { cpu, memoryBytes } = node.capacity;
   const zone = zoneOf(node);
   return [
@@ -85,7 +85,7 @@ function parseAmounts(resources: Readonly<Record<string, string>> | undefined): 
 
 /** A node with its pods. The totals exclude completed and evicted pods. */
 export interface NodeLoad {
-  readonly node: NodeCard;
+  readonly node: NodeInfo;
   readonly pods: readonly PodCell[];
   readonly requests: ResourceAmounts;
   readonly limits: ResourceAmounts;
@@ -94,7 +94,7 @@ export interface NodeLoad {
 }
 
 export function computeNodeLoads(
-  nodes: readonly NodeCard[],
+  nodes: readonly NodeInfo[],
   pods: readonly PodCell[],
   usageByNode: ReadonlyMap<string, ResourceAmounts>,
 ): NodeLoad[] {

@@ -14,7 +14,7 @@ export interface PodCell {
   /** '' if the pod is not scheduled. */
   readonly node: string;
   /** The uid of the controller, or ''. */
-  readonly owner: string;
+  readonly ownerUid: string;
   /** The name of its Deployment, StatefulSet, DaemonSet or Job, or else its own name. */
   readonly workload: string;
   readonly labels: StringMap;
@@ -49,7 +49,7 @@ export function toPodCell(pod: Pod, status: string): PodCell {
     name: metadata.name,
     uid: metadata.uid ?? '',
     node: spec?.nodeName ?? '',
-    owner: metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid ?? '',
+    ownerUid: metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid ?? '',
     workload: workloadOf(pod),
     labels: metadata.labels ?? {},
     addresses: spec?.hostNetwork ? [] : (pod.status?.podIPs ?? []).map(({ ip }) => ip),

@@ -24,7 +24,7 @@ export interface Workload {
   readonly total: number;
   readonly failed: number;
   /** Whether the controller has processed the latest change. */
-  readonly observed: boolean;
+  readonly isGenerationObserved: boolean;
   readonly paused: boolean;
   readonly images: readonly string[];
   /** Why there is no progress, or ''. */
@@ -32,7 +32,7 @@ export interface Workload {
   /** For StatefulSets: the revision label of updated pods. Otherwise ''. */
   readonly updateRevision: string;
   /** Pods are updated only when a user deletes them, so no progress is expected. */
-  readonly onDelete: boolean;
+  readonly usesOnDeleteStrategy: boolean;
   /** Only pods from this ordinal on are updated. */
   readonly partition: number;
   readonly complete: boolean;
@@ -73,12 +73,12 @@ function baseWorkload(
     available: counts.available ?? 0,
     total: counts.total ?? 0,
     failed: 0,
-    observed: kind === 'Job' || (observedGeneration ?? 0) >= (metadata.generation ?? 0),
+    isGenerationObserved: kind === 'Job' || (observedGeneration ?? 0) >= (metadata.generation ?? 0),
     paused: false,
     images: imagesOf(template),
     trouble: '',
     updateRevision: '',
-    onDelete: false,
+    usesOnDeleteStrategy: false,
     partition: 0,
     complete: false,
   };
@@ -122,7 +122,7 @@ export function statefulSetWorkload(set: StatefulSet): Workload {
       total: status?.replicas,
     }),
     updateRevision: status?.updateRevision ?? '',
-    onDelete: spec?.updateStrategy?.type === 'OnDelete',
+    usesOnDeleteStrategy: spec?.updateStrategy?.type === 'OnDelete',
     partition: spec?.updateStrategy?.rollingUpdate?.partition ?? 0,
   };
 }
@@ -137,7 +137,7 @@ export function daemonSetWorkload(set: DaemonSet): Workload {
       available: status?.numberAvailable,
       total: status?.currentNumberScheduled,
     }),
-    onDelete: spec?.updateStrategy?.type === 'OnDelete',
+    usesOnDeleteStrategy: spec?.updateStrategy?.type === 'OnDelete',
   };
 }
 
@@ -176,7 +176,7 @@ export interface Progress {
 
 /** Returns the progress of a rollout, with the same checks in the same order as `kubectl rollout status`. */
 export function progressOf(workload: Workload): Progress {
-  const { kind, desired, updated, available, ready, total, observed, paused, trouble } = workload;
+  const { kind, desired, updated, available, ready, total, isGenerationObserved, paused, trouble } = workload;
   const makeProgress = (state: ProgressState, done: number, text: string): Progress => ({
     state,
     text,
@@ -185,10 +185,10 @@ export function progressOf(workload: Workload): Progress {
   });
   if (kind === 'Job') return jobProgress(workload, makeProgress);
   if (trouble !== '') return makeProgress('stalled', available, trouble);
-  if (!observed) return makeProgress('progressing', 0, 'The controller has not seen the change yet');
+  if (!isGenerationObserved) return makeProgress('progressing', 0, 'The controller has not seen the change yet');
   if (paused)
     return makeProgress('paused', available, 'Paused: template changes are applied when the rollout resumes');
-  if (workload.onDelete) {
+  if (workload.usesOnDeleteStrategy) {
     const text = 'Pods get the new template when they are deleted (OnDelete)';
     return makeProgress(available >= desired ? 'complete' : 'progressing', available, text);
   }
@@ -235,7 +235,7 @@ export interface ReplicaSetCard {
   readonly name: string;
   readonly uid: string;
   /** The uid of the Deployment. */
-  readonly owner: string;
+  readonly ownerUid: string;
   /** The value of `deployment.kubernetes.io/revision`, or 0. */
   readonly revision: number;
   readonly desired: number;
@@ -251,7 +251,7 @@ export function replicaSetCard({ metadata, spec, status }: ReplicaSet): ReplicaS
     namespace,
     name: metadata.name,
     uid: metadata.uid ?? '',
-    owner: metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid ?? '',
+    ownerUid: metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid ?? '',
     revision: Number(metadata.annotations?.['deployment.kubernetes.io/revision'] ?? 0) || 0,
     desired: spec?.replicas ?? 1,
     ready: status?.readyReplicas ?? 0,
@@ -280,7 +280,7 @@ export function groupByRevision(
   podsByOwner: ReadonlyMap<string, readonly PodCell[]>,
 ): RevisionGroup[] {
   if (workload.kind !== 'Deployment') return groupsByLabel(workload, podsByOwner.get(workload.uid) ?? []);
-  const ownedSets = replicaSets.filter(({ owner }) => owner === workload.uid);
+  const ownedSets = replicaSets.filter(({ ownerUid }) => ownerUid === workload.uid);
   const newestRevision = ownedSets.reduce((highest, { revision }) => Math.max(highest, revision), 0);
   return ownedSets
     .sort((a, b) => a.revision - b.revision || (a.key < b.key ? -1 : 1))
@@ -313,8 +313,8 @@ function groupsByLabel({ updateRevision, images }: Workload, pods: readonly PodC
 export function podsByOwner(pods: readonly PodCell[]): Map<string, PodCell[]> {
   const byOwner = new Map<string, PodCell[]>();
   for (const pod of pods) {
-    const ownedPods = byOwner.get(pod.owner);
-    if (ownedPods === undefined) byOwner.set(pod.owner, [pod]);
+    const ownedPods = byOwner.get(pod.ownerUid);
+    if (ownedPods === undefined) byOwner.set(pod.ownerUid, [pod]);
     else ownedPods.push(pod);
   }
   return byOwner;

@@ -15,7 +15,7 @@ interface EventLine {
   readonly message: string;
   readonly source: string;
   readonly count: number;
-  readonly lastMs: number;
+  readonly lastSeenAtMs: number;
   /** The Event has expired in the API, and comes from kubelab's history service. */
   readonly isExpired?: boolean;
 }
@@ -29,13 +29,13 @@ export function useEvents(object: JsonObject) {
       typeof metadata.namespace === 'string'
         ? `/api/v1/namespaces/${metadata.namespace}/events`
         : '/api/v1/events',
-    include: 'Object' as const,
+    includeObject: 'Object' as const,
     fieldSelector: `involvedObject.uid=${uid}`,
     project: (row: RawRow) => toEventLine(row.object),
   }));
   // `version` is never negative. Reading it subscribes the component to the feed's changes.
-  const lines = feed === undefined || feed.version.value < 0 ? [] : feed.items.items();
-  return { state: feed?.state.value, lines: lines.toSorted((a, b) => b.lastMs - a.lastMs) };
+  const lines = feed === undefined || feed.version.value < 0 ? [] : feed.items.toSortedArray();
+  return { state: feed?.state.value, lines: lines.toSorted((a, b) => b.lastSeenAtMs - a.lastSeenAtMs) };
 }
 
 /** Shows the Events about one object, latest first: live ones, and expired ones from the history. */
@@ -50,7 +50,7 @@ export function EventsTab({ object }: { readonly object: JsonObject }) {
   const historyOnlyEvents = recordedEvents.lines.flatMap((line) =>
     liveKeys.has(line.key) ? [] : [{ ...line, isExpired }],
   );
-  const lines = [...liveEvents, ...historyOnlyEvents].sort((a, b) => b.lastMs - a.lastMs);
+  const lines = [...liveEvents, ...historyOnlyEvents].sort((a, b) => b.lastSeenAtMs - a.lastSeenAtMs);
   if (state.kind === 'broken' && lines.length === 0)
     return <ErrorNotice error={state.error} subject="Events" />;
   if (lines.length === 0)
@@ -88,7 +88,7 @@ export function EventsTable({ lines }: { readonly lines: readonly EventLine[] })
         {lines.map((line) => (
           <tr key={line.key}>
             <td class="number o-nowrap">
-              {Number.isNaN(line.lastMs) ? null : <Age sinceMs={line.lastMs} />}
+              {Number.isNaN(line.lastSeenAtMs) ? null : <Age sinceMs={line.lastSeenAtMs} />}
             </td>
             <td>
               <span class={`badge ${line.type === 'Normal' ? '' : 'badge-warn'}`}>{line.type}</span>
@@ -148,7 +148,7 @@ function toEventLine(object: JsonObject): EventLine {
     message: stringOrEmpty(object.message),
     source: stringOrEmpty(object.reportingComponent) || stringOrEmpty(source.component),
     count: Number(series.count ?? object.count ?? 1),
-    lastMs: parseFirstTimestamp(
+    lastSeenAtMs: parseFirstTimestamp(
       series.lastObservedTime,
       object.lastTimestamp,
       object.eventTime,

@@ -43,8 +43,8 @@ export function YamlTab(props: {
         objectRef={objectRef}
         edit={edit}
         latestObject={object}
-        onText={(newText) => setEdit({ ...edit, text: newText })}
-        onEdit={setEdit}
+        onTextChange={(newText) => setEdit({ ...edit, text: newText })}
+        onReplaceEdit={setEdit}
         onClose={(traceId) => {
           setEdit(undefined);
           setAppliedTraceId(traceId);
@@ -95,8 +95,8 @@ function Editor(props: {
   readonly objectRef: ObjectRef;
   readonly edit: Edit;
   readonly latestObject: JsonObject;
-  readonly onText: (text: string) => void;
-  readonly onEdit: (edit: Edit) => void;
+  readonly onTextChange: (text: string) => void;
+  readonly onReplaceEdit: (edit: Edit) => void;
   readonly onClose: (traceId: string | undefined) => void;
 }) {
   const { objectRef, edit, latestObject } = props;
@@ -127,7 +127,7 @@ function Editor(props: {
       setBusy(false);
     }
   };
-  const isChecked = saveResult.kind === 'checked' && saveResult.text === edit.text;
+  const hasPassedDryRun = saveResult.kind === 'checked' && saveResult.text === edit.text;
   return (
     <div class="o-editor">
       <div class="o-bar">
@@ -137,8 +137,8 @@ function Editor(props: {
         <button
           type="button"
           class="button button-primary"
-          disabled={isBusy || !isChecked}
-          title={isChecked ? '' : 'Check the change before you apply it'}
+          disabled={isBusy || !hasPassedDryRun}
+          title={hasPassedDryRun ? '' : 'Check the change before you apply it'}
           onClick={() => void submitEdit(false)}
         >
           Apply
@@ -155,7 +155,7 @@ function Editor(props: {
           autocomplete="off"
           wrap="off"
           value={edit.text}
-          onInput={(event) => props.onText(event.currentTarget.value)}
+          onInput={(event) => props.onTextChange(event.currentTarget.value)}
         />
         <div class="o-answer" aria-live="polite">
           {saveResult.kind === 'none' ? (
@@ -166,7 +166,7 @@ function Editor(props: {
           {saveResult.kind === 'checked' ? (
             <>
               <p class="o-note">
-                {isChecked
+                {hasPassedDryRun
                   ? 'The apiserver accepts the change. The difference:'
                   : 'You edited the YAML after the last check. Check it again.'}
               </p>
@@ -190,7 +190,7 @@ function Conflict(props: {
   readonly edit: Edit;
   readonly latestObject: JsonObject;
   readonly message: string;
-  readonly onEdit: (edit: Edit) => void;
+  readonly onReplaceEdit: (edit: Edit) => void;
 }) {
   const { edit, latestObject, message } = props;
   const resourceVersionOf = (object: JsonObject) =>
@@ -211,7 +211,7 @@ function Conflict(props: {
           type="button"
           class="button"
           onClick={() =>
-            props.onEdit({ base: latestObject, text: yamlText(withoutManagedFields(latestObject)) })
+            props.onReplaceEdit({ base: latestObject, text: yamlText(withoutManagedFields(latestObject)) })
           }
         >
           Discard mine and start from theirs
@@ -219,7 +219,7 @@ function Conflict(props: {
         <button
           type="button"
           class="button"
-          onClick={() => props.onEdit({ base: latestObject, text: rebasedYaml })}
+          onClick={() => props.onReplaceEdit({ base: latestObject, text: rebasedYaml })}
         >
           Keep mine and overwrite theirs
         </button>

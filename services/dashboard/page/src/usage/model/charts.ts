@@ -22,7 +22,7 @@ export interface Chart {
   readonly lines: readonly Line[];
 }
 
-export interface Mark {
+export interface ChartMarker {
   readonly kind: 'incident' | 'rollout';
   readonly fromMs: number;
   readonly toMs: number;
@@ -77,17 +77,17 @@ export function buildMarks(
   incidents: readonly IncidentSummary[],
   rollouts: readonly Rollout[],
   { sinceMs, untilMs }: Period,
-): Mark[] {
-  const keepVisible = (marks: readonly Mark[]) =>
+): ChartMarker[] {
+  const keepVisible = (marks: readonly ChartMarker[]) =>
     marks.filter(({ fromMs, toMs }) => toMs >= sinceMs && fromMs <= untilMs).slice(-marksMax);
-  const toIncidentMark = ({ id, title, state, startMs, recoveredMs, lastMs }: IncidentSummary): Mark => ({
+  const toIncidentMark = ({ id, title, state, startMs, recoveredMs, lastMs }: IncidentSummary): ChartMarker => ({
     kind: 'incident',
     fromMs: startMs,
     toMs: recoveredMs ?? (state === 'ongoing' ? Math.max(startMs, untilMs) : lastMs),
     text: `Incident ${id}: ${title}`,
     href: `#/incidents/${id}`,
   });
-  const toRolloutMark = ({ timeMs, kind, namespace, name, revision }: Rollout): Mark => ({
+  const toRolloutMark = ({ timeMs, kind, namespace, name, revision }: Rollout): ChartMarker => ({
     kind: 'rollout',
     fromMs: timeMs,
     toMs: timeMs,

@@ -60,7 +60,7 @@ export function isAtPrompt({ isReading, output }: CommandRun): boolean {
 }
 
 /** Whether another line must follow: after a backslash, or within a here-document. */
-export function isUnfinished(text: string): boolean {
+export function needsContinuationLine(text: string): boolean {
   const heredocDelimiter = /(?<!<)<<-?\s*['"]?(\w+)/.exec(text)?.[1];
   return (
     text.endsWith('\\') ||

@@ -70,8 +70,8 @@ t.test('corrupted, truncated, non-backup and newer-format files are rejected', a
   for (let offset = 0; offset < bytes.length; offset += 16) {
     const corruptedBytes = Buffer.from(bytes);
     corruptedBytes.writeUInt8(corruptedBytes.readUInt8(offset) ^ 1, offset);
-    for (const response of [await readError(corruptedBytes), await readError(bytes.subarray(0, offset))])
-      if (!response.startsWith('UsageError: lab.tar ')) undetectedDamage.push(`${offset}: ${response}`);
+    for (const errorText of [await readError(corruptedBytes), await readError(bytes.subarray(0, offset))])
+      if (!errorText.startsWith('UsageError: lab.tar ')) undetectedDamage.push(`${offset}: ${errorText}`);
   }
   t.strictSame(undetectedDamage, []);
   t.match(await readError(Buffer.concat([bytes, Buffer.alloc(512)])), /is damaged/);

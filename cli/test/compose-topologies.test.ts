@@ -276,7 +276,7 @@ async function mockCliContainer(t: Test, variables: object = {}) {
   const knownCluster = { cluster: (await readCluster(world, cluster.dataDirectory)) ?? cluster, tls };
   return {
     cluster,
-    places: paths,
+    paths: paths,
     terminal,
     openDockerSteps: () =>
       createDockerSteps({ world: { ...world, network, clock }, terminal, env }, knownCluster, paths),
@@ -285,7 +285,7 @@ async function mockCliContainer(t: Test, variables: object = {}) {
 }
 
 t.test('the steps for Docker are repeated until the wrapper has run them', async (t) => {
-  const { cluster, places: paths, openDockerSteps, readCheckoutFile } = await mockCliContainer(t);
+  const { cluster, paths: paths, openDockerSteps, readCheckoutFile } = await mockCliContainer(t);
   const docker = await openDockerSteps();
   await t.rejects(docker.requestChange(() => Promise.reject(new Error('refused'))));
   t.strictSame(readdirSync(paths.hostCopyDirectory), ['pki'], 'a refused change leaves no file of pending work');

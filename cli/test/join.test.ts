@@ -15,7 +15,7 @@ import { chooseAdvertiseAddress, requireAdvertisable } from '../src/features/joi
 import {
   composeJoinNetwork,
   networkCommands,
-  processJoinNetwork,
+  hostJoinNetwork,
 } from '../src/features/join/join-network.js';
 
 const cluster: ClusterOptions = {
@@ -77,7 +77,7 @@ t.test('a new node gets routes to the pods of all other nodes', async (t) => {
     makeNode('10.64.1.0/24', '10.64.1.1', 'v1.33.0+kubelab'),
     makeNode('10.64.128.0/24', '192.0.2.8', 'v1.34.3'),
   ];
-  t.strictSame(routesIn(networkCommands(processJoinNetwork(cluster, '192.0.2.7'), nodes)), [
+  t.strictSame(routesIn(networkCommands(hostJoinNetwork(cluster, '192.0.2.7'), nodes)), [
     '10.64.0.0/16 via 192.0.2.7',
     '10.64.128.0/24 via 192.0.2.8',
   ]);

@@ -117,9 +117,9 @@ t.test('invalid additions are refused', async (t) => {
 t.test('system:masters may change the topology, but kubelab:operators (chaos-0) may not', async (t) => {
   type Reconfiguration = Parameters<typeof createReconfigureHandlers>[0];
   const reconfiguration: Partial<Reconfiguration> = { accept: async () => ['node-3'] };
-  const { 'supervisor.reshape': reshape } = createReconfigureHandlers(reconfiguration as Reconfiguration);
+  const { 'supervisor.reshape': handleReconfigure } = createReconfigureHandlers(reconfiguration as Reconfiguration);
   const requestAs = async (group: string) =>
-    reshape?.({ head: parseAddition('node'), payload: new Uint8Array() }, {
+    handleReconfigure?.({ head: parseAddition('node'), payload: new Uint8Array() }, {
       peer: { organizations: [group] as readonly string[] },
     } as RequestContext);
   await t.rejects(requestAs('kubelab:operators'), { code: 'permissionDenied' });

@@ -23,7 +23,7 @@ const kindAndNameOf = ({ kind, metadata }: KubeObject) => `${kind}/${metadata.na
  * objects afterwards.
  */
 export class Side {
-  readonly #plane: ControlPlane;
+  readonly #controlPlane: ControlPlane;
   readonly #kubectl: string;
   readonly #api: Api;
   /**
@@ -35,17 +35,17 @@ export class Side {
   readonly #namespaces = new Set<string>();
   #sharedNodeAdded: Promise<void> | undefined;
 
-  private constructor(plane: ControlPlane, kubectl: string) {
-    this.#plane = plane;
+  private constructor(controlPlane: ControlPlane, kubectl: string) {
+    this.#controlPlane = controlPlane;
     this.#kubectl = kubectl;
-    this.#api = new Api(plane.connection);
+    this.#api = new Api(controlPlane.connection);
     this.#mirror = new Mirror(this.#api);
     this.#kubelet = new ScriptedKubelet(this.#api, this.#mirror);
   }
 
   /** Resolves when the controllers and the scheduler are running. */
-  static async open(plane: ControlPlane, kubectl: string): Promise<Side> {
-    const side = new Side(plane, kubectl);
+  static async open(controlPlane: ControlPlane, kubectl: string): Promise<Side> {
+    const side = new Side(controlPlane, kubectl);
     await side.#mirror.refresh();
     await side.run(warmUpScenario);
     return side;
@@ -53,7 +53,7 @@ export class Side {
 
   async close(): Promise<void> {
     this.#kubelet.stop();
-    await this.#plane.stop();
+    await this.#controlPlane.stop();
   }
 
   /**
@@ -63,7 +63,7 @@ export class Side {
   async run(scenario: Scenario): Promise<Transcript> {
     const { name: namespace, exclusive = false, podRange } = scenario;
     await (exclusive ? this.#removeNodes() : this.#addSharedNode());
-    const stopAllocating = podRange === undefined ? undefined : await this.#plane.allocatePodCidrs(podRange);
+    const stopAllocating = podRange === undefined ? undefined : await this.#controlPlane.allocatePodCidrs(podRange);
     const firstOrdinal = this.#mirror.seenCount;
     const owns = (object: KubeObject) => {
       if (this.#mirror.ordinalOf(object) < firstOrdinal) return false;
@@ -79,8 +79,8 @@ export class Side {
       mirror: this.#mirror,
       kubelet: this.#kubelet.forNamespace(namespace),
       kubectlPath: this.#kubectl,
-      kubeconfig: this.#plane.kubeconfig,
-      auditLog: this.#plane.auditLog,
+      kubeconfig: this.#controlPlane.kubeconfig,
+      auditLog: this.#controlPlane.auditLog,
       namespace,
       owns,
     });

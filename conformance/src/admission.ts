@@ -30,7 +30,7 @@ export interface TestWebhook {
 export type WebhookKind = 'mutating' | 'validating';
 
 export const refuse = (message = 'the lab refuses this'): Verdict => ({ refuse: message });
-export const patchAdding = (path: string, value: unknown): Verdict => ({
+export const allowAndAddField = (path: string, value: unknown): Verdict => ({
   patch: [{ op: 'add', path, value }],
 });
 

@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Result, run } from '@kubelab/e2e/run';
+import { type CommandResult, run } from '@kubelab/e2e/run';
 import type { Lab } from './lab.js';
 
 /**
@@ -27,7 +27,7 @@ export function startKubectl(lab: Lab, args: readonly string[]) {
 }
 
 /** Runs kubectl for up to a minute. A manifest can be given as an object or as text (`-f -`). */
-export function kubectl(lab: Lab, args: readonly string[], input: object | string = ''): Promise<Result> {
+export function kubectl(lab: Lab, args: readonly string[], input: object | string = ''): Promise<CommandResult> {
   return run('kubectl', [...prepareFlags(lab), ...args], {
     env: { KUBECONFIG: lab.connection.kubeconfig },
     input: typeof input === 'string' ? input : JSON.stringify(input),

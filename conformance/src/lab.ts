@@ -5,7 +5,7 @@ import {
   type HttpResult,
   patchTypes,
   pathOf,
-  Refusal,
+  ApiResponseError,
   type Resource,
 } from '@kubelab/e2e/connection';
 import type { ApiObject, ApiObjectList, Manifest } from './api-object.js';
@@ -28,7 +28,7 @@ const pollMsMax = 500;
 
 /**
  * The fixture of one conformance check: a separate namespace, and an API client whose methods throw a
- * `Refusal` if a request fails.
+ * `ApiResponseError` if a request fails.
  */
 export class Lab {
   /** The namespace's name. It is unique in the cluster, so it also names and labels cluster-wide objects. */
@@ -130,7 +130,7 @@ export class Lab {
       try {
         return asApiObject(await this.request('PUT', path, { body: change(current) }));
       } catch (error) {
-        if (attempt === 10 || !(error instanceof Refusal) || error.code !== 409) throw error;
+        if (attempt === 10 || !(error instanceof ApiResponseError) || error.code !== 409) throw error;
       }
     }
   }
@@ -161,7 +161,7 @@ export class Lab {
    * Deletes the objects that a label selector finds in the namespace, or in the
    * cluster for cluster-wide kinds.
    */
-  async removeAll(plural: string, labelSelector: string, options: object = {}): Promise<void> {
+  async removeByLabel(plural: string, labelSelector: string, options: object = {}): Promise<void> {
     await this.request('DELETE', this.path(plural), { query: { labelSelector }, body: options });
   }
 
@@ -225,7 +225,7 @@ export class Lab {
   }
 
   /**
-   * Retries `findProblem` until it returns undefined instead of a problem. A `Refusal` also causes a retry.
+   * Retries `findProblem` until it returns undefined instead of a problem. A `ApiResponseError` also causes a retry.
    */
   async wait(
     findProblem: () => Promise<string | undefined>,
@@ -235,7 +235,7 @@ export class Lab {
     const deadlineMs = performance.now() + timeoutMs;
     for (let pauseMs = pollMsMin; ; pauseMs = Math.min(pauseMs * 1.5, pollMsMax)) {
       const problem = await findProblem().catch((error: unknown) => {
-        if (error instanceof Refusal) return error.message;
+        if (error instanceof ApiResponseError) return error.message;
         throw error;
       });
       if (problem === undefined) return;
@@ -249,12 +249,12 @@ export class Lab {
    * Checks that a request is refused with a matching status code and message. `code` is a number or a
    * predicate.
    */
-  async expectRejected(code: unknown, messagePattern: RegExp, request: Promise<unknown>): Promise<Refusal> {
+  async expectRejected(code: unknown, messagePattern: RegExp, request: Promise<unknown>): Promise<ApiResponseError> {
     const response = await request.then(
       (done) => ({ done }),
       (error: unknown) => error,
     );
-    if (!(response instanceof Refusal)) {
+    if (!(response instanceof ApiResponseError)) {
       if (response instanceof Error) throw response;
       throw new Error(`accepted, not refused like ${messagePattern}: ${formatValue(response)}`);
     }

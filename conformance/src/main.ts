@@ -21,7 +21,7 @@ import {
   renderReport,
   serializeRecord,
 } from './record.js';
-import { runBehaviours } from './run.js';
+import { runConformanceChecks } from './run.js';
 
 const root = resolve(fileURLToPath(import.meta.url), '../../../..');
 const recordPath = join(root, 'conformance/record.json');
@@ -165,7 +165,7 @@ async function runChecks(kubeconfigPath: string, checks: readonly ConformanceChe
   const facts = await detectClusterFacts(connection, values);
   if (!printsJson) print(`${checks.length} checks, ${connection.server.href} (${facts.version})`);
   const previousOutcomes = readRecordedOutcomes();
-  const outcomes = await runBehaviours(connection, facts, checks, {
+  const outcomes = await runConformanceChecks(connection, facts, checks, {
     jobs,
     runId: randomBytes(3).toString('hex'),
     report: (outcome) => printsJson || printOutcome(outcome),

@@ -27,7 +27,7 @@ const newerVersionTimeoutMs = 30_000;
  * Runs conformance checks, `jobs` at a time and each in a separate namespace. Checks with the longest timeout
  * start first. A check that fails unexpectedly is retried once at the end, with no other check running.
  */
-export async function runBehaviours(
+export async function runConformanceChecks(
   connection: Connection,
   facts: ClusterFacts,
   checks: readonly ConformanceCheck[],

@@ -92,7 +92,7 @@ export async function checkEveryVerb(lab: Lab, sample: Sample): Promise<void> {
   await lab.remove(plural, name);
   await watch.until({ type: 'DELETED', object: { metadata: { name } } });
   await lab.untilGone(plural, name);
-  await lab.removeAll(plural, labelSelector);
+  await lab.removeByLabel(plural, labelSelector);
   await lab.untilList(plural, labelSelector, []);
 }
 
@@ -142,7 +142,7 @@ export async function checkDeleteCollection(lab: Lab, sample: Sample): Promise<v
     2,
     formatValue(deletionSelector),
   );
-  await lab.removeAll(plural, deletionSelector);
+  await lab.removeByLabel(plural, deletionSelector);
   await lab.untilList(plural, deletionSelector, []);
   expect((await lab.list(plural, { labelSelector: `lab=${lab.id}` })).items.length, 1, 'objects that stay');
 }

@@ -6,7 +6,7 @@ import t from 'tap';
 import { allChecks } from '../src/areas/index.js';
 import { detectClusterFacts } from '../src/needs.js';
 import { findOutcome, findRegressions, parseRecord } from '../src/record.js';
-import { runBehaviours } from '../src/run.js';
+import { runConformanceChecks } from '../src/run.js';
 
 const recordedOutcomes = parseRecord(readFileSync(new URL('../../record.json', import.meta.url), 'utf8'));
 
@@ -17,7 +17,7 @@ t.test('conformance checks that need no nodes have the results recorded in recor
   t.teardown(() => connection.close());
   const apiChecks = allChecks.filter(({ needs }) => needs.every((need) => need === 'webhooks'));
   const facts = await detectClusterFacts(connection, { slow: false });
-  const outcomes = await runBehaviours(connection, facts, apiChecks, {
+  const outcomes = await runConformanceChecks(connection, facts, apiChecks, {
     jobs: 4,
     runId: 'test',
     report: () => undefined,

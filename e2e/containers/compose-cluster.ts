@@ -7,7 +7,7 @@ import { root } from '../src/cluster.js';
 import { fetchFromCondaForge } from '../src/foreign-clients.js';
 import { createKubectl, findKubectls, type Kubectl } from '../src/kubectl.js';
 import { retryOnTimeout } from '../src/retry-on-timeout.js';
-import { mustRun, type Result, requireSuccess, run, until } from '../src/run.js';
+import { mustRun, type CommandResult, requireSuccess, run, until } from '../src/run.js';
 
 export const waitTimeoutMs = 90_000;
 
@@ -54,7 +54,7 @@ export interface ComposeCluster {
   /** Runs the kubelab CLI directly on the host, which is faster than `./kubelab`. Rejects if it fails. */
   kubelab(...args: readonly string[]): Promise<string>;
   /** Runs `./kubelab`, the script that starts the CLI in a container. */
-  runWrapper(args: readonly string[], input?: string): Promise<Result>;
+  runKubelabScript(args: readonly string[], input?: string): Promise<CommandResult>;
   /** The stock kubectl. */
   readonly kubectl: Kubectl;
   /** Waits until all components are ready, and returns the output of `kubelab status`. */
@@ -111,7 +111,7 @@ export async function createComposeCluster(options: ComposeOptions): Promise<Com
     containerIdOf: async (service) =>
       (await docker('ps', '--all', '--quiet', ...labelFiltersFor(service))).trim(),
     kubelab,
-    runWrapper: (args, input) =>
+    runKubelabScript: (args, input) =>
       retryOnTimeout(args, () =>
         run(join(checkout, 'kubelab'), args, { cwd: checkout, env, input, timeoutMs: 2 * waitTimeoutMs }),
       ),

@@ -169,9 +169,9 @@ t.test('`kubelab status` suggests a fix for a node that was reconnected without 
   await docker('network', 'disconnect', cluster.network, containerId);
   await docker('network', 'connect', cluster.network, containerId);
   const findSuggestedCommand = async () =>
-    /unexpected IP address.*: '(docker .*)'/.exec((await cluster.runWrapper(['status'])).stdout)?.[1];
-  const remedy = await until('status names the cause', findSuggestedCommand, { timeoutMs: waitTimeoutMs });
-  await mustRun('sh', ['-c', remedy], dockerOnlyShell);
+    /unexpected IP address.*: '(docker .*)'/.exec((await cluster.runKubelabScript(['status'])).stdout)?.[1];
+  const suggestedCommand = await until('status names the cause', findSuggestedCommand, { timeoutMs: waitTimeoutMs });
+  await mustRun('sh', ['-c', suggestedCommand], dockerOnlyShell);
   await t.resolves(cluster.untilReady());
 });
 

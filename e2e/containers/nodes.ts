@@ -171,7 +171,7 @@ const imagesTest: ClusterTest = {
     await cluster.kubelab('image', 'rm', 'greeter:1', 'greeter:2');
     t.match(await cluster.kubectl('exec', 'second', '--', 'cat', '/etc/greeting'), 'hello from the image');
     t.equal(await cluster.kubelab('image', 'pull', 'nginx'), 'Pulled image: nginx:latest\n');
-    const { stdout: imageList } = await cluster.runWrapper(['images']);
+    const { stdout: imageList } = await cluster.runKubelabScript(['images']);
     t.match(imageList, /^nginx +latest .* registry$/m);
     t.notMatch(imageList, 'greeter');
   },

@@ -15,7 +15,7 @@ async function expectKubelabOutput(
   command: string,
   expectedLine: string,
 ): Promise<void> {
-  t.match(await cluster.runWrapper(command.split(' ')), { code: 0, stdout: `${expectedLine}\n` }, command);
+  t.match(await cluster.runKubelabScript(command.split(' ')), { code: 0, stdout: `${expectedLine}\n` }, command);
 }
 
 /** Returns the start time of each component's container, by Compose service name. */
@@ -71,7 +71,7 @@ const resizeTest: ClusterTest = {
     // Killing the supervisor interrupts the removal, which `kubelab finish` must then complete.
     await compose('kill', 'supervisor');
     const suggestsFinish = async () => {
-      const { stdout, stderr } = await cluster.runWrapper(['status']);
+      const { stdout, stderr } = await cluster.runKubelabScript(['status']);
       if (stdout.includes('If that command was interrupted')) return true;
       throw new Error(`${stderr}${stdout}`);
     };
@@ -110,7 +110,7 @@ const restoreTest: ClusterTest = {
     const hasWritten = async () => writes.attempts.some(({ ok }) => ok);
     await until('a write is acknowledged', hasWritten, { timeoutMs: waitTimeoutMs });
     const acknowledgedWrites = writes.attempts.filter(({ ok }) => ok);
-    t.match(await cluster.runWrapper(['backup', 'lab.tar']), { code: 0 });
+    t.match(await cluster.runKubelabScript(['backup', 'lab.tar']), { code: 0 });
     await untilVerdictIsClean(cluster);
     await kubelab('verdict', 'stop');
     await kubectl('create', 'configmap', 'after-backup');
@@ -120,9 +120,9 @@ const restoreTest: ClusterTest = {
     await docker('volume', 'rm', ...lostMembers.map((name) => volumeOf(cluster, name)));
     await compose('up', '--detach', '--no-deps', ...lostMembers);
     const reportsLoss = async () =>
-      /the data of .* is lost.* restore FILE/.test((await cluster.runWrapper(['status'])).stdout);
+      /the data of .* is lost.* restore FILE/.test((await cluster.runKubelabScript(['status'])).stdout);
     await until('status reports the lost data', reportsLoss, { timeoutMs: waitTimeoutMs });
-    const { code, stderr } = await cluster.runWrapper(['restore', 'lab.tar', '--yes']);
+    const { code, stderr } = await cluster.runKubelabScript(['restore', 'lab.tar', '--yes']);
     t.equal(code, 0, 'the restore succeeds', { stderr });
     await cluster.untilReady();
     const storedNames = await listNames(kubectl, 'configmaps');
@@ -162,7 +162,7 @@ export const replaceMemberTest: ClusterTest = {
       damageScript,
     );
     await cluster.compose('start', 'etcd-raft-1');
-    t.match(await cluster.runWrapper(['replace', 'etcd-raft-1']), {
+    t.match(await cluster.runKubelabScript(['replace', 'etcd-raft-1']), {
       code: 0,
       stdout: 'etcd-raft-1 replaced\n',
       stderr: /update it for 'docker compose': COMPOSE_FILE=.*:\.compose\/shape2\.yml/,

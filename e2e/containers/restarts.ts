@@ -38,7 +38,7 @@ const repairHintTest = (command: string): ClusterTest => ({
   run: async (t, cluster) => {
     await runShell(cluster, command);
     const findSuggestedCommand = async () => {
-      const { stdout } = await cluster.runWrapper(['status']);
+      const { stdout } = await cluster.runKubelabScript(['status']);
       const [suggestion, ...otherSuggestions] = stdout.match(/docker compose [^']+/g) ?? [];
       if (suggestion === undefined || otherSuggestions.length > 0) throw new Error(stdout);
       return suggestion;

@@ -31,7 +31,7 @@ const idleContainerTest: ClusterTest = {
     );
     await untilWatchExits();
     await cluster.compose('kill', 'cli');
-    t.match(await cluster.runWrapper(['which', 'leader']), { code: 0, stdout: /^etcd-raft-\d\n$/ });
+    t.match(await cluster.runKubelabScript(['which', 'leader']), { code: 0, stdout: /^etcd-raft-\d\n$/ });
     await docker('start', container);
   },
 };

@@ -45,15 +45,15 @@ t.test('the cluster serves examples/echo.yaml', { bail: true }, async (t) => {
   await t.resolves(untilEchoPodsReady(cluster));
 });
 
-for (const row of selectedRows) t.test(row.name, (t) => runRow(t, row));
+for (const faultCase of selectedRows) t.test(faultCase.name, (t) => runFaultCase(t, faultCase));
 
-async function runRow(t: Test, row: FaultCase): Promise<void> {
+async function runFaultCase(t: Test, faultCase: FaultCase): Promise<void> {
   await spreadPods();
   const clients = startClients(cluster);
   for (const client of clients) t.teardown(client.stop);
   await untilServed(clients);
   const fromMs = Date.now();
-  const { subjects, heal } = await row.inject(cluster);
+  const { subjects, heal } = await faultCase.inject(cluster);
   await sleep(faultDurationMs);
   await heal();
   await cluster.untilReady();
@@ -74,7 +74,7 @@ async function runRow(t: Test, row: FaultCase): Promise<void> {
     t.strictSame(problems, [], summary);
   }
   if (t.passing()) return;
-  const file = join(mkdtempSync(join(tmpdir(), 'kubelab-incidents-')), `${row.name}.json`);
+  const file = join(mkdtempSync(join(tmpdir(), 'kubelab-incidents-')), `${faultCase.name}.json`);
   writeFileSync(file, JSON.stringify({ period, clients, incidents }));
   t.comment(`the reports and the clients' records are in ${file}`);
 }

@@ -48,7 +48,7 @@ export async function runChapterInTab(t: Test, runLine: RunLine, file: string): 
   }
 }
 
-async function runChapterOnMachine(t: Test, runLine: RunLine, file: string): Promise<void> {
+async function runChapterInShell(t: Test, runLine: RunLine, file: string): Promise<void> {
   for (const { line, comment } of readPageCommands(file, ['sh', 'bash']).flat().map(splitComment)) {
     let result = await runLine(line);
     const attempts = readOnlyCommand.test(line) ? attemptsMax : 1;
@@ -67,5 +67,5 @@ export async function runChaptersWithProcesses(
   const clientsFolder = await fetchHelmAndKubectl();
   const runLine = await startLearnerShell(t, port);
   await runLine(`helm() { HOME="$PWD" "${clientsFolder}/helm/helm" "$@"; }`);
-  for (const file of files) await t.test(file, (t) => runChapterOnMachine(t, runLine, file));
+  for (const file of files) await t.test(file, (t) => runChapterInShell(t, runLine, file));
 }

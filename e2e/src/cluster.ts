@@ -8,7 +8,7 @@ import { untilSubnetIsFree } from './port-locks.js';
 import { retryOnTimeout } from './retry-on-timeout.js';
 import {
   type BackgroundCommand,
-  type Result,
+  type CommandResult,
   requireSuccess,
   run,
   runInBackground,
@@ -51,7 +51,7 @@ export interface TestCluster {
   /** Runs the kubelab CLI and returns its stdout. Rejects if the command fails. */
   kubelab(...args: readonly string[]): Promise<string>;
   /** Runs the kubelab CLI and returns its exit code and output, even if the command fails. */
-  kubelabResult(...args: readonly string[]): Promise<Result>;
+  kubelabResult(...args: readonly string[]): Promise<CommandResult>;
   /** Starts a command that runs until it is stopped. */
   kubelabInBackground(...args: readonly string[]): BackgroundCommand;
   components(): Promise<ComponentState[]>;

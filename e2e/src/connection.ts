@@ -48,7 +48,7 @@ export interface HttpResult {
 }
 
 /** An error response from the apiserver. */
-export class Refusal extends Error {
+export class ApiResponseError extends Error {
   readonly code: number;
   readonly body: unknown;
 
@@ -138,7 +138,7 @@ export class Connection {
   }
 
   /**
-   * Returns the body, or undefined if the status is in `toleratedCodes`. Throws `Refusal` for other failures.
+   * Returns the body, or undefined if the status is in `toleratedCodes`. Throws `ApiResponseError` for other failures.
    */
   async callOrThrow(
     method: string,
@@ -149,7 +149,7 @@ export class Connection {
     const response = await this.call(method, path, callOptions);
     if (response.code >= 200 && response.code < 300) return response.body;
     if (toleratedCodes.includes(response.code)) return undefined;
-    throw new Refusal(`${method} ${path}`, response);
+    throw new ApiResponseError(`${method} ${path}`, response);
   }
 
   /** Resolves when the headers arrive. Watches may stay idle, and do not count towards `connectionsMax`. */

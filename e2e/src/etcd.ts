@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { adminName, componentCertificates, ensurePki } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
 import { root } from './cluster.js';
-import { mustRun, type Result, run, until } from './run.js';
+import { mustRun, type CommandResult, run, until } from './run.js';
 
 /**
  * Debian's unmodified etcdctl (etcd-client, 3.4). Environment variables set its endpoints and credentials.
@@ -14,7 +14,7 @@ import { mustRun, type Result, run, until } from './run.js';
 export interface Etcdctl {
   readonly environment: Readonly<Record<string, string>>;
   (...args: readonly string[]): Promise<string>;
-  result(...args: readonly string[]): Promise<Result>;
+  result(...args: readonly string[]): Promise<CommandResult>;
   withInput(input: string, ...args: readonly string[]): Promise<string>;
   /** Uses only this endpoint. Needed because etcdctl refuses --endpoints while ETCDCTL_ENDPOINTS is set. */
   forEndpoint(endpoint: string): Etcdctl;
@@ -137,7 +137,7 @@ export function startMember(options: MemberOptions): Promise<EtcdProcess> {
  */
 export async function restoreMember(
   options: MemberOptions & { readonly snapshot: string; readonly restoreFlags?: readonly string[] },
-): Promise<Result> {
+): Promise<CommandResult> {
   const { name, dataDirectory, snapshot, restoreFlags = [] } = options;
   const result = await run(process.execPath, [
     join(root, 'dist/etcd-raft-restore.mjs'),

@@ -17,7 +17,7 @@ export interface ClientRecord {
   readonly successesMs: readonly number[];
 }
 
-export interface Period {
+export interface TimeRange {
   readonly fromMs: number;
   readonly toMs: number;
 }
@@ -56,8 +56,8 @@ function reportedStateAt(timelines: readonly Timeline[], target: string, timeMs:
 
 function findOutages(
   { successesMs, periodMs, timeoutMs, connections }: ClientRecord,
-  period: Period,
-): Period[] {
+  period: TimeRange,
+): TimeRange[] {
   const boundariesMs = [
     period.fromMs,
     ...successesMs.filter((timeMs) => timeMs > period.fromMs && timeMs < period.toMs),
@@ -81,7 +81,7 @@ function findOutages(
 export function compareWithClient(
   client: ClientRecord,
   timelines: readonly Timeline[],
-  period: Period,
+  period: TimeRange,
 ): { readonly summary: string; readonly problems: readonly string[] } {
   const outages = findOutages(client, period);
   const outageMsByState: Record<ReportedState, number> = {

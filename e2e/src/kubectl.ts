@@ -3,7 +3,7 @@ import { accessSync, constants, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { mustRun, type Result, run, runInBackground } from './run.js';
+import { mustRun, type CommandResult, run, runInBackground } from './run.js';
 
 /** Older versions, such as Debian 12's 1.20, lack commands that the tests use. */
 const oldestMinor = 27;
@@ -88,7 +88,7 @@ export interface Kubectl {
   /** Returns stdout, and rejects if the command fails. */
   (...args: readonly string[]): Promise<string>;
   /** Returns the exit code and the output, even if the command fails. */
-  result(args: readonly string[], input?: string): Promise<Result>;
+  result(args: readonly string[], input?: string): Promise<CommandResult>;
   /** Applies a manifest's text, and rejects if that fails. */
   applyText(manifest: string): Promise<string>;
   json(...args: readonly string[]): Promise<KubeJson>;

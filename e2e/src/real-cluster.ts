@@ -120,7 +120,7 @@ async function writeImages(folder: string): Promise<void> {
 async function joinNode(
   node: RealNode,
   index: number,
-  plane: RealControlPlane,
+  controlPlane: RealControlPlane,
   extraKubeletFlags: string,
 ): Promise<ClusterNode> {
   const [name, ip, podCIDR] = [`real-${index}`, `192.168.78.${index}`, `10.244.${index}.0/24`];
@@ -132,13 +132,13 @@ async function joinNode(
   await node.shell(
     `ip address add ${ip}/24 dev eth0; ip link set eth0 up; ip route add default via ${controlPlaneIp}`,
   );
-  await node.shell(`tar -cC ${plane.directory}/images . | ctr -n k8s.io images import -`);
-  const kubeconfig = join(plane.directory, `${name}.conf`);
+  await node.shell(`tar -cC ${controlPlane.directory}/images . | ctr -n k8s.io images import -`);
+  const kubeconfig = join(controlPlane.directory, `${name}.conf`);
   writeFileSync(
     kubeconfig,
-    readFileSync(plane.kubeconfig('admin'), 'utf8').replace('127.0.0.1', controlPlaneIp),
+    readFileSync(controlPlane.kubeconfig('admin'), 'utf8').replace('127.0.0.1', controlPlaneIp),
   );
-  const nodeClient = plane.client.for<Node>(nodeKind);
+  const nodeClient = controlPlane.client.for<Node>(nodeKind);
   await nodeClient.create({ apiVersion: 'v1', kind: 'Node', metadata: { name }, spec: { podCIDR } });
   const boot = () => {
     node.startDaemon(

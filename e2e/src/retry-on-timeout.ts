@@ -1,4 +1,4 @@
-import { type Result, sleep } from './run.js';
+import { type CommandResult, sleep } from './run.js';
 
 const retryTimeoutMs = 20_000;
 const retryDelayMs = 500;
@@ -25,8 +25,8 @@ export function reportsTimeout(output: string): boolean {
  */
 export async function retryOnTimeout(
   args: readonly string[],
-  runCommand: () => Promise<Result>,
-): Promise<Result> {
+  runCommand: () => Promise<CommandResult>,
+): Promise<CommandResult> {
   if (!readOnlyCommand.test(args.join(' ')) || args.some((arg) => liveFlags.includes(arg)))
     return runCommand();
   const deadlineMs = performance.now() + retryTimeoutMs;

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-export interface Result {
+export interface CommandResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -18,7 +18,7 @@ export interface RunOptions {
  * Runs a command until it exits and collects its output. A command that exceeds its time
  * limit is killed and gets code 124.
  */
-export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<Result> {
+export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<CommandResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { env: { ...process.env, ...options.env }, cwd: options.cwd });
     const output = collectOutput(child);
@@ -49,14 +49,14 @@ export async function mustRun(
 }
 
 /** Returns the standard output. Throws an error with all output if the exit code is not 0. */
-export function requireSuccess(command: readonly string[], { code, stdout, stderr }: Result): string {
+export function requireSuccess(command: readonly string[], { code, stdout, stderr }: CommandResult): string {
   if (code === 0) return stdout;
   throw new Error(`'${command.join(' ')}' ended with ${code}:\n${stderr}${stdout}`);
 }
 
 /** A command that runs in the background. */
 export interface BackgroundCommand {
-  output(): Omit<Result, 'code'>;
+  output(): Omit<CommandResult, 'code'>;
   /** Sends SIGINT, like Ctrl-C, and waits until the command exits. */
   interrupt(): Promise<void>;
   stop(): Promise<void>;
@@ -84,7 +84,7 @@ export function runInBackground(
   };
 }
 
-function collectOutput(child: ChildProcess): () => Omit<Result, 'code'> {
+function collectOutput(child: ChildProcess): () => Omit<CommandResult, 'code'> {
   const stdout: Buffer[] = [];
   const stderr: Buffer[] = [];
   child.stdout?.on('data', (chunk: Buffer) => stdout.push(chunk));

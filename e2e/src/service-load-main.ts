@@ -10,7 +10,7 @@ const responseTimeoutMs = 10_000;
 const reportEveryMs = 100;
 
 let isStopping = false;
-let responseCount = 0;
+let successCount = 0;
 /** Wall time, so that the test's process can compare it with its own clock. */
 const nowMs = () => performance.timeOrigin + performance.now();
 const sendToParent = (message: LoadMessage) => process.send?.(message);
@@ -23,7 +23,7 @@ async function runClients({ urls, clients, pauseMs }: LoadConfig): Promise<void>
   process.on('message', () => {
     isStopping = true;
   });
-  const reportTimer = setInterval(() => sendToParent({ answered: responseCount }), reportEveryMs);
+  const reportTimer = setInterval(() => sendToParent({ answered: successCount }), reportEveryMs);
   const clientCount = urls.length * clients;
   await Promise.all(
     Array.from({ length: clientCount }, async (_, index) => {
@@ -36,7 +36,7 @@ async function runClients({ urls, clients, pauseMs }: LoadConfig): Promise<void>
     }),
   );
   clearInterval(reportTimer);
-  process.send?.({ answered: responseCount }, () => process.disconnect());
+  process.send?.({ answered: successCount }, () => process.disconnect());
 }
 
 async function runClient(url: string, agent: Agent, pauseMs: number): Promise<void> {
@@ -44,7 +44,7 @@ async function runClient(url: string, agent: Agent, pauseMs: number): Promise<vo
     const startedMs = nowMs();
     try {
       await sendRequest(url, agent);
-      responseCount += 1;
+      successCount += 1;
     } catch (error) {
       const what = `${url}: ${messageOf(error)}`;
       sendToParent({ failed: { startedMs, endedMs: nowMs(), ok: false, what } });

@@ -21,15 +21,15 @@ async function copyEntries(from: string, to: string, excludePattern: RegExp): Pr
   await mustRun('cp', ['--archive', '--', ...entries, to], { cwd: from, timeoutMs: copyTimeoutMs });
 }
 
-async function installNodeAndCheckout(root: string): Promise<void> {
+async function installNodeAndCheckout(rootfs: string): Promise<void> {
   // node_modules was installed for this exact version of Node.js.
-  await mustRun('install', [process.execPath, join(root, 'usr/local/bin/node')]);
+  await mustRun('install', [process.execPath, join(rootfs, 'usr/local/bin/node')]);
   const npmCli = (await mustRun('sh', ['-c', 'readlink -f "$(command -v npm)"'])).trim();
-  await copyEntries(join(npmCli, '../..'), join(root, 'usr/local/lib/node_modules/npm'), /^(docs|man)$/);
+  await copyEntries(join(npmCli, '../..'), join(rootfs, 'usr/local/lib/node_modules/npm'), /^(docs|man)$/);
   for (const program of ['npm', 'npx']) {
-    symlinkSync(`../lib/node_modules/npm/bin/${program}-cli.js`, join(root, 'usr/local/bin', program));
+    symlinkSync(`../lib/node_modules/npm/bin/${program}-cli.js`, join(rootfs, 'usr/local/bin', program));
   }
-  const checkoutCopy = join(root, home, 'kubelab');
+  const checkoutCopy = join(rootfs, home, 'kubelab');
   await copyEntries(checkout, checkoutCopy, /^(node_modules|coverage|\.tap|\.env|\.compose|\.kubelab.*)$/);
   await copyEntries(join(checkout, 'node_modules'), join(checkoutCopy, 'node_modules'), /^\.cache$/);
   // V8's code cache contains the paths of the original checkout.
@@ -42,17 +42,17 @@ async function installNodeAndCheckout(root: string): Promise<void> {
 mkdirSync(cacheFolder, { recursive: true });
 const directory = mkdtempSync(join(cacheFolder, 'bare-'));
 try {
-  const root = join(directory, 'root');
+  const rootfs = join(directory, 'root');
   // enter.sh mounts a folder of test inputs. This command needs none, so the folder stays empty.
   const suppliesFolder = join(directory, 'supplies');
   mkdirSync(suppliesFolder);
-  await installDebian(bareSystem, root);
-  await installNodeAndCheckout(root);
+  await installDebian(bareSystem, rootfs);
+  await installNodeAndCheckout(rootfs);
   // enter.sh runs a command inside the root file system. The empty argument requests no deviations from stock
   // Debian.
   const enterCommand = [
     join(checkout, 'e2e/systems/enter.sh'),
-    root,
+    rootfs,
     checkout,
     suppliesFolder,
     String(id),

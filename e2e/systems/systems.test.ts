@@ -45,11 +45,11 @@ t.before(async () => {
 });
 
 /** Returns the bash arguments that enter the system's root file system and run session-main.ts there. */
-function sessionArguments(system: System, root: string): string[] {
+function sessionArguments(system: System, rootfs: string): string[] {
   const { name, id, home } = accountOf(system);
   const enterCommand = [
     join(checkout, 'e2e/systems/enter.sh'),
-    root,
+    rootfs,
     checkout,
     suppliesFolder,
     String(id),
@@ -63,12 +63,12 @@ function sessionArguments(system: System, root: string): string[] {
 
 for (const system of selectedSystems)
   t.test(describeSystem(system), { timeout: 0 }, async (t) => {
-    const root = join(directory, system.name);
-    t.teardown(() => rmSync(root, { recursive: true, force: true }));
-    await installSystem(system, root);
+    const rootfs = join(directory, system.name);
+    t.teardown(() => rmSync(rootfs, { recursive: true, force: true }));
+    await installSystem(system, rootfs);
     await t.spawn(
       'bash',
-      sessionArguments(system, root),
+      sessionArguments(system, rootfs),
       { timeout: sessionTimeoutSeconds * 1_000 },
       'session',
     );

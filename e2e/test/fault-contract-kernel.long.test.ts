@@ -10,7 +10,7 @@ import { faultContract } from '../src/fault-contract/table.js';
 t.test('faults on plain Linux hosts have the documented effect on connections', async (t) => {
   if (process.getuid?.() !== 0) return void t.pass(t.name, { skip: 'needs root' });
   await Promise.all(
-    faultContract.map(async (row) => t.strictSame(await observeOnHosts(row), row.peer, row.name)),
+    faultContract.map(async (row) => t.strictSame(await observeOnHosts(row), row.expectedOutcomes, row.name)),
   );
 });
 

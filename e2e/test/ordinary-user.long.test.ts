@@ -10,7 +10,7 @@ import t from 'tap';
 import { curl } from '../src/http.js';
 import { createKubectl, findKubectls } from '../src/kubectl.js';
 import { packKubelab } from '../src/package.js';
-import { mustRun, type Result, run, until } from '../src/run.js';
+import { mustRun, type CommandResult, run, until } from '../src/run.js';
 
 const port = 19_443;
 const nodePort = 31_943;
@@ -77,7 +77,7 @@ const directory = mkdtempSync(join(tmpdir(), 'kubelab-user-'));
 const dataDirectory = join(directory, 'data');
 if (isRoot) chownSync(directory, testUser.id, testUser.id);
 
-function kubelab(...args: readonly string[]): Promise<Result> {
+function kubelab(...args: readonly string[]): Promise<CommandResult> {
   const command = [
     process.execPath,
     join(directory, 'package/dist/kubelab.mjs'),

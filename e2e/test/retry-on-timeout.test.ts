@@ -1,7 +1,7 @@
 import { describeMissing } from '@kubelab/wire';
 import t from 'tap';
 import { retryOnTimeout } from '../src/retry-on-timeout.js';
-import type { Result } from '../src/run.js';
+import type { CommandResult } from '../src/run.js';
 
 // These are the CLI's messages for a component that gave no response. "busy" and "unresponsive" are timeouts,
 // but "down" is not.
@@ -10,7 +10,7 @@ const [busyMessage = '', unresponsiveMessage = '', downMessage = ''] = (
 ).flatMap((reason) => describeMissing([{ name: 'history-0', reason }]));
 
 /** Counts how often `retryOnTimeout` runs a kubelab command whose first run returns `firstResult`. */
-async function countAttempts(commandLine: string, firstResult: Partial<Result>): Promise<number> {
+async function countAttempts(commandLine: string, firstResult: Partial<CommandResult>): Promise<number> {
   let attempts = 0;
   await retryOnTimeout(commandLine.split(' '), async () => {
     attempts += 1;

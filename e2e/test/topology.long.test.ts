@@ -28,7 +28,7 @@ t.test('the topology and the navigation fit on a projector and on a phone, with 
       .evaluateAll((elements) =>
         elements
           .filter(
-            (part) => part.scrollWidth > part.clientWidth + 1 || part.scrollHeight > part.clientHeight + 1,
+            (element) => element.scrollWidth > element.clientWidth + 1 || element.scrollHeight > element.clientHeight + 1,
           )
           .map((part) => `${part.className}: ${part.textContent?.slice(0, 30)}`),
       );
@@ -142,8 +142,8 @@ t.test('the dashboard shows the pod of a lost node being replaced', async (t) =>
   const fastEvictionPatch = { spec: { replicas: 1, template: { spec: { tolerations } } } };
   await kubectl('patch', 'deployment', 'mover', '-p', JSON.stringify(fastEvictionPatch));
   const nodeBoxes = page.locator('.machine');
-  const podMachine = nodeBoxes.filter({ has: page.locator('.pod-ready[aria-label^=mover-]') });
-  const node = (await podMachine.getAttribute('data-machine')) ?? '';
+  const podNodeBox = nodeBoxes.filter({ has: page.locator('.pod-ready[aria-label^=mover-]') });
+  const node = (await podNodeBox.getAttribute('data-machine')) ?? '';
   await page.emulateMedia({ reducedMotion: 'no-preference' });
   const animatedPods = await page.evaluateHandle<string[]>(`{
     const flights = [];

@@ -80,7 +80,7 @@ export class KubectlError extends Error {
  * Thrown for a command line that the built-in kubectl does not support although stock kubectl accepts it. In
  * many such cases, stock kubectl silently ignores part of the command.
  */
-export class RefusedError extends KubectlError {
+export class UnsupportedUsageError extends KubectlError {
   constructor(description: string) {
     super(`the built-in kubectl refuses ${description}`);
   }

@@ -1,7 +1,7 @@
 // Reads the data of a new ConfigMap or Secret from literals, files and env files.
 
 import { splitKeyValue } from './arguments.js';
-import { KubectlError, RefusedError } from './contract.js';
+import { KubectlError, UnsupportedUsageError } from './contract.js';
 import type { Session } from './session.js';
 import { type FileContext, readText } from './user-files.js';
 
@@ -27,7 +27,7 @@ async function readEnvFile(context: FileContext, path: string): Promise<string[]
   const lines = (await readText(context, path)).split(/\r?\n/).map((line) => line.trimStart());
   const assignments = lines.filter((line) => /^[^#]/.test(line));
   if (assignments.every((line) => line.includes('='))) return assignments;
-  throw new RefusedError(`a line without a value in ${path}`);
+  throw new UnsupportedUsageError(`a line without a value in ${path}`);
 }
 
 export async function readData(

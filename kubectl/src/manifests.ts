@@ -1,5 +1,5 @@
 import { findKind, type KindInfo, type KubeObject, parseManifests } from '@kubelab/api';
-import { KubectlError, RefusedError, type UserFile } from './contract.js';
+import { KubectlError, UnsupportedUsageError, type UserFile } from './contract.js';
 import { fetchServedKinds } from './discovery.js';
 import { buildKustomization } from './kustomize/build.js';
 import type { ObjectWithKind, Session } from './session.js';
@@ -24,7 +24,7 @@ export async function forEachManifest(
   const kustomizeFolder = session.args.text('kustomize');
   if (!hasManifests(session)) throw new KubectlError('must specify one of -f and -k');
   if (kustomizeFolder !== undefined && (paths.length > 0 || session.args.isEnabled('recursive')))
-    throw new RefusedError('-k together with -f or -R');
+    throw new UnsupportedUsageError('-k together with -f or -R');
   const manifests =
     kustomizeFolder === undefined
       ? []
@@ -84,7 +84,7 @@ function withNamespace(session: Session, { kind, object }: ObjectWithKind): Kube
   if (!kind.namespaced) return { ...object, metadata };
   if (session.args.isEnabled('all-namespaces')) {
     if (declaredNamespace) return object;
-    throw new RefusedError(
+    throw new UnsupportedUsageError(
       `--all-namespaces for ${kind.kind} "${metadata.name}", whose manifest has no namespace`,
     );
   }

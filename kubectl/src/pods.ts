@@ -118,7 +118,7 @@ export async function execOrAttach(
     session.warn('Unable to use a TTY - input is not a terminal or the right kind of file');
   for (const [name, isOpen] of Object.entries({ stdin, stdout: true, stderr: !tty, tty }))
     if (isOpen) query.set(name, 'true');
-  for (const reference of command) query.append('command', reference);
+  for (const commandWord of command) query.append('command', commandWord);
   const url = `${podPath(pod, command.length > 0 ? 'exec' : 'attach')}?${query}`;
   const { status, message, details } = await connection.openStream({
     url,

@@ -3,7 +3,7 @@
 import { goJson, goText, type KindInfo, type KubeObject } from '@kubelab/api';
 import { columns, renderLine, type Terminal } from '@kubelab/terminal';
 import type { Arguments } from './arguments.js';
-import { type KubectlContext, KubectlError, RefusedError } from './contract.js';
+import { type KubectlContext, KubectlError, UnsupportedUsageError } from './contract.js';
 import { compileGoTemplate } from './go-template/render.js';
 import { compileFieldPath, compileJsonPathTemplate } from './json-path-template.js';
 import { kyamlOutput } from './kyaml-output.js';
@@ -48,7 +48,7 @@ export async function resolveTemplate(context: KubectlContext, args: Arguments):
   if (template !== undefined) {
     const format = args.text('output') ?? 'go-template';
     if (!/^((go-)?template|jsonpath)(-file)?$/.test(format))
-      throw new RefusedError(`--template with --output=${format}`);
+      throw new UnsupportedUsageError(`--template with --output=${format}`);
     args.add('output', `${format}=${template}`);
   }
   const [, format, path] = /^(go-template|jsonpath)-file=(.*)/.exec(args.text('output') ?? '') ?? [];
@@ -119,7 +119,7 @@ export function createObjectPrinter(
     default:
       // Reject the format before any write. Stock kubectl would apply the manifests first and fail
       // afterwards.
-      if (args.list('filename').length > 0) throw new RefusedError(`--output=${output}; it has ${formats}`);
+      if (args.list('filename').length > 0) throw new UnsupportedUsageError(`--output=${output}; it has ${formats}`);
       throw new KubectlError(
         `unable to match a printer suitable for the output format "${output}", allowed formats are: ${formats}`,
       );

@@ -1,7 +1,7 @@
 import type { ApiRequest, ApiTransport } from '@kubelab/client';
 import type { Timers } from '@kubelab/world';
 import { durationMs } from '@kubelab/world/duration';
-import { ConnectionError, KubectlError, RefusedError } from './contract.js';
+import { ConnectionError, KubectlError, UnsupportedUsageError } from './contract.js';
 
 /** Timers cannot wait longer than 2^31 ms. */
 export const timeoutMsMax = 2 ** 31 - 1;
@@ -29,7 +29,7 @@ export function withTimeout(transport: ApiTransport, timers: Timers, timeoutText
   return {
     request: (request) => sendWithTimeout(request, (timedRequest) => transport.request(timedRequest)),
     stream: async (request) => {
-      if (request.query?.follow) throw new RefusedError('--request-timeout for following a log');
+      if (request.query?.follow) throw new UnsupportedUsageError('--request-timeout for following a log');
       const timeoutSeconds = request.query?.watch && String(Math.ceil(timeoutMs / 1000));
       return sendWithTimeout({ ...request, query: { ...request.query, timeoutSeconds } }, (timedRequest) =>
         transport.stream(timedRequest),

@@ -6,7 +6,7 @@ import {
   namespaceKind,
   parseLabelSelector,
 } from '@kubelab/api';
-import { KubectlError, RefusedError } from './contract.js';
+import { KubectlError, UnsupportedUsageError } from './contract.js';
 import { resolveKinds } from './discovery.js';
 import { ignoreNotFound } from './errors.js';
 import { fileFlag, forEachManifest, hasManifests } from './manifests.js';
@@ -63,7 +63,7 @@ export async function resolveTargets(session: Session, options: TargetOptions = 
           : 'when paths, URLs, or stdin is provided as input, you may not specify resource arguments as well',
       );
     if (fieldSelector !== undefined)
-      throw new RefusedError('--field-selector with -f, where it has no effect');
+      throw new UnsupportedUsageError('--field-selector with -f, where it has no effect');
     return readFileTargets(session, labelSelector, options);
   }
   const namespace = args.isEnabled('all-namespaces') ? undefined : session.namespace;
@@ -82,7 +82,7 @@ export async function resolveTargets(session: Session, options: TargetOptions = 
         ? 'selectors and the all flag cannot be used when passing resource/name arguments'
         : 'name cannot be provided when a selector is specified',
     );
-  if (args.isEnabled('all')) throw new RefusedError('--all together with a name');
+  if (args.isEnabled('all')) throw new UnsupportedUsageError('--all together with a name');
   if (namespace === undefined && targets.some(({ kind }) => kind.namespaced))
     throw new KubectlError('a resource cannot be retrieved by name across all namespaces');
   for (const { name } of targets) requireName(name);

@@ -90,7 +90,7 @@ export async function startNode(
   const proxy = await startKubeProxy(world, {
     ...componentConfig('kube-proxy', proxyName, credentials.inProcessIdentity('system:kube-proxy')),
     ...sharedConfig,
-    coordinationAddress: subnet.proxyMeeting,
+    coordinationAddress: subnet.proxyCoordination,
   });
   return {
     address: kubelet.address,

@@ -13,7 +13,7 @@ import { buildMessageRows } from './protobuf.mjs';
 import { resourcesOf } from './resources.mjs';
 import { buildSchema, formatField, mergeVersions, sortedFields } from './schema.mjs';
 
-const [clonesFolder, programPath] = process.argv.slice(2);
+const [clonesFolder, apiserverPath] = process.argv.slice(2);
 const inputs = JSON.parse(readFileSync(new URL('inputs.json', import.meta.url), 'utf8'));
 const sha256 = (data) => createHash('sha256').update(data).digest('hex');
 
@@ -56,13 +56,13 @@ function printDifference(label, version, otherVersion) {
         console.log(`${label}: ${shortName(type)}.${name} ${gates.join(' ')}`);
 }
 
-if (programPath === undefined)
+if (apiserverPath === undefined)
   fail('usage: npm run import -- CLONES KUBE-APISERVER (see scripts/import/README.md)');
-if (!statSync(programPath, { throwIfNoEntry: false })?.isFile())
-  fail(`${programPath} is no file; name the program ${inputs.program.name}`);
-const apiserverBinary = readFileSync(programPath);
+if (!statSync(apiserverPath, { throwIfNoEntry: false })?.isFile())
+  fail(`${apiserverPath} is no file; name the program ${inputs.program.name}`);
+const apiserverBinary = readFileSync(apiserverPath);
 if (sha256(apiserverBinary) !== inputs.program.sha256)
-  fail(`${programPath} is not ${inputs.program.name}: its SHA-256 is ${sha256(apiserverBinary)}`);
+  fail(`${apiserverPath} is not ${inputs.program.name}: its SHA-256 is ${sha256(apiserverBinary)}`);
 
 const versions = Object.entries(inputs.commits).map(([name, commits]) => {
   for (const [repository, commit] of Object.entries(commits))

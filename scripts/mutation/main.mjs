@@ -24,7 +24,7 @@ const { compileWithSwitches, findMutants } = await import('./mutants.mjs');
 const files = readAreaFiles('src', area.sources).filter(({ path }) => path.includes(pathFilter));
 const allMutants = files
   .flatMap(({ path, source }) =>
-    findMutants(path, source).map((mutant, position) => ({ path, rank: rankOf(path, position), ...mutant })),
+    findMutants(path, source).map((mutant, position) => ({ path, rank: sampleKeyOf(path, position), ...mutant })),
   )
   .map((mutant, id) => ({ id, ...mutant }));
 if (allMutants.length === 0) exitWithUsage(`no file with mutants matches "${pathFilter}"`);
@@ -54,7 +54,7 @@ console.log(`${sampledMutants.length} of ${allMutants.length} mutants, seed ${se
  * Returns a pseudo-random sort key for sampling. The key does not depend on other files, comments or
  * identifiers, so most edits leave the sample unchanged.
  */
-function rankOf(path, position) {
+function sampleKeyOf(path, position) {
   return createHash('sha256')
     .update(`${seed} ${basename(path)} ${position}`)
     .digest()

@@ -11,7 +11,7 @@ import { entryPointOf, root } from '../prepare.mjs';
 
 const [dataDirectory = '.kubelab', ...selectedViews] = process.argv.slice(2);
 const imageFolder = join(root, 'docs/images');
-const quality = 0.8;
+const webpQuality = 0.8;
 const runKubelab = (args, input = '') =>
   execFileSync(process.execPath, [entryPointOf('cli'), '--data', dataDirectory, ...args], { input })
     .toString()
@@ -194,7 +194,7 @@ async function convertToWebp(png) {
     canvas.getContext('2d').drawImage(image, 0, 0);
     return canvas.toDataURL('image/webp', quality).split(',')[1];
   };
-  return Buffer.from(await encoderPage.evaluate(encode, [png.toString('base64'), quality]), 'base64');
+  return Buffer.from(await encoderPage.evaluate(encode, [png.toString('base64'), webpQuality]), 'base64');
 }
 
 for (const [name, prepareView] of Object.entries({ ...views, ...tabViews })) {

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { prepare, root } from '../prepare.mjs';
 import { isLong, testsOf } from './changed-tests.mjs';
 import { FileGraph, workspaceOf } from './file-graph.mjs';
-import { platformAdvice } from './platform.mjs';
+import { unsupportedPlatformMessage } from './platform.mjs';
 
 const metrics = ['lines', 'branches', 'functions'];
 const tests = testsOf(new FileGraph(root)).filter((test) => !isLong(test) && !test.startsWith('e2e/'));
 const workspaces = [...new Set(tests.map(workspaceOf))];
 const selectedWorkspaces = process.argv.slice(2).map((name) => name.replace(/\/$/, ''));
 const problem = selectedWorkspaces.every((name) => workspaces.includes(name))
-  ? platformAdvice(process.platform, selectedWorkspaces.length > 0)
+  ? unsupportedPlatformMessage(process.platform, selectedWorkspaces.length > 0)
   : `usage: npm run coverage [-- WORKSPACE...]\n\nWorkspaces: ${workspaces.join(' ')}`;
 if (problem !== undefined) {
   console.error(problem);

@@ -11,7 +11,7 @@ import { compile, root } from '../prepare.mjs';
 import { changedFiles, isLong, testsForChange, testsOf } from './changed-tests.mjs';
 import { fetchEtcd, pathWithEtcd } from './fetch-etcd.mjs';
 import { bundlesPseudoPath, compiledPathOf, FileGraph, workspaceOf } from './file-graph.mjs';
-import { platformAdvice } from './platform.mjs';
+import { unsupportedPlatformMessage } from './platform.mjs';
 import { isRedundant } from './redundant-tests.mjs';
 import { runTests, testEnvironment } from './run-tests.mjs';
 
@@ -49,7 +49,7 @@ const virtualTimeTests =
 const memoryPerJobBytes = 2 * 1024 ** 3;
 
 const { values, positionals: words } = parseArgsOrExit();
-const advice = platformAdvice(process.platform, words.length > 0 || values.changed);
+const advice = unsupportedPlatformMessage(process.platform, words.length > 0 || values.changed);
 if (advice !== undefined && !values.list) fail(advice, 1);
 const changedPaths = values.changed ? changesSince(words[0] ?? 'HEAD') : undefined;
 const graph = new FileGraph(root, changedPaths);

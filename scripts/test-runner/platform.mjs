@@ -7,7 +7,7 @@ const dockerAdvice = `With Docker, run this in the checkout to test the last com
  * systems can run selected tests.
  * @type {(platform: NodeJS.Platform, hasSelection: boolean) => string | undefined}
  */
-export function platformAdvice(platform, hasSelection) {
+export function unsupportedPlatformMessage(platform, hasSelection) {
   if (platform === 'linux' || (platform !== 'win32' && hasSelection)) return undefined;
   const nativeAdvice =
     platform === 'win32'

@@ -10,11 +10,11 @@ import { runFile, runGroup } from './test-process.mjs';
 export function testEnvironment() {
   // Each start of Node.js would read these certificates, for 60 ms or more. Only npm needs them
   // (e2e/src/npm.ts).
-  const { NODE_EXTRA_CA_CERTS, ...rest } = process.env;
+  const { NODE_EXTRA_CA_CERTS, ...inheritedEnv } = process.env;
   const npmEnv = NODE_EXTRA_CA_CERTS === undefined ? {} : { KUBELAB_NPM_CA_CERTS: NODE_EXTRA_CA_CERTS };
   // With fewer garbage collections, kubectl, etcdctl and docker need less CPU time.
   // Tests must not fill the image cache of the user who runs them.
-  return { GOGC: '400', ...rest, ...npmEnv, KUBELAB_IMAGE_CACHE: 'off' };
+  return { GOGC: '400', ...inheritedEnv, ...npmEnv, KUBELAB_IMAGE_CACHE: 'off' };
 }
 
 /**
@@ -75,8 +75,8 @@ async function runGroups(groups, options, onResult) {
       } else if (group.length === 1) {
         onResult(await runFile(group[0], options));
       } else {
-        const rest = await runGroup(group, options, onResult);
-        if (rest.length > 0) queue.unshift(rest);
+        const remainingFiles = await runGroup(group, options, onResult);
+        if (remainingFiles.length > 0) queue.unshift(remainingFiles);
       }
     }
   };

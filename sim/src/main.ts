@@ -125,7 +125,7 @@ const json = flags.output === 'json';
 const jobs = parsePositiveInt('jobs', flags.jobs ?? String(availableParallelism()));
 const print = (line: string) => void process.stdout.write(`${line}\n`);
 
-function progress(text: string): void {
+function showProgress(text: string): void {
   if (process.stderr.isTTY && !json) process.stderr.write(`\r\x1b[K${text}`);
 }
 
@@ -157,11 +157,11 @@ async function shrinkFailure(result: RunResult, planted: StoreBug | undefined): 
       return true;
     },
     (schedule, runs) =>
-      progress(
+      showProgress(
         `shrinking: ${schedule.faults.length} faults, ${schedule.clients.length} clients after ${runs} runs `,
       ),
   );
-  progress('');
+  showProgress('');
   return smallestFailure;
 }
 
@@ -226,11 +226,11 @@ async function runManySeeds(from: number, count: number): Promise<boolean> {
             `seed ${result.seed} FAILED  ${result.violation.property}: ${result.violation.message}\n  again: ${replayCommand(result.seed, undefined)}`,
           );
       }
-      progress(`${finishedSeeds} of ${count} seeds, ${failures.length} failed `);
+      showProgress(`${finishedSeeds} of ${count} seeds, ${failures.length} failed `);
       return true;
     },
   );
-  progress('');
+  showProgress('');
   for (const seed of crashed) process.stderr.write(`seed ${seed}: its process crashed or timed out\n`);
   const failureCount = failed + crashed.length;
   if (json) return failureCount === 0;
@@ -252,11 +252,11 @@ async function runPlantedBugs(bugs: readonly StoreBug[], from: number, count: nu
   for (const planted of bugs) {
     let detectingRun: RunResult | undefined;
     const { seconds } = await runSeeds<RunResult>({ from, count, jobs, planted }, (result) => {
-      progress(`${planted}: ${result.seed} `);
+      showProgress(`${planted}: ${result.seed} `);
       if (result.violation !== undefined) detectingRun = result;
       return detectingRun === undefined;
     });
-    progress('');
+    showProgress('');
     if (json)
       print(JSON.stringify({ planted, seconds, caught: detectingRun?.violation, seed: detectingRun?.seed }));
     else if (detectingRun === undefined)
@@ -294,7 +294,7 @@ async function simulateCluster(): Promise<boolean> {
       minutes: parseOptionalInt('minutes', minutes),
       record: recording?.record,
     },
-    { print, progress },
+    { print, progress: showProgress },
   );
   recording?.save();
   return passed;
@@ -340,7 +340,7 @@ async function main(): Promise<boolean> {
       plantedBug: planted,
       json,
       print,
-      progress,
+      progress: showProgress,
     });
   const from = parsePositiveInt('from', flags.from);
   const count = flags.seeds === undefined ? undefined : parsePositiveInt('seeds', flags.seeds);

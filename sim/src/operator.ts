@@ -118,7 +118,7 @@ export class EtcdAdmin {
    * fail.
    */
   async #requestFromLeader<T>(
-    query: (server: EtcdServer, caller: Caller) => Promise<T>,
+    sendRequest: (server: EtcdServer, caller: Caller) => Promise<T>,
     attempts = attemptsMax,
   ): Promise<T | undefined> {
     const caller: Caller = {
@@ -132,7 +132,7 @@ export class EtcdAdmin {
       const server = leader === undefined ? undefined : this.#store.server(leader);
       try {
         // Promises of a crashed member never settle, so stop waiting if the leader crashes.
-        if (server !== undefined) return await this.#rejectOnCrash(leader ?? '', query(server, caller));
+        if (server !== undefined) return await this.#rejectOnCrash(leader ?? '', sendRequest(server, caller));
       } catch (error) {
         if (!(error instanceof StoreError)) throw error;
       }

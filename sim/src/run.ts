@@ -30,7 +30,7 @@ const recoveryTimeoutMs = 25_000;
 const stateComparisonIntervalMs = 400;
 /** Interval of the checks whether all members have reached the same state. */
 const convergenceCheckIntervalMs = 20;
-const prefix = 'key/';
+const keyPrefix = 'key/';
 /** The timeout of a client request. */
 const deadlineMs = 3_000;
 const shortDeadlineMs = 150;
@@ -182,7 +182,7 @@ class SimulationRun {
   #createClientRunners(): ReadonlyMap<string, RunClient> {
     const shouldStop = () => this.#shouldStopClients;
     const recorder = this.#operationHistory;
-    const workload: Workload = { ...workloadDefault, prefix, deadlineMs };
+    const workload: Workload = { ...workloadDefault, prefix: keyPrefix, deadlineMs };
     const anyMemberClient: RunClient = (name) =>
       runClient({ name, ...this.#etcdCluster.client(name), recorder, workload, shouldStop });
     // Each of these clients uses one member. Short deadlines keep them sending to a partitioned leader while
@@ -209,7 +209,7 @@ class SimulationRun {
         name,
         ...this.#etcdCluster.client(name),
         recorder,
-        prefix,
+        prefix: keyPrefix,
         ttlSeconds: leaseTtlSeconds,
         deadlineMs,
         shouldStop,
@@ -219,7 +219,7 @@ class SimulationRun {
         name,
         ...this.#etcdCluster.client(name),
         recorder,
-        prefix,
+        prefix: keyPrefix,
         everyMs: 1_200,
         retainedRevisions: 30,
         shouldStop,
@@ -253,8 +253,8 @@ class SimulationRun {
         name,
         ...this.#etcdCluster.client(name),
         recorder: this.#operationHistory,
-        prefix,
-        watchedPrefix: prefix,
+        prefix: keyPrefix,
+        watchedPrefix: keyPrefix,
         startRevision: 1,
         stopSignal: this.#watchAbort.signal,
         ...overrides,
@@ -262,7 +262,7 @@ class SimulationRun {
     return [
       startWatcher('watcher', {}),
       startWatcher('coming-and-going', { disconnectAfterMsMax: 800 }),
-      startWatcher('of-registers', { watchedPrefix: `${prefix}register/`, disconnectAfterMsMax: 4_000 }),
+      startWatcher('of-registers', { watchedPrefix: `${keyPrefix}register/`, disconnectAfterMsMax: 4_000 }),
     ];
   }
 
@@ -329,7 +329,7 @@ class SimulationRun {
   }
 
   #writeWithRetries(store: Store, untilMs: number): Promise<number | undefined> {
-    const key = new TextEncoder().encode(`${prefix}register/last`);
+    const key = new TextEncoder().encode(`${keyPrefix}register/last`);
     const put = { type: 'put' as const, key, value: key };
     return this.#retryUntil(untilMs, async () => {
       const { header } = await store.txn({ compare: [], success: [put], failure: [] });
@@ -338,9 +338,9 @@ class SimulationRun {
   }
 
   async #requireNoLeases(store: Store): Promise<true> {
-    const key = new TextEncoder().encode(`${prefix}lease/`);
+    const key = new TextEncoder().encode(`${keyPrefix}lease/`);
     // '0' follows '/' in ASCII, so the range covers all keys under `lease/`.
-    const rangeEnd = new TextEncoder().encode(`${prefix}lease0`);
+    const rangeEnd = new TextEncoder().encode(`${keyPrefix}lease0`);
     const { count } = await store.range({ key, rangeEnd, countOnly: true });
     if (count > 0) throw new StoreError('unavailable', `${count} leases are left`, { retryable: true });
     return true;

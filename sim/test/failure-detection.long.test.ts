@@ -170,11 +170,11 @@ t.test('a crashed leader is replaced immediately, a paused leader within 20 s', 
   await sharedFixture.advanceSeconds(20);
   const secondLeader = sharedFixture.activeManager;
   sharedFixture.simulation.pause(secondLeader);
-  const pausedSeconds = await sharedFixture.secondsUntil(
+  const pauseFailoverSeconds = await sharedFixture.secondsUntil(
     'the standby leads',
     () => sharedFixture.cluster.roleOf(firstLeader) === 'active',
   );
-  t.ok(pausedSeconds > 10 && pausedSeconds <= 20, `paused: after ${pausedSeconds} s`);
+  t.ok(pauseFailoverSeconds > 10 && pauseFailoverSeconds <= 20, `paused: after ${pauseFailoverSeconds} s`);
   sharedFixture.simulation.resume(secondLeader);
   await sharedFixture.advanceSeconds(5);
   t.not(sharedFixture.cluster.roleOf(secondLeader), 'active', 'the resumed leader steps down');

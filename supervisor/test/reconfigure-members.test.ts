@@ -8,12 +8,12 @@ import { SimulatedStore } from './reconfigure-store.js';
 
 // `own` has the new instance's settings.
 const memberAddition: Change = { action: 'add', kind: 'etcd-raft', own: {} };
-const removeMember = (number: number): Change => ({
+const removalOf = (number: number): Change => ({
   action: 'remove',
   name: `etcd-raft-${number}`,
   force: false,
 });
-const replaceMember = (number: number): Change => ({ action: 'replace', name: `etcd-raft-${number}` });
+const replacementOf = (number: number): Change => ({ action: 'replace', name: `etcd-raft-${number}` });
 const memberNames = (...numbers: number[]) => numbers.map((number) => `etcd-raft-${number}`);
 
 async function startStore(seed: number): Promise<SimulatedStore> {
@@ -63,10 +63,10 @@ t.test(
       for (const change of [
         memberAddition,
         memberAddition,
-        removeMember(0),
-        replaceMember(1),
-        removeMember(2),
-        replaceMember(4),
+        removalOf(0),
+        replacementOf(1),
+        removalOf(2),
+        replacementOf(4),
       ]) {
         await store.runUntilSettled(store.reconfigurer.accept(change));
         // Mix short and long delays, so that kills happen both during steps (milliseconds) and between them
@@ -99,18 +99,18 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
   store.kill('etcd-raft-2');
   await store.advanceTime(3_000);
   const optionsBefore = store.storedOptions;
-  for (const change of [removeMember(0), replaceMember(0)])
+  for (const change of [removalOf(0), replacementOf(0)])
     await t.rejects(
       store.runUntilSettled(store.reconfigurer.accept(change)),
       /need 2 of 2 members, and etcd-raft-2 is down/,
     );
   t.equal(store.storedOptions, optionsBefore);
-  for (const change of [removeMember(2), removeMember(0)]) {
+  for (const change of [removalOf(2), removalOf(0)]) {
     await store.runUntilSettled(store.reconfigurer.accept(change));
     await store.waitForChanges();
   }
   t.strictSame(await store.listMembers(), memberNames(1));
-  await t.rejects(store.runUntilSettled(store.reconfigurer.accept(removeMember(1))), /etcd-raft-1 is the last member/);
+  await t.rejects(store.runUntilSettled(store.reconfigurer.accept(removalOf(1))), /etcd-raft-1 is the last member/);
   await store.runUntilSettled(store.reconfigurer.accept(memberAddition));
   await store.waitForChanges();
   t.strictSame(await store.listMembers(), memberNames(0, 1));
@@ -118,12 +118,12 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
 
 t.test('a removal waits if a member fails after it was accepted', async (t) => {
   const store = await startStore(2);
-  await store.runUntilSettled(store.reconfigurer.accept(removeMember(0)));
+  await store.runUntilSettled(store.reconfigurer.accept(removalOf(0)));
   store.kill('etcd-raft-1');
   await store.advanceTime(10_000);
   t.match(store.reconfigurer.progress('etcd-raft-0'), { done: false, waitsFor: /would lose quorum/ });
   t.strictSame(await store.listMembers(), memberNames(0, 1, 2));
-  await store.runUntilSettled(store.reconfigurer.accept(replaceMember(1)));
+  await store.runUntilSettled(store.reconfigurer.accept(replacementOf(1)));
   await store.waitForChanges();
   t.strictSame(await store.listMembers(), memberNames(1, 2));
 });
@@ -132,7 +132,7 @@ t.test('without a quorum, all membership changes are refused', async (t) => {
   const store = await startStore(3);
   for (const name of memberNames(1, 2)) store.kill(name);
   await store.advanceTime(5_000);
-  for (const change of [memberAddition, removeMember(1), replaceMember(1)])
+  for (const change of [memberAddition, removalOf(1), replacementOf(1)])
     await t.rejects(store.runUntilSettled(store.reconfigurer.accept(change)), /change only while there is a quorum/);
 });
 
@@ -143,7 +143,7 @@ t.test('a member that cannot start stays a learner, blocks further joins, and ca
   await store.advanceTime(10_000);
   t.strictSame(await store.listMembers(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);
   await t.rejects(store.runUntilSettled(store.reconfigurer.accept(memberAddition)), /etcd-raft-3 is still joining/);
-  await store.runUntilSettled(store.reconfigurer.accept(removeMember(3)));
+  await store.runUntilSettled(store.reconfigurer.accept(removalOf(3)));
   await store.waitForChanges();
   t.strictSame(await store.listMembers(), memberNames(0, 1, 2));
 });

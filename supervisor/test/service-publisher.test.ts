@@ -23,7 +23,7 @@ t.test('a NodePort that is in use causes one Event, and another after the Servic
   const api = new MemoryApi();
   const client = new Client(api);
   const events = new EventRecorder({ world, log, client, component: 'supervisor' });
-  const recorded = t.capture(events, 'record');
+  const recordedEvents = t.capture(events, 'record');
   let attempts = 0;
   const publish = (address: PublishedAddress): void => {
     attempts += 1;
@@ -31,17 +31,17 @@ t.test('a NodePort that is in use causes one Event, and another after the Servic
   };
   const publisher = new ServicePublisher({ world, log, client, events, publish });
   t.teardown(() => publisher.stop());
-  const passMinute = () => simulation.run({ untilMs: simulation.nowMs + 60_000 });
+  const advanceOneMinute = () => simulation.run({ untilMs: simulation.nowMs + 60_000 });
 
   api.put('services', service);
-  await passMinute();
+  await advanceOneMinute();
   t.ok(attempts > 1, 'the address is retried');
-  t.equal(recorded.args().length, 1, 'only the first refusal is reported');
+  t.equal(recordedEvents.args().length, 1, 'only the first refusal is reported');
 
   api.remove('services', 'default/web');
-  await passMinute();
+  await advanceOneMinute();
   api.put('services', service);
-  await passMinute();
+  await advanceOneMinute();
   // `args()` returns only the calls since it was last called.
-  t.equal(recorded.args().length, 1, 'the refusal is reported again for a new Service');
+  t.equal(recordedEvents.args().length, 1, 'the refusal is reported again for a new Service');
 });

@@ -4,7 +4,7 @@ import t from 'tap';
 import { mutatedAwkScript, randomAwkScript } from './shell-subset/awk-grammar.js';
 import { Chooser } from './shell-subset/chooser.js';
 import { mutatedPrintfScript, randomPrintfScript } from './shell-subset/printf-grammar.js';
-import { type ReferenceShell, runReal, runSimulated } from './shell-subset/run-script.js';
+import { type ReferenceShell, runInRealShell, runSimulated } from './shell-subset/run-script.js';
 import { mutatedSedScript, randomSedScript } from './shell-subset/sed-grammar.js';
 import { mutatedShellScript, randomShellScript } from './shell-subset/sh-grammar.js';
 import { randomInputFiles } from './shell-subset/text-grammar.js';
@@ -39,7 +39,7 @@ for (const { name, generate, reference = 'bash', isMutated = false } of suites) 
       const choose = new Chooser(seed);
       const files = randomInputFiles(choose);
       const scripts = Array.from({ length: scriptsPerSeed }, () => generate(choose));
-      const realResults = runReal(reference, scripts, t.testdir(files));
+      const realResults = runInRealShell(reference, scripts, t.testdir(files));
       const differences: object[] = [];
       let successCount = 0;
       for (const [index, script] of scripts.entries()) {

@@ -28,7 +28,7 @@ const fewPodsPath = '/api/v1/namespaces/few/pods';
 /** A namespace for the pods that are created after the apiserver has warmed up. */
 const warmPodsPath = '/api/v1/namespaces/warm/pods';
 const configMapsPath = `${namespacePath}/configmaps`;
-const podsMax = 10_000;
+const podCount = 10_000;
 const watchersMax = 1_000;
 const coldFanOutWrites = 20;
 /**
@@ -102,7 +102,7 @@ export async function runLoad(
 }
 
 /** Multiplies by a prime, so that consecutive calls are spread over all pods. */
-const existingPodName = (n: number) => `p-${(n * 7919) % podsMax}`;
+const existingPodName = (n: number) => `p-${(n * 7919) % podCount}`;
 
 /** The benchmark cases, in execution order. The first cases create the pods that later cases read. */
 export const apiRows: readonly ApiRow[] = [
@@ -121,9 +121,9 @@ export const apiRows: readonly ApiRow[] = [
     },
   },
   {
-    name: `create ${podsMax.toLocaleString('en-US')} pods, 32 clients`,
+    name: `create ${podCount.toLocaleString('en-US')} pods, 32 clients`,
     measure: (cluster) =>
-      runLoad(32, { count: podsMax }, (n, latencies) =>
+      runLoad(32, { count: podCount }, (n, latencies) =>
         timeRequest(cluster.call('POST', podsPath, buildPod(`p-${n}`)), latencies, 201),
       ),
   },

@@ -15,9 +15,9 @@ export const singleReplicaControlPlane = { members: 1, apiservers: 1, schedulers
 const pollMs = 50;
 const podStartTimeoutMs = 600_000;
 /** Preloaded into `kubelab image load`, so that it prints its peak memory when it exits. */
-const printStatusScript = `import { readFileSync } from 'node:fs';
+const printProcStatusScript = `import { readFileSync } from 'node:fs';
 process.on('exit', () => console.log(readFileSync('/proc/self/status', 'utf8')));`;
-const printStatusFlag = `--import=data:text/javascript,${encodeURIComponent(printStatusScript)}`;
+const printProcStatusFlag = `--import=data:text/javascript,${encodeURIComponent(printProcStatusScript)}`;
 
 const parsePeakMiB = (status: string): number => Number(/^VmHWM:\s*(\d+)/m.exec(status)?.[1]) / 1024;
 
@@ -62,7 +62,7 @@ async function measureSources(
     const seconds = await measureSeconds(async () => {
       if (source === 'archive') {
         const output = await runKubelab(checkout, ['--data', dataDirectory, 'image', 'load', image.archive], {
-          NODE_OPTIONS: printStatusFlag,
+          NODE_OPTIONS: printProcStatusFlag,
         });
         metrics.set('peak of image load, MiB', parsePeakMiB(output));
       }

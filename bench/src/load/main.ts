@@ -11,7 +11,7 @@ import { BenchCluster } from '../workloads/bench-cluster.js';
 import { type AdminCredentials, getOnNewConnection, isAdminCredentials, JsonApiClient } from './requests.js';
 
 const replicas = 6;
-const pauseMs = 100;
+const pauseBetweenRequestsMs = 100;
 const podsTimeoutMs = 180_000;
 const podsPath = '/api/v1/namespaces/default/pods?labelSelector=app%3Dweb';
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
@@ -134,7 +134,7 @@ async function measureUnderLoad(credentials: AdminCredentials, options: LoadOpti
         const startedAtMs = performance.now();
         await request(round).catch((error: unknown) => failures.push(String(error)));
         latenciesMs.push(performance.now() - startedAtMs);
-        await sleep(pauseMs);
+        await sleep(pauseBetweenRequestsMs);
       }
     };
     const buildMetadata = (round: number) => ({ name: `load-${round}` });

@@ -46,9 +46,9 @@ export async function benchSteadyWork(options: Options): Promise<void> {
   });
   try {
     await measureCluster(options, report);
-    const readCensus = (path: string) => sumBytesByRetainer(JSON.parse(readFileSync(path, 'utf8')));
+    const readBytesByRetainer = (path: string) => sumBytesByRetainer(JSON.parse(readFileSync(path, 'utf8')));
     for (const pair of await snapshotPairs)
-      report.printHeapGrowth(pair, computeHeapGrowth(readCensus(pair.middlePath), readCensus(pair.endPath)));
+      report.printHeapGrowth(pair, computeHeapGrowth(readBytesByRetainer(pair.middlePath), readBytesByRetainer(pair.endPath)));
   } finally {
     abortController.abort();
     await snapshotPairs;

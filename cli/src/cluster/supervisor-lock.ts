@@ -6,7 +6,7 @@ import type { LockAttempt } from './lock-contract.js';
 import { isSupervisorRunning } from './running-cluster.js';
 
 const responseTimeoutMs = 10_000;
-const retryMs = 200;
+const retryIntervalMs = 200;
 
 /**
  * Acquires the command lock (command-lock.ts) of a Docker Compose cluster. The lock is held through an open
@@ -33,7 +33,7 @@ export async function acquireSupervisorLock(
   };
   const holdLock = async (settle: (attempt: LockAttempt) => void, onGranted: () => void) => {
     const request = { head: { holder }, payload: noBytes };
-    for (; !isReleased; await world.timers.sleep(retryMs)) {
+    for (; !isReleased; await world.timers.sleep(retryIntervalMs)) {
       try {
         for await (const _ of client.openStream(lockMethod, request, {
           deadlineMs: Number.POSITIVE_INFINITY,

@@ -57,7 +57,7 @@ export interface ControlPlane {
 
 /** Starts Kubernetes with the settings of kubeadm, and with higher rate limits. */
 export async function startKubernetes(withGates: boolean): Promise<ControlPlane> {
-  const plane = await startRealControlPlane([
+  const controlPlane = await startRealControlPlane([
     '--allow-privileged',
     `--audit-policy-file=${auditPolicyFile}`,
     '--audit-log-path=audit.log',
@@ -67,16 +67,16 @@ export async function startKubernetes(withGates: boolean): Promise<ControlPlane>
   ]);
   const commonFlags = ['--leader-elect=false', '--kube-api-qps=1000', '--kube-api-burst=1000'];
   if (withGates) commonFlags.push(gateFlag);
-  await plane.startControllers({
+  await controlPlane.startControllers({
     scheduler: commonFlags,
     controllerManager: [...commonFlags, '--controllers=*,bootstrapsigner,tokencleaner'],
   });
   return {
-    connection: await Connection.open(plane.kubeconfig('admin')),
-    kubeconfig: plane.kubeconfig('admin'),
-    auditLog: join(plane.directory, 'audit.log'),
-    allocatePodCidrs: (podCidrRange) => startNodeIpam(plane.kubeconfig('admin'), podCidrRange),
-    stop: plane.stop,
+    connection: await Connection.open(controlPlane.kubeconfig('admin')),
+    kubeconfig: controlPlane.kubeconfig('admin'),
+    auditLog: join(controlPlane.directory, 'audit.log'),
+    allocatePodCidrs: (podCidrRange) => startNodeIpam(controlPlane.kubeconfig('admin'), podCidrRange),
+    stop: controlPlane.stop,
   };
 }
 

@@ -13,7 +13,7 @@ import {
   headerOfThing,
   joinSteps,
   patchCrd,
-  renameAddress,
+  convertThings,
   setStorageVersion,
   specPointer,
   webhookConversion,
@@ -75,7 +75,7 @@ export function crdScript(pick: RandomChoice): ScriptGenerator {
     patchCrd('{op: remove, path: /spec/versions/1}, {op: remove, path: /spec/conversion}'),
   ]);
   return {
-    respond: renameAddress,
+    respond: convertThings,
     setupSteps: joinSteps([
       createCrd(
         `${crdVersion('v2', schemaFields('host'))}, ${crdVersion('v1', schemaFields('address'))}`,

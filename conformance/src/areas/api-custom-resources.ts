@@ -74,7 +74,7 @@ export const customResourceChecks: readonly ConformanceCheck[] = [
     }
     const labelSelector = `lab=${lab.id},group=goes`;
     expect((await lab.list(crds, { labelSelector })).items, [{}, {}]);
-    await lab.removeAll(crds, labelSelector);
+    await lab.removeByLabel(crds, labelSelector);
     await lab.untilList(crds, `lab=${lab.id}`, [{ metadata: { name: `cups.${crdGroupOf(lab)}` } }]);
   }),
   check('defaults of a schema show in old objects and are stored in new ones', async (lab) => {

@@ -173,7 +173,7 @@ export const quotaChecks: readonly ConformanceCheck[] = [
     expect((await lab.listInAllNamespaces('resourcequotas', { labelSelector: `lab=${lab.id}` })).items.length, 1);
     const change = { metadata: { labels: { step: 'two' } }, spec: { hard: { pods: '2' } } };
     expect(await lab.patch('resourcequotas', 'quota', change), change);
-    await lab.removeAll('resourcequotas', `lab=${lab.id}`);
+    await lab.removeByLabel('resourcequotas', `lab=${lab.id}`);
     await lab.untilList('resourcequotas', undefined, []);
   }),
   check("a quota's status at /status is corrected by the controller", async (lab) => {

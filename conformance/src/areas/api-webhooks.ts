@@ -7,7 +7,7 @@ import {
   createConfigMap,
   type WebhookKind,
   installWebhooks,
-  patchAdding,
+  allowAndAddField,
   refuse,
   untilAdmittedWith,
   type Verdict,
@@ -25,7 +25,7 @@ const baseCheck = checkFactoryFor('api-machinery');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs });
 
 const responseByKind = {
-  mutating: () => patchAdding('/data/hooked', 'yes'),
+  mutating: () => allowAndAddField('/data/hooked', 'yes'),
   validating: () => refuse(),
 } as const;
 
@@ -60,7 +60,7 @@ const configurationChecks = (['mutating', 'validating'] as const).flatMap((kind)
       const labelSelector = `lab=${lab.id}`;
       expect((await lab.list(plural, { labelSelector })).items.length, 10);
       await untilWebhookApplies(lab, kind, true);
-      await lab.removeAll(plural, labelSelector);
+      await lab.removeByLabel(plural, labelSelector);
       await untilWebhookApplies(lab, kind, false);
     }),
     check(`${kind} webhooks follow PUT and PATCH of their operations`, async (lab) => {
@@ -247,9 +247,9 @@ const stringSchema = { type: 'string' };
 const mutationChecks: readonly ConformanceCheck[] = [
   check('a second webhook sees the changes of the first', async (lab) => {
     const respondSecond = ({ object: sentObject }: AdmissionRequest): Verdict =>
-      propertiesOf(sentObject?.data).first === 'yes' ? patchAdding('/data/second', 'yes') : {};
+      propertiesOf(sentObject?.data).first === 'yes' ? allowAndAddField('/data/second', 'yes') : {};
     await installWebhooks(lab, 'mutating', [
-      { name: 'first', respond: () => patchAdding('/data/first', 'yes') },
+      { name: 'first', respond: () => allowAndAddField('/data/first', 'yes') },
       { name: 'second', respond: respondSecond },
     ]);
     await untilAdmittedWith(lab, { first: 'yes', second: 'yes' });
@@ -257,7 +257,7 @@ const mutationChecks: readonly ConformanceCheck[] = [
   check('webhooks change custom resources', async (lab) => {
     await installCrd(lab, [{ name: 'v1' }]);
     const resources = [`${crdGroupOf(lab)}/v1/labs`];
-    await installWebhooks(lab, 'mutating', [{ respond: () => patchAdding('/hooked', 'yes'), resources }]);
+    await installWebhooks(lab, 'mutating', [{ respond: () => allowAndAddField('/hooked', 'yes'), resources }]);
     expect(await lab.create('labs', {}), { hooked: 'yes' });
   }),
   check('webhooks change custom resources of an older storage version', async (lab) => {
@@ -266,7 +266,7 @@ const mutationChecks: readonly ConformanceCheck[] = [
     const resources = [`${crdGroupOf(lab)}/v1/labs`, `${crdGroupOf(lab)}/v2/labs`];
     const operations = ['CREATE', 'UPDATE'];
     await installWebhooks(lab, 'mutating', [
-      { respond: () => patchAdding('/hooked', 'yes'), resources, operations },
+      { respond: () => allowAndAddField('/hooked', 'yes'), resources, operations },
     ]);
     const setStorage = (index: number, value: boolean) => ({
       op: 'replace',
@@ -283,8 +283,8 @@ const mutationChecks: readonly ConformanceCheck[] = [
     await installCrd(lab, [{ name: 'v1', schema: objectSchema({ known: stringSchema }) }]);
     const resources = [`${crdGroupOf(lab)}/v1/labs`];
     await installWebhooks(lab, 'mutating', [
-      { name: 'first', respond: () => patchAdding('/known', 'yes'), resources },
-      { name: 'second', respond: () => patchAdding('/unknown', 'yes'), resources },
+      { name: 'first', respond: () => allowAndAddField('/known', 'yes'), resources },
+      { name: 'second', respond: () => allowAndAddField('/unknown', 'yes'), resources },
     ]);
     expect(await lab.create('labs', {}), { known: 'yes', unknown: absent });
   }),
@@ -297,7 +297,7 @@ const mutationChecks: readonly ConformanceCheck[] = [
     expect(await createConfigMap(lab, 'skip-me'), { data: { hooked: absent } });
   }),
   check('containers that webhooks add get their defaults', async (lab) => {
-    const respond = () => patchAdding('/spec/initContainers', [{ name: 'added', image: 'busybox' }]);
+    const respond = () => allowAndAddField('/spec/initContainers', [{ name: 'added', image: 'busybox' }]);
     await installWebhooks(lab, 'mutating', [{ respond, resources: ['/v1/pods'] }]);
     const addedContainer = {
       name: 'added',

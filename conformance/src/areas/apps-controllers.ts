@@ -134,7 +134,7 @@ export const replicaChecks: readonly ConformanceCheck[] = [
       await checkStatusSubresource(lab, 'replicationcontrollers', 'web', testStatus);
       await lab.patch('replicationcontrollers', 'web', { spec: { replicas: 2 } }, { sub: 'scale' });
       await watch.until({ object: { status: { readyReplicas: 2 } } });
-      await lab.removeAll('replicationcontrollers', `lab=${lab.id}`);
+      await lab.removeByLabel('replicationcontrollers', `lab=${lab.id}`);
       await watch.until({ type: 'DELETED' });
     },
     withNodes,
@@ -255,7 +255,7 @@ export const deploymentChecks: readonly ConformanceCheck[] = [
       await setTemplate(lab, 'deployments', stepEnvPatch('two'));
       await watch.until({ object: rolloutComplete(2) });
       await checkStatusSubresource(lab, 'deployments', 'web', testStatus);
-      await lab.removeAll('deployments', `lab=${lab.id}`);
+      await lab.removeByLabel('deployments', `lab=${lab.id}`);
       await watch.until({ type: 'DELETED' });
     },
     withNodes,
@@ -385,7 +385,7 @@ export const daemonSetChecks: readonly ConformanceCheck[] = [
     await lab.untilList('controllerrevisions', 'app=web', including({ revision: 3 }));
     await lab.remove('controllerrevisions', 'second').catch(() => undefined);
     await lab.untilGone('controllerrevisions', 'second');
-    await lab.removeAll('controllerrevisions', `${lab.id}=patched`);
+    await lab.removeByLabel('controllerrevisions', `${lab.id}=patched`);
     await lab.untilGone('controllerrevisions', name);
   }),
 ];

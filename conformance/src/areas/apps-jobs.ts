@@ -146,7 +146,7 @@ export const jobChecks: readonly ConformanceCheck[] = [
     await lab.replace('jobs', 'job', resumeJob);
     await untilJobStatus(lab, { active: 1 });
     expect((await lab.listInAllNamespaces('jobs', { labelSelector: `lab=${lab.id}` })).items.length, 1);
-    await lab.removeAll('jobs', `lab=${lab.id}`, { propagationPolicy: 'Background' });
+    await lab.removeByLabel('jobs', `lab=${lab.id}`, { propagationPolicy: 'Background' });
     await lab.untilGone('jobs', 'job');
   }),
   check('an index fails at its first failure on a chosen exit code', async (lab) => {

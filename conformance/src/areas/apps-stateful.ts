@@ -61,7 +61,7 @@ function setStep(lab: Lab, value: string | null, extraFields: object = {}): Prom
   });
 }
 
-async function readPodSteps(lab: Lab): Promise<unknown[]> {
+async function readStepAnnotations(lab: Lab): Promise<unknown[]> {
   const steps: unknown[] = [];
   for (const index of [0, 1, 2])
     steps.push((await lab.read('pods', `web-${index}`)).metadata.annotations?.step);
@@ -71,7 +71,7 @@ async function readPodSteps(lab: Lab): Promise<unknown[]> {
 async function untilSteps(lab: Lab, expectedSteps: readonly unknown[]): Promise<void> {
   await lab.wait(
     async () => {
-      const steps = await readPodSteps(lab);
+      const steps = await readStepAnnotations(lab);
       return steps.every((step, index) => step === expectedSteps[index])
         ? undefined
         : `are ${steps.map(String).join(', ')}`;
@@ -126,7 +126,7 @@ const statefulSetChecks: readonly ConformanceCheck[] = [
     await untilReady(1)(lab);
     await setStep(lab, 'two', { replicas: 2 });
     await untilReady(2, { updatedReplicas: 2 })(lab);
-    await lab.removeAll('statefulsets', `lab=${lab.id}`);
+    await lab.removeByLabel('statefulsets', `lab=${lab.id}`);
     await lab.untilGone('statefulsets', 'web');
   }),
   check('a StatefulSet updates pods from its partition on', async (lab) => {
@@ -140,7 +140,7 @@ const statefulSetChecks: readonly ConformanceCheck[] = [
     await lab.remove('pods', 'web-0');
     await lab.sleep(300);
     await untilReady(3)(lab);
-    expect(await readPodSteps(lab), [absent, absent, 'two'], 'after a deletion');
+    expect(await readStepAnnotations(lab), [absent, absent, 'two'], 'after a deletion');
     await lab.patch('statefulsets', 'web', { spec: updateStrategy(0) });
     await untilSteps(lab, ['two', 'two', 'two']);
   }),

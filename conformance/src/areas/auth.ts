@@ -64,7 +64,7 @@ async function checkCsrSubresources(lab: Lab): Promise<void> {
     const response = await lab.replace(plural, lab.id, withCondition(putConditionType), { sub });
     expect(response, { status: { conditions: including({ type: putConditionType }) } }, `PUT of /${sub}`);
   }
-  await lab.removeAll(plural, `lab=${lab.id}`);
+  await lab.removeByLabel(plural, `lab=${lab.id}`);
   await watch.until({ type: 'DELETED' });
 }
 

@@ -17,7 +17,7 @@ import { collectionChecks } from './collections.js';
 import { networkChecks } from './network.js';
 import { trafficChecks } from './network-traffic.js';
 import { containerChecks } from './node-containers.js';
-import { pods } from './node-pods.js';
+import { podChecks } from './node-pods.js';
 import { securityChecks } from './node-security.js';
 import { schedulingChecks } from './scheduling.js';
 import { storageObjectChecks } from './storage-objects.js';
@@ -48,7 +48,7 @@ const unsortedChecks: readonly ConformanceCheck[] = [
   ...networkChecks,
   ...trafficChecks,
   ...containerChecks,
-  ...pods,
+  ...podChecks,
   ...securityChecks,
   ...storageObjectChecks,
   ...volumeChecks,

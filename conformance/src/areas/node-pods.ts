@@ -40,7 +40,7 @@ const podApiChecks: readonly ConformanceCheck[] = [
   check('pods are deleted together by label', async (lab) => {
     const metadata = (name: string) => ({ name, labels: { group: name === 'c' ? 'stays' : 'goes' } });
     for (const name of ['a', 'b', 'c']) await createUnscheduledPod(lab, { metadata: metadata(name) });
-    await lab.removeAll('pods', 'group=goes');
+    await lab.removeByLabel('pods', 'group=goes');
     await lab.untilList('pods', undefined, [{ metadata: { name: 'c' } }]);
   }),
   check("a pod's status takes a message", async (lab) => {
@@ -56,7 +56,7 @@ const podApiChecks: readonly ConformanceCheck[] = [
     };
     expect(await lab.patch('pods', 'pod', change, { type: 'strategic' }), change);
     await checkStatusSubresource(lab, 'pods', 'pod', { conditions: [{ ...testCondition, type: 'Ready' }] });
-    await lab.removeAll('pods', `lab=${lab.id}`);
+    await lab.removeByLabel('pods', `lab=${lab.id}`);
     await lab.untilGone('pods', 'pod');
   }),
 ];
@@ -218,7 +218,7 @@ function startUntilRestarted(lab: Lab, container: object, count = 1): Promise<Ap
   );
 }
 
-const probedServer = (probe: object, script: string) => ({
+const serverWithLivenessProbe = (probe: object, script: string) => ({
   image: 'node:22-alpine',
   command: undefined,
   args: ['-e', `${script};process.on('SIGTERM', () => process.exit(0))`],
@@ -226,7 +226,7 @@ const probedServer = (probe: object, script: string) => ({
 });
 /** Adds a startup probe, so that the liveness probe begins only when the server is up. */
 const serverWithStartupProbe = (probe: object, script: string) => ({
-  ...probedServer(probe, script),
+  ...serverWithLivenessProbe(probe, script),
   startupProbe: { ...probe, periodSeconds: 1, failureThreshold: 60 },
 });
 const httpServerScript = (code: number) =>
@@ -247,7 +247,7 @@ const probeChecks: readonly ConformanceCheck[] = [
     await expectNoRestart(lab);
   }),
   checkOnNodes('a bad HTTP probe restarts the container', async (lab) => {
-    await startUntilRestarted(lab, probedServer({ httpGet: { port: 8_080 } }, httpServerScript(500)));
+    await startUntilRestarted(lab, serverWithLivenessProbe({ httpGet: { port: 8_080 } }, httpServerScript(500)));
   }),
   checkOnNodes('a good TCP probe restarts nothing, whatever HTTP says', async (lab) => {
     await startPod(lab, {
@@ -260,7 +260,7 @@ const probeChecks: readonly ConformanceCheck[] = [
     await expectNoRestart(lab);
   }),
   checkOnNodes('a gRPC probe without a server restarts the container', async (lab) => {
-    await startUntilRestarted(lab, probedServer({ grpc: { port: 2_333 } }, httpServerScript(200)));
+    await startUntilRestarted(lab, serverWithLivenessProbe({ grpc: { port: 2_333 } }, httpServerScript(200)));
   }),
   checkOnNodes('a good command as a probe restarts nothing', async (lab) => {
     const livenessProbe = { ...fastProbe, exec: { command: ['true'] } };
@@ -473,7 +473,7 @@ const otherChecks: readonly ConformanceCheck[] = [
   ),
 ];
 
-export const pods: readonly ConformanceCheck[] = [
+export const podChecks: readonly ConformanceCheck[] = [
   ...podApiChecks,
   ...generationChecks,
   ...runtimeClassChecks,

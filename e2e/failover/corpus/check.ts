@@ -24,7 +24,7 @@ const clusterSettings = {
   schedulers: 1,
   controllerManagers: 1,
 };
-const podTrialsMax = 4;
+const concurrentPodTrialsMax = 4;
 /**
  * The node pool of each worker node. A trial, which injects one fault into one application, runs in a single
  * pool.
@@ -94,7 +94,7 @@ export async function checkCorpus(
   const podQueue = podTrials.values();
   await Promise.all([
     ...podTrials
-      .slice(0, podTrialsMax)
+      .slice(0, concurrentPodTrialsMax)
       .map((_, index) => sleep(index * staggerMs).then(() => runTrialsIn('main', podQueue))),
     runTrialsIn('second', trialsInScope('drain')),
   ]);

@@ -117,7 +117,7 @@ export async function checkFaultEffects(
   const pod = row.name;
   const serverIps = await startServer(cluster, pod, node, {
     hasLiveness: isNodeFault(row),
-    hasSidecars: row.probes !== undefined,
+    hasSidecars: row.failingProbes !== undefined,
   });
   let id = '';
   let injectedAtMs = 0;
@@ -137,8 +137,8 @@ export async function checkFaultEffects(
       // A brief run does not wait for the heartbeat timeout, which the in-browser cluster's test covers in
       // virtual time.
       if (!isBriefRun || row.api !== 'nodeLost') await t.resolves(until(title, apiMatches, waitOptions), title);
-      if (row.probes !== undefined) {
-        const probeTitle = `${pod}: only the probes ${row.probes.join(', ')} fail`;
+      if (row.failingProbes !== undefined) {
+        const probeTitle = `${pod}: only the probes ${row.failingProbes.join(', ')} fail`;
         await t.resolves(
           until(probeTitle, () => probesMatch(kubectl, row), waitOptions),
           probeTitle,
@@ -147,18 +147,18 @@ export async function checkFaultEffects(
       await heal(cluster, id);
     },
   });
-  t.strictSame(directView, row.peer, `${pod}: at the pod's address`);
+  t.strictSame(directView, row.expectedOutcomes, `${pod}: at the pod's address`);
   // A new connection to a Service depends on whether the endpoint has been removed yet.
   if (serviceView !== undefined)
-    t.strictSame({ ...serviceView, fresh: row.peer.fresh }, row.peer, `${pod}: through a Service`);
+    t.strictSame({ ...serviceView, fresh: row.expectedOutcomes.fresh }, row.expectedOutcomes, `${pod}: through a Service`);
 }
 
 async function probesMatch(kubectl: Kubectl, row: ContractRow): Promise<boolean> {
   const { status }: Pod = JSON.parse(await kubectl('get', 'pod', row.name, '-o', 'json'));
   const readiness = new Map(
-    status?.containerStatuses?.map(({ name, ready: readyCondition }) => [name, readyCondition]),
+    status?.containerStatuses?.map(({ name, ready: ready }) => [name, ready]),
   );
-  return sidecarProbes.every(({ name, type }) => readiness.get(name) === !row.probes?.includes(type));
+  return sidecarProbes.every(({ name, type }) => readiness.get(name) === !row.failingProbes?.includes(type));
 }
 
 /**

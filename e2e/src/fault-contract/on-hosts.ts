@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mustRun } from '../run.js';
 import { observeFault, peerArgs, startPeer } from './peer.js';
-import type { ContractRow, HostFailure, PeerView } from './table.js';
+import type { ContractRow, HostFailure, ConnectionOutcomes } from './table.js';
 
 const subnets = { client: '192.0.2', server: '198.51.100' };
 const nftRuleCommand = (rule: string) =>
@@ -22,7 +22,7 @@ const netnsFlag = ({ pid }: ChildProcess) => `--net=/proc/${pid}/ns/net`;
 const runOnHost = (host: ChildProcess, script: string) =>
   mustRun('nsenter', [netnsFlag(host), 'sh', '-ec', script]);
 
-export async function observeOnHosts(row: ContractRow): Promise<PeerView | undefined> {
+export async function observeOnHosts(row: ContractRow): Promise<ConnectionOutcomes | undefined> {
   const childProcesses: ChildProcess[] = [];
   const startProcess = async (...command: string[]) => {
     const { child, readLine } = startPeer(command);

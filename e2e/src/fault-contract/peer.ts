@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import type { ContractRow, Outcome, PeerView } from './table.js';
+import type { ContractRow, Outcome, ConnectionOutcomes } from './table.js';
 
 /** The arguments with which Node.js runs peer-main.ts. */
 export const peerArgs = [
@@ -36,15 +36,15 @@ interface Experiment {
  * address.
  */
 export async function observeFault(
-  { peer }: ContractRow,
+  { expectedOutcomes }: ContractRow,
   { clientCommand, inject, heal }: Experiment,
-): Promise<PeerView[]> {
+): Promise<ConnectionOutcomes[]> {
   const { child, readLine } = startPeer(clientCommand);
   try {
     await readLine();
     await inject();
     child.stdin.write('injected\n');
-    const views: PeerView[] = await readLine().finally(heal);
+    const views: ConnectionOutcomes[] = await readLine().finally(heal);
     child.stdin.write('healed\n');
     const healedOutcomes: Outcome[] = await readLine();
     // `busy` is the state of a connection that keeps sending data. `healed` is its state after the fault, if
@@ -52,7 +52,7 @@ export async function observeFault(
     return views.map((view, index) => ({
       ...view,
       // Linux closes the socket of a killed process with a reset if it happens to have unread data.
-      ...(peer.busy === 'closed' && view.busy === 'reset' ? { busy: 'closed' } : {}),
+      ...(expectedOutcomes.busy === 'closed' && view.busy === 'reset' ? { busy: 'closed' } : {}),
       ...(view.busy === 'hangs' || view.busy === 'works' ? { healed: healedOutcomes[index] } : {}),
     }));
   } finally {

@@ -17,7 +17,7 @@ const outcomeTexts = {
 export type Outcome = keyof typeof outcomeTexts;
 
 /** The effect that a client observes on its connections to the affected server. */
-export interface PeerView {
+export interface ConnectionOutcomes {
   /** A connection that is opened during the fault. */
   readonly fresh: Outcome;
   /** An established connection that keeps sending data. */
@@ -51,52 +51,52 @@ export interface ContractRow {
   /** The arguments of `chaos inject`. The server is POD on NODE, and the client is the pod CLIENT. */
   readonly command: string;
   readonly linuxEquivalent: HostFailure;
-  readonly peer: PeerView;
+  readonly expectedOutcomes: ConnectionOutcomes;
   readonly api: keyof typeof apiTexts;
   /** The types of readiness probes that detect the fault. */
-  readonly probes?: readonly ('httpGet' | 'grpc' | 'tcpSocket' | 'exec')[];
+  readonly failingProbes?: readonly ('httpGet' | 'grpc' | 'tcpSocket' | 'exec')[];
   /** The fault also affects the node's kube-proxy, which may serve other nodes too. */
   readonly affectsKubeProxy?: boolean;
 }
 
-const disconnectedOutcomes: PeerView = { fresh: 'silent', busy: 'hangs', idle: 'timeout', healed: 'works' };
-const frozenOutcomes: PeerView = { fresh: 'accepted', busy: 'hangs', idle: 'open', healed: 'works' };
-const workingView: PeerView = { fresh: 'works', busy: 'works', idle: 'open', healed: 'works' };
+const disconnectedOutcomes: ConnectionOutcomes = { fresh: 'silent', busy: 'hangs', idle: 'timeout', healed: 'works' };
+const frozenOutcomes: ConnectionOutcomes = { fresh: 'accepted', busy: 'hangs', idle: 'open', healed: 'works' };
+const workingView: ConnectionOutcomes = { fresh: 'works', busy: 'works', idle: 'open', healed: 'works' };
 
 export const faultContract: readonly ContractRow[] = [
   {
     name: 'power-off',
     command: 'power-off NODE',
     linuxEquivalent: { router: 'dropsAll', server: 'SIGKILL', reboots: true },
-    peer: { ...disconnectedOutcomes, healed: 'reset' },
+    expectedOutcomes: { ...disconnectedOutcomes, healed: 'reset' },
     api: 'nodeLost',
   },
   {
     name: 'isolate-node',
     command: 'isolate NODE',
     linuxEquivalent: { router: 'dropsAll' },
-    peer: disconnectedOutcomes,
+    expectedOutcomes: disconnectedOutcomes,
     api: 'nodeLost',
   },
   {
     name: 'partition',
     command: 'partition NODE / node-1,apiserver --whole-node',
     linuxEquivalent: { router: 'dropsAll' },
-    peer: disconnectedOutcomes,
+    expectedOutcomes: disconnectedOutcomes,
     api: 'nodeLost',
   },
   {
     name: 'one-way',
     command: 'partition NODE / node-1 --whole-node --one-way',
     linuxEquivalent: { router: 'dropsReplies' },
-    peer: disconnectedOutcomes,
+    expectedOutcomes: disconnectedOutcomes,
     api: 'unchanged',
   },
   {
     name: 'pause-node',
     command: 'pause NODE --whole-node',
     linuxEquivalent: { server: 'SIGSTOP' },
-    peer: frozenOutcomes,
+    expectedOutcomes: frozenOutcomes,
     api: 'nodeLost',
     affectsKubeProxy: true,
   },
@@ -104,7 +104,7 @@ export const faultContract: readonly ContractRow[] = [
     name: 'kill-node',
     command: 'kill NODE --whole-node',
     linuxEquivalent: { server: 'SIGKILL', router: 'hasNoRoute' },
-    peer: { fresh: 'unreachable', busy: 'closed', idle: 'closed' },
+    expectedOutcomes: { fresh: 'unreachable', busy: 'closed', idle: 'closed' },
     api: 'nodeDown',
     affectsKubeProxy: true,
   },
@@ -112,51 +112,51 @@ export const faultContract: readonly ContractRow[] = [
     name: 'pause-pod',
     command: 'pause pod/POD',
     linuxEquivalent: { server: 'SIGSTOP' },
-    peer: frozenOutcomes,
+    expectedOutcomes: frozenOutcomes,
     api: 'notReady',
-    probes: ['httpGet', 'grpc', 'exec'],
+    failingProbes: ['httpGet', 'grpc', 'exec'],
   },
   {
     name: 'kill-pod',
     command: 'kill pod/POD',
     linuxEquivalent: { server: 'SIGKILL' },
-    peer: { fresh: 'refused', busy: 'closed', idle: 'closed' },
+    expectedOutcomes: { fresh: 'refused', busy: 'closed', idle: 'closed' },
     api: 'restarted',
   },
   {
     name: 'isolate-pod',
     command: 'isolate pod/POD',
     linuxEquivalent: { router: 'dropsAll' },
-    peer: disconnectedOutcomes,
+    expectedOutcomes: disconnectedOutcomes,
     api: 'notReady',
-    probes: ['httpGet', 'grpc', 'tcpSocket'],
+    failingProbes: ['httpGet', 'grpc', 'tcpSocket'],
   },
   {
     name: 'from-api',
     command: 'isolate pod/POD --from api',
     linuxEquivalent: {},
-    peer: workingView,
+    expectedOutcomes: workingView,
     api: 'unchanged',
   },
   {
     name: 'pod-partition',
     command: 'pod-partition POD CLIENT',
     linuxEquivalent: { router: 'dropsAll' },
-    peer: disconnectedOutcomes,
+    expectedOutcomes: disconnectedOutcomes,
     api: 'unchanged',
   },
   {
     name: 'loss',
     command: 'pod-link POD CLIENT --loss 2%',
     linuxEquivalent: { router: 'dropsSome' },
-    peer: workingView,
+    expectedOutcomes: workingView,
     api: 'unchanged',
   },
   {
     name: 'reset',
     command: 'pod-link POD CLIENT --reset',
     linuxEquivalent: { router: 'resets' },
-    peer: { fresh: 'reset', busy: 'reset', idle: 'open' },
+    expectedOutcomes: { fresh: 'reset', busy: 'reset', idle: 'open' },
     api: 'unchanged',
   },
 ];
@@ -170,9 +170,9 @@ export function commandOf(
   return command.replace('NODE', node).replace('POD', pod).replace('CLIENT', 'client');
 }
 
-function apiTextOf({ api, probes }: ContractRow): string {
-  if (probes === undefined) return apiTexts[api];
-  const types = probes.map((type) => `\`${type}\``);
+function apiTextOf({ api, failingProbes }: ContractRow): string {
+  if (failingProbes === undefined) return apiTexts[api];
+  const types = failingProbes.map((type) => `\`${type}\``);
   return `${apiTexts[api]}, if its readiness probe is ${types.slice(0, -1).join(', ')} or ${types.at(-1)}`;
 }
 
@@ -187,7 +187,7 @@ export function replaceContractTable(markdown: string): string {
     'API',
   ];
   const rows = faultContract.map((row) => {
-    const { fresh, busy, idle, healed } = row.peer;
+    const { fresh, busy, idle, healed } = row.expectedOutcomes;
     const outcomes = [fresh, busy, idle, healed].map((outcome) => (outcome ? outcomeTexts[outcome] : '-'));
     return [`\`${commandOf(row, { node: 'node-2', pod: 'db-0' })}\``, ...outcomes, apiTextOf(row)];
   });

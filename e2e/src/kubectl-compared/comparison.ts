@@ -30,7 +30,7 @@ const commandMsMax = 60_000;
  * A command that does not exit, such as a watch, counts as complete when its output is unchanged for this
  * long.
  */
-const quietMs = 700;
+const outputIdleMs = 700;
 
 /**
  * Runs each case with the stock kubectl and with kubelab's built-in kubectl, and compares the output and the
@@ -108,7 +108,7 @@ export class Comparison {
     const mayStaySilent = /--watch-only |^debug --container.* --attach /.test(`${line} `);
     const isEndless = mayStaySilent || /^((get|events) .*--watch|debug .*--attach)( |$)/.test(line);
     const code = await (isEndless
-      ? untilOutputSettles(command, mayStaySilent ? 3 * quietMs : commandMsMax)
+      ? untilOutputSettles(command, mayStaySilent ? 3 * outputIdleMs : commandMsMax)
       : command.code);
     const { stdout, stderr } = command.output;
     command.stop();
@@ -147,9 +147,9 @@ async function untilOutputSettles(
   { output, code }: RunningCommand,
   waitMsMax: number,
 ): Promise<number | 'runs'> {
-  for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += quietMs) {
+  for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += outputIdleMs) {
     const previousStdout = output.stdout;
-    const exitCode = await Promise.race([code, sleep(quietMs)]);
+    const exitCode = await Promise.race([code, sleep(outputIdleMs)]);
     if (typeof exitCode === 'number') return exitCode;
     if (previousStdout !== '' && previousStdout === output.stdout) break;
   }

@@ -11,9 +11,9 @@ function createPickers(random: Random) {
     /** Returns a random subset in random order. */
     subset: <T>(...items: T[]) =>
       items
-        .map((item) => ({ item, place: random.next() }))
-        .filter(({ place }) => place < 0.7)
-        .sort((a, b) => a.place - b.place)
+        .map((item) => ({ item, sortKey: random.next() }))
+        .filter(({ sortKey }) => sortKey < 0.7)
+        .sort((a, b) => a.sortKey - b.sortKey)
         .map(({ item }) => item),
   };
 }

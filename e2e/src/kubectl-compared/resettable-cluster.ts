@@ -57,7 +57,7 @@ export class ResettableCluster {
    * The kinds to search for changes. Recently changed kinds come first, so that the search can stop early.
    */
   #kinds: string[];
-  #revision = 0;
+  #baselineRevision = 0;
 
   private constructor(cluster: Library.Cluster, manifests: readonly string[]) {
     this.cluster = cluster;
@@ -100,7 +100,7 @@ export class ResettableCluster {
 
   /** Returns the objects that have changed, with null for those that are gone, and restores them. */
   async reset(): Promise<Record<string, KubeObject | null>> {
-    const writeCount = (await this.#currentRevision()) - this.#revision;
+    const writeCount = (await this.#currentRevision()) - this.#baselineRevision;
     const changes = new Map<string, KubeObject | null>();
     for (const kind of this.#kinds) {
       // Each write increases the revision, so there cannot be more changed objects than writes.
@@ -167,6 +167,6 @@ export class ResettableCluster {
         status ? await client.get(metadata.namespace, metadata.name) : createdObject,
       );
     }
-    this.#revision = await this.#currentRevision();
+    this.#baselineRevision = await this.#currentRevision();
   }
 }

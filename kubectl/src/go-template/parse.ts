@@ -1,4 +1,4 @@
-import { RefusedError } from '../contract.js';
+import { UnsupportedUsageError } from '../contract.js';
 
 /**
  * One operand in a Go template, such as `$pod.spec.nodeName`. `head` is a literal, a function name, a
@@ -32,7 +32,7 @@ const actionPattern = /\{\{((?:"(?:\\.|[^"\\])*"|`[^`]*`|[^"`])*?)\}\}/s;
 const tokenPattern =
   /"(?:\\.|[^"\\])*"|`[^`]*`|-?\d+(?:\.\d+)?|:=|(?:\$\w*|\))(?:\.[A-Za-z_]\w*)*|(?:\.[A-Za-z_]\w*)+|\w+|\S/g;
 
-export const templateError = (reason: string) => new RefusedError(`this template: ${reason}`);
+export const templateError = (reason: string) => new UnsupportedUsageError(`this template: ${reason}`);
 
 /** Parses Go's text/template, without `define`, `template`, `block`, `break` and `continue`. */
 export function parseTemplate(text: string): TemplateNode[] {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { goJson, type KubeObject, parseManifests, parseYaml } from '@kubelab/api';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { parseFile } from '../user-files.js';
 import {
   applyPatches,
@@ -58,7 +58,7 @@ async function loadResources(
     return parseFile(file, parseManifests).map((object) => ({ object, previousNames: [] }));
   if (file === undefined || file.path === path)
     throw new KubectlError(`unable to find ${path}, or a kustomization.yaml in it`);
-  if (visitedPaths.push(path) > kustomizationsMax) throw new RefusedError(`more than ${kustomizationsMax} kustomizations`);
+  if (visitedPaths.push(path) > kustomizationsMax) throw new UnsupportedUsageError(`more than ${kustomizationsMax} kustomizations`);
   const settings = requireKnownKeys(
     parseFile(file, (text) => parseYaml(text)),
     supportedFields,
@@ -68,18 +68,18 @@ async function loadResources(
       session.warn(
         `# Warning: '${deprecatedField}' is deprecated. Please use '${successor}' instead. Run 'kustomize edit fix' to update your Kustomization automatically.`,
       );
-  const pathOf = (name: unknown) => {
+  const resolvePath = (name: unknown) => {
     if (/^\/|(^|[\\/])\.\.[\\/]/.test(String(name)))
       throw new KubectlError(`the file ${name} is not in or below ${path}`);
     return `${path}/${name}`;
   };
   // A layer is one kustomization (a base or an overlay) with the objects that it has loaded.
-  const layer: Layer = { session, settings, resources: [], pathOf };
+  const layer: Layer = { session, settings, resources: [], resolvePath };
   for (const name of [...requireList(settings.resources), ...requireList(settings.bases)].map(String))
     layer.resources.push(
       ...(await loadResources(
         session,
-        /\.(ya?ml|json)$/.test(name) ? pathOf(name) : `${path}/${name}`,
+        /\.(ya?ml|json)$/.test(name) ? resolvePath(name) : `${path}/${name}`,
         visitedPaths,
       )),
     );

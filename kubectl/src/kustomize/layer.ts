@@ -9,7 +9,7 @@ import {
   parseYaml,
   strategicMergePatch,
 } from '@kubelab/api';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { readData, toBase64Data } from '../data-sources.js';
 import { type FileContext, readText } from '../user-files.js';
 import {
@@ -34,7 +34,7 @@ export interface Layer {
   readonly session: BuildSession;
   readonly settings: JsonObject;
   readonly resources: Resource[];
-  pathOf(name: unknown): string;
+  resolvePath(name: unknown): string;
 }
 
 export function requireList(value: unknown): unknown[] {
@@ -50,7 +50,7 @@ export function requireKnownKeys(value: unknown, allowedKeys: string): JsonObjec
   if (!isObject(value)) throw new KubectlError('invalid Kustomization: a map is expected');
   const unknownKey = Object.keys(value).find((key) => !allowedKeys.split(' ').includes(key));
   if (unknownKey !== undefined)
-    throw new RefusedError(`"${unknownKey}" in a kustomization; here it has: ${allowedKeys}`);
+    throw new UnsupportedUsageError(`"${unknownKey}" in a kustomization; here it has: ${allowedKeys}`);
   return value;
 }
 
@@ -64,7 +64,7 @@ export async function runGenerators(
   kind: 'ConfigMap' | 'Secret',
   list: unknown,
 ): Promise<void> {
-  const { session, settings, resources, pathOf } = layer;
+  const { session, settings, resources, resolvePath } = layer;
   for (const entry of parseEntries(list, 'name namespace literals files envs type options behavior')) {
     const { name, namespace, type = 'Opaque', behavior = 'create' } = entry;
     const pairs = await readData(
@@ -74,13 +74,13 @@ export async function runGenerators(
         literals: requireList(entry.literals).map((text) =>
           String(text).replace(/^([^=]*=)(["'])(.*)\2$/s, '$1$3'),
         ),
-        files: requireList(entry.files).map((text) => String(text).replace(/[^=]*$/, pathOf)),
-        envFiles: requireList(entry.envs).map(pathOf),
+        files: requireList(entry.files).map((text) => String(text).replace(/[^=]*$/, resolvePath)),
+        envFiles: requireList(entry.envs).map(resolvePath),
       },
     );
     const textData = Object.fromEntries(pairs.map(([key, bytes]) => [key, Buffer.from(bytes).toString()]));
     if (pairs.length === 0 || (kind === 'ConfigMap' && Object.values(textData).join().includes('\ufffd')))
-      throw new RefusedError('a generator without data, or a ConfigMap with binary data');
+      throw new UnsupportedUsageError('a generator without data, or a ConfigMap with binary data');
     const existingResource = resources.find((other) => other.object.kind === kind && hasName(other, name));
     if ((existingResource === undefined) !== (behavior === 'create'))
       throw new KubectlError(`the behavior ${behavior} does not fit ${kind} ${name}`);
@@ -118,9 +118,9 @@ function applyOptions(resource: Resource, list: unknown): void {
   }
 }
 
-export async function applyPatches({ session, resources, pathOf }: Layer, list: unknown): Promise<void> {
+export async function applyPatches({ session, resources, resolvePath }: Layer, list: unknown): Promise<void> {
   for (const { path, patch, target } of parseEntries(list, 'path patch target')) {
-    const text = path === undefined ? String(patch) : await readText(session.context, pathOf(path));
+    const text = path === undefined ? String(patch) : await readText(session.context, resolvePath(path));
     for (const patchDocument of text
       .split(/^---\s*$/m)
       .map((document) => parseYaml(document))
@@ -141,7 +141,7 @@ export async function applyPatches({ session, resources, pathOf }: Layer, list: 
         )
         .filter((other) => (!kind || other.object.kind === kind) && (!name || hasName(other, name)));
       if (matchingResources.length === 0)
-        throw new RefusedError(`a patch for ${kind} ${name}, which matches no object`);
+        throw new UnsupportedUsageError(`a patch for ${kind} ${name}, which matches no object`);
       for (const resource of matchingResources) patchResource(resource, patchDocument);
     }
   }
@@ -153,7 +153,7 @@ function patchResource(resource: Resource, patchDocument: unknown): void {
   const applyMergePatch = () =>
     schema ? strategicMergePatch(schema, object, patchDocument) : mergePatch(object, patchDocument);
   const result = Array.isArray(patchDocument) ? jsonPatch(object, patchDocument) : applyMergePatch();
-  if (!isKubeObject(result)) throw new RefusedError('a patch that deletes its object');
+  if (!isKubeObject(result)) throw new UnsupportedUsageError('a patch that deletes its object');
   const { name } = (Array.isArray(patchDocument) ? result : object).metadata;
   resource.object = { ...result, metadata: { ...result.metadata, name } };
   if (name !== object.metadata.name) resource.previousNames.push(object.metadata.name);

@@ -1,7 +1,7 @@
 /** The transformers of kustomize. They change objects in place. */
 import { findKind, isObject, type JsonObject, jsonText, type KubeObject } from '@kubelab/api';
 import { valueAt } from '@kubelab/world/helpers';
-import { RefusedError } from '../contract.js';
+import { UnsupportedUsageError } from '../contract.js';
 
 export interface Resource {
   object: KubeObject;
@@ -34,7 +34,7 @@ const referencePathsByKind: Readonly<Record<string, RegExp>> = {
 export function requireSupportedKinds(resources: readonly Resource[], field: string): void {
   const unsupportedResource = resources.find(({ object }) => !supportedKinds.includes(object.kind));
   if (unsupportedResource !== undefined)
-    throw new RefusedError(`${field} in a kustomization with a ${unsupportedResource.object.kind}`);
+    throw new UnsupportedUsageError(`${field} in a kustomization with a ${unsupportedResource.object.kind}`);
 }
 
 export function schemaOf({ apiVersion, kind }: KubeObject): string | undefined {
@@ -109,7 +109,7 @@ export function addLabels(
 ): void {
   const appliesToTemplates = Boolean(includeSelectors || includeTemplates);
   if (appliesToTemplates && /"(labelSelector|volumeClaimTemplates)"/.test(jsonText(object)))
-    throw new RefusedError('labels for templates that have label selectors or claims');
+    throw new UnsupportedUsageError('labels for templates that have label selectors or claims');
   for (const prefix of ['', ...(appliesToTemplates ? templatePathsOf(object) : [])])
     mergeAt(object, `${prefix}metadata.labels`, pairs);
   if (includeSelectors && object.kind === 'Service') mergeAt(object, 'spec.selector', pairs);

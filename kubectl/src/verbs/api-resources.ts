@@ -1,5 +1,5 @@
 import { groupVersionOf, type KindInfo, qualifiedResource } from '@kubelab/api';
-import { RefusedError } from '../contract.js';
+import { UnsupportedUsageError } from '../contract.js';
 import { fetchServedKinds, preferredVersions } from '../discovery.js';
 import { createTableFormatter } from '../printers.js';
 import type { Verb } from '../session.js';
@@ -20,10 +20,10 @@ export const apiResources: Verb = {
     if (args.positionals.length > 0)
       throw session.usageError(`unexpected arguments: [${args.positionals.join(' ')}]`);
     const outputFormat = args.text('output') ?? '';
-    if (!['', 'wide', 'name'].includes(outputFormat)) throw new RefusedError(`--output ${outputFormat}`);
+    if (!['', 'wide', 'name'].includes(outputFormat)) throw new UnsupportedUsageError(`--output ${outputFormat}`);
     const sortField = args.text('sort-by');
     if (sortField && sortField !== 'name' && sortField !== 'kind')
-      throw new RefusedError(`--sort-by ${sortField}`);
+      throw new UnsupportedUsageError(`--sort-by ${sortField}`);
     const sortKey = ({ group, kind, resource }: KindInfo) =>
       ({ name: resource, kind })[sortField ?? ''] ?? `${group} ${resource}`;
     const kinds = preferredVersions(await fetchServedKinds(session))

@@ -1,5 +1,5 @@
 import { ApiError, goJson, type KubeObject, objectPath, withoutNullFields } from '@kubelab/api';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { ignoreNotFound, rethrowWithFile } from '../errors.js';
 import { applyManager, lastAppliedAnnotation, lastAppliedOf, withLastApplied } from '../last-applied.js';
 import { directoryFlags, fileFlag, forEachManifest, requireOnlyFiles } from '../manifests.js';
@@ -69,7 +69,7 @@ export const viewLastApplied: Verb = {
     for (const target of await resolveTargets(session)) {
       const object = await readTarget(session, target);
       if (!object.metadata.annotations?.[lastAppliedAnnotation])
-        throw new RefusedError(`${target.kind.resource}/${target.name}, which has no record of an apply`);
+        throw new UnsupportedUsageError(`${target.kind.resource}/${target.name}, which has no record of an apply`);
       lastAppliedManifests.push(lastAppliedOf({ kind: target.kind, object }));
     }
     for (const manifest of lastAppliedManifests) session.print(yamlOutput(manifest));
@@ -90,7 +90,7 @@ async function applyOnServer(
   // Stock kubectl would migrate field ownership from client-side to server-side apply. The built-in kubectl
   // does not support that.
   if (live?.metadata.managedFields?.some(({ manager }) => manager === applyManager))
-    throw new RefusedError(`--server-side for ${kind.resource}/${name}, which was applied without it`);
+    throw new UnsupportedUsageError(`--server-side for ${kind.resource}/${name}, which was applied without it`);
   const appliedObject = await session
     .requestObject({
       method: 'PATCH',

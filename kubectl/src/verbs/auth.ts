@@ -4,7 +4,7 @@ import { KubectlError } from '../contract.js';
 import { ruleRows, ruleTitles } from '../describe/access.js';
 import { resolveKind } from '../discovery.js';
 import type { Session, Verb } from '../session.js';
-import { nonResourceVerbPattern, resourceVerbs } from './create-access.js';
+import { nonResourceVerbPattern, resourceVerbPattern } from './create-access.js';
 
 const encoder = new TextEncoder();
 
@@ -27,7 +27,7 @@ export const canI: Verb = {
     if (
       isNonResourceUrl
         ? !nonResourceVerbPattern.test(verb)
-        : !resourceVerbs.test(verb) && !args.isEnabled('all-namespaces')
+        : !resourceVerbPattern.test(verb) && !args.isEnabled('all-namespaces')
     )
       session.warn(`Warning: verb '${verb}' is not a known verb\n`);
     const { allowed, reason, evaluationError } = await submitReview(session, 'SelfSubjectAccessReview', spec);

@@ -9,14 +9,14 @@ import {
   serviceAccountKind,
 } from '@kubelab/api';
 import type { Arguments } from '../arguments.js';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { resolveKinds } from '../discovery.js';
 import { rethrowAsFailure } from '../errors.js';
 import { type Session, type Verb, writeFlags } from '../session.js';
 
 const apiGroup = 'rbac.authorization.k8s.io';
 export const nonResourceVerbPattern = /^(\*|get|put|post|head|options|delete|patch)$/;
-export const resourceVerbs =
+export const resourceVerbPattern =
   /^(\*|get|list|watch|create|update|patch|delete|deletecollection|proxy|use|bind|escalate|impersonate)$/;
 
 export const createServiceAccount: Verb = {
@@ -88,10 +88,10 @@ async function parseRules(session: Session) {
       verbs.every((verb) => nonResourceVerbPattern.test(verb)) &&
       nonResourceURLs.every((url) => /^(\/[^*]*)?\*?$/.test(url));
     if (isValid && !args.text('resource') && !args.text('resource-name')) return [{ nonResourceURLs, verbs }];
-    throw new RefusedError('--non-resource-url, except for paths with verbs of HTTP and without resources');
+    throw new UnsupportedUsageError('--non-resource-url, except for paths with verbs of HTTP and without resources');
   }
   for (const verb of verbs)
-    if (!resourceVerbs.test(verb)) session.warn(`Warning: '${verb}' is not a standard resource verb`);
+    if (!resourceVerbPattern.test(verb)) session.warn(`Warning: '${verb}' is not a standard resource verb`);
   const resourcesByGroup = new Map<string, string[]>();
   for (const resourceArg of requireFlagValues('resource')) {
     const [type = '', ...subresource] = resourceArg.split('/');

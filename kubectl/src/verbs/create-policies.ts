@@ -1,6 +1,6 @@
 import { knownKind } from '@kubelab/api';
 import { parseLabels } from '../arguments.js';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { rethrowAsFailure } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
@@ -16,7 +16,7 @@ export const createDisruptionBudget: Verb = {
       return text === undefined || text.endsWith('%') ? text : Number(text);
     });
     if (/[^\w./=,-]/.test(args.required('selector')))
-      throw new RefusedError('a selector that is not KEY=VALUE,...');
+      throw new UnsupportedUsageError('a selector that is not KEY=VALUE,...');
     if ((minAvailable ?? maxUnavailable) === undefined)
       throw new KubectlError('one of min-available or max-unavailable must be specified');
     if (minAvailable !== undefined && maxUnavailable !== undefined)

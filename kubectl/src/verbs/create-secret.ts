@@ -1,5 +1,5 @@
 import { goJson, secretKind } from '@kubelab/api';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { dataFlags, dataUsage, readDataFromFlags, toBase64Data } from '../data-sources.js';
 import { rethrowAsFailure } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
@@ -67,7 +67,7 @@ export const createTlsSecret: Verb = {
     const readPemFile = async (flag: string, pemLabel: string) => {
       const { path, bytes } = await readOneFile(session.context, session.args.required(flag));
       if (Buffer.from(bytes).toString().includes(`${pemLabel}-----`)) return bytes;
-      throw new RefusedError(`${path}, which has no ${pemLabel} in the PEM format`);
+      throw new UnsupportedUsageError(`${path}, which has no ${pemLabel} in the PEM format`);
     };
     const data = toBase64Data([
       ['tls.crt', await readPemFile('cert', 'CERTIFICATE')],

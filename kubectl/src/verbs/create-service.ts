@@ -1,5 +1,5 @@
 import { serviceKind } from '@kubelab/api';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { rethrowAsFailure } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
@@ -33,7 +33,7 @@ const buildServiceVerb = (type: string, extraFlags: readonly string[]): Verb => 
 
 function parsePort(text: string) {
   const [, port, target = port] = /^([1-9]\d*)(?::([a-z\d-]+))?$/.exec(text) ?? [];
-  if (port === undefined) throw new RefusedError(`--tcp=${text}, which is not like 80 or 80:8080`);
+  if (port === undefined) throw new UnsupportedUsageError(`--tcp=${text}, which is not like 80 or 80:8080`);
   return {
     name: text.replace(':', '-'),
     port: Number(port),

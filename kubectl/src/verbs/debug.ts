@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { type Container, deepClone, goJson, nodeKind, type Pod, type PodSpec, podKind } from '@kubelab/api';
 import { parseLabels } from '../arguments.js';
 import { followContainer } from '../attachment.js';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { containerFlag, podPath, streamFlags } from '../pods.js';
 import type { Session, Verb } from '../session.js';
 import { readSelectedObjects } from '../targets.js';
@@ -42,7 +42,7 @@ export const debug: Verb = {
     if (selectedObject === undefined) return;
     const { kind, object } = selectedObject;
     if (kind !== podKind && (kind !== nodeKind || args.text('copy-to') || args.text('target')))
-      throw new RefusedError(`to debug a ${kind.kind} in this way`);
+      throw new UnsupportedUsageError(`to debug a ${kind.kind} in this way`);
     const startPodDebugging = args.text('copy-to') ? createPodCopy : addEphemeralContainer;
     const [pod, name] = await (kind === podKind
       ? startPodDebugging(session, object)
@@ -57,8 +57,8 @@ function validateFlags(session: Session): void {
   const [copyName, target, profile = 'legacy'] = ['copy-to', 'target', 'profile'].map((flag) =>
     args.text(flag),
   );
-  if (args.positionals.length !== 1) throw new RefusedError('debug without exactly one pod or node');
-  if (!securityContextByProfile.has(profile)) throw new RefusedError(`--profile=${profile}`);
+  if (args.positionals.length !== 1) throw new UnsupportedUsageError('debug without exactly one pod or node');
+  if (!securityContextByProfile.has(profile)) throw new UnsupportedUsageError(`--profile=${profile}`);
   if (!copyName && args.text('set-image'))
     throw new KubectlError('--set-image may only be used with --copy-to.');
   if (!copyName && !args.text('image'))

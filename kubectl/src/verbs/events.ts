@@ -1,5 +1,5 @@
 import { type Event, eventKind } from '@kubelab/api';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { resolveKinds } from '../discovery.js';
 import { eventAge, sortOldestFirst } from '../events.js';
 import { createTableFormatter } from '../printers.js';
@@ -12,7 +12,7 @@ export const events: Verb = {
   async run(session) {
     const { args, context } = session;
     if (args.positionals.length > 0)
-      throw new RefusedError('arguments for events, where they have no effect: use --for TYPE/NAME');
+      throw new UnsupportedUsageError('arguments for events, where they have no effect: use --for TYPE/NAME');
     const namespace = args.isEnabled('all-namespaces') ? undefined : session.namespace;
     const types = args.list('types').map((type) => type.toLowerCase());
     if (types.some((type) => type !== 'normal' && type !== 'warning'))

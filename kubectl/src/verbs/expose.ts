@@ -1,6 +1,6 @@
 import { type Service, serviceKind } from '@kubelab/api';
 import { parseLabels } from '../arguments.js';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { fileFlag } from '../manifests.js';
 import { podSpecOf, selectorOf } from '../pods.js';
 import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
@@ -35,7 +35,7 @@ export const expose: Verb = {
           throw new KubectlError(`cannot expose a ${[kind, source.kind.group].filter(Boolean).join('.')}`);
         const flagSelector = parseLabels(args.text('selector'));
         if (!flagSelector && selectorOf(source.object)?.matchExpressions?.length)
-          throw new RefusedError('to expose an object with matchExpressions, which a Service cannot have');
+          throw new UnsupportedUsageError('to expose an object with matchExpressions, which a Service cannot have');
         const selector =
           flagSelector ?? (kind === 'Pod' ? metadata.labels : selectorOf(source.object)?.matchLabels);
         if (selector === undefined)

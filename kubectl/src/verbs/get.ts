@@ -1,5 +1,5 @@
 import { ApiError, isKubeObject, isObject, type KindInfo, objectPath, parseExact } from '@kubelab/api';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { ignoreNotFound, isStatus } from '../errors.js';
 import { directoryFlags, fileFlag } from '../manifests.js';
 import { createListPrinter, type Printer } from '../printers.js';
@@ -42,14 +42,14 @@ export const get: Verb = {
   async run(session) {
     const { args, context } = session;
     if (args.isEnabled('watch-only')) {
-      if (args.text('sort-by')) throw new RefusedError('--sort-by with --watch-only, where it has no effect');
+      if (args.text('sort-by')) throw new UnsupportedUsageError('--sort-by with --watch-only, where it has no effect');
       args.add('watch', 'true');
     }
     const rawPath = args.text('raw');
     if (rawPath !== undefined) return printRaw(session, rawPath);
     const printer = createListPrinter(context.terminal, args);
     if (args.text('template') && args.isEnabled('show-labels'))
-      throw new RefusedError('--show-labels with --template');
+      throw new UnsupportedUsageError('--show-labels with --template');
     if (printer !== undefined && args.isEnabled('show-labels'))
       throw new KubectlError(`--show-labels option cannot be used with ${args.text('output')} printer`);
     if (args.isEnabled('watch') && args.text('sort-by'))
@@ -76,7 +76,7 @@ async function printRaw(session: Session, path: string): Promise<void> {
     (flag) => args.text(flag),
   );
   if (ignoredFlag !== undefined)
-    throw new RefusedError(`--${ignoredFlag} with --raw, where it has no effect`);
+    throw new UnsupportedUsageError(`--${ignoredFlag} with --raw, where it has no effect`);
   if (args.text('output')) throw new KubectlError('--raw and --output are mutually exclusive');
   if (!path.startsWith('/')) throw new KubectlError('--raw must be a path that begins with /');
   const [route = path, ...queryParts] = path.split('?');
@@ -154,7 +154,7 @@ async function watch(
 ) {
   if (target === undefined) return reportNoResources(session);
   if (otherTargets.some(({ name }) => name !== undefined))
-    throw new RefusedError('--watch for several named objects');
+    throw new UnsupportedUsageError('--watch for several named objects');
   if (otherTargets.length > 0) throw new KubectlError('you may only specify a single resource type');
   const { kind, namespace, name, labelSelector } = target;
   const formatTable = createKindFormatter(kind, session.args, session.args.isEnabled('show-kind'));

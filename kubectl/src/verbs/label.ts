@@ -1,6 +1,6 @@
 import { deepEqual, jsonText, labelValueDetails } from '@kubelab/api';
 import { splitKeyValue } from '../arguments.js';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { formatPairs as sortedPairs } from '../describe/layout.js';
 import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
 import {
@@ -83,7 +83,7 @@ async function listLabels(session: Session): Promise<void> {
   const [words, changes] = splitObjectsAndChanges(session.args.positionals, 'label');
   const isSingleObject = words.join('/').split('/').length === 2;
   if (changes.length > 0 || session.printer || !isSingleObject)
-    throw new RefusedError('--list, except alone for one named object');
+    throw new UnsupportedUsageError('--list, except alone for one named object');
   for (const { object } of await readSelectedObjects(session))
     for (const line of sortedPairs(object.metadata.labels)) session.print(line);
 }

@@ -1,5 +1,5 @@
 import { ApiError } from '@kubelab/api';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { deleteAll } from '../deletion.js';
 import { rethrowWithFile } from '../errors.js';
 import { withUpdatedLastApplied } from '../last-applied.js';
@@ -14,7 +14,7 @@ export const replace: Verb = {
   async run(session) {
     const { args } = session;
     if (args.positionals.length > 0)
-      throw new RefusedError(`arguments in addition to -f: ${args.positionals.join(' ')}`);
+      throw new UnsupportedUsageError(`arguments in addition to -f: ${args.positionals.join(' ')}`);
     if (args.isEnabled('force')) return recreate(session);
     if ((args.integer('grace-period') ?? -1) >= 0)
       throw new KubectlError('--grace-period must have --force specified');

@@ -9,7 +9,7 @@ import {
 } from '@kubelab/api';
 import { parseLabels, splitKeyValue } from '../arguments.js';
 import { followContainer, terminationOf, waitForContainer } from '../attachment.js';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { streamFlags } from '../pods.js';
 import { type Session, type Verb, writeFlags } from '../session.js';
 
@@ -69,7 +69,7 @@ async function createPodAndService(session: Session, pod: KubeObject): Promise<v
   const port = args.integer('port');
   if (port === undefined) throw session.usageError('--port must be set when exposing a service');
   if (args.isEnabled('attach', args.isEnabled('stdin')) || args.isEnabled('rm'))
-    throw new RefusedError('--expose for an attached pod');
+    throw new UnsupportedUsageError('--expose for an attached pod');
   const { name, labels: selector } = podFromFlags(session).metadata;
   // kubectl creates the pod first, but reports it last.
   const createdPod = await session.write('POST', session.withNamespace(podKind, pod));
@@ -88,7 +88,7 @@ function applyOverrides(pod: KubeObject, overrides: string | undefined): KubeObj
   const result = overrides === undefined ? pod : mergePatch(pod, parseYaml(overrides));
   if (!isKubeObject(result)) throw new KubectlError('Invalid JSON Patch');
   const { spec }: Pod = result;
-  if (!Array.isArray(spec?.containers)) throw new RefusedError('--overrides that remove the containers');
+  if (!Array.isArray(spec?.containers)) throw new UnsupportedUsageError('--overrides that remove the containers');
   return {
     ...result,
     spec: { ...spec, containers: spec.containers.map((container) => ({ resources: {}, ...container })) },

@@ -1,5 +1,5 @@
 import { isObject, jsonText, objectPath } from '@kubelab/api';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { joinErrors } from '../errors.js';
 import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
 import { readSelectedObjects, targetFlags, targetUsage } from '../targets.js';
@@ -27,7 +27,7 @@ export const scale: Verb = {
       );
     }
     if (workloads.length > 1 && session.args.text('current-replicas'))
-      throw new RefusedError('--current-replicas for several objects');
+      throw new UnsupportedUsageError('--current-replicas for several objects');
     for (const workload of workloads) {
       if (session.dryRun !== 'client') await setReplicas(session, workload, replicas);
       // As in kubectl, the output shows the object as it was before scaling.

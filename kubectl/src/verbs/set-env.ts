@@ -1,7 +1,7 @@
 import { type ConfigMap, type Container, configMapKind, type EnvVar, secretKind } from '@kubelab/api';
 import { splitKeyValue } from '../arguments.js';
 import { changeContainers, containersFlag } from '../container-changes.js';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { resolveKinds } from '../discovery.js';
 import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
 import { splitObjectsAndChanges, targetFlags } from '../targets.js';
@@ -34,7 +34,7 @@ export const setEnv: Verb = {
       ...(await variablesFromSource(session)),
     ];
     if (changes.length + addedVariables.length === 0 && !args.isEnabled('list'))
-      throw new RefusedError('set env without a variable');
+      throw new UnsupportedUsageError('set env without a variable');
     const prefixedVariables = addedVariables.map((variable) => ({
       ...variable,
       name: (args.text('prefix') ?? '') + variable.name,
@@ -78,7 +78,7 @@ async function variablesFromSource(session: Session): Promise<EnvVar[]> {
     throw new KubectlError('when specifying --keys, a configmap or secret must be provided with --from');
   if (type === undefined) return [];
   if (session.args.text('filename') ?? session.args.text('selector'))
-    throw new RefusedError('--from together with -f or --selector');
+    throw new UnsupportedUsageError('--from together with -f or --selector');
   const [kind] = await resolveKinds(session, type);
   if (!name || (kind !== configMapKind && kind !== secretKind))
     throw new KubectlError('--from must be configmap/NAME or secret/NAME');

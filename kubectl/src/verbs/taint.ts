@@ -1,5 +1,5 @@
 import { findResourceByName, type Node, nodeKind, type Taint } from '@kubelab/api';
-import { KubectlError, RefusedError } from '../contract.js';
+import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { type Session, type Verb, writeFlags } from '../session.js';
 import { readSelectedObjects, splitObjectsAndChanges } from '../targets.js';
 
@@ -32,7 +32,7 @@ export const taint: Verb = {
     if (args.isEnabled('all') && args.text('selector'))
       throw new KubectlError("setting 'all' parameter with a non empty selector is prohibited");
     if (nodeNames.length > 0 && args.text('selector'))
-      throw new RefusedError('--selector together with a name');
+      throw new UnsupportedUsageError('--selector together with a name');
     await session.tryEach(await readSelectedObjects(session, { objectArgs }), async (node) => {
       const { name } = node.object.metadata;
       const currentTaints =

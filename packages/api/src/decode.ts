@@ -1,6 +1,6 @@
 import type { CustomKind, KindInfo, KubeObject } from './contract.js';
 import { versionHasField } from './features.js';
-import { base64ErrorMessage, MismatchError, quantityError, timeError } from './go/decode-errors.js';
+import { base64ErrorMessage, MismatchError, quantityErrorMessage, timeError } from './go/decode-errors.js';
 import { deepClone, isObject, type JsonObject, setField } from './json/json.js';
 import { findKind, groupVersionOf } from './kinds.js';
 import { type Field, type FieldType, hasType, objectType, type ScalarType } from './schema.js';
@@ -248,7 +248,7 @@ class Decoder {
   #decodeQuantity(value: unknown): string {
     const text = typeof value === 'object' ? '' : String(value).trim();
     const quantity = parseQuantity(text);
-    if (quantity === undefined) throw this.#badRequest(quantityError(text));
+    if (quantity === undefined) throw this.#badRequest(quantityErrorMessage(text));
     return quantity.text;
   }
 

@@ -88,7 +88,7 @@ export {
 } from './validate/common.js';
 export {
   validateLabelValue as labelValueDetails,
-  qualifiedName as qualifiedNameDetails,
+  validateQualifiedName as qualifiedNameDetails,
 } from './validate/formats.js';
 export { validate } from './validate/index.js';
 export {

@@ -22,7 +22,7 @@ const specSchema = {
       rule: `self.kind in [${kindsWithoutTarget.join(', ')}] || has(self.target)`,
       message: 'this kind of fault needs a target: an instance, a kind, leader, or active scheduler',
     },
-    ...faultTypes.flatMap(({ rules = [] }) => rules),
+    ...faultTypes.flatMap(({ crdRules = [] }) => crdRules),
   ],
   properties: {
     kind: { type: 'string', enum: [...faultKinds], description: 'The kind of fault.' },
@@ -31,7 +31,7 @@ const specSchema = {
     ),
     duration: durationSchema('The fault heals after this time. Examples:'),
     reason: stringSchema('A note that is stored with the fault.'),
-    ...Object.fromEntries(faultTypes.flatMap(({ properties = {} }) => Object.entries(properties))),
+    ...Object.fromEntries(faultTypes.flatMap(({ crdProperties = {} }) => Object.entries(crdProperties))),
     schedule: {
       type: 'object',
       description: 'If absent, the fault is injected once, immediately.',

@@ -40,9 +40,9 @@ export interface FaultType<F extends { readonly kind: string }> {
    * The OpenAPI schemas of this kind's fields in the Fault CRD. Omit fields that an earlier entry of
    * `faultTypes` declares.
    */
-  readonly properties?: Readonly<Record<string, object>>;
+  readonly crdProperties?: Readonly<Record<string, object>>;
   /** CEL rules for Fault objects. */
-  readonly rules?: readonly { readonly rule: string; readonly message: string }[];
+  readonly crdRules?: readonly { readonly rule: string; readonly message: string }[];
   /** The arguments and options of `kubelab chaos inject` for this kind. */
   readonly command: FaultArguments;
   readonly dashboardForm: FaultForm;

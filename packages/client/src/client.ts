@@ -97,11 +97,11 @@ export class KindClient<T extends KubeObject> {
   }
 
   update(object: T, context?: CallContext): Promise<T> {
-    return this.#put('', object, context);
+    return this.#putObject('', object, context);
   }
 
   updateStatus(object: T, context?: CallContext): Promise<T> {
-    return this.#put('/status', object, context);
+    return this.#putObject('/status', object, context);
   }
 
   patch(
@@ -223,7 +223,7 @@ export class KindClient<T extends KubeObject> {
     return { type: value.type, object: withoutNulls(this.kind, value.object), trace };
   }
 
-  #put(subresource: string, object: T, context?: CallContext): Promise<T> {
+  #putObject(subresource: string, object: T, context?: CallContext): Promise<T> {
     const { namespace, name } = object.metadata;
     return this.#requestObject({
       method: 'PUT',

@@ -28,7 +28,7 @@ export interface ControllerDependencies {
 export interface ControllerRunContext {
   informer<T extends KubeObject>(kind: KindInfo): Informer<T>;
   /** Stops the informer of a kind that is no longer served. */
-  release(kind: KindInfo): void;
+  releaseInformer(kind: KindInfo): void;
   /** Aborts when the controllers must stop. */
   readonly stopping: AbortSignal;
 }
@@ -110,7 +110,7 @@ export async function runControllers<Base extends ControllerDependencies>(
       requestedInformers?.set(kind, informer);
       return informer;
     },
-    release: (kind) => informers.release(kind),
+    releaseInformer: (kind) => informers.release(kind),
     stopping: signal,
   };
   const enabledControllers = controllers.filter(

@@ -32,12 +32,12 @@ export function connectApiserver(
 ): ApiTransport {
   // This records lost and restored connections for incident reports.
   const failoverSteps = new FailoverRecorder(context.telemetry, 'apiserver', { failsOverImmediately: true });
-  // For message traces, `describe` labels each message and `reveal` decodes a request's content.
+  // For message traces, `describe` labels each message and `decodeContent` decodes a request's content.
   const client: WireClient = dialWire(context, {
     ...options,
     to: 'apiserver',
     describe: describeApiMessage,
-    reveal: (_method, { head, payload }) => apiRequestContent(parseRequestHead(head), payload),
+    decodeContent: (_method, { head, payload }) => apiRequestContent(parseRequestHead(head), payload),
     onLost: (server, reason) => failoverSteps.recordLoss(server, reason),
     onOpen: () => failoverSteps.recordRecovery(client.server),
   });

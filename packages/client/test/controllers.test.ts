@@ -57,10 +57,10 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
   const controller: ControllerOf<ControllerRunContext> = {
     name: 'test',
     workers: 1,
-    start: ({ informer, release }, queue) => {
+    start: ({ informer, releaseInformer }, queue) => {
       const releasedInformer = informer(podKind);
       t.equal(informer(podKind), releasedInformer);
-      release(podKind);
+      releaseInformer(podKind);
       releasedInformer.addHandlers({ deleted: () => observations.push('released') });
       informer(podKind).addHandlers({ deleted: () => observations.push('deleted') });
       queue.add('key');

@@ -1,6 +1,6 @@
 import type { Metrics } from '@kubelab/telemetry';
 import type { WireService } from '@kubelab/wire';
-import type { Identity, Page } from '@kubelab/world';
+import type { Identity, HttpGetResponse } from '@kubelab/world';
 import { monitoringGroup, type RunningComponent } from './contract.js';
 
 const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8';
@@ -48,6 +48,6 @@ export function isAllowedForNonOperator({ organizations }: Identity, path: strin
   return path === '/metrics' && organizations.includes(monitoringGroup);
 }
 
-function textResponse(status: number, line: string): Page {
+function textResponse(status: number, line: string): HttpGetResponse {
   return { status, contentType: 'text/plain', text: `${line}\n` };
 }

@@ -26,17 +26,17 @@ export interface HealthFiles {
 interface HealthOptions {
   readonly directory: string;
   readonly name: string;
-  readonly running: Pick<RunningComponent, 'ready'>;
+  readonly component: Pick<RunningComponent, 'ready'>;
   readonly log: Logger;
 }
 
-export function maintainHealthFiles({ directory, name, running, log }: HealthOptions): HealthFiles {
+export function maintainHealthFiles({ directory, name, component, log }: HealthOptions): HealthFiles {
   const paths = { running: join(directory, `${name}.running`), ready: join(directory, `${name}.ready`) };
   mkdirSync(directory, { recursive: true });
   let timer: NodeJS.Timeout | undefined;
   let wasReady = false;
   const updateFiles = () => {
-    const isReady = running.ready();
+    const isReady = component.ready();
     wasReady ||= isReady;
     timer = setTimeout(updateFiles, wasReady ? updateIntervalMs : startupIntervalMs).unref();
     try {

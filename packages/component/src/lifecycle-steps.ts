@@ -6,8 +6,8 @@ import { type CpuTimesReader, watchProcessStalls } from './stall-steps.js';
 /** A command or a fault that is older than this is not taken as the reason for a start or a stop. */
 const causeWindowMs = 10_000;
 /** Readiness is polled this often at first. The interval grows if the component stays unready. */
-const readyCheckMs = 20;
-const readyCheckMaxMs = 1_000;
+const readyPollMinMs = 20;
+const readyPollMaxMs = 1_000;
 
 /**
  * Starts a component, and records its start, its readiness, its stalls and its stop as steps (timeline
@@ -40,7 +40,7 @@ export async function withLifecycleSteps(
   let readinessTimer: Timer | undefined;
   const pollReadiness = () => {
     // The interval grows by 5% of the time since the start.
-    const pauseMs = Math.min(readyCheckMaxMs, readyCheckMs + (tracer.nowMs() - startedAtMs) / 20);
+    const pauseMs = Math.min(readyPollMaxMs, readyPollMinMs + (tracer.nowMs() - startedAtMs) / 20);
     if (!component.ready()) readinessTimer = timers.setTimeout(pollReadiness, pauseMs);
     else {
       const causes = [{ kind: 'component.started', subject } as const];

@@ -42,7 +42,7 @@ import { selfControlService } from './self-control.adapter.js';
 import { sampleUsage } from './usage-samples.js';
 
 const stopGraceMs = 5_000;
-const parentCheckMs = 1_000;
+const parentPollIntervalMs = 1_000;
 const logLevels: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'silent'];
 
 /** Flags of all components. */
@@ -290,7 +290,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
       healthFiles = maintainHealthFiles({
         directory,
         name: commonValues.name,
-        running: readiness,
+        component: readiness,
         log: telemetry.log,
       });
     component = await withLifecycleSteps(
@@ -420,7 +420,7 @@ function stopWithParent(): void {
   const pollParent = () => {
     setInterval(() => {
       if (process.ppid !== parentPid) process.kill(process.pid, 'SIGTERM');
-    }, parentCheckMs).unref();
+    }, parentPollIntervalMs).unref();
   };
   const stdinStats = fstatSync(0);
   if (stdinStats.isFIFO() || stdinStats.isSocket())

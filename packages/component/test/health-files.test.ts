@@ -37,7 +37,7 @@ t.test('a component reports that it runs, and whether it is ready', async (t) =>
   const healthFiles = maintainHealthFiles({
     directory,
     name: 'tiny-0',
-    running: { ready: () => isReady },
+    component: { ready: () => isReady },
     log,
   });
   t.teardown(() => healthFiles.stop());

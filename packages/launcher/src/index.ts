@@ -4,7 +4,7 @@ export { monitorPlan } from './monitor.js';
 export { monitorFiles } from './monitor-files.js';
 export { defaultDevices } from './mounts.js';
 export { pausePlan, userNamespaceDescriptor } from './pause.js';
-export { buildExecPlan, runPlan } from './runtime.js';
+export { buildExecPlan, buildRunPlan } from './runtime.js';
 export { compileProfile } from './seccomp.js';
 export * from './spec.js';
 export { type Stage, type StageStep, stagePlan } from './stage.js';

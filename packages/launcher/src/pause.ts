@@ -25,7 +25,7 @@ export interface PauseOptions {
    * The file to which the pause process writes its /proc/PID/stat and the boot ID, so that a restarted
    * kubelet can identify it.
    */
-  readonly record: string;
+  readonly recordFile: string;
   /**
    * An empty directory on which the pod's /dev/shm tmpfs is mounted, in the mount namespace of the pause
    * process.
@@ -56,7 +56,7 @@ export function pausePlan(options: PauseOptions): Uint8Array {
   closeFrom(plan, 4);
   if (namespaces.pid) sealExecutable(plan, ['/pause', options.planFile]);
   plan.tryCall('prctl', PR.SET_NAME, 'pause');
-  recordProcess(plan, plan.tryCall('getpid'), options.record);
+  recordProcess(plan, plan.tryCall('getpid'), options.recordFile);
   const namespaceFlags = (['network', 'uts', 'ipc'] as const).reduce(
     (sum, type) => sum | (namespaces[type] ? CLONE_NEW[type] : 0),
     0,

@@ -9,7 +9,7 @@ import { makeMountsSlave, fork, open, pipe, sealExecutable, writeFile } from './
 import { connectToMonitor, openTerminal } from './terminal.js';
 
 /**
- * The built-in OCI runtime. `runPlan` and `buildExecPlan` build launcher plans (lists of system calls), which run
+ * The built-in OCI runtime. `buildRunPlan` and `buildExecPlan` build launcher plans (lists of system calls), which run
  * in the directory of the container's monitor process (the equivalent of containerd's shim). They behave like
  * `runc run --detach` and `runc exec
  * --detach`, with the monitorFiles as pid file, log and console socket. The plans keep no state, and leave
@@ -25,7 +25,7 @@ export interface RuntimeOptions {
 const procNamespaceNames = { network: 'net', mount: 'mnt' };
 
 /** Returns the plan that starts the container of the bundle in the working directory. */
-export function runPlan(spec: Spec, options: RuntimeOptions): Uint8Array {
+export function buildRunPlan(spec: Spec, options: RuntimeOptions): Uint8Array {
   const { namespaces, uidMappings, gidMappings, cgroupsPath, resources } = spec.linux;
   if (cgroupsPath !== undefined || resources !== undefined)
     throw new UnsupportedFeatureError('control groups that the runtime manages');

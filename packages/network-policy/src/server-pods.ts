@@ -9,7 +9,7 @@ interface ServerComponent {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
   /** The port number that policies use, regardless of the port that the component listens on. */
-  readonly port: (portName: string) => number;
+  readonly policyPortOf: (portName: string) => number;
 }
 
 const namespace = 'kube-system';
@@ -20,12 +20,12 @@ export const dnsPort = 53;
 const dnsComponent: ServerComponent = {
   name: 'kube-dns',
   labels: { 'k8s-app': 'kube-dns' },
-  port: () => dnsPort,
+  policyPortOf: () => dnsPort,
 };
 const ingressComponent: ServerComponent = {
   name: 'kubelab-ingress',
   labels: { 'app.kubernetes.io/name': 'kubelab-ingress' },
-  port: (portName) => (portName.startsWith('https') ? 443 : 80),
+  policyPortOf: (portName) => (portName.startsWith('https') ? 443 : 80),
 };
 
 /** A component that policies treat as a pod. */
@@ -54,7 +54,7 @@ export function ingressControllerPod(address: string): Pod {
   const ports = ['http', 'https'].map((name) => ({
     name,
     protocol: 'TCP',
-    policyPort: ingressComponent.port(name),
+    policyPort: ingressComponent.policyPortOf(name),
   }));
   return makeServerPod(ingressComponent, address, ports);
 }
@@ -73,7 +73,7 @@ function findServerPods(component: ServerComponent, slices: readonly EndpointSli
             {
               name,
               port,
-              policyPort: component.port(name),
+              policyPort: component.policyPortOf(name),
               protocol: protocol === 'UDP' ? 'UDP' : 'TCP',
             } as const,
           ],

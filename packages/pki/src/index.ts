@@ -11,7 +11,7 @@ export {
   csrProblem,
   csrPublicKey,
   type RequestedCertificate,
-  readRequest,
+  parseCsr,
   signRequest,
 } from './sign-request.js';
 export { type CertificateSpec, ensurePki, reissueCertificate } from './store.js';

@@ -17,7 +17,7 @@ export interface RequestedCertificate extends SubjectNames {
  * that cannot be read as text. Admission, the approver and the signer all use this function, so
  * they all see the same subject.
  */
-export async function readRequest(pem: string): Promise<RequestedCertificate | undefined> {
+export async function parseCsr(pem: string): Promise<RequestedCertificate | undefined> {
   const request = await parseVerifiedRequest(pem);
   if (request === undefined) return undefined;
   const altNames = (await subjectAltNamesOf(request))?.names.items ?? [];

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { csrProblem, readRequest } from '../src/sign-request.js';
+import { csrProblem, parseCsr } from '../src/sign-request.js';
 
 // Made by `openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:CURVE -subj /CN=a`.
 const p224Csr = `-----BEGIN CERTIFICATE REQUEST-----
@@ -18,8 +18,8 @@ s6AnwakkOCpy
 
 t.test('a CSR with a curve that WebCrypto lacks passes validation, but cannot be signed', async (t) => {
   t.equal(await csrProblem(p224Csr), undefined);
-  // The signer refuses a CSR for which `readRequest` returns undefined.
-  t.equal(await readRequest(p224Csr), undefined);
+  // The signer refuses a CSR for which `parseCsr` returns undefined.
+  t.equal(await parseCsr(p224Csr), undefined);
 });
 
 t.test('a CSR whose signature is not DER is invalid', async (t) => {

@@ -15,7 +15,7 @@ import type { ImageReference } from './reference.js';
  * The default response timeout, needed because a firewall may drop packets silently. The timeout is longer
  * than the 5 s after which a DNS resolver tries its next server.
  */
-const responseMsMax = 6_000;
+const defaultResponseTimeoutMs = 6_000;
 
 export interface ReachabilityOptions
   extends RegistryFolders,
@@ -51,7 +51,7 @@ export async function whyUnreachable(
 }
 
 async function probeHost(
-  { world, http, credentials, responseTimeoutMs = responseMsMax }: ReachabilityOptions,
+  { world, http, credentials, responseTimeoutMs = defaultResponseTimeoutMs }: ReachabilityOptions,
   reference: ImageReference,
   { host, isMirror }: { readonly host: RegistryHost; readonly isMirror: boolean },
 ): Promise<string | undefined> {

@@ -37,7 +37,7 @@ import {
 } from './lease-codec.js';
 import { type Member, Members } from './members.js';
 import { deadlineError, deadlineMsDefault, mayRetry, retryDelayMaxMs, retryDelayMinMs } from './retry.js';
-import { revealStoreMessage } from './reveal.js';
+import { storeMessageForDisplay } from './reveal.js';
 import { ResumingWatch } from './watch-client.js';
 
 /**
@@ -84,7 +84,7 @@ class StoreClient implements Store {
         tls: options.tls,
         to: `${address.host}:${address.port}`,
         describe: describeStoreMessage,
-        reveal: revealStoreMessage,
+        decodeContent: storeMessageForDisplay,
         onLost: (server, lossReason) => {
           this.#failoverRecorder.recordLoss(server, lossReason);
           if (lossReason !== 'silent') options.onMemberLost?.();

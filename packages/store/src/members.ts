@@ -7,7 +7,7 @@ import { storeError } from './errors.js';
  * Time after which the client tries another member, if the current member does not connect or knows no
  * leader.
  */
-const responseTimeoutMs = 1_000;
+const failoverAfterMs = 1_000;
 /**
  * A member that has left a request or a ping unanswered for longer is not used. Live members answer pings
  * sooner, however long their requests take.
@@ -78,12 +78,12 @@ export class Member {
   }
 
   /**
-   * Whether the member is still connecting: no attempt has failed, and `responseTimeoutMs` has not elapsed.
+   * Whether the member is still connecting: no attempt has failed, and `failoverAfterMs` has not elapsed.
    */
   isConnecting(nowMs: number): boolean {
     if (this.#client === undefined || this.#client.dialFailures > 0) return false;
     this.#connectingSinceMs ??= nowMs;
-    return nowMs - this.#connectingSinceMs < responseTimeoutMs;
+    return nowMs - this.#connectingSinceMs < failoverAfterMs;
   }
 
   /** Stops connecting to a member that cannot be reached. The next dial() starts again. */
@@ -115,7 +115,7 @@ export class Member {
 /**
  * Chooses the member for each request. A client has one connection, to a random member, called the home
  * member. The client opens another connection only if the home member fails, is unresponsive, has known no
- * leader for `responseTimeoutMs`, or names another member as leader. This keeps the number of TLS handshakes
+ * leader for `failoverAfterMs`, or names another member as leader. This keeps the number of TLS handshakes
  * low when many clients start together.
  */
 export class Members {
@@ -228,7 +228,7 @@ export class Members {
     if (this.#memberAt(this.#homeIndex) !== member) return;
     const isResponsive = storeErrorCode !== undefined;
     // During an election no member knows a leader, so stay with a responsive member for a while.
-    if (isResponsive && failingMs < responseTimeoutMs) return;
+    if (isResponsive && failingMs < failoverAfterMs) return;
     const fallback = isResponsive
       ? undefined
       : this.#members.find((other) => other !== member && isUsable(other));

@@ -22,7 +22,7 @@ const decoder = new TextDecoder();
  * Decodes a store request or reply for display to a user who inspects traffic, with secrets removed. Returns
  * undefined for methods that are not listed here.
  */
-export function revealStoreMessage(
+export function storeMessageForDisplay(
   method: string,
   request: Message,
   reply?: Message,
@@ -30,7 +30,7 @@ export function revealStoreMessage(
   const { head, payload } = reply ?? request;
   switch (`${method}${reply === undefined ? '' : ' reply'}`) {
     case 'store.txn':
-      return { body: revealTxn(payload) };
+      return { body: txnForDisplay(payload) };
     case 'store.txn reply': {
       const response = decodeTxnResponse(payload);
       const hasWritten = response.responses.some(
@@ -66,7 +66,7 @@ export function revealStoreMessage(
 }
 
 /** Decodes the result of encodeTxn(), without secrets. */
-export function revealTxn(bytes: Uint8Array): unknown {
+export function txnForDisplay(bytes: Uint8Array): unknown {
   return toReadable(decodeTxn(bytes));
 }
 

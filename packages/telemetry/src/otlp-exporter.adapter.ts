@@ -7,7 +7,7 @@ import { parseTraceparent } from './trace-context.js';
 const queueMax = 4_096;
 const batchMax = 512;
 const exportIntervalMs = 2_000;
-const retryMsMax = 30_000;
+const retryDelayMsMax = 30_000;
 
 const otlpSpanKinds: Readonly<Record<SpanRecord['kind'], number>> = {
   internal: 1,
@@ -65,7 +65,7 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
         consecutiveFailures += 1;
         if (response.isRetryable)
           return Math.min(
-            retryMsMax,
+            retryDelayMsMax,
             response.retryAfterMs ?? exportIntervalMs * 2 ** (consecutiveFailures - 1),
           );
         countDropped(batch.length, 'not_taken');

@@ -13,7 +13,7 @@ export function addressesInSubnet(subnet: number) {
     kubernetesService: `127.${96 + subnet}.0.1`,
     loadBalancerCidr: `127.${160 + subnet}.0.0/16`,
     dnsService: `127.${96 + subnet}.0.10`,
-    proxyMeeting: proxyCoordinationAddress(subnet),
+    proxyCoordination: proxyCoordinationAddress(subnet),
   };
 }
 

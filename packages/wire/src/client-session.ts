@@ -54,7 +54,7 @@ export class ClientSession {
   constructor(
     context: WireContext,
     connection: Connection,
-    options: Pick<DialOptions, 'silenceMaxMs' | 'to' | 'describe' | 'reveal'>,
+    options: Pick<DialOptions, 'silenceMaxMs' | 'to' | 'describe' | 'decodeContent'>,
     handlers: ClientSessionHandlers,
   ) {
     this.#context = context;
@@ -65,9 +65,9 @@ export class ClientSession {
       onFrame: (frame) => this.#onFrame(frame),
       onClose: (reason, wasAbrupt) => this.#onClosed(reason, wasAbrupt),
       expireDeadlines: (nowMs) => this.#expireDeadlines(nowMs),
-      contentOf: (frame) => ('method' in frame ? options.reveal?.(frame.method, frame.message) : undefined),
+      contentOf: (frame) => ('method' in frame ? options.decodeContent?.(frame.method, frame.message) : undefined),
       silenceMaxMs: options.silenceMaxMs,
-      quietMs: () => this.#pingAfterMs(),
+      pingAfterMs: () => this.#pingAfterMs(),
     });
   }
 
@@ -136,7 +136,7 @@ export class ClientSession {
 
   /** Returns how long the server may be silent before the client pings it. */
   #pingAfterMs(): number {
-    if (this.inFlightCount > 0) return limits.quietMs;
+    if (this.inFlightCount > 0) return limits.pingAfterMs;
     return this.#sendsDatagrams ? limits.datagramPingAfterMs : limits.idlePingAfterMs;
   }
 

@@ -2,7 +2,7 @@
 // and datagrams over mutual TLS, with optional injected faults.
 
 import type { MessageCollector, MessageContent, Telemetry, Traceparent } from '@kubelab/telemetry';
-import type { Address, Identity, NetworkErrorCode, Page, TlsMaterial, World } from '@kubelab/world';
+import type { Address, Identity, NetworkErrorCode, HttpGetResponse, TlsMaterial, World } from '@kubelab/world';
 import type { MaybeLive } from './live-value.js';
 
 /**
@@ -112,7 +112,7 @@ export interface WireService {
    * Handlers by path, such as `/metrics`, for GET requests over HTTPS on the same port. authorize() gets the
    * path as the method.
    */
-  readonly pages?: Readonly<Record<string, () => Page | Promise<Page>>> | undefined;
+  readonly pages?: Readonly<Record<string, () => HttpGetResponse | Promise<HttpGetResponse>>> | undefined;
   /** Describes a message of this service for traces. Default: the method as kind, and no key. */
   readonly describe?: (method: string, message: Message) => { readonly kind: string; readonly key: string };
   /**
@@ -120,7 +120,7 @@ export interface WireService {
    * secrets. If this hook is absent, no content is captured. Data that a client sends on a stream is never
    * passed to the hook.
    */
-  readonly reveal?: (method: string, request: Message, reply?: Message) => MessageContent | undefined;
+  readonly decodeContent?: (method: string, request: Message, reply?: Message) => MessageContent | undefined;
 }
 
 export interface ServeOptions {
@@ -165,7 +165,7 @@ export interface DialOptions {
   readonly silenceMaxMs?: number | undefined;
   /** Like describe in WireService, for messages that this side sends. */
   readonly describe?: WireService['describe'];
-  readonly reveal?: WireService['reveal'];
+  readonly decodeContent?: WireService['decodeContent'];
   /**
    * Called when a failed connection attempt indicates that the server process has exited. That is the case if
    * the connection is refused, or if the previous connection closed abruptly, as with a killed container. An

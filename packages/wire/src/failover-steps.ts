@@ -37,7 +37,7 @@ export class FailoverRecorder {
     this.#lostServer = loss === 'silent' && !this.#failsOverImmediately ? undefined : server;
     // The step's `wait` shows this timeout beside Kubernetes' default. `endsHere` tells the report not to
     // expect a later recovery step.
-    const value = formatSeconds(limits.quietMs + limits.silenceMaxMs);
+    const value = formatSeconds(limits.pingAfterMs + limits.silenceMaxMs);
     const kubernetesDefault = '45 s in client-go, 40 s for connections to etcd';
     this.#telemetry.tracer.recordStep({
       kind: 'connection.lost',

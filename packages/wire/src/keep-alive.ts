@@ -9,7 +9,7 @@ const alignMs = 250;
 
 export interface KeepAliveHandlers {
   /** Time without any message after which a ping is sent. */
-  quietMs(): number;
+  pingAfterMs(): number;
   /** Default: `limits.silenceMaxMs`. */
   readonly silenceMaxMs?: number | undefined;
   /** Called when the connection is idle or a response is overdue. */
@@ -49,7 +49,7 @@ export class KeepAlive {
 
   start(): void {
     this.recordActivity();
-    this.#scheduleCheck(this.#alignDelay(this.#handlers.quietMs()));
+    this.#scheduleCheck(this.#alignDelay(this.#handlers.pingAfterMs()));
   }
 
   stop(): void {
@@ -85,7 +85,7 @@ export class KeepAlive {
   #check(): void {
     const nowMs = this.#world.clock.monotonicMs();
     if (this.#missedChecks === undefined) {
-      const untilPingMs = this.#lastReceivedAtMs + this.#handlers.quietMs() - nowMs;
+      const untilPingMs = this.#lastReceivedAtMs + this.#handlers.pingAfterMs() - nowMs;
       const responseDueAtMs = (this.#expectingSinceMs ?? Number.POSITIVE_INFINITY) + limits.pingIntervalMs;
       if (untilPingMs > alignMs && nowMs < responseDueAtMs) {
         this.#scheduleCheck(Math.min(this.#alignDelay(untilPingMs), Math.max(1, responseDueAtMs - nowMs)));

@@ -31,7 +31,7 @@ export const limits = {
    * has sent datagrams, and while the connection is unused. An unused connection is rarely tested, because
    * the next request notices that the server does not respond.
    */
-  quietMs: 1_500,
+  pingAfterMs: 1_500,
   datagramPingAfterMs: 5_000,
   idlePingAfterMs: 30_000,
   /** Idle times after which a server sends a ping. They are longer, because clients send pings, too. */

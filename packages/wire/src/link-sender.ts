@@ -8,7 +8,7 @@ const reorderDelayMs = 30;
 const bandwidthWaitMsMax = 2_000;
 
 /** Delay until lost data is sent again: TCP's minimum (Linux: TCP_RTO_MIN), doubled for each further loss. */
-const retransmitMs = 200;
+const retransmitTimeoutMs = 200;
 const retransmitsMax = 6;
 
 /** Properties of a frame that determine the effect of faults. */
@@ -111,7 +111,7 @@ export class LinkSender {
     const bytes = sizeOf(parts);
     const nowMs = this.#world.clock.monotonicMs();
     const dueAtMs =
-      nowMs + this.#transmitMs(fault, bytes) + this.#delayMs(fault) + this.#retransmissionMs(fault);
+      nowMs + this.#transmitMs(fault, bytes) + this.#delayMs(fault) + this.#lossDelayMs(fault);
     const releaseAtMs = Math.max(predecessor?.releaseAtMs ?? 0, dueAtMs);
     // A frame that only waits for its own exchange delays no other exchange.
     const delayedFrame = {
@@ -183,12 +183,12 @@ export class LinkSender {
   }
 
   /** The retransmission delay: over TCP, packet loss shows up as latency. */
-  #retransmissionMs(fault: LinkFault | undefined): number {
+  #lossDelayMs(fault: LinkFault | undefined): number {
     const lossRate = fault?.lossRate ?? 0;
     let totalDelayMs = 0;
     for (let attempt = 0; attempt < retransmitsMax && lossRate > 0; attempt += 1) {
       if (this.#world.random.next() >= lossRate) break;
-      totalDelayMs += retransmitMs * 2 ** attempt;
+      totalDelayMs += retransmitTimeoutMs * 2 ** attempt;
     }
     return totalDelayMs;
   }

@@ -92,7 +92,7 @@ export class ServerSession {
       onClose: () => this.#handleClose(),
       expireDeadlines: (nowMs) => this.#expireDeadlines(nowMs),
       contentOf: (frame) => this.#contentOf(frame),
-      quietMs: () =>
+      pingAfterMs: () =>
         this.hasRunningRequests || this.#streams.size > 0 ? limits.serverQuietMs : limits.serverIdleQuietMs,
     });
   }
@@ -224,10 +224,10 @@ export class ServerSession {
       this.#streams.delete(id);
       call.abort(new WireError('canceled', 'the stream is over'));
     };
-    const port = createStreamTransport(this.#session, id, (sentMessage, sentTrace) =>
+    const transport = createStreamTransport(this.#session, id, (sentMessage, sentTrace) =>
       labelOf(describe, method, sentMessage, sentTrace),
     );
-    const endpoint = new StreamEnd(onFinished, port);
+    const endpoint = new StreamEnd(onFinished, transport);
     this.#streams.set(id, { endpoint, call, label });
     this.#session.reportReceived(frame, label);
     this.#session.registerDeadline(call.deadlineAtMs);
@@ -281,7 +281,7 @@ export class ServerSession {
     const call = isUnary ? this.#requests.get(frame.id) : this.#streams.get(frame.id)?.call;
     if (call === undefined) return undefined;
     const registration = (isUnary ? this.#methods.unary : this.#methods.stream).get(call.method);
-    return registration?.service.reveal?.(
+    return registration?.service.decodeContent?.(
       call.method,
       call.request,
       'method' in frame ? undefined : frame.message,

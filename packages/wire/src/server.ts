@@ -1,4 +1,4 @@
-import type { Identity, Page } from '@kubelab/world';
+import type { Identity, HttpGetResponse } from '@kubelab/world';
 import {
   type ServeOptions,
   type WireContext,
@@ -60,7 +60,7 @@ async function serveHttpGet(
   services: readonly WireService[],
   path: string,
   peer: Identity,
-): Promise<Page | undefined> {
+): Promise<HttpGetResponse | undefined> {
   const service = services.find(({ pages }) => pages?.[path] !== undefined);
   try {
     service?.authorize?.(peer, path);

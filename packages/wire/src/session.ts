@@ -19,7 +19,7 @@ export interface SessionHandlers {
   /** Ends everything whose deadline has passed. Returns the earliest remaining deadline, or infinity. */
   expireDeadlines(nowMs: number): number;
   /** Time without any message after which this side sends a ping. */
-  quietMs(): number;
+  pingAfterMs(): number;
   /** Decodes a frame for an operator. Returns undefined if its content must not be shown. */
   contentOf(frame: Frame): MessageContent | undefined;
   /** Default: `limits.silenceMaxMs`. */
@@ -98,7 +98,7 @@ export class Session {
     this.#handlers = handlers;
     this.#sender = new LinkSender(world, context.links, connection);
     this.#keepAlive = new KeepAlive(world, {
-      quietMs: () => handlers.quietMs(),
+      pingAfterMs: () => handlers.pingAfterMs(),
       silenceMaxMs: handlers.silenceMaxMs,
       sendPing: () => this.send({ type: 'ping' }),
       onTimeout: (silentMs) => this.close(closeCodes.goingAway, `no answer for ${silentMs} ms`),

@@ -34,7 +34,7 @@ export const creditCostOf = (message: Message): number => message.payload.byteLe
 export class StreamEnd implements WireStream {
   readonly #onFinished: () => void;
   readonly #abortController = new AbortController();
-  #port: StreamPort | undefined;
+  #transport: StreamPort | undefined;
   #creditBytes: number = limits.streamWindowBytes;
   #queue: { message: Message; trace: CallOptions['trace'] }[] = [];
   #queuedBytes = 0;
@@ -51,9 +51,9 @@ export class StreamEnd implements WireStream {
     reject: (error: WireError) => void;
   }[] = [];
 
-  constructor(onFinished: () => void, port?: StreamPort) {
+  constructor(onFinished: () => void, transport?: StreamPort) {
     this.#onFinished = onFinished;
-    this.#port = port;
+    this.#transport = transport;
   }
 
   get signal(): AbortSignal {
@@ -69,8 +69,8 @@ export class StreamEnd implements WireStream {
     return this.#failure !== undefined || (this.#endSent && this.#inboxClosed);
   }
 
-  attach(port: StreamPort): void {
-    this.#port = port;
+  attach(transport: StreamPort): void {
+    this.#transport = transport;
     this.#flush();
   }
 
@@ -98,7 +98,7 @@ export class StreamEnd implements WireStream {
 
   fail(error: WireError): void {
     if (this.isFinished) return;
-    this.#port?.sendFail(error);
+    this.#transport?.sendFail(error);
     this.failLocally(error);
   }
 
@@ -167,13 +167,13 @@ export class StreamEnd implements WireStream {
   #grantCreditFor(message: Message): void {
     this.#ungrantedBytes += creditCostOf(message);
     if (this.#ungrantedBytes < limits.streamWindowBytes / 4 || this.isFinished) return;
-    this.#port?.grantCredit(this.#ungrantedBytes);
+    this.#transport?.grantCredit(this.#ungrantedBytes);
     this.#ungrantedBytes = 0;
   }
 
   #flush(): void {
-    const port = this.#port;
-    if (port === undefined || this.isFinished) return;
+    const transport = this.#transport;
+    if (transport === undefined || this.isFinished) return;
     let sentCount = 0;
     for (; sentCount < this.#queue.length && this.#creditBytes > 0; sentCount += 1) {
       const queuedItem = this.#queue[sentCount];
@@ -182,7 +182,7 @@ export class StreamEnd implements WireStream {
       this.#creditBytes -= cost;
       this.#queuedBytes -= cost;
       try {
-        port.sendMessage(queuedItem.message, queuedItem.trace);
+        transport.sendMessage(queuedItem.message, queuedItem.trace);
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
         this.fail(error);
@@ -194,7 +194,7 @@ export class StreamEnd implements WireStream {
     for (const wake of this.#writableWaiters.splice(0)) wake();
     if (!this.#endQueued || this.#endSent) return;
     this.#endSent = true;
-    port.sendEnd();
+    transport.sendEnd();
     if (this.isFinished) this.#finish();
   }
 

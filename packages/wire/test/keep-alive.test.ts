@@ -9,7 +9,7 @@ t.test('clients that start at different times align their pings, and never ping 
   const pingTimesByClient: number[][] = [0, 130, 777].map((startDelayMs) => {
     const pingTimes: number[] = [];
     const keepAlive: KeepAlive = new KeepAlive(world, {
-      quietMs: () => limits.quietMs,
+      pingAfterMs: () => limits.pingAfterMs,
       sendPing: () => {
         pingTimes.push(world.clock.nowMs());
         world.timers.setTimeout(() => keepAlive.recordActivity(), 3);
@@ -29,7 +29,7 @@ t.test('clients that start at different times align their pings, and never ping 
   for (const times of pingTimesByClient) {
     const gapsMs = times.slice(1).map((ms, at) => ms - (times[at] ?? 0));
     t.ok(
-      gapsMs.length > 10 && gapsMs.every((gap) => gap <= limits.quietMs && gap > limits.quietMs - 260),
+      gapsMs.length > 10 && gapsMs.every((gap) => gap <= limits.pingAfterMs && gap > limits.pingAfterMs - 260),
       `${gapsMs}`,
     );
   }

@@ -119,11 +119,11 @@ export interface ListenOptions {
    * certificate too. Without this function, or if it returns undefined, the response is 426 with a hint about
    * the port's purpose. The simulated network ignores it.
    */
-  readonly serveHttpGet?: ((path: string, peer: Identity) => Promise<Page | undefined>) | undefined;
+  readonly serveHttpGet?: ((path: string, peer: Identity) => Promise<HttpGetResponse | undefined>) | undefined;
 }
 
 /** The response to a plain HTTPS GET request, such as /metrics. */
-export interface Page {
+export interface HttpGetResponse {
   readonly status: number;
   readonly contentType: string;
   readonly text: string;

@@ -1,7 +1,7 @@
 import { ApiError, groupVersions } from '@kubelab/api';
 import { annotateDecision } from './auth/authorize-request.js';
 import { serveDiscovery } from './endpoints/discovery.js';
-import { pacingContext } from './endpoints/list.js';
+import { encodingContext } from './endpoints/list.js';
 import { isHealthRequest, serveHealth } from './endpoints/monitoring/health.js';
 import { jsonForm, reply, textReply } from './endpoints/negotiate.js';
 import { notFoundReply } from './endpoints/not-served.js';
@@ -39,7 +39,7 @@ export async function serveNonResource(
   const { world } = dependencies.context;
   // Yields to the event loop only when the time slice is used up. The OpenAPI documents are built in hundreds
   // of steps, and on a busy server, yielding after each step would add up to a minute.
-  const timeSlice = new TimeSlice(pacingContext(dependencies.apiObjects.storage));
+  const timeSlice = new TimeSlice(encodingContext(dependencies.apiObjects.storage));
   const yieldIfDue = async () => {
     if (timeSlice.isUsedUp) await timeSlice.pause();
   };

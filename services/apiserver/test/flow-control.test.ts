@@ -137,11 +137,11 @@ function createLevel(type: 'Queue' | 'Reject', limit: number) {
   level.seatLimit = limit;
   const acquire = (flow: string, seats = 1, signal = new AbortController().signal) =>
     level.acquire({ schema: 's', distinguisher: () => flow, seats, signal });
-  return { simulation, level, refusals: rejectionReasons, acquire };
+  return { simulation, level, rejectionReasons: rejectionReasons, acquire };
 }
 
 t.test('a priority level without queues rejects requests above its seat limit', async (t) => {
-  const { refusals: rejectionReasons, acquire } = createLevel('Reject', 2);
+  const { rejectionReasons: rejectionReasons, acquire } = createLevel('Reject', 2);
   // `acquire` returns a release function if a seat is free, and a promise if the request is queued.
   const releaseFirst = acquire('jane');
   acquire('jane');
@@ -156,7 +156,7 @@ t.test('a priority level without queues rejects requests above its seat limit', 
 });
 
 t.test('a flow with many requests does not delay others', async (t) => {
-  const { level, refusals: rejectionReasons, acquire } = createLevel('Queue', 1);
+  const { level, rejectionReasons: rejectionReasons, acquire } = createLevel('Queue', 1);
   const releaseRunning = acquire('elephant');
   const dispatchOrder: string[] = [];
   const enqueue = (flow: string) =>
@@ -178,7 +178,7 @@ t.test('a flow with many requests does not delay others', async (t) => {
 });
 
 t.test('a request leaves the queue when it waited too long or its client has disconnected', async (t) => {
-  const { simulation, level, refusals: rejectionReasons, acquire } = createLevel('Queue', 4);
+  const { simulation, level, rejectionReasons: rejectionReasons, acquire } = createLevel('Queue', 4);
   const releaseRunning = acquire('a', 4);
   const disconnect = new AbortController();
   const cancelledRequest = Promise.resolve(acquire('b', 1, disconnect.signal));

@@ -6,7 +6,7 @@ import t from 'tap';
 import { EventQueue, queuedEventsMax } from '../src/endpoints/event-queue.js';
 import { createInProcessTransport } from '../src/index.js';
 import { readTimeoutMs, withRequestTimeout } from '../src/request/request-timeout.js';
-import { RevisionCheck } from '../src/storage/revision-check.js';
+import { RevisionFetcher } from '../src/storage/revision-check.js';
 import { admin, eventually, startReadyServer } from './harness.js';
 
 t.test('a request may set a shorter timeout, as a Go duration', async (t) => {
@@ -58,7 +58,7 @@ t.test('events bypass the queue only while its reader waits, so they keep their 
 
 t.test('reads that arrive during a request for the etcd revision share the next request', async (t) => {
   const pendingResolvers: ((revision: number) => void)[] = [];
-  const revisionCheck = new RevisionCheck(() => new Promise((resolve) => pendingResolvers.push(resolve)));
+  const revisionCheck = new RevisionFetcher(() => new Promise((resolve) => pendingResolvers.push(resolve)));
   const firstRead = revisionCheck.getCurrent();
   const [secondRead, thirdRead] = [revisionCheck.getCurrent(), revisionCheck.getCurrent()];
   t.equal(pendingResolvers.length, 1);
@@ -68,7 +68,7 @@ t.test('reads that arrive during a request for the etcd revision share the next 
   t.equal(pendingResolvers.length, 2, 'later callers wait for a second request');
   pendingResolvers[1]?.(7);
   t.strictSame(await Promise.all([secondRead, thirdRead]), [7, 7]);
-  const failingCheck = new RevisionCheck(() => Promise.reject(new Error('away')));
+  const failingCheck = new RevisionFetcher(() => Promise.reject(new Error('away')));
   await t.rejects(failingCheck.getCurrent(), /away/);
   await t.rejects(failingCheck.getCurrent(), /away/);
 });

@@ -32,7 +32,7 @@ function createProxy(host: string, apiserverResponds: boolean) {
     log,
     client,
     stopping: stopping.signal,
-    release: () => {},
+    releaseInformer: () => {},
     events: new EventRecorder({ world, log, client, component: 'test' }),
     informer: <T extends KubeObject>(kind: KindInfo) => {
       const informer = new Informer<T>(client, kind, { world, log });

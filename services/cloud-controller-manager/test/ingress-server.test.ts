@@ -6,14 +6,14 @@ import { createTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import type { Route } from '../src/ingress/backends.js';
-import { RequestReports } from '../src/ingress/request-report.adapter.js';
+import { RequestReporter } from '../src/ingress/request-report.adapter.js';
 import { IngressServer } from '../src/ingress/server.adapter.js';
 
 const host = '127.0.0.1';
 
 const world = createRealWorld({ host: 'test' });
 const telemetry = createTelemetry({ component: 'ingress', instance: 'test', world, keepsJournal: true });
-const reports = new RequestReports(world.timers, telemetry);
+const reports = new RequestReporter(world.timers, telemetry);
 t.teardown(() => reports.flush());
 
 const maxHeaderSize = 100_000;

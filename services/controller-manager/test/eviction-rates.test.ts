@@ -13,11 +13,11 @@ const nodeInZone = (zone: string): Node => ({
 t.test('the rate limiter forgets a zone once the 10 s between its node evictions have passed', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('a');
-  const rates = new EvictionRateLimiter(world);
-  const tryEvictInZone = (zone: string) => rates.tryAcquire(nodeInZone(zone), [nodeInZone(zone)]);
+  const rateLimiter = new EvictionRateLimiter(world);
+  const tryEvictInZone = (zone: string) => rateLimiter.tryAcquire(nodeInZone(zone), [nodeInZone(zone)]);
   for (let index = 0; index < 100; index += 1) tryEvictInZone(`zone-${index}`);
   t.equal(tryEvictInZone('zone-0'), false);
   await Promise.all([world.timers.sleep(10_000), simulation.run({ untilMs: 11_000 })]);
   t.equal(tryEvictInZone('zone-0'), true);
-  t.equal(rates.zoneCount, 1);
+  t.equal(rateLimiter.zoneCount, 1);
 });

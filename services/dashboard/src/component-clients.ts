@@ -67,14 +67,14 @@ export interface ComponentClients {
    * Calls a read-only method on several components and returns partial results. Uses the standard query
    * timeout by default. Unknown names are left out.
    */
-  query(
+  queryMany(
     names: readonly string[],
     method: string,
     head: object,
     timeoutMs?: number,
   ): Promise<PartialResult<unknown>>;
   /** Like `call`, but does not wait for a component that cannot be connected to. */
-  read(name: string, method: string, head: unknown): Promise<unknown>;
+  callIfReachable(name: string, method: string, head: unknown): Promise<unknown>;
   /** Calls `history.METHOD` on behalf of the user. The history service checks the permissions. */
   queryHistory(method: string, request: unknown, user: Identity): Promise<unknown>;
   openStream(name: string, method: string, head: unknown, signal: AbortSignal): WireStream;
@@ -130,7 +130,7 @@ export function createComponentClients(
         await requireClient(name).request(method, { head, payload: noBytes }, { deadlineMs: unaryDeadlineMs })
       ).head;
     },
-    query: (targetNames, method, head, timeoutMs) =>
+    queryMany: (targetNames, method, head, timeoutMs) =>
       queryComponents(
         context.world,
         targetNames.flatMap((name) => peers.get(name) ?? []),
@@ -138,7 +138,7 @@ export function createComponentClients(
           (await client.request(method, { head, payload: noBytes }, callOptions)).head,
         { timeoutMs },
       ),
-    read: async (name, method, head) => {
+    callIfReachable: async (name, method, head) => {
       assertAllowed(allowedUnaryMethods, method);
       return (await readFrom(context, { name, client: requireClient(name) }, method, head)).head;
     },

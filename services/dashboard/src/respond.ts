@@ -75,7 +75,7 @@ export async function handleDashboardRequest(
   }
   if (path !== 'call') return undefined;
   const { component, method, head } = parseCall(body);
-  const callComponent = isReadOnlyMethod(method) ? dependencies.clients.read : dependencies.clients.call;
+  const callComponent = isReadOnlyMethod(method) ? dependencies.clients.callIfReachable : dependencies.clients.call;
   return { answer: await callComponent(component, method, head) };
 }
 

@@ -16,7 +16,7 @@ import { buildPodLinks, findPodProblems } from '../page/src/model/pod-traffic.js
 import { unresolvedFailures } from '../page/src/model/recent-connections.js';
 import type { Point } from '../page/src/model/routes.js';
 import { buildTrack } from '../page/src/model/track.js';
-import { type PodCell, toPodCell } from '../page/src/objects/model/pods.js';
+import { type PodInfo, toPodCell } from '../page/src/objects/model/pods.js';
 import { ConnectionFeed } from '../src/live/connection-feed.js';
 
 const componentNames = [
@@ -45,7 +45,7 @@ function buildApplication(services: number, replicas: number): Application {
 
 function layOutChart(objects: Application, show?: readonly string[], frameSize = frame) {
   const rows = buildRows(objects, show);
-  const machineOf = ({ node }: PodCell) => (showsNodes(show) ? node : noMachine);
+  const machineOf = ({ node }: PodInfo) => (showsNodes(show) ? node : noMachine);
   const shapes = rows.map((row) => rowSizeOf(row, machineOf, show?.includes('containers') ?? false));
   const hasExternalClients = rows.some(({ headers }) => headers.length > 0);
   const { layout, scale } = fitLayout(
@@ -106,7 +106,7 @@ t.test('pods show their names and states when there is enough space', async (t) 
 
 t.test('pods in one line share the width of their node', async (t) => {
   const podWidthWith = (pods: number) =>
-    layOutChart(buildApplication(10, pods), applicationParts).layout.bands[0]?.pod.width ?? 0;
+    layOutChart(buildApplication(10, pods), applicationParts).layout.bands[0]?.podSize.width ?? 0;
   t.ok(podWidthWith(3) > podWidthWith(6));
   const [band] = layOutChart(buildApplication(10, 6), applicationParts).layout.bands;
   t.ok(2 * podWidthWith(6) > 0.8 * (band?.machines[0]?.width ?? Number.NaN), 'two pods fill most of a node');
@@ -162,7 +162,7 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
 t.test('a diagram that shows only one pod draws it large, with its container', async (t) => {
   const { layout, scale, pods } = layOutChart(buildApplication(2, 3), ['pod/app1-0', 'containers']);
   t.strictSame(
-    [scale, layout.places.size, layout.bands[0]?.podVariant, ...pods.keys()],
+    [scale, layout.cardsByName.size, layout.bands[0]?.podVariant, ...pods.keys()],
     [2, 0, 'containers', 'default/app1-0'],
   );
 });
@@ -218,7 +218,7 @@ t.test('a connection is drawn through its visible hops, and a failed attempt sto
     const boxes = [
       ['visitors', chart.layout.visitors],
       ['service', chart.headers[0]],
-      ...chart.layout.places,
+      ...chart.layout.cardsByName,
       ...chart.pods,
     ] as const;
     return connectionRoutes(connection, chart).map(({ route, isFailed }) => {

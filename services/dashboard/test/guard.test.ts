@@ -1,8 +1,8 @@
 import t from 'tap';
 import { allowedCallTypes } from '../src/component-clients.js';
-import { type RequestFacts, rejectionReason } from '../src/http/guard.js';
+import { type RequestOriginInfo, rejectionReason } from '../src/http/guard.js';
 
-const httpRequest: RequestFacts = {
+const httpRequest: RequestOriginInfo = {
   method: 'GET',
   isHttps: false,
   host: '127.0.0.1:6499',
@@ -10,11 +10,11 @@ const httpRequest: RequestFacts = {
   isUpgrade: false,
   hasCertificate: false,
 };
-const httpsRequest: RequestFacts = { ...httpRequest, isHttps: true, host: 'dashboard.example:8443' };
+const httpsRequest: RequestOriginInfo = { ...httpRequest, isHttps: true, host: 'dashboard.example:8443' };
 
 const cases: readonly {
   readonly title: string;
-  readonly facts: RequestFacts;
+  readonly facts: RequestOriginInfo;
   readonly expectedReason: RegExp | undefined;
 }[] = [
   { title: 'reads from this machine', facts: httpRequest, expectedReason: undefined },

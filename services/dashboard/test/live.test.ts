@@ -34,9 +34,9 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
   });
   const serverStarted = serveWire(serverContext, { address, tls, services: [debug] });
   const context = createContext(simulation, 'dashboard-0');
-  const reportedNames: string[] = [];
+  const unresponsiveNames: string[] = [];
   const clients = createComponentClients(context, tls, { 'apiserver-0': address });
-  const liveData = createLiveData(context, clients, (name) => reportedNames.push(name));
+  const liveData = createLiveData(context, clients, (name) => unresponsiveNames.push(name));
   const pauseAndExpect = async (ms: number, state: string) => {
     simulation.pause('apiserver-0');
     await simulation.run({ untilMs: simulation.nowMs + ms });
@@ -48,10 +48,10 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
   await simulation.run({ untilMs: 5_000 });
   await serverStarted;
   await pauseAndExpect(1_500, 'running');
-  t.strictSame(reportedNames, []);
+  t.strictSame(unresponsiveNames, []);
   // The state 'silent' means that the process exists but does not respond.
   await pauseAndExpect(20_000, 'silent');
-  t.strictSame(reportedNames, ['apiserver-0']);
+  t.strictSame(unresponsiveNames, ['apiserver-0']);
   liveData.stop();
 });
 

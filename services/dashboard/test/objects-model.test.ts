@@ -370,13 +370,13 @@ t.test('the history merges polls, omits noisy fields and counts changes per bar'
   );
   const mixedChanges = [buildChange(1), buildChange(2, 'db'), buildChange(3), buildChange(4)];
   // Each row is described as "REVISION xCOUNT", where the count is the number of changes that the row groups.
-  const rows = (selected: number, isExpanded: boolean) =>
+  const describeRows = (selected: number, isExpanded: boolean) =>
     buildChangeRows(mixedChanges, selected, () => isExpanded).map(
       ({ change, count }) => `${change.revision} x${count}`,
     );
-  t.strictSame(rows(3, false), ['4 x3', '2 x1']);
-  t.strictSame(rows(0, false), ['4 x3', '2 x1', '1 x1'], 'the selected change stays visible');
-  t.equal(rows(3, true).length, 4);
+  t.strictSame(describeRows(3, false), ['4 x3', '2 x1']);
+  t.strictSame(describeRows(0, false), ['4 x3', '2 x1', '1 x1'], 'the selected change stays visible');
+  t.equal(describeRows(3, true).length, 4);
   t.strictSame(searchChanges(mixedChanges, 'ADA pod/d'), [mixedChanges[1]]);
   t.equal(authorOf({ ...buildChange(1), manager: 'unknown' }), 'ada');
   t.strictSame(

@@ -15,7 +15,7 @@ import {
   jobWorkload,
   podsByOwner,
   progressOf,
-  replicaSetCard,
+  toReplicaSetInfo,
   statefulSetWorkload,
 } from '../page/src/objects/model/workloads.js';
 
@@ -190,7 +190,7 @@ t.test('revisions are shown side by side with their pods', async (t) => {
   const groups = groupByRevision(
     deploymentWorkload(buildDeployment({}, undefined)),
     [buildReplicaSet('c', '3', 2), buildReplicaSet('a', '1', 0), buildReplicaSet('b', '2', 1)].map(
-      replicaSetCard,
+      toReplicaSetInfo,
     ),
     podsByOwner([podOwnedBy('one', 'b'), podOwnedBy('two', 'c'), podOwnedBy('other', 'z')]),
   );

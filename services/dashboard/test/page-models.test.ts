@@ -8,7 +8,7 @@ import { buildFault, faultChoices } from '../page/src/model/fault-fields.js';
 import { messageGroupOf } from '../page/src/model/message-groups.js';
 import { Playback } from '../page/src/model/playback.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
-import { linkKey, Rates } from '../page/src/model/rates.js';
+import { linkKey, LinkRateTracker } from '../page/src/model/rates.js';
 import {
   buildSequence,
   essentialSpans,
@@ -32,7 +32,7 @@ const buildMemberStatus = (name: string, overrides: Partial<RaftMemberStatus> = 
 });
 
 t.test('rates are averages of the last three whole seconds, in both directions', async (t) => {
-  const rates = new Rates();
+  const rates = new LinkRateTracker();
   for (let second = 10; second < 13; second += 1) {
     rates.add('b', 'a', 20, 100, second * 1_000);
     rates.add('a', 'b', 10, 50, second * 1_000 + 500);
@@ -296,7 +296,7 @@ t.test('a recorded status lists only changed components; the others stay the sam
   const statesAt = (timeMs: number) => playback.statesAt(timeMs).map(({ name, state }) => `${name} ${state}`);
   t.strictSame(statesAt(2), ['a running', 'b running']);
   t.strictSame(statesAt(5), ['a stopped', 'b running']);
-  const rolesAt = (timeMs: number) => playback.raft.membersAt(timeMs).map((member) => member.status?.role);
+  const rolesAt = (timeMs: number) => playback.raftHistory.membersAt(timeMs).map((member) => member.status?.role);
   t.strictSame(rolesAt(4), ['leader', 'follower'], 'an unlisted member keeps its role');
   t.strictSame(rolesAt(5), [undefined, 'follower'], 'a stopped member has no role');
   t.equal(playback.diagramNameOf('reader-1'), 'client');
@@ -371,6 +371,6 @@ t.test('a recording can be viewed at any moment', async (t) => {
   t.strictSame(playback.faultsAt(19), []);
   t.equal(playback.faultsAt(25)[0]?.state, 'active');
   t.equal(playback.faultsAt(45)[0]?.state, 'healed');
-  t.equal(playback.raft.membersAt(playback.wallClockMs(16))[0]?.status?.role, 'leader');
+  t.equal(playback.raftHistory.membersAt(playback.wallClockMs(16))[0]?.status?.role, 'leader');
   t.strictSame(playback.notes, [{ t: 50, text: 'over' }]);
 });

@@ -8,7 +8,7 @@ import { ActivityLog, findRelatedIncident } from '../page/src/model/activity-log
 import { buildCard } from '../page/src/model/cards.js';
 import { PodMoveTracker } from '../page/src/model/pod-moves.js';
 import { diagnosePod } from '../page/src/objects/model/pod-findings.js';
-import { type PodCell, toPodCell } from '../page/src/objects/model/pods.js';
+import { type PodInfo, toPodCell } from '../page/src/objects/model/pods.js';
 
 /** A component's process state. 'silent' means that the process exists but does not respond. */
 type State = 'running' | 'starting' | 'silent' | 'down';
@@ -149,7 +149,7 @@ t.test("a card shows its component's status, and a stale leader is not shown as 
   t.match(buildCard('scheduler-2', customScheduler, []), { statusText: 'standby · kube-scheduler' });
 });
 
-function buildPod(name: string, nodeName: string, options: { uid?: string; deleted?: true } = {}): PodCell {
+function buildPod(name: string, nodeName: string, options: { uid?: string; deleted?: true } = {}): PodInfo {
   const owner = `${name.split('-')[0]}-5d8f`;
   const metadata = {
     name,
@@ -169,7 +169,7 @@ function buildPod(name: string, nodeName: string, options: { uid?: string; delet
 
 t.test('a replacement pod is reported as a move from the lost pod once it is scheduled', async (t) => {
   const moveTracker = new PodMoveTracker();
-  const movesAt = (nowMs: number, ...pods: PodCell[]) =>
+  const movesAt = (nowMs: number, ...pods: PodInfo[]) =>
     moveTracker.update(pods, nowMs).map(({ from, to }) => `${from.uid} > ${to.uid}`);
   const lostPod = buildPod('web-a', 'node-1', { deleted: true });
   t.strictSame(movesAt(0, buildPod('web-a', 'node-1'), buildPod('db-0', 'node-1')), []);
@@ -196,7 +196,7 @@ t.test('a replacement pod is reported as a move from the lost pod once it is sch
 t.test('scaling to zero and back is not a pod move, but is reported as a Service outage', async (t) => {
   const moveTracker = new PodMoveTracker();
   const originalPod = buildPod('web-a', 'node-1');
-  const countMovesAtScale = (desired: number, ...pods: PodCell[]) =>
+  const countMovesAtScale = (desired: number, ...pods: PodInfo[]) =>
     moveTracker.update(pods, 0, [{ uid: originalPod.ownerUid, desired }]).length;
   t.strictSame(
     [

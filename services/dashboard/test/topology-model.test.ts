@@ -5,7 +5,7 @@ import { instancesOf, type Topology } from '@kubelab/topology';
 import t from 'tap';
 import type { Box, PlacedCard, Size } from '../page/src/model/boxes.js';
 import { fitLayout, type Layout } from '../page/src/model/layout.js';
-import { plannedLinks, type Route, routeOf } from '../page/src/model/routes.js';
+import { declaredLinkKeys, type Route, routeOf } from '../page/src/model/routes.js';
 import { buildTrack, computePointOnTrack } from '../page/src/model/track.js';
 
 function componentNamesOf(topology: Partial<Topology>): string[] {
@@ -53,8 +53,8 @@ t.test("component cards do not overlap and fit within the frame's width", async 
   for (const names of clusters)
     for (const frame of Object.values(frames)) {
       const { layout, scale } = layoutFor(names, frame);
-      const cards = [...layout.places.values()];
-      t.strictSame([...layout.places.keys()].sort(), ['client', ...names].sort());
+      const cards = [...layout.cardsByName.values()];
+      t.strictSame([...layout.cardsByName.keys()].sort(), ['client', ...names].sort());
       const overlappingCards = cards.filter((a) => cards.some((b) => a !== b && overlap(a, b)));
       const overflowingBoxes = [...cards, ...layout.machines].filter(
         ({ x, y, width, height }) => x < 0 || (x + width) * scale > frame.width || y + height > layout.height,
@@ -74,15 +74,15 @@ t.test('the default clusters need no scrolling, and have their full size on a pr
 });
 
 t.test('the wide layout is kept when a side panel narrows the frame', async (t) => {
-  const { places } = layoutFor(processCluster, { ...frames.projector, width: 742 }).layout;
-  t.ok((places.get('client')?.y ?? Number.NaN) < (places.get('apiserver-0')?.y ?? 0));
+  const { cardsByName } = layoutFor(processCluster, { ...frames.projector, width: 742 }).layout;
+  t.ok((cardsByName.get('client')?.y ?? Number.NaN) < (cardsByName.get('apiserver-0')?.y ?? 0));
 });
 
 t.test('a cloud-controller-manager is drawn in a machine only if it runs on one', async (t) => {
   const machinesContaining = (names: readonly string[], name: string) => {
-    const { places, machines } = layoutFor(names, frames.projector).layout;
-    const place = places.get(name);
-    return machines.filter((box) => place !== undefined && overlap(box, place)).map((box) => box.name);
+    const { cardsByName, machines } = layoutFor(names, frames.projector).layout;
+    const card = cardsByName.get(name);
+    return machines.filter((box) => card !== undefined && overlap(box, card)).map((box) => box.name);
   };
   t.strictSame(machinesContaining(composeCluster, 'cloud-controller-manager-1'), ['node-2']);
   t.strictSame(machinesContaining(processCluster, 'cloud-controller-manager-0'), []);
@@ -90,7 +90,7 @@ t.test('a cloud-controller-manager is drawn in a machine only if it runs on one'
 });
 
 t.test('every component has links before its first message', async (t) => {
-  const links = plannedLinks(composeCluster);
+  const links = declaredLinkKeys(composeCluster);
   const linkedNames = new Set([...links].flatMap((key) => key.split('|')));
   t.strictSame([...linkedNames].sort(), ['client', ...composeCluster].sort());
   for (const key of ['apiserver-1|node-1', 'apiserver-0|etcd-raft-2', 'etcd-raft-0|etcd-raft-1'])
@@ -99,11 +99,11 @@ t.test('every component has links before its first message', async (t) => {
 });
 
 /** Returns the links that the components declare, plus a link from the chaos service to every other card. */
-function linksOf({ places }: Layout): (readonly [PlacedCard, PlacedCard])[] {
-  const names = [...places.keys()];
+function linksOf({ cardsByName }: Layout): (readonly [PlacedCard, PlacedCard])[] {
+  const names = [...cardsByName.keys()];
   const chaosLinks = names.filter((name) => name !== 'chaos-0').map((name) => `chaos-0|${name}`);
-  return [...plannedLinks(names), ...chaosLinks].flatMap((key) => {
-    const [a, b] = key.split('|').map((name) => places.get(name));
+  return [...declaredLinkKeys(names), ...chaosLinks].flatMap((key) => {
+    const [a, b] = key.split('|').map((name) => cardsByName.get(name));
     return a === undefined || b === undefined ? [] : [[a, b] as const];
   });
 }
@@ -121,7 +121,7 @@ t.test('a link connects its two cards without crossing another card', async (t) 
     const badLinks = linksOf(layout).flatMap(([a, b]) => {
       const { points } = buildTrack(routeOf(a, b, layout));
       const connectsBothCards = touches(a, points.slice(0, 1), 1) && touches(b, points.slice(-1), 1);
-      const crossedCards = [...layout.places.values()].filter((place) => touches(place, points, -1));
+      const crossedCards = [...layout.cardsByName.values()].filter((card) => touches(card, points, -1));
       return connectsBothCards && crossedCards.length === 0
         ? []
         : [`${a.name} to ${b.name}: ${crossedCards.map(({ name }) => name)}`];

@@ -13,14 +13,14 @@ import { type Command, encodeEntry } from '../src/state/entry.js';
 const secret = Buffer.from('{"kind":"planted"}');
 
 t.test('displayed entries hide credentials, compared values and non-Kubernetes values', async (t) => {
-  const reveal = (command: Command) =>
+  const displayedContentOf = (command: Command) =>
     revealCommand(
       encodeEntry(command, { trace: undefined, user: undefined, authRevision: 0, internal: true }),
     );
-  t.strictSame(reveal({ type: 'auth', operation: { type: 'enable', tokenKey: secret } }), {
+  t.strictSame(displayedContentOf({ type: 'auth', operation: { type: 'enable', tokenKey: secret } }), {
     command: 'auth',
   });
-  t.strictSame(reveal({ type: 'auth', operation: { type: 'userAdd', user: 'a', passwordHash: 'planted' } }), {
+  t.strictSame(displayedContentOf({ type: 'auth', operation: { type: 'userAdd', user: 'a', passwordHash: 'planted' } }), {
     command: 'auth',
   });
   const key = Buffer.from('/own');
@@ -29,7 +29,7 @@ t.test('displayed entries hide credentials, compared values and non-Kubernetes v
     success: [{ type: 'put', key, value: secret }],
     failure: [],
   });
-  t.has(reveal({ type: 'txn', request }), {
+  t.has(displayedContentOf({ type: 'txn', request }), {
     txn: { compare: [{ bytes: '(hidden)' }], success: [{ key: '/own', value: '(hidden)' }] },
   });
 });

@@ -81,7 +81,7 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
     hasNodeNetworks: config.hasNodeNetworks,
     stopping: stopController.signal,
   };
-  const activeRecorders: Recorder[] = [recordStatus(context)];
+  const activeRecorders: Recorder[] = [createStatusRecorder(context)];
   activeRecorders.push(await recordIncidents(context, activeRecorders));
   for (const startRecorder of recorderFactories) activeRecorders.push(await startRecorder(context));
   const api = connectApiserver(wire, { addresses: config.apiservers, tls });
@@ -127,7 +127,7 @@ function createHistoryService(api: ApiTransport, activeRecorders: readonly Recor
   return { unary };
 }
 
-function recordStatus({ folder, gaps, sources, telemetry: { metrics } }: RecorderContext): Recorder {
+function createStatusRecorder({ folder, gaps, sources, telemetry: { metrics } }: RecorderContext): Recorder {
   const sizeGauge = metrics.gauge('kubelab_history_bytes', 'Disk space used by each part of the history.', [
     'part',
   ]);

@@ -23,11 +23,11 @@ async function measureCheckIntervals(delaysMs: number[]): Promise<number[]> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('history-0');
   const telemetry = silentTelemetry(world, 'history', 'history-0');
-  const pausesMs: number[] = [];
+  const intervalsMs: number[] = [];
   let respondedAtMs: number | undefined;
   const list = async (kind: string) => {
     if (kind !== 'Service') return [];
-    if (respondedAtMs !== undefined) pausesMs.push(Math.round(simulation.nowMs - respondedAtMs));
+    if (respondedAtMs !== undefined) intervalsMs.push(Math.round(simulation.nowMs - respondedAtMs));
     await world.timers.sleep(delaysMs.shift() ?? 0);
     respondedAtMs = simulation.nowMs;
     watch.scheduleCheck(webService, telemetry.tracer.nowMs());
@@ -44,7 +44,7 @@ async function measureCheckIntervals(delaysMs: number[]): Promise<number[]> {
   });
   watch.scheduleCheck(webService, telemetry.tracer.nowMs());
   await simulation.run({ untilMs: 30_000 });
-  return pausesMs;
+  return intervalsMs;
 }
 
 t.test('the watch backs off if the API stays slow, but not after one failover', async (t) => {

@@ -55,17 +55,17 @@ function diagnoseRelabeling(
   succeededMs: number,
 ): Promise<Finding | undefined> {
   const records = labelVersions.map(
-    (labels, previous): ChangeRecord => ({
+    (labels, index): ChangeRecord => ({
       kind: 'Namespace',
       namespace: '',
       name: 'shop',
       group: '',
       resource: 'namespaces',
       uid: '1',
-      revision: previous + 1,
-      previous,
-      timeMs: (previous + 1) * 60_000,
-      type: previous === 0 ? 'created' : 'updated',
+      revision: index + 1,
+      previous: index,
+      timeMs: (index + 1) * 60_000,
+      type: index === 0 ? 'created' : 'updated',
       user: 'ann',
       manager: '',
       verb: 'patch',

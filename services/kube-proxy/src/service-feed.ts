@@ -28,7 +28,7 @@ export class ServiceFeed {
   readonly services: Informer<Service>;
   readonly slices: Informer<EndpointSlice>;
   readonly #options: FeedOptions;
-  readonly #pacer: EndpointSyncLimiter | undefined;
+  readonly #syncLimiter: EndpointSyncLimiter | undefined;
   readonly #pendingTraces: (() => void)[] = [];
   #snapshot: Snapshot | undefined;
 
@@ -37,7 +37,7 @@ export class ServiceFeed {
     this.#options = options;
     this.services = new Informer<Service>(client, serviceKind, { world, log });
     this.slices = new Informer<EndpointSlice>(client, endpointSliceKind, { world, log });
-    this.#pacer = EndpointSyncLimiter.createIfNeeded(world, () => {
+    this.#syncLimiter = EndpointSyncLimiter.createIfNeeded(world, () => {
       const snapshot = this.#takeSnapshot();
       const pendingTraces = this.#pendingTraces.splice(0);
       return () => {
@@ -76,13 +76,13 @@ export class ServiceFeed {
    * synced. The first result is never delayed.
    */
   current(): Snapshot {
-    if (this.#pacer === undefined) return this.#takeSnapshot();
+    if (this.#syncLimiter === undefined) return this.#takeSnapshot();
     this.#snapshot ??= this.#takeSnapshot();
     return this.#snapshot;
   }
 
   stop(): void {
-    for (const source of [this.services, this.slices, this.#pacer]) source?.stop();
+    for (const source of [this.services, this.slices, this.#syncLimiter]) source?.stop();
   }
 
   #takeSnapshot(): Snapshot {
@@ -91,14 +91,14 @@ export class ServiceFeed {
 
   /** `traceChange` traces the change when it takes effect. */
   #handleChange(traceChange?: () => void): void {
-    if (this.#pacer === undefined || this.#snapshot === undefined) {
+    if (this.#syncLimiter === undefined || this.#snapshot === undefined) {
       traceChange?.();
       this.#options.onChange();
       return;
     }
     if (traceChange !== undefined && this.#pendingTraces.length < tracedChangesMax)
       this.#pendingTraces.push(traceChange);
-    this.#pacer.requestSync();
+    this.#syncLimiter.requestSync();
   }
 
   #recordSlice(

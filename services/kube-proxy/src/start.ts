@@ -76,11 +76,11 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const policies = new NodePolicies({ world, log, client, slices, nodes, watch, localNode: config });
   const events = new EventRecorder({ world, log, client, component: 'kube-proxy', host: config.nodeName });
   const createPodInformer = () => new Informer<Pod>(client, podKind, { world, log });
-  const planeHooks = {
+  const dataPlaneHooks = {
     seesAllConnections: config.simulatedPlane !== undefined,
     onFaultsChanged: (): void => dataPlane.onFaultsChanged?.(),
   };
-  const faults = new PodFaults({ ...config, ...planeHooks, world, nodes, createPodInformer, watch });
+  const faults = new PodFaults({ ...config, ...dataPlaneHooks, world, nodes, createPodInformer, watch });
   const clientIdentifier = createClientNames(world, config, {
     nodes,
     createPodInformer: createPodInformer,
@@ -187,7 +187,7 @@ function createClientNames(
   });
 }
 
-interface PlaneDependencies {
+interface DataPlaneDependencies {
   readonly clientIdentifier: ClientNames;
   readonly spans: ProxySpans;
   readonly policies: NodePolicies;
@@ -196,7 +196,7 @@ interface PlaneDependencies {
   readonly events: EventRecorder;
 }
 
-function openDataPlane(world: World, config: KubeProxyConfig, dependencies: PlaneDependencies): ServicePlane {
+function openDataPlane(world: World, config: KubeProxyConfig, dependencies: DataPlaneDependencies): ServicePlane {
   const { telemetry, coordinationAddress } = config;
   const deniedPorts = new DeniedPorts({
     log: telemetry.log,
@@ -292,5 +292,5 @@ function otherNodesInput(
     return { servesExternalIp: nodes === undefined ? () => false : externalIpFilter(nodes, nodeName) };
   }
   const isNeeded = slices.some(hasHints) || services.some(hasLocalTrafficPolicy);
-  return isNeeded ? { places: listNodes()?.map(topologyOf) } : {};
+  return isNeeded ? { clientNodes: listNodes()?.map(topologyOf) } : {};
 }

@@ -67,7 +67,7 @@ t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack 
     t.pass(t.name, { skip: 'needs user namespaces, iproute2 and nftables' });
     return;
   }
-  const findSynDestinations = async (pinsHandshakes: boolean) => {
+  const findSynDestinations = async (pinsSynRetransmits: boolean) => {
     const tableForBackend = (backend: Backend) =>
       buildServiceTable({
         listeners: [{ ...listener, backends: [backend] }],
@@ -75,7 +75,7 @@ t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack 
         nodeIp: '10.244.1.1',
         localPodCidrs: ['10.244.1.0/24'],
         colocatedNodes: new Map(),
-        pinsHandshakes,
+        pinsSynRetransmits,
       });
     const initialRules = diffTables('ip proxy', undefined, tableForBackend(deadBackend)).apply;
     const ruleUpdate = diffTables(

@@ -148,7 +148,7 @@ t.test('at an address that nodes share, the node of the client determines the en
   const sharedNetworkInput = {
     unsharedHosts: ['127.32.0.1'],
     nodePortHosts: [],
-    places: [
+    clientNodes: [
       { nodeName: 'node-1', sources: [requireCidr('127.64.1.0/24')] },
       { nodeName: 'node-2', sources: [requireCidr('127.64.2.0/24')] },
       { nodeName: 'node-3', sources: [requireCidr('127.64.3.0/24')] },

@@ -155,14 +155,14 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const backoff = new Backoff(config.containerRestartBackoffMs);
   const allocatable = { ...capacityOf(machine, config.dataDirectory), ...config.traits?.capacity };
   const metrics = new KubeletMetrics();
-  const logShipping = createLogShipping(world, config, faults.runtime, (key) => pods.pod(key));
+  const logShipping = createLogShipping(world, config, faults.runtime, (key) => podSyncLoop.pod(key));
   const csi = new LazyVolumes({
     ...config,
     ...commonOptions,
     events,
-    enqueuePod: (key) => pods.enqueue(key),
+    enqueuePod: (key) => podSyncLoop.enqueue(key),
   });
-  const pods: PodSyncLoop = new PodSyncLoop({
+  const podSyncLoop: PodSyncLoop = new PodSyncLoop({
     ...commonOptions,
     tracer,
     runtime: logShipping.runtime,
@@ -181,10 +181,10 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     dnsOf: (pod) => resolvePodDns(world, config, pod),
   });
   const waitingReasonOf: LogDependencies['waitingReasonOf'] = (uid, container) =>
-    pods.manager.waitingReasonOf(uid, container);
+    podSyncLoop.manager.waitingReasonOf(uid, container);
   const { dataDirectory, evictionHard: thresholds = parseThresholds(evictionHardDefault) } = config;
   const stats: NodeStats = createNodeStats(
-    { world, runtime, machine, allocatable, pods: () => pods.pods() },
+    { world, runtime, machine, allocatable, pods: () => podSyncLoop.pods() },
     config,
   );
   const service = createKubeletService({
@@ -193,7 +193,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     waitingReasonOf,
     stats,
     metrics,
-    pods,
+    pods: podSyncLoop,
   });
   const services = [
     service,
@@ -201,7 +201,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     ...logShipping.services,
     ...createImageServices(world, config, machine),
   ];
-  services.push(nodeFaultService(faults), pods.createInspectionService());
+  services.push(nodeFaultService(faults), podSyncLoop.createInspectionService());
   services.push(volumeBackupService({ volumes: config.localVolumeDirectory, disks: config.diskDirectory }));
   const server = await serveWire(context, { address: config.listen, tls, services });
   const kubeletPort = server.address.port;
@@ -219,25 +219,25 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const heartbeat = new Heartbeat({ ...nodeOptions, capacity: allocatable, traits: config.traits });
   const networkReconcilers = createNetworkReconcilers(commonOptions, config, podNetwork);
   const shutdownPeriods = config.shutdown ?? noGracefulShutdown;
-  const shutdown = createNodeShutdown({ world, log, runtime, pods, heartbeat, shutdownPeriods });
+  const shutdown = createNodeShutdown({ world, log, runtime, pods: podSyncLoop, heartbeat, shutdownPeriods });
   const housekeeping = new Housekeeping({
     ...nodeOptions,
     runtime,
-    pods,
+    podSyncLoop,
     stats,
     metrics,
     imageGc: config.imageGc,
   });
   await csi.start();
   housekeeping.start();
-  pods.start();
+  podSyncLoop.start();
   heartbeat.start();
   for (const reconciler of networkReconcilers) reconciler.start();
   stats.start();
   return {
     address: server.address,
     role: () => 'serving',
-    ready: () => pods.synced && heartbeat.isRegistered,
+    ready: () => podSyncLoop.synced && heartbeat.isRegistered,
     stopGraceMs: shutdownPeriods.shutdownGracePeriodMs + stopMarginMs,
     stop: async () => {
       metrics.shutdownStartTime.set({}, world.clock.nowMs() / 1000);
@@ -246,7 +246,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
       for (const reconciler of networkReconcilers) await reconciler.stop();
       stats.stop();
       housekeeping.stop();
-      await pods.stop();
+      await podSyncLoop.stop();
       await csi.stop();
       events.stop();
       await nodeIpServer?.close();

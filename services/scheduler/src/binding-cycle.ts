@@ -89,9 +89,9 @@ async function runBindPlugins(
 }
 
 /** Adds the extension point and the plugin name to the message of an error status. */
-function withPhase(phase: string, status: Status): Status {
+function withPhase(extensionPoint: string, status: Status): Status {
   const { code, plugin, reasons } = status;
   return code === 'error'
-    ? errorStatus(plugin, `running ${phase} plugin "${plugin}": ${reasons.join(', ')}`)
+    ? errorStatus(plugin, `running ${extensionPoint} plugin "${plugin}": ${reasons.join(', ')}`)
     : status;
 }

@@ -139,12 +139,12 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
 t.test('a snapshot caches the counts of the 256 most recently used queries', async (t) => {
   const snapshot = new Snapshot();
   const countsOfQuery = (index: number) => snapshot.countByDomain({ ...podsByZoneQuery, key: `query-${index}` });
-  const [firstCounts, recreatedPod] = Array.from({ length: 256 }, (_, index) => countsOfQuery(index));
+  const [firstCounts, secondCounts] = Array.from({ length: 256 }, (_, index) => countsOfQuery(index));
   t.equal(countsOfQuery(0), firstCounts);
   // The 257th query evicts query 1, which is the least recently used.
   countsOfQuery(256);
   t.equal(countsOfQuery(0), firstCounts);
-  t.not(countsOfQuery(1), recreatedPod);
+  t.not(countsOfQuery(1), secondCounts);
 });
 
 t.test('domain counts are recomputed correctly after the change log overflows', async (t) => {

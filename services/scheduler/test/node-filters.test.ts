@@ -98,14 +98,14 @@ const resourceCases: readonly FilterCase[] = [
   {
     title: 'one pod too many',
     incomingPod: makePod('p'),
-    nodes: [node('a', { pods: '1' })],
+    nodes: [node('a', { podCapacity: '1' })],
     boundPods: [makePod('x', { boundTo: 'a' })],
     expected: noNodesMessage(1, '1 Too many pods'),
   },
   {
     title: 'too many pods and too little cpu',
     incomingPod: makePod('p', withRequests('5')),
-    nodes: [node('a', { pods: '0' })],
+    nodes: [node('a', { podCapacity: '0' })],
     expected: noNodesMessage(1, '1 Insufficient cpu, 1 Too many pods'),
   },
   {

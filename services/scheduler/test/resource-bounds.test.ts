@@ -27,10 +27,10 @@ const podWithRequests = (requests: Record<string, string>, boundTo?: string) =>
 function filterResult(
   existingRequests: Record<string, string>,
   incomingRequests: Record<string, string>,
-  pods = '2',
+  podCapacity = '2',
 ): string {
   const { cache, snapshot } = createCluster({
-    nodes: [node('a', { pods, ...tenOfEach })],
+    nodes: [node('a', { podCapacity, ...tenOfEach })],
     pods: [podWithRequests(existingRequests, 'a')],
   });
   const preFilterResult = resourcesFit().preFilter?.(

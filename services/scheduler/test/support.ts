@@ -17,7 +17,7 @@ export const zoneLabel = 'topology.kubernetes.io/zone';
 export interface NodeOptions {
   readonly cpu?: string;
   readonly memory?: string;
-  readonly pods?: string;
+  readonly podCapacity?: string;
   readonly labels?: Record<string, string>;
   readonly taints?: Taint[];
   readonly unschedulable?: boolean;
@@ -30,7 +30,7 @@ export function node(name: string, options: NodeOptions = {}): Node {
   const {
     cpu = '4',
     memory = '8Gi',
-    pods = '110',
+    podCapacity = '110',
     labels = {},
     taints,
     unschedulable,
@@ -46,7 +46,7 @@ export function node(name: string, options: NodeOptions = {}): Node {
       ...(unschedulable === undefined ? {} : { unschedulable }),
     },
     status: {
-      allocatable: { cpu, memory, pods, ...extraResources },
+      allocatable: { cpu, memory, pods: podCapacity, ...extraResources },
       ...(images === undefined ? {} : { images }),
     },
   };

@@ -90,7 +90,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     title: 'unschedulable if the only node within maxSkew is full',
     incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1')],
-    nodes: [nodes[0] ?? node('x'), node('b1', { labels: { [zoneLabel]: 'b' }, cpu: '0', pods: '0' })],
+    nodes: [nodes[0] ?? node('x'), node('b1', { labels: { [zoneLabel]: 'b' }, cpu: '0', podCapacity: '0' })],
     expected:
       "0/2 nodes are available: 1 Too many pods, 1 node(s) didn't match pod topology spread constraints.",
   },

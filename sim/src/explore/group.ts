@@ -205,10 +205,10 @@ export class RaftGroup {
     return member;
   }
 
-  #deliver(place: number): void {
-    if (place > 0) this.#remainingBudget.deviate -= 1;
-    const [item] = this.#pendingItems.splice(place, 1);
-    if (item === undefined) throw new RangeError(`nothing waits at ${place}`);
+  #deliver(queueIndex: number): void {
+    if (queueIndex > 0) this.#remainingBudget.deviate -= 1;
+    const [item] = this.#pendingItems.splice(queueIndex, 1);
+    if (item === undefined) throw new RangeError(`nothing waits at ${queueIndex}`);
     const member = this.#memberAt(item.type === 'write' ? item.at : memberNames.indexOf(item.message.to));
     if (item.type === 'write') this.#finishWrite(member);
     else member.raft.step(item.message);

@@ -145,10 +145,10 @@ export class ClusterInvariants {
    */
   #checkSurplus(change: Change): void {
     for (const [uid, { name, sinceMs }] of this.#oversizedReplicaSets) {
-      const [pods, max] = [this.#activePodCount(uid), this.#podLimit(uid)];
-      if (pods <= max) this.#oversizedReplicaSets.delete(uid);
+      const [podCount, max] = [this.#activePodCount(uid), this.#podLimit(uid)];
+      if (podCount <= max) this.#oversizedReplicaSets.delete(uid);
       else if (this.#dependencies.nowMs() - sinceMs > stalenessMsMax)
-        this.#fail('surge', change, `ReplicaSet ${name} keeps ${pods} pods; ${max} are wanted at most`);
+        this.#fail('surge', change, `ReplicaSet ${name} keeps ${podCount} pods; ${max} are wanted at most`);
     }
   }
 

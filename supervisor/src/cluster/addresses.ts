@@ -53,7 +53,7 @@ function bridgedAddresses(port: number) {
     // Load balancers get addresses of this machine, so that users can reach them.
     loadBalancerCidr: addressesInSubnet(subnet).loadBalancerCidr,
     dnsService: `10.${96 + subnet}.0.10`,
-    proxyMeeting: proxyCoordinationAddress(subnet),
+    proxyCoordination: proxyCoordinationAddress(subnet),
   };
 }
 

@@ -5,7 +5,7 @@ import { networkOf } from './addresses.js';
 import { clusterPaths, readCluster } from './cluster-file.js';
 import { type ClusterOptions, topologyOf } from './cluster-options.js';
 import { writePeerFiles } from './peer-files.js';
-import { processDeployment } from './process-deployment.js';
+import { processLayoutOf } from './process-deployment.js';
 import { kubectlAddress } from './topology.js';
 
 /**
@@ -32,7 +32,7 @@ export async function prepareComponents(world: World, cluster: ClusterOptions): 
   const { pki } = clusterPaths(cluster.dataDirectory);
   const { ensurePki } = await import('@kubelab/pki');
   await ensurePki(world, pki, certificateRequestsOf(cluster));
-  await writePeerFiles(world, processDeployment(cluster), () => pki);
+  await writePeerFiles(world, processLayoutOf(cluster), () => pki);
 }
 
 /**

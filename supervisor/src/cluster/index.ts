@@ -39,7 +39,7 @@ export {
 export { type IpFamilies, ipFamilyChoices } from './ip-families.js';
 export { writePeerFiles } from './peer-files.js';
 export { type Placement, placementOf, placements } from './placement.js';
-export { processDeployment } from './process-deployment.js';
+export { processLayoutOf } from './process-deployment.js';
 export {
   addressExpression,
   addressFromHost,

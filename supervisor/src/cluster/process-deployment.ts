@@ -14,7 +14,7 @@ import { type ClusterOptions, imageStorePath, registryConfigPath, topologyOf } f
  * processes, with their ports on 127.0.0.1. The endpoints of the Services `kubernetes` and `kube-dns` are at
  * the advertised address, if there is one.
  */
-export function processDeployment(options: ClusterOptions): ClusterLayout {
+export function processLayoutOf(options: ClusterOptions): ClusterLayout {
   const addressOf = (instance: Instance, portName: string) => {
     const loopback = local(localPort(instance, portName, options.port));
     const servesApi = instance.description.identity.servesApi === true && portName === 'secure';
@@ -72,7 +72,7 @@ function settingsOf(options: ClusterOptions): Settings {
     egressSocket: options.egressSocket,
     volumeDirectory: `${options.dataDirectory}/volumes`,
     diskDirectory: `${options.dataDirectory}/volumes/disks`,
-    proxyCoordinationAddress: addressText(networkOf(options).proxyMeeting),
+    proxyCoordinationAddress: addressText(networkOf(options).proxyCoordination),
     supervisor: addressText(ports(options.port).supervisor),
   };
 }

@@ -12,7 +12,7 @@ import type { Address } from '@kubelab/world';
 import { local, ports } from './addresses.js';
 import { type ClusterOptions, topologyOf } from './cluster-options.js';
 import { containerAddress, supervisorContainerAddress } from './container-deployment.js';
-import { processDeployment } from './process-deployment.js';
+import { processLayoutOf } from './process-deployment.js';
 import { addressFromHost, publishedPort } from './published-ports.js';
 
 export type { ComponentKind };
@@ -49,7 +49,7 @@ export function components(options: ClusterOptions): ComponentSpec[] {
         ? []
         : [{ name, kind, listen, entry: programPathOf(kind), args: [], ports: [] }];
     });
-  const layout = processDeployment(options);
+  const layout = processLayoutOf(options);
   return instancesOf(topologyOf(options)).map((instance) => {
     const { name, description } = instance;
     const commonFields = { name, kind: description.kind, entry: programPathOf(description.kind) };

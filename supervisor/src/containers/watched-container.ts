@@ -80,8 +80,8 @@ export class WatchedContainer {
     const fastResponse = await Promise.race([statusRequest, world.timers.sleep(fastResponseMs)]);
     if (fastResponse !== undefined && fastResponse.state !== 'unresponsive') return fastResponse;
     const { listen } = this.spec;
-    const probeWirePort = (signal: AbortSignal) => probeForFailure(world, listen, this.#tls, { signal });
-    const wirePortFailure = withQueryTimeout(world, probeWirePort, queryTimeoutMs - fastResponseMs).then(
+    const probeRpcPort = (signal: AbortSignal) => probeForFailure(world, listen, this.#tls, { signal });
+    const wirePortFailure = withQueryTimeout(world, probeRpcPort, queryTimeoutMs - fastResponseMs).then(
       (result) => ('value' in result ? result.value : 'timeout'),
     );
     const holdPortFailure = await probeForFailure(

@@ -18,14 +18,14 @@ const searchPath = ['/usr/sbin', '/sbin', '/usr/bin', '/bin'];
  */
 export async function blockRanges(world: World, cluster: ClusterOptions): Promise<void> {
   for (const range of await rangesToBlock(world, cluster))
-    await runIp(world, cluster, ['route', 'replace', ...unreachableRouteArgs(cluster, range)]);
+    await runIpCommand(world, cluster, ['route', 'replace', ...unreachableRouteArgs(cluster, range)]);
   await blockForPods(world, cluster, hollowPodRanges(cluster));
 }
 
 /** Undoes `blockRanges`. Call it after all components and pods have exited. Idempotent. */
 export async function unblockRanges(world: World, cluster: ClusterOptions): Promise<void> {
   for (const range of await rangesToBlock(world, cluster))
-    await runIp(world, cluster, ['route', 'flush', 'type', ...unreachableRouteArgs(cluster, range)]);
+    await runIpCommand(world, cluster, ['route', 'flush', 'type', ...unreachableRouteArgs(cluster, range)]);
   await blockForPods(world, cluster, []);
 }
 
@@ -51,9 +51,9 @@ async function blockForPods(world: World, cluster: ClusterOptions, ranges: reado
     'from',
     networkOf(cluster).podRange,
   ];
-  await runIp(world, cluster, ['rule', 'flush', ...ruleArgs]);
+  await runIpCommand(world, cluster, ['rule', 'flush', ...ruleArgs]);
   for (const range of ranges)
-    await runIp(world, cluster, ['rule', 'add', ...ruleArgs, 'to', range, 'unreachable']);
+    await runIpCommand(world, cluster, ['rule', 'add', ...ruleArgs, 'to', range, 'unreachable']);
 }
 
 const unreachableRouteArgs = ({ port }: ClusterOptions, range: string) => [
@@ -63,7 +63,7 @@ const unreachableRouteArgs = ({ port }: ClusterOptions, range: string) => [
   String(routeMetricMin + port),
 ];
 
-async function runIp(
+async function runIpCommand(
   world: World,
   { runtime }: ClusterOptions,
   commandArgs: readonly string[],

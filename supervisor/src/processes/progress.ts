@@ -9,7 +9,7 @@ const responseTimeoutMs = 1_000;
  * announce their readiness, so they are not polled while they start. Once all components have announced it,
  * each is queried, because a component can become unready again, for example when etcd loses its leader.
  */
-export interface Progress {
+export interface StartupProgress {
   /** Call it when a component has become ready or has exited. */
   notifyChanged(): void;
   /** If exactly `ready` components are ready, first waits for a change or the timeout. */
@@ -21,7 +21,7 @@ export function createStartupProgress(
   getAnnouncedStatuses: () => readonly ComponentStatus[],
   queryStatus: () => Promise<ClusterStatus>,
   api: string,
-): Progress {
+): StartupProgress {
   const waiters = new Set<() => void>();
   const countReady = () => getAnnouncedStatuses().filter(({ ready }) => ready).length;
   const waitForChange = () =>

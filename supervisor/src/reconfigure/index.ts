@@ -6,7 +6,7 @@ export {
   completePhase,
   instanceNames,
   instanceNumbers,
-  resizedNumbers,
+  resizedInstanceNumbers,
   type TopologyOptions,
   withKind,
   withNumbers,

@@ -90,7 +90,7 @@ export function withKind<T extends TopologyOptions>(cluster: T, kind: string): T
  * Returns `count` instance numbers for a kind. Existing instances are preferred, lowest first, then leaving
  * instances, then the lowest free numbers.
  */
-export function resizedNumbers(cluster: TopologyOptions, kind: string, count: number): number[] {
+export function resizedInstanceNumbers(cluster: TopologyOptions, kind: string, count: number): number[] {
   const leavingRank = (number: number) =>
     Number(cluster.own?.[nameOf(descriptionOf(kind), number)]?.phase === 'leaving');
   const numbers = [...instanceNumbers(cluster, kind)]
@@ -151,7 +151,7 @@ function beginAddition(cluster: ClusterOptions, kind: string, settings: Instance
   if (scalableKind === undefined) return addOmittedKind(cluster, kind);
   if (currentNumbers.length >= scalableKind.max)
     throw new UsageError(`a cluster can have at most ${scalableKind.max} ${scalableKind.displayName}s`);
-  const numbers = resizedNumbers(cluster, kind, currentNumbers.length + 1);
+  const numbers = resizedInstanceNumbers(cluster, kind, currentNumbers.length + 1);
   const name = nameOf(descriptionOf(kind), numbers.at(-1) ?? 0);
   const grownCluster = withNumbers(cluster, kind, numbers);
   return { cluster: withSettings(grownCluster, name, { ...settings, phase: 'joining' }), names: [name] };

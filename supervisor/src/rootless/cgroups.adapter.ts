@@ -105,7 +105,7 @@ export async function removeStaleCgroup({ dataDirectory, isRoot }: CgroupOwner):
 /** With cgroup v1, runc running as root creates cgroups in all hierarchies. */
 async function removeFromAllHierarchies(group: string): Promise<void> {
   const hierarchies = isCgroupV2() ? ['.'] : await readdir(mountPoint).catch(() => []);
-  for (const hierarchy of hierarchies) await removeGroup(`${mountPoint}/${hierarchy}${group}`);
+  for (const hierarchy of hierarchies) await removeCgroupTree(`${mountPoint}/${hierarchy}${group}`);
 }
 
 /**
@@ -137,9 +137,9 @@ async function enableControllers(folder: string): Promise<void> {
 }
 
 /** Removes the group and those below it, except for groups that still have processes. */
-async function removeGroup(folder: string): Promise<void> {
+async function removeCgroupTree(folder: string): Promise<void> {
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
-  for (const entry of entries) if (entry.isDirectory()) await removeGroup(`${folder}/${entry.name}`);
+  for (const entry of entries) if (entry.isDirectory()) await removeCgroupTree(`${folder}/${entry.name}`);
   await rmdir(folder).catch(() => undefined);
 }
 

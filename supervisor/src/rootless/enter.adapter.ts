@@ -27,7 +27,7 @@ export interface NamespaceSpawnOptions {
   /** A command prefix for the program that creates the namespaces. It must exec that program. */
   readonly launcher?: readonly string[];
   /** Called with the pid of the child before it executes the command. */
-  readonly prepare?: (pid: number) => Promise<void>;
+  readonly beforeExec?: (pid: number) => Promise<void>;
 }
 
 /**
@@ -57,7 +57,7 @@ export async function spawnInNamespaces(options: NamespaceSpawnOptions): Promise
     child.kill('SIGKILL');
     throw error;
   }
-  await options.prepare?.(child.pid ?? 0);
+  await options.beforeExec?.(child.pid ?? 0);
   handshakePipe.end('mapped\n');
   return child;
 }

@@ -38,12 +38,12 @@ export async function startInNamespaces(
   const { placement, dataDirectory, command, outputPath, ranges } = options;
   const user = currentUser();
   const { launcher, cpuLimitsAdvice } = await probeSystemdScope(user);
-  let removeGroup: Awaited<ReturnType<typeof assignCgroup>>;
+  let removeAssignedCgroup: Awaited<ReturnType<typeof assignCgroup>>;
   const child = await spawnInNamespaces({
     idMappings: placement === 'user-namespace' ? await findIdMappings() : undefined,
     launcher,
-    prepare: async (pid) => {
-      removeGroup = await assignCgroup(pid, { dataDirectory, isRoot: user.id === 0 });
+    beforeExec: async (pid) => {
+      removeAssignedCgroup = await assignCgroup(pid, { dataDirectory, isRoot: user.id === 0 });
     },
     command: [
       host.node,
@@ -60,8 +60,8 @@ export async function startInNamespaces(
   });
   return {
     child,
-    cpuLimitsAdvice: removeGroup === undefined ? cpuLimitsAdvice : undefined,
-    removeCgroup: async () => removeGroup?.(),
+    cpuLimitsAdvice: removeAssignedCgroup === undefined ? cpuLimitsAdvice : undefined,
+    removeCgroup: async () => removeAssignedCgroup?.(),
   };
 }
 

@@ -84,7 +84,7 @@ export class SimulationRun {
    * Records an input and begins to carry it out. Returns the input's index in the log. Throws TabError if the
    * log is full.
    */
-  async applyInput(rawInput: Input, reader?: Replier): Promise<number> {
+  async applyInput(rawInput: Input, sendReply?: Replier): Promise<number> {
     // Round-trip the input through JSON, so that this run sees exactly what a replay will see.
     const json = JSON.stringify(rawInput);
     const input: unknown = JSON.parse(json);
@@ -99,7 +99,7 @@ export class SimulationRun {
     this.#inputs = [...this.#inputs, { atUs: this.#nowUs, input }];
     this.onInput?.(toInputMark({ atUs: this.#nowUs, input }));
     if (input.type === 'drop') this.messages.drop(input.message);
-    else void this.user.perform(id, input, reader);
+    else void this.user.perform(id, input, sendReply);
     await this.advanceTo(this.#nowUs);
     return id;
   }

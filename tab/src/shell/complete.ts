@@ -36,7 +36,7 @@ const impliedTypes = new Map(
 
 interface CompletionSources {
   readonly context: ShellEnvironment;
-  readonly reader: ApiTransport;
+  readonly readOnlyApi: ApiTransport;
   readonly programs: readonly string[];
   readonly aliases: ReadonlyMap<string, string>;
   readonly files: Files;
@@ -139,11 +139,11 @@ function fileNames(sources: CompletionSources, partialWord: string): string[] {
   return paths.map((path) => (files.read(resolvePath(sources, path)) === undefined ? `${path}/` : path));
 }
 
-async function listNames({ reader, namespace }: CompletionSources, type: string): Promise<string[]> {
+async function listNames({ readOnlyApi, namespace }: CompletionSources, type: string): Promise<string[]> {
   const kind = findResourceByName(type);
   if (kind === undefined) return [];
   try {
-    const { items } = await new Client(reader)
+    const { items } = await new Client(readOnlyApi)
       .for(kind)
       .list({ namespace: kind.namespaced ? namespace : undefined });
     return items.map(({ metadata }) => metadata.name);

@@ -116,11 +116,11 @@ export function startShell(context: ShellEnvironment): Shell {
   const programs = Object.keys({ ...standalonePrograms, ...sessionPrograms });
   return {
     run,
-    complete: (line, reader) =>
+    complete: (line, readOnlyApi) =>
       complete(
         {
           context,
-          reader,
+          readOnlyApi,
           programs,
           env,
           files: baseSystem.files,

@@ -1,5 +1,5 @@
 import type { Chooser } from './chooser.js';
-import { quote } from './run-script.js';
+import { shellQuote } from './run-script.js';
 import { randomConversion, randomDecimal, randomInputName, randomRegex } from './text-grammar.js';
 
 /**
@@ -155,7 +155,7 @@ class AwkGrammar {
 
 function buildAwkCommand(choose: Chooser, program: string): string {
   const options = choose.oneOf('', '', '-F: ', '-F, ', "-F'\\t' ", "-F'[ :]' ", '-v x=1.10 ', '-v OFS=, ');
-  return `awk ${options}${quote(program)} ${choose.repeat(1, 2, () => randomInputName(choose), ' ')}`;
+  return `awk ${options}${shellQuote(program)} ${choose.repeat(1, 2, () => randomInputName(choose), ' ')}`;
 }
 
 export function randomAwkScript(choose: Chooser): string {

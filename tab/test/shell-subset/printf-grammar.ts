@@ -2,7 +2,7 @@
 // shell's.
 
 import type { Chooser } from './chooser.js';
-import { quote } from './run-script.js';
+import { shellQuote } from './run-script.js';
 import { randomConversion, randomDecimal } from './text-grammar.js';
 
 /**
@@ -41,12 +41,12 @@ function formatAndArguments(choose: Chooser, conversionLetters: string): string[
  * letters are repeated to make them more likely.
  */
 export function randomPrintfScript(choose: Chooser): string {
-  return `printf ${formatAndArguments(choose, 'sbcdiuoxXfffeEggG').map(quote).join(' ')}`;
+  return `printf ${formatAndArguments(choose, 'sbcdiuoxXfffeEggG').map(shellQuote).join(' ')}`;
 }
 
 export function mutatedPrintfScript(choose: Chooser): string {
   const words = formatAndArguments(choose, 'sbcdiuoxX');
   const mutatedIndex = choose.integer(0, words.length - 1);
   const tokens = String.raw`% # * ' " . - 0 l h q \ \c \x4 \u41 \e \9 $ 1.5 z`;
-  return `printf ${words.map((word, index) => quote(index === mutatedIndex ? choose.mutate(word, tokens) : word)).join(' ')}`;
+  return `printf ${words.map((word, index) => shellQuote(index === mutatedIndex ? choose.mutate(word, tokens) : word)).join(' ')}`;
 }

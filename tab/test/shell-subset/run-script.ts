@@ -23,7 +23,7 @@ const programs = new Map(Object.entries(commonPrograms));
 const home = '/home/ann';
 const separator = '\x1e';
 
-export const quote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
+export const shellQuote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
 
 /** Runs a script in the simulated shell, in a folder with these files. */
 export async function runSimulated(
@@ -54,11 +54,11 @@ export async function runSimulated(
 }
 
 /** Runs all scripts in one real shell, each in a subshell. `awk` is mawk, and sed cannot start commands. */
-export function runReal(shell: ReferenceShell, scripts: readonly string[], folder: string): Outcome[] {
+export function runInRealShell(shell: ReferenceShell, scripts: readonly string[], folder: string): Outcome[] {
   const lines = [
     'awk() { mawk "$@"; }',
     'sed() { command sed --sandbox "$@"; }',
-    ...scripts.map((script) => `(eval ${quote(script)}) </dev/null; printf '${separator}%s${separator}' $?`),
+    ...scripts.map((script) => `(eval ${shellQuote(script)}) </dev/null; printf '${separator}%s${separator}' $?`),
   ];
   const { stdout, error } = spawnSync(shell, referenceOptions[shell], {
     input: `${lines.join('\n')}\n`,

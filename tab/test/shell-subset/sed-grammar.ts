@@ -2,7 +2,7 @@
 // choice is repeated to make it more likely.
 
 import type { Chooser } from './chooser.js';
-import { quote } from './run-script.js';
+import { shellQuote } from './run-script.js';
 import { type RegexDialect, randomInputName, randomRegex } from './text-grammar.js';
 
 function randomProgram(choose: Chooser, dialect: RegexDialect): string {
@@ -47,7 +47,7 @@ function randomProgram(choose: Chooser, dialect: RegexDialect): string {
 function buildSedCommand(choose: Chooser, transformScript: (script: string) => string): string {
   const isExtended = choose.integer(0, 1) === 0;
   const script = transformScript(randomProgram(choose, isExtended ? 'extended' : 'basic'));
-  const command = `sed ${choose.maybe('-n ')}${isExtended ? '-E ' : ''}-e ${quote(script)}`;
+  const command = `sed ${choose.maybe('-n ')}${isExtended ? '-E ' : ''}-e ${shellQuote(script)}`;
   if (choose.integer(0, 9) === 0) return `cat ${randomInputName(choose)} > out; ${command} -i out && cat out`;
   return `${command} ${choose.oneOf('< ', '', '', `${randomInputName(choose)} `)}${randomInputName(choose)}`;
 }

@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are shell syntax
 import type { Chooser } from './chooser.js';
-import { quote } from './run-script.js';
+import { shellQuote } from './run-script.js';
 import { randomInputName, randomRegex } from './text-grammar.js';
 
 /**
@@ -9,7 +9,7 @@ import { randomInputName, randomRegex } from './text-grammar.js';
  */
 function randomPrelude(choose: Chooser): string {
   const text = () =>
-    quote(
+    shellQuote(
       choose.oneOf(
         'a b',
         ' a  b ',
@@ -144,7 +144,7 @@ function randomSimpleCommand(choose: Chooser, jumps: readonly string[]): string 
         'set -- "$b" c',
       ),
     () => `${choose.oneOf('', 'export ')}${choose.word('a b')}=${value()}`,
-    () => `b=${value()} eval ${quote('p "$b"')}`,
+    () => `b=${value()} eval ${shellQuote('p "$b"')}`,
     () => `{ old=$IFS; IFS=${separators()}; ${print()}; IFS=$old; }`,
     () =>
       `{ ${choose.maybe(`IFS=${separators()} `)}read ${choose.maybe('-r ')}${choose.oneOf('', 'a', 'a b')} ${choose.oneOf('<<< "$a"', '<<< "x\\\\ y $b"', `< ${randomInputName(choose)}`)}; p $? "$a" "$b" "$REPLY"; }`,
@@ -154,7 +154,7 @@ function randomSimpleCommand(choose: Chooser, jumps: readonly string[]): string 
     () => `{ echo out; echo err >&2; } ${choose.oneOf('2>&1', '2>&1 > out', '> out 2>&1', '2> out')}`,
     () => `${randomCondition(choose)} && ${choose.oneOf('exit 5', ...jumps, ...jumps)}`,
     () =>
-      `grep -c${choose.maybe('i')}E ${quote(randomRegex(choose, 'extended').replaceAll('\\t', 'b'))} ${randomInputName(choose)}`,
+      `grep -c${choose.maybe('i')}E ${shellQuote(randomRegex(choose, 'extended').replaceAll('\\t', 'b'))} ${randomInputName(choose)}`,
   );
 }
 

@@ -21,7 +21,7 @@ import { printHint } from './hint.js';
  * a member has connected.
  */
 const retryTimeoutMs = 30_000;
-const retryMs = 200;
+const retryIntervalMs = 200;
 
 /**
  * Implements `kubelab by-hand add-learner`, which adds a non-voting etcd member. This command and `promote`
@@ -92,7 +92,7 @@ async function changeMembers<T>(
   const { clock, timers } = host.world;
   const memberSpecs = components(cluster).filter(({ kind }) => kind === 'etcd-raft');
   const deadlineAtMs = clock.monotonicMs() + retryTimeoutMs;
-  for (; ; await timers.sleep(retryMs)) {
+  for (; ; await timers.sleep(retryIntervalMs)) {
     // A new client for each attempt, because the leader may have changed.
     const membersApi = connectMembers(
       host.createWireContext('kubelab'),

@@ -118,14 +118,14 @@ async function startComponent(
     ))
       terminal.print(line);
   }
-  const quorumLoss =
+  const quorumProblemText =
     description.kind === 'etcd-raft' ? findQuorumProblem(await observeMachine(host, cluster)) : undefined;
   const role = await waitUntilReady(host, cluster, instance, {
     hasExited: () => hasExited,
-    acceptsNotReady: quorumLoss !== undefined,
+    acceptsNotReady: quorumProblemText !== undefined,
   });
-  if (quorumLoss !== undefined)
-    return printHint(host, cluster, `${name} is running (pid ${child.pid}), but ${quorumLoss}`);
+  if (quorumProblemText !== undefined)
+    return printHint(host, cluster, `${name} is running (pid ${child.pid}), but ${quorumProblemText}`);
   terminal.print(`${name} is ${styled(terminal, 'green', 'ready')} (${role}, pid ${child.pid})`);
   const address = addressText(kubectlAddress(cluster));
   if (address !== addressText(kubectlAddress(originalCluster)))

@@ -116,7 +116,7 @@ export async function superviseContainers(
       maintainHealthFiles({
         directory: healthDirectory,
         name: supervisorContainerAddress.host,
-        running: { ready: () => true },
+        component: { ready: () => true },
         log,
       });
     const abortController = new AbortController();

@@ -10,7 +10,7 @@ import {
   discoverComposeJoinNetwork,
   newToken,
   prepare,
-  requireProcessJoinNetwork,
+  requireHostJoinNetwork,
   waitForSignature,
 } from '../../features/join/prepare.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -40,7 +40,7 @@ export async function printJoinCommand(
   const { world, terminal } = host;
   const knownCluster = await requireCluster(world, dataDirectory);
   const { cluster, tls } = knownCluster;
-  const processNetwork = cluster.containers === true ? undefined : requireProcessJoinNetwork(host, cluster);
+  const processNetwork = cluster.containers === true ? undefined : requireHostJoinNetwork(host, cluster);
   await requireRunning(world, knownCluster);
   return withApiClient(host.createWireContext('kubelab'), knownCluster, async (client) => {
     const joinNetwork = processNetwork ?? (await discoverComposeJoinNetwork(client, cluster));

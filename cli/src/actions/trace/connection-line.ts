@@ -37,12 +37,12 @@ export function formatConnection(terminal: Terminal, { timeMs, connection }: Con
   const { id, service, questions: dnsQueries, sentBytes, receivedBytes, durationMs } = connection;
   const { protocol, status, skipped: unrecordedCount, attempts } = lastHop(connection);
   const resolvedQuery = dnsQueries.findLast(({ answer }) => answer === 'NOERROR');
-  const policy = attempts.find(({ result }) => result === 'connected')?.policy;
+  const networkPolicyText = attempts.find(({ result }) => result === 'connected')?.policy;
   const result = resultOf(connection);
   const notes = [
     explainConnection(connection),
     resolvedQuery && `${resolvedQuery.server} resolved ${resolvedQuery.name}`,
-    policy?.endsWith('allows it') && policy,
+    networkPolicyText?.endsWith('allows it') && networkPolicyText,
     unrecordedCount > 0 && `${unrecordedCount} earlier connections were not recorded`,
   ].filter(Boolean);
   const duration = durationMs < 1_000 ? `${durationMs} ms` : `${(durationMs / 1_000).toFixed(1)} s`;

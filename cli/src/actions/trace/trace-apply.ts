@@ -48,15 +48,15 @@ export async function traceApply(
   const { tracer } = context.telemetry;
   const transport = connectApi(context, knownCluster);
   // The sampling rate 1 ensures that this trace is recorded.
-  const root = rootTraceparent(host.world.random, 1);
-  const span = tracer.startWithContext('kubelab trace apply', 'internal', root, undefined);
+  const traceparent = rootTraceparent(host.world.random, 1);
+  const span = tracer.startWithContext('kubelab trace apply', 'internal', traceparent, undefined);
   const untilMs = host.world.clock.monotonicMs() + options.timeoutMs;
   const applyContext: ApplyContext = {
     host,
     cluster: knownCluster.cluster,
     client: new Client(transport),
     tracer,
-    rootTraceparent: root,
+    rootTraceparent: traceparent,
     untilMs,
   };
   let unreadyObjects: readonly string[] = [];
@@ -75,7 +75,7 @@ export async function traceApply(
   }
   await host.world.timers.sleep(settleMs);
   // A W3C traceparent begins with "00-" and the 32-digit trace ID.
-  const traceId = root.slice(3, 35);
+  const traceId = traceparent.slice(3, 35);
   const collectedSpans = await collectSpans(host, knownCluster, traceId, tracer.spans(traceId));
   printTrace(host, collectedSpans, options);
   for (const objectName of unreadyObjects)

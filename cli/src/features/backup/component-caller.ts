@@ -28,7 +28,7 @@ export class ComponentCaller {
   }
 
   /** Returns the response's head, or undefined if the call fails or times out. */
-  async query(name: string, method: string, deadlineMs = 3_000): Promise<unknown> {
+  async tryQuery(name: string, method: string, deadlineMs = 3_000): Promise<unknown> {
     try {
       return (await this.#getClient(name).request(method, { head: {}, payload: noBytes }, { deadlineMs }))
         .head;

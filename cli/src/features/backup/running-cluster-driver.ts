@@ -170,7 +170,7 @@ export class RunningClusterDriver implements RestoreDriver {
         async ({ ready }) => ready === true && (await this.#fetchMemberRevision(name)) >= revision,
       ),
     );
-    const isReady = async (name: string) => (await this.#caller.query(name, 'debug.ready')) === true;
+    const isReady = async (name: string) => (await this.#caller.tryQuery(name, 'debug.ready')) === true;
     await runAllToCompletion(this.#componentsToAwait, async (name) => {
       if (!(await this.#pollUntil(readyTimeoutMs, () => isReady(name))))
         this.#host.terminal.progress(`warning: ${name} is not ready yet; see 'kubelab status'`);
@@ -189,7 +189,7 @@ export class RunningClusterDriver implements RestoreDriver {
     if (!this.#hasContainers) return;
     await this.#controlComponents('admit', names, { text: `admits ${names.join(', ')} for a restore` });
     const isResponding = async (name: string) =>
-      (await this.#caller.query(name, 'debug.ready')) !== undefined;
+      (await this.#caller.tryQuery(name, 'debug.ready')) !== undefined;
     // A timeout is ignored here: prepare() checks the member's status next, and reports what to do.
     await runAllToCompletion(names, (name) => this.#pollUntil(admitTimeoutMs, () => isResponding(name)));
   }
@@ -254,7 +254,7 @@ export class RunningClusterDriver implements RestoreDriver {
   }
 
   async #fetchMemberRevision(name: string): Promise<number> {
-    return Number(valueAt(await this.#caller.query(name, 'store.status', 1_000), 'header', 'revision') ?? 0);
+    return Number(valueAt(await this.#caller.tryQuery(name, 'store.status', 1_000), 'header', 'revision') ?? 0);
   }
 
   /** Waits until a component responds, and its status matches. */
@@ -268,7 +268,7 @@ export class RunningClusterDriver implements RestoreDriver {
     }) => boolean | Promise<boolean>,
   ): Promise<void> {
     const condition = async () => {
-      const status = await this.#caller.query(name, 'debug.status');
+      const status = await this.#caller.tryQuery(name, 'debug.status');
       return status !== undefined && matches(propertiesOf(status));
     };
     if (!(await this.#pollUntil(statusTimeoutMs, condition)))

@@ -13,7 +13,7 @@ import { parseStoredObject, volumesPrefix } from './persistent-volumes.js';
 
 /** How long to wait for an etcd leader, in case an election is in progress. */
 const leaderTimeoutMs = 8_000;
-const retryMs = 200;
+const retryIntervalMs = 200;
 const volumesPerPage = 500;
 
 export interface BackupSource {
@@ -40,7 +40,7 @@ export async function openSnapshot(source: BackupSource, requestedMember: string
     const statuses = await Promise.all(
       members.map(async (name) => ({
         name,
-        role: propertiesOf(await source.caller.query(name, 'store.status', 1_500)).role,
+        role: propertiesOf(await source.caller.tryQuery(name, 'store.status', 1_500)).role,
       })),
     );
     const member = requestedMember ?? statuses.find(({ role }) => role === 'leader')?.name;
@@ -53,7 +53,7 @@ export async function openSnapshot(source: BackupSource, requestedMember: string
       // Retries, because the member may just have lost its leadership.
       if (isLastAttempt || !(error instanceof CallFailed)) throw error;
     }
-    await timers.sleep(retryMs);
+    await timers.sleep(retryIntervalMs);
   }
 }
 
@@ -116,6 +116,6 @@ export async function listVolumes(
 
 export async function findRespondingNodes({ knownCluster, caller }: BackupSource): Promise<string[]> {
   const nodes = instanceNames(knownCluster.cluster, 'kubelet');
-  const responses = await Promise.all(nodes.map((node) => caller.query(node, 'debug.ready')));
+  const responses = await Promise.all(nodes.map((node) => caller.tryQuery(node, 'debug.ready')));
   return nodes.filter((_, index) => responses[index] !== undefined);
 }

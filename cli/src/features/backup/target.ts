@@ -3,7 +3,7 @@ import {
   components,
   containerAddress,
   containerRanges,
-  processDeployment,
+  processLayoutOf,
   topologyOf,
 } from '@kubelab/supervisor/cluster';
 import { instanceNames } from '@kubelab/supervisor/reconfigure';
@@ -29,7 +29,7 @@ export function restoreTargetOf(cluster: ClusterOptions, caPem: string): Restore
   const { own: instanceSettings } = cluster;
   if (cluster.containers === true)
     return { network: containerRanges, nodes, instanceSettings, caPem, volumeDirectory: '/data/volumes' };
-  const { network, settings } = processDeployment(cluster);
+  const { network, settings } = processLayoutOf(cluster);
   return { network, nodes, instanceSettings, caPem, volumeDirectory: settings.volumeDirectory };
 }
 

@@ -6,7 +6,7 @@ import {
   type ClusterOptions,
   defaultMembers,
   defaultNodes,
-  processDeployment,
+  processLayoutOf,
   topologyOf,
 } from '@kubelab/supervisor/cluster';
 import { instanceNumbers, withNumbers } from '@kubelab/supervisor/reconfigure';
@@ -61,7 +61,7 @@ export function withInstance(
 }
 
 export function layoutOf(cluster: ClusterOptions): ClusterLayout {
-  const defaultLayout = processDeployment(cluster);
+  const defaultLayout = processLayoutOf(cluster);
   return {
     ...defaultLayout,
     peerFlagsMode: 'flagsAndFile',

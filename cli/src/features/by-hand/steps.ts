@@ -15,7 +15,7 @@ export interface Step {
 export const startCommand = (...names: readonly string[]): string =>
   `kubelab by-hand start ${names.join(' ')}`;
 
-const pendingStart =
+const nextStartCommand =
   (...names: readonly string[]): Step['nextCommand'] =>
   ({ components }) => {
     const missingComponents = components.filter(({ name, isAdded }) => names.includes(name) && !isAdded);
@@ -24,14 +24,14 @@ const pendingStart =
       : startCommand(...missingComponents.map(({ name }) => name));
   };
 
-function pendingBinding({ objects }: ClusterFacts): string | undefined {
+function nextBindingCommand({ objects }: ClusterFacts): string | undefined {
   if (objects?.hasBoundPod) return undefined;
   return objects?.hasNode
     ? 'kubelab by-hand binding | kubectl create -f -'
     : 'kubelab kubectl apply -f examples/by-hand/node.yaml';
 }
 
-function pendingMemberChange({ components }: ClusterFacts): string | undefined {
+function nextMemberCommand({ components }: ClusterFacts): string | undefined {
   const members = components.filter(({ kind }) => kind === 'etcd-raft');
   const learner = members.find(({ isLearner }) => isLearner);
   if (learner !== undefined)
@@ -40,7 +40,7 @@ function pendingMemberChange({ components }: ClusterFacts): string | undefined {
   return missingMember && `kubelab by-hand add-learner ${missingMember.name}`;
 }
 
-function pendingStaticPods({ components }: ClusterFacts): string | undefined {
+function nextStaticPodCommand({ components }: ClusterFacts): string | undefined {
   const controlPlane = components.filter(({ kind, isAdded }) => isAdded && controlPlaneKinds.includes(kind));
   const isDone = controlPlane.length > 0 && controlPlane.every(({ isStaticPod }) => isStaticPod);
   return isDone ? undefined : 'kubelab by-hand static --all';
@@ -51,11 +51,11 @@ export const steps: readonly Step[] = [
   { title: 'Certificates', nextCommand: () => undefined },
   {
     title: 'The store',
-    nextCommand: pendingStart('etcd-raft-0'),
+    nextCommand: nextStartCommand('etcd-raft-0'),
     effectIfSkipped: 'no object can be stored',
   },
-  { title: 'An apiserver', nextCommand: pendingStart('apiserver-0'), effectIfSkipped: 'there is no API' },
-  { title: 'The dashboard', nextCommand: pendingStart('dashboard-0') },
+  { title: 'An apiserver', nextCommand: nextStartCommand('apiserver-0'), effectIfSkipped: 'there is no API' },
+  { title: 'The dashboard', nextCommand: nextStartCommand('dashboard-0') },
   {
     title: 'A Deployment',
     nextCommand: ({ objects }) =>
@@ -63,38 +63,38 @@ export const steps: readonly Step[] = [
   },
   {
     title: 'The controller-manager',
-    nextCommand: pendingStart('controller-manager-0'),
+    nextCommand: nextStartCommand('controller-manager-0'),
     effectIfSkipped: 'Deployments get no pods',
   },
-  { title: 'A Binding', nextCommand: pendingBinding },
+  { title: 'A Binding', nextCommand: nextBindingCommand },
   {
     title: 'The scheduler',
-    nextCommand: pendingStart('scheduler-0'),
+    nextCommand: nextStartCommand('scheduler-0'),
     effectIfSkipped: 'pods are not scheduled',
   },
-  { title: 'A kubelet', nextCommand: pendingStart('node-1'), effectIfSkipped: 'no pod runs' },
+  { title: 'A kubelet', nextCommand: nextStartCommand('node-1'), effectIfSkipped: 'no pod runs' },
   {
     title: 'kube-proxy',
-    nextCommand: pendingStart('kube-proxy-1'),
+    nextCommand: nextStartCommand('kube-proxy-1'),
     effectIfSkipped: 'connections to Services are refused',
   },
-  { title: 'DNS', nextCommand: pendingStart('dns-0'), effectIfSkipped: 'pods cannot resolve Service names' },
+  { title: 'DNS', nextCommand: nextStartCommand('dns-0'), effectIfSkipped: 'pods cannot resolve Service names' },
   {
     title: 'Three members',
-    nextCommand: pendingMemberChange,
+    nextCommand: nextMemberCommand,
     effectIfSkipped: 'etcd fails if a single member fails',
   },
   {
     title: 'Two apiservers',
-    nextCommand: pendingStart('apiserver-1', 'endpoint-0'),
+    nextCommand: nextStartCommand('apiserver-1', 'endpoint-0'),
     effectIfSkipped: 'kubectl fails if apiserver-0 fails',
   },
   {
     title: 'Standbys',
-    nextCommand: pendingStart('controller-manager-1', 'scheduler-1'),
+    nextCommand: nextStartCommand('controller-manager-1', 'scheduler-1'),
     effectIfSkipped: 'the controller-manager and the scheduler have no standby',
   },
-  { title: 'Static pods', nextCommand: pendingStaticPods },
+  { title: 'Static pods', nextCommand: nextStaticPodCommand },
   { title: 'Clean up', nextCommand: () => 'kubelab down --wipe' },
 ];
 

@@ -28,7 +28,7 @@ const upperHalf = (range: string) => `${range.split('.', 2).join('.')}.128.0/17`
  * Returns the addresses of a cluster whose components run as host processes. `address` is the advertised IP
  * address.
  */
-export function processJoinNetwork(cluster: ClusterOptions, address: string): JoinNetwork {
+export function hostJoinNetwork(cluster: ClusterOptions, address: string): JoinNetwork {
   const { serviceCidr, dnsService } = networkOf(cluster);
   // Always uses the namespace runtime's range, because other machines cannot use loopback addresses.
   const { podRange } = networkOf({ port: cluster.port, runtime: 'namespace' });

@@ -18,16 +18,16 @@ import { instancesOf } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 import { requireHostNetwork } from './advertise.js';
-import { composeJoinNetwork, type JoinNetwork, processJoinNetwork } from './join-network.js';
+import { composeJoinNetwork, type JoinNetwork, hostJoinNetwork } from './join-network.js';
 import { type BootstrapToken, clusterInfo, derivedObjects, editableObjects } from './objects.js';
 
 const signatureWaitMs = 10_000;
 const pollMs = 100;
 const tokenAlphabet = 'abcdefghijklmnopqrstuvwxyz0123456789';
 
-export function requireProcessJoinNetwork(host: CommandHost, cluster: ClusterOptions): JoinNetwork {
+export function requireHostJoinNetwork(host: CommandHost, cluster: ClusterOptions): JoinNetwork {
   requireHostNetwork(host, cluster);
-  if (cluster.advertiseAddress !== undefined) return processJoinNetwork(cluster, cluster.advertiseAddress);
+  if (cluster.advertiseAddress !== undefined) return hostJoinNetwork(cluster, cluster.advertiseAddress);
   throw new UsageError(
     "this cluster listens only on 127.0.0.1, which other nodes cannot reach. After 'kubelab down', start it with 'kubelab up --advertise-address IP', where IP is this machine's address in the new node's network",
   );

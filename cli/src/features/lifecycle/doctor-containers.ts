@@ -26,12 +26,12 @@ export function containerFindings(
     ({ name, needsDocker }) => needsDocker ?? `docker compose logs ${name}`,
   );
   return [
-    podFinding(runtime, components),
+    containerRuntimeFinding(runtime, components),
     { subject: 'components', ok: unreadyComponents.length === 0, text, advice: [...new Set(advice)] },
   ];
 }
 
-function podFinding(runtime: ClusterOptions['runtime'], components: readonly ComponentStatus[]): Finding {
+function containerRuntimeFinding(runtime: ClusterOptions['runtime'], components: readonly ComponentStatus[]): Finding {
   const subject = 'containers';
   if (runtime !== 'namespace') {
     const advice = ["add KUBELAB_RUNTIME=namespace to .env, and run 'docker compose up -d' again"];

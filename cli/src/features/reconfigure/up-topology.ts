@@ -1,7 +1,7 @@
 import { type ClusterOptions, defaultNodes, nodesMax } from '@kubelab/supervisor/cluster';
 import {
   instanceNames,
-  resizedNumbers,
+  resizedInstanceNumbers,
   type TopologyOptions,
   withNumbers,
   withoutKinds,
@@ -56,7 +56,7 @@ export async function chooseTopology(
     const setsCountOnly = topology.numbers?.kubelet === undefined || nodes > nodesMax;
     topology = setsCountOnly
       ? { ...topology, nodes }
-      : withNumbers(topology, 'kubelet', resizedNumbers(topology, 'kubelet', nodes));
+      : withNumbers(topology, 'kubelet', resizedInstanceNumbers(topology, 'kubelet', nodes));
   }
   return withoutKinds(topology, without);
 }

@@ -2,7 +2,7 @@ import { defaultMembers, defaultNodes } from '@kubelab/supervisor/cluster';
 import { optionalKinds, scalableKinds } from '@kubelab/supervisor/kinds';
 import {
   instanceNumbers,
-  resizedNumbers,
+  resizedInstanceNumbers,
   type TopologyOptions,
   withKind,
   withNumbers,
@@ -49,7 +49,7 @@ function withInstances<T extends TopologyOptions>(
   }: { readonly desiredInstances: readonly InstanceSettings[]; readonly hasRunBefore: boolean },
 ): T {
   const existingNumbers = hasRunBefore ? instanceNumbers(cluster, kind) : [];
-  const numbers = resizedNumbers(cluster, kind, desiredInstances.length).sort((a, b) => a - b);
+  const numbers = resizedInstanceNumbers(cluster, kind, desiredInstances.length).sort((a, b) => a - b);
   const needsGracefulRemoval = kind === 'etcd-raft' || kind === 'kubelet';
   const leavingNumbers = needsGracefulRemoval ? existingNumbers.filter((number) => !numbers.includes(number)) : [];
   const instanceName = (number: number) => nameOf(descriptionOf(kind), number);

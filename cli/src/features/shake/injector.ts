@@ -108,7 +108,7 @@ export class Injector {
 
   /** Called between a write and its response. Returns 'lose' if the response must be dropped. */
   async afterWrite(request: ObservedRequest, target: ObjectIdentity): Promise<'lose' | undefined> {
-    if (!this.#reachesTrigger(actionOf(request), target) || this.plan.kind === 'fail') return undefined;
+    if (!this.#countMatchAndCheckTrigger(actionOf(request), target) || this.plan.kind === 'fail') return undefined;
     if (this.plan.kind === 'kill') {
       this.#beginFault('the operator is killed before it receives the response');
       await this.#dependencies.operator.kill();
@@ -120,7 +120,7 @@ export class Injector {
   }
 
   beforeEvent(type: ChangeType, target: ObjectIdentity): void {
-    if (this.plan.kind !== 'miss' || !this.#reachesTrigger(type, target)) return;
+    if (this.plan.kind !== 'miss' || !this.#countMatchAndCheckTrigger(type, target)) return;
     this.#pausedWatchResource = target.resource;
     this.#beginLastingFault(`the watch misses ${type} ${keyOf(target)} and all that follows`);
     this.#addApiFault({ effect: 'holdWatch', resource: target.resource });
@@ -150,7 +150,7 @@ export class Injector {
     );
   }
 
-  #reachesTrigger(action: string, target: ObjectIdentity): boolean {
+  #countMatchAndCheckTrigger(action: string, target: ObjectIdentity): boolean {
     if (!this.#matchesTrigger(action, target)) return false;
     this.#triggerMatches += 1;
     return 'trigger' in this.plan && this.#triggerMatches === this.plan.trigger.occurrence;

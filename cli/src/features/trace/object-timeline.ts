@@ -53,7 +53,7 @@ interface Timeline extends ObjectStates {
 /** Reads the revisions of one object, and the spans that caused them, for `kubelab trace`. */
 export async function readTimeline(request: TimelineRequest): Promise<Timeline> {
   const { host } = request;
-  const { place: location, singular } = await withWaitNotice(
+  const { location: location, singular } = await withWaitNotice(
     host,
     'the kind of the object',
     resolveObject(request),
@@ -92,7 +92,7 @@ async function resolveObject({ host, cluster, options, history }: TimelineReques
   });
   if (change !== undefined) {
     const { group, resource, namespace, kind } = change;
-    return { place: { group, resource, namespace, name }, singular: kind.toLowerCase() };
+    return { location: { group, resource, namespace, name }, singular: kind.toLowerCase() };
   }
   const objectArgument = { text: options.object, namespace: options.namespace };
   const { kind, namespace } = await resolveNamedObject(
@@ -101,7 +101,7 @@ async function resolveObject({ host, cluster, options, history }: TimelineReques
     objectArgument,
   );
   const { group } = kind.storedAs ?? kind;
-  return { place: { group, resource: kind.resource, namespace, name }, singular: kind.singular };
+  return { location: { group, resource: kind.resource, namespace, name }, singular: kind.singular };
 }
 
 async function readStates({ host, cluster, history }: TimelineRequest, location: ObjectLocation) {

@@ -63,7 +63,7 @@ export async function probeApi(
   const members = specs.filter(({ kind }) => kind === 'etcd-raft');
   const findApiserver = (wanted: string | undefined) => apiservers.find(({ name }) => name === wanted);
   const consistentRead = firstSuccess(apiservers.map((spec) => queries.query(spec, createRenewalQuery({}))));
-  const queryTimeout = withQueryTimeout(world, () => consistentRead);
+  const timeLimitedRead = withQueryTimeout(world, () => consistentRead);
   const quickResult = await Promise.race([consistentRead, world.timers.sleep(headStartMs)]);
   if (quickResult) return { apiserver: findApiserver(quickResult.name) };
 
@@ -78,7 +78,7 @@ export async function probeApi(
     const isLagging = newestCache !== undefined && world.clock.nowMs() - newestCache.value > cacheAgeMaxMs;
     // Without any sign of a failure, the read is probably just slow, and gets more time.
     if (etcdIssue === undefined)
-      await (roles.missing.length > 0 || isLagging ? queryTimeout : consistentRead);
+      await (roles.missing.length > 0 || isLagging ? timeLimitedRead : consistentRead);
     const summary =
       etcdIssue ?? (isConnected ? 'reads from etcd do not complete in time' : 'no apiserver responds');
     return {

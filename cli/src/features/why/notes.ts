@@ -39,7 +39,7 @@ export function clusterNotes(
   // A finding's `links` are the chain of objects from the symptom to the cause.
   const mentionedNames = new Set(
     findings
-      .flatMap(({ links: problemLinks }) => problemLinks)
+      .flatMap(({ links: links }) => links)
       .filter(({ namespace }) => namespace === '')
       .map(({ name }) => name),
   );

@@ -38,7 +38,7 @@ export const webhookConversion =
   'conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1], clientConfig: $CLIENT}}';
 
 /** The response of a conversion webhook: `address` in v1 is `host` in v2. */
-export function renameAddress({
+export function convertThings({
   objects = [],
   desiredAPIVersion: apiVersion = '',
 }: {

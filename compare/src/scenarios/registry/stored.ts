@@ -10,7 +10,7 @@ import {
   freeFormSchema,
   headerOfThing,
   patchCrd,
-  renameAddress,
+  convertThings,
   setStorageVersion,
   specPointer,
   webhookConversion,
@@ -29,7 +29,7 @@ const addCelRule = (path: string, expression: string) =>
 export const storedScenarios: readonly Scenario[] = [
   webhookScenario(
     'stored-migration',
-    renameAddress,
+    convertThings,
     `
     ${createCrd(`${crdVersion('v2', `host: ${stringType}`)}, ${crdVersion('v1', `address: ${stringType}`)}`, webhookConversion)}
     POST ${thingsPath} {${headerOfThing('a')}, spec: {address: a}}

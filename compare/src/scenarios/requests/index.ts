@@ -15,7 +15,7 @@ import {
 import type { Scenario } from '../../contract.js';
 import { divergenceScenarios } from './divergences.js';
 import { sendChanges } from './send-changes.js';
-import { podChangesScenario } from './subresources.js';
+import { podSubresourcesScenario } from './subresources.js';
 
 /**
  * The samples for a `--brief` run. Samples with fixed names or ports are excluded, because they would collide
@@ -44,6 +44,6 @@ export const requestsScenarios: readonly Scenario[] = [
   ),
   { name: 'fields-nodes', exclusive: true, slow: true, run: (session) => sendChanges(session, nodeSamples) },
   { name: 'fields-sample', run: (session) => sendChanges(session, briefSamples, briefStride) },
-  podChangesScenario,
+  podSubresourcesScenario,
   ...divergenceScenarios,
 ];

@@ -54,7 +54,7 @@ const ephemeralContainerVariants = [
  * Compares how Kubernetes and kubelab validate pod updates through the resize, ephemeralcontainers and status
  * subresources.
  */
-export const podChangesScenario: Scenario = {
+export const podSubresourcesScenario: Scenario = {
   name: 'fields-pod-changes',
   async run(session) {
     const podYaml = (name: string, spec: string) =>

@@ -58,7 +58,7 @@ export const registerWebhook = (type: string, rule: string) =>
     settle`;
 
 const sidecarPatch = [{ op: 'add', path: '/spec/containers/-', value: { name: 'proxy', image: 'proxy' } }];
-const responsesByName = new Map<string | undefined, object>([
+const denialsByObjectName = new Map<string | undefined, object>([
   ['silent', { allowed: false }],
   ['denied', { allowed: false, status: { code: 403, reason: 'Forbidden', message: 'no' }, warnings: ['a'] }],
   [
@@ -86,7 +86,7 @@ export const webhookScenarios: readonly Scenario[] = [
     'operator-validation',
     (review, session) => {
       session.record('review', review);
-      return responsesByName.get(review.object?.metadata.name) ?? { allowed: true, warnings: ['deprecated'] };
+      return denialsByObjectName.get(review.object?.metadata.name) ?? { allowed: true, warnings: ['deprecated'] };
     },
     `
     ${registerWebhook('Validating', "operations: ['*'], resources: [secrets, deployments/scale, pods/eviction]")}

@@ -14,7 +14,7 @@ import {
 } from '../printing/column.js';
 import { cronJobValidator, jobValidator } from '../validate/workloads/job.js';
 import { formatAge } from '../values/names-and-times.js';
-import { cronJobWarner, podOwnerWarner } from '../warnings/workloads.js';
+import { cronJobWarner, nameAndTemplateWarner } from '../warnings/workloads.js';
 import type { BuiltInKind } from './contract.js';
 
 function jobStatus({ metadata, status }: Job): string {
@@ -48,7 +48,7 @@ export const job: BuiltInKind = {
   categories: ['all'],
   hasGeneration: true,
   validator: jobValidator,
-  warner: podOwnerWarner,
+  warner: nameAndTemplateWarner,
   columns: [
     nameColumn,
     column<Job>('Status', jobStatus),

@@ -16,7 +16,7 @@ import {
   replicaSetValidator,
   replicationControllerValidator,
 } from '../validate/workloads/replicas.js';
-import { podOwnerWarner, replicationControllerWarner } from '../warnings/workloads.js';
+import { nameAndTemplateWarner, replicationControllerWarner } from '../warnings/workloads.js';
 import type { BuiltInKind } from './contract.js';
 
 export const deployment: BuiltInKind = {
@@ -26,7 +26,7 @@ export const deployment: BuiltInKind = {
   categories: ['all'],
   hasGeneration: true,
   validator: deploymentValidator,
-  warner: podOwnerWarner,
+  warner: nameAndTemplateWarner,
   columns: [
     nameColumn,
     column<Deployment>('Ready', ({ spec, status }) => `${status?.readyReplicas ?? 0}/${spec?.replicas ?? 0}`),
@@ -46,7 +46,7 @@ export const replicaSet: BuiltInKind = {
   categories: ['all'],
   hasGeneration: true,
   validator: replicaSetValidator,
-  warner: podOwnerWarner,
+  warner: nameAndTemplateWarner,
   columns: [
     nameColumn,
     column<ReplicaSet>('Desired', ({ spec }) => spec?.replicas ?? 0, integerType),

@@ -1,5 +1,5 @@
 import type { Functions, Overload } from './functions.js';
-import { qualifiedName } from './parser.js';
+import { dottedNameOf } from './parser.js';
 import { CompileError, type Expr, type Fold, type Item, type Problem, type Select } from './syntax.js';
 import { formatType, isOptional, listOf, mapOf, optionalOf, type Type, typeOf, types } from './types.js';
 import { instantiate, mostGeneral, TypeBindings } from './unify.js';
@@ -151,7 +151,7 @@ class Checker {
   }
 
   #checkSelect(expr: Select): Type {
-    const name = qualifiedName(expr);
+    const name = dottedNameOf(expr);
     const isLocal = this.#locals.some(([localName]) => localName === name?.split('.')[0]);
     const namedType = name === undefined || isLocal ? undefined : this.#resolveName(expr, name);
     if (namedType !== undefined) return namedType;
@@ -197,7 +197,7 @@ class Checker {
     const argTypes = args.map((arg) => this.typeOf(arg));
     if (target === undefined) return this.#resolveOverload(expr, name.replace(/^\./, ''), argTypes, false);
     // `a.b.c()` calls the function a.b.c if it exists, and otherwise the member function c of a.b.
-    const qualifiedTarget = qualifiedName(target);
+    const qualifiedTarget = dottedNameOf(target);
     if (qualifiedTarget !== undefined && functions.has(`${qualifiedTarget}.${name}`)) {
       this.resolvedNames.set(expr, `${qualifiedTarget}.${name}`);
       return this.#resolveOverload(expr, `${qualifiedTarget}.${name}`, argTypes, false);

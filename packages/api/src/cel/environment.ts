@@ -4,7 +4,7 @@ import { type CheckedExpr, typeCheck } from './checker.js';
 import type { Range } from './cost.js';
 import { estimateCost } from './estimate.js';
 import { type Functions, indexOverloads } from './functions.js';
-import { Evaluation, type Evaluator, plan } from './interpreter.js';
+import { Evaluation, type Evaluator, planEvaluator } from './interpreter.js';
 import { authorizerLibrary } from './library/authorizer.js';
 import { listLibrary } from './library/lists.js';
 import { mathLibrary } from './library/math.js';
@@ -107,11 +107,11 @@ export class CelEnvironment {
 /** A compiled CEL expression, which can be evaluated many times. */
 export class CelProgram {
   readonly #checkedExpr: CheckedExpr;
-  readonly #rootStep: Evaluator;
+  readonly #evaluator: Evaluator;
 
   constructor(checkedExpr: CheckedExpr) {
     this.#checkedExpr = checkedExpr;
-    this.#rootStep = plan(checkedExpr);
+    this.#evaluator = planEvaluator(checkedExpr);
   }
 
   /** The type of the result. */
@@ -140,7 +140,7 @@ export class CelProgram {
     const evaluation = new Evaluation(variables, Math.min(limit, budget.remaining));
     resetVisitedValues();
     try {
-      return this.#rootStep(evaluation);
+      return this.#evaluator(evaluation);
     } catch (error) {
       if (error instanceof RangeError) throw new EvaluationError(error.message);
       throw error;

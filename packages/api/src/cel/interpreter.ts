@@ -56,7 +56,7 @@ const structCost = 40;
  * Compiles a type-checked CEL expression into nested functions, which evaluate it and count the cost in
  * cel-go's units. As in cel-go, this step is called planning.
  */
-export function plan(checkedExpr: CheckedExpr): Evaluator {
+export function planEvaluator(checkedExpr: CheckedExpr): Evaluator {
   return new Planner(checkedExpr).evaluatorFor(checkedExpr.expr);
 }
 

@@ -187,8 +187,8 @@ class Parser {
         const name = this.#accept('?') === undefined ? '_[_]' : '_[?_]';
         expr = callNode(at, name, expr, this.#parseExpr());
         this.#expect(']');
-      } else if (this.#isAtSymbol('{') && qualifiedName(expr) !== undefined)
-        expr = this.#parseStruct(qualifiedName(expr) ?? '');
+      } else if (this.#isAtSymbol('{') && dottedNameOf(expr) !== undefined)
+        expr = this.#parseStruct(dottedNameOf(expr) ?? '');
       else return expr;
     }
   }
@@ -286,9 +286,9 @@ export function callNode(at: number, name: string, ...args: Expr[]): Expr {
  * Returns the dotted name, such as `a.b.c`, if the expression is only an identifier followed by field
  * selections.
  */
-export function qualifiedName(expr: Expr): string | undefined {
+export function dottedNameOf(expr: Expr): string | undefined {
   if (expr.node === 'ident') return expr.name;
   if (expr.node !== 'select' || expr.isPresenceTest) return undefined;
-  const qualifier = qualifiedName(expr.operand);
+  const qualifier = dottedNameOf(expr.operand);
   return qualifier === undefined ? undefined : `${qualifier}.${expr.field}`;
 }

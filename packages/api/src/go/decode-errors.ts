@@ -82,7 +82,7 @@ export function base64ErrorMessage(text: string): string {
 
 const quantityPattern = '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$';
 
-export function quantityError(text: string): string {
+export function quantityErrorMessage(text: string): string {
   if (/^[+-]?\.?([PE]i|[eE]-\d+)$/.test(text)) return 'unable to parse numeric part of quantity';
   return /^(?=.)[+-]?\d*(\.\d*)?(([eEinumkKMGTP]+[-+]?|[-+])\d*)?$/.test(text)
     ? "unable to parse quantity's suffix"

@@ -11,7 +11,7 @@ import {
   isEmbeddedResource,
   isIntOrString,
   itemsOf,
-  preservesUnknown,
+  preservesUnknownFields,
   propertiesOf,
   type Schema,
 } from './model.js';
@@ -39,7 +39,7 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
       subschema.properties === undefined &&
       !isEmbeddedResource(subschema) &&
       !isAtomic &&
-      (preservesUnknown(subschema) || subschema.additionalProperties === true)
+      (preservesUnknownFields(subschema) || subschema.additionalProperties === true)
     )
       return schemalessType;
     if (subschema.type !== 'object')

@@ -7,7 +7,7 @@ import {
   isEmbeddedResource,
   isIntOrString,
   itemsOf,
-  preservesUnknown,
+  preservesUnknownFields,
   propertiesOf,
   propertyOf,
   type Schema,
@@ -45,7 +45,7 @@ export function structuralErrors(schema: Schema, level: Level, path: string): Fi
         ? fieldErrors.required(`${path}.type`, detail)
         : fieldErrors.invalid(`${path}.type`, type, detail),
     );
-  } else if (type === '' && !isIntOrString(schema) && !preservesUnknown(schema))
+  } else if (type === '' && !isIntOrString(schema) && !preservesUnknownFields(schema))
     errors.push(fieldErrors.required(`${path}.type`, emptyTypeTexts[level]));
   if (level === 'root' && type !== '' && type !== 'object')
     errors.push(fieldErrors.invalid(`${path}.type`, type, 'must be object at the root'));
@@ -62,7 +62,7 @@ const emptyTypeTexts: Readonly<Record<Level, string>> = {
 function extensionConflictErrors(schema: Schema, path: string): FieldError[] {
   const errors: FieldError[] = [];
   const detail = 'must be false if x-kubernetes-int-or-string is true';
-  if (isIntOrString(schema) && preservesUnknown(schema))
+  if (isIntOrString(schema) && preservesUnknownFields(schema))
     errors.push(fieldErrors.invalid(`${path}.x-kubernetes-preserve-unknown-fields`, true, detail));
   if (isIntOrString(schema) && isEmbeddedResource(schema))
     errors.push(fieldErrors.invalid(`${path}.x-kubernetes-embedded-resource`, true, detail));
@@ -73,7 +73,7 @@ function extensionConflictErrors(schema: Schema, path: string): FieldError[] {
         'must not be used if x-kubernetes-embedded-resource is set',
       ),
     );
-  if (isEmbeddedResource(schema) && !preservesUnknown(schema) && propertiesOf(schema).length === 0)
+  if (isEmbeddedResource(schema) && !preservesUnknownFields(schema) && propertiesOf(schema).length === 0)
     errors.push(
       fieldErrors.required(
         `${path}.properties`,
@@ -137,7 +137,7 @@ function valueValidationErrors(schema: Schema, path: string): FieldError[] {
     errors.push(...branchErrors(branch, `${path}.oneOf[${at}]`));
   if (schema.not !== undefined) errors.push(...branchErrors(schema.not, `${path}.not`));
   if ((schema.pattern ?? '') !== '') {
-    const detail = patternError(schema.pattern ?? '');
+    const detail = patternErrorMessage(schema.pattern ?? '');
     if (detail !== undefined)
       errors.push(
         fieldErrors.invalid(
@@ -150,7 +150,7 @@ function valueValidationErrors(schema: Schema, path: string): FieldError[] {
   return errors;
 }
 
-function patternError(pattern: string): string | undefined {
+function patternErrorMessage(pattern: string): string | undefined {
   try {
     compilePattern(pattern);
     return undefined;

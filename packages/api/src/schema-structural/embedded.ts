@@ -3,7 +3,7 @@ import { decodeAs } from '../decode.js';
 import { isObject, type JsonObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { FieldCursor } from '../validate/cursor.js';
-import { validateDns1035Label, validateDnsLabel, pathSegment } from '../validate/formats.js';
+import { validateDns1035Label, validateDnsLabel, validatePathSegment } from '../validate/formats.js';
 import { checkMetadata } from '../validate/metadata.js';
 import { additionalPropertiesOf, isEmbeddedResource, itemsOf, propertyOf, type Schema } from './model.js';
 
@@ -81,8 +81,8 @@ function* objectErrors(object: JsonObject, path: string): Iterable<FieldError> {
       `unexpected GroupVersion string: ${apiVersion}`,
     );
   if (kind) yield* kindNameErrors(`${path}.kind`, String(kind));
-  const metadata = new FieldCursor(decodeMetadata(object), metadataType).reportedAt(`${path}.metadata`);
+  const metadata = new FieldCursor(decodeMetadata(object), metadataType).withErrorPath(`${path}.metadata`);
   metadata.ifSet('namespace')?.checkFormat(validateDnsLabel);
-  checkMetadata(metadata, pathSegment);
+  checkMetadata(metadata, validatePathSegment);
   yield* metadata.errors;
 }

@@ -14,7 +14,7 @@ export {
   isIntOrString,
   isUnchangedValue,
   itemsOf,
-  preservesUnknown,
+  preservesUnknownFields,
   propertiesOf,
   propertyOf,
   type Schema,

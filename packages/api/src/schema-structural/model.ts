@@ -36,7 +36,7 @@ export function isIntOrString(schema: Schema): boolean {
   return schema['x-kubernetes-int-or-string'] === true;
 }
 
-export function preservesUnknown(schema: Schema): boolean {
+export function preservesUnknownFields(schema: Schema): boolean {
   return schema['x-kubernetes-preserve-unknown-fields'] === true;
 }
 

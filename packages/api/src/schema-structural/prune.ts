@@ -5,7 +5,7 @@ import {
   additionalPropertiesOf,
   isEmbeddedResource,
   itemsOf,
-  preservesUnknown,
+  preservesUnknownFields,
   propertyOf,
   type Schema,
 } from './model.js';
@@ -34,7 +34,7 @@ function pruneValue(
   droppedPaths: string[],
   inheritsPreserveUnknown = false,
 ): void {
-  const keepsUnknown = inheritsPreserveUnknown || preservesUnknown(schema);
+  const keepsUnknown = inheritsPreserveUnknown || preservesUnknownFields(schema);
   if (Array.isArray(value)) {
     const itemSchema = itemsOf(schema) ?? {};
     for (const [at, item] of value.entries())

@@ -11,7 +11,7 @@ import {
   isIntOrString,
   isUnchangedValue,
   itemsOf,
-  preservesUnknown,
+  preservesUnknownFields,
   propertiesOf,
   propertyOf,
   type Schema,
@@ -243,7 +243,7 @@ function checkObject(
   const fieldPath = (name: string) => (path === '' ? name : `${path}.${name}`);
   const mapValueSchema = additionalPropertiesOf(schema);
   const oldObject = isObject(old) ? old : {};
-  if (schema.additionalProperties === false && !preservesUnknown(schema))
+  if (schema.additionalProperties === false && !preservesUnknownFields(schema))
     for (const name of Object.keys(object))
       if (propertyOf(schema, name) === undefined)
         errors.push(

@@ -1,6 +1,6 @@
 import { goQuote } from '../go/scalars.js';
 import { statusErrors } from '../status-errors.js';
-import { validateLabelValue, qualifiedName } from '../validate/formats.js';
+import { validateLabelValue, validateQualifiedName } from '../validate/formats.js';
 import { matchesAll, parseInt64, type Requirement } from './selectors.js';
 
 /** The names in error messages follow k8s.io/apimachinery pkg/labels. */
@@ -142,7 +142,7 @@ class Parser {
 }
 
 function assertKey(key: string): void {
-  const detail = qualifiedName(key).join('; ');
+  const detail = validateQualifiedName(key).join('; ');
   if (detail === '') return;
   throw parseError(`<nil>: Invalid value: ${goQuote(key)}: ${detail}`);
 }

@@ -1,7 +1,7 @@
 import type { FieldError } from '../contract.js';
 import { fieldErrors } from '../status-errors.js';
 import { FieldCursor } from './cursor.js';
-import { validateDns1035Label, validateDnsLabel, validateDnsSubdomain, pathSegment } from './formats.js';
+import { validateDns1035Label, validateDnsLabel, validateDnsSubdomain, validatePathSegment } from './formats.js';
 import { checkAnnotations, checkLabels } from './metadata.js';
 
 /*
@@ -9,7 +9,7 @@ import { checkAnnotations, checkLabels } from './metadata.js';
  * `FieldCursor`.
  */
 
-const nameFormats = { subdomain: validateDnsSubdomain, label: validateDnsLabel, dns1035: validateDns1035Label, path: pathSegment };
+const nameFormats = { subdomain: validateDnsSubdomain, label: validateDnsLabel, dns1035: validateDns1035Label, path: validatePathSegment };
 export type NameRule = keyof typeof nameFormats;
 
 /** Runs a check on a value that is not part of a built-in object. */
@@ -18,7 +18,7 @@ export function collectErrors<T>(
   value: T | undefined,
   check: (cursor: FieldCursor<T>) => void,
 ): FieldError[] {
-  const cursor = new FieldCursor(value, '').reportedAt(field);
+  const cursor = new FieldCursor(value, '').withErrorPath(field);
   check(cursor);
   return cursor.errors;
 }

@@ -157,7 +157,7 @@ export class FieldCursor<T> {
   }
 
   /** Returns a cursor for the same value that reports its errors at the path of `base`, plus a suffix. */
-  reportedAt(base: FieldCursor<unknown> | string, suffix = ''): FieldCursor<T> {
+  withErrorPath(base: FieldCursor<unknown> | string, suffix = ''): FieldCursor<T> {
     const copy = this.withValue(this.value);
     copy.#pathOverride = typeof base === 'string' ? { base: undefined, suffix: base } : { base, suffix };
     return copy;

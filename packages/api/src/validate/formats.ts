@@ -75,7 +75,7 @@ export const searchDomain = regexFormat(
   253,
 );
 
-export const pathSegment: Format = (name) => {
+export const validatePathSegment: Format = (name) => {
   if (name === '.' || name === '..') return [`may not be '${name}'`];
   return ['/', '%']
     .filter((character) => name.includes(character))
@@ -94,7 +94,7 @@ export const validateLabelValue = regexFormat(
 );
 
 /** Validates a name with an optional domain, such as the key of a label. */
-export const qualifiedName: Format = (key) => {
+export const validateQualifiedName: Format = (key) => {
   const slash = key.indexOf('/');
   const name = key.slice(slash + 1);
   const nameErrors = namePartFormat(name);
@@ -136,7 +136,7 @@ const portNameRules: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Requires an IANA_SVC_NAME of RFC 6335, in lower case. */
-export const portName: Format = (name) =>
+export const validatePortName: Format = (name) =>
   portNameRules.filter(([regex]) => !regex.test(name)).map(([, detail]) => detail);
 
 export const withoutBacksteps: Format = (path) =>

@@ -5,7 +5,7 @@ import { knownKind } from '../kinds.js';
 import type { Versioned } from '../version.js';
 import { FieldCursor } from './cursor.js';
 import { validateDnsSubdomain } from './formats.js';
-import { checkMetadata, qualifiedFinalizer } from './metadata.js';
+import { checkMetadata, validateQualifiedFinalizer } from './metadata.js';
 
 /**
  * Validates a defaulted and normalized object, and returns no errors if it is valid. `old` is the object
@@ -62,10 +62,10 @@ function builtInErrors(
   const toStoredVersion = (versionedObject: KubeObject) =>
     storedAs === undefined ? versionedObject : toStored(kind, versionedObject);
   const root = FieldCursor.root(toStoredVersion(object), schema, cluster);
-  const metadata = new FieldCursor(object.metadata, metadataType, undefined, root.errors).reportedAt('metadata');
+  const metadata = new FieldCursor(object.metadata, metadataType, undefined, root.errors).withErrorPath('metadata');
   checkMetadata(metadata, validator.nameFormatOf?.(root) ?? validator.nameFormat ?? validateDnsSubdomain);
   if (validator.strictFinalizers)
-    for (const name of metadata.itemsAt('finalizers')) name.checkFormat(qualifiedFinalizer);
+    for (const name of metadata.itemsAt('finalizers')) name.checkFormat(validateQualifiedFinalizer);
   if (old === undefined) validator.check?.(root, undefined);
   else if (subresource === 'status') validator.checkStatus?.(root, toStoredVersion(old));
   else if (subresource !== '' && validator.checkSubresource)

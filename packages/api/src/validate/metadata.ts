@@ -1,7 +1,7 @@
 import type { ObjectMeta, OwnerReference } from '../contract.js';
 import type { Condition } from '../generated/types.js';
 import type { FieldCursor } from './cursor.js';
-import { asPrefix, type Format, validateLabelValue, qualifiedName, regexFormat } from './formats.js';
+import { asPrefix, type Format, validateLabelValue, validateQualifiedName, regexFormat } from './formats.js';
 
 export type StringMap = Record<string, string>;
 
@@ -24,14 +24,14 @@ export function checkLabelsAndAnnotations(metadata: FieldCursor<ObjectMeta>): vo
 
 export function checkLabels(labels: FieldCursor<StringMap>): void {
   for (const [key, value] of Object.entries(labels.value ?? {})) {
-    for (const detail of qualifiedName(key)) labels.invalid(detail, key);
+    for (const detail of validateQualifiedName(key)) labels.invalid(detail, key);
     for (const detail of validateLabelValue(value)) labels.invalid(detail, value);
   }
 }
 
 export function checkAnnotations(annotations: FieldCursor<StringMap>): void {
   for (const key in annotations.value)
-    for (const detail of qualifiedName(key.toLowerCase())) annotations.invalid(detail, key);
+    for (const detail of validateQualifiedName(key.toLowerCase())) annotations.invalid(detail, key);
   annotations.maxBytes(annotationsBytesMax, bytesOfEntries(annotations.value));
 }
 
@@ -45,7 +45,7 @@ export function bytesOfEntries(texts: StringMap = {}): number {
 function checkOwners(owners: FieldCursor<OwnerReference[]>): void {
   let firstController: string | undefined;
   for (const item of owners.items()) {
-    const owner = item.reportedAt(owners);
+    const owner = item.withErrorPath(owners);
     const { apiVersion = '', kind, name } = owner.fields;
     if (!/^([^/]*\/)?[^/]+$/.test(apiVersion)) owner.at('apiVersion').invalid('version must not be empty');
     for (const field of ['kind', 'name', 'uid'] as const)
@@ -63,12 +63,12 @@ function checkOwners(owners: FieldCursor<OwnerReference[]>): void {
 
 function checkFinalizers(finalizers: FieldCursor<string[]>): void {
   const names = finalizers.value ?? [];
-  for (const name of names) finalizers.withValue(name).checkFormat(qualifiedName);
+  for (const name of names) finalizers.withValue(name).checkFormat(validateQualifiedName);
   if (names.includes('orphan') && names.includes('foregroundDeletion'))
     finalizers.invalid('finalizer orphan and foregroundDeletion cannot be both set');
 }
 
-export const qualifiedFinalizer: Format = (name) =>
+export const validateQualifiedFinalizer: Format = (name) =>
   name.includes('/') || builtInFinalizers.includes(name)
     ? []
     : ['name is neither a standard finalizer name nor is it fully qualified'];
@@ -86,7 +86,7 @@ export function checkConditions(conditions: FieldCursor<Condition[]>): void {
   const seenTypes = new Set();
   for (const condition of conditions.items()) {
     condition.at('type').unique(seenTypes);
-    condition.at('type').checkFormat(qualifiedName);
+    condition.at('type').checkFormat(validateQualifiedName);
     condition.at('status').checkEnum(conditionStatuses);
     condition.at('observedGeneration').atLeast(0, 'must be greater than or equal to zero');
     condition.requireField('lastTransitionTime');
@@ -102,5 +102,5 @@ export function checkTemplateMetadata(metadata: FieldCursor<ObjectMeta>): void {
   // Kubernetes spells the field `uid` as `uID` in this error path.
   for (const name of Object.keys(metadata.fields))
     if (name !== 'labels' && name !== 'annotations')
-      metadata.reportedAt(metadata, `.${name.replace('uid', 'uID')}`).forbidden('cannot be set');
+      metadata.withErrorPath(metadata, `.${name.replace('uid', 'uID')}`).forbidden('cannot be set');
 }

@@ -1,11 +1,11 @@
 // Validates resource names and quantities, such as the requests and limits of containers. A `Format`, such as
-// `qualifiedName`, returns a string's error messages, so an empty result means that the string is valid.
+// `validateQualifiedName`, returns a string's error messages, so an empty result means that the string is valid.
 
 import type { ResourceRequirements } from '../generated/types.js';
 import { getField } from '../json/json.js';
 import { compareQuantities, parseQuantity } from '../values/quantity.js';
 import { FieldCursor } from './cursor.js';
-import { type Format, qualifiedName } from './formats.js';
+import { type Format, validateQualifiedName } from './formats.js';
 import type { StringMap } from './metadata.js';
 
 const containerResourceNames = ['cpu', 'memory', 'ephemeral-storage'];
@@ -38,7 +38,7 @@ export function isNativeResource(name: string): boolean {
 /** Resources of device plugins, such as `example.com/gpu`. */
 function isExtendedResource(name: string): boolean {
   return (
-    !isNativeResource(name) && !name.startsWith('requests.') && qualifiedName(`requests.${name}`).length === 0
+    !isNativeResource(name) && !name.startsWith('requests.') && validateQualifiedName(`requests.${name}`).length === 0
   );
 }
 
@@ -60,7 +60,7 @@ function nanosOf(amount: string): bigint {
 }
 
 export const resourceNameFormat: Format = (name) => {
-  const errors = qualifiedName(name);
+  const errors = validateQualifiedName(name);
   if (errors.length > 0 || name.includes('/') || name === 'storage' || isQuotaResource(name)) return errors;
   return ['must be a standard resource type or fully qualified'];
 };
@@ -124,5 +124,5 @@ export function checkOverhead(overhead: FieldCursor<StringMap>): void {
     undefined,
     overhead.errors,
   );
-  checkResourceRequirements(resources.reportedAt(overhead));
+  checkResourceRequirements(resources.withErrorPath(overhead));
 }

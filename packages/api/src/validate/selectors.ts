@@ -8,7 +8,7 @@ import type {
   NodeSelectorTerm,
 } from '../generated/types.js';
 import type { FieldCursor } from './cursor.js';
-import { validateDnsSubdomain, type Format, validateLabelValue, qualifiedName } from './formats.js';
+import { validateDnsSubdomain, type Format, validateLabelValue, validateQualifiedName } from './formats.js';
 import { checkLabels } from './metadata.js';
 
 export const invalidOperatorMessage = 'not a valid selector operator';
@@ -19,7 +19,7 @@ export function checkSelector(selector: FieldCursor<LabelSelector>): boolean {
     selector.ifSet('matchLabels')?.check(checkLabels);
     for (const requirement of selector.itemsAt('matchExpressions')) {
       checkOperator(requirement);
-      requirement.at('key').checkFormat(qualifiedName);
+      requirement.at('key').checkFormat(validateQualifiedName);
       for (const value of requirement.itemsAt('values')) value.checkFormat(validateLabelValue);
     }
   });
@@ -47,7 +47,7 @@ export function checkNodeTerm(term: FieldCursor<NodeSelectorTerm>, valueFormat: 
     if (!['Gt', 'Lt'].includes(requirement.at('operator').text)) checkOperator(requirement);
     else if (values.length !== 1)
       values.required("must be specified single value when `operator` is 'Lt' or 'Gt'");
-    requirement.at('key').checkFormat(qualifiedName);
+    requirement.at('key').checkFormat(validateQualifiedName);
     for (const value of values.items()) value.checkFormat(valueFormat);
   }
   for (const requirement of term.itemsAt('matchFields')) {

@@ -56,6 +56,6 @@ function missingKeyWarning(blockTypes: readonly string[]): string | undefined {
 export const runtimeClassWarner: Warner<RuntimeClass> = {
   warnings(runtimeClass) {
     const selector = runtimeClass.at('scheduling').at('nodeSelector');
-    return selector.entries().flatMap(([key]) => deprecatedLabelWarnings(key.reportedAt(selector), ''));
+    return selector.entries().flatMap(([key]) => deprecatedLabelWarnings(key.withErrorPath(selector), ''));
   },
 };

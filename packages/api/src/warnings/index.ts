@@ -2,7 +2,7 @@ import { builtInOf } from '../built-in/index.js';
 import type { KindInfo, KubeObject } from '../contract.js';
 import { featureOf, featureWarning } from '../features.js';
 import { FieldCursor } from '../validate/cursor.js';
-import { qualifiedFinalizer } from '../validate/metadata.js';
+import { validateQualifiedFinalizer } from '../validate/metadata.js';
 import type { Versioned } from '../version.js';
 
 /** Returns Kubernetes' warnings about a valid object. `old` is the object that an update replaces. */
@@ -27,10 +27,10 @@ function finalizerWarnings({ metadata }: KubeObject, old: KubeObject | undefined
   const adviceFor = (name: string) =>
     `prefer a domain-qualified finalizer name ${name.includes('.') ? 'including a path (/) ' : ''}` +
     'to avoid accidental conflicts with other finalizer writers';
-  // `qualifiedFinalizer` returns error messages, so the filter keeps the new finalizers that are not
+  // `validateQualifiedFinalizer` returns error messages, so the filter keeps the new finalizers that are not
   // domain-qualified.
   return (metadata.finalizers ?? [])
-    .filter((name) => !oldFinalizers.has(name) && qualifiedFinalizer(name).length > 0)
+    .filter((name) => !oldFinalizers.has(name) && validateQualifiedFinalizer(name).length > 0)
     .sort()
     .map((name) => `metadata.finalizers: "${name}": ${adviceFor(name)}`);
 }

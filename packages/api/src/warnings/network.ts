@@ -44,7 +44,7 @@ function loadBalancerWarnings(object: FieldCursor<Pick<Ingress, 'status'>>): str
     .at('status')
     .at('loadBalancer')
     .itemsAt('ingress')
-    .flatMap((address) => ipWarnings(address.at('ip').reportedAt(address)));
+    .flatMap((address) => ipWarnings(address.at('ip').withErrorPath(address)));
 }
 
 export const serviceWarner: Warner<Service> = {

@@ -26,7 +26,7 @@ function workloadWarnings(object: FieldCursor<Workload>, old: Workload | undefin
   return deepEqual(object.fields.spec, old?.spec) ? [] : podWarnings(object.at('spec').at('template'));
 }
 
-export const podOwnerWarner: Warner<Workload> = {
+export const nameAndTemplateWarner: Warner<Workload> = {
   warnings: (object, old) => [
     ...(old === undefined ? nameWarnings(object) : []),
     ...workloadWarnings(object, old),
@@ -64,7 +64,7 @@ export const statefulSetWarner: Warner<StatefulSet> = {
   *warnings(object, old) {
     yield* workloadWarnings(object, old);
     for (const claim of object.at('spec').itemsAt('volumeClaimTemplates'))
-      yield* claimWarnings(claim.at('spec').reportedAt(claim));
+      yield* claimWarnings(claim.at('spec').withErrorPath(claim));
     if (object.at('spec').at('revisionHistoryLimit').number < 0)
       yield 'spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended';
   },

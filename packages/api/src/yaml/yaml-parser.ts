@@ -122,7 +122,7 @@ interface ParsedEvents {
  * Each line that `parseEventsLeniently` has to indent costs another parse. These limits bound the time for a
  * hostile text.
  */
-const passesMax = 500;
+const parseAttemptsMax = 500;
 const reparsedCharactersMax = 4 * 2 ** 20;
 
 /**
@@ -133,13 +133,13 @@ const reparsedCharactersMax = 4 * 2 ** 20;
 function parseEventsLeniently(text: string): ParsedEvents {
   let source = text;
   let indentation: string | undefined;
-  for (let pass = 1; ; pass += 1) {
+  for (let attempt = 1; ; attempt += 1) {
     try {
       // The parser also counts the document and the innermost scalar as levels.
       return { source, events: parseEvents(source, { maxDepth: depthMax + 2 }) };
     } catch (error) {
       if (!(error instanceof YAMLException)) throw error;
-      const mayRetry = pass < passesMax && pass * source.length < reparsedCharactersMax;
+      const mayRetry = attempt < parseAttemptsMax && attempt * source.length < reparsedCharactersMax;
       indentation ??= deepestIndentation(text);
       const indentedSource = mayRetry ? withIndentedLine(source, error, indentation) : undefined;
       if (indentedSource === undefined) throw toUserFileError(error);

@@ -4,7 +4,7 @@ import {
   apply,
   deploymentWith,
   forceApply,
-  pod,
+  withContainers,
   update,
   withContainerNames,
   withData,
@@ -232,7 +232,7 @@ export const fieldCases: readonly ApplyCase[] = [
     name: 'a nested object is removed with its last field',
     kind: podKind,
     steps: [
-      apply('a', pod({ name: 'c', securityContext: { runAsUser: 1 } })),
+      apply('a', withContainers({ name: 'c', securityContext: { runAsUser: 1 } })),
       apply('a', withContainerNames('c')),
     ],
     expected: withContainerNames('c'),
@@ -242,11 +242,11 @@ export const fieldCases: readonly ApplyCase[] = [
     name: 'a nested object stays if another manager owns a field in it',
     kind: podKind,
     steps: [
-      apply('a', pod({ name: 'c', securityContext: { runAsUser: 1 } })),
-      apply('b', pod({ name: 'c', securityContext: { runAsGroup: 2 } })),
+      apply('a', withContainers({ name: 'c', securityContext: { runAsUser: 1 } })),
+      apply('b', withContainers({ name: 'c', securityContext: { runAsGroup: 2 } })),
       apply('a', withContainerNames('c')),
     ],
-    expected: pod({ name: 'c', securityContext: { runAsGroup: 2 } }),
+    expected: withContainers({ name: 'c', securityContext: { runAsGroup: 2 } }),
   },
   {
     name: 'applying {} empties a nested object but does not remove it',
@@ -280,11 +280,11 @@ export const fieldCases: readonly ApplyCase[] = [
     steps: [
       apply(
         'a',
-        pod({ name: 'c', env: [{ name: 'E', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }] }),
+        withContainers({ name: 'c', env: [{ name: 'E', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }] }),
       ),
       apply(
         'b',
-        pod({ name: 'c', env: [{ name: 'E', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } }] }),
+        withContainers({ name: 'c', env: [{ name: 'E', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } }] }),
         { conflicts: ['a .spec.containers[name="c"].env[name="E"].valueFrom.fieldRef'] },
       ),
     ],

@@ -2,7 +2,7 @@ import { deploymentKind, podKind, serviceKind } from '../../src/index.js';
 import {
   type ApplyCase,
   apply,
-  pod,
+  withContainers,
   update,
   withContainerNames,
   withData,
@@ -50,8 +50,8 @@ export const listCases: readonly ApplyCase[] = [
   {
     name: 'two managers can own different fields of one item',
     kind: podKind,
-    steps: [apply('one', pod({ name: 'a', image: 'i' })), apply('two', pod({ name: 'a', tty: true }))],
-    expected: pod({ name: 'a', image: 'i', tty: true }),
+    steps: [apply('one', withContainers({ name: 'a', image: 'i' })), apply('two', withContainers({ name: 'a', tty: true }))],
+    expected: withContainers({ name: 'a', image: 'i', tty: true }),
     owners: {
       'one Apply': `${pathA} ${pathA}.image ${pathA}.name`,
       'two Apply': `${pathA} ${pathA}.name ${pathA}.tty`,
@@ -61,16 +61,16 @@ export const listCases: readonly ApplyCase[] = [
     name: "changing another manager's field in an item is a conflict",
     kind: podKind,
     steps: [
-      apply('one', pod({ name: 'a', image: 'i' })),
-      apply('two', pod({ name: 'a', image: 'j' }), { conflicts: [`one ${pathA}.image`] }),
+      apply('one', withContainers({ name: 'a', image: 'i' })),
+      apply('two', withContainers({ name: 'a', image: 'j' }), { conflicts: [`one ${pathA}.image`] }),
     ],
   },
   {
     name: 'an omitted item is removed even if an update added a field to it',
     kind: podKind,
     steps: [
-      apply('one', pod({ name: 'a', image: 'i' }, { name: 'b' })),
-      update('u', pod({ name: 'a', image: 'i', tty: true }, { name: 'b' })),
+      apply('one', withContainers({ name: 'a', image: 'i' }, { name: 'b' })),
+      update('u', withContainers({ name: 'a', image: 'i', tty: true }, { name: 'b' })),
       apply('one', withContainerNames('b')),
     ],
     expected: withContainerNames('b'),
@@ -100,7 +100,7 @@ export const listCases: readonly ApplyCase[] = [
     name: 'a list is removed with its last item',
     kind: podKind,
     steps: [
-      apply('one', pod({ name: 'a', volumeMounts: [{ mountPath: '/x', name: 'v' }] })),
+      apply('one', withContainers({ name: 'a', volumeMounts: [{ mountPath: '/x', name: 'v' }] })),
       apply('one', withContainerNames('a')),
     ],
     expected: withContainerNames('a'),
@@ -109,11 +109,11 @@ export const listCases: readonly ApplyCase[] = [
     name: 'items of nested lists have their own owners',
     kind: podKind,
     steps: [
-      apply('one', pod({ name: 'a', env: [{ name: 'X', value: '1' }] })),
-      apply('two', pod({ name: 'a', env: [{ name: 'Y', value: '2' }] })),
+      apply('one', withContainers({ name: 'a', env: [{ name: 'X', value: '1' }] })),
+      apply('two', withContainers({ name: 'a', env: [{ name: 'Y', value: '2' }] })),
       apply('one', withContainerNames('a')),
     ],
-    expected: pod({ name: 'a', env: [{ name: 'Y', value: '2' }] }),
+    expected: withContainers({ name: 'a', env: [{ name: 'Y', value: '2' }] }),
   },
   {
     name: 'Service ports are keyed by port and protocol, and an omitted protocol means TCP',
@@ -160,18 +160,18 @@ export const listCases: readonly ApplyCase[] = [
     name: 'an atomic list is replaced by its owner',
     kind: podKind,
     steps: [
-      apply('one', pod({ name: 'a', args: ['1', '2'] })),
-      apply('one', pod({ name: 'a', args: ['2'] })),
+      apply('one', withContainers({ name: 'a', args: ['1', '2'] })),
+      apply('one', withContainers({ name: 'a', args: ['2'] })),
     ],
-    expected: pod({ name: 'a', args: ['2'] }),
+    expected: withContainers({ name: 'a', args: ['2'] }),
   },
   {
     name: 'another manager cannot change an atomic list',
     kind: podKind,
     steps: [
-      apply('one', pod({ name: 'a', args: ['1', '2'] })),
-      apply('two', pod({ name: 'a', args: ['2'] }), { conflicts: [`one ${pathA}.args`] }),
-      apply('three', pod({ name: 'a', args: ['1', '2'] })),
+      apply('one', withContainers({ name: 'a', args: ['1', '2'] })),
+      apply('two', withContainers({ name: 'a', args: ['2'] }), { conflicts: [`one ${pathA}.args`] }),
+      apply('three', withContainers({ name: 'a', args: ['1', '2'] })),
     ],
   },
   {

@@ -42,8 +42,8 @@ export const update = (manager: string, body: object, options: Partial<Step> = {
 export const withData = (values: Readonly<Record<string, string>>) => ({ data: values });
 export const withLabels = (values: Readonly<Record<string, string>>) => ({ metadata: { labels: values } });
 export const withFinalizers = (...values: readonly string[]) => ({ metadata: { finalizers: values } });
-export const pod = (...containers: readonly object[]) => ({ spec: { containers } });
-export const withContainerNames = (...names: string[]) => pod(...names.map((name) => ({ name })));
+export const withContainers = (...containers: readonly object[]) => ({ spec: { containers } });
+export const withContainerNames = (...names: string[]) => withContainers(...names.map((name) => ({ name })));
 export const withPorts = (...servicePorts: readonly object[]) => ({ spec: { ports: servicePorts } });
 export const deploymentWith = (spec: object) => ({ spec });
 export const withTemplate = (spec: object) => ({ spec: { template: { spec } } });

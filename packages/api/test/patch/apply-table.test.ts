@@ -70,10 +70,10 @@ const orderRows: readonly ApplyCase[] = listOrders.flatMap(([live, intent, resul
   ];
 });
 
-for (const row of [...fieldCases, ...listCases, ...orderRows]) t.test(row.name, async (t) => runCase(t, row));
+for (const testCase of [...fieldCases, ...listCases, ...orderRows]) t.test(testCase.name, async (t) => runCase(t, testCase));
 
-function runCase(t: Test, row: ApplyCase): void {
-  const { kind = configMapKind, steps, expected, owners } = row;
+function runCase(t: Test, testCase: ApplyCase): void {
+  const { kind = configMapKind, steps, expected, owners } = testCase;
   let live: KubeObject | undefined;
   for (const [stepIndex, step] of steps.entries()) {
     const conflicts = catchConflicts(() => {

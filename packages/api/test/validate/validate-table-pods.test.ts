@@ -7,14 +7,14 @@ import { invalidIpMessage as ip, type Row, testTables } from '../table-support.j
 const rangeMessage = (min: number, max: number) => `must be between ${min} and ${max}, inclusive`;
 const idRangeMessage = rangeMessage(0, 2_147_483_647);
 const modeRangeMessage = 'must be a number between 0 and 0777 (octal), both inclusive';
-const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
-const preferredField = 'preferredDuringSchedulingIgnoredDuringExecution';
+const requiredTermsField = 'requiredDuringSchedulingIgnoredDuringExecution';
+const preferredTermsField = 'preferredDuringSchedulingIgnoredDuringExecution';
 const withNodeAffinity = (...matchExpressions: object[]) => ({
-  affinity: { nodeAffinity: { [requiredField]: { nodeSelectorTerms: [{ matchExpressions }] } } },
+  affinity: { nodeAffinity: { [requiredTermsField]: { nodeSelectorTerms: [{ matchExpressions }] } } },
 });
-const nodeTermPath = `spec.affinity.nodeAffinity.${requiredField}.nodeSelectorTerms[0]`;
-const withPodAffinity = (term: object) => ({ affinity: { podAffinity: { [requiredField]: [term] } } });
-const podAffinityPath = `spec.affinity.podAffinity.${requiredField}[0]`;
+const nodeTermPath = `spec.affinity.nodeAffinity.${requiredTermsField}.nodeSelectorTerms[0]`;
+const withPodAffinity = (term: object) => ({ affinity: { podAffinity: { [requiredTermsField]: [term] } } });
+const podAffinityPath = `spec.affinity.podAffinity.${requiredTermsField}[0]`;
 const withSpreadConstraint = (overrides: object) => ({
   topologySpreadConstraints: [
     { maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule', ...overrides },
@@ -46,14 +46,14 @@ const podSpecRows: readonly Row[] = [
     `${nodeTermPath}.matchExpressions[0].operator: Invalid value: "Near": not a valid selector operator`,
   ],
   [
-    { affinity: { nodeAffinity: { [requiredField]: { nodeSelectorTerms: [] } } } },
-    `spec.affinity.nodeAffinity.${requiredField}.nodeSelectorTerms: Required value: must have at least one node selector term`,
+    { affinity: { nodeAffinity: { [requiredTermsField]: { nodeSelectorTerms: [] } } } },
+    `spec.affinity.nodeAffinity.${requiredTermsField}.nodeSelectorTerms: Required value: must have at least one node selector term`,
   ],
   [
     {
       affinity: {
         nodeAffinity: {
-          [requiredField]: {
+          [requiredTermsField]: {
             nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.uid', operator: 'In', values: ['x'] }] }],
           },
         },
@@ -65,7 +65,7 @@ const podSpecRows: readonly Row[] = [
     {
       affinity: {
         nodeAffinity: {
-          [requiredField]: {
+          [requiredTermsField]: {
             nodeSelectorTerms: [
               { matchFields: [{ key: 'metadata.name', operator: 'In', values: ['a', 'b'] }] },
             ],
@@ -76,8 +76,8 @@ const podSpecRows: readonly Row[] = [
     `${nodeTermPath}.matchFields[0].values: Required value: must be only one value when \`operator\` is 'In' or 'NotIn' for node field selector`,
   ],
   [
-    { affinity: { nodeAffinity: { [preferredField]: [{ weight: 101, preference: {} }] } } },
-    `spec.affinity.nodeAffinity.${preferredField}[0].weight: Invalid value: 101: must be in the range 1-100`,
+    { affinity: { nodeAffinity: { [preferredTermsField]: [{ weight: 101, preference: {} }] } } },
+    `spec.affinity.nodeAffinity.${preferredTermsField}[0].weight: Invalid value: 101: must be in the range 1-100`,
   ],
   [withPodAffinity({ topologyKey: 'zone', labelSelector: { matchLabels: { a: 'b' } } })],
   [
@@ -104,10 +104,10 @@ const podSpecRows: readonly Row[] = [
   [
     {
       affinity: {
-        podAntiAffinity: { [preferredField]: [{ weight: 0, podAffinityTerm: { topologyKey: 'z' } }] },
+        podAntiAffinity: { [preferredTermsField]: [{ weight: 0, podAffinityTerm: { topologyKey: 'z' } }] },
       },
     },
-    `spec.affinity.podAntiAffinity.${preferredField}[0].weight: Invalid value: 0: must be in the range 1-100`,
+    `spec.affinity.podAntiAffinity.${preferredTermsField}[0].weight: Invalid value: 0: must be in the range 1-100`,
   ],
   [withSpreadConstraint({ labelSelector: {} })],
   [

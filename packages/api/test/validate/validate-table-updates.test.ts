@@ -4,13 +4,13 @@ import t from 'tap';
 import { findResourceByName } from '../../src/index.js';
 import { podWith, validationErrors } from '../support.js';
 
-const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
-const termsPath = `spec.affinity.nodeAffinity.${requiredField}.nodeSelectorTerms`;
+const requiredTermsField = 'requiredDuringSchedulingIgnoredDuringExecution';
+const termsPath = `spec.affinity.nodeAffinity.${requiredTermsField}.nodeSelectorTerms`;
 const keyExists = (key: string) => ({ key, operator: 'Exists' });
 const withNodeAffinity = (...requirementsByTerm: object[][]) => ({
   affinity: {
     nodeAffinity: {
-      [requiredField]: {
+      [requiredTermsField]: {
         nodeSelectorTerms: requirementsByTerm.map((requirements) => ({ matchExpressions: requirements })),
       },
     },
@@ -19,7 +19,7 @@ const withNodeAffinity = (...requirementsByTerm: object[][]) => ({
 /** A pod with a scheduling gate. */
 const gatedPod = (spec: object = {}) => podWith({ schedulingGates: [{ name: 'g' }], ...spec });
 const immutableError = 'spec: Forbidden: pod updates may not change fields other than';
-const podAffinitySpec = { affinity: { podAffinity: { [requiredField]: [{ topologyKey: 'zone' }] } } };
+const podAffinitySpec = { affinity: { podAffinity: { [requiredTermsField]: [{ topologyKey: 'zone' }] } } };
 
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
 const workloadWithStatus = (status: object) => ({

@@ -31,7 +31,7 @@ export const apiFaultType: FaultType<ApiFault> = {
   describe: describeApiFault,
   effects: (fault, { instanceNames }) => trafficEffects(fault, instanceNames),
   scope: { text: describeClients, requiredTargets: () => [trafficFaultHandlers.api.component] },
-  properties: {
+  crdProperties: {
     effect: { ...stringSchema('For api: the effect on each matching request.'), enum: [...apiEffects] },
     user: stringSchema('For api: only requests from this user.'),
     group: stringSchema('For api: only requests from users in this group.'),
@@ -57,7 +57,7 @@ export const apiFaultType: FaultType<ApiFault> = {
       'For the effect staleList: treats consistent lists like those with resourceVersion=0.',
     ),
   },
-  rules: [
+  crdRules: [
     {
       rule: "self.kind != 'api' || has(self.effect)",
       message: `a fault of kind api needs an effect: ${apiEffects.join(', ')}`,

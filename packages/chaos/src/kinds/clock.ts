@@ -45,7 +45,7 @@ export const clockFaultType: FaultType<ClockFault> = {
     (kindOf(target) ?? target) === 'kubelet'
       ? ["only the kubelet's clock is wrong: pods keep the correct time"]
       : [],
-  properties: {
+  crdProperties: {
     skew: durationSchema(
       'For a clock: sets it ahead by this duration, or back if the duration is negative. Examples:',
     ),

@@ -41,7 +41,7 @@ export const diskFaultType: FaultType<DiskFault> = {
     (kindOf(target) ?? target) === 'kubelet'
       ? ["only the kubelet's own writes are affected: disk faults do not reach pod volumes"]
       : [],
-  properties: {
+  crdProperties: {
     fsyncDelay: durationSchema('For a disk: each fsync takes this much longer. Examples:'),
     full: booleanSchema('For a disk: no space is left.'),
   },

@@ -65,7 +65,7 @@ export const dnsFaultType: FaultType<DnsFault> = {
   },
   effects: ({ kind, target, durationMs, ...fault }, cluster) =>
     cluster.healableInstances(target).map((instance) => ({ kind, at: instance, fault })),
-  properties: {
+  crdProperties: {
     answer: {
       type: 'string',
       enum: [...dnsAnswers],

@@ -63,7 +63,7 @@ export const linkFaultType: FaultType<LinkFault> = {
       .map(({ from, to }) => ({ kind, at: from, to, fault }));
   },
   scope: { text: ({ from, to }) => `${from} -> ${to}`, requiredTargets: ({ from, to }) => [from, to] },
-  properties: {
+  crdProperties: {
     from: stringSchema(
       "For a link: the sender; '*' means every component. Between pods: db-0, shop/app=db or shop/*. For isolate: api.",
     ),
@@ -87,7 +87,7 @@ export const linkFaultType: FaultType<LinkFault> = {
       'For a link: affects only these kinds of messages, such as AppendEntries or watch pods.',
     ),
   },
-  rules: [
+  crdRules: [
     { rule: "self.kind != 'link' || (has(self.from) && has(self.to))", message: 'a link needs from and to' },
   ],
   command: {

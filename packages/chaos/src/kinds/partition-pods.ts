@@ -32,8 +32,8 @@ export function podCutEffects(groups: Groups, oneWay: boolean, cluster: TargetRe
     const capableNodes = nodesAmong(group).filter(
       (node) => unsupportedReason(cluster, node, 'cut') === undefined,
     );
-    const from = { ranges: rangesOf(group, cluster) };
-    const to = { ranges: oneWay && index > 0 ? [] : rangesOf(groups.slice(index + 1).flat(), cluster) };
+    const from = { ranges: addressRangesOf(group, cluster) };
+    const to = { ranges: oneWay && index > 0 ? [] : addressRangesOf(groups.slice(index + 1).flat(), cluster) };
     return [
       ...capableNodes.map((node): Effect => ({ kind: 'node', at: node, fault })),
       ...(from.ranges.length > 0 && to.ranges.length > 0
@@ -77,7 +77,7 @@ function hasAllOfKind(instances: readonly string[], kind: string, cluster: Targe
   return filterByKind(cluster.instanceNames, kind).every((name) => instances.includes(name));
 }
 
-function rangesOf(instances: readonly string[], cluster: TargetResolver): string[] {
+function addressRangesOf(instances: readonly string[], cluster: TargetResolver): string[] {
   return nodesAmong(instances).flatMap((node) => {
     // The result is the kubelet's report about its node, or an error message if the node could not be
     // queried.
@@ -93,7 +93,7 @@ function rangesOf(instances: readonly string[], cluster: TargetResolver): string
 function peersToBlock(instances: readonly string[], cluster: TargetResolver): Peer[] {
   const unreachableServices = clusterServices.filter(({ kind }) => hasAllOfKind(instances, kind, cluster));
   return [
-    ...rangesOf(instances, cluster).map((range) => ({ range })),
+    ...addressRangesOf(instances, cluster).map((range) => ({ range })),
     ...unreachableServices.flatMap(({ service }) => requireLookupResults(cluster).peers(service)),
   ];
 }

@@ -100,7 +100,7 @@ export const partitionFaultType: FaultType<PartitionFault> = {
     text: ({ groups }) => groups.map((memberNames) => memberNames.join(',')).join(' / '),
     requiredTargets: ({ groups }) => groups.flat(),
   },
-  properties: {
+  crdProperties: {
     groups: arraySchema(
       arraySchema({ type: 'string' }, faultLimits.namesMax, 'Components that can reach each other.'),
       faultLimits.groupsMax,
@@ -110,7 +110,7 @@ export const partitionFaultType: FaultType<PartitionFault> = {
       'For a partition: only messages from the first group to the others are lost. Between pods: only from `from` to `to`.',
     ),
   },
-  rules: [{ rule: "self.kind != 'partition' || has(self.groups)", message: 'a partition needs groups' }],
+  crdRules: [{ rule: "self.kind != 'partition' || has(self.groups)", message: 'a partition needs groups' }],
   command: {
     options: [
       ['--one-way', 'partition, isolate, faults between pods: affect only traffic sent by the first side'],

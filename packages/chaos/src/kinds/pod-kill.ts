@@ -40,7 +40,7 @@ export const podKillFaultType: FaultType<PodKillFault> = {
   },
   effects: (fault) => [{ kind: 'pods', at: describePods(fault), fault }],
   scope: { text: describePods, requiredTargets: () => [] },
-  properties: {
+  crdProperties: {
     namespace: stringSchema('For pods: their namespace. For api: only requests in this namespace.'),
     selector: stringSchema('For pods: a label selector such as app=web.'),
     name: stringSchema(
@@ -51,7 +51,7 @@ export const podKillFaultType: FaultType<PodKillFault> = {
       'For pods: how many are deleted. For api: how many requests are affected; all by default.',
     ),
   },
-  rules: [
+  crdRules: [
     {
       rule: `self.kind != 'podKill' || !has(self.count) || self.count <= ${faultLimits.podsMax}`,
       message: `a fault deletes at most ${faultLimits.podsMax} pods`,

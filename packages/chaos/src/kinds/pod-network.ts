@@ -34,7 +34,7 @@ export const podPartition: FaultType<PodNetworkFault> = {
   ...sharedDefinition,
   kind: 'podPartition',
   parse: (fields) => ({ kind: 'podPartition', ...parseSides(fields) }),
-  rules: [
+  crdRules: [
     {
       rule: "!(self.kind in ['podPartition', 'podDelay', 'podLink']) || (has(self.from) && has(self.to))",
       message: 'a fault between pods needs from and to, such as db-0 and shop/app=db',
@@ -62,7 +62,7 @@ export const podDelay: FaultType<PodNetworkFault> = {
       throw new FaultError(fields.pathOf('delay'), 'must be a duration such as 200ms');
     return { kind: 'podDelay', ...sides, delayMs };
   },
-  rules: [
+  crdRules: [
     { rule: "self.kind != 'podDelay' || has(self.delay)", message: 'podDelay needs a delay, such as 200ms' },
   ],
   command: {
@@ -120,7 +120,7 @@ export const podLinkFaultType: FaultType<PodNetworkFault> = {
       return trafficEffects(fault, cluster.instanceNames, sides);
     throw new FaultError('fault.to', `must select different pods than ${describePodSet(fault.from)}`);
   },
-  properties: { reset: booleanSchema('For podLink: resets TCP connections when they send data.') },
+  crdProperties: { reset: booleanSchema('For podLink: resets TCP connections when they send data.') },
   command: {
     options: [['--reset', 'pod-link: reset TCP connections when they send data']],
     examples: ['pod-link role=primary app=db --loss 10% --jitter 50ms'],

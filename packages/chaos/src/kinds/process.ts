@@ -110,7 +110,7 @@ export const processFaultType = (kind: ProcessFault['kind']): FaultType<ProcessF
       ? resolveInstances(cluster, target).flatMap((node) => pauseWarnings(node, cluster))
       : [];
   },
-  properties: {
+  crdProperties: {
     wholeNode: booleanSchema(
       'For processes and partitions: affects the kubelet, the kube-proxy and the pods of the node.',
     ),

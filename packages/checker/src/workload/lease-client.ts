@@ -6,7 +6,7 @@ import type { Recorder } from './recorder.js';
 
 const encoder = new TextEncoder();
 /** Interval of the reads that check whether the lease's key still exists. */
-const pollMs = 250;
+const pollIntervalMs = 250;
 
 export interface LeaseClientDependencies {
   readonly name: string;
@@ -29,7 +29,7 @@ export async function runLeaseClient(dependencies: LeaseClientDependencies): Pro
   const { world, shouldStop } = dependencies;
   for (let leaseNumber = 0; !shouldStop(); leaseNumber += 1) {
     await runOneLease(dependencies, leaseNumber);
-    await world.timers.sleep(world.random.next() * pollMs);
+    await world.timers.sleep(world.random.next() * pollIntervalMs);
   }
 }
 
@@ -69,7 +69,7 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
   let renewalsLeft = world.random.int(5);
   const shouldRevoke = world.random.next() < 0.3;
   while (!shouldStop() && lease.goneAtMs === undefined) {
-    await world.timers.sleep(pollMs);
+    await world.timers.sleep(pollIntervalMs);
     const calledAtMs = now();
     const readResult = await attemptCall(recorder, store.range({ key }, options));
     if (typeof readResult !== 'string') {

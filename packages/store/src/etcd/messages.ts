@@ -14,7 +14,7 @@ import {
   message,
   messageList,
   optionalBytes,
-  packedReader,
+  nestedMessage,
   text,
   textList,
 } from '@kubelab/wire/protobuf';
@@ -25,7 +25,7 @@ import { invalidArgument } from '../errors.js';
  * argument of each field is its protobuf field number. Field names match those in contract.ts where possible,
  * so that many messages can be used as the contract's objects without conversion.
  */
-const headerField = (fieldNumber = 1) => packedReader(fieldNumber, () => responseHeader);
+const headerField = (fieldNumber = 1) => nestedMessage(fieldNumber, () => responseHeader);
 
 export const responseHeader = message({
   clusterId: hex(1),
@@ -48,8 +48,8 @@ export const keyValue = message({
 });
 export const event = message({
   type: enumField(1, ['put', 'delete']),
-  kv: packedReader(2, () => keyValue),
-  prevKv: packedReader(3, () => keyValue),
+  kv: nestedMessage(2, () => keyValue),
+  prevKv: nestedMessage(3, () => keyValue),
 });
 
 function throwInvalidSort(): never {
@@ -85,7 +85,7 @@ export const putRequest = message({
   ignoreValue: bool(5),
   ignoreLease: bool(6),
 });
-export const putResponse = message({ header: headerField(), prevKv: packedReader(2, () => keyValue) });
+export const putResponse = message({ header: headerField(), prevKv: nestedMessage(2, () => keyValue) });
 export const deleteRangeRequest = message({ key: bytes(1), rangeEnd: optionalBytes(2), prevKv: bool(3) });
 export const deleteRangeResponse = message({
   header: headerField(),
@@ -150,16 +150,16 @@ export interface TxnResponseInput {
   readonly responses?: readonly ResponseOpInput[] | undefined;
 }
 const requestOp: MessageType<RequestOp, RequestOpInput> = message({
-  range: packedReader(1, () => rangeRequest),
-  put: packedReader(2, () => putRequest),
-  deleteRange: packedReader(3, () => deleteRangeRequest),
-  txn: packedReader(4, () => txnRequest),
+  range: nestedMessage(1, () => rangeRequest),
+  put: nestedMessage(2, () => putRequest),
+  deleteRange: nestedMessage(3, () => deleteRangeRequest),
+  txn: nestedMessage(4, () => txnRequest),
 });
 const responseOp: MessageType<ResponseOp, ResponseOpInput> = message({
-  range: packedReader(1, () => rangeResponse),
-  put: packedReader(2, () => putResponse),
-  deleteRange: packedReader(3, () => deleteRangeResponse),
-  txn: packedReader(4, () => txnResponse),
+  range: nestedMessage(1, () => rangeResponse),
+  put: nestedMessage(2, () => putResponse),
+  deleteRange: nestedMessage(3, () => deleteRangeResponse),
+  txn: nestedMessage(4, () => txnResponse),
 });
 export const txnRequest: MessageType<TxnRequestMessage, TxnRequestInput> = message({
   compare: messageList(1, () => compare),
@@ -187,9 +187,9 @@ const watchCreateRequest = message({
 });
 const watchCancelRequest = message({ watchId: exactId(1) });
 export const watchRequest = message({
-  create: packedReader(1, () => watchCreateRequest),
-  cancel: packedReader(2, () => watchCancelRequest),
-  progress: packedReader(3, () => empty),
+  create: nestedMessage(1, () => watchCreateRequest),
+  cancel: nestedMessage(2, () => watchCancelRequest),
+  progress: nestedMessage(3, () => empty),
 });
 export const watchResponse = message({
   header: headerField(),
@@ -236,7 +236,7 @@ export const memberListRequest = message({ linearizable: bool(1) });
 export const memberAddRequest = message({ peerUrls: textList(1), isLearner: bool(2) });
 export const memberAddResponse = message({
   header: headerField(),
-  member: packedReader(2, () => member),
+  member: nestedMessage(2, () => member),
   members: messageList(3, () => member),
 });
 export const memberId = message({ id: hex(1) });
@@ -283,7 +283,7 @@ export const authenticateResponse = message({ header: headerField(), token: text
 export const userAddRequest = message({
   name: text(1),
   password: text(2),
-  options: packedReader(3, () => userAddOptions),
+  options: nestedMessage(3, () => userAddOptions),
 });
 export const nameRequest = message({ name: text(1) });
 export const userRole = message({ user: text(1), role: text(2) });
@@ -295,7 +295,7 @@ export const roleGetResponse = message({
 });
 export const roleGrantPermissionRequest = message({
   name: text(1),
-  permission: packedReader(2, () => permission),
+  permission: nestedMessage(2, () => permission),
 });
 export const roleRevokePermissionRequest = message({
   role: text(1),
@@ -310,11 +310,11 @@ export const lockResponse = message({ header: headerField(), key: bytes(2) });
 export const unlockRequest = message({ key: bytes(1) });
 const leaderKey = message({ name: bytes(1), key: bytes(2), revision: int(3), lease: int64(4) });
 export const campaignRequest = message({ name: bytes(1), lease: int64(2), value: bytes(3) });
-export const campaignResponse = message({ header: headerField(), leader: packedReader(2, () => leaderKey) });
-export const proclaimRequest = message({ leader: packedReader(1, () => leaderKey), value: bytes(2) });
+export const campaignResponse = message({ header: headerField(), leader: nestedMessage(2, () => leaderKey) });
+export const proclaimRequest = message({ leader: nestedMessage(1, () => leaderKey), value: bytes(2) });
 export const leaderRequest = message({ name: bytes(1) });
-export const leaderResponse = message({ header: headerField(), kv: packedReader(2, () => keyValue) });
-export const resignRequest = message({ leader: packedReader(1, () => leaderKey) });
+export const leaderResponse = message({ header: headerField(), kv: nestedMessage(2, () => keyValue) });
+export const resignRequest = message({ leader: nestedMessage(1, () => leaderKey) });
 
 /* ---------------------------------------------------------------- grpc.health.v1 */
 

@@ -1,6 +1,6 @@
 import { valueAt } from '@kubelab/world/helpers';
 import type { MessageContent, MessageRecord, WriteDifference } from '../contract.js';
-import { type Rank, rankOf } from './message-ranks.js';
+import { type RetentionRank, retentionRankOf } from './message-ranks.js';
 import { purposeOf } from './purposes.js';
 
 const listsMax = 2_000;
@@ -10,12 +10,12 @@ const writesMax = 2_000;
  * `routine` (such as heartbeats) to `decisive` (the most important). Beyond a limit, the content of the
  * oldest messages is dropped.
  */
-const charactersMax: Readonly<Record<Rank, number>> = {
+const charactersMax: Readonly<Record<RetentionRank, number>> = {
   routine: 2 ** 20,
   ordinary: 8 * 2 ** 20,
   decisive: 4 * 2 ** 20,
 };
-const responseMsMax = 60_000;
+const responseDelayMsMax = 60_000;
 /** The clocks of two machines may differ, so a response can seem to precede its request. */
 const skewMsMax = 20;
 
@@ -68,7 +68,7 @@ export class MessageArchive {
   add({ content, ...record }: CapturedRecord): ListedMessage {
     this.#lastId += 1;
     const message = { id: this.#lastId, ...record };
-    const rank = rankOf(record);
+    const rank = retentionRankOf(record);
     const key = `${record.from}>${record.to} ${rank}`;
     const list = this.#messageLists.get(key) ?? [];
     if (list.push(message) > this.#messagesPerList) list.shift();
@@ -93,7 +93,7 @@ export class MessageArchive {
   open(message: ListedMessage): OpenedMessage {
     const timeDistanceMs = ({ timeMs }: ListedMessage) => Math.abs(timeMs - message.timeMs);
     const reverseMessages = (
-      this.#messageLists.get(`${message.to}>${message.from} ${rankOf(message)}`) ?? []
+      this.#messageLists.get(`${message.to}>${message.from} ${retentionRankOf(message)}`) ?? []
     ).toSorted((a, b) => timeDistanceMs(a) - timeDistanceMs(b));
     const request = reverseMessages.find((other) => this.#isRequestAndResponse(other, message)) ?? message;
     const response =
@@ -126,13 +126,13 @@ export class MessageArchive {
   }
 
   #contentOf(message: ListedMessage): MessageContent | undefined {
-    const text = this.#contents[rankOf(message)].texts.get(message.id);
+    const text = this.#contents[retentionRankOf(message)].texts.get(message.id);
     return text === undefined ? undefined : JSON.parse(text);
   }
 
   #isRequestAndResponse(request: ListedMessage, response: ListedMessage): boolean {
     const afterMs = response.timeMs - request.timeMs;
-    if (afterMs < -skewMsMax || afterMs > responseMsMax || !response.kind.startsWith(request.kind))
+    if (afterMs < -skewMsMax || afterMs > responseDelayMsMax || !response.kind.startsWith(request.kind))
       return false;
     if (request.requestId !== undefined)
       return request.requestId === response.answerTo && request.key === response.key;

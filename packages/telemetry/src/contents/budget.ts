@@ -1,6 +1,6 @@
 import { isRecord } from '@kubelab/world/helpers';
 import type { MessageRecord, ReadContent } from '../contract.js';
-import { type Rank, rankOf } from './message-ranks.js';
+import { type RetentionRank, retentionRankOf } from './message-ranks.js';
 
 const burstBytes = 3 * 2 ** 20;
 const refillBytes = 32 * 1024;
@@ -13,7 +13,7 @@ const costRange = { bytesMin: 512, bytesMax: 512 * 1024 };
  * A rank is a message's importance, from `routine` (lowest) to `decisive` (highest). Messages of each rank
  * are decoded only while more than this many bytes of the budget remain.
  */
-const reservedBytes: Readonly<Record<Rank, number>> = {
+const reservedBytes: Readonly<Record<RetentionRank, number>> = {
   routine: 2 * 2 ** 20,
   ordinary: 2 ** 20,
   decisive: 0,
@@ -36,7 +36,7 @@ export class ContentBudget {
   /** Returns the JSON of a MessageContent. Its body is a placeholder text if there is nothing to show. */
   capture(record: MessageRecord, readContent: ReadContent | undefined): string {
     if (readContent === undefined) return neverCapturedPlaceholder;
-    if (this.#remainingBytes <= reservedBytes[rankOf(record)]) return skippedPlaceholder;
+    if (this.#remainingBytes <= reservedBytes[retentionRankOf(record)]) return skippedPlaceholder;
     const text = serializeContent(readContent);
     if (text !== neverCapturedPlaceholder)
       this.#remainingBytes -= Math.max(

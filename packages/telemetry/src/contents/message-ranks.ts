@@ -31,9 +31,9 @@ export function isRoutineMessage(record: Pick<MessageRecord, 'kind' | 'key'>): b
  * A message's retention priority. Each rank has its own limits, so heartbeats and events cannot evict writes
  * or votes (`decisive`).
  */
-export type Rank = 'routine' | 'ordinary' | 'decisive';
+export type RetentionRank = 'routine' | 'ordinary' | 'decisive';
 
-export function rankOf(record: MessageRecord): Rank {
+export function retentionRankOf(record: MessageRecord): RetentionRank {
   if (isRoutineMessage(record)) return 'routine';
   return /^(POST|PUT|PATCH|DELETE|PreVote|RequestVote)/.test(record.kind) ? 'decisive' : 'ordinary';
 }

@@ -7,7 +7,7 @@ import {
   type MessageInput,
   message,
   messageList,
-  packedReader,
+  nestedMessage,
   text,
   textList,
   textMap,
@@ -51,11 +51,11 @@ export const nodeCapability = {
 
 const emptyMessage = message({});
 const capabilityType = message({ type: int(1) });
-const capability = message({ rpc: packedReader(1, () => capabilityType) });
+const capability = message({ rpc: nestedMessage(1, () => capabilityType) });
 const capabilities = message({ capabilities: messageList(1, () => capability) });
 const pluginCapability = message({
-  service: packedReader(1, () => capabilityType),
-  volumeExpansion: packedReader(2, () => capabilityType),
+  service: nestedMessage(1, () => capabilityType),
+  volumeExpansion: nestedMessage(2, () => capabilityType),
 });
 
 const accessMode = message({
@@ -73,9 +73,9 @@ const accessMode = message({
 export type AccessMode = Message<typeof accessMode>['mode'];
 const mountVolume = message({ fsType: text(1), mountFlags: textList(2), volumeMountGroup: text(3) });
 const volumeCapability = message({
-  block: packedReader(1, () => emptyMessage),
-  mount: packedReader(2, () => mountVolume),
-  accessMode: packedReader(3, () => accessMode),
+  block: nestedMessage(1, () => emptyMessage),
+  mount: nestedMessage(2, () => mountVolume),
+  accessMode: nestedMessage(3, () => accessMode),
 });
 export type VolumeCapability = Message<typeof volumeCapability>;
 export type VolumeCapabilityInput = MessageInput<typeof volumeCapability>;
@@ -86,18 +86,18 @@ const topology = message({ segments: textMap(1) });
 const snapshotSource = message({ snapshotId: text(1) });
 const volumeSource = message({ volumeId: text(1) });
 const contentSource = message({
-  snapshot: packedReader(1, () => snapshotSource),
-  volume: packedReader(2, () => volumeSource),
+  snapshot: nestedMessage(1, () => snapshotSource),
+  volume: nestedMessage(2, () => volumeSource),
 });
 const volume = message({
   capacityBytes: int(1),
   volumeId: text(2),
-  contentSource: packedReader(4, () => contentSource),
+  contentSource: nestedMessage(4, () => contentSource),
 });
 const volumeStatus = message({ publishedNodeIds: textList(1) });
 const listEntry = message({
-  volume: packedReader(1, () => volume),
-  status: packedReader(2, () => volumeStatus),
+  volume: nestedMessage(1, () => volume),
+  status: nestedMessage(2, () => volumeStatus),
 });
 const confirmedCapabilities = message({ volumeCapabilities: messageList(2, () => volumeCapability) });
 const optionalBool = message({ value: bool(1) });
@@ -123,7 +123,7 @@ export const identityCalls = {
   probe: defineMethod(
     'Identity/Probe',
     emptyMessage,
-    message({ ready: packedReader(1, () => optionalBool) }),
+    message({ ready: nestedMessage(1, () => optionalBool) }),
   ),
 };
 
@@ -134,13 +134,13 @@ export const controllerCalls = {
     'Controller/CreateVolume',
     message({
       name: text(1),
-      capacityRange: packedReader(2, () => capacityRange),
+      capacityRange: nestedMessage(2, () => capacityRange),
       volumeCapabilities: messageList(3, () => volumeCapability),
       parameters: textMap(4),
-      volumeContentSource: packedReader(6, () => contentSource),
+      volumeContentSource: nestedMessage(6, () => contentSource),
       mutableParameters: textMap(8),
     }),
-    message({ volume: packedReader(1, () => volume) }),
+    message({ volume: nestedMessage(1, () => volume) }),
   ),
   deleteVolume: defineMethod('Controller/DeleteVolume', message({ volumeId: text(1) }), emptyMessage),
   controllerPublishVolume: defineMethod(
@@ -148,7 +148,7 @@ export const controllerCalls = {
     message({
       volumeId: text(1),
       nodeId: text(2),
-      volumeCapability: packedReader(3, () => volumeCapability),
+      volumeCapability: nestedMessage(3, () => volumeCapability),
     }),
     message({ publishContext: textMap(1) }),
   ),
@@ -160,7 +160,7 @@ export const controllerCalls = {
   validateVolumeCapabilities: defineMethod(
     'Controller/ValidateVolumeCapabilities',
     message({ volumeId: text(1), volumeCapabilities: messageList(3, () => volumeCapability) }),
-    message({ confirmed: packedReader(1, () => confirmedCapabilities), message: text(2) }),
+    message({ confirmed: nestedMessage(1, () => confirmedCapabilities), message: text(2) }),
   ),
   listVolumes: defineMethod(
     'Controller/ListVolumes',
@@ -169,7 +169,7 @@ export const controllerCalls = {
   ),
   controllerExpandVolume: defineMethod(
     'Controller/ControllerExpandVolume',
-    message({ volumeId: text(1), capacityRange: packedReader(2, () => capacityRange) }),
+    message({ volumeId: text(1), capacityRange: nestedMessage(2, () => capacityRange) }),
     message({ capacityBytes: int(1), nodeExpansionRequired: bool(2) }),
   ),
 };
@@ -201,7 +201,7 @@ export const nodeCalls = {
     message({
       nodeId: text(1),
       maxVolumesPerNode: int(2),
-      accessibleTopology: packedReader(3, () => topology),
+      accessibleTopology: nestedMessage(3, () => topology),
     }),
   ),
   nodeStageVolume: defineMethod(
@@ -210,7 +210,7 @@ export const nodeCalls = {
       volumeId: text(1),
       publishContext: textMap(2),
       stagingTargetPath: text(3),
-      volumeCapability: packedReader(4, () => volumeCapability),
+      volumeCapability: nestedMessage(4, () => volumeCapability),
       secrets: textMap(5),
       volumeContext: textMap(6),
     }),
@@ -228,7 +228,7 @@ export const nodeCalls = {
       publishContext: textMap(2),
       stagingTargetPath: text(3),
       targetPath: text(4),
-      volumeCapability: packedReader(5, () => volumeCapability),
+      volumeCapability: nestedMessage(5, () => volumeCapability),
       readonly: bool(6),
       secrets: textMap(7),
       volumeContext: textMap(8),
@@ -245,9 +245,9 @@ export const nodeCalls = {
     message({
       volumeId: text(1),
       volumePath: text(2),
-      capacityRange: packedReader(3, () => capacityRange),
+      capacityRange: nestedMessage(3, () => capacityRange),
       stagingTargetPath: text(4),
-      volumeCapability: packedReader(5, () => volumeCapability),
+      volumeCapability: nestedMessage(5, () => volumeCapability),
       secrets: textMap(6),
     }),
     message({ capacityBytes: int(1) }),

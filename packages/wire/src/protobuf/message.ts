@@ -290,7 +290,7 @@ export const enumField = <const Names extends readonly string[]>(
   names: Names,
   onUnknown?: () => never,
 ) => plainField(id, enumCodec(names, onUnknown));
-export function packedReader<Out, In>(id: number, type: () => MessageType<Out, In>): Field<Out, In, true> {
+export function nestedMessage<Out, In>(id: number, type: () => MessageType<Out, In>): Field<Out, In, true> {
   return { ...singularField(id, messageCodec(type)), optional: true };
 }
 export const messageList = <Out, In>(id: number, type: () => MessageType<Out, In>) =>

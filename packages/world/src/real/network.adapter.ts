@@ -16,7 +16,7 @@ import {
   type Network,
   NetworkError,
   type NetworkErrorCode,
-  type Page,
+  type HttpGetResponse,
   type TlsMaterial,
 } from '../world.js';
 import { serveHttpSafely } from './http-guard.adapter.js';
@@ -241,7 +241,7 @@ async function listen(options: ListenOptions): Promise<Listener> {
   });
   serveHttpSafely(httpsServer, {
     request: (request, response) => {
-      const respond = ({ status, contentType, text }: Page) => {
+      const respond = ({ status, contentType, text }: HttpGetResponse) => {
         response.writeHead(status, { 'content-type': contentType });
         response.end(text);
       };
@@ -280,7 +280,7 @@ async function listen(options: ListenOptions): Promise<Listener> {
 
 const wrongPortText = `this port speaks WebSocket (${subprotocol}) to kubelab's components; kubectl's port is another\n`;
 
-async function serveHttpGet(options: ListenOptions, request: IncomingMessage): Promise<Page | undefined> {
+async function serveHttpGet(options: ListenOptions, request: IncomingMessage): Promise<HttpGetResponse | undefined> {
   if (request.method !== 'GET') return undefined;
   const [path = ''] = (request.url ?? '').split('?', 1);
   return options.serveHttpGet?.(path, subjectOf(asTls(request.socket).getPeerX509Certificate()));

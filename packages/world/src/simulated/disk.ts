@@ -7,7 +7,7 @@ const lockPollMs = 20;
  * Bit rot skips smaller files: a flipped bit can be told apart from a torn last write only if enough data
  * follows it.
  */
-const rotBytesMin = 2_048;
+const bitRotFileBytesMin = 2_048;
 
 /** Faults of a host's disk. They can be changed at any time. */
 export interface DiskFaults {
@@ -75,7 +75,7 @@ export class SimulatedDisk {
   ): { readonly path: string; readonly position: number } | undefined {
     const files = [...this.#filesByPath]
       .map(([path, file]) => ({ path, file, bytes: file.synced.findLastIndex((byte) => byte !== 0) + 1 }))
-      .filter(({ path, bytes }) => path.startsWith(`${folder}/`) && bytes >= rotBytesMin)
+      .filter(({ path, bytes }) => path.startsWith(`${folder}/`) && bytes >= bitRotFileBytesMin)
       .sort((a, b) => (a.path < b.path ? -1 : 1));
     const chosenFile = files[Math.floor(selector * files.length)];
     if (chosenFile === undefined) return undefined;

@@ -114,12 +114,12 @@ type DurationRecorderFactory<Label extends string> = (
 export interface AdmissionObserver {
   readonly clock: Pick<World['clock'], 'monotonicMs'>;
   /** The duration of one plugin call. */
-  readonly plugin: DurationRecorderFactory<'name' | 'type' | 'operation' | 'rejected'>;
+  readonly pluginRecorder: DurationRecorderFactory<'name' | 'type' | 'operation' | 'rejected'>;
   /** The duration of one phase (`admit` or `validate`) of all plugins together. */
-  readonly phase: DurationRecorderFactory<'type' | 'operation' | 'rejected'>;
+  readonly phaseRecorder: DurationRecorderFactory<'type' | 'operation' | 'rejected'>;
   readonly webhook: RecordMetric<'name' | 'type' | 'operation' | 'rejected'>;
   /** Counts the failed validations of policies. */
-  readonly policy: RecordMetric<'policy' | 'policy_binding' | 'error_type' | 'enforcement_action'>;
+  readonly recordPolicyFailure: RecordMetric<'policy' | 'policy_binding' | 'error_type' | 'enforcement_action'>;
 }
 
 /** Dependencies of the plugins. */

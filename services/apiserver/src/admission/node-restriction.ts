@@ -193,8 +193,8 @@ export async function assertCsrForOwnNode(user: UserInfo, kind: KindInfo, object
   const { signerName, request } = (object as CertificateSigningRequest).spec;
   if (nodeNameOf(user) === undefined || !kubeletSigners.includes(signerName)) return;
   // Imported on demand, because few clusters get such requests.
-  const { readRequest } = await import('@kubelab/pki');
-  const csr = await readRequest(Buffer.from(request, 'base64').toString());
+  const { parseCsr } = await import('@kubelab/pki');
+  const csr = await parseCsr(Buffer.from(request, 'base64').toString());
   if (csr?.commonName !== user.name)
     throw statusErrors.forbidden(
       kind,

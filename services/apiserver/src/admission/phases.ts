@@ -33,8 +33,8 @@ export function createPhaseLookup(
 ): (attributes: ReviewedAttributes) => Phase {
   const type = method === 'admit' ? 'admit' : 'validate';
   const buildPhase = ({ kind, operation }: ReviewedAttributes): Phase => ({
-    accepted: observer.phase({ type, operation, rejected: 'false' }),
-    rejected: observer.phase({ type, operation, rejected: 'true' }),
+    accepted: observer.phaseRecorder({ type, operation, rejected: 'false' }),
+    rejected: observer.phaseRecorder({ type, operation, rejected: 'true' }),
     steps: plugins
       .filter((plugin) => plugin[method] !== undefined)
       .filter(
@@ -45,8 +45,8 @@ export function createPhaseLookup(
         plugin,
         seesRequests: plugin.seesRequests === true,
         configuredBy: plugin.configuredBy,
-        accepted: observer.plugin({ name: plugin.name, type, operation, rejected: 'false' }),
-        rejected: observer.plugin({ name: plugin.name, type, operation, rejected: 'true' }),
+        accepted: observer.pluginRecorder({ name: plugin.name, type, operation, rejected: 'false' }),
+        rejected: observer.pluginRecorder({ name: plugin.name, type, operation, rejected: 'true' }),
       })),
   });
   const phasesByKind = new WeakMap<KindInfo, Map<Operation, Phase>>();

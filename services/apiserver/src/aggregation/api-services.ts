@@ -293,7 +293,7 @@ export class ApiServices {
     for (const kind of [serviceKind, endpointSliceKind]) await storage.cache(kind).waitFor(0);
     const slices = storage
       .cache(endpointSliceKind)
-      .page(namespace)
+      .list(namespace)
       .map(({ object }) => object as EndpointSlice)
       .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === serviceName);
     const backingService = this.#getCached<Service>(serviceKind, namespace, serviceName);

@@ -31,7 +31,7 @@ export class Extension {
   resources: readonly object[] | undefined;
   documents: ExtensionDocuments | undefined;
   #documentsReadAtMs: number | undefined;
-  #resourcesText = '';
+  #lastDiscoveryBody = '';
   #lastOpenApiBodies = '';
 
   constructor(apiService: APIService, server: ExtensionServer) {
@@ -57,8 +57,8 @@ export class Extension {
         const { code, text } = await this.#httpGet(this.path);
         if (code < 200 || code > 299) throw new Error(`bad status from ${url}: ${code}`);
         const { group = '', version = '' } = this.apiService.spec ?? {};
-        if (text !== this.#resourcesText) this.#documentsReadAtMs = undefined;
-        this.#resourcesText = text;
+        if (text !== this.#lastDiscoveryBody) this.#documentsReadAtMs = undefined;
+        this.#lastDiscoveryBody = text;
         this.resources = toDiscoveredResources(tryParseJson(text), { group, version });
         return;
       } catch (error) {

@@ -43,7 +43,7 @@ export class AvailabilityMeter {
   readonly #world: Pick<World, 'timers'>;
   readonly #telemetry: Telemetry;
   readonly #store: Store;
-  readonly #readStall: StallTracker;
+  readonly #readTracker: StallTracker;
   readonly #writeStall: StallTracker;
   #timer: Timer | undefined;
   #nextCheckAtMs = Number.POSITIVE_INFINITY;
@@ -56,7 +56,7 @@ export class AvailabilityMeter {
     this.#telemetry = telemetry;
     this.#store = store;
     this.#recordWriteDuration = slowRequestRecorder(telemetry, 'writes');
-    this.#readStall = new StallTracker(telemetry.tracer, telemetry.instance, 'reads');
+    this.#readTracker = new StallTracker(telemetry.tracer, telemetry.instance, 'reads');
     this.#writeStall = new StallTracker(telemetry.tracer, telemetry.instance, 'writes');
     this.#scheduleCheck(probeEveryMs, telemetry.tracer.nowMs());
   }
@@ -68,10 +68,10 @@ export class AvailabilityMeter {
       range: (request, options) =>
         request.serializable === true
           ? store.range(request, options)
-          : this.#observe(this.#readStall, store.range(request, options)),
+          : this.#observe(this.#readTracker, store.range(request, options)),
       txn: (request, options) => {
         const isWrite = request.success.some(({ type }) => type !== 'range');
-        return this.#observe(isWrite ? this.#writeStall : this.#readStall, store.txn(request, options));
+        return this.#observe(isWrite ? this.#writeStall : this.#readTracker, store.txn(request, options));
       },
       watch: (request, options) => store.watch(request, options),
       compact: (revision, options) => store.compact(revision, options),
@@ -95,7 +95,7 @@ export class AvailabilityMeter {
    */
   onMemberDisconnected(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
-    this.#readStall.onDisconnect(nowMs);
+    this.#readTracker.onDisconnect(nowMs);
     this.#writeStall.onDisconnect(nowMs);
     this.#scheduleCheck(0, nowMs);
   }
@@ -110,7 +110,7 @@ export class AvailabilityMeter {
       if (stall === this.#writeStall) this.#recordWriteDuration(nowMs - startedAtMs);
       if (!hasResponse) return;
       this.#recordStalls(nowMs);
-      this.#readStall.onSuccess(nowMs);
+      this.#readTracker.onSuccess(nowMs);
       if (stall === this.#writeStall) stall.onSuccess(nowMs);
     };
     response.then(
@@ -122,8 +122,8 @@ export class AvailabilityMeter {
 
   /** A read needs the leader and a majority, so writes cannot succeed while reads stall. */
   #recordStalls(nowMs: number): void {
-    if (this.#readStall.recordIfStalled(nowMs))
-      this.#writeStall.onRequestStart(this.#readStall.waitingSinceMs ?? nowMs);
+    if (this.#readTracker.recordIfStalled(nowMs))
+      this.#writeStall.onRequestStart(this.#readTracker.waitingSinceMs ?? nowMs);
     this.#writeStall.recordIfStalled(nowMs);
   }
 
@@ -137,21 +137,21 @@ export class AvailabilityMeter {
   #check(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#recordStalls(nowMs);
-    const waitingSinceMs = this.#writeStall.waitingSinceMs ?? this.#readStall.waitingSinceMs;
+    const waitingSinceMs = this.#writeStall.waitingSinceMs ?? this.#readTracker.waitingSinceMs;
     const dueAtMs =
       waitingSinceMs === undefined
-        ? this.#readStall.lastSuccessAtMs + idleProbeMs
+        ? this.#readTracker.lastSuccessAtMs + idleProbeMs
         : waitingSinceMs + probeEveryMs;
     const isDue = this.#writeStall.needsProbe || dueAtMs <= nowMs + 1;
     if (isDue) void this.#probe();
-    const pauseMs = nowMs - (waitingSinceMs ?? nowMs) > longStallMs ? 2 * probeEveryMs : probeEveryMs;
+    const probeIntervalMs = nowMs - (waitingSinceMs ?? nowMs) > longStallMs ? 2 * probeEveryMs : probeEveryMs;
     this.#nextCheckAtMs = Number.POSITIVE_INFINITY;
-    this.#scheduleCheck(isDue ? pauseMs : dueAtMs - nowMs, nowMs);
+    this.#scheduleCheck(isDue ? probeIntervalMs : dueAtMs - nowMs, nowMs);
   }
 
   async #probe(): Promise<void> {
     try {
-      await this.#observe(this.#readStall, this.#store.range({ key }, probeOptions));
+      await this.#observe(this.#readTracker, this.#store.range({ key }, probeOptions));
       if (!this.#writeStall.needsProbe || this.#isProbingWrite || this.#isClosed) return;
       this.#isProbingWrite = true;
       await this.#observe(this.#writeStall, this.#store.txn(noopWrite, probeOptions)).finally(() => {

@@ -4,7 +4,7 @@ import {
   isObject,
   itemsOf,
   type KindInfo,
-  preservesUnknown,
+  preservesUnknownFields,
   propertiesOf,
   type Schema,
   type Versioned,
@@ -60,7 +60,7 @@ export function buildCustomSwagger(servedVersions: readonly ServedVersion[]): Sw
     const metadata = { ...schemaRef('v2', objectMetaSchema), description: metadataDescription };
     const baseSchema = { type: 'object', 'x-kubernetes-group-version-kind': [gvkOf(kind)] };
     // If properties were listed, clients would reject all other fields.
-    definitions[name] = preservesUnknown(schema)
+    definitions[name] = preservesUnknownFields(schema)
       ? baseSchema
       : { ...v2Schema, ...baseSchema, properties: { ...properties, apiVersion, kind: kindField, metadata } };
     const items = {
@@ -92,7 +92,7 @@ function toV2Schema(schema: Schema): Record<string, unknown> {
   const descriptionField = description === undefined ? {} : { description };
   if (schema.nullable === true) return descriptionField;
   if (isIntOrString(schema)) return { ...descriptionField, 'x-kubernetes-int-or-string': true };
-  if (preservesUnknown(schema)) return { ...descriptionField, 'x-kubernetes-preserve-unknown-fields': true };
+  if (preservesUnknownFields(schema)) return { ...descriptionField, 'x-kubernetes-preserve-unknown-fields': true };
   const v2Keywords = Object.fromEntries(
     Object.entries(schema).filter(([name]) => !v3OnlyKeywords.includes(name)),
   );

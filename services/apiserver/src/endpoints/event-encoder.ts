@@ -24,7 +24,7 @@ export function watchContentType({ type }: AcceptedForm): string {
 export function cachedProtobufOf(kind: KindInfo, stored: StoredObject): Uint8Array {
   return stored.protobufMessage(() => {
     const json = stored.writtenJson;
-    return (json && transcodeMessage(kind, json)) ?? encodeMessage(stored.peek());
+    return (json && transcodeMessage(kind, json)) ?? encodeMessage(stored.decodeUncached());
   });
 }
 
@@ -66,7 +66,7 @@ export class EventEncoder {
   /** Encodes a DELETED event: the last state of the object, with the revision of its deletion. */
   encodeDeletion(previous: StoredObject, revision: number): Uint8Array {
     const encode = () => {
-      const object = previous.peek();
+      const object = previous.decodeUncached();
       const metadata = { ...object.metadata, resourceVersion: String(revision) };
       return this.#encode('DELETED', this.#toRequestedForm({ ...object, metadata }));
     };

@@ -80,7 +80,7 @@ export interface ListRequest {
 export async function listObjects(request: ListRequest): Promise<ApiReply> {
   const { storage, kind, call, form } = request;
   const { objects, metadata } = await listPage(request);
-  return listReply({ call, kind, form, metadata, ...pacingContext(storage) }, objects);
+  return listReply({ call, kind, form, metadata, ...encodingContext(storage) }, objects);
 }
 
 /** Returns the objects that the query selects, and the metadata of their list. */
@@ -104,7 +104,7 @@ export async function listPage(request: ListRequest) {
  * Returns the clock and yield function for encoding a long response, and the current time for its Age
  * columns.
  */
-export function pacingContext(storage: Storage): EventLoop & Versioned & { readonly nowMs: number } {
+export function encodingContext(storage: Storage): EventLoop & Versioned & { readonly nowMs: number } {
   return {
     yieldToEventLoop: storage.createYielder(),
     monotonicMs: () => storage.monotonicMs(),
@@ -164,9 +164,9 @@ async function readCachePage(
 ): Promise<Listing> {
   const cache = storage.cache(kind);
   const { undecodableKeys, revision } = cache;
-  const timeSlice = new TimeSlice(pacingContext(storage));
+  const timeSlice = new TimeSlice(encodingContext(storage));
   const selectedObjects: StoredObject[] = [];
-  for (const stored of cache.page(namespace, after)) {
+  for (const stored of cache.list(namespace, after)) {
     if (selects(stored)) selectedObjects.push(stored);
     if (timeSlice.isUsedUp) await timeSlice.pause();
   }

@@ -19,7 +19,7 @@ import { decodeProtobuf } from '../protobuf/decode.js';
 import { encodeProtobuf } from '../protobuf/encode.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { readBoolean } from '../request/request-info.js';
-import type { ReadObject } from '../storage/stored-json.js';
+import type { LazyObject } from '../storage/stored-json.js';
 import { servedForm } from '../storage/stored-object.js';
 
 const encoder = new TextEncoder();
@@ -211,7 +211,7 @@ export function reply(
 export function kindReply(
   call: ApiCall,
   code: number,
-  { kind, read }: { readonly kind: KindInfo; readonly read: ReadObject },
+  { kind, read }: { readonly kind: KindInfo; readonly read: LazyObject },
   form: AcceptedForm,
 ): ApiReply {
   if (form.type === protobufType) return reply(call, code, read.object(), form);

@@ -23,10 +23,10 @@ import type { DeleteOptions } from '../request/delete-options.js';
 import { readBoolean } from '../request/request-info.js';
 import type { RequestScope } from '../request/scope.js';
 import { objectKeyText } from '../storage/keys.js';
-import { type ReadObject, writtenLine } from '../storage/stored-json.js';
+import { type LazyObject, writtenLine } from '../storage/stored-json.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import { decodeBody, readPatch } from './bodies.js';
-import { listPage, pacingContext } from './list.js';
+import { listPage, encodingContext } from './list.js';
 import { listReply } from './list-body.js';
 import { readInteger, readResourceVersion } from './list-options.js';
 import {
@@ -38,7 +38,7 @@ import {
   reply,
 } from './negotiate.js';
 import { approvalMergeRule, finalizeMergeRule } from './subresources/object-aspects.js';
-import { ephemeralContainersMergeRule, resizeAspect } from './subresources/pod-aspects.js';
+import { ephemeralContainersMergeRule, resizeMergeRule } from './subresources/pod-aspects.js';
 
 const lineFeed = Buffer.from('\n');
 const deleteOptionsType = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions';
@@ -66,7 +66,7 @@ export async function getObject(request: ObjectCall): Promise<ApiReply> {
   const notOlderThan = readResourceVersion(request.call.query);
   const { kind, namespace, name, apiObjects } = request;
   const readResult = await (notOlderThan === undefined
-    ? apiObjects.storage.read(kind, namespace, name)
+    ? apiObjects.storage.getForResponse(kind, namespace, name)
     : readFromCache(request, notOlderThan));
   if (readResult === undefined) throw statusErrors.notFound(kind, name);
   return replyInForm(request, 200, readResult);
@@ -76,7 +76,7 @@ export async function getObject(request: ObjectCall): Promise<ApiReply> {
  * Returns accessors for the decoded object and for its JSON line. Reads from the cache without querying the
  * store, because every state since `revision` is new enough.
  */
-async function readFromCache(request: ObjectCall, revision: number): Promise<ReadObject | undefined> {
+async function readFromCache(request: ObjectCall, revision: number): Promise<LazyObject | undefined> {
   const { kind, namespace, name, apiObjects, call } = request;
   const cache = apiObjects.storage.cache(kind);
   await cache.waitFor(revision, call.signal);
@@ -177,7 +177,7 @@ export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
   // Like Kubernetes, stop at the first error, unless the whole namespace is being deleted.
   if (isTerminating) await removeInBatches(selectedObjects, remove);
   else for (const stored of selectedObjects) await remove(stored);
-  return listReply({ call, kind, form, metadata, ...pacingContext(apiObjects.storage) }, selectedObjects);
+  return listReply({ call, kind, form, metadata, ...encodingContext(apiObjects.storage) }, selectedObjects);
 }
 
 /**
@@ -212,7 +212,7 @@ function mergeRuleOf({ subresource }: ObjectCall): MergeRule {
   if (subresource === 'finalize') return finalizeMergeRule;
   if (subresource === 'approval') return approvalMergeRule;
   if (subresource === 'ephemeralcontainers') return ephemeralContainersMergeRule;
-  if (subresource === 'resize') return resizeAspect;
+  if (subresource === 'resize') return resizeMergeRule;
   return mainMergeRule;
 }
 
@@ -281,7 +281,7 @@ function objectReply(request: ObjectCall, code: number, object: KubeObject): Api
   return replyInForm(request, code, { object: () => object, line: () => writtenLine(object) });
 }
 
-function replyInForm(request: ObjectCall, code: number, read: ReadObject): ApiReply {
+function replyInForm(request: ObjectCall, code: number, read: LazyObject): ApiReply {
   const { call, form, kind, world } = request;
   if (form.representation === 'object') return kindReply(call, code, { kind, read }, form);
   const object = read.object();

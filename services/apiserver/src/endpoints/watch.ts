@@ -98,7 +98,7 @@ async function resolveStart(
   // later.
   else await cache.waitFor(sendsInitialState ? resourceVersion : 0, signal);
   const staleRevision = staleReads?.staleRevision(cache);
-  const staleObjects = staleRevision === undefined ? undefined : cache.pageAt(staleRevision, '', '');
+  const staleObjects = staleRevision === undefined ? undefined : cache.listAtRevision(staleRevision, '', '');
   if (staleRevision !== undefined && staleObjects !== undefined)
     return { cache, startRevision: staleRevision, initialObjects: staleObjects };
   if (sendsInitialState) return { cache, startRevision: cache.revision, initialObjects: cache.all() };

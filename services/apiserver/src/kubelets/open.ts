@@ -18,14 +18,14 @@ export async function openKubelet(
 }
 
 /** Returns undefined if the node has not reported the address yet. */
-export function reportedAddress({ status }: Node): Address | undefined {
+export function kubeletAddressOf({ status }: Node): Address | undefined {
   const host = status?.addresses?.find((address) => address.type === 'InternalIP')?.address;
   const port = status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0;
   return host === undefined || port === 0 ? undefined : { host, port };
 }
 
 export function requireKubeletAddress(node: Node): Address {
-  const address = reportedAddress(node);
+  const address = kubeletAddressOf(node);
   if (address === undefined)
     throw statusErrors.serviceUnavailable(`node ${node.metadata.name} has not said where its kubelet is`);
   return address;

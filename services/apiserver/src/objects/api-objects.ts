@@ -58,13 +58,13 @@ export interface SentBody {
 export class ApiObjects {
   readonly storage: Storage;
   readonly #admission: Admission;
-  readonly #preparation: ObjectPreparer;
+  readonly #preparer: ObjectPreparer;
   readonly #strategyOf: (kind: KindInfo) => Strategy;
 
   constructor(storage: Storage, admission: Admission, strategyOf: (kind: KindInfo) => Strategy) {
     this.storage = storage;
     this.#admission = admission;
-    this.#preparation = new ObjectPreparer(admission, strategyOf);
+    this.#preparer = new ObjectPreparer(admission, strategyOf);
     this.#strategyOf = strategyOf;
   }
 
@@ -88,7 +88,7 @@ export class ApiObjects {
     const { resourceVersion = '' } = sent.metadata;
     const isNameGenerated = sent.metadata.name === '' && (sent.metadata.generateName ?? '') !== '';
     for (let attempt = 1; ; attempt += 1) {
-      const object = await this.#preparation.prepareCreate(
+      const object = await this.#preparer.prepareCreate(
         scope,
         { kind, namespace },
         deepClone(sent),
@@ -253,7 +253,7 @@ export class ApiObjects {
       const isOutdated = async () => cachedObject !== undefined && !isSameRevision(old, await this.get(ref));
       let attributes: Attributes;
       try {
-        attributes = await this.#preparation.prepareUpdate(scope, kind, mergeRule, old, {
+        attributes = await this.#preparer.prepareUpdate(scope, kind, mergeRule, old, {
           change,
           attempt,
           ...options,

@@ -65,7 +65,7 @@ export function defaultServiceCidr(cidrs: readonly string[]): DesiredObjects {
 }
 
 /** Returns a status with the condition Ready, unless the object has one or describes other ranges. */
-export function readyStatus(
+export function serviceCidrReadyStatus(
   serviceCidr: ServiceCIDR,
   { cidrs, now }: { cidrs: readonly string[]; now: string },
 ): object | undefined {

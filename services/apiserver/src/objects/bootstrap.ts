@@ -36,7 +36,7 @@ import {
   defaultStorageClass,
   flowControlObjects,
   objectsForPods,
-  readyStatus,
+  serviceCidrReadyStatus,
 } from './bootstrap-objects.js';
 import { Compactor } from './compactor.js';
 import { SystemObjects } from './system-objects.js';
@@ -313,7 +313,7 @@ export class Bootstrap {
     const { apiObjects, world, serviceCidrs: cidrs } = this.#dependencies;
     await this.#systemObjects.createMissing([...flowControlObjects, ...defaultServiceCidr(cidrs)]);
     const ref = { kind: serviceCidrKind, namespace: '', name: 'kubernetes' };
-    const status = readyStatus(await apiObjects.get(ref), { cidrs, now: timestamp(world.clock.nowMs()) });
+    const status = serviceCidrReadyStatus(await apiObjects.get(ref), { cidrs, now: timestamp(world.clock.nowMs()) });
     if (status !== undefined)
       await applyStatus(this.#dependencies, 'kubernetes-service-cidr-controller', ref, status);
   }
@@ -323,10 +323,10 @@ export class Bootstrap {
     const { apiObjects, world } = this.#dependencies;
     const cutoffMs = world.clock.nowMs() - eventTtlMs;
     for (const stored of apiObjects.storage.cache(eventKind).all()) {
-      const seenAtMs = this.#eventSeenAtMs.get(stored) ?? lastSeenAtMs(stored.peek() as Event);
+      const seenAtMs = this.#eventSeenAtMs.get(stored) ?? lastSeenAtMs(stored.decodeUncached() as Event);
       this.#eventSeenAtMs.set(stored, seenAtMs);
       if (seenAtMs >= cutoffMs) continue;
-      const { namespace = '', name } = stored.peek().metadata;
+      const { namespace = '', name } = stored.decodeUncached().metadata;
       await this.#systemObjects.delete({ kind: eventKind, namespace, name });
     }
   }

@@ -9,7 +9,7 @@ export const tracedChangesPerSecondDefault = 20;
 
 const writeMethods = ['POST', 'PUT', 'PATCH', 'DELETE'];
 /** Paths that are not traced: clients write Leases and Events all the time, and reviews change nothing. */
-const routinePaths =
+const untracedPathPattern =
   /^\/apis\/(coordination|events|authorization|authentication)\.k8s\.io\/|^\/api\/v1\/(namespaces\/[^/]+\/)?events(\/|$)/;
 const componentUserPattern = /^(system:(?!serviceaccount:)|system:serviceaccount:kube-system:|kubelab:)/;
 const componentGroups = ['kubelab:apiservers', 'kubelab:etcd-members', 'kubelab:hollow-nodes'];
@@ -59,7 +59,7 @@ export class WriteTraceSampler {
 
 function isUserWrite({ method, path, query, headers, user }: RequestHead): boolean {
   if (user === undefined || !writeMethods.includes(method)) return false;
-  if (query.dryRun !== undefined || routinePaths.test(path)) return false;
+  if (query.dryRun !== undefined || untracedPathPattern.test(path)) return false;
   // An impersonated write counts as a user's write, because the dashboard impersonates the signed-in user.
   if (headers['impersonate-user'] !== undefined) return true;
   return (

@@ -1,7 +1,7 @@
 import { StoredObject } from './stored-object.js';
 import type { WatchCache } from './watch-cache.js';
 
-export const packEveryMs = 1_000;
+export const compressEveryMs = 1_000;
 /** Smaller blocks compress badly. */
 const blockBytesMin = 32 * 1024;
 /**
@@ -12,9 +12,9 @@ const bytesPerCallMax = 2 ** 20;
 
 /**
  * Saves memory by compressing the rarely read objects of each watch cache into one block. Called every
- * `packEveryMs`.
+ * `compressEveryMs`.
  */
-export function packColdObjects(caches: Iterable<Pick<WatchCache, 'coldObjects'>>): void {
+export function compressColdObjects(caches: Iterable<Pick<WatchCache, 'coldObjects'>>): void {
   let bytesLeft = bytesPerCallMax;
   for (const cache of caches) {
     const block: StoredObject[] = [];
@@ -25,7 +25,7 @@ export function packColdObjects(caches: Iterable<Pick<WatchCache, 'coldObjects'>
       blockBytes += stored.sizeBytes;
     }
     if (blockBytes < blockBytesMin) continue;
-    StoredObject.pack(block);
+    StoredObject.compress(block);
     bytesLeft -= blockBytes;
   }
 }

@@ -22,7 +22,7 @@ export class CachedObjectReader {
     // Waiting for revision 0 waits only for the initial load.
     if (!cache.loaded) await cache.waitFor(0);
     if (cache.size === 0 || namespace === '') return [];
-    return (namespace === undefined ? cache.all() : cache.page(namespace)).map(({ object }) => object as T);
+    return (namespace === undefined ? cache.all() : cache.list(namespace)).map(({ object }) => object as T);
   }
 
   /**

@@ -20,7 +20,7 @@ export interface LoadedState {
  * Loads all objects of a kind from etcd at one revision, page by page, to fill its watch cache. Returns
  * undefined if the load is cancelled.
  */
-export async function readState(
+export async function loadKindState(
   world: World,
   store: Store,
   kind: KindInfo,

@@ -3,7 +3,7 @@
  * while a request is under way waits for the next one, because the running request may miss a write that the
  * caller has already seen.
  */
-export class RevisionCheck {
+export class RevisionFetcher {
   readonly #fetchRevision: () => Promise<number>;
   #activeFetch: Promise<number> | undefined;
   #queuedFetch: Promise<number> | undefined;

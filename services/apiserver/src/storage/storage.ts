@@ -12,18 +12,18 @@ import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { RequestScope } from '../request/scope.js';
 import type { ChangeJournal } from './change-journal.js';
-import { packColdObjects, packEveryMs } from './cold-objects.js';
+import { compressColdObjects, compressEveryMs } from './cold-objects.js';
 import { bytesOf, collectionPrefix, internalPrefix, objectKey, objectKeyText, textOf } from './keys.js';
 import { isUnprunedValue } from './legacy-values.js';
 import { readRangePage } from './range-page.js';
 import { kindsReadByServer } from './read-by-server.js';
-import { RevisionCheck } from './revision-check.js';
+import { RevisionFetcher } from './revision-check.js';
 import { StoreFeed } from './store-feed.js';
 import { isReadAsStored, matchesStoredValue, readBack } from './stored-form.js';
 import {
   isStoredAsServed,
   jsonLineOfValue,
-  type ReadObject,
+  type LazyObject,
   rememberWritten,
   WrittenValue,
 } from './stored-json.js';
@@ -88,12 +88,12 @@ export class Storage {
   readonly #log: Logger;
   readonly #feed: StoreFeed;
   readonly #caches = new Map<string, WatchCache>();
-  readonly #revisionCheck: RevisionCheck;
+  readonly #revisionFetcher: RevisionFetcher;
   readonly #turnQueue: TurnQueue;
   readonly #changeJournal: ChangeJournal;
   /** Called with the time that each consistent read has waited for its cache. */
   readonly #onReadWait: ((ms: number) => void) | undefined;
-  #packTimer: Timer | undefined;
+  #compressTimer: Timer | undefined;
   #stopped = false;
 
   constructor(
@@ -113,7 +113,7 @@ export class Storage {
     this.#feed = new StoreFeed(world, store, log);
     // Reading a key that does not exist is linearizable and cheap.
     const key = bytesOf(internalPrefix);
-    this.#revisionCheck = new RevisionCheck(
+    this.#revisionFetcher = new RevisionFetcher(
       async () => (await withStatusErrors(store.range({ key }))).header.revision,
     );
   }
@@ -121,10 +121,10 @@ export class Storage {
   start(): void {
     for (const kind of kindsReadByServer) this.cache(kind).start();
     this.#feed.start();
-    this.#packTimer = this.#world.timers.setInterval(() => {
+    this.#compressTimer = this.#world.timers.setInterval(() => {
       WatchCache.fitIntoBudget(this.#caches.values());
-      packColdObjects(this.#caches.values());
-    }, packEveryMs);
+      compressColdObjects(this.#caches.values());
+    }, compressEveryMs);
   }
 
   /**
@@ -188,7 +188,7 @@ export class Storage {
     this.#stopped = true;
     for (const cache of this.#caches.values()) cache.stop();
     this.#feed.stop();
-    this.#packTimer?.cancel();
+    this.#compressTimer?.cancel();
   }
 
   nowMs(): number {
@@ -273,7 +273,7 @@ export class Storage {
   }
 
   /** Like get(), but avoids decoding the object where possible, because most clients only need its JSON. */
-  async read(kind: KindInfo, namespace: string, name: string): Promise<ReadObject | undefined> {
+  async getForResponse(kind: KindInfo, namespace: string, name: string): Promise<LazyObject | undefined> {
     const key = objectKeyText(kind, namespace, name);
     const { kvs } = await withStatusErrors(this.store.range({ key: Buffer.from(key) }));
     const [kv] = isStoredAsServed(kind) ? kvs : await convertValues(kind, kvs);
@@ -299,7 +299,7 @@ export class Storage {
 
   /** The store's current revision. Reads that must be up to date wait until the cache reaches it. */
   currentRevision(): Promise<number> {
-    return this.#revisionCheck.getCurrent();
+    return this.#revisionFetcher.getCurrent();
   }
 
   /**
@@ -308,7 +308,7 @@ export class Storage {
    */
   async pageAt(kind: KindInfo, options: PageOptions): Promise<Listing> {
     const { namespace, after, revision, limit } = options;
-    const cachedObjects = this.#caches.get(kind.schema)?.pageAt(revision, namespace, after);
+    const cachedObjects = this.#caches.get(kind.schema)?.listAtRevision(revision, namespace, after);
     if (cachedObjects !== undefined) {
       // The cache may still know a compacted revision. This cheap read makes the store reject it.
       await withStatusErrors(this.store.range({ key: bytesOf(internalPrefix), revision }));
@@ -318,8 +318,8 @@ export class Storage {
     const key = after === '' ? prefix : bytesOf(`${after}\0`);
     const request = { key, rangeEnd: prefixEnd(prefix), revision, limit };
     const { kvs, more, count } = await withStatusErrors(readRangePage(this.store, request));
-    const pace = new TimeSlice({ yieldToEventLoop: this.createYielder(), monotonicMs: () => this.monotonicMs() });
-    const { objects, undecodable } = await decodeAll(kind, await convertValues(kind, kvs), pace);
+    const timeSlice = new TimeSlice({ yieldToEventLoop: this.createYielder(), monotonicMs: () => this.monotonicMs() });
+    const { objects, undecodable } = await decodeAll(kind, await convertValues(kind, kvs), timeSlice);
     const last = kvs.at(-1);
     return {
       objects,

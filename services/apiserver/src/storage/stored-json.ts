@@ -98,14 +98,14 @@ export class WrittenValue {
 }
 
 /** An object for a response, available decoded or as JSON. Each representation is computed only on demand. */
-export interface ReadObject {
+export interface LazyObject {
   /** The caller must not change the result. */
   object(): KubeObject;
   /** Returns the JSON and a line feed, or undefined if the object would have to be encoded for that. */
   line(): Uint8Array | undefined;
 }
 
-const writtenLines = new WeakMap<KubeObject, ReadObject['line']>();
+const writtenLines = new WeakMap<KubeObject, LazyObject['line']>();
 
 /** Remembers the value of an object that was just written. The object must not be modified afterwards. */
 export function rememberWritten(object: KubeObject, written: WrittenValue, revision: number): void {

@@ -59,7 +59,7 @@ export class StoredObject {
   #protobufMessage: Uint8Array | undefined;
   /** Encoded watch events by form. Undefined unless a change of this object is being delivered. */
   #encodedEvents: Map<string, Uint8Array> | undefined;
-  #packedRange: { readonly block: PackedBytes; readonly start: number; readonly end: number } | undefined;
+  #compressedRange: { readonly block: PackedBytes; readonly start: number; readonly end: number } | undefined;
 
   /**
    * `json` is given if this server wrote the value. The value is then known to be valid, so it is decoded
@@ -76,12 +76,12 @@ export class StoredObject {
   }
 
   /** Compresses objects together. From then on, each use decodes or encodes them again. */
-  static pack(objects: readonly StoredObject[]): void {
+  static compress(objects: readonly StoredObject[]): void {
     const block = new PackedBytes(Buffer.concat(objects.map(({ json }) => json)));
     let start = 0;
     for (const stored of objects) {
       const end = start + stored.json.byteLength;
-      stored.#packedRange = { block, start, end };
+      stored.#compressedRange = { block, start, end };
       stored.#object = undefined;
       stored.#json = undefined;
       stored.#protobufMessage = undefined;
@@ -90,7 +90,7 @@ export class StoredObject {
   }
 
   get isCompressed(): boolean {
-    return this.#packedRange !== undefined;
+    return this.#compressedRange !== undefined;
   }
 
   get object(): KubeObject {
@@ -110,7 +110,7 @@ export class StoredObject {
   }
 
   /** Like `object`, for a single use: the decoded object is not kept in memory. */
-  peek(): KubeObject {
+  decodeUncached(): KubeObject {
     return this.#object ?? this.copy();
   }
 
@@ -122,7 +122,7 @@ export class StoredObject {
 
   /** The JSON is encoded once and shared by the lists and watches of all clients. */
   get json(): Uint8Array {
-    const packed = this.#packedRange;
+    const packed = this.#compressedRange;
     if (packed !== undefined) return packed.block.unpack().subarray(packed.start, packed.end);
     this.#json ??=
       (this.#rawValue && jsonOfValue(this.#rawValue, this.revision)) ??
@@ -236,7 +236,7 @@ function parseStoredObject(kind: KindInfo, key: string | Uint8Array, json: Uint8
 export async function decodeAll(
   kind: KindInfo,
   kvs: readonly ConvertedValue[],
-  pace: TimeSlice,
+  timeSlice: TimeSlice,
 ): Promise<{ objects: StoredObject[]; undecodable: UndecodableError[] }> {
   const objects: StoredObject[] = [];
   const undecodable: UndecodableError[] = [];
@@ -244,7 +244,7 @@ export async function decodeAll(
     const decoded = tryDecode(kind, kv);
     if (decoded instanceof UndecodableError) undecodable.push(decoded);
     else objects.push(decoded);
-    if (pace.isUsedUp) await pace.pause();
+    if (timeSlice.isUsedUp) await timeSlice.pause();
   }
   return { objects, undecodable };
 }

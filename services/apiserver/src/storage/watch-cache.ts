@@ -6,7 +6,7 @@ import { type CacheEvent, EventWindow } from './event-window.js';
 import { collectionPrefixText } from './keys.js';
 import { undoEvents } from './past-objects.js';
 import { PendingWrites } from './pending-writes.js';
-import { type LoadedState, readState } from './read-state.js';
+import { type LoadedState, loadKindState } from './read-state.js';
 import { RevisionWaiters } from './revision-waiters.js';
 import { SortedObjects } from './sorted-objects.js';
 import type { FeedListener, StoreFeed } from './store-feed.js';
@@ -160,7 +160,7 @@ export class WatchCache implements FeedListener {
   }
 
   /** The objects of a namespace (empty for all) after a key, sorted by key. */
-  page(namespace: string, after = ''): StoredObject[] {
+  list(namespace: string, after = ''): StoredObject[] {
     const scope = namespace === '' ? undefined : namespace;
     return this.#objects.slice(collectionPrefixText(this.kind, scope), after);
   }
@@ -170,7 +170,7 @@ export class WatchCache implements FeedListener {
    * them, because it has not reached that revision, has dropped later events, or lacks objects that it cannot
    * decode.
    */
-  pageAt(revision: number, namespace: string, after: string): StoredObject[] | undefined {
+  listAtRevision(revision: number, namespace: string, after: string): StoredObject[] | undefined {
     const isInWindow = this.#loaded && this.revision >= revision && revision >= this.earliestRevision;
     if (!isInWindow || this.#undecodableEntries.size > 0) return undefined;
     const scope = namespace === '' ? undefined : namespace;
@@ -305,7 +305,7 @@ export class WatchCache implements FeedListener {
     const isOutdated = () => this.#stopped || loadNumber !== this.#loadCount;
     while (!isOutdated()) {
       try {
-        const loadedState = await readState(this.#world, this.#store, this.kind, isOutdated);
+        const loadedState = await loadKindState(this.#world, this.#store, this.kind, isOutdated);
         if (loadedState !== undefined) this.#replaceState(loadedState);
         return;
       } catch (error) {

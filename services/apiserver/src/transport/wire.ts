@@ -43,9 +43,9 @@ export function createWireService(
   const handler: ApiHandler = (call) =>
     call.headers.authorization === undefined ? handleAuthenticated(call) : handleWithToken(call);
   return {
-    // For recorded messages, `describe` supplies a short summary and `reveal` decodes the full content.
+    // For recorded messages, `describe` supplies a short summary and `decodeContent` decodes the full content.
     describe: describeApiMessage,
-    reveal: wireMessageContent,
+    decodeContent: wireMessageContent,
     unary: {
       'api.request': async (request, context): Promise<WireResponse> => {
         const controller = new AbortController();

@@ -40,7 +40,7 @@ interface PolicyCase {
     >
   >;
   readonly binding?: object;
-  readonly path?: string;
+  readonly collectionPath?: string;
   readonly body?: object;
   /** The field of the created object that must equal `result`. If absent, `result` is the expected error. */
   readonly resultPath?: string;
@@ -150,7 +150,7 @@ const policyCases: readonly PolicyCase[] = [
         },
       },
     },
-    path: hpasPath,
+    collectionPath: hpasPath,
     body: {
       spec: {
         scaleTargetRef,
@@ -218,9 +218,9 @@ t.test('mutating policies apply through their bindings', async (t) => {
         spec: { policyName: name, matchResources, ...binding },
       });
     }
-  const dryRunCreate = (caseIndex: number, { path = configMapsPath, body = {} }: Partial<PolicyCase>) => {
+  const dryRunCreate = (caseIndex: number, { collectionPath = configMapsPath, body = {} }: Partial<PolicyCase>) => {
     const metadata = { name: `row-${caseIndex}`, labels: { row: String(caseIndex) } };
-    return call('POST', path, { body: { metadata, ...body }, query: { dryRun: 'All' } });
+    return call('POST', collectionPath, { body: { metadata, ...body }, query: { dryRun: 'All' } });
   };
   await eventually('admission has seen the last policy', async () =>
     (await dryRunCreate(10, { body: { data: {} } })).text.includes('copy'),

@@ -168,7 +168,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
       });
     }
     const uidOf = async (name: string) => (await call('GET', `${podsPath}/${name}`)).at('metadata.uid');
-    const [node1PodUid, remoteUid] = [await uidOf('here'), await uidOf('there')];
+    const [node1PodUid, node2PodUid] = [await uidOf('here'), await uidOf('there')];
     const requestToken = (ref?: object, audiences: readonly string[] = []) => {
       const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', ...ref };
       const body = { spec: ref === undefined ? {} : { audiences, boundObjectRef } };
@@ -188,7 +188,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
           'The object might have been deleted and then recreated',
       ],
       [
-        { name: 'there', uid: remoteUid },
+        { name: 'there', uid: node2PodUid },
         'node requested token bound to a pod scheduled on a different node',
       ],
     ];

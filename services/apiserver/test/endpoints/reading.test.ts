@@ -13,7 +13,7 @@ const metadataMediaType = (kind: string) => `application/json;as=${kind};v=v1;g=
  * Values for the queries: three resourceVersions, of which `future` does not exist yet, and the continue
  * token after c1.
  */
-interface Revisions {
+interface QueryValues {
   readonly beforeC3: string;
   readonly current: string;
   readonly future: string;
@@ -21,7 +21,7 @@ interface Revisions {
 }
 
 type Query = Readonly<Record<string, string>>;
-type QueryBuilder = (revisions: Revisions) => Query;
+type QueryBuilder = (revisions: QueryValues) => Query;
 /** The names in the list, or the error's code and text. */
 type ExpectedResult = readonly string[] | readonly [number, RegExp];
 

@@ -3,7 +3,7 @@
 import { configMapKind } from '@kubelab/api';
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
-import { packColdObjects } from '../../src/storage/cold-objects.js';
+import { compressColdObjects } from '../../src/storage/cold-objects.js';
 import { StoredObject } from '../../src/storage/stored-object.js';
 import { type ApiResult, admin, eventually, startReadyServer } from '../harness.js';
 
@@ -16,7 +16,7 @@ function asListItem({ text }: ApiResult): unknown {
 }
 
 t.test('earlier versions and Events are packed, and clients read them as before', async (t) => {
-  const packSpy = t.capture(StoredObject, 'pack', StoredObject.pack);
+  const packSpy = t.capture(StoredObject, 'compress', StoredObject.compress);
   const { call, world, apiserver, stop } = await startReadyServer();
   t.teardown(stop);
   const annotations = { text: 'ü'.repeat(20_000) };
@@ -57,7 +57,7 @@ t.test('earlier versions and Events are packed, and clients read them as before'
   t.has(patched.json, { metadata, count: 2 });
 });
 
-t.test('packColdObjects() packs about 1 MiB per call, and skips caches with little data', async (t) => {
+t.test('compressColdObjects() packs about 1 MiB per call, and skips caches with little data', async (t) => {
   const makeCache = (count: number, bytes: number) => {
     const value = Buffer.alloc(bytes);
     const kv = { key: Buffer.from('a'), value, createRevision: 1, modRevision: 1, version: 1, lease: 0n };
@@ -69,7 +69,7 @@ t.test('packColdObjects() packs about 1 MiB per call, and skips caches with litt
     [3, 2, 1],
     [3, 0, 0],
   ]) {
-    packColdObjects(caches);
+    compressColdObjects(caches);
     t.strictSame(
       caches.map((cache) => cache.coldObjects().length),
       expectedUnpackedCounts,

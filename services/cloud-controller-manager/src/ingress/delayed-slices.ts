@@ -14,7 +14,7 @@ const serviceKeyOf = ({ metadata }: EndpointSlice): string =>
 export class DelayedSlices {
   readonly #slices: Informer<EndpointSlice>;
   readonly #slicesByService: Index<EndpointSlice>;
-  readonly #pacer: EndpointSyncLimiter | undefined;
+  readonly #syncLimiter: EndpointSyncLimiter | undefined;
   #snapshot: Snapshot | undefined;
 
   constructor(world: World, slices: Informer<EndpointSlice>) {
@@ -22,7 +22,7 @@ export class DelayedSlices {
     this.#slicesByService = slices.addIndex((slice) => [serviceKeyOf(slice)]);
     // The limiter takes a snapshot at each sync, and calls the returned function after the delay to publish
     // it.
-    this.#pacer = EndpointSyncLimiter.createIfNeeded(world, () => {
+    this.#syncLimiter = EndpointSyncLimiter.createIfNeeded(world, () => {
       const snapshot = this.#takeSnapshot();
       return () => {
         this.#snapshot = snapshot;
@@ -32,9 +32,9 @@ export class DelayedSlices {
 
   /** Must be called after the informer has synced. */
   start(): void {
-    if (this.#pacer === undefined) return;
+    if (this.#syncLimiter === undefined) return;
     this.#snapshot = this.#takeSnapshot();
-    const changed = () => this.#pacer?.requestSync();
+    const changed = () => this.#syncLimiter?.requestSync();
     this.#slices.addHandlers({ changed, deleted: changed });
   }
 
@@ -44,7 +44,7 @@ export class DelayedSlices {
   }
 
   stop(): void {
-    this.#pacer?.stop();
+    this.#syncLimiter?.stop();
   }
 
   #takeSnapshot(): Snapshot {

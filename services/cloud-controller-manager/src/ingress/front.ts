@@ -18,7 +18,7 @@ import { type Backend, type Route, resolveBackends } from './backends.js';
 import { type Certificate, collectCertificates, selectCertificate } from './certificates.js';
 import { DelayedSlices } from './delayed-slices.js';
 import { type CheckedNodes, NodeChecks } from './node-checks.js';
-import { RequestReports } from './request-report.adapter.js';
+import { RequestReporter } from './request-report.adapter.js';
 import { RouteTable } from './routes.js';
 import { IngressServer } from './server.adapter.js';
 import type { ServerAddress } from './service.js';
@@ -41,7 +41,7 @@ export interface IngressProxyOptions {
 export class IngressProxy {
   readonly #context: ControllerDependencies & ControllerRunContext;
   readonly #options: IngressProxyOptions;
-  readonly #reports: RequestReports;
+  readonly #reports: RequestReporter;
   readonly #server: IngressServer;
   readonly #slices: Informer<EndpointSlice>;
   readonly #slicesByService: DelayedSlices;
@@ -78,7 +78,7 @@ export class IngressProxy {
     const checkedNodes = world.isStrict ? undefined : options.checkedNodes;
     const nodeChecks = checkedNodes && new NodeChecks(world, context.informer<Node>(nodeKind), checkedNodes);
     this.#nodeChecks = nodeChecks;
-    this.#reports = new RequestReports(world.timers, options.telemetry);
+    this.#reports = new RequestReporter(world.timers, options.telemetry);
     this.#server = new IngressServer({
       host: options.host,
       defaultCertificate: options.certificate,
@@ -136,7 +136,7 @@ export class IngressProxy {
     this.#secrets.stop();
     this.#policies.stop();
     this.#nodeChecks?.stop();
-    this.#context.release(endpointSliceKind);
+    this.#context.releaseInformer(endpointSliceKind);
   }
 
   #findRoute(host: string, path: string): Route | undefined {

@@ -24,7 +24,7 @@ export interface RequestReport {
 }
 
 /** Counts Ingress requests per Service, and records each request as a hop in the traffic trace. */
-export class RequestReports {
+export class RequestReporter {
   readonly #telemetry: Telemetry;
   readonly #counter: ConnectionCounter;
   readonly #hops: HopRecorder;

@@ -15,7 +15,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { createProxyServer } from 'httpxy';
 import type { Route } from './backends.js';
 import type { Certificate } from './certificates.js';
-import type { RequestReports } from './request-report.adapter.js';
+import type { RequestReporter } from './request-report.adapter.js';
 import { RoundRobin } from './round-robin.js';
 
 /** The maximum number of connections per port. The server closes any further connection. */
@@ -47,7 +47,7 @@ export interface IngressServerOptions {
   readonly findRoute: (host: string, path: string) => Route | undefined;
   /** Selects the certificate for the client's SNI name. Returns undefined to use the default certificate. */
   readonly findCertificate: (host: string) => Certificate | undefined;
-  readonly reports: RequestReports;
+  readonly reports: RequestReporter;
   /** If true, a failed request is never retried on another backend. */
   readonly isStrict?: boolean | undefined;
   /** Called once for each certificate that OpenSSL refuses. */

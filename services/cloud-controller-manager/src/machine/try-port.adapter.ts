@@ -37,7 +37,7 @@ export const tryPort: TryPort = (address, port, protocol) =>
     server.listen(port, address, () => server.close(reportAvailable));
   });
 
-const responseMsMax = 10_000;
+const responseTimeoutMs = 10_000;
 
 /**
  * Returns a port check for a cluster that runs in a network namespace. Load balancers listen outside that
@@ -46,7 +46,7 @@ const responseMsMax = 10_000;
 export function createRemotePortCheck(socketPath: string): TryPort {
   return async (address, port, protocol) => {
     const path = `/try-port/${protocol}/${address}:${port}`;
-    const request = get({ socketPath, path, agent: false, signal: AbortSignal.timeout(responseMsMax) });
+    const request = get({ socketPath, path, agent: false, signal: AbortSignal.timeout(responseTimeoutMs) });
     const [response]: IncomingMessage[] = await once(request, 'response');
     const body = response === undefined ? '' : await text(response);
     if (response?.statusCode !== 200) throw new Error(`${socketPath} cannot try port ${port}: ${body}`);

@@ -53,7 +53,7 @@ export const garbageCollector: Controller = {
         graph.revisitDependentsOf(kind);
       },
       removed: (kind) => {
-        context.release(kind);
+        context.releaseInformer(kind);
         graph.removeKind(kind);
       },
     });
@@ -215,7 +215,7 @@ async function collectIfUnowned(
     const nonBlockingOwners = owners.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
     await patchOwners(context, node, nonBlockingOwners, callContext);
   } else
-    await remove(
+    await deleteIfUnchanged(
       context,
       node,
       propagatesForeground ? 'Foreground' : propagationPolicyOf(node.object),
@@ -278,7 +278,7 @@ function resolveOwnerKind(
 }
 
 /** Deletes the object only if it is unchanged, because it may have got another owner in the meantime. */
-async function remove(
+async function deleteIfUnchanged(
   context: ControllerContext,
   { kind, object }: GraphNode,
   propagationPolicy: string,

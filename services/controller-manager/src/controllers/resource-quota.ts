@@ -69,7 +69,7 @@ export const resourceQuotaController: Controller = {
       },
       removed: (kind) => {
         servedKinds.delete(kind);
-        context.release(kind);
+        context.releaseInformer(kind);
       },
     });
     quotas.addHandlers({

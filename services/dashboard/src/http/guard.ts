@@ -4,7 +4,7 @@
  * Second, mutating requests must have the dashboard's Origin. Third, plain HTTP accepts only loopback host
  * names, which prevents DNS rebinding.
  */
-export interface RequestFacts {
+export interface RequestOriginInfo {
   readonly method: string;
   readonly isHttps: boolean;
   readonly host: string;
@@ -18,7 +18,7 @@ const safeMethods: ReadonlySet<string> = new Set(['GET', 'HEAD']);
 const loopbackHosts: ReadonlySet<string> = new Set(['127.0.0.1', 'localhost', '[::1]']);
 
 /** Returns why the request is rejected, or undefined if its origin is acceptable. */
-export function rejectionReason(facts: RequestFacts): string | undefined {
+export function rejectionReason(facts: RequestOriginInfo): string | undefined {
   const { method, isHttps, host, origin, isUpgrade, hasCertificate } = facts;
   if (!isHttps && !loopbackHosts.has(host.replace(/:\d+$/, '')))
     return `'${host}' is not a local host name: over plain HTTP, the dashboard accepts only local browsers`;

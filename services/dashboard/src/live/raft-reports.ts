@@ -99,7 +99,7 @@ export class RaftReports {
   async #queryMember(name: string): Promise<void> {
     if (this.#pendingMembers.has(name) || this.#clients.client(name)?.connected !== true) return;
     this.#pendingMembers.add(name);
-    const { values } = await this.#clients.query([name], 'debug.raft', {});
+    const { values } = await this.#clients.queryMany([name], 'debug.raft', {});
     this.#pendingMembers.delete(name);
     for (const { value } of values) if (isRecord(value)) this.#latestStatuses.set(name, value);
   }

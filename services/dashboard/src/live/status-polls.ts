@@ -88,7 +88,7 @@ export function pollStatus(
     const requestedAtMs = clock.nowMs();
     const client = clients.client(name);
     pendingNames.add(name);
-    const { values, missing } = await clients.query([name], 'debug.status', {}, timeoutMs);
+    const { values, missing } = await clients.queryMany([name], 'debug.status', {}, timeoutMs);
     pendingNames.delete(name);
     const status = values[0]?.value;
     // The component was removed meanwhile.

@@ -33,7 +33,7 @@ export async function collectTrace(
   const storedTrace = await loadStoredSpans(clients, traceId, user);
   if (storedTrace !== undefined && storedTrace.spans.length > 0)
     return { ...storedTrace, ...buildTraceTree(storedTrace.spans), silent: [] };
-  const { values, missing: missingComponents } = await clients.query(clients.names, 'debug.spans', {
+  const { values, missing: missingComponents } = await clients.queryMany(clients.names, 'debug.spans', {
     traceId,
   });
   const silent = missingComponents.map(({ name }) => name);

@@ -59,7 +59,7 @@ export const userCodec = protobuf.message({
   name: protobuf.text(1),
   password: protobuf.text(2),
   roles: protobuf.textList(3),
-  options: protobuf.packedReader(4, () => userOptionsCodec),
+  options: protobuf.nestedMessage(4, () => userOptionsCodec),
 });
 
 const permissionCodec = protobuf.message({

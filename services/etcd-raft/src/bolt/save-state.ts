@@ -1,4 +1,4 @@
-import { revisionKeyBytes, writeRevisionKey } from '../mvcc/key-value.js';
+import { revisionKeySize, writeRevisionKey } from '../mvcc/key-value.js';
 import type { StoreView } from '../mvcc/mvcc-store.js';
 import type { Version } from '../mvcc/version.js';
 import { rootName } from '../state/auth.js';
@@ -84,7 +84,7 @@ function buildBuckets(state: StoreState, view: StoreView): readonly BoltBucket[]
     compactRevision === 0 ? [] : [metaKeys.scheduledCompaction, metaKeys.finishedCompaction];
   const { auth } = state;
   return [
-    { name: bucketNames.keys, batches: view.segments.map((piece) => new VersionBatch(piece, view)) },
+    { name: bucketNames.keys, batches: view.segments.map((segment) => new VersionBatch(segment, view)) },
     buildBucket(bucketNames.meta, [
       [metaKeys.consistentIndex, encodeUint64(BigInt(appliedIndex))],
       ...compactionKeys.map((key) => [key, encodeRevisionKey(compactRevision)] as const),
@@ -200,7 +200,7 @@ class VersionBatch implements EntryBatch {
   }
 
   keyBytes(index: number): number {
-    return revisionKeyBytes(this.#versionAt(index));
+    return revisionKeySize(this.#versionAt(index));
   }
 
   valueBytes(index: number): number {
@@ -210,7 +210,7 @@ class VersionBatch implements EntryBatch {
   write(index: number, target: Buffer, offset: number): void {
     const version = this.#versionAt(index);
     writeRevisionKey(target, offset, version);
-    writeTracedKeyValue(target, offset + revisionKeyBytes(version), version, this.#view.readBody(version));
+    writeTracedKeyValue(target, offset + revisionKeySize(version), version, this.#view.readBody(version));
   }
 
   /** Computed only when the batch is needed, because there may be a million versions. */

@@ -1,5 +1,5 @@
 import { crc32c } from './crc32c.js';
-import { keyValueSize, revisionKeyBytes, writeKeyValue, writeRevisionKey } from './key-value.js';
+import { keyValueSize, revisionKeySize, writeKeyValue, writeRevisionKey } from './key-value.js';
 import type { Version } from './version.js';
 
 /**
@@ -47,7 +47,7 @@ export function* hashVersions({
   for (const segment of segments) {
     for (const version of segment) {
       if (!isIncluded(version)) continue;
-      const keyBytes = revisionKeyBytes(version);
+      const keyBytes = revisionKeySize(version);
       const entryBytes = keyBytes + keyValueSize(version);
       if (scratch.byteLength < entryBytes) scratch = Buffer.allocUnsafe(2 * entryBytes);
       writeRevisionKey(scratch, 0, version);

@@ -19,7 +19,7 @@ export interface RevisionKey {
   readonly deleted: boolean;
 }
 
-export function revisionKeyBytes({ deleted }: RevisionKey): number {
+export function revisionKeySize({ deleted }: RevisionKey): number {
   return deleted ? tombstoneBytes : revisionBytes;
 }
 

@@ -27,15 +27,15 @@ export function readRange(
   const inKeyOrder = sortTarget === 'key' && sortOrder !== 'descend';
   const matchesFilter = createRevisionFilter(request);
   // One key beyond the limit is enough to set `more`.
-  const readMax = inKeyOrder ? limit + 1 : Number.POSITIVE_INFINITY;
+  const matchesMax = inKeyOrder ? limit + 1 : Number.POSITIVE_INFINITY;
   const matches: Version[] = [];
   let visitedCount = 0;
   index.visit(range, revision, (version) => {
     visitedCount += 1;
     if (matchesFilter === undefined || matchesFilter(version)) matches.push(version);
-    return matches.length < readMax;
+    return matches.length < matchesMax;
   });
-  const count = matches.length < readMax ? visitedCount : index.count(range, revision);
+  const count = matches.length < matchesMax ? visitedCount : index.count(range, revision);
   const sortedMatches = inKeyOrder ? matches : sortVersions(matches, request, toKv);
   const kvs: KeyValue[] = [];
   for (const version of sortedMatches) {

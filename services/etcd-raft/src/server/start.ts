@@ -118,7 +118,7 @@ export async function startMember(
   const { record, knownMembers } = await resolveIdentity(context, config);
   const backend = (await config.openBackend?.(`${config.dataDirectory}/state`)) ?? new MemoryBackend();
   const { state, header, trackStatus, leader } = openState(world, record, backend);
-  const { transport, peers } = connectToPeers(context, tls, record, state, knownMembers);
+  const { transport, peers: peerClients } = connectToPeers(context, tls, record, state, knownMembers);
   let onDiskFailure: (error: Error) => void = () => undefined;
   // This promise resolves with the error if a disk write fails.
   const failed = new Promise<Error>((resolve) => {
@@ -135,9 +135,9 @@ export async function startMember(
     transport: electsOnDisconnect ? transport : { ...transport, onRefused: () => undefined },
     telemetry,
     observe: config.observe,
-    nameOf: (member) => createNameResolver(record, state, peers)(member),
+    nameOf: (member) => createNameResolver(record, state, peerClients)(member),
   }).catch(async (error: unknown) => {
-    await Promise.all([transport.close(), peers.close(), state.store.close('etcdserver: server stopped')]);
+    await Promise.all([transport.close(), peerClients.close(), state.store.close('etcdserver: server stopped')]);
     throw error;
   });
   trackStatus(node);
@@ -146,7 +146,7 @@ export async function startMember(
     telemetry,
     node,
     state,
-    peerClients: peers,
+    peerClients: peerClients,
     header,
     name: record.name,
     memberId: record.id,
@@ -160,7 +160,7 @@ export async function startMember(
     fingerprint: () => state.fingerprint(),
   });
   registerRaftMetrics(telemetry.metrics, node);
-  const debugService = raftDebugService({ node, raft, clock, nameOf: createNameResolver(record, state, peers) });
+  const debugService = raftDebugService({ node, raft, clock, nameOf: createNameResolver(record, state, peerClients) });
   /** Additional services for the member's listener. */
   const extraServices = [debugService, ...services];
   return serveMember({
@@ -171,7 +171,7 @@ export async function startMember(
     node,
     receiver,
     etcd,
-    peers,
+    peerClients,
     leader,
     extraServices,
     failed,
@@ -186,7 +186,7 @@ interface StartedMember {
   readonly node: RaftNode;
   readonly receiver: RaftReceiver;
   readonly etcd: RunningEtcdServer;
-  readonly peers: PeerClients;
+  readonly peerClients: PeerClients;
   readonly leader: () => MemberId | undefined;
   readonly extraServices: readonly WireService[];
   readonly failed: Promise<Error>;
@@ -194,10 +194,10 @@ interface StartedMember {
 
 /** Starts to serve requests. If that fails, the whole member stops. */
 async function serveMember(member: StartedMember): Promise<RunningComponent> {
-  const { context, config, record, state, node, etcd, peers } = member;
+  const { context, config, record, state, node, etcd, peerClients } = member;
   const remoteLeaderName = () => {
     const leader = member.leader();
-    return leader === undefined || leader === record.id ? undefined : peers.nameOf(leader);
+    return leader === undefined || leader === record.id ? undefined : peerClients.nameOf(leader);
   };
   const getClusterView = async () => {
     // A new member sends this request right after it was added, and a member that is behind might not have
@@ -208,7 +208,7 @@ async function serveMember(member: StartedMember): Promise<RunningComponent> {
   const stopMember = async () => {
     etcd.close();
     await node.stop();
-    await peers.close();
+    await peerClients.close();
     await state.store.close('etcdserver: server stopped');
   };
   try {
@@ -255,11 +255,11 @@ function startedMemberIds({ members }: StoreState): MemberId[] {
 function createNameResolver(
   record: MemberRecord,
   state: StoreState,
-  peers: PeerClients,
+  peerClients: PeerClients,
 ): (id: MemberId) => string {
   return (id) => {
     if (id === record.id) return record.name;
-    return peers.nameOf(id) ?? state.members.list.find((member) => member.id === id)?.name ?? id;
+    return peerClients.nameOf(id) ?? state.members.list.find((member) => member.id === id)?.name ?? id;
   };
 }
 
@@ -275,10 +275,10 @@ function connectToPeers(
   knownMembers: readonly InitialMember[],
 ) {
   const currentMembers = () => (state.members.list.length > 0 ? state.members.list : knownMembers);
-  const peers = new PeerClients(context, tls);
+  const peerClients = new PeerClients(context, tls);
   const updatePeers = (members: readonly InitialMember[]) => {
     transport.setPeers(peersOf(members));
-    peers.setPeers(peersOf(members));
+    peerClients.setPeers(peersOf(members));
   };
   const unknownMembers = new UnknownMemberResolver(context, tls, (members) => {
     updatePeers([
@@ -295,7 +295,7 @@ function connectToPeers(
   });
   updatePeers(currentMembers());
   state.onMembersChanged(() => updatePeers(currentMembers()));
-  return { transport, peers };
+  return { transport, peers: peerClients };
 }
 
 async function serveClients(

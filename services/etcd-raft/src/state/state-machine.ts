@@ -220,7 +220,7 @@ export class StoreState implements StateMachine {
   }
 
   #applyTxn(index: number, bytes: Uint8Array, origin: Origin): ApplyResult {
-    const request = readTxn(bytes);
+    const request = tryDecodeTxn(bytes);
     if (request instanceof StoreError) return { type: 'refused', error: request };
     const error =
       this.#checkCorruptAlarm() ??
@@ -263,7 +263,7 @@ export class StoreState implements StateMachine {
  * Decodes a transaction. Returns an error instead of throwing, so that every member rejects a malformed entry
  * in the same way.
  */
-export function readTxn(bytes: Uint8Array): TxnRequest | StoreError {
+export function tryDecodeTxn(bytes: Uint8Array): TxnRequest | StoreError {
   try {
     return decodeTxn(bytes);
   } catch (error) {

@@ -13,7 +13,7 @@ const revision = fc.nat(40);
 
 const keyRange = fc.oneof(fc.record({ key }), fc.record({ key, rangeEnd }));
 
-export const range: fc.Arbitrary<RangeRequest> = fc
+export const rangeArbitrary: fc.Arbitrary<RangeRequest> = fc
   .tuple(
     keyRange,
     fc.record(
@@ -54,7 +54,7 @@ const deletion = deletionOf(
     fc.record({ key, rangeEnd: fc.constantFrom('b', 'c', 'f', '\xff').map(bytes) }),
   ),
 );
-const rangeOperation = range.map((fields): Operation => ({ type: 'range', ...fields }));
+const rangeOperation = rangeArbitrary.map((fields): Operation => ({ type: 'range', ...fields }));
 
 const compare: fc.Arbitrary<Compare> = fc
   .tuple(
@@ -112,7 +112,7 @@ export const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
     arbitrary: plainPut.map((operation) => ({ txn: { compare: [], success: [operation], failure: [] } })),
   },
   { weight: 1, arbitrary: fc.record({ deleteKeys: fc.array(keyText, { maxLength: 4 }) }) },
-  { weight: 6, arbitrary: fc.record({ range }) },
+  { weight: 6, arbitrary: fc.record({ range: rangeArbitrary }) },
   { weight: 1, arbitrary: fc.record({ compactBack: fc.integer({ min: -1, max: 6 }) }) },
   { weight: 4, arbitrary: fc.constant({ batchEnds: true } as const) },
   { weight: 1, arbitrary: fc.constant({ settles: true } as const) },

@@ -117,7 +117,7 @@ export function put(key: string, value: string, lease = 0n): Operation {
   return { type: 'put', key: bytes(key), value: bytes(value), lease };
 }
 
-export function remove(key: string, rangeEnd?: string): Operation {
+export function deleteOperation(key: string, rangeEnd?: string): Operation {
   const range = { type: 'deleteRange', key: bytes(key) } as const;
   return rangeEnd === undefined ? range : { ...range, rangeEnd: bytes(rangeEnd) };
 }

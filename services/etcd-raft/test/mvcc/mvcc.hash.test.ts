@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import { crc32c } from '../../src/mvcc/crc32c.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
-import { backendKinds, bytes, put, remove, txnRequest } from './mvcc-stores.js';
+import { backendKinds, bytes, put, deleteOperation, txnRequest } from './mvcc-stores.js';
 
 t.test('CRC-32C matches the RFC 3720 test vectors, and can be computed incrementally', async (t) => {
   t.equal(crc32c(new Uint8Array(32)), 0x8a9136aa);
@@ -30,7 +30,7 @@ for (const kind of backendKinds)
       );
     store.commit(1);
     t.strictSame([await hashKv(store, 0), await hashKv(store, 1)], [2240409651, 1084519789]);
-    store.txn(txnRequest(remove('key-1', 'key-3'), put('key-0', '')), undefined);
+    store.txn(txnRequest(deleteOperation('key-1', 'key-3'), put('key-0', '')), undefined);
     t.equal(await hashKv(store, 0), 1877310824);
     store.compact(150);
     t.equal(await hashKv(store, 0), 2740790480, 'the hash does not depend on the physical compaction');
@@ -38,7 +38,7 @@ for (const kind of backendKinds)
     await store.waitForCompaction();
     t.equal(await hashKv(store, 0), 2740790480, 'the hash is the same after the physical compaction');
     t.equal(await hashKv(store, 151), 4035259047);
-    store.txn(txnRequest(remove('\0', '\xff')), undefined);
+    store.txn(txnRequest(deleteOperation('\0', '\xff')), undefined);
     t.strictSame([await hashKv(store, 0), await hashKv(store, 151)], [2138478839, 4035259047]);
     store.compact(202);
     store.txn(txnRequest(put('a', 'b')), undefined);

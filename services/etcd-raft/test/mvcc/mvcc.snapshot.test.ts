@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { type Step, stepArbitrary } from './mvcc-arbitraries.js';
-import { allKeys, backendKinds, bytes, put, remove, text, txnRequest } from './mvcc-stores.js';
+import { allKeys, backendKinds, bytes, put, deleteOperation, text, txnRequest } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -163,7 +163,7 @@ for (const kind of backendKinds)
     await store.defragment();
     t.ok(store.bytes < 1_500_000, `${store.bytes} bytes`);
     t.ok(store.bytesInUse <= store.bytes);
-    store.txn(txnRequest(remove('k1'), put('k2', 'x')), undefined);
+    store.txn(txnRequest(deleteOperation('k1'), put('k2', 'x')), undefined);
     store.commit(3);
     const result = store.range({ key: bytes('k2') });
     t.equal('kvs' in result && text(result.kvs[0]?.value ?? bytes('')), 'x');

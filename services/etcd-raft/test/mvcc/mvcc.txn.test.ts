@@ -1,7 +1,7 @@
 import { type Operation, StoreError, type TxnRequest } from '@kubelab/store';
 import t from 'tap';
 import { validateTxn } from '../../src/mvcc/txn.js';
-import { allKeys, backendKinds, bytes, put, remove, text, txnRequest } from './mvcc-stores.js';
+import { allKeys, backendKinds, bytes, put, deleteOperation, text, txnRequest } from './mvcc-stores.js';
 
 const [memoryBackend] = backendKinds;
 if (memoryBackend === undefined) throw new Error('there is no backend in memory');
@@ -20,20 +20,20 @@ t.test('a transaction that changes a key twice is refused, in each branch and at
   const invalidTxns: readonly TxnRequest[] = [
     txnRequest(put('a', '1'), put('a', '2')),
     withFailureBranch(put('a', '1'), put('a', '2')),
-    txnRequest(put('b', '1'), remove('a', 'c')),
-    txnRequest(remove('a'), put('a', '1')),
+    txnRequest(put('b', '1'), deleteOperation('a', 'c')),
+    txnRequest(deleteOperation('a'), put('a', '1')),
     txnRequest(put('a', '1'), nestedTxn(put('a', '2'))),
     txnRequest(nestedTxn(put('a', '1')), nestedTxn(put('a', '2'))),
-    txnRequest(put('a', '1'), nestedTxn(nestedTxn(remove('a')))),
-    txnRequest(nestedTxn(remove('a')), nestedTxn(put('a', '1'))),
+    txnRequest(put('a', '1'), nestedTxn(nestedTxn(deleteOperation('a')))),
+    txnRequest(nestedTxn(deleteOperation('a')), nestedTxn(put('a', '1'))),
   ];
   for (const txn of invalidTxns) t.match(validateTxn(txn), { code: 'duplicateKey' });
   const validTxns: readonly TxnRequest[] = [
     { compare: [], success: [put('a', '1')], failure: [put('a', '2')] },
     txnRequest({ type: 'txn', compare: [], success: [put('a', '1')], failure: [put('a', '2')] }),
-    txnRequest(remove('a', 'c'), remove('b')),
-    txnRequest(nestedTxn(put('a', '1')), nestedTxn(remove('a'))),
-    txnRequest(put('a', '1'), remove('b', 'a')),
+    txnRequest(deleteOperation('a', 'c'), deleteOperation('b')),
+    txnRequest(nestedTxn(put('a', '1')), nestedTxn(deleteOperation('a'))),
+    txnRequest(put('a', '1'), deleteOperation('b', 'a')),
   ];
   for (const txn of validTxns) t.equal(validateTxn(txn), undefined);
 });
@@ -51,7 +51,7 @@ t.test('a transaction has at most 128 operations, including the longer nested br
 t.test("invalid arguments get etcd's error messages", async (t) => {
   const invalidOperations: readonly (readonly [Operation, string])[] = [
     [put('', 'x'), 'key is not provided'],
-    [remove(''), 'key is not provided'],
+    [deleteOperation(''), 'key is not provided'],
     [{ type: 'range', key: bytes('') }, 'key is not provided'],
     [{ type: 'put', key: bytes('a'), value: bytes('x'), ignoreValue: true }, 'value is provided'],
     [{ type: 'put', key: bytes('a'), value: bytes(''), lease: 1n, ignoreLease: true }, 'lease is provided'],
@@ -113,7 +113,7 @@ t.test('one transaction can delete all keys and put them again, in one revision'
   // In etcd, the range from a zero byte to a zero byte means all keys.
   const { store, dispose } = memoryBackend.open();
   store.txn(txnRequest(put('a', '1'), put('b', '1')), undefined);
-  const result = store.txn(txnRequest(remove('\0', '\0'), put('b', '2')), undefined);
+  const result = store.txn(txnRequest(deleteOperation('\0', '\0'), put('b', '2')), undefined);
   t.match(result, { revision: 3, responses: [{ deleted: 2 }, { type: 'put' }] });
   const changes = store.readChanges(allKeys, { from: 3, eventsMax: 10, prevKv: true });
   if (changes instanceof StoreError) throw changes;

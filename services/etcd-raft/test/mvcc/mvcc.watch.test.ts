@@ -4,9 +4,9 @@ import t from 'tap';
 import type { ServerWatch, WatchSink } from '../../src/etcd-server.js';
 import { type Interval, IntervalIndex } from '../../src/mvcc/interval-index.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
-import { range, type Step, stepArbitrary } from './mvcc-arbitraries.js';
+import { rangeArbitrary, type Step, stepArbitrary } from './mvcc-arbitraries.js';
 import { Model, type ModelEvent } from './mvcc-model.js';
-import { allKeys, backendKinds, bytes, nextTurn, put, remove, text, txnRequest } from './mvcc-stores.js';
+import { allKeys, backendKinds, bytes, nextTurn, put, deleteOperation, text, txnRequest } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -79,7 +79,7 @@ type WatchStep =
   | { readonly store: Step }
   | { readonly watch: WatchRequest; readonly revisionsBack: number }
   /** Sets how many responses the reader of an existing watch accepts from now on; negative: any number. */
-  | { readonly reader: number; readonly room: number }
+  | { readonly reader: number; readonly capacity: number }
   | { readonly turns: number };
 
 const watchStep: fc.Arbitrary<WatchStep> = fc.oneof(
@@ -90,7 +90,7 @@ const watchStep: fc.Arbitrary<WatchStep> = fc.oneof(
       revisionsBack: fc.integer({ min: -3, max: 12 }),
       watch: fc
         .tuple(
-          range,
+          rangeArbitrary,
           fc.boolean(),
           fc.boolean(),
           fc.subarray<'noPut' | 'noDelete'>(['noPut', 'noDelete'], { maxLength: 1 }),
@@ -101,7 +101,7 @@ const watchStep: fc.Arbitrary<WatchStep> = fc.oneof(
         }),
     }),
   },
-  { weight: 3, arbitrary: fc.record({ reader: fc.nat(8), room: fc.integer({ min: -1, max: 2 }) }) },
+  { weight: 3, arbitrary: fc.record({ reader: fc.nat(8), capacity: fc.integer({ min: -1, max: 2 }) }) },
   { weight: 2, arbitrary: fc.record({ turns: fc.integer({ min: 1, max: 3 }) }) },
 );
 
@@ -157,8 +157,8 @@ t.test('each watch gets its events once and in order, however its reader pauses 
         watches.push(...[startWatch(store, action)].flatMap((testWatch) => testWatch ?? []));
       else {
         const reader = watches[action.reader]?.reader;
-        if (action.room < 0) reader?.resume();
-        else if (reader !== undefined) reader.capacity = action.room;
+        if (action.capacity < 0) reader?.resume();
+        else if (reader !== undefined) reader.capacity = action.capacity;
       }
     }
     store.commit(steps.length + 1);
@@ -286,7 +286,7 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
 
 t.test('a watch from before the compacted revision is cancelled with that revision', async (t) => {
   const { store, dispose } = memoryBackend.open();
-  for (let i = 1; i <= 9; i += 1) store.txn(txnRequest(i === 5 ? remove('a') : put('a', `${i}`)), undefined);
+  for (let i = 1; i <= 9; i += 1) store.txn(txnRequest(i === 5 ? deleteOperation('a') : put('a', `${i}`)), undefined);
   store.compact(6);
   store.commit(1);
   await store.waitForCompaction();

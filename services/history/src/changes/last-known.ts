@@ -28,9 +28,9 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
   const snapshots = new Snapshots(context, api, changes);
   /**
    * Estimates when an apiserver last responded. An RPC connection counts as unresponsive only after it has
-   * been idle for `quietMs`. `silentMs` is the time since then, so both are subtracted.
+   * been idle for `pingAfterMs`. `silentMs` is the time since then, so both are subtracted.
    */
-  const lastContactAtMs = (silentMs: number) => telemetry.tracer.nowMs() - silentMs - limits.quietMs;
+  const lastContactAtMs = (silentMs: number) => telemetry.tracer.nowMs() - silentMs - limits.pingAfterMs;
   let contactLostAtMs = 0;
   const sourceWatch = sources.runForEach(async (source) => {
     if (!isApiserver(source)) return;

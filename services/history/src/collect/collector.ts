@@ -13,8 +13,8 @@ import type { CollectionProgress } from './progress.js';
  * Acknowledging every batch would double the number of messages.
  */
 const acknowledgeAfterBytes = 32 * 1024;
-const reconnectMs = 100;
-const retryMs = 5_000;
+const reconnectDelayMs = 100;
+const errorRetryDelayMs = 5_000;
 
 export interface CollectorDependencies {
   readonly world: World;
@@ -38,12 +38,12 @@ export async function collectJournal(
     const cursors = Object.fromEntries(lanes.map((lane) => [lane, sinks[lane]?.cursor(name) ?? null]));
     const options = { deadlineMs: Number.POSITIVE_INFINITY, signal: stopSignal };
     const stream = client.openStream(journalMethod, { head: { cursors }, payload: noBytes }, options);
-    let pauseMs = retryMs;
+    let pauseMs = errorRetryDelayMs;
     try {
       await storeBatches(dependencies, name, stream);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      if (error.code === 'unavailable') pauseMs = reconnectMs;
+      if (error.code === 'unavailable') pauseMs = reconnectDelayMs;
     }
     await world.timers.sleep(pauseMs, stopSignal).catch(() => waitForAbort(stopSignal));
   }

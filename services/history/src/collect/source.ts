@@ -53,17 +53,17 @@ function dialSource(context: WireContext, tls: TlsMaterial, name: string, addres
     onRefused: (machine?: string) => notifyListeners('refused', machine),
     onLost: (_server, reason) => notifyListeners(reason),
   });
-  const removal = new AbortController();
+  const stopController = new AbortController();
   return {
     name,
     client,
-    stopSignal: removal.signal,
+    stopSignal: stopController.signal,
     onConnectionChange: (listener: Listener) => {
       listeners.add(listener);
       return () => void listeners.delete(listener);
     },
     end: () => {
-      removal.abort();
+      stopController.abort();
       void client.close();
     },
   };

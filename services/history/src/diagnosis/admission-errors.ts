@@ -6,11 +6,11 @@ import type { ValidatingWebhook } from '@kubelab/api';
 import { findSuspectedChanges, deletionOf, type Suspect } from './blame.js';
 import type { Evidence, ObjectChange, Ref } from './contract.js';
 import { getObject } from './findings.js';
-import { referenceTo } from './missing.js';
+import { referenceEditSuspect } from './missing.js';
 import { isNotScaleDown } from './placement.js';
 import { selects } from './workload-state.js';
 
-const ruleSuspect = (kind: string, namespace: string, name: string | undefined, fields: RegExp): Suspect => ({
+const admissionRuleSuspect = (kind: string, namespace: string, name: string | undefined, fields: RegExp): Suspect => ({
   kind,
   namespace,
   name,
@@ -39,7 +39,7 @@ function findWebhook(
 
 function webhookSuspects(webhookName: string): Suspect[] {
   return ['Validating', 'Mutating'].map((type) => ({
-    ...ruleSuspect(
+    ...admissionRuleSuspect(
       `${type}WebhookConfiguration`,
       '',
       undefined,
@@ -53,7 +53,7 @@ function webhookSuspects(webhookName: string): Suspect[] {
 
 const missingObjectSuspects = (kind: string, isNamespaced: boolean) => (workload: Ref, name: string) => [
   deletionOf({ kind, namespace: isNamespaced ? workload.namespace : '', name }),
-  referenceTo(workload, name),
+  referenceEditSuspect(workload, name),
 ];
 
 /** Patterns of admission errors. The first capture group names the object that caused the rejection. */
@@ -61,23 +61,23 @@ const admissionErrors: readonly (readonly [RegExp, (workload: Ref, name: string)
   [/admission webhook "([^"]+)"/, (workload, name) => [...webhookSuspects(name), templateSuspect(workload)]],
   [
     /(?:exceeded|failed) quota: ([^,:]+)/,
-    (workload, name) => [ruleSuspect('ResourceQuota', workload.namespace, name, /^spec/), sizeSuspect(workload)],
+    (workload, name) => [admissionRuleSuspect('ResourceQuota', workload.namespace, name, /^spec/), sizeSuspect(workload)],
   ],
   [
     / per (?:Container|Pod) is /,
-    (workload) => [ruleSuspect('LimitRange', workload.namespace, undefined, /\.(max|min)/), sizeSuspect(workload)],
+    (workload) => [admissionRuleSuspect('LimitRange', workload.namespace, undefined, /\.(max|min)/), sizeSuspect(workload)],
   ],
   [
     /violates PodSecurity/,
     (workload) => [
-      ruleSuspect('Namespace', '', workload.namespace, /pod-security.*enforce/),
+      admissionRuleSuspect('Namespace', '', workload.namespace, /pod-security.*enforce/),
       templateSuspect(workload),
     ],
   ],
   [
     /ValidatingAdmissionPolicy .* binding '([^']+)'/,
     (workload, name) => [
-      ruleSuspect('ValidatingAdmissionPolicyBinding', '', name, /^spec/),
+      admissionRuleSuspect('ValidatingAdmissionPolicyBinding', '', name, /^spec/),
       templateSuspect(workload),
     ],
   ],

@@ -4,7 +4,7 @@ import { findSuspectedChanges, deletionOf } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { createFinding, getObject, latestWarning, mostSevere, prependSymptom, refOf } from './findings.js';
 import { kubectlArgsOf } from './formatting.js';
-import { diagnoseMissing, referenceTo } from './missing.js';
+import { diagnoseMissing, referenceEditSuspect } from './missing.js';
 import { diagnoseRejectedClaim } from './rejected-creation.js';
 
 /**
@@ -107,7 +107,7 @@ export async function diagnosePodClaims(
     const { text, isAwaited } = describeClaimAttachment(chain, pod.spec?.nodeName ?? '');
     const referenceChanges =
       chain.claim && claimFinding.state === 'broken'
-        ? await findSuspectedChanges(evidence, { ...referenceTo(specOwner, chain.name), creation: 'never' })
+        ? await findSuspectedChanges(evidence, { ...referenceEditSuspect(specOwner, chain.name), creation: 'never' })
         : [];
     if (claimFinding.state !== 'works')
       findings.push({

@@ -32,7 +32,7 @@ const logLineLengthMax = 300;
 /** The kubelet's longest delay between two restarts of a container. */
 const backOffMsMax = 300_000;
 /** A regular expression for the container fields that affect how its program runs. */
-const programFields = 'image$|command|args|env|workingDir|volumeMounts|securityContext|lifecycle';
+const programFieldsPattern = 'image$|command|args|env|workingDir|volumeMounts|securityContext|lifecycle';
 
 /**
  * Explains why a container keeps its pod from becoming ready: an image pull, a configuration error, a crash
@@ -48,7 +48,7 @@ export async function diagnoseContainer(context: ContainerDiagnosisInput): Promi
     const text = `cannot create its container ${container.name}`;
     const configFinding = await diagnoseConfigError(evidence, message, specOwner);
     if (configFinding !== undefined) return prependSymptom(ref, text, configFinding);
-    const suspect = { ...specOwner, fields: new RegExp(programFields), isInferred: true };
+    const suspect = { ...specOwner, fields: new RegExp(programFieldsPattern), isInferred: true };
     return createFinding('broken', ref, `${text}: ${message}`, await findSuspectedChanges(evidence, suspect));
   }
   // A running init container may be reported as ready, but the pod waits until it exits.
@@ -137,7 +137,7 @@ async function diagnoseTermination(context: ContainerDiagnosisInput): Promise<Fi
   if (reason === 'OOMKilled') {
     const oomFinding = await failureFinding(
       'ran out of memory (OOMKilled)',
-      inferredSuspect(`resources.limits.memory|${programFields}`),
+      inferredSuspect(`resources.limits.memory|${programFieldsPattern}`),
     );
     return {
       ...oomFinding,
@@ -148,7 +148,7 @@ async function diagnoseTermination(context: ContainerDiagnosisInput): Promise<Fi
   if (warning !== undefined && timeOf(warning.lastTimestamp) >= sinceMs) {
     const graceMs = (pod.spec?.terminationGracePeriodSeconds ?? 30) * 1_000;
     const suspect = inferredSuspect(
-      `livenessProbe|startupProbe|ports|${programFields}`,
+      `livenessProbe|startupProbe|ports|${programFieldsPattern}`,
       stableReadyMs + probeFailureBudgetMs(container.livenessProbe) + graceMs,
     );
     const restartFinding = await failureFinding(`was restarted by the kubelet: ${warning.message}`, suspect);
@@ -159,7 +159,7 @@ async function diagnoseTermination(context: ContainerDiagnosisInput): Promise<Fi
   }
   const exitFinding = await failureFinding(
     `terminated with exit code ${exitCode}`,
-    inferredSuspect(programFields),
+    inferredSuspect(programFieldsPattern),
     ...recentConfigSuspects(context),
   );
   const previousFlag = status.state?.terminated ? '' : ' --previous';
@@ -173,7 +173,7 @@ async function diagnoseInit(context: ContainerDiagnosisInput, startedAtMs: numbe
   if (evidence.nowMs - startedAtMs <= startupGraceMs)
     return markExpected(createFinding('waiting', refOf(pod), text), status.restartCount === 0);
   const changes = await findSuspectedChanges(evidence, {
-    ...containerSuspect(context, programFields),
+    ...containerSuspect(context, programFieldsPattern),
     creation: 'never',
     isInferred: true,
   });
@@ -188,9 +188,9 @@ async function diagnoseProbe(context: ContainerDiagnosisInput, startedAtMs: numb
   const warning = await findProbeWarning(context, isStarting ? /^Startup/ : /^Readiness/);
   const { initialDelaySeconds = 0, periodSeconds = 10 } = container.readinessProbe ?? {};
   const firstPeriodMs = (initialDelaySeconds + periodSeconds) * 1_000;
-  const readyUntilMs = timeOf(conditionOf(pod, 'ContainersReady')?.lastTransitionTime);
+  const readinessChangedAtMs = timeOf(conditionOf(pod, 'ContainersReady')?.lastTransitionTime);
   // Both times are rounded down to seconds.
-  const isFirstStart = status.restartCount === 0 && !(readyUntilMs > startedAtMs + 1_000);
+  const isFirstStart = status.restartCount === 0 && !(readinessChangedAtMs > startedAtMs + 1_000);
   if (warning === undefined) {
     const isOnTime = isStarting || evidence.nowMs - startedAtMs <= firstPeriodMs + startupGraceMs;
     const waitingFinding = markExpected(
@@ -205,7 +205,7 @@ async function diagnoseProbe(context: ContainerDiagnosisInput, startedAtMs: numb
   const text = `is not ready (container ${container.name}): ${warning.message}`;
   const suspect = containerSuspect(
     context,
-    `${isStarting ? 'startup' : 'readiness'}Probe|ports|${programFields}`,
+    `${isStarting ? 'startup' : 'readiness'}Probe|ports|${programFieldsPattern}`,
   );
   // A startup probe is expected to fail at first. Only a restart shows that the probe has exceeded its
   // failure threshold.
@@ -216,7 +216,7 @@ async function diagnoseProbe(context: ContainerDiagnosisInput, startedAtMs: numb
     ({ type, fields }) => type === 'updated' && fields.some(({ field }) => field.includes('Probe')),
   );
   const waitTimeoutMs = firstPeriodMs + (isNewProbe ? startupGraceMs / 3 : startupGraceMs);
-  const wasReady = readyUntilMs > startedAtMs + stableReadyMs;
+  const wasReady = readinessChangedAtMs > startedAtMs + stableReadyMs;
   const isLate = isStarting
     ? status.restartCount > 1
     : wasReady || evidence.nowMs - startedAtMs > waitTimeoutMs;

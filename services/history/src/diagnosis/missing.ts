@@ -7,7 +7,7 @@ import { createFinding } from './findings.js';
  * Returns a suspect (a search filter) for `findSuspectedChanges` that matches the edits that made `referrer` refer to one of
  * these names.
  */
-export function referenceTo(referrer: Ref, ...names: readonly string[]): Suspect {
+export function referenceEditSuspect(referrer: Ref, ...names: readonly string[]): Suspect {
   return {
     ...referrer,
     fields: /^spec.*(Ref\.(name|key)|[a-z]Name|(configMap|secret|service)\.name|\]\.key)$/,
@@ -20,7 +20,7 @@ export function referenceTo(referrer: Ref, ...names: readonly string[]): Suspect
  * edited to use a wrong name.
  */
 export async function diagnoseMissing(evidence: Evidence, missingRef: Ref, referrer?: Ref): Promise<Finding> {
-  const referenceSuspects = referrer === undefined ? [] : [referenceTo(referrer, missingRef.name)];
+  const referenceSuspects = referrer === undefined ? [] : [referenceEditSuspect(referrer, missingRef.name)];
   return createFinding(
     'broken',
     missingRef,
@@ -55,7 +55,7 @@ export async function diagnoseConfigError(
     matchesField: (change) => change.old === undefined || change.new === undefined,
     matchesEdit: becameTrue((object) => !(isObject(object?.data) && key in object.data)),
   };
-  const changes = await findSuspectedChanges(evidence, keyRemoval, referenceTo(referrer, key, name ?? key));
+  const changes = await findSuspectedChanges(evidence, keyRemoval, referenceEditSuspect(referrer, key, name ?? key));
   return name === undefined
     ? createFinding('broken', referrer, `mounts the key ${key}, which its ${scope.kind} lacks`, changes)
     : createFinding('broken', { ...scope, name }, `has no key ${key}`, changes);

@@ -22,7 +22,7 @@ import { findSpecOwner, isKind } from './workload-state.js';
  * The time that a change may need to take effect. If connections still worked this long after a change, the
  * change is not blamed.
  */
-const rolloutMs = 60_000;
+const rolloutMaxMs = 60_000;
 /**
  * A pod without a readiness probe gets connections before it listens. A newly ready pod may take this long to
  * start listening.
@@ -43,7 +43,7 @@ export interface ServiceCase {
  * The input for diagnosing one Service port. `traffic` covers only this port, and `pod` is a representative
  * of the ready pods.
  */
-interface PortCase extends ServiceCase {
+interface PortDiagnosisInput extends ServiceCase {
   readonly port: ServicePort;
   readonly pod: Pod;
   /**
@@ -110,22 +110,22 @@ export async function diagnoseTargetPort(
   const traffic = trafficOfPort(serviceCase.traffic, port);
   const { failures, succeededMs = 0 } = traffic;
   const isRefused = failures !== undefined && failures.count > failures.denied;
-  const portCase = {
+  const portInput = {
     ...serviceCase,
     traffic,
     port,
     pod,
     refusedSinceMs: isRefused ? failures.fromMs : undefined,
   };
-  const mismatchText = `${targetText(port)}, but ${declarationText(portCase)}`;
+  const mismatchText = `${targetText(port)}, but ${declarationText(portInput)}`;
   if (pods.every((candidate) => targetPortOf(port, candidate) === undefined))
     return createFinding(
       'broken',
       refOf(service),
       mismatchText,
-      await findPortChange({ ...portCase, traffic: {}, refusedSinceMs: undefined }, true),
+      await findPortChange({ ...portInput, traffic: {}, refusedSinceMs: undefined }, true),
     );
-  const socketFinding = await diagnoseSockets(portCase);
+  const socketFinding = await diagnoseSockets(portInput);
   if (socketFinding !== undefined) return socketFinding;
   const { state } = await checkListening(evidence, pod, { ...port, port: targetPortOf(port, pod) });
   const isUndeclared = state !== 'listening' && declaredPorts(pod).length > 0 && !isDeclared(port, pod);
@@ -134,12 +134,12 @@ export async function diagnoseTargetPort(
     const isBrief = !keepsFailing(traffic);
     const hasRecovered = succeededMs > failures.toMs && (isStale || isBrief);
     const canIgnoreOldFailures = isStale && (isBrief || state === 'listening');
-    if (!hasRecovered && !canIgnoreOldFailures) return diagnoseFailures(portCase, isUndeclared);
+    if (!hasRecovered && !canIgnoreOldFailures) return diagnoseFailures(portInput, isUndeclared);
   }
   // Clients of a headless Service connect to the pods directly, so its target ports do not matter.
   if (!isUndeclared || service.spec?.clusterIP === 'None') return undefined;
   // A program may listen on a port that it does not declare.
-  const changes = await findPortChange(portCase, true);
+  const changes = await findPortChange(portInput, true);
   const [change] = changes;
   const hasWorked = succeededMs > (change?.type === 'updated' ? change.timeMs + timingToleranceMs : 0);
   return hasWorked ? undefined : createFinding('doubtful', refOf(service), mismatchText, changes);
@@ -149,7 +149,7 @@ function targetText({ port, targetPort = port, protocol = 'TCP' }: ServicePort):
   return `forwards to target port ${targetPort}${protocol === 'TCP' ? '' : ` over ${protocol}`}`;
 }
 
-function declarationText({ port: { targetPort }, pod }: PortCase): string {
+function declarationText({ port: { targetPort }, pod }: PortDiagnosisInput): string {
   const declaredPort = declaredPorts(pod).find(
     ({ name, containerPort }) => name === targetPort || containerPort === targetPort,
   );
@@ -162,8 +162,8 @@ function declarationText({ port: { targetPort }, pod }: PortCase): string {
 }
 
 /** Looks for ready pods that have no socket for the port. */
-async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined> {
-  const { evidence, service, pods, port, traffic, refusedSinceMs } = portCase;
+async function diagnoseSockets(portInput: PortDiagnosisInput): Promise<Finding | undefined> {
+  const { evidence, service, pods, port, traffic, refusedSinceMs } = portInput;
   const listenStates = await Promise.all(
     pods.map(async (pod) => ({
       pod,
@@ -185,11 +185,11 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
       ? []
       : [
           {
-            ...portEditSuspect(portCase, isPartial ? 0 : (traffic.succeededMs ?? 0) - rolloutMs),
+            ...portEditSuspect(portInput, isPartial ? 0 : (traffic.succeededMs ?? 0) - rolloutMaxMs),
             isInferred: isDeclared(port, pod) || state === 'none',
           },
         ]),
-    { ...(await workloadEditSuspect({ ...portCase, pod })), sinceMs: (traffic.succeededMs ?? 0) - rolloutMs },
+    { ...(await workloadEditSuspect({ ...portInput, pod })), sinceMs: (traffic.succeededMs ?? 0) - rolloutMaxMs },
   );
   const actualValues = sockets.flatMap((socket) =>
     state === 'wrongAddress' ? [socket.address, 'localhost'] : [`${socket.port}`],
@@ -246,11 +246,11 @@ async function findConfigEdit(
 }
 
 /** Explains failed connections when the pods' listening sockets show no cause. */
-async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Promise<Finding> {
-  const { evidence, service, pods, port, traffic, refusedSinceMs = 0 } = portCase;
+async function diagnoseFailures(portInput: PortDiagnosisInput, isUndeclared: boolean): Promise<Finding> {
+  const { evidence, service, pods, port, traffic, refusedSinceMs = 0 } = portInput;
   const ref = refOf(service);
   const lastFailedAtMs = traffic.failures?.toMs ?? 0;
-  const changes = await findPortChange(portCase, isUndeclared);
+  const changes = await findPortChange(portInput, isUndeclared);
   const isStarting =
     changes[0]?.kind !== 'Service' && pods.some((pod) => lastFailedAtMs - readySinceMs(pod) < listenGraceMs);
   const isStale = evidence.nowMs - lastFailedAtMs > trafficAgeMaxMs && changes.length === 0;
@@ -263,7 +263,7 @@ async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Prom
         connection.backend?.result !== 'denied',
     ) ?? {};
   const pod = pods.find(({ metadata }) => metadata.name === backend?.name);
-  const target = isUndeclared ? `${targetText(port)}, but ${declarationText(portCase)}` : targetText(port);
+  const target = isUndeclared ? `${targetText(port)}, but ${declarationText(portInput)}` : targetText(port);
   const action = backend?.result === 'refused' ? 'refuses connections' : 'does not respond';
   const diagnosis =
     pod === undefined || isUndeclared
@@ -281,7 +281,7 @@ async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Prom
   };
 }
 
-function portEditSuspect({ service, port }: PortCase, sinceMs: number): Suspect {
+function portEditSuspect({ service, port }: PortDiagnosisInput, sinceMs: number): Suspect {
   return {
     ...refOf(service),
     fields: /(targetPort|protocol)$|^spec.selector/,
@@ -296,7 +296,7 @@ function portEditSuspect({ service, port }: PortCase, sinceMs: number): Suspect 
  * readiness probe are ready even if they serve no clients, so a ready pod does not prove that an edit of its
  * workload was harmless.
  */
-async function workloadEditSuspect({ evidence, pod }: PortCase): Promise<Suspect> {
+async function workloadEditSuspect({ evidence, pod }: PortDiagnosisInput): Promise<Suspect> {
   return {
     ...refOf(await findSpecOwner(evidence, pod)),
     fields: programFields,
@@ -307,16 +307,16 @@ async function workloadEditSuspect({ evidence, pod }: PortCase): Promise<Suspect
 }
 
 /** Returns the latest change that can explain the port's failure, if there is one. */
-async function findPortChange(portCase: PortCase, isUndeclared: boolean): Promise<ObjectChange[]> {
-  const { evidence, service, pod, pods, refusedSinceMs } = portCase;
-  const { succeededMs = 0 } = portCase.traffic;
+async function findPortChange(portInput: PortDiagnosisInput, isUndeclared: boolean): Promise<ObjectChange[]> {
+  const { evidence, service, pod, pods, refusedSinceMs } = portInput;
+  const { succeededMs = 0 } = portInput.traffic;
   const lastWorkedAtMs = Math.min(succeededMs, refusedSinceMs ?? succeededMs);
-  const serviceSuspect = portEditSuspect(portCase, lastWorkedAtMs - timingToleranceMs);
-  const workloadSuspect = { ...(await workloadEditSuspect(portCase)), sinceMs: lastWorkedAtMs - rolloutMs };
+  const serviceSuspect = portEditSuspect(portInput, lastWorkedAtMs - timingToleranceMs);
+  const workloadSuspect = { ...(await workloadEditSuspect(portInput)), sinceMs: lastWorkedAtMs - rolloutMaxMs };
   const suspects: Suspect[] = [];
   if (isUndeclared) {
     if (refusedSinceMs !== undefined)
-      suspects.push(delayedEditSuspect(service, pod, lastWorkedAtMs - rolloutMs));
+      suspects.push(delayedEditSuspect(service, pod, lastWorkedAtMs - rolloutMaxMs));
     suspects.push(serviceSuspect, { ...workloadSuspect, fields: /\.ports\[/, isInferred: false });
   } else {
     suspects.push({ ...serviceSuspect, isInferred: true, ...(succeededMs > 0 && { creation: 'never' }) });

@@ -95,7 +95,7 @@ export class IncidentUpdater {
   }
 
   /** Stores a step that the history service observed itself. */
-  record(record: StepRecord): Promise<void> {
+  recordOwnStep(record: StepRecord): Promise<void> {
     this.#markChanged(effectiveFromMs(record));
     return this.#store.appendLocal(record);
   }

@@ -27,7 +27,7 @@ export class IsolationRecorder {
       text: 'cannot reach any other component, so it is probably disconnected from the network',
       causes: [fallbackCause('failure', subject)],
       timeMs: lostAtMs,
-      earliestMs: lostAtMs - limits.quietMs,
+      earliestMs: lostAtMs - limits.pingAfterMs,
       inferred: true,
     });
   }

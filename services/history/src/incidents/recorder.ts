@@ -57,7 +57,7 @@ export async function recordIncidents(
   const earlierRuns = new Map(context.sources.list().map(({ name }) => [name, stepLog.cursor(name)?.run]));
   const summaries = archive.entries().map(({ summary }) => summary);
   const watcher = await watchSources(context, {
-    store: (record) => updater.record(record),
+    store: (record) => updater.recordOwnStep(record),
     previousRunIdOf: (source) => earlierRuns.get(source),
     // An expired incident lists a component as down forever, so also check that the component has not
     // restarted since.

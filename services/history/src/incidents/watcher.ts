@@ -229,7 +229,7 @@ class SourceWatch {
       text: 'stops responding, and does not close its connections',
       causes: signalCausesOf(this.name),
       timeMs: this.#lostAtMs,
-      earliestMs: this.#lostAtMs - limits.quietMs,
+      earliestMs: this.#lostAtMs - limits.pingAfterMs,
       inferred: true,
     });
   }

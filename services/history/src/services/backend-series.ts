@@ -7,7 +7,7 @@ import { serviceKeyOf } from '../diagnosis/endpoints.js';
  * evicted.
  */
 const servicesMax = 2_000;
-const pointsMax = 100;
+const changesPerServiceMax = 100;
 /**
  * The maximum number of pod or node names per record. If there are more, an empty list is stored, meaning
  * "unknown".
@@ -36,7 +36,7 @@ export class BackendSeries {
   /** Adds a record without calling `onChange`. */
   load({ service, ...point }: BackendRecord): void {
     const { points } = this.#touchEntry(service);
-    if (points.push(point) > pointsMax) points.shift();
+    if (points.push(point) > changesPerServiceMax) points.shift();
   }
 
   updateSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {

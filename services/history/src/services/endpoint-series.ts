@@ -7,7 +7,7 @@ import { readyEndpointNames, serviceKeyOf } from '../diagnosis/endpoints.js';
  * evicted.
  */
 const servicesMax = 10_000;
-const pointsMax = 500;
+const changesPerServiceMax = 500;
 
 /** The number of ready endpoints from a given time on. */
 type Point = ServiceAvailability['endpoints'][number];
@@ -36,7 +36,7 @@ export class EndpointSeries {
   /** Adds a record without calling `onChange`. */
   load({ service, ...point }: EndpointRecord): void {
     const { points } = this.#touchEntry(service);
-    if (points.push(point) > pointsMax) points.shift();
+    if (points.push(point) > changesPerServiceMax) points.shift();
   }
 
   updateService(service: string, timeMs: number, isDeleted: boolean): void {

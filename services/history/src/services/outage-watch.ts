@@ -36,7 +36,7 @@ const trafficRecheckMs = 5_000;
 /**
  * The maximum delay between two examinations. The delay is a fifth of the time since the target last changed.
  */
-const pauseMsMax = 60_000;
+const recheckDelayMsMax = 60_000;
 /** Limits on suspected objects: in total, and per round. Further ones are dropped. */
 const suspectsMax = 2_000;
 const checksPerRoundMax = 50;
@@ -262,7 +262,7 @@ export class OutageWatch {
     let hasExamined = false;
     for (const suspect of dueSuspects.slice(0, checksPerRoundMax)) {
       const isLate = nowMs - suspect.dueAtMs > lateAfterMs;
-      suspect.dueAtMs = nowMs + Math.min(pauseMsMax, Math.max(2 * tickMs, (nowMs - suspect.changedAtMs) / 5));
+      suspect.dueAtMs = nowMs + Math.min(recheckDelayMsMax, Math.max(2 * tickMs, (nowMs - suspect.changedAtMs) / 5));
       try {
         await this.#examine(suspect, evidence, isLate);
         hasExamined = true;

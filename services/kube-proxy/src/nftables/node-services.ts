@@ -82,7 +82,7 @@ export class NodeServices {
       await kernelServices.apply({
         nodeName,
         nodeIp,
-        pinsHandshakes: this.#options.world.isStrict,
+        pinsSynRetransmits: this.#options.world.isStrict,
         listeners: [...hostPorts, ...listeners].filter(({ host }) => isOfFamily(host)),
         localPodCidrs: node === undefined ? [] : podCidrsOf(node),
         colocatedNodes: new Map(otherNodes.map((other) => [other.metadata.name, podCidrsOf(other)])),

@@ -25,7 +25,7 @@ export function sampleServiceRules(isStrict: boolean): string {
     nodeIp: '10.244.1.1',
     localPodCidrs: ['10.244.1.0/24'],
     colocatedNodes: new Map(),
-    pinsHandshakes: isStrict,
+    pinsSynRetransmits: isStrict,
   });
   return `${diffTables('ip kubelab-check', undefined, table).apply}\n`;
 }

@@ -23,7 +23,7 @@ export interface ServiceTableInput {
    */
   readonly colocatedNodes: ReadonlyMap<string, readonly string[]>;
   /** Whether a retransmitted SYN goes to the same endpoint as the first SYN. See withPinnedHandshakes(). */
-  readonly pinsHandshakes?: boolean | undefined;
+  readonly pinsSynRetransmits?: boolean | undefined;
 }
 
 /** Below the kernel's limit of 255 characters for names. */
@@ -175,7 +175,7 @@ export function buildServiceTable(input: ServiceTableInput): NftTable {
     ...parts.sets,
   ]);
   const table = { sets, chains: parts.chains, hooks };
-  return input.pinsHandshakes ? withPinnedHandshakes(table, family) : table;
+  return input.pinsSynRetransmits ? withPinnedHandshakes(table, family) : table;
 }
 
 /**

@@ -17,9 +17,9 @@ export function withRetryMetric(
     ['service'],
   );
   return {
-    add: (port, outcome, openedMs) => {
-      if (outcome === 'retried') retryCounter.add({ service: port.replace(/:.*/, '') });
-      counter.add(port, outcome, openedMs);
+    add: (servicePort, outcome, openedMs) => {
+      if (outcome === 'retried') retryCounter.add({ service: servicePort.replace(/:.*/, '') });
+      counter.add(servicePort, outcome, openedMs);
     },
   };
 }

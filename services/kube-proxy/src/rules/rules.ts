@@ -80,7 +80,7 @@ export interface RulesInput extends NodeTopology {
    * The zone and pod CIDRs of every node. At an address that nodes share, the endpoints depend on the node of
    * the client's pod. Clients that are not pods count as local to every node.
    */
-  readonly places?: readonly ClientTopology[] | undefined;
+  readonly clientNodes?: readonly ClientTopology[] | undefined;
   /** Selects which externalIPs this node serves. Default: all. */
   readonly servesExternalIp?: (address: string) => boolean;
   /** The addresses of this node and its pods. externalTrafficPolicy Local does not restrict them. */
@@ -158,7 +158,7 @@ function serviceListeners(
     if (protocol !== 'TCP' && protocol !== 'UDP') return [];
     const name = portName(service, port);
     const endpointsOf = createEndpointLookup(slices, port);
-    const clientNodes = hasLocalTrafficPolicy(service) || slices.some(hasHints) ? input.places : undefined;
+    const clientNodes = hasLocalTrafficPolicy(service) || slices.some(hasHints) ? input.clientNodes : undefined;
     return addressesOf(service, port, input).map((address): DesiredListener => {
       const { host } = address;
       const addressType = ipFamilyOf(host);
@@ -172,7 +172,7 @@ function serviceListeners(
         ...backendsAt(address, {
           spec,
           input,
-          places: clientNodes,
+          clientNodes: clientNodes,
           endpointsOf: (node) => endpointsOf(node, addressType),
         }),
         serving: endpointsOf(input, addressType).serving,
@@ -226,13 +226,13 @@ function addressesOf({ spec, status }: Service, port: ServicePort, input: RulesI
 interface BackendsInput {
   readonly spec: ServiceSpec;
   readonly input: RulesInput;
-  readonly places: readonly ClientTopology[] | undefined;
+  readonly clientNodes: readonly ClientTopology[] | undefined;
   readonly endpointsOf: (node: NodeTopology) => PortEndpoints;
 }
 
 function backendsAt(
   { host, kind }: ServiceAddress,
-  { spec, input, places: clientNodes, endpointsOf }: BackendsInput,
+  { spec, input, clientNodes: clientNodes, endpointsOf }: BackendsInput,
 ): Pick<DesiredListener, 'backends' | 'bySource' | 'preferred' | 'sourceRanges'> {
   const { cluster, local } = endpointsOf(input);
   const isShared = input.unsharedHosts !== undefined && !input.unsharedHosts.includes(host);

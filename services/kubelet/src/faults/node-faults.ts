@@ -21,7 +21,7 @@ export interface NodeFaultsOptions extends PartitionNode {
 }
 
 /** The reason shown to the user when a node with a remote CRI runtime does not support a fault. */
-const remoteProblem = 'its containers belong to containerd or CRI-O';
+const remoteRuntimeReason = 'its containers belong to containerd or CRI-O';
 
 /**
  * Applies the faults that chaos-0 injects (network partitions, freezes and power-offs) to this node and its
@@ -106,7 +106,7 @@ export class NodeFaults implements FaultableNode {
       ranges,
       sharesNetwork,
       pods: await Promise.all(pods),
-      cutProblem: await this.#partitionProblem(),
+      cutProblem: await this.#partitionUnsupportedReason(),
       freezeProblem: await this.#freezeUnsupportedReason(),
     };
   }
@@ -216,9 +216,9 @@ export class NodeFaults implements FaultableNode {
     return containers.flat().filter(({ state }) => state === 'CONTAINER_RUNNING');
   }
 
-  async #partitionProblem(): Promise<string | undefined> {
+  async #partitionUnsupportedReason(): Promise<string | undefined> {
     const { runtimeKind, sharesNetwork } = this.#options;
-    if (runtimeKind === 'remote') return remoteProblem;
+    if (runtimeKind === 'remote') return remoteRuntimeReason;
     if (runtimeKind === 'process' && sharesNetwork) {
       return "its pods are processes on the loopback network; start the cluster with '--runtime namespace'";
     }
@@ -226,7 +226,7 @@ export class NodeFaults implements FaultableNode {
   }
 
   async #freezeUnsupportedReason(): Promise<string | undefined> {
-    if (this.#options.runtimeKind === 'remote') return remoteProblem;
+    if (this.#options.runtimeKind === 'remote') return remoteRuntimeReason;
     return (await this.#options.world.disk.exists('/proc/self/stat')) ? undefined : 'that needs Linux';
   }
 

@@ -24,7 +24,7 @@ export interface HousekeepingDependencies {
   readonly dataDirectory: string;
   readonly runtime: LocalRuntime;
   readonly metrics: KubeletMetrics;
-  readonly pods: PodSyncLoop;
+  readonly podSyncLoop: PodSyncLoop;
   readonly stats: Pick<StatsCollector, 'snapshot'>;
   readonly imageGc?: ImageGcThresholds | undefined;
 }
@@ -42,18 +42,18 @@ export class Housekeeping {
   #isChecking = false;
 
   constructor(dependencies: HousekeepingDependencies) {
-    const { world, log, pods, runtime } = dependencies;
+    const { world, log, podSyncLoop, runtime } = dependencies;
     this.#dependencies = dependencies;
     this.#evictionManager = createEvictionManager(dependencies);
     this.#imageCollector = new ImageCollector(dependencies);
     this.#localStorageManager = new LocalStorageManager({
       world,
       log,
-      listPods: () => pods.pods(),
+      listPods: () => podSyncLoop.pods(),
       measureUsage: (pod) => measureLocalStorage(world, runtime, pod),
       evict: (pod, { message, signal }) => {
         dependencies.metrics.evictions.add({ eviction_signal: signal });
-        pods.manager.evict(pod, message);
+        podSyncLoop.manager.evict(pod, message);
       },
     });
   }
@@ -109,7 +109,7 @@ async function measureLocalStorage(
 }
 
 function createEvictionManager(dependencies: HousekeepingDependencies): EvictionManager {
-  const { world, log, thresholds, dataDirectory, pods, stats, metrics } = dependencies;
+  const { world, log, thresholds, dataDirectory, podSyncLoop, stats, metrics } = dependencies;
   return new EvictionManager({
     world,
     log,
@@ -118,10 +118,10 @@ function createEvictionManager(dependencies: HousekeepingDependencies): Eviction
       signal === 'memory.available'
         ? readMachineUsage().availableMemoryBytes
         : readFreeDiskBytes(world, dataDirectory),
-    getCandidates: async () => listCandidates(pods.pods(), (await stats.snapshot()).pods),
+    getCandidates: async () => listCandidates(podSyncLoop.pods(), (await stats.snapshot()).pods),
     evict: (pod, message, signal) => {
       metrics.evictions.add({ eviction_signal: signal });
-      pods.manager.evict(pod, message);
+      podSyncLoop.manager.evict(pod, message);
     },
   });
 }

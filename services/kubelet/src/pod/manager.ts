@@ -375,8 +375,8 @@ export class PodManager {
     const runs = await listRuns(this.#options.runtime, sandbox);
     // Each restart of all containers begins a new numbered round. A run is one execution of a container.
     const { roundNumber, outdatedRuns, isNew } = currentRoundOf(pod, podState, runs);
-    const isRoundReported = podState.round === roundNumber;
-    podState.round = roundNumber;
+    const isRoundReported = podState.restartAllCount === roundNumber;
+    podState.restartAllCount = roundNumber;
     if (!isNew) return runs;
     for (const run of outdatedRuns.filter(({ state }) => state === 'CONTAINER_RUNNING')) {
       this.#recordEvent(pod, 'Normal', 'Killing', `Stopping container ${run.name} to restart all containers`);

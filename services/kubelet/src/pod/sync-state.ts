@@ -29,7 +29,7 @@ export interface PodSyncState extends PodTrace {
   /** True once the `Killing` Events for the pod's deletion are recorded. */
   hasReportedKilling?: boolean;
   /** How many times RestartAllContainers has restarted the pod (restart-all.ts). Defaults to 0. */
-  round?: number;
+  restartAllCount?: number;
   /**
    * Set if the node terminated the pod: activeDeadlineSeconds has expired, the pod was evicted, or the node
    * shuts down. `graceMs` is the longest grace period that the node allows.
@@ -73,7 +73,7 @@ export interface RunningPull {
 export interface ContainerSyncState {
   waiting?: { readonly reason: string; readonly message?: string } | undefined;
   /** The latest failed pull. The next attempt waits for its back-off, however often the pod is reconciled. */
-  pullFailed?: { readonly atMs: number; readonly message: string };
+  lastPullFailure?: { readonly atMs: number; readonly message: string };
   pull?: RunningPull;
   /** An ImageStatus call that is still in progress. `waits` counts the syncs that have waited for it. */
   inspection?: {
@@ -84,7 +84,7 @@ export interface ContainerSyncState {
   /** The image volumes that are ready for the next start. */
   pulledVolumes?: readonly string[] | undefined;
   probeRun?: ProbeRun | undefined;
-  probeTicksMs?: ProberDependencies['lastAttemptTimesMs'];
+  lastProbeTimesMs?: ProberDependencies['lastAttemptTimesMs'];
   /** The resources that the container runs with (KEP-1287). */
   actuated?: Pick<ResourceRequirements, 'limits' | 'requests'>;
   /** The pod-level resources that are in effect for the container (KEP-5419). */

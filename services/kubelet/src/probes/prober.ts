@@ -31,7 +31,7 @@ interface ProbeState {
   readonly earlyDelaysMs?: number[];
   isRunning: boolean;
   /** Monotonic time at which the last successful attempt began. */
-  passedMs?: number;
+  lastPassedAtMs?: number;
 }
 
 /** The probe states for one execution of a container. `id` is the container id. */
@@ -166,7 +166,7 @@ async function runProbeAttempt(
   const span = state.counter.verdict === true ? undefined : dependencies.span?.();
   const startedAtMs = dependencies.world.clock.monotonicMs();
   const result = await probeUntilListening(dependencies, probe, target, state);
-  if (result.ok) state.passedMs = startedAtMs;
+  if (result.ok) state.lastPassedAtMs = startedAtMs;
   state.isRunning = false;
   const previousVerdict = state.counter.verdict;
   state.counter.record(result.ok);

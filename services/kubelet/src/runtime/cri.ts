@@ -157,7 +157,7 @@ export const sandboxAttemptAnnotation = 'kubelab.dev/sandbox-attempt';
 /**
  * How many times RestartAllContainers had restarted the pod when the container was created. Defaults to 0.
  */
-export const roundAnnotation = 'kubelab.dev/restart-round';
+export const restartAllCountAnnotation = 'kubelab.dev/restart-round';
 /** The restart back-off at the time when the container was started. */
 export const backoffAnnotation = 'kubelab.dev/restart-backoff-ms';
 

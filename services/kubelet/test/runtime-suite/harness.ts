@@ -144,7 +144,7 @@ export class TestNode {
 
   /** Deletes the pods without a grace period. */
   async deletePods(): Promise<void> {
-    await Promise.all(this.pods.filter(({ pod }) => pod !== undefined).map((testPod) => testPod.delete(0)));
+    await Promise.all(this.pods.filter(({ apiObject }) => apiObject !== undefined).map((testPod) => testPod.delete(0)));
   }
 
   /** Restarts the kubelet as if its process had exited. */
@@ -203,12 +203,12 @@ export class TestPod {
     return pod;
   }
 
-  get pod(): Pod | undefined {
+  get apiObject(): Pod | undefined {
     return this.node.api.pod(this.name);
   }
 
   status(container = 'main'): PodContainerStatus | undefined {
-    const { containerStatuses = [], initContainerStatuses = [] } = this.pod?.status ?? {};
+    const { containerStatuses = [], initContainerStatuses = [] } = this.apiObject?.status ?? {};
     return [...containerStatuses, ...initContainerStatuses].find(({ name }) => name === container);
   }
 
@@ -234,7 +234,7 @@ export class TestPod {
       const found = check();
       if (found !== undefined && found !== false) return found;
       if (world.clock.monotonicMs() - startedAtMs > timeoutMs) {
-        const { status } = this.pod ?? {};
+        const { status } = this.apiObject ?? {};
         assert.fail(
           `${this.name}: never ${description}; ${JSON.stringify(status)}; ${this.events().join('; ')}`,
         );
@@ -245,7 +245,7 @@ export class TestPod {
 
   untilReady(): Promise<true> {
     return this.until('ready', () => {
-      const statuses = this.pod?.status?.containerStatuses ?? [];
+      const statuses = this.apiObject?.status?.containerStatuses ?? [];
       return statuses.length > 0 && statuses.every(({ ready }) => ready === true);
     });
   }
@@ -304,11 +304,11 @@ export class TestPod {
    * statuses once the pod is gone.
    */
   async delete(graceSeconds = 2): Promise<PodContainerStatus[]> {
-    const { pod } = this;
-    assert.ok(pod);
+    const { apiObject } = this;
+    assert.ok(apiObject);
     const deletion = { deletionTimestamp: '2026-01-01T00:00:00Z', deletionGracePeriodSeconds: graceSeconds };
-    this.node.api.putPod({ ...pod, metadata: { ...pod.metadata, ...deletion } });
-    await this.until('gone', () => this.pod === undefined);
+    this.node.api.putPod({ ...apiObject, metadata: { ...apiObject.metadata, ...deletion } });
+    await this.until('gone', () => this.apiObject === undefined);
     const lastStatusWrite = this.node.api.writes
       .filter(({ request }) => request.path.endsWith(`/${this.name}/status`))
       .at(-1);

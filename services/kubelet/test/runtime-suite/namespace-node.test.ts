@@ -368,7 +368,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     async (t) => {
       const pod = createPod(node, 'paused', { containers: [scriptContainer('echo up; exec sleep 300')] });
       await pod.untilReady();
-      const ip = pod.pod?.status?.podIP;
+      const ip = pod.apiObject?.status?.podIP;
       const pauseProcess = await readRecordedProcess(world, `${node.directory}/node/pods/uid-paused/pause`);
       assert.ok(pauseProcess);
       await world.processes.signal(pauseProcess, 'SIGKILL');
@@ -380,7 +380,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       );
       await pod.until('another run', () => (pod.status()?.restartCount ?? 0) >= 1 && pod.status()?.ready);
       t.not(await pod.containerId(), id);
-      t.equal(pod.pod?.status?.podIP, ip);
+      t.equal(pod.apiObject?.status?.podIP, ip);
       t.match(await pod.exec('ip', '-4', '-o', 'addr', 'show', 'eth0'), new RegExp(String(ip)));
     },
   );

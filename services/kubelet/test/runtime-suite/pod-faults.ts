@@ -52,10 +52,10 @@ function createPodFaults({ name, podCidr }: PodNetworks['nodes'][number], pods: 
 export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks): Promise<void> {
   const [podA, podB, podC, unaffectedPod] = pods;
   assert.ok(podA && podB && podC && unaffectedPod);
-  const proxies = nodes.map((node) => createPodFaults(node, pods));
-  t.teardown(() => Promise.all(proxies.map((proxy) => proxy.stop())));
+  const faultInjectors = nodes.map((node) => createPodFaults(node, pods));
+  t.teardown(() => Promise.all(faultInjectors.map((proxy) => proxy.stop())));
   const setFaults = (...faults: Parameters<PodFaults['set']>[0]) =>
-    Promise.all(proxies.map((proxy) => proxy.set(faults)));
+    Promise.all(faultInjectors.map((proxy) => proxy.set(faults)));
   const probePods = (from: Pod, targets: readonly Pod[], options: Partial<Probe>) =>
     probe(
       from,
@@ -79,7 +79,7 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
     { id: 'd3', fault: { kind: 'podLink', ...thirdOfDelay } },
   );
   t.strictSame(
-    proxies.flatMap((proxy) => proxy.list()[0]?.warnings),
+    faultInjectors.flatMap((proxy) => proxy.list()[0]?.warnings),
     [],
   );
   for (const [target, options] of [

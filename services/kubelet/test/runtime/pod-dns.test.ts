@@ -46,10 +46,10 @@ t.test('only pods that use the DNS servers of the cluster get KUBELAB_DNS', asyn
 });
 
 t.test('/etc/hosts says whether it has the pod’s names or those of the node', async (t) => {
-  const pod = makeSandbox('/x', dnsConfig);
-  const files = await buildPodFiles(world, pod);
+  const sandbox = makeSandbox('/x', dnsConfig);
+  const files = await buildPodFiles(world, sandbox);
   t.match(files['etc-hosts'], /^# Kubernetes-managed hosts file\.\n127\.0\.0\.1\tlocalhost\n/);
-  const hostNetworkFiles = await buildPodFiles(world, { ...pod, hostNetwork: true });
+  const hostNetworkFiles = await buildPodFiles(world, { ...sandbox, hostNetwork: true });
   const text = readFileSync('/etc/hosts', 'utf8');
   t.ok(hostNetworkFiles['etc-hosts'].startsWith(`# Kubernetes-managed hosts file (host network).\n${text}`));
 });
@@ -64,9 +64,9 @@ t.test('a resolv.conf left by the namespace runtime is ignored if it cannot be m
 
 t.test('every program uses the resolv.conf of the pod, if mount namespaces are allowed', async (t) => {
   const dnsSetup = new PodDnsSetup(world, clusterDnsServers);
-  const pod = makeSandbox(t.testdir({}), dnsConfig);
-  await dnsSetup.prepare(pod);
-  const [program = '', ...args] = await dnsSetup.wrapCommand(pod, ['cat', '/etc/resolv.conf']);
+  const sandbox = makeSandbox(t.testdir({}), dnsConfig);
+  await dnsSetup.prepare(sandbox);
+  const [program = '', ...args] = await dnsSetup.wrapCommand(sandbox, ['cat', '/etc/resolv.conf']);
   const bindMountCommand = 'mount --bind /etc/resolv.conf /etc/resolv.conf';
   const canMount = await execFileAsync('unshare', [
     '--mount',

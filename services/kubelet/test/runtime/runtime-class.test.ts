@@ -27,7 +27,7 @@ const subnetOctet = 1 + world.random.int(250);
 
 /**
  * Returns a function that opens a node's runtime as the kubelet does, and records its RuntimeClass handlers
- * in `handlers` and `recursiveHandlers`.
+ * in `handlers` and `recursiveReadOnlyHandlers`.
  */
 const runtimeOpener = (runtime: RuntimeName) => async (directory: string) => {
   const ipPrefix = runtime === 'process' ? '127.94' : '10.94';
@@ -44,14 +44,14 @@ const runtimeOpener = (runtime: RuntimeName) => async (directory: string) => {
     nodeIp: `${ipPrefix}.${subnetOctet}.1`,
   });
   handlers = openedRuntime.handlers.map(({ name = '' }) => name);
-  recursiveHandlers = openedRuntime.handlers.flatMap(({ name = '', features }) =>
+  recursiveReadOnlyHandlers = openedRuntime.handlers.flatMap(({ name = '', features }) =>
     features?.recursiveReadOnlyMounts ? [name] : [],
   );
   return openedRuntime.runtime;
 };
 let handlers: readonly string[] = [];
 /** The handlers that support recursive read-only mounts. */
-let recursiveHandlers: readonly string[] = [];
+let recursiveReadOnlyHandlers: readonly string[] = [];
 
 /** Creates a fake apiserver with one RuntimeClass per name. Each handler is named after its class. */
 function createApiWithClasses(...classNames: readonly string[]): PodApi {
@@ -127,7 +127,7 @@ t.test('a node with the namespace runtime runs pods with the handler `process` a
     await world.disk.remove(directory);
   });
   t.strictSame(handlers, ['', 'namespace', 'runc', 'process']);
-  t.strictSame(recursiveHandlers, ['', 'namespace', 'runc']);
+  t.strictSame(recursiveReadOnlyHandlers, ['', 'namespace', 'runc']);
   const podNames = ['default', 'namespace', 'process'];
   for (const name of podNames) {
     const spec = name === 'default' ? {} : { runtimeClassName: name };

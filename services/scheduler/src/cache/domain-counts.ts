@@ -76,14 +76,14 @@ export class DomainCounts {
   }
 
   /**
-   * Returns the lowest pod count of any domain. If arguments are given, `pods` is used in place of the actual
+   * Returns the lowest pod count of any domain. If arguments are given, `hypotheticalCount` is used in place of the actual
    * count of the domain `value`. Returns 0 if there are no domains.
    */
-  minPods(value?: string, pods?: number): number {
+  minPods(value?: string, hypotheticalCount?: number): number {
     this.#minima ??= this.#findMinima();
     const { value: lowestDomain, lowest, secondLowest } = this.#minima;
-    if (value === undefined || pods === undefined || !this.#domains.has(value)) return lowest;
-    return Math.min(pods, value === lowestDomain ? secondLowest : lowest);
+    if (value === undefined || hypotheticalCount === undefined || !this.#domains.has(value)) return lowest;
+    return Math.min(hypotheticalCount, value === lowestDomain ? secondLowest : lowest);
   }
 
   #findMinima() {

@@ -28,8 +28,8 @@ export class TermIndex {
   };
 
   updateNode(oldNode: NodeInfo | undefined, newNode: NodeInfo | undefined): void {
-    const countBefore = oldNode?.podsWithAffinity ?? 0;
-    const countAfter = newNode?.podsWithAffinity ?? 0;
+    const countBefore = oldNode?.affinityPodCount ?? 0;
+    const countAfter = newNode?.affinityPodCount ?? 0;
     if (countBefore === 0 && countAfter === 0) return;
     const sameLabels = oldNode?.labels === newNode?.labels;
     // Pods at the start of both lists need no recount, unless the node's labels (and thus its domains)

@@ -53,7 +53,7 @@ function addQuantities(totals: ResourceTotals, quantities: Quantities): void {
     totals.set(name, (totals.get(name) ?? 0) + quantityOf(name, quantities[name] ?? '0'));
 }
 
-function raiseToMax(peak: ResourceTotals, other: ReadonlyMap<string, number>): void {
+function mergeMaxima(peak: ResourceTotals, other: ReadonlyMap<string, number>): void {
   for (const [name, value] of other) if (value > (peak.get(name) ?? 0)) peak.set(name, value);
 }
 
@@ -92,7 +92,7 @@ function containerRequests(pod: Pod, container: Container, withDefaults: boolean
   for (const statusRequests of [status?.allocatedResources, status?.resources?.requests]) {
     const statusTotals: ResourceTotals = new Map();
     addQuantities(statusTotals, statusRequests);
-    raiseToMax(totals, statusTotals);
+    mergeMaxima(totals, statusTotals);
   }
   if (withDefaults) {
     if (!totals.has('cpu')) totals.set('cpu', defaultMilliCpu);
@@ -129,13 +129,13 @@ export function podRequests(pod: Pod, options: { readonly withDefaults: boolean 
     if (container.restartPolicy === 'Always') {
       addTotals(total, initRequests);
       addTotals(sidecarTotals, initRequests);
-      raiseToMax(initPeak, sidecarTotals);
+      mergeMaxima(initPeak, sidecarTotals);
     } else {
       addTotals(initRequests, sidecarTotals);
-      raiseToMax(initPeak, initRequests);
+      mergeMaxima(initPeak, initRequests);
     }
   }
-  raiseToMax(total, initPeak);
+  mergeMaxima(total, initPeak);
   for (const name in podLevelRequests) {
     const currentQuantity = pod.status?.resources?.requests?.[name];
     const desiredQuantity =

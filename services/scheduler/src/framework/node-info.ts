@@ -37,7 +37,7 @@ export class NodeInfo {
   scoredMilliCpu = 0;
   scoredMemoryBytes = 0;
   /** The number of pods with any affinity or anti-affinity to other pods. */
-  podsWithAffinity = 0;
+  affinityPodCount = 0;
   hostPorts: HostPort[] = [];
   /** The size in bytes of each image on the node, keyed by every name of the image. */
   imageSizes: ReadonlyMap<string, number>;
@@ -115,7 +115,7 @@ export class NodeInfo {
     copy.scalars = this.scalars === undefined ? undefined : new Map(this.scalars);
     copy.scoredMilliCpu = this.scoredMilliCpu;
     copy.scoredMemoryBytes = this.scoredMemoryBytes;
-    copy.podsWithAffinity = this.podsWithAffinity;
+    copy.affinityPodCount = this.affinityPodCount;
     copy.hostPorts = this.hostPorts;
     copy.podCountByClaim = this.podCountByClaim === undefined ? undefined : new Map(this.podCountByClaim);
     copy.generation = this.generation;
@@ -147,7 +147,7 @@ export class NodeInfo {
     }
     const { required, requiredAnti, preferred, preferredAnti } = affinities;
     if (required.length + requiredAnti.length + preferred.length + preferredAnti.length > 0)
-      this.podsWithAffinity += sign;
+      this.affinityPodCount += sign;
     for (const claim of info.claimKeys) {
       this.podCountByClaim ??= new Map();
       this.podCountByClaim.set(claim, (this.podCountByClaim.get(claim) ?? 0) + sign);

@@ -1,6 +1,6 @@
 import { requestsNothing } from '../framework/amounts.js';
 import type { Plugin } from '../framework/contract.js';
-import { defaultResources, type ResourceWeight, resourceShares, type Share } from './resource-shares.js';
+import { defaultResources, type ResourceWeight, resourceUsages, type Share } from './resource-shares.js';
 
 /**
  * Returns 100 × (1 − the standard deviation of the resources' utilization), so equal utilization scores 100.
@@ -37,6 +37,6 @@ export function balancedAllocation(args: { readonly resources?: readonly Resourc
     preScore: (info) =>
       requestsNothing(info.requests)
         ? undefined
-        : { score: (node) => balanceScore(resourceShares(info, node, resources, 'asRequested')) },
+        : { score: (node) => balanceScore(resourceUsages(info, node, resources, 'asRequested')) },
   };
 }

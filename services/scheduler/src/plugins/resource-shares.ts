@@ -22,13 +22,13 @@ export interface Share {
 }
 
 /**
- * `resourceShares` reuses these result objects on every call, so that scoring does not allocate memory.
+ * `resourceUsages` reuses these result objects on every call, so that scoring does not allocate memory.
  * Callers must use them immediately.
  */
 const sharePool: Share[] = [];
 const shareListsByLength = new Map<number, Share[]>();
 
-function pooledShares(length: number): Share[] {
+function pooledUsages(length: number): Share[] {
   let shares = shareListsByLength.get(length);
   if (shares === undefined) {
     while (sharePool.length < length) sharePool.push({ capacity: 0, requested: 0, weight: 0 });
@@ -43,13 +43,13 @@ function pooledShares(length: number): Share[] {
  * for containers that have none, so that such pods do not all go to the same node. An extended resource
  * counts only if the pod requests it; otherwise its capacity is 0.
  */
-export function resourceShares(
+export function resourceUsages(
   info: PodInfo,
   node: NodeInfo,
   resources: readonly ResourceWeight[],
   mode: 'withDefaults' | 'asRequested',
 ): readonly Share[] {
-  const shares = pooledShares(resources.length);
+  const shares = pooledUsages(resources.length);
   const podRequests = mode === 'withDefaults' ? info.scoredRequests : info.requests;
   for (let index = 0; index < resources.length; index += 1) {
     const resource = resources[index];

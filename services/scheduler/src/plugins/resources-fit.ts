@@ -3,7 +3,7 @@ import type { Plugin, PreFilterResult } from '../framework/contract.js';
 import type { NodeInfo } from '../framework/node-info.js';
 import { createPodInfo, type PodInfo } from '../framework/pod-info.js';
 import type { Status } from '../framework/status.js';
-import { defaultResources, type ResourceWeight, resourceShares } from './resource-shares.js';
+import { defaultResources, type ResourceWeight, resourceUsages } from './resource-shares.js';
 
 const name = 'NodeResourcesFit';
 
@@ -120,7 +120,7 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
       return { filter: { filter: (node) => checkResources(requests, node, isIgnored) } };
     },
     preScore: (info) => ({
-      score: (node) => scoreShares(resourceShares(info, node, scoredResources, 'withDefaults')),
+      score: (node) => scoreShares(resourceUsages(info, node, scoredResources, 'withDefaults')),
     }),
     queueingHints: [
       { eventKinds: ['AssignedPod/Delete'] },
@@ -170,7 +170,7 @@ function freesRequestedResource({ requests }: PodInfo, before: PodInfo, after: P
   );
 }
 
-type Shares = ReturnType<typeof resourceShares>;
+type Shares = ReturnType<typeof resourceUsages>;
 
 function createScorer({ type, shape }: ScoringStrategy): (shares: Shares) => number {
   if (type === 'RequestedToCapacityRatio') return createRatioScorer(shape ?? []);

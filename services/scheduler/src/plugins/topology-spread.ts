@@ -121,14 +121,14 @@ class SpreadFilter implements NodeFilter {
     for (const { constraint, counts, selfMatch, adjustments } of this.#hardConstraints) {
       const domain = getField(labels, constraint.topologyKey);
       if (domain === undefined) return missingLabelStatus;
-      const pods = counts.podsIn(domain) + (adjustments.size === 0 ? 0 : (adjustments.get(domain) ?? 0));
+      const domainPodCount = counts.podsIn(domain) + (adjustments.size === 0 ? 0 : (adjustments.get(domain) ?? 0));
       const hasMinDomains = counts.domainCount >= constraint.minDomains;
       const minPods = hasMinDomains
         ? adjustments.size === 0
           ? counts.minPods()
-          : counts.minPods(domain, pods)
+          : counts.minPods(domain, domainPodCount)
         : 0;
-      if (pods + selfMatch - minPods > constraint.maxSkew) return skewExceededStatus;
+      if (domainPodCount + selfMatch - minPods > constraint.maxSkew) return skewExceededStatus;
     }
     return undefined;
   }

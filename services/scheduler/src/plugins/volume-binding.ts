@@ -272,8 +272,8 @@ class VolumeBinder {
     const deadlineMs = now() + this.#timeoutMs;
     const claimsWithSelectedNode = new Set<string>();
     for (;;) {
-      const pod = listers.pods.get(info.key)?.metadata;
-      if (pod?.uid !== info.uid || pod.deletionTimestamp !== undefined)
+      const podMetadata = listers.pods.get(info.key)?.metadata;
+      if (podMetadata?.uid !== info.uid || podMetadata.deletionTimestamp !== undefined)
         return errorStatus(name, 'binding volumes: pod does not exist any more');
       const claims = resolvePvcsOrError(info.pod, listers);
       if (typeof claims === 'string') return errorStatus(name, `binding volumes: ${claims}`);

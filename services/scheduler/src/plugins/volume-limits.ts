@@ -48,7 +48,7 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
             if (missingDriver !== undefined) return missingDriver.status;
             if (podVolumes.every(({ driver }) => limitByDriver.get(driver) === undefined)) return undefined;
             const claimsInUse = [...(node.podCountByClaim ?? [])]
-              .filter(([, pods]) => pods > 0)
+              .filter(([, podCount]) => podCount > 0)
               .map(([key]) => key);
             const volumeIdsByDriver = new Map<string, Set<string>>();
             for (const { driver, id } of [...volumesOf(claimsInUse), ...volumesAttachedTo(node.name)])

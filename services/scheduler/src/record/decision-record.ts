@@ -86,7 +86,7 @@ export function describeDecision(metadata: DecisionMetadata, decision: Decision)
       };
     case 'unfit': {
       const { rejectedNodes: rejectedNodes, preFilterRejection } = decision.diagnosis;
-      const preFilterRefusals =
+      const preFilterRejections =
         preFilterRejection === undefined
           ? []
           : [{ ...describeStatus(preFilterRejection), nodes: [], more: metadata.nodes }];
@@ -98,7 +98,7 @@ export function describeDecision(metadata: DecisionMetadata, decision: Decision)
         message: decision.message,
         looked: rejectedNodes.length,
         feasible: 0,
-        refused: [...preFilterRefusals, ...groupRejections(rejectedNodes)],
+        refused: [...preFilterRejections, ...groupRejections(rejectedNodes)],
         scores: [],
       };
     }

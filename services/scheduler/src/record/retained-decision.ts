@@ -83,13 +83,13 @@ export function parseDecisionAnnotation(pod: string, text: string | undefined): 
         nodes: group.nodes.map(String),
         more: Number(group.more),
       })),
-      scores: storedDecision.scores.map(([node, total, ...points]) => ({
+      scores: storedDecision.scores.map(([node, total, ...pluginScores]) => ({
         node: String(node),
         total: Number(total),
         plugins: storedDecision.plugins.map(([name, weight], index) => ({
           name: String(name),
           weight: Number(weight),
-          score: Number(points[index]),
+          score: Number(pluginScores[index]),
         })),
       })),
     };

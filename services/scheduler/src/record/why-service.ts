@@ -37,7 +37,7 @@ export interface DecisionsResponse {
 export function whyService(source: WhySource): WireService {
   // An RPC message has a JSON `head` and a binary `payload`, which these methods do not use.
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
-  const requireLeader = (head: unknown) => {
+  const assertMayRespond = (head: unknown) => {
     if (!source.isLeader && !(source.synced && propertiesOf(head).allowsStandby === true))
       throw new WireError('failedPrecondition', 'this scheduler stands by: ask the one that leads');
   };
@@ -51,7 +51,7 @@ export function whyService(source: WhySource): WireService {
     },
     unary: {
       'debug.decisions': ({ head }) => {
-        requireLeader(head);
+        assertMayRespond(head);
         const { pod } = propertiesOf(head);
         if (typeof pod !== 'string')
           throw new WireError('invalidArgument', 'expected { pod: NAMESPACE/NAME }');
@@ -66,7 +66,7 @@ export function whyService(source: WhySource): WireService {
         return toResponse(response);
       },
       'debug.whatIf': ({ head }) => {
-        requireLeader(head);
+        assertMayRespond(head);
         return toResponse(source.whatIf(parsePod(propertiesOf(head).pod)));
       },
     },

@@ -38,8 +38,8 @@ export class PodNetwork {
     this.#dropFilters.push(shouldDrop);
   }
 
-  setDataPlane(nodeIp: string, plane: SimulatedDataPlane): void {
-    this.#dataPlanes.set(nodeIp, plane);
+  setDataPlane(nodeIp: string, dataPlane: SimulatedDataPlane): void {
+    this.#dataPlanes.set(nodeIp, dataPlane);
   }
 
   /** Replaces an earlier server at the address. Returns a function that closes the socket. */
@@ -61,18 +61,18 @@ export class PodNetwork {
       : requestedTarget;
     if (this.#dropFilters.some((shouldDrop) => shouldDrop(source.ip, target))) return neverRespond();
     const nodeIp = this.#nodeIps.get(target.host);
-    const proxy = this.#availableDataPlanes(nodeIp ?? source.nodeIp).find((plane) => plane.serves(target));
+    const proxy = this.#availableDataPlanes(nodeIp ?? source.nodeIp).find((dataPlane) => dataPlane.serves(target));
     if (proxy !== undefined) return proxy.forward(source.ip, target, this.serverAt);
-    const policyPlane = this.#dataPlanes.get(nodeIp ?? source.nodeIp ?? '');
+    const enforcingDataPlane = this.#dataPlanes.get(nodeIp ?? source.nodeIp ?? '');
     // Policies and link faults do not apply to connections from the pod itself or from its node.
-    if (policyPlane !== undefined && source.ip !== target.host && source.ip !== nodeIp) {
-      if (!policyPlane.permits(source.ip, target)) return neverRespond();
-      if (this.#isHostUp(policyPlane.host)) await policyPlane.applyLinkFaults(source.ip, target);
+    if (enforcingDataPlane !== undefined && source.ip !== target.host && source.ip !== nodeIp) {
+      if (!enforcingDataPlane.permits(source.ip, target)) return neverRespond();
+      if (this.#isHostUp(enforcingDataPlane.host)) await enforcingDataPlane.applyLinkFaults(source.ip, target);
     }
     const server = this.serverAt(target);
     if (server !== undefined) return server;
     const hostExists =
-      nodeIp !== undefined || [...this.#dataPlanes.values()].some((plane) => plane.hasHost(target.host));
+      nodeIp !== undefined || [...this.#dataPlanes.values()].some((dataPlane) => dataPlane.hasHost(target.host));
     throw new ConnectError(hostExists ? 'refused' : 'unreachable', requestedTarget);
   }
 
@@ -84,7 +84,7 @@ export class PodNetwork {
     if (nodeIp !== undefined) return ip;
     return (
       [...this.#dataPlanes].find(
-        ([node, plane]) => this.#isHostUp(plane.host) && !this.#isIsolated(node),
+        ([node, dataPlane]) => this.#isHostUp(dataPlane.host) && !this.#isIsolated(node),
       )?.[0] ?? ip
     );
   }
@@ -100,9 +100,9 @@ export class PodNetwork {
   #availableDataPlanes(nodeIp: string | undefined): SimulatedDataPlane[] {
     return [...this.#dataPlanes]
       .filter(
-        ([ip, plane]) =>
-          (nodeIp === undefined ? !this.#isIsolated(ip) : ip === nodeIp) && this.#isHostUp(plane.host),
+        ([ip, dataPlane]) =>
+          (nodeIp === undefined ? !this.#isIsolated(ip) : ip === nodeIp) && this.#isHostUp(dataPlane.host),
       )
-      .map(([, plane]) => plane);
+      .map(([, dataPlane]) => dataPlane);
   }
 }

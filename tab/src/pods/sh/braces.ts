@@ -1,7 +1,7 @@
 // Brace expansion: `a{1..3}` and `a{1,2,3}` each stand for three words. A `Word` is a list of parts, such as
 // text and variables.
 import { ProgramError, UnsupportedError } from '../system/errors.js';
-import { joinTexts, type Part, plainText, unquotedText, type Word } from './syntax.js';
+import { joinTexts, type WordPart, plainText, unquotedText, type Word } from './syntax.js';
 
 const argumentsMax = 10_000;
 const wordPartsMax = 1_000;
@@ -83,7 +83,7 @@ function expandSequence(parts: Word): Word[] | undefined {
   checkArgumentCount(Math.abs(distance));
   const isPadded = [first, last].some((bound) => /^-?0\d/.test(bound));
   const width = isPadded ? Math.max(first.length, last.length) : 0;
-  return Array.from({ length: Math.abs(distance) + 1 }, (_, index): Part[] => {
+  return Array.from({ length: Math.abs(distance) + 1 }, (_, index): WordPart[] => {
     const value = Number(first) + index * Math.sign(distance);
     const sign = value < 0 ? '-' : '';
     return [unquotedText(sign + String(Math.abs(value)).padStart(width - sign.length, '0'))];

@@ -5,7 +5,7 @@ import { wildcardToRegex } from '../system/wildcards.js';
 import { evaluateArithmetic } from './arithmetic.js';
 import { checkArgumentCount, expandBraces } from './braces.js';
 import { defaultSeparators, joinPieces, type Piece, piecesToPattern, splitFields } from './fields.js';
-import type { Command, Modifier, Part, Word } from './syntax.js';
+import type { Command, Modifier, WordPart, Word } from './syntax.js';
 import { expandTilde } from './tilde.js';
 
 /**
@@ -17,7 +17,7 @@ export interface ExpansionContext {
   /** `$1`, `$2`, ... */
   readonly args: readonly string[];
   /** Whether an unset variable is an error (`set -u`). */
-  readonly requiresVariables: boolean;
+  readonly failsOnUnset: boolean;
   /** Returns undefined if the variable is not set. */
   readonly get: (name: string) => string | undefined;
   readonly set: (name: string, value: string) => void;
@@ -28,7 +28,7 @@ export interface ExpansionContext {
   readonly captureToFile: (command: Command) => Promise<string>;
 }
 
-type VariablePart = Extract<Part, { kind: 'variable' }>;
+type VariablePart = Extract<WordPart, { kind: 'variable' }>;
 type ModifierOf<Kind> = Extract<Modifier, { kind: Kind }>;
 
 /** Expands a word without splitting it, such as a here-document or the word of `case`. */
@@ -102,7 +102,7 @@ export async function expandPieces(word: Word, shell: ExpansionContext): Promise
 
 const homeFolder = (shell: ExpansionContext): string => shell.get('HOME') ?? '/';
 
-async function expandPart(part: Part, shell: ExpansionContext): Promise<Piece[]> {
+async function expandPart(part: WordPart, shell: ExpansionContext): Promise<Piece[]> {
   switch (part.kind) {
     case 'text':
       return [{ kind: part.isQuoted ? 'quoted' : 'literal', text: part.text }];
@@ -122,7 +122,7 @@ async function expandPart(part: Part, shell: ExpansionContext): Promise<Piece[]>
   }
 }
 
-function toPieces({ isQuoted }: Part, text: string): Piece[] {
+function toPieces({ isQuoted }: WordPart, text: string): Piece[] {
   return text === '' ? [] : [{ kind: isQuoted ? 'quoted' : 'expanded', text }];
 }
 
@@ -139,7 +139,7 @@ function expandArguments(part: VariablePart, shell: ExpansionContext): Piece[] {
 
 function readVariableValue(name: string, shell: ExpansionContext): string {
   const value = shell.get(name);
-  if (value === undefined && shell.requiresVariables) throw new ProgramError(`${name}: unbound variable`);
+  if (value === undefined && shell.failsOnUnset) throw new ProgramError(`${name}: unbound variable`);
   return value ?? '';
 }
 

@@ -396,7 +396,7 @@ export class Interpreter implements RunningShell {
     const { state } = this;
     return {
       args: state.args.slice(1),
-      requiresVariables: state.options.has('nounset'),
+      failsOnUnset: state.options.has('nounset'),
       get: (name) => readVariable(task, state, name),
       set: (name, value) => setDefinition(task.env, name, value),
       matchPaths: (pattern) => matchingPaths(task, pattern),

@@ -1,7 +1,7 @@
 import { UnsupportedError } from '../system/errors.js';
 import { endOfWord, type WordParser } from './parse-word.js';
 import type { Source } from './source.js';
-import { type Condition, type Part, unquotedText, type Word } from './syntax.js';
+import { type Condition, type WordPart, unquotedText, type Word } from './syntax.js';
 
 /** Parses the inside of `[[ ... ]]`, including the closing brackets. */
 export function parseCondition(scanner: Source, wordParser: WordParser): Condition {
@@ -40,7 +40,7 @@ export function parseCondition(scanner: Source, wordParser: WordParser): Conditi
 
 /** After `=~`, a word may contain `|` and parentheses, and blanks between the parentheses. */
 function parseRegexWord(scanner: Source, wordParser: WordParser): Word {
-  const parts: Part[] = [];
+  const parts: WordPart[] = [];
   let openGroups = 0;
   scanner.skipBlanks();
   for (;;) {

@@ -6,7 +6,7 @@ import {
   type Command,
   joinTexts,
   type Modifier,
-  type Part,
+  type WordPart,
   quotedText,
   unquotedText,
   type Word,
@@ -56,7 +56,7 @@ export class WordParser {
 
   /** Reads up to the first match of `end` that is outside of quotes and expansions. */
   parseUntil(end: RegExp): Word {
-    const parts: Part[][] = [];
+    const parts: WordPart[][] = [];
     while (!this.#scanner.isAtEnd && !this.#scanner.lookingAt(end)) parts.push(this.#parseUnquotedParts());
     return joinTexts(parts.flat());
   }
@@ -84,7 +84,7 @@ export class WordParser {
     return this.#commandParsers.parseHereDocument(this.#scanner.nestedScanner(text));
   }
 
-  #parseUnquotedParts(): Part[] {
+  #parseUnquotedParts(): WordPart[] {
     const scanner = this.#scanner;
     scanner.rejectUnsupported(unsupportedInWords);
     if (scanner.accept(/\$'/y)) {
@@ -102,7 +102,7 @@ export class WordParser {
     return [this.#parseExpansion(false) ?? unquotedText(scanner.take(/\w+|./suy) ?? '')];
   }
 
-  #parseDoubleQuoted(): Part[] {
+  #parseDoubleQuoted(): WordPart[] {
     const parts = this.#parseQuotedParts(/"/y, /\\[$`\\\n"]/y);
     this.#scanner.expect('"');
     // Quotes make a field even if they are empty, except for "$@" without arguments.
@@ -110,9 +110,9 @@ export class WordParser {
     return hasArguments ? parts : [quotedText(''), ...parts];
   }
 
-  #parseQuotedParts(end: RegExp, escapes: RegExp): Part[] {
+  #parseQuotedParts(end: RegExp, escapes: RegExp): WordPart[] {
     const scanner = this.#scanner;
-    const parts: Part[] = [];
+    const parts: WordPart[] = [];
     while (!scanner.isAtEnd && !scanner.lookingAt(end)) {
       const escapedText = scanner.take(escapes)?.slice(1);
       if (escapedText === undefined)
@@ -122,7 +122,7 @@ export class WordParser {
     return parts;
   }
 
-  #parseExpansion(isQuoted: boolean): Part | undefined {
+  #parseExpansion(isQuoted: boolean): WordPart | undefined {
     const scanner = this.#scanner;
     if (!scanner.lookingAt(/[`$]/y)) return undefined;
     scanner.rejectUnsupported(unsupportedExpansions);
@@ -154,7 +154,7 @@ export class WordParser {
     return this.#scanner.parseNested(this.#commandParsers.parseSubstitution);
   }
 
-  #parseBracedVariable(isQuoted: boolean): Part {
+  #parseBracedVariable(isQuoted: boolean): WordPart {
     const scanner = this.#scanner;
     const isLength = scanner.accept(/#(?=\w)/y);
     const name = scanner.take(/[A-Za-z_]\w*|\d+|[?#@*$!-]/y);
@@ -201,7 +201,7 @@ export class WordParser {
   /** Reads the word of `"${NAME:-word}"`. Shells disagree about single quotes and most backslashes there. */
   #parseQuotedFallback(): Word {
     const scanner = this.#scanner;
-    const parts: Part[] = [];
+    const parts: WordPart[] = [];
     let isInInnerQuotes = false;
     for (;;) {
       parts.push(

@@ -57,9 +57,9 @@ export interface Redirect {
 }
 
 /** A shell word before expansion. For example, `a$b` has a text part and a variable part. */
-export type Word = readonly Part[];
+export type Word = readonly WordPart[];
 
-export type Part = { readonly isQuoted: boolean } & (
+export type WordPart = { readonly isQuoted: boolean } & (
   | { readonly kind: 'text'; readonly text: string }
   | {
       readonly kind: 'variable';
@@ -87,11 +87,11 @@ export type Modifier =
     }
   | { readonly kind: 'substring'; readonly offset: Word; readonly length: Word | undefined };
 
-export const quotedText = (text: string): Part => ({ kind: 'text', text, isQuoted: true });
-export const unquotedText = (text: string): Part => ({ kind: 'text', text, isQuoted: false });
+export const quotedText = (text: string): WordPart => ({ kind: 'text', text, isQuoted: true });
+export const unquotedText = (text: string): WordPart => ({ kind: 'text', text, isQuoted: false });
 
 /** Returns the text of a part that is neither quoted nor an expansion. */
-export function plainText(part: Part | undefined): string | undefined {
+export function plainText(part: WordPart | undefined): string | undefined {
   return part?.kind === 'text' && !part.isQuoted ? part.text : undefined;
 }
 
@@ -100,8 +100,8 @@ export function isAssignment([first]: Word): boolean {
 }
 
 /** Joins adjacent unquoted texts, so that a name or a `~/` is always within one part. */
-export function joinTexts(parts: readonly Part[]): Word {
-  const joinedParts: Part[] = [];
+export function joinTexts(parts: readonly WordPart[]): Word {
+  const joinedParts: WordPart[] = [];
   for (const part of parts) {
     const previousText = plainText(joinedParts.at(-1));
     const text = plainText(part);

@@ -1,10 +1,10 @@
 import { UnsupportedError } from '../system/errors.js';
-import { isAssignment, type Part, plainText, quotedText, unquotedText, type Word } from './syntax.js';
+import { isAssignment, type WordPart, plainText, quotedText, unquotedText, type Word } from './syntax.js';
 
 /** Expands `~` at the start of a word. With `inValue`, also after `=` and `:` in an assignment. */
 export function expandTilde(word: Word, home: string, { inValue = false } = {}): Word {
   const isAssignmentValue = inValue && isAssignment(word);
-  return word.flatMap((part, index): Part | Part[] => {
+  return word.flatMap((part, index): WordPart | WordPart[] => {
     const text = plainText(part);
     if (text === undefined || !text.includes('~') || (index > 0 && !isAssignmentValue)) return part;
     const assignmentTildePattern = index === 0 ? /(?<=^\w+=|:)(~[^/:]*)/ : /(?<=:)(~[^/:]*)/;

@@ -14,7 +14,7 @@ import type { Session } from '../session.js';
 import type { Operation } from './log.js';
 import { findGaps, stallMs } from './metrics.js';
 
-const periodMs = 1_000;
+const observationIntervalMs = 1_000;
 
 type ServicePort = Pick<Observation, 'service' | 'port'>;
 
@@ -59,8 +59,8 @@ export function summarizeOperations(
     (gap) => gap.isDisturbed && gap.toMs > period.fromMs,
   );
   const observations: Observation[] = [];
-  for (let startMs = period.fromMs; startMs < period.toMs; startMs += periodMs) {
-    const toMs = Math.min(startMs + periodMs, period.toMs);
+  for (let startMs = period.fromMs; startMs < period.toMs; startMs += observationIntervalMs) {
+    const toMs = Math.min(startMs + observationIntervalMs, period.toMs);
     const periodOperations = recentOperations.filter(({ timeMs }) => timeMs > startMs && timeMs <= toMs);
     const succeeded = periodOperations.filter(({ outcome }) => outcome === 'ok').length;
     const gaps = disturbances.filter((gap) => gap.toMs > startMs && gap.fromMs < toMs);
@@ -105,7 +105,7 @@ export class ObservationFeed {
     this.#sentUntilMs = sinceMs;
     this.#timer = session.host.world.timers.setInterval(() => {
       if (!this.#isSending) void this.#enqueue(() => this.#send(0));
-    }, periodMs);
+    }, observationIntervalMs);
   }
 
   /** Sends the remaining observations. Returns the reason if that failed. */

@@ -1,5 +1,5 @@
 /** A pause this long between two lines suggests that they belong to different reads. */
-const pauseMs = 500;
+const pauseBetweenReadsMs = 500;
 
 /**
  * The values that a failover test's client read back from the application, used to detect lost and duplicate
@@ -41,7 +41,7 @@ export class ReadBack {
     if (value !== undefined && !this.values.has(value)) return false;
     const [firstValue] = this.values;
     const isComplete = this.#acknowledgedReadCount === this.#acknowledgedValues.size;
-    const isSeparate = this.#lineCount === 1 || timeMs - this.#lastLineAtMs >= pauseMs;
+    const isSeparate = this.#lineCount === 1 || timeMs - this.#lastLineAtMs >= pauseBetweenReadsMs;
     return [isComplete, isSeparate, value === firstValue].filter(Boolean).length >= 2;
   }
 }

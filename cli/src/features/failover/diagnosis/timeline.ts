@@ -16,7 +16,7 @@ import { isSameObject } from '../evidence/records.js';
 import type { Row } from './row.js';
 
 /** The time in which a change of a pod normally reaches the API and every kube-proxy. */
-export const propagationMs = 2_500;
+export const endpointPropagationMs = 2_500;
 
 export function stateAt<T extends Timed>(changes: readonly T[], timeMs: number): T | undefined {
   return changes.findLast((change) => change.timeMs <= timeMs);

@@ -49,7 +49,7 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
   const logs = new Map<RecordedPod, ContainerLog[]>();
   // Opens a session of `kubelab why`. Its `evidence` is a reader of the live cluster, not the record that
   // this function builds.
-  const reading = withSession(host, dataDirectory, async ({ evidence, history }) => {
+  const logsAndServicesRead = withSession(host, dataDirectory, async ({ evidence, history }) => {
     const applicationPods = pods
       .filter((pod) => !isClient(pod))
       .sort((a, b) => b.changes.length - a.changes.length);
@@ -64,7 +64,7 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
     );
     return [{ services, why: await readInNamespaces('Findings', (name) => readFindings(evidence, name)) }];
   });
-  const [liveEvidence = { services: [], why: [] }] = await readOrRecordGap('Logs and Services', reading);
+  const [liveEvidence = { services: [], why: [] }] = await readOrRecordGap('Logs and Services', logsAndServicesRead);
   return {
     workloads: await readInNamespaces('Workloads', (name) => readWorkloads(session, name)),
     budgets: await readInNamespaces('PodDisruptionBudgets', (name) => readBudgets(session, name)),

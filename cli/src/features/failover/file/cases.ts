@@ -61,7 +61,7 @@ export function buildSuiteCases(root: YamlMap, test: TestSettings): SuiteCase[] 
         suiteFormat.read(suite, 'duration') ??
         (isStrict && isUnplannedFailure ? 0 : Math.max(defaultDurationMs, durationMsMin)),
     };
-    return casesForFault(name, test, suite).map((row) => ({ ...settings, ...row }));
+    return casesForFault(name, test, suite).map((caseScope) => ({ ...settings, ...caseScope }));
   });
   return suiteFormat
     .read(suite, 'faults')

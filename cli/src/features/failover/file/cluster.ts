@@ -25,7 +25,7 @@ export function clusterOf(root: YamlMap, folder: string, isStrict: boolean): Fai
   const { options, instances, without } = parseClusterNode(map, folder);
   // These values are only validated here, and passed on as they are.
   for (const name of ['runtime', 'proxyMode', 'ipFamilies'] as const) clusterFormat.read(map, name);
-  requireValidBehaviour(map, isStrict);
+  validateTimingSettings(map, isStrict);
   if (without.includes('chaos'))
     throw fieldError(map, 'without', 'a test needs chaos-0, which injects the faults');
   if (
@@ -55,7 +55,7 @@ export function clusterOf(root: YamlMap, folder: string, isStrict: boolean): Fai
   return needsClientNode && nodes.length < nodesMax ? { ...cluster, nodes: [...nodes, clientNode] } : cluster;
 }
 
-function requireValidBehaviour(map: YamlMap, isStrictTest: boolean): void {
+function validateTimingSettings(map: YamlMap, isStrictTest: boolean): void {
   const isStrict = clusterFormat.read(map, 'strict') ?? isStrictTest;
   if (isStrictTest && !isStrict)
     throw fieldError(map, 'strict', 'a strict test needs a strict cluster; remove this field');

@@ -73,7 +73,7 @@ const probeFields = {
   response: exactText('A text that the response must contain.'),
   ...commonClientFields,
 };
-const programFields = {
+const customClientFields = {
   files: list('Text files to mount in /client.'),
   operations: withDefault(
     booleanField('Set to false if the client prints no operations. Only its exit code is then checked.'),
@@ -103,11 +103,11 @@ export const clientFields = {
     command: textList("Replaces the image's entrypoint."),
     args: textList('The arguments of the command.'),
     env: dictionary('Environment variables.', optional({ type: 'string' }, stringOf)),
-    ...programFields,
+    ...customClientFields,
   },
   job: {
     job: unparsed({ type: ['string', 'object'], description: 'A Job or its file. Its pod is the client.' }),
-    ...programFields,
+    ...customClientFields,
   },
 };
 export const clientFormat = section({

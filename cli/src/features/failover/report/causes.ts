@@ -14,7 +14,7 @@ import { resultTableCells, resultTableHeadings } from './summary.js';
 export interface Explanation {
   readonly title: string;
   /** The ids of the rows that have this cause. */
-  readonly rows: readonly string[];
+  readonly caseIds: readonly string[];
   readonly parts: readonly (readonly [label: string, text: string])[];
 }
 
@@ -47,17 +47,17 @@ export function explainCauses(report: TestReport): Explanation[] {
 
 function explain(report: TestReport, group: readonly [CauseOccurrence, ...CauseOccurrence[]]): Explanation {
   const [{ row, cause }] = group;
-  const rows = report.cases.map(({ id }) => id).filter((id) => group.some((item) => item.row.id === id));
+  const caseIds = report.cases.map(({ id }) => id).filter((id) => group.some((item) => item.row.id === id));
   const isInOriginalRun = group.some((item) => report.cases.includes(item.row));
   const title = causeTitle(cause);
   const parts = causeSections({
     ...cause,
-    symptom: rows.length > 1 ? `In ${row.id}: ${cause.symptom}` : cause.symptom,
+    symptom: caseIds.length > 1 ? `In ${row.id}: ${cause.symptom}` : cause.symptom,
   });
-  const status = patchStatus(report, group, rows);
+  const status = patchStatus(report, group, caseIds);
   return {
     title: isInOriginalRun ? title : `${title} (seen only after patching)`,
-    rows,
+    caseIds,
     parts: status === undefined ? parts : [...parts, ['Patch', status]],
   };
 }

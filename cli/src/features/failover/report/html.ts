@@ -93,7 +93,7 @@ function renderRow(result: CaseResult): Markup {
   );
 }
 
-function explanationMarkup({ title, rows, parts }: Explanation, index: number): Markup {
+function explanationMarkup({ title, caseIds, parts }: Explanation, index: number): Markup {
   const renderDefinition = (label: string, ...content: Markup[]): Markup[] => [
     element('dt', {}, label),
     element('dd', {}, ...content),
@@ -105,7 +105,7 @@ function explanationMarkup({ title, rows, parts }: Explanation, index: number): 
     element(
       'dl',
       {},
-      ...renderDefinition('Rows', ...rows.map((id) => element('a', { href: `#${id}` }, id))),
+      ...renderDefinition('Rows', ...caseIds.map((id) => element('a', { href: `#${id}` }, id))),
       ...parts.flatMap(([label, text]) => renderDefinition(label, text)),
     ),
   );

@@ -13,9 +13,9 @@ export function markdownReport(report: TestReport): string {
     `## ${escapeMarkdown(title)}: ${formatTotals(report)}`,
     error === undefined ? '' : `**Error:** ${escapeMarkdown(error)}`,
     renderTable([resultTableHeadings, ...cases.map(resultTableCells)]),
-    ...explainCauses(report).flatMap(({ title, rows, parts }, index) => [
+    ...explainCauses(report).flatMap(({ title, caseIds, parts }, index) => [
       `### ${index + 1}. ${escapeMarkdown(title)}`,
-      [['Rows', rows.join(', ')] as const, ...parts]
+      [['Rows', caseIds.join(', ')] as const, ...parts]
         .map(([label, text]) => `- **${label}:** ${escapeMarkdown(text)}`)
         .join('\n'),
     ]),

@@ -22,7 +22,7 @@ export function reportLines(
   const failedCase = cases.find((result) => result.verdict === 'failed');
   const sections = [
     notes,
-    cases.flatMap(rowLines),
+    cases.flatMap(formatCaseLines),
     ...(isSaved ? [] : (fixes?.patches ?? []).map((patch) => patchText(patch).trimEnd().split('\n'))),
     ...explainCauses(report).map((explanation, index) => explanationLines(terminal, explanation, index + 1)),
     tableLines(terminal, [resultTableHeadings, ...cases.map(resultTableCells)]),
@@ -45,12 +45,12 @@ function tableLines(terminal: Terminal, [columnNames, ...cells]: readonly (reado
   ];
 }
 
-function explanationLines(terminal: Terminal, { title, rows, parts }: Explanation, number: number): string[] {
+function explanationLines(terminal: Terminal, { title, caseIds, parts }: Explanation, number: number): string[] {
   const width = Math.max(40, Math.min(terminal.columns ?? widthMax, widthMax) - labelWidth);
   const wrapPattern = new RegExp(`\\S.{0,${width - 1}}(?=\\s|$)|\\S+`, 'g');
   return [
     styled(terminal, 'bold', `${number}. ${title}`),
-    ...[['Rows', rows.join(', ')] as const, ...parts].flatMap(([label, text]) =>
+    ...[['Rows', caseIds.join(', ')] as const, ...parts].flatMap(([label, text]) =>
       (text.match(wrapPattern) ?? []).map(
         (part, index) => `${(index === 0 ? `   ${label}:` : '').padEnd(labelWidth)}${part}`,
       ),
@@ -62,7 +62,7 @@ function explanationLines(terminal: Terminal, { title, rows, parts }: Explanatio
  * Lists the failures and notes of one test case that its diagnosed causes do not already explain. The
  * client's output is included only if the cause is unknown, or the client exited or hung.
  */
-function rowLines(result: CaseResult): string[] {
+function formatCaseLines(result: CaseResult): string[] {
   const { id, verdict, failures, violations, notes, output, causes = [] } = result;
   const isExplained = causes.length > 0 && causes.every(({ certainty }) => certainty !== 'unknown');
   const isCoveredByCause = (failure: string): boolean =>

@@ -11,7 +11,7 @@ import { CaseRun } from './case.js';
 import { withIncidents } from './history.js';
 import { Installation } from './installation.js';
 
-export interface RowContext {
+export interface TestCaseContext {
   readonly session: Session;
   readonly logs: Map<string, readonly string[]>;
   readonly evidence: EvidenceArchive;
@@ -23,8 +23,8 @@ export interface RowContext {
  * Runs one case and, if it fails, diagnoses the failure before the application is restored. `name` names the
  * case's log file and evidence folder.
  */
-export async function runRow(
-  { session, logs, evidence, isTemporary, rerunCommandFor }: RowContext,
+export async function runTestCase(
+  { session, logs, evidence, isTemporary, rerunCommandFor }: TestCaseContext,
   testCase: TestCase,
   name = testCase.id,
 ): Promise<{ run: CaseRun; result: CaseResult }> {
@@ -50,7 +50,7 @@ export async function runRow(
  * Returns the operations with which `--try-fixes` tests its patches. The patched application is installed
  * from scratch, because the rollout of a patch could be blocked by the mistake that it fixes.
  */
-export function createTrialCluster(context: RowContext, originalInstallation: Installation): TrialCluster {
+export function createTrialCluster(context: TestCaseContext, originalInstallation: Installation): TrialCluster {
   let { session } = context;
   let installation = originalInstallation;
   let previousRun: CaseRun | undefined;
@@ -72,7 +72,7 @@ export function createTrialCluster(context: RowContext, originalInstallation: In
       if (testCase === undefined) throw new Error(`expected the test to have a row ${id}`);
       if (previousRun !== undefined && !(await previousRun.prepareNextCase(installation)))
         throw new UsageError('the patched application does not work');
-      const { run, result } = await runRow(
+      const { run, result } = await runTestCase(
         { ...context, session },
         testCase,
         `patched-${installCount}-${testCase.id}`,

@@ -138,7 +138,7 @@ export class Targets {
       if (selections.some(({ candidates }) => candidates.length > 0)) return undefined;
       if (leader !== undefined && leaderFailures.size > 0)
         return `suite.leader succeeded in no pod (${[...leaderFailures].join('; ')})`;
-      await this.#rejectForeignTarget();
+      await this.#rejectUnlistedWorkload();
       return `no pod of ${workloads.map(workloadText).join(' or ')} matches ${target}`;
     });
     if (obstacle !== undefined) throw new RuleFailure('decided', `the fault would hit nothing: ${obstacle}`);
@@ -167,7 +167,7 @@ export class Targets {
    * Throws if `suite.target` matches pods of a workload that the test does not list. A selector that matches
    * nothing is accepted, because a role label may be set later.
    */
-  async #rejectForeignTarget(): Promise<void> {
+  async #rejectUnlistedWorkload(): Promise<void> {
     const { api, test } = this.#session;
     const { target = '' } = this.#case;
     const { items } = await api.for<Pod>(podKind).list({ namespace: test.namespace, labelSelector: target });

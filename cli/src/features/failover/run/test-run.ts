@@ -12,7 +12,7 @@ import { requireKnownKinds } from '../install/unknown-kinds.js';
 import { isSetupError, type Session } from '../session.js';
 import { readSettledIncidents, withIncidents } from './history.js';
 import { Installation } from './installation.js';
-import { createTrialCluster, type RowContext, runRow } from './rows.js';
+import { createTrialCluster, type TestCaseContext, runTestCase } from './rows.js';
 
 interface RunOptions extends Pick<Session, 'host' | 'test' | 'signal' | 'progress' | 'hasLocalImages'> {
   /** The command line that runs this test. */
@@ -85,12 +85,12 @@ export class TestRun {
     const objects = await setup.prepare();
     const { isTemporary, triesFixes } = this.#options;
     const { logs, evidence } = this;
-    const context: RowContext = {
+    const context: TestCaseContext = {
       session,
       logs,
       evidence,
       isTemporary,
-      rerunCommandFor: (row) => this.#rerunCommand(row),
+      rerunCommandFor: (testCase) => this.#rerunCommand(testCase),
     };
     const installation = new Installation({ ...session, test: { ...session.test, objects } });
     if (session.test.client?.warning !== undefined) this.#warn(session.test.client.warning);
@@ -101,7 +101,7 @@ export class TestRun {
       });
       this.#notes.push(...clusterDifferences);
       for (const testCase of session.test.cases) {
-        const { run, result } = await runRow(context, testCase);
+        const { run, result } = await runTestCase(context, testCase);
         this.#results.push(result);
         if (session.test.isStrict && !run.hasStarted && testCase === session.test.cases[0])
           throw new UsageError(result.failures.join('; '));

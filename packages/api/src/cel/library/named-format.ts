@@ -1,6 +1,6 @@
 import { matchesFormat } from '../../schema-structural/formats.js';
 import { nameFormatMessages } from '../../validate/common.js';
-import { validateLabelValue, qualifiedName } from '../../validate/formats.js';
+import { validateLabelValue, validateQualifiedName } from '../../validate/formats.js';
 import { patternCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { Opaque, Optional } from '../values.js';
@@ -17,11 +17,11 @@ class NamedFormat extends Opaque {
   readonly patternSize: number;
   readonly validate: (text: string) => readonly string[];
 
-  constructor(name: string, patternSize: number, problems: (text: string) => readonly string[]) {
+  constructor(name: string, patternSize: number, validate: (text: string) => readonly string[]) {
     super();
     this.name = name;
     this.patternSize = patternSize;
-    this.validate = problems;
+    this.validate = validate;
   }
 
   override equals(other: Opaque): boolean {
@@ -45,7 +45,7 @@ const formats: readonly NamedFormat[] = [
   new NamedFormat('dns1123Label', 30, (text) => nameFormatMessages('label', text)),
   new NamedFormat('dns1123Subdomain', 60, (text) => nameFormatMessages('subdomain', text)),
   new NamedFormat('dns1035Label', 30, (text) => nameFormatMessages('dns1035', text)),
-  new NamedFormat('qualifiedName', 60, qualifiedName),
+  new NamedFormat('qualifiedName', 60, validateQualifiedName),
   new NamedFormat('dns1123LabelPrefix', 30, (text) => nameFormatMessages('label', maskTrailingDash(text))),
   new NamedFormat('dns1123SubdomainPrefix', 60, (text) =>
     nameFormatMessages('subdomain', maskTrailingDash(text)),

@@ -2,14 +2,14 @@ import type { CertificateSigningRequest } from '../../generated/types.js';
 import { parsePemBlocks } from '../../values/pem.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, type Format, pathSegment } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, type Format, validatePathSegment } from '../formats.js';
 import { conditionStatuses } from '../metadata.js';
 
 const decisionTypes = ['Approved', 'Denied'];
 const permanentConditionTypes = [...decisionTypes, 'Failed'];
 
 export const signingRequestValidator: Validator<CertificateSigningRequest> = {
-  nameFormat: pathSegment,
+  nameFormat: validatePathSegment,
   strictFinalizers: true,
   check(request) {
     const spec = request.at('spec');

@@ -44,11 +44,11 @@ export const priorityClassValidator: Validator<PriorityClass> = {
 export const runtimeClassValidator: Validator<RuntimeClass> = {
   check(runtimeClass, old) {
     runtimeClass.at('handler').checkFormat(validateDnsLabel);
-    checkOverhead(runtimeClass.at('overhead').at('podFixed').reportedAt('overhead'));
+    checkOverhead(runtimeClass.at('overhead').at('podFixed').withErrorPath('overhead'));
     checkLabels(runtimeClass.at('scheduling').at('nodeSelector'));
     const [tolerations, seenTolerations] = [runtimeClass.at('scheduling').at('tolerations'), new Set()];
     // Kubernetes repeats `tolerations` in the path of these errors.
-    tolerations.reportedAt(tolerations, '.tolerations').items().forEach(checkToleration);
+    tolerations.withErrorPath(tolerations, '.tolerations').items().forEach(checkToleration);
     for (const toleration of tolerations.items())
       toleration.unique(seenTolerations, canonicalKey({ ...toleration.value, tolerationSeconds: undefined }));
     if (old !== undefined) runtimeClass.at('handler').immutable(old.handler);

@@ -22,7 +22,7 @@ export const configMapValidator: Validator<ConfigMap> = {
     for (const [key] of configMap.at('binaryData').entries()) key.checkFormat(validateConfigKey);
     // Kubernetes reports this error with an empty field path, which it prints as `[]`.
     configMap
-      .reportedAt('[]')
+      .withErrorPath('[]')
       .maxBytes(dataBytesMax, totalBytes(data, 'utf8') + totalBytes(binaryData, 'base64'));
   },
 };

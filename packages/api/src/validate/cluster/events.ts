@@ -1,7 +1,7 @@
 import type { Event } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { pathSegment, qualifiedName } from '../formats.js';
+import { validatePathSegment, validateQualifiedName } from '../formats.js';
 
 const immutableFields = [
   'involvedObject',
@@ -18,7 +18,7 @@ const immutableFields = [
 ] as const;
 
 export const coreEventValidator: Validator<Event> = {
-  nameFormat: pathSegment,
+  nameFormat: validatePathSegment,
   check: (event) => checkEvent(event, 'reportingComponent'),
 };
 
@@ -35,7 +35,7 @@ export const eventValidator: Validator<Event> = {
     series?.requireField('lastObservedTime');
     if (old !== undefined) {
       for (const name of immutableFields) event.at(name).immutable(old[name]);
-      event.at('reportingComponent').reportedAt('reportingController').immutable(old.reportingComponent);
+      event.at('reportingComponent').withErrorPath('reportingController').immutable(old.reportingComponent);
       event.at('reportingInstance').immutable(old.reportingInstance);
       return;
     }
@@ -62,9 +62,9 @@ function checkEvent(event: FieldCursor<Event>, reporterField: string): void {
       : eventTime !== undefined || involvedNamespace.text === namespace;
   if (!namespaceMatches) involvedNamespace.invalid('does not match event.namespace');
   if (eventTime === undefined) return;
-  const reporter = event.at('reportingComponent').reportedAt(reporterField);
+  const reporter = event.at('reportingComponent').withErrorPath(reporterField);
   if (reporter.text === '') reporter.required();
-  reporter.checkFormat(qualifiedName);
+  reporter.checkFormat(validateQualifiedName);
   for (const name of ['reportingInstance', 'action', 'reason'] as const)
     checkLength(event.requireField(name), 128);
   checkLength(event.ifSet('message'), 1024);

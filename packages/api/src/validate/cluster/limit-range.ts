@@ -3,7 +3,7 @@ import { getField } from '../../json/json.js';
 import { compareQuantities, quantityValue } from '../../values/quantity.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { qualifiedName } from '../formats.js';
+import { validateQualifiedName } from '../formats.js';
 import { canOvercommit, containerResourceFormat, resourceNameFormat } from '../resources.js';
 
 const resourceListFields = ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'] as const;
@@ -14,7 +14,7 @@ export const limitRangeValidator: Validator<LimitRange> = {
     const seenTypes = new Set();
     for (const item of limitRange.at('spec').itemsAt('limits')) {
       const type = item.at('type');
-      if (type.checkFormat(qualifiedName) && !/\/|^(Container|PersistentVolumeClaim|Pod)$/.test(type.text))
+      if (type.checkFormat(validateQualifiedName) && !/\/|^(Container|PersistentVolumeClaim|Pod)$/.test(type.text))
         type.invalid('must be a standard limit type or fully qualified');
       type.unique(seenTypes);
       if (type.text !== 'Pod') checkItem(item);
@@ -38,7 +38,7 @@ function checkItem(item: FieldCursor<LimitRangeItem>): void {
     name.checkFormat(type === 'Pod' || type === 'Container' ? containerResourceFormat : resourceNameFormat);
   if (type === 'PersistentVolumeClaim' && (min?.storage ?? max?.storage) === undefined)
     item
-      .reportedAt(item, '.limits')
+      .withErrorPath(item, '.limits')
       .required('either minimum or maximum storage value is required, but neither was provided');
   for (const name of new Set(resourceNames.map(({ text }) => text))) checkBoundsConsistent(item, name);
 }

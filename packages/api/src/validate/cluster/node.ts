@@ -3,7 +3,7 @@ import { deepEqual } from '../../json/json.js';
 import { fieldErrors } from '../../status-errors.js';
 import type { Validator } from '../contract.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { qualifiedName } from '../formats.js';
+import { validateQualifiedName } from '../formats.js';
 import { checkCidr, isDualStack } from '../network/addresses.js';
 import { taintEffects, taintValueFormat } from '../pod/scheduling.js';
 import { checkAmount } from '../resources.js';
@@ -13,7 +13,7 @@ export const nodeValidator: Validator<Node> = {
   check(node, old) {
     const spec = node.at('spec');
     // Kubernetes reports taint errors under `metadata`, although taints are in the spec.
-    checkTaints(spec.at('taints').reportedAt('metadata.taints'));
+    checkTaints(spec.at('taints').withErrorPath('metadata.taints'));
     checkNodeResources(node.at('status'));
     checkPodCidrs(spec.at('podCIDRs').withValue(podCidrsOf(spec.fields)));
     if (old === undefined) return;
@@ -41,7 +41,7 @@ function podCidrsOf({ podCIDR = '', podCIDRs = [] }: NodeSpec = {}): string[] {
 function checkTaints(taints: FieldCursor<Taint[]>): void {
   const seenTaints = new Set<string>();
   for (const taint of taints.items()) {
-    taint.at('key').checkFormat(qualifiedName);
+    taint.at('key').checkFormat(validateQualifiedName);
     taint.at('value').checkFormat(taintValueFormat);
     taint.requireField('effect')?.checkEnum(taintEffects);
     if (wasSeenBefore(seenTaints, `${taint.fields.key}:${taint.fields.effect}`))
@@ -52,7 +52,7 @@ function checkTaints(taints: FieldCursor<Taint[]>): void {
 function checkNodeResources(status: FieldCursor<NodeStatus>): void {
   for (const list of [status.at('capacity'), status.at('allocatable')])
     for (const [name, amount] of list.entries())
-      checkAmount(name.text, amount.reportedAt(list, `.${name.text}`));
+      checkAmount(name.text, amount.withErrorPath(list, `.${name.text}`));
 }
 
 function checkPodCidrs(list: FieldCursor<string[]>): void {

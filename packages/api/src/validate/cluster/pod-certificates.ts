@@ -105,7 +105,7 @@ export const podCertificateValidator: Validator<PodCertificateRequest> = {
     const status = request.at('status');
     const conditions = status.at('conditions');
     for (const [at, condition] of conditions.items().entries()) {
-      const conditionCursor = condition.reportedAt(conditions, `.[${at}]`);
+      const conditionCursor = condition.withErrorPath(conditions, `.[${at}]`);
       if (!conditionCursor.at('type').checkEnum(outcomeTypes)) continue;
       if (at > 0)
         conditionCursor

@@ -36,14 +36,14 @@ export const quotaValidator: Validator<ResourceQuota> = {
     checkConflicts(scopes.value ?? [], scopes);
     const selector = spec.at('scopeSelector');
     const expressions = selector.at('matchExpressions');
-    for (const expression of expressions.items().map((item) => item.reportedAt(expressions))) {
+    for (const expression of expressions.items().map((item) => item.withErrorPath(expressions))) {
       const name = expression.at('scopeName');
-      checkScope(name.text, limitedResources, { name, list: selector.reportedAt(expressions) });
+      checkScope(name.text, limitedResources, { name, list: selector.withErrorPath(expressions) });
       checkScopeOperator(expression);
     }
     checkConflicts(
       expressions.value?.map(({ scopeName }) => scopeName) ?? [],
-      scopes.reportedAt(expressions),
+      scopes.withErrorPath(expressions),
     );
     const sortUnique = (names: string[] | undefined) => [...new Set(names)].sort();
     if (old !== undefined && !deepEqual(sortUnique(scopes.value), sortUnique(old.spec?.scopes)))

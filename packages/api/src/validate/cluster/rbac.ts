@@ -1,13 +1,13 @@
 import type { ClusterRole, RoleBinding } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import { validateDnsSubdomain, pathSegment } from '../formats.js';
+import { validateDnsSubdomain, validatePathSegment } from '../formats.js';
 import { checkSelector } from '../selectors.js';
 
 const rbacGroup = 'rbac.authorization.k8s.io';
 
 /** Validates both ClusterRoles and Roles. A Role has the same fields, except for aggregationRule. */
 export const roleValidator: Validator<ClusterRole> = {
-  nameFormat: pathSegment,
+  nameFormat: validatePathSegment,
   strictFinalizers: true,
   check(role) {
     for (const rule of role.itemsAt('rules')) {
@@ -33,14 +33,14 @@ export const roleValidator: Validator<ClusterRole> = {
 };
 
 export const roleBindingValidator: Validator<RoleBinding> = {
-  nameFormat: pathSegment,
+  nameFormat: validatePathSegment,
   strictFinalizers: true,
   check(binding, old) {
     const isNamespaced = binding.fields.kind === 'RoleBinding';
     const roleRef = binding.at('roleRef');
     roleRef.at('apiGroup').checkEnum([rbacGroup]);
     roleRef.at('kind').checkEnum(isNamespaced ? ['Role', 'ClusterRole'] : ['ClusterRole']);
-    roleRef.requireField('name')?.checkFormat(pathSegment);
+    roleRef.requireField('name')?.checkFormat(validatePathSegment);
     for (const subject of binding.itemsAt('subjects')) {
       const name = subject.requireField('name');
       if (subject.fields.kind === 'ServiceAccount') {

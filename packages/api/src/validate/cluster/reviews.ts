@@ -1,7 +1,7 @@
 import type { FieldError } from '../../contract.js';
 import type { ResourceAttributes } from '../../generated/types.js';
 import { FieldCursor } from '../cursor.js';
-import { validateLabelValue, qualifiedName } from '../formats.js';
+import { validateLabelValue, validateQualifiedName } from '../formats.js';
 import { checkOperator } from '../selectors.js';
 
 const knownOperators = ['In', 'NotIn', 'Exists', 'DoesNotExist'];
@@ -11,7 +11,7 @@ const knownOperators = ['In', 'NotIn', 'Exists', 'DoesNotExist'];
  * version may add operators.
  */
 export function reviewSelectorErrors(attributes: ResourceAttributes): FieldError[] {
-  const root = new FieldCursor(attributes, 'io.k8s.api.authorization.v1.ResourceAttributes').reportedAt(
+  const root = new FieldCursor(attributes, 'io.k8s.api.authorization.v1.ResourceAttributes').withErrorPath(
     'spec.resourceAttributes',
   );
   for (const name of ['fieldSelector', 'labelSelector'] as const) {
@@ -28,7 +28,7 @@ export function reviewSelectorErrors(attributes: ResourceAttributes): FieldError
       if (name === 'fieldSelector') requirement.requireField('key', 'must be specified');
       if (knownOperators.includes(requirement.at('operator').text)) checkOperator(requirement);
       if (name === 'fieldSelector') continue;
-      requirement.at('key').checkFormat(qualifiedName);
+      requirement.at('key').checkFormat(validateQualifiedName);
       for (const value of requirement.itemsAt('values')) value.checkFormat(validateLabelValue);
     }
   }

@@ -175,6 +175,6 @@ function checkDeviceStatuses(status: FieldCursor<ResourceClaimStatus>): void {
       uniqueBy: (address) => address,
     });
     if (wasSeenBefore(seenIds, idOf(device.fields)))
-      device.reportedAt(device, '.deviceID').duplicate(printedDeviceId);
+      device.withErrorPath(device, '.deviceID').duplicate(printedDeviceId);
   }
 }

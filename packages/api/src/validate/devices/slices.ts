@@ -10,7 +10,7 @@ import type {
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, validateLabelValue, qualifiedName } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, validateLabelValue, validateQualifiedName } from '../formats.js';
 import { checkConditions } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { checkNodeSelector } from '../selectors.js';
@@ -42,7 +42,7 @@ export const deviceClassValidator: Validator<DeviceClass> = {
       resource &&
       (!resource.text.includes('/') ||
         resource.text.includes('kubernetes.io/') ||
-        qualifiedName(resource.text).length > 0)
+        validateQualifiedName(resource.text).length > 0)
     )
       resource.invalid('must be a valid extended resource name');
   },
@@ -83,7 +83,7 @@ export const taintRuleValidator: Validator<DeviceTaintRule> = {
 };
 
 function checkTaint(taint: FieldCursor<DeviceTaint>): void {
-  taint.at('key').checkFormat(qualifiedName);
+  taint.at('key').checkFormat(validateQualifiedName);
   taint.ifSet('value')?.checkFormat(validateLabelValue);
   taint.requireField('effect')?.checkEnum();
 }
@@ -110,7 +110,7 @@ function checkDevice(device: FieldCursor<Device>): void {
   if (entryCount > entriesMax)
     device.invalid(`the total number of attributes and capacities must not exceed ${entriesMax}`, entryCount);
   for (const [name, attribute] of attributes.entries()) {
-    checkAttributeName(name.reportedAt(attributes, `[${truncateKey(name.text)}]`));
+    checkAttributeName(name.withErrorPath(attributes, `[${truncateKey(name.text)}]`));
     attribute.ifSet('string')?.maxBytes(64);
     const version = attribute.ifSet('version');
     if (version !== undefined && !semverPattern.test(version.text))
@@ -121,7 +121,7 @@ function checkDevice(device: FieldCursor<Device>): void {
     if (valueCount > 1) attribute.invalid('exactly one value must be specified');
   }
   for (const [name] of capacities.entries())
-    checkAttributeName(name.reportedAt(capacities, `[${truncateKey(name.text)}]`));
+    checkAttributeName(name.withErrorPath(capacities, `[${truncateKey(name.text)}]`));
 }
 
 /** Truncates a key for an error's field path to the maximum length of a valid key. */

@@ -1,14 +1,14 @@
 import type { APIService } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import { validateDns1035Label, validateDnsSubdomain, pathSegment } from '../formats.js';
+import { validateDns1035Label, validateDnsSubdomain, validatePathSegment } from '../formats.js';
 
 export const apiServiceValidator: Validator<APIService> = {
-  nameFormat: pathSegment,
+  nameFormat: validatePathSegment,
   check(apiService) {
     const spec = apiService.at('spec');
     const { group = '', version = '', caBundle, insecureSkipTLSVerify } = spec.fields;
     for (const name of [apiService.at('metadata').at('generateName'), apiService.at('metadata').at('name')])
-      if (name.text !== '' && pathSegment(name.text).length === 0)
+      if (name.text !== '' && validatePathSegment(name.text).length === 0)
         name.mustEqual(
           `${version}.${group}`,
           `must be \`spec.version+"."+spec.group\`: "${version}.${group}"`,

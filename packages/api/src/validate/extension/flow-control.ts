@@ -46,7 +46,7 @@ export const flowSchemaValidator: Validator<FlowSchema> = {
       precedence.invalid("only the schema named 'exempt' may have matchingPrecedence 1");
     const [method, supportedMethods] = [spec.ifSet('distinguisherMethod'), ['ByNamespace', 'ByUser']];
     if (method !== undefined && !supportedMethods.includes(method.at('type').text))
-      method.reportedAt(method, '.type').unsupported(supportedMethods);
+      method.withErrorPath(method, '.type').unsupported(supportedMethods);
     spec
       .at('priorityLevelConfiguration')
       .requireField('name', 'must reference a priority level')

@@ -1,6 +1,6 @@
 import type { MatchCondition, MatchResources, NamedRuleWithOperations } from '../../generated/types.js';
 import type { FieldCursor } from '../cursor.js';
-import { pathSegment, qualifiedName } from '../formats.js';
+import { validatePathSegment, validateQualifiedName } from '../formats.js';
 import { checkWildcard } from '../names.js';
 import { checkSelector } from '../selectors.js';
 
@@ -9,7 +9,7 @@ import { checkSelector } from '../selectors.js';
 export function checkRule(rule: FieldCursor<NamedRuleWithOperations>): void {
   const seenNames = new Set();
   for (const name of rule.itemsAt('resourceNames')) {
-    name.checkFormat(pathSegment);
+    name.checkFormat(validatePathSegment);
     name.unique(seenNames);
   }
   rule.requireField('operations');
@@ -58,7 +58,7 @@ export function checkMatchConditions(conditions: FieldCursor<MatchCondition[]>):
   for (const condition of conditions.items()) {
     requireExpression(condition.at('expression'));
     const name = condition.requireField('name');
-    name?.checkFormat(qualifiedName);
+    name?.checkFormat(validateQualifiedName);
     name?.unique(seenNames);
   }
 }

@@ -19,8 +19,8 @@ import {
   validateDns1035Label,
   validateDnsSubdomain,
   type Format,
-  pathSegment,
-  qualifiedName,
+  validatePathSegment,
+  validateQualifiedName,
   withJoinedErrors,
 } from '../formats.js';
 import { checkConditions } from '../metadata.js';
@@ -28,7 +28,7 @@ import { groupVersionFormat } from '../names.js';
 import { checkSelector } from '../selectors.js';
 import { checkMatchConditions, checkMatchResources, requireExpression } from './matching.js';
 
-const reservedWords = new Set(
+const celReservedWords = new Set(
   'true false null in as break const continue else for function if import let loop package namespace return var void while'.split(
     ' ',
   ),
@@ -78,7 +78,7 @@ function checkPolicy(spec: FieldCursor<ValidatingAdmissionPolicySpec>): void {
   checkMatchConditions(spec.at('matchConditions'));
   for (const variable of spec.itemsAt('variables')) {
     const name = variable.requireField('name', 'name is not specified');
-    if (name !== undefined && (!/^[_a-zA-Z]\w*$/.test(name.text) || reservedWords.has(name.text)))
+    if (name !== undefined && (!/^[_a-zA-Z]\w*$/.test(name.text) || celReservedWords.has(name.text)))
       name.invalid('must be a valid CEL identifier');
     requireExpression(variable.at('expression'), noExpressionText);
   }
@@ -117,7 +117,7 @@ function checkAuditAnnotations(annotations: FieldCursor<AuditAnnotation[]>, poli
   const seenKeys = new Set();
   for (const annotation of annotations.items()) {
     const key = annotation.at('key');
-    if (policyName) key.withValue(`${policyName}/${key.text}`).checkFormat(qualifiedName);
+    if (policyName) key.withValue(`${policyName}/${key.text}`).checkFormat(validateQualifiedName);
     else key.invalid('requires metadata.name be non-empty');
     requireExpression(annotation.at('valueExpression'), 'valueExpression is not specified');
     key.unique(seenKeys);
@@ -154,7 +154,7 @@ function checkPolicyBinding(spec: FieldCursor<MutatingAdmissionPolicyBindingSpec
 
 function checkParamRef(param: FieldCursor<ParamRef>): void {
   const [name, selector] = [param.ifSet('name'), param.ifSet('selector')];
-  name?.checkFormat(pathSegment);
+  name?.checkFormat(validatePathSegment);
   selector?.check(checkSelector);
   if (name && selector)
     for (const field of [name, selector]) field.forbidden('name and selector are mutually exclusive');

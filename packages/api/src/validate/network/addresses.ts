@@ -5,7 +5,7 @@ import { hasFeature, isEnforced } from '../../features.js';
 import { canonicalCidr, isIP, networkOf, parseCidr, standardIp } from '../../values/ip.js';
 import type { Versioned } from '../../version.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDns1035Label, validateDnsLabel, type Format, portName } from '../formats.js';
+import { validateDns1035Label, validateDnsLabel, type Format, validatePortName } from '../formats.js';
 
 const invalidIpMessage = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 const invalidCidrMessage = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
@@ -77,7 +77,7 @@ export const validateNotAnIp: Format = (text) =>
   validateLegacyIp(text).length === 0 ? ['must be a DNS name, not an IP address'] : [];
 
 export function checkPort(port: FieldCursor<number | string>): void {
-  if (typeof port.value === 'string') port.checkFormat(portName);
+  if (typeof port.value === 'string') port.checkFormat(validatePortName);
   else port.between(1, 65_535);
 }
 

@@ -7,7 +7,7 @@ import {
   validateDnsSubdomain,
   type Format,
   validateLabelValue,
-  qualifiedName,
+  validateQualifiedName,
   withJoinedErrors,
 } from '../formats.js';
 import { checkIp, checkPort, validateEndpointIp, protocols, strictIp } from './addresses.js';
@@ -37,7 +37,7 @@ function checkSubset(subset: FieldCursor<EndpointSubset>): void {
     (ports.length > 1 ? port.requireField('name') : port.ifSet('name'))?.checkFormat(validateDnsLabel);
     checkPort(port.at('port'));
     port.requireField('protocol')?.checkEnum(protocols);
-    port.ifSet('appProtocol')?.checkFormat(qualifiedName);
+    port.ifSet('appProtocol')?.checkFormat(validateQualifiedName);
   }
 }
 
@@ -58,7 +58,7 @@ export const endpointSliceValidator: Validator<EndpointSlice> = {
       if (port.fields.name) port.at('name').checkFormat(validateDnsLabel);
       port.at('name').unique(seenNames);
       port.at('protocol').checkEnum(protocols);
-      port.ifSet('appProtocol')?.checkFormat(qualifiedName);
+      port.ifSet('appProtocol')?.checkFormat(validateQualifiedName);
     }
     if (old !== undefined) addressType.immutable(old.addressType);
   },
@@ -73,7 +73,7 @@ function checkEndpoint(endpoint: FieldCursor<Endpoint>, addressType: string): vo
       (addressType === 'IPv4' ? checkIp(address) : address.checkFormat(strictIp))
     ) {
       if (ipFamilyOf(address.text) !== addressType)
-        address.reportedAt(endpoint, '.addresses').invalid(`must be an ${addressType} address`);
+        address.withErrorPath(endpoint, '.addresses').invalid(`must be an ${addressType} address`);
       address.checkFormat(validateEndpointIp);
     }
   }

@@ -7,7 +7,7 @@ import type {
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, type Format, pathSegment, wildcardDomain } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, type Format, validatePathSegment, wildcardDomain } from '../formats.js';
 import { checkDomainPath } from '../names.js';
 import { checkPort, validateNotAnIp, serviceNameFormat } from './addresses.js';
 import { checkLoadBalancerIngress } from './service.js';
@@ -44,15 +44,15 @@ export const ingressValidator: Validator<Ingress> = {
     if (old !== undefined || ingressClassName === undefined) return;
     const annotation = ingress.at('metadata').at('annotations').ifSet(ingressClassKey);
     annotation
-      ?.reportedAt(`annotations.${ingressClassKey}`)
+      ?.withErrorPath(`annotations.${ingressClassKey}`)
       .immutable(ingressClassName, 'must match `ingressClassName` when both are specified');
   },
   checkStatus: (ingress) =>
     ingress.at('status').at('loadBalancer').itemsAt('ingress').forEach(checkLoadBalancerIngress),
 };
 
-function checkHttpPath(route: FieldCursor<HTTPIngressPath>): void {
-  const [type, path] = [route.at('pathType'), route.at('path')];
+function checkHttpPath(httpPath: FieldCursor<HTTPIngressPath>): void {
+  const [type, path] = [httpPath.at('pathType'), httpPath.at('path')];
   if (type.value === undefined) {
     type.required('pathType must be specified');
     return;
@@ -63,7 +63,7 @@ function checkHttpPath(route: FieldCursor<HTTPIngressPath>): void {
       path.invalid('must be an absolute path');
     if (!isImplementationSpecific) path.checkFormat(cleanPathFormat);
   }
-  checkBackend(route.at('backend'));
+  checkBackend(httpPath.at('backend'));
 }
 
 function checkBackend(backend: FieldCursor<IngressBackend>): void {
@@ -83,8 +83,8 @@ function checkBackend(backend: FieldCursor<IngressBackend>): void {
 
 function checkTypedReference(reference: FieldCursor<TypedLocalObjectReference>): void {
   reference.ifSet('apiGroup')?.checkFormat(validateDnsSubdomain);
-  reference.requireField('kind')?.checkFormat(pathSegment);
-  reference.requireField('name')?.checkFormat(pathSegment);
+  reference.requireField('kind')?.checkFormat(validatePathSegment);
+  reference.requireField('name')?.checkFormat(validatePathSegment);
 }
 
 export const ingressClassValidator: Validator<IngressClass> = {

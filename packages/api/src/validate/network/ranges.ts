@@ -1,6 +1,6 @@
 import type { IPAddress, ServiceCIDR } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import { validateDnsSubdomain, pathSegment } from '../formats.js';
+import { validateDnsSubdomain, validatePathSegment } from '../formats.js';
 import { isDualStack, validateLegacyCidr, strictCidr, strictIp } from './addresses.js';
 
 export const ipAddressValidator: Validator<IPAddress> = {
@@ -9,9 +9,9 @@ export const ipAddressValidator: Validator<IPAddress> = {
   check(address, old) {
     const parentRef = address.at('spec').requireField('parentRef');
     parentRef?.ifSet('group')?.checkFormat(validateDnsSubdomain);
-    parentRef?.requireField('resource')?.checkFormat(pathSegment);
-    parentRef?.requireField('name')?.checkFormat(pathSegment);
-    parentRef?.ifSet('namespace')?.checkFormat(pathSegment);
+    parentRef?.requireField('resource')?.checkFormat(validatePathSegment);
+    parentRef?.requireField('name')?.checkFormat(validatePathSegment);
+    parentRef?.ifSet('namespace')?.checkFormat(validatePathSegment);
     if (old !== undefined) address.at('spec').at('parentRef').immutable(old.spec?.parentRef);
   },
 };

@@ -77,7 +77,7 @@ export function checkFamilyChanges(spec: FieldCursor<ServiceSpec>, oldSpec: Serv
     const immutableValues = list.length === oldValues.length ? oldValues : oldValues.slice(0, 1);
     const text = list.length === 0 ? `primary ${name} can not be unset` : 'may not change once set';
     for (const [at, value] of immutableValues.entries())
-      if (value !== list.value?.[at]) list.reportedAt(list, `[${at}]`).invalid(text);
+      if (value !== list.value?.[at]) list.withErrorPath(list, `[${at}]`).invalid(text);
     if (list.length > 0 && list.length < oldValues.length)
       spec
         .at('ipFamilyPolicy')

@@ -1,7 +1,7 @@
 import type { LoadBalancerIngress, Service, ServicePort, ServiceSpec } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, qualifiedName } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, validateQualifiedName } from '../formats.js';
 import { checkLabels, type StringMap } from '../metadata.js';
 import {
   checkCidr,
@@ -90,7 +90,7 @@ function checkTypeSpecificFields(spec: FieldCursor<ServiceSpec>): void {
       ?.checkFormat(validateDnsSubdomain);
   } else if (addresses.join() !== 'None') spec.requireField('ports');
   else if (type === 'NodePort' || type === 'LoadBalancer')
-    spec.reportedAt('spec.clusterIPs[0]').invalid(`may not be set to 'None' for ${type} services`, 'None');
+    spec.withErrorPath('spec.clusterIPs[0]').invalid(`may not be set to 'None' for ${type} services`, 'None');
 }
 
 function checkServicePorts(ports: FieldCursor<ServicePort[]>): void {
@@ -102,7 +102,7 @@ function checkServicePorts(ports: FieldCursor<ServicePort[]>): void {
     checkPort(port.at('port'));
     port.requireField('protocol')?.checkEnum(protocols);
     checkPort(port.at('targetPort'));
-    port.ifSet('appProtocol')?.checkFormat(qualifiedName);
+    port.ifSet('appProtocol')?.checkFormat(validateQualifiedName);
   }
 }
 
@@ -121,7 +121,7 @@ function checkPortNumbers(spec: FieldCursor<ServiceSpec>): void {
 
 function checkLoadBalancer(spec: FieldCursor<ServiceSpec>, annotations: FieldCursor<StringMap>): void {
   const isLoadBalancer = spec.fields.type === 'LoadBalancer';
-  const sourceRanges = spec.ifSet('loadBalancerSourceRanges')?.reportedAt('spec.LoadBalancerSourceRanges');
+  const sourceRanges = spec.ifSet('loadBalancerSourceRanges')?.withErrorPath('spec.LoadBalancerSourceRanges');
   const annotation = annotations.ifSet(sourceRangesKey);
   if (!isLoadBalancer) (sourceRanges ?? annotation)?.forbidden(loadBalancerOnlyText);
   const annotationRanges = annotation?.text.trim()
@@ -129,7 +129,7 @@ function checkLoadBalancer(spec: FieldCursor<ServiceSpec>, annotations: FieldCur
     : [];
   for (const range of sourceRanges?.items() ?? annotationRanges)
     range.withValue(range.text.trim()).check(checkCidr);
-  if (isLoadBalancer) spec.ifSet('loadBalancerClass')?.checkFormat(qualifiedName);
+  if (isLoadBalancer) spec.ifSet('loadBalancerClass')?.checkFormat(validateQualifiedName);
   else {
     spec.ifSet('allocateLoadBalancerNodePorts')?.forbidden(loadBalancerOnlyText);
     spec.ifSet('loadBalancerClass')?.forbidden(loadBalancerOnlyText);

@@ -41,7 +41,7 @@ export function checkPodAnnotations(metadata: FieldCursor<ObjectMeta>, spec: Fie
   let containerNames: ReadonlySet<string | undefined> | undefined;
   for (const [{ text: key }, value] of annotations.entries()) {
     if (key === podSeccompKey || key.startsWith(seccompPrefix)) {
-      const [field, profile] = [value.reportedAt(annotations, `.${key}`), seccompProfileOf(value.text)];
+      const [field, profile] = [value.withErrorPath(annotations, `.${key}`), seccompProfileOf(value.text)];
       if (profile === undefined) field.invalid('must be a valid seccomp profile');
       else field.withValue(profile.localhostProfile).checkFormat(validateDescendingPath);
     } else if (key.startsWith(appArmorPrefix)) {

@@ -8,7 +8,7 @@ import type {
   ResourceClaim,
 } from '../../generated/types.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { validateDnsLabel, type Format, portName } from '../formats.js';
+import { validateDnsLabel, type Format, validatePortName } from '../formats.js';
 import { checkPort, protocols } from '../network/addresses.js';
 import { checkResourceRequirements } from '../resources.js';
 import { checkEnvFileVolumes, checkEnvironment } from './environment.js';
@@ -59,7 +59,7 @@ export function checkContainers(spec: FieldCursor<PodSpec>, volumes: Volumes): v
     checkContainer(container, pod);
     container.at('name').unique(seenNames);
     // Init containers run one after the other, so they may use the same ports.
-    checkHostPorts([container.reportedAt(spec, '.initContainers[0]')]);
+    checkHostPorts([container.withErrorPath(spec, '.initContainers[0]')]);
     if (container.fields.restartPolicy === 'Always') checkHooksAndProbes(container, graceSeconds);
     else
       for (const name of ['lifecycle', ...probeFields] as const)
@@ -117,7 +117,7 @@ function checkContainerPorts(ports: FieldCursor<ContainerPort[]>): void {
   const seenNames = new Set();
   for (const port of ports.items()) {
     const [name, containerPort] = [port.ifSet('name'), port.at('containerPort')];
-    if (name?.checkFormat(portName)) name.unique(seenNames);
+    if (name?.checkFormat(validatePortName)) name.unique(seenNames);
     if (containerPort.number === 0) containerPort.required();
     else checkPort(containerPort);
     port.ifSet('hostPort')?.check(checkPort);
@@ -160,9 +160,9 @@ export function checkUsedClaims(claims: FieldCursor<ResourceClaim[]>, podClaims:
 function checkResizePolicies(policies: FieldCursor<ContainerResizePolicy[]>, { spec }: PodContext): void {
   const seenResources = new Set();
   for (const policy of policies.items()) {
-    policy.at('resourceName').reportedAt(policy).unique(seenResources);
-    const resource = policy.at('resourceName').reportedAt(policies);
-    const restartPolicy = policy.at('restartPolicy').reportedAt(policies);
+    policy.at('resourceName').withErrorPath(policy).unique(seenResources);
+    const resource = policy.at('resourceName').withErrorPath(policies);
+    const restartPolicy = policy.at('restartPolicy').withErrorPath(policies);
     if (resource.text === '') resource.required();
     else resource.checkEnum(['cpu', 'memory']);
     if (restartPolicy.text === '') restartPolicy.required();

@@ -15,7 +15,7 @@ import {
   validateDnsLabel,
   validateDnsSubdomain,
   type Format,
-  qualifiedName,
+  validateQualifiedName,
   withoutBacksteps,
 } from '../formats.js';
 import type { Volumes } from './mounts.js';
@@ -131,9 +131,9 @@ export function checkFieldReference(
   // `spec.host` is a legacy alias of `spec.nodeName`.
   const name = path.text === 'spec.host' ? 'spec.nodeName' : path.text;
   if (apiVersion !== 'v1') reportConversionError(`unsupported pod version: ${apiVersion}`);
-  else if (mapPath === 'metadata.labels') reference.withValue(key).checkFormat(qualifiedName);
+  else if (mapPath === 'metadata.labels') reference.withValue(key).checkFormat(validateQualifiedName);
   else if (mapPath === 'metadata.annotations')
-    reference.withValue(key?.toLowerCase()).checkFormat(qualifiedName);
+    reference.withValue(key?.toLowerCase()).checkFormat(validateQualifiedName);
   else if (mapPath !== undefined) reportConversionError(`field label does not support subscript: ${name}`);
   else if (knownPaths.has(name)) path.withValue(name).checkEnum(downwardApiPaths[exposedAs]);
   else reportConversionError(`field label not supported: ${name}`);

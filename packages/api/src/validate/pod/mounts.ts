@@ -21,7 +21,7 @@ export function checkMounts(container: FieldCursor<Container>, volumes: Volumes)
     if (deviceNames.has(name.text)) name.invalid('must not already exist in volumeDevices');
     if (devicePaths.has(path.text)) path.invalid('must not already exist as a path in volumeDevices');
     // Kubernetes omits the mount's index from the error paths of the following options.
-    const options = mount.reportedAt(mountList);
+    const options = mount.withErrorPath(mountList);
     options.ifSet('subPath')?.checkFormat(validateDescendingPath);
     if (mount.fields.subPath)
       mount.ifSet('subPathExpr')?.invalid('subPathExpr and subPath are mutually exclusive');

@@ -22,7 +22,7 @@ export const podValidator: Validator<Pod> = {
     checkPodAnnotations(metadata, spec);
     // `[]` is how Kubernetes prints an empty field path.
     if (metadata.fields.annotations?.[mirrorPodAnnotation] !== undefined)
-      spec.ifSet('resourceClaims')?.reportedAt('[]').forbidden('static pods do not support resource claims');
+      spec.ifSet('resourceClaims')?.withErrorPath('[]').forbidden('static pods do not support resource claims');
     // An unchanged spec is not validated again. Most updates change only the metadata.
     const isNewSpec = !deepEqual(spec.value, old?.spec);
     if (isNewSpec) checkActualPodSpec(pod);
@@ -49,7 +49,7 @@ export const podValidator: Validator<Pod> = {
     // validate() also checks the old pod against itself, and ignores the errors that it finds there. This
     // check is skipped in that run, so that its error is never ignored.
     const reason = pod.value === old ? undefined : unsupportedReason(pod.withValue(old), subresource);
-    if (reason !== undefined) return void spec.reportedAt('[]').forbidden(reason);
+    if (reason !== undefined) return void spec.withErrorPath('[]').forbidden(reason);
     checkActualPodSpec(pod);
     if (subresource === 'resize') checkResize(spec, old);
     else checkEphemeralChanges(spec.at('ephemeralContainers'), old);

@@ -44,7 +44,7 @@ function checkHandler(handler: FieldCursor<Handler>, graceSeconds: number): void
   else if (type === 'sleep') {
     const sleep = handler.at(type);
     const text = `must be non-negative and less than terminationGracePeriodSeconds (${graceSeconds})`;
-    sleep.at('seconds').reportedAt(sleep).between(0, graceSeconds, text);
+    sleep.at('seconds').withErrorPath(sleep).between(0, graceSeconds, text);
   } else checkPort(handler.at(type).at('port'));
   for (const extraType of extraTypes)
     handler.at(extraType).forbidden('may not specify more than 1 handler type');

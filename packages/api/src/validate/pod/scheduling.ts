@@ -8,7 +8,7 @@ import type {
   TopologySpreadConstraint,
 } from '../../generated/types.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { acceptAnyText, validateDnsLabel, validateLabelValue, qualifiedName, withJoinedErrors } from '../formats.js';
+import { acceptAnyText, validateDnsLabel, validateLabelValue, validateQualifiedName, withJoinedErrors } from '../formats.js';
 import { checkNodeSelector, checkNodeTerm, checkSelector } from '../selectors.js';
 
 export const requiredTermsField = 'requiredDuringSchedulingIgnoredDuringExecution';
@@ -36,10 +36,10 @@ export function checkAffinity(affinity: FieldCursor<Affinity>): void {
 function checkPodAffinityTerm(term: FieldCursor<PodAffinityTerm>): void {
   checkSelector(term.at('labelSelector'));
   checkSelector(term.at('namespaceSelector'));
-  for (const name of term.itemsAt('namespaces')) name.reportedAt(term, '.namespace').checkFormat(validateDnsLabel);
+  for (const name of term.itemsAt('namespaces')) name.withErrorPath(term, '.namespace').checkFormat(validateDnsLabel);
   checkLabelKeys(term);
   term.requireField('topologyKey', 'can not be empty');
-  term.at('topologyKey').checkFormat(qualifiedName);
+  term.at('topologyKey').checkFormat(validateQualifiedName);
 }
 
 /**
@@ -51,13 +51,13 @@ function checkLabelKeys(term: FieldCursor<PodAffinityTerm>): void {
   for (const name of ['matchLabelKeys', 'mismatchLabelKeys'] as const)
     if (labelSelector === undefined)
       term.ifSet(name)?.forbidden('must not be specified when labelSelector is not set');
-    else for (const key of term.itemsAt(name)) key.checkFormat(qualifiedName);
+    else for (const key of term.itemsAt(name)) key.checkFormat(validateQualifiedName);
   const indexByKey = new Map(matchLabelKeys.map((key, at) => [key, at]));
   const selectorKeys = new Set(Object.keys(labelSelector?.matchLabels ?? {}));
   for (const { key } of labelSelector?.matchExpressions ?? [])
     if (wasSeenBefore(selectorKeys, key) && indexByKey.has(key))
       term
-        .reportedAt(term, `[${indexByKey.get(key)}]`)
+        .withErrorPath(term, `[${indexByKey.get(key)}]`)
         .invalid('exists in both matchLabelKeys and labelSelector', key);
   const mismatchKeys = new Set(mismatchLabelKeys);
   for (const key of term.itemsAt('matchLabelKeys'))
@@ -76,7 +76,7 @@ export function checkTopologySpread(list: FieldCursor<TopologySpreadConstraint[]
     action.checkEnum(['DoNotSchedule', 'ScheduleAnyway']);
     if (lastByKey.get(constraintKeyOf(constraint)) !== constraint)
       constraint
-        .reportedAt(constraint, '.{topologyKey, whenUnsatisfiable}')
+        .withErrorPath(constraint, '.{topologyKey, whenUnsatisfiable}')
         .duplicate(constraintKeyOf(constraint));
     minDomains?.atLeast(1, 'must be greater than zero');
     if (action.text !== 'DoNotSchedule')
@@ -91,7 +91,7 @@ export function checkTopologySpread(list: FieldCursor<TopologySpreadConstraint[]
 export function checkToleration(toleration: FieldCursor<Toleration>): void {
   const { key, value, effect, tolerationSeconds } = toleration.fields;
   const operator = toleration.at('operator');
-  toleration.ifSet('key')?.checkFormat(qualifiedName);
+  toleration.ifSet('key')?.checkFormat(validateQualifiedName);
   if (key === undefined && operator.text !== 'Exists')
     operator.invalid(
       'operator must be Exists when `key` is empty, which means "match all values and all keys"',

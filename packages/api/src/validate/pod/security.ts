@@ -27,7 +27,7 @@ export function checkPodSecurity(spec: FieldCursor<PodSpec>): void {
   context.itemsAt('supplementalGroups').forEach(checkUserOrGroupId);
   if (spec.fields.shareProcessNamespace === true && spec.fields.hostPID === true)
     context
-      .reportedAt(context, '.shareProcessNamespace')
+      .withErrorPath(context, '.shareProcessNamespace')
       .invalid('ShareProcessNamespace and HostPID cannot both be enabled', true);
   context.ifSet('sysctls')?.check((sysctls) => checkSysctls(sysctls, spec.fields));
   context.ifSet('fsGroupChangePolicy')?.checkEnum(['Always', 'OnRootMismatch']);

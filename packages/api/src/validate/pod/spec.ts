@@ -9,7 +9,7 @@ import { getField } from '../../json/json.js';
 import { containerResources, isPodLevelResource } from '../../shared/quota.js';
 import { compareQuantities } from '../../values/quantity.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, qualifiedName, searchDomain } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, validateQualifiedName, searchDomain } from '../formats.js';
 import { checkLabels, checkLabelsAndAnnotations } from '../metadata.js';
 import { checkIp } from '../network/addresses.js';
 import { checkOverhead, checkResourceRequirements, isHugePage, resourceNameFormat } from '../resources.js';
@@ -23,7 +23,7 @@ import { checkHostProcesses, checkOperatingSystem } from './windows.js';
 export const preemptionPolicies = ['PreemptLowerPriority', 'Never'];
 
 export function checkPodTemplate(template: FieldCursor<PodTemplateSpec>): void {
-  const [metadata, spec] = [template.at('metadata').reportedAt(template), template.at('spec')];
+  const [metadata, spec] = [template.at('metadata').withErrorPath(template), template.at('spec')];
   checkLabelsAndAnnotations(metadata);
   checkPodAnnotations(metadata, spec);
   checkPodSpec(spec);
@@ -45,7 +45,7 @@ export function checkPodSpec(spec: FieldCursor<PodSpec>, podName?: string): void
   checkPodSecurity(spec);
   spec.ifSet('affinity')?.check(checkAffinity);
   checkDns(spec);
-  for (const gate of spec.itemsAt('readinessGates')) gate.at('conditionType').checkFormat(qualifiedName);
+  for (const gate of spec.itemsAt('readinessGates')) gate.at('conditionType').checkFormat(validateQualifiedName);
   spec.ifSet('schedulingGates')?.check(checkSchedulingGates);
   spec.ifSet('topologySpreadConstraints')?.check(checkTopologySpread);
   checkHostProcesses(spec, containers);
@@ -117,7 +117,7 @@ function checkPodResources(spec: FieldCursor<PodSpec>): void {
       const limit = getField(resources.fields.limits, name.text);
       if (limit !== undefined && compareQuantities(amount.text, limit) > 0)
         amount
-          .reportedAt(resources, `.containers[${at}][${name.text}].limits`)
+          .withErrorPath(resources, `.containers[${at}][${name.text}].limits`)
           .invalid(`must be less than or equal to pod limits of ${limit}`);
     }
 }
@@ -153,8 +153,8 @@ function checkDns(spec: FieldCursor<PodSpec>): void {
 function checkSchedulingGates(gates: FieldCursor<PodSchedulingGate[]>): void {
   const seenNames = new Set();
   for (const gate of gates.items()) {
-    const name = gate.at('name').reportedAt(gate);
-    name.checkFormat(qualifiedName);
+    const name = gate.at('name').withErrorPath(gate);
+    name.checkFormat(validateQualifiedName);
     name.unique(seenNames);
   }
 }
@@ -163,8 +163,8 @@ function checkSchedulingGates(gates: FieldCursor<PodSchedulingGate[]>): void {
 function checkUserNamespace(spec: FieldCursor<PodSpec>, containers: readonly FieldCursor<Container>[]): void {
   const forbiddenFields = [
     spec.ifSet('hostNetwork'),
-    spec.ifSet('hostPID')?.reportedAt(spec, '.HostPID'),
-    spec.ifSet('hostIPC')?.reportedAt(spec, '.HostIPC'),
+    spec.ifSet('hostPID')?.withErrorPath(spec, '.HostPID'),
+    spec.ifSet('hostIPC')?.withErrorPath(spec, '.HostIPC'),
     ...containers.map((container) => container.ifSet('volumeDevices')),
   ];
   for (const field of forbiddenFields) field?.forbidden('when `hostUsers` is false');

@@ -2,7 +2,7 @@ import { qosClass } from '../../defaults.js';
 import type { Pod, PodIP, PodResourceClaimStatus, PodStatus } from '../../generated/types.js';
 import { fieldErrors } from '../../status-errors.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsSubdomain, qualifiedName } from '../formats.js';
+import { validateDnsSubdomain, validateQualifiedName } from '../formats.js';
 import { checkIp, isDualStack } from '../network/addresses.js';
 import { checkUserOrGroupId } from './security.js';
 
@@ -14,7 +14,7 @@ const statusLists = ['containerStatuses', 'initContainerStatuses', 'ephemeralCon
  */
 export function checkPodStatus(status: FieldCursor<PodStatus>, old: Pod): void {
   for (const condition of status.itemsAt('conditions')) {
-    condition.at('type').reportedAt(condition, '.Type').checkFormat(qualifiedName);
+    condition.at('type').withErrorPath(condition, '.Type').checkFormat(validateQualifiedName);
     condition.ifSet('observedGeneration')?.atLeast(0, 'must be a non-negative integer');
   }
   status.ifSet('nominatedNodeName')?.checkFormat(validateDnsSubdomain);
@@ -70,12 +70,12 @@ function checkClaimStatuses(claims: FieldCursor<PodResourceClaimStatus[]>, { spe
     const name = claim.at('name');
     if (!claimNames.has(name.text)) name.invalid('must match the name of an entry in `spec.resourceClaims`');
     name.unique(seenNames);
-    claim.ifSet('resourceClaimName')?.reportedAt(name).checkFormat(validateDnsSubdomain);
+    claim.ifSet('resourceClaimName')?.withErrorPath(name).checkFormat(validateDnsSubdomain);
   }
 }
 
 function checkPodAddresses(list: FieldCursor<PodIP[]>): void {
-  const addresses = list.items().map((item) => item.at('ip').reportedAt(item));
+  const addresses = list.items().map((item) => item.at('ip').withErrorPath(item));
   const malformedIndex = addresses.map(checkIp).indexOf(false);
   if (addresses.length < 2) return;
   if (malformedIndex >= 0)

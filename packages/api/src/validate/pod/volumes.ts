@@ -64,7 +64,7 @@ const sourceChecks: SourceChecks<Volume> = {
   quobyte: sharedSourceChecks.quobyte,
   downwardAPI: (source) => {
     source.ifSet('defaultMode')?.check(checkFileMode);
-    for (const item of source.itemsAt('items')) checkDownwardFile(item.reportedAt(source));
+    for (const item of source.itemsAt('items')) checkDownwardFile(item.withErrorPath(source));
   },
   fc: sharedSourceChecks.fc,
   flexVolume: sharedSourceChecks.flexVolume,
@@ -85,7 +85,7 @@ const sourceChecks: SourceChecks<Volume> = {
     source
       .ifSet('nodePublishSecretRef')
       ?.requireField('name')
-      ?.reportedAt(source, '.name')
+      ?.withErrorPath(source, '.name')
       .checkFormat(validateDnsSubdomain);
   },
   ephemeral: (source) => source.requireField('volumeClaimTemplate')?.check(checkClaimTemplate),
@@ -171,12 +171,12 @@ function checkProjected(projected: FieldCursor<ProjectedVolumeSource>): void {
       }
     }
     for (const file of source.ifSet('downwardAPI')?.itemsAt('items') ?? []) {
-      checkDownwardFile(file.reportedAt(source, '.downwardAPI'));
+      checkDownwardFile(file.withErrorPath(source, '.downwardAPI'));
       checkUniquePath(file.fields);
     }
     const token = source.ifSet('serviceAccountToken');
     token?.at('expirationSeconds').check(checkTokenLifetime);
-    token?.reportedAt(projected).at('path').check(checkFilePath);
+    token?.withErrorPath(projected).at('path').check(checkFilePath);
     const [bundle, certificate] = [source.ifSet('clusterTrustBundle'), source.ifSet('podCertificate')];
     bundle?.check(checkBundleSource);
     certificate?.check(checkCertificateSource);

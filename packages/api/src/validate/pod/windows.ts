@@ -81,7 +81,7 @@ const linuxFields = [
 export function checkOperatingSystem(spec: FieldCursor<PodSpec>, containers: readonly FieldCursor<Container>[]): void {
   const [os, podContext] = [spec.at('os'), spec.at('securityContext')];
   const containerContexts = containers.map((container) => container.at('securityContext'));
-  os.requireField('name')?.reportedAt(os).checkEnum(['linux', 'windows']);
+  os.requireField('name')?.withErrorPath(os).checkEnum(['linux', 'windows']);
   if (os.fields.name === 'linux')
     for (const options of [
       podContext.ifSet('windowsOptions'),

@@ -8,7 +8,7 @@ import { deepClone, deepEqual } from '../../json/json.js';
 import { compareQuantities, quantityValue } from '../../values/quantity.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, qualifiedName } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, validateQualifiedName } from '../formats.js';
 import { isNativeResource, positiveAmount } from '../resources.js';
 import { checkSelector } from '../selectors.js';
 
@@ -32,17 +32,17 @@ export const pvcValidator: Validator<PersistentVolumeClaim> = {
     for (const [, amount] of status.at('capacity').entries()) checkStorageQuantity(amount);
     const states = status.at('allocatedResourceStatuses');
     for (const [name, state] of states.entries()) {
-      checkResourceName(name.reportedAt(states));
-      if (!resizeStates.includes(state.text)) name.reportedAt(states).unsupported(resizeStates);
+      checkResourceName(name.withErrorPath(states));
+      if (!resizeStates.includes(state.text)) name.withErrorPath(states).unsupported(resizeStates);
     }
     const amounts = status.at('allocatedResources');
     for (const [name, amount] of amounts.entries())
-      if (checkResourceName(name.reportedAt(amounts))) checkStorageQuantity(amount);
+      if (checkResourceName(name.withErrorPath(amounts))) checkStorageQuantity(amount);
   },
 };
 
 function checkResourceName(name: FieldCursor<string>): boolean {
-  return name.checkFormat(qualifiedName) && (!isNativeResource(name.text) || name.checkEnum(['storage']));
+  return name.checkFormat(validateQualifiedName) && (!isNativeResource(name.text) || name.checkEnum(['storage']));
 }
 
 export function checkStorageQuantity(amount: FieldCursor<string>): void {
@@ -55,7 +55,7 @@ export function checkAccessModes(list: FieldCursor<string[]>): void {
   const modes = new Set(
     list
       .items()
-      .filter((mode) => mode.reportedAt(list).checkEnum())
+      .filter((mode) => mode.withErrorPath(list).checkEnum())
       .map(({ text }) => text),
   );
   if (modes.has('ReadWriteOncePod') && modes.size > 1)
@@ -70,7 +70,7 @@ export function checkClaimSpec(spec: FieldCursor<PersistentVolumeClaimSpec>): vo
   spec
     .at('resources')
     .at('requests')
-    .reportedAt(spec, '.resources')
+    .withErrorPath(spec, '.resources')
     .requireField('storage')
     ?.checkFormat(positiveAmount);
   if (storageClassName) spec.at('storageClassName').checkFormat(validateDnsSubdomain);
@@ -113,7 +113,7 @@ function checkClaimChanges(claim: FieldCursor<PersistentVolumeClaim>, old: Persi
   if (!setsClass || annotation.value !== undefined)
     annotation
       .withValue(annotation.text)
-      .reportedAt(`metadata.annotations.${classAnnotation}`)
+      .withErrorPath(`metadata.annotations.${classAnnotation}`)
       .immutable(oldAnnotation ?? '');
   const [size = '0', oldSize = '0'] = [newSpec, oldSpec].map(({ resources }) => resources?.requests?.storage);
   const isBound = old.status?.phase === 'Bound';
@@ -132,9 +132,9 @@ function checkClaimChanges(claim: FieldCursor<PersistentVolumeClaim>, old: Persi
     compareQuantities(size, old.status?.capacity?.storage ?? '0') <= 0
   )
     spec
-      .reportedAt('spec.resources.requests.storage')
+      .withErrorPath('spec.resources.requests.storage')
       .forbidden('field can not be less than status.capacity');
-  spec.at('volumeMode').reportedAt('volumeMode').immutable(oldSpec.volumeMode);
+  spec.at('volumeMode').withErrorPath('volumeMode').immutable(oldSpec.volumeMode);
   const attributesClass = spec.at('volumeAttributesClassName');
   if (
     old.status?.currentVolumeAttributesClassName !== undefined &&

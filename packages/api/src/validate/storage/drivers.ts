@@ -13,7 +13,7 @@ import type {
 import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { validateDnsSubdomain, qualifiedName } from '../formats.js';
+import { validateDnsSubdomain, validateQualifiedName } from '../formats.js';
 import { bytesOfEntries, type StringMap } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { checkTokenLifetime } from '../pod/volumes.js';
@@ -58,7 +58,7 @@ function forbidChanges<T>(object: FieldCursor<T>, old: T, fieldNames: readonly (
 
 /** A provisioner name must be a qualified name, ignoring case. */
 function checkProvisioner(name: FieldCursor<string>): void {
-  name.withValue(name.text.toLowerCase()).checkFormat(qualifiedName);
+  name.withValue(name.text.toLowerCase()).checkFormat(validateQualifiedName);
 }
 
 function checkParameters(parameters: FieldCursor<StringMap>): void {
@@ -77,7 +77,7 @@ function checkTopologies(terms: FieldCursor<TopologySelectorTerm[]>): void {
     for (const expression of expressions.items()) {
       const seenValues = new Set();
       for (const value of expression.requireField('values')?.items() ?? []) value.unique(seenValues);
-      expression.at('key').checkFormat(qualifiedName);
+      expression.at('key').checkFormat(validateQualifiedName);
       expression.at('key').unique(seenKeys);
     }
     // Terms that differ only in the order of their keys or values are duplicates.
@@ -102,10 +102,10 @@ export const driverValidator: Validator<CSIDriver> = {
       if (request.at('audience').unique(seenAudiences))
         request.ifSet('expirationSeconds')?.check(checkTokenLifetime);
     const modes = spec.at('volumeLifecycleModes');
-    for (const mode of modes.items()) mode.reportedAt(modes).checkEnum(['Persistent', 'Ephemeral']);
+    for (const mode of modes.items()) mode.withErrorPath(modes).checkEnum(['Persistent', 'Ephemeral']);
     if (old === undefined) return;
     // Kubernetes misspells the field name in this error.
-    spec.at('attachRequired').reportedAt('spec.attachedRequired').immutable(old.spec.attachRequired);
+    spec.at('attachRequired').withErrorPath('spec.attachedRequired').immutable(old.spec.attachRequired);
     modes.immutable(old.spec.volumeLifecycleModes);
   },
 };
@@ -121,10 +121,10 @@ export const csiNodeValidator: Validator<CSINode> = {
       driver.at('allocatable').nonNegative('count');
       driver.at('name').unique(seenNames);
       const seenKeys = new Set();
-      for (const key of driver.itemsAt('topologyKeys').map((item) => item.reportedAt(driver))) {
+      for (const key of driver.itemsAt('topologyKeys').map((item) => item.withErrorPath(driver))) {
         if (key.text === '') key.required();
         key.unique(seenKeys);
-        key.checkFormat(qualifiedName);
+        key.checkFormat(validateQualifiedName);
       }
     }
     // An existing driver entry is immutable, except for `allocatable` if the feature is enabled.
@@ -135,7 +135,7 @@ export const csiNodeValidator: Validator<CSINode> = {
       ? { allocatable: undefined }
       : {};
     for (const driver of drivers.items()) {
-      const immutablePart = driver.withValue({ ...driver.value, ...clearedFields }).reportedAt(drivers);
+      const immutablePart = driver.withValue({ ...driver.value, ...clearedFields }).withErrorPath(drivers);
       immutablePart.immutable({
         ...(oldDrivers.get(driver.at('name').text) ?? driver.value),
         ...clearedFields,

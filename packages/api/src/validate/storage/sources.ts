@@ -25,13 +25,13 @@ export function createSourceUnionCheck<T>(checks: SourceChecks<T>): (volume: Fie
     else
       checks[firstSource]?.(
         firstSource === 'gcePersistentDisk'
-          ? volume.at(firstSource).reportedAt(volume, '.persistentDisk')
+          ? volume.at(firstSource).withErrorPath(volume, '.persistentDisk')
           : volume.at(firstSource),
         volume,
       );
     for (const name of extraSources)
       volume
-        .reportedAt(volume, `.${namesInErrors.get(name) ?? name}`)
+        .withErrorPath(volume, `.${namesInErrors.get(name) ?? name}`)
         .forbidden('may not specify more than 1 volume type');
   };
 }
@@ -133,7 +133,7 @@ export function checkIscsi(source: FieldCursor<ISCSIVolumeSource>, unknownPrefix
   source.requireField('iqn')?.checkFormat(nameFormat);
   source.at('lun').between(0, 255);
   if (source.fields.chapAuthDiscovery || source.fields.chapAuthSession) source.requireField('secretRef');
-  source.ifSet('initiatorName')?.reportedAt(source, '.initiatorname').checkFormat(nameFormat);
+  source.ifSet('initiatorName')?.withErrorPath(source, '.initiatorname').checkFormat(nameFormat);
 }
 
 /** The volume name and the target portal together form the iSCSI interface name, whose length is limited. */

@@ -96,7 +96,7 @@ export const volumeValidator: Validator<PersistentVolume> = {
       ?.check(checkNodeSelector);
     checkIscsiInterfaceName(
       spec.fields.iscsi,
-      spec.at('iscsi').at('targetPortal').reportedAt('spec.iscsi.targetportal'),
+      spec.at('iscsi').at('targetPortal').withErrorPath('spec.iscsi.targetportal'),
       volume.fields.metadata?.name,
     );
     checkSources(spec);
@@ -149,15 +149,15 @@ function checkVolumeChanges(spec: FieldCursor<PersistentVolumeSpec>, old: Persis
   const difference = goDifference(sourceOf(old), sourceOf(newSpec));
   const field = 'spec.persistentvolumesource';
   if (difference !== '')
-    spec.reportedAt(field).forbidden(`${field} is immutable after creation\n${difference}`);
-  spec.at('volumeMode').reportedAt('volumeMode').immutable(old.volumeMode);
+    spec.withErrorPath(field).forbidden(`${field} is immutable after creation\n${difference}`);
+  spec.at('volumeMode').withErrorPath('volumeMode').immutable(old.volumeMode);
   if (
     old.nodeAffinity !== undefined &&
     !deepEqual(newSpec.nodeAffinity, withStableLabels(old.nodeAffinity, newSpec.nodeAffinity))
   )
     spec
       .at('nodeAffinity')
-      .reportedAt('nodeAffinity')
+      .withErrorPath('nodeAffinity')
       .immutable(old.nodeAffinity, 'field is immutable, except for updating from beta label to GA');
   if (old.volumeAttributesClassName !== undefined && newSpec.volumeAttributesClassName === undefined)
     spec.at('volumeAttributesClassName').forbidden('update from non-nil value to nil is forbidden');

@@ -9,7 +9,7 @@ import type {
 import { quantityValue } from '../../values/quantity.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, pathSegment } from '../formats.js';
+import { validateDnsLabel, validatePathSegment } from '../formats.js';
 import { groupVersionFormat } from '../names.js';
 import { containerResourceFormat, nonNegativeAmount } from '../resources.js';
 
@@ -37,8 +37,8 @@ export const autoscalerValidator: Validator<HorizontalPodAutoscaler> = {
 };
 
 function checkReference(reference: FieldCursor<CrossVersionObjectReference>): void {
-  reference.requireField('kind')?.checkFormat(pathSegment);
-  reference.requireField('name')?.checkFormat(pathSegment);
+  reference.requireField('kind')?.checkFormat(validatePathSegment);
+  reference.requireField('name')?.checkFormat(validatePathSegment);
   reference.at('apiVersion').checkFormat(groupVersionFormat);
 }
 
@@ -93,7 +93,7 @@ function checkCustomMetric(metric: FieldCursor<MetricSpec>, sourceName: keyof ty
     .at(sourceName)
     .at('metric')
     .requireField('name', 'must specify a metric name')
-    ?.checkFormat(pathSegment);
+    ?.checkFormat(validatePathSegment);
   const target = metric.at(sourceName).at('target');
   checkTarget(target);
   if (sourceName === 'pods' || target.fields.value === undefined)

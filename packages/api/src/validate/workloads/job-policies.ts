@@ -1,7 +1,7 @@
 import type { JobSpec, PodFailurePolicyOnExitCodesRequirement, PodSpec } from '../../generated/types.js';
 import { omittedValue } from '../../status-errors.js';
 import type { FieldCursor } from '../cursor.js';
-import { qualifiedName } from '../formats.js';
+import { validateQualifiedName } from '../formats.js';
 import { allContainers } from '../pod/containers.js';
 import { parseAndCheckIndexes } from './job-indexes.js';
 
@@ -20,7 +20,7 @@ export function checkFailurePolicy(spec: FieldCursor<JobSpec>): void {
     if (onExitCodes !== undefined) checkExitCodes(rule.at('onExitCodes'), spec.at('template').at('spec'));
     rule.at('onPodConditions').maxItems(rulesMax);
     for (const pattern of rule.itemsAt('onPodConditions')) {
-      pattern.at('type').checkFormat(qualifiedName);
+      pattern.at('type').checkFormat(validateQualifiedName);
       pattern.requireField('status', 'valid values: ["False" "True" "Unknown"]')?.checkEnum();
     }
     // With `omittedValue`, the error message does not print the field's value.

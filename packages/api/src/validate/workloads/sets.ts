@@ -12,7 +12,7 @@ import type {
 import { deepEqual, isObject } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, pathSegment } from '../formats.js';
+import { validateDnsLabel, validatePathSegment } from '../formats.js';
 import { checkConditions } from '../metadata.js';
 import { checkPodTemplate } from '../pod/spec.js';
 import { checkSelector } from '../selectors.js';
@@ -158,7 +158,7 @@ export const revisionValidator: Validator<ControllerRevision> = {
 };
 
 export const pdbValidator: Validator<PodDisruptionBudget> = {
-  nameFormat: pathSegment,
+  nameFormat: validatePathSegment,
   check(budget) {
     const spec = budget.at('spec');
     const amounts = [spec.ifSet('minAvailable'), spec.ifSet('maxUnavailable')].filter(

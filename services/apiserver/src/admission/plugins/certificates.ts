@@ -110,8 +110,8 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
     if (signerOf(object) !== apiServerSigner) return;
     const { request = '' } = (object as CertificateSigningRequest).spec ?? {};
     // Imported on demand, because few clusters use this signer.
-    const { readRequest } = await import('@kubelab/pki');
-    const csr = await readRequest(Buffer.from(request, 'base64').toString());
+    const { parseCsr } = await import('@kubelab/pki');
+    const csr = await parseCsr(Buffer.from(request, 'base64').toString());
     const rejectionError = (why: string) => statusErrors.forbidden(kind, object.metadata.name, why);
     if (csr === undefined) throw rejectionError('failed to parse CSR');
     const group = csr.organizations.find(isReservedGroup);

@@ -121,13 +121,13 @@ function* unlistedEnvSecrets(
   for (const { name, env = [], envFrom = [] } of containers ?? []) {
     const secretRefs = [
       ...env.map((variable) => ({
-        place: `envVar ${variable.name}`,
+        usage: `envVar ${variable.name}`,
         secret: variable.valueFrom?.secretKeyRef,
       })),
-      ...envFrom.map(({ secretRef }) => ({ place: 'envFrom', secret: secretRef })),
+      ...envFrom.map(({ secretRef }) => ({ usage: 'envFrom', secret: secretRef })),
     ];
-    for (const { place, secret } of secretRefs)
+    for (const { usage, secret } of secretRefs)
       if (secret && !allowedSecrets.has(secret.name))
-        yield `${containerType} ${name} with ${place} referencing secret.secretName="${secret.name ?? ''}" ${notAllowedText(account)}`;
+        yield `${containerType} ${name} with ${usage} referencing secret.secretName="${secret.name ?? ''}" ${notAllowedText(account)}`;
   }
 }

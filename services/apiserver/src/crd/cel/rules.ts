@@ -303,19 +303,19 @@ interface RuleVariables {
 }
 
 /** A value of the object, with its state before an update if that can be determined. */
-interface Position {
+interface ValuePosition {
   readonly schema: Schema;
   readonly value: unknown;
   readonly old: unknown;
   readonly path: string;
-  readonly parent?: Position;
+  readonly parent?: ValuePosition;
 }
 
 /**
  * The items of a list without keys cannot be correlated with old items. They count as unchanged if the whole
  * list is unchanged.
  */
-function isUnchanged({ schema, value, old, parent }: Position): boolean {
+function isUnchanged({ schema, value, old, parent }: ValuePosition): boolean {
   return old === undefined
     ? parent !== undefined && isUnchanged(parent)
     : isUnchangedValue(schema, value, old);
@@ -346,7 +346,7 @@ class RuleEvaluator {
       this.validateDefaults(property, `${path}.properties[${name}]`);
   }
 
-  validateNode(node: RuleNode, position: Omit<Position, 'schema'>): void {
+  validateNode(node: RuleNode, position: Omit<ValuePosition, 'schema'>): void {
     const parent = { schema: node.schema, ...position };
     const { value, old, path } = parent;
     // Rules of nullable fields apply only to non-null values.
@@ -375,7 +375,7 @@ class RuleEvaluator {
     }
   }
 
-  #evaluateRules({ rules, type, schema }: RuleNode, position: Position): void {
+  #evaluateRules({ rules, type, schema }: RuleNode, position: ValuePosition): void {
     if (rules.length === 0) return;
     const { value } = position;
     const old = position.old ?? undefined;
@@ -395,7 +395,7 @@ class RuleEvaluator {
     compiledRule: CompiledRule,
     context: RuleVariables,
     typeName: string,
-    position: Position,
+    position: ValuePosition,
   ): void {
     const { rule, program, fieldPath, usesOldSelf } = compiledRule;
     const { path } = position;

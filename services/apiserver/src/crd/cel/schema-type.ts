@@ -3,7 +3,7 @@ import {
   isEmbeddedResource,
   isIntOrString,
   itemsOf,
-  preservesUnknown,
+  preservesUnknownFields,
   propertiesOf,
   type Schema,
 } from '@kubelab/api';
@@ -95,7 +95,7 @@ export class SchemaTypes {
       const sizeMax = schema.maxProperties ?? Math.floor((requestBytesMax - 2) / (value.bytesMin + 6));
       return { type: { ...mapOf(types.string, value.type), sizeMax }, bytesMin: 2 };
     }
-    if (schema.properties === undefined && preservesUnknown(schema) && !isResource)
+    if (schema.properties === undefined && preservesUnknownFields(schema) && !isResource)
       return { type: types.dyn, bytesMin: 2 };
     const { required = [] } = schema;
     const fields = new Map<string, Field>();

@@ -12,11 +12,11 @@ const paths = ['/flagz', '/healthz', '/livez', '/metrics', '/readyz', '/version'
 
 export function createInfoEndpoints(world: World, flags: object = {}): InfoEndpoints {
   const startedAtMs = world.clock.nowMs();
-  const pages = new Map([
+  const handlers = new Map([
     ['/version', (call: ApiCall): ApiReply => reply(call, 200, versionInfo(world), jsonForm)],
   ]);
   if (hasFeature(world, 'ComponentStatusz'))
-    pages.set('/statusz', (call) => {
+    handlers.set('/statusz', (call) => {
       const status = {
         startTime: timestamp(startedAtMs),
         uptimeSeconds: Math.floor((world.clock.nowMs() - startedAtMs) / 1000),
@@ -28,13 +28,13 @@ export function createInfoEndpoints(world: World, flags: object = {}): InfoEndpo
       return zpageReply(call, 'Statusz', status, Object.entries(status));
     });
   if (hasFeature(world, 'ComponentFlagz'))
-    pages.set('/flagz', (call) => {
+    handlers.set('/flagz', (call) => {
       const rows = Object.entries(flags)
         .map(([name, value]) => [name, flagText(value)] as const)
         .sort();
       return zpageReply(call, 'Flagz', { flags: Object.fromEntries(rows) }, rows);
     });
-  return pages;
+  return handlers;
 }
 
 /** Formats a flag's value for /flagz. A LiveValue is a flag that can change at run time. */

@@ -6,7 +6,7 @@ import type { UserInfo } from '../../request/scope.js';
 
 const admissionBuckets = [0.005, 0.025, 0.1, 0.5, 1, 2.5];
 const policyBuckets = [0.0000005, 0.001, 0.01, 0.1, 1];
-const ruleBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+const celRuleBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
 /**
  * Metrics of authentication, authorization and admission, with kube-apiserver's names
@@ -88,10 +88,10 @@ function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionOb
   );
   return {
     clock,
-    plugin: (labels) => pluginDurations.observer(labels),
-    phase: (labels) => phaseDurations.observer(labels),
+    pluginRecorder: (labels) => pluginDurations.observer(labels),
+    phaseRecorder: (labels) => phaseDurations.observer(labels),
     webhook: (labels, seconds) => webhookDurations.observe(labels, seconds),
-    policy: (labels, seconds) => {
+    recordPolicyFailure: (labels, seconds) => {
       checkCounter.add(labels);
       checkDurations.observe(labels, seconds);
     },
@@ -104,7 +104,7 @@ function ruleTimer(clock: World['clock'], metrics: Metrics): RuleTimer {
       `apiserver_cel_${step}_duration_seconds`,
       `Time for the ${step} of a custom resource's validation rules.`,
       [],
-      ruleBuckets,
+      celRuleBuckets,
     );
   const histogramByStep = {
     compilation: durationHistogram('compilation'),

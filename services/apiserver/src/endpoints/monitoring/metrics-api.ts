@@ -13,7 +13,7 @@ import {
 } from '@kubelab/api';
 import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
-import { openKubelet, reportedAddress } from '../../kubelets/open.js';
+import { openKubelet, kubeletAddressOf } from '../../kubelets/open.js';
 import type { ApiObjects } from '../../objects/api-objects.js';
 import type { ApiCall, ApiReply } from '../../request/contract.js';
 import type { GroupVersion } from '../../request/group-version.js';
@@ -32,7 +32,7 @@ const group = 'metrics.k8s.io';
 const cacheTtlMs = 5_000;
 const requestTimeoutMs = 3_000;
 /** Maximum number of kubelets that are queried concurrently. */
-const requestsMax = 32;
+const concurrentRequestsMax = 32;
 
 function defineKind(version: string, name: string, resource: string, namespaced: boolean): KindInfo {
   return {
@@ -128,16 +128,16 @@ export class MetricsApi {
   async #collectReports(apiObjects: ApiObjects): Promise<UsageReport[]> {
     const nodeByAddress = new Map<string, Node>();
     for (const { object } of apiObjects.storage.cache(nodeKind).all()) {
-      const address = reportedAddress(object as Node);
+      const address = kubeletAddressOf(object as Node);
       if (address !== undefined) nodeByAddress.set(`${address.host}:${address.port}`, object as Node);
     }
     for (const key of this.#cache.keys()) if (!nodeByAddress.has(key)) this.#cache.delete(key);
     const reports: (UsageReport | undefined)[] = [];
     const pendingNodes = [...nodeByAddress];
     for (
-      let batch = pendingNodes.splice(0, requestsMax);
+      let batch = pendingNodes.splice(0, concurrentRequestsMax);
       batch.length > 0;
-      batch = pendingNodes.splice(0, requestsMax)
+      batch = pendingNodes.splice(0, concurrentRequestsMax)
     )
       reports.push(...(await Promise.all(batch.map(([key, node]) => this.#cachedReport(key, node)))));
     return reports.filter((report) => report !== undefined);
@@ -155,7 +155,7 @@ export class MetricsApi {
   async #fetchReport(node: Node): Promise<UsageReport | undefined> {
     const kubelet = await openKubelet(node, { context: this.#context, tls: this.#tls });
     try {
-      return readReport(await kubelet.fetchUsage(requestTimeoutMs));
+      return parseReport(await kubelet.fetchUsage(requestTimeoutMs));
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       return undefined;
@@ -224,7 +224,7 @@ function toQuantities({ cpuNanoCores, memoryBytes }: Usage) {
 }
 
 /** Skips unknown parts, because a kubelet of another version may report different fields. */
-function readReport(value: unknown): UsageReport | undefined {
+function parseReport(value: unknown): UsageReport | undefined {
   if (!isObject(value) || typeof value.timeMs !== 'number' || typeof value.windowMs !== 'number')
     return undefined;
   const nodes = new Map<string, Usage>();

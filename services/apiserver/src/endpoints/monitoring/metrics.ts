@@ -22,7 +22,7 @@ const requestLabels = [
   'scope',
   'component',
 ];
-const readLabels = requestLabels.filter((label) => label !== 'dry_run');
+const labelsWithoutDryRun = requestLabels.filter((label) => label !== 'dry_run');
 const storeStatusTimeoutMs = 1_000;
 
 interface MeasuredRequest {
@@ -61,13 +61,13 @@ export class ApiMetrics {
     this.#responseSizes = metrics.histogram(
       'apiserver_response_sizes',
       'Size of the responses to gets and lists in bytes, before compression.',
-      readLabels,
+      labelsWithoutDryRun,
       sizeBuckets,
     );
     this.#longRunningGauge = metrics.gauge(
       'apiserver_longrunning_requests',
       'Open watches and other streams.',
-      readLabels,
+      labelsWithoutDryRun,
     );
     this.#deprecatedGauge = metrics.gauge(
       'apiserver_requested_deprecated_apis',

@@ -37,7 +37,7 @@ export const ephemeralContainersMergeRule: MergeRule = {
  * In-place resize (KEP-1287): changes cpu and memory of existing containers. All other
  * changes in the request are ignored.
  */
-export const resizeAspect: MergeRule = {
+export const resizeMergeRule: MergeRule = {
   subresource: 'resize',
   merge: (_kind, old, sent) => {
     const oldSpec = (old as Pod).spec;

@@ -6,7 +6,7 @@ import {
   type KubeObject,
 } from '@kubelab/api';
 import { type CallContext, keyOf } from '@kubelab/client';
-import { type CertificateKeyPair, type RequestedCertificate, readRequest, signRequest } from '@kubelab/pki';
+import { type CertificateKeyPair, type RequestedCertificate, parseCsr, signRequest } from '@kubelab/pki';
 import { readPemFile, type World } from '@kubelab/world';
 import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
@@ -108,7 +108,7 @@ export const certificateApprover: Controller = {
         request.spec.signerName !== kubeletClientSigner
       )
         return undefined;
-      const parsedRequest = await readRequest(pemOf(request));
+      const parsedRequest = await parseCsr(pemOf(request));
       if (
         parsedRequest === undefined ||
         findRejectionReason(kubeletClientSigner, parsedRequest, request.spec.usages ?? []) !== undefined
@@ -191,7 +191,7 @@ export const certificateSigner: Controller = {
       const { usages = [], signerName, expirationSeconds } = request.spec;
       const { world } = context;
       const nowMs = world.clock.nowMs();
-      const parsedRequest = await readRequest(pemOf(request));
+      const parsedRequest = await parseCsr(pemOf(request));
       const rejection =
         parsedRequest === undefined
           ? 'the request cannot be read'

@@ -254,7 +254,7 @@ class JobManager {
     const createError = await slowStart(
       podsToCreate,
       callContext,
-      (pod, podCall) => createPod(context, job, pod, podCall),
+      (pod, podCallContext) => createPod(context, job, pod, podCallContext),
       () => {
         createdCount -= 1;
         this.#expectations.creationObserved(key);

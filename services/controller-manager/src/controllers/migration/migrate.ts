@@ -26,7 +26,7 @@ interface Stage {
   readonly message: string;
 }
 
-const runningStage: Stage = { type: 'Running', message: 'The migration is running' };
+const runningPhase: Stage = { type: 'Running', message: 'The migration is running' };
 
 /**
  * Runs a StorageVersionMigration: rewrites all objects of a resource, so that they are stored in the current
@@ -68,10 +68,10 @@ export async function migrate(
   const runningMigration = await updateMigrationStatus(
     context,
     { ...migration, status: { resourceVersion, ...migration.status } },
-    runningStage,
+    runningPhase,
     callContext,
   );
-  if (definition) await updateCrdStatus(context, definition, runningStage, callContext);
+  if (definition) await updateCrdStatus(context, definition, runningPhase, callContext);
   const outcome = await rewriteObjects(context, kind, items, callContext);
   // Update the CRD first, so that a client which waits for the migration may remove old versions.
   if (definition) await updateCrdStatus(context, definition, outcome, callContext);

@@ -209,7 +209,7 @@ function longRunningContainers({ spec }: Pod, name: string | undefined): Contain
 }
 
 function requestOf(pod: Pod, resource: string, container: string | undefined): number {
-  const podLevelRequest = podRequestOf(pod, resource, container);
+  const podLevelRequest = podLevelRequestOf(pod, resource, container);
   if (podLevelRequest !== undefined) return quantityValue(podLevelRequest);
   return sum(
     longRunningContainers(pod, container).map(({ resources }) =>
@@ -218,7 +218,7 @@ function requestOf(pod: Pod, resource: string, container: string | undefined): n
   );
 }
 
-function podRequestOf({ spec }: Pod, resource: string, container: string | undefined): string | undefined {
+function podLevelRequestOf({ spec }: Pod, resource: string, container: string | undefined): string | undefined {
   return container === undefined ? spec?.resources?.requests?.[resource] : undefined;
 }
 
@@ -229,7 +229,7 @@ function describeMissingRequest(
   container: string | undefined,
 ): string | undefined {
   for (const pod of pods) {
-    if (podRequestOf(pod, resource, container) !== undefined) continue;
+    if (podLevelRequestOf(pod, resource, container) !== undefined) continue;
     const containers = longRunningContainers(pod, container);
     const containerWithoutRequest = containers.find(
       ({ resources }) => resources?.requests?.[resource] === undefined,

@@ -24,7 +24,7 @@ import {
   storageClassNameOf,
 } from './volume-match.js';
 import { isInTreeProvisioner, migratedDrivers } from './volume-plugins.js';
-import { provision } from './volume-provisioner.js';
+import { provisionLocalVolume } from './volume-provisioner.js';
 
 const bindCompletedAnnotation = 'pv.kubernetes.io/bind-completed';
 const legacyProvisionerAnnotation = 'volume.beta.kubernetes.io/storage-provisioner';
@@ -84,9 +84,9 @@ class ClaimBinder {
       return this.#reportWaitForConsumer();
     if (storageClass !== undefined) return this.#provision(storageClass);
     if (className)
-      this.#recordWarning('ProvisioningFailed', `storageclass.storage.k8s.io "${className}" not found`);
+      this.#recordWarningEvent('ProvisioningFailed', `storageclass.storage.k8s.io "${className}" not found`);
     else
-      this.#recordNormal(
+      this.#recordNormalEvent(
         'FailedBinding',
         'no persistent volumes available for this claim and no storage class is set',
       );
@@ -98,10 +98,10 @@ class ClaimBinder {
     if (volume === undefined) return;
     if (isReservedFor(volume, this.#claim)) return this.#bind(volume);
     if (volume.spec?.claimRef !== undefined)
-      return this.#recordWarning('FailedBinding', `volume "${name}" already bound to a different claim.`);
+      return this.#recordWarningEvent('FailedBinding', `volume "${name}" already bound to a different claim.`);
     const mismatch = describeMismatch(volume, this.#claim);
     if (mismatch === undefined) return this.#bind(volume);
-    this.#recordWarning('VolumeMismatch', `Cannot bind to requested volume "${name}": ${mismatch}`);
+    this.#recordWarningEvent('VolumeMismatch', `Cannot bind to requested volume "${name}": ${mismatch}`);
   }
 
   async checkBinding(): Promise<void> {
@@ -178,7 +178,7 @@ class ClaimBinder {
   async #provision(storageClass: StorageClass): Promise<void> {
     const provisioner = migratedDrivers.get(storageClass.provisioner) ?? storageClass.provisioner;
     if (isInTreeProvisioner(provisioner))
-      return this.#recordWarning('ProvisioningFailed', `no volume plugin matched name: ${provisioner}`);
+      return this.#recordWarningEvent('ProvisioningFailed', `no volume plugin matched name: ${provisioner}`);
     const { annotations = {} } = this.#claim.metadata;
     if (annotations[provisionerAnnotation] !== provisioner)
       await this.#updateClaim(
@@ -188,7 +188,7 @@ class ClaimBinder {
         }),
       );
     if (provisioner === localProvisioner)
-      return provision(
+      return provisionLocalVolume(
         this.#context,
         this.#claim,
         storageClass,
@@ -199,7 +199,7 @@ class ClaimBinder {
       `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually ` +
       'by the system administrator. If volume creation is delayed, please verify that the provisioner is ' +
       'running and correctly registered.';
-    this.#recordNormal('ExternalProvisioning', message);
+    this.#recordNormalEvent('ExternalProvisioning', message);
   }
 
   #reportWaitForConsumer(): void {
@@ -210,9 +210,9 @@ class ClaimBinder {
       .filter((pod) => !pod.spec?.nodeName && isActive(pod) && claimNamesOf(pod).includes(name))
       .map(({ metadata }) => metadata.name);
     if (pendingPodNames.length === 0)
-      this.#recordNormal('WaitForFirstConsumer', 'waiting for first consumer to be created before binding');
+      this.#recordNormalEvent('WaitForFirstConsumer', 'waiting for first consumer to be created before binding');
     else
-      this.#recordNormal(
+      this.#recordNormalEvent(
         'WaitForPodScheduled',
         `waiting for ${pendingPodNames.length === 1 ? 'pod' : 'pods'} ${pendingPodNames.join(',')} to be scheduled`,
       );
@@ -237,7 +237,7 @@ class ClaimBinder {
       this.#claim.status ?? {};
     if (phase === 'Lost') return;
     await this.#setStatus({ ...otherFields, phase: 'Lost' });
-    this.#recordWarning(reason, message);
+    this.#recordWarningEvent(reason, message);
   }
 
   async #updateClaim(claim: Claim): Promise<void> {
@@ -253,11 +253,11 @@ class ClaimBinder {
       .updateStatus({ ...this.#claim, status }, this.#callContext);
   }
 
-  #recordNormal(reason: string, message: string): void {
+  #recordNormalEvent(reason: string, message: string): void {
     this.#context.events.record(this.#claim, { type: 'Normal', reason, message });
   }
 
-  #recordWarning(reason: string, message: string): void {
+  #recordWarningEvent(reason: string, message: string): void {
     this.#context.events.record(this.#claim, { type: 'Warning', reason, message });
   }
 

@@ -12,7 +12,7 @@ import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
 import { provisionerAnnotation, selectedNodeAnnotation, storageClassNameOf } from './volume-match.js';
-import { provision, removeVolumeData } from './volume-provisioner.js';
+import { provisionLocalVolume, removeVolumeData } from './volume-provisioner.js';
 
 /** A pending PVC is retried after this time, because a node may have become ready. */
 const retryMs = 15_000;
@@ -59,7 +59,7 @@ async function provisionIfRequested(
   if (storageClass === undefined) return true;
   const selectedNode = annotations[selectedNodeAnnotation];
   if (selectedNode !== undefined || storageClass.volumeBindingMode !== 'WaitForFirstConsumer')
-    await provision(context, claim, storageClass, selectedNode, callContext);
+    await provisionLocalVolume(context, claim, storageClass, selectedNode, callContext);
   return true;
 }
 

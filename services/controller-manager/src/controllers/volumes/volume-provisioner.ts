@@ -52,7 +52,7 @@ function explainUnsupported({ spec }: PersistentVolumeClaim): string | undefined
  * Creates a hostPath PV for a PVC. The node's kubelet creates the folder when a pod mounts it for the first
  * time.
  */
-export async function provision(
+export async function provisionLocalVolume(
   context: ControllerContext,
   claim: PersistentVolumeClaim,
   storageClass: StorageClass,

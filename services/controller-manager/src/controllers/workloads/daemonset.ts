@@ -164,7 +164,7 @@ class DaemonSetReconciler {
     const failure = await slowStart(
       nodesNeedingPod,
       callContext,
-      (node, podCall) => createPod(context, set, pinToNode(template, node), podCall),
+      (node, podCallContext) => createPod(context, set, pinToNode(template, node), podCallContext),
       () => this.#expectations.creationObserved(key),
     );
     const deleteError = await deletePods(context, set, toDelete, callContext, (uid) =>

@@ -144,7 +144,7 @@ class ReplicaManager<T extends ReplicaSetLike> {
       const count = Math.min(-surplusCount, burstMax);
       expectations.expect(key, count, [], nowMs);
       const pods = Array.from({ length: count }, () => podFromTemplate(set, kind, set.spec?.template));
-      const create = (pod: Pod, podCall: CallContext) => createPod(context, set, pod, podCall);
+      const create = (pod: Pod, podCallContext: CallContext) => createPod(context, set, pod, podCallContext);
       return slowStart(pods, callContext, create, () => expectations.creationObserved(key));
     }
     const toDelete = sortForDeletion(activePods, createDeletionCosts(this.#findRelatedPods(set))).slice(

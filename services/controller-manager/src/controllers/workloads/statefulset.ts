@@ -108,7 +108,7 @@ async function reconcile(
   const nowMs = context.world.clock.nowMs();
   let failure: unknown;
   try {
-    await repair(context, set, layout, nowMs, callContext);
+    await repairPodsAndClaims(context, set, layout, nowMs, callContext);
     const steps = planStatefulSet(set, layout, { update: revisionNames.updateRevision }, nowMs);
     await applySteps(dependencies, { key, set, pods, currentRevision, update }, steps, callContext);
   } catch (error) {
@@ -132,7 +132,7 @@ async function reconcile(
 }
 
 /** Repairs existing pods and their claims. With ordered pod management, it stops at an unavailable pod. */
-async function repair(
+async function repairPodsAndClaims(
   context: ControllerContext,
   set: StatefulSet,
   layout: SlotLayout,
@@ -201,18 +201,18 @@ async function writeStatus(
   const { currentRevision = '', updateRevision = '', collisionCount = 0 } = revisions;
   const { replicas = 1, minReadySeconds = 0, updateStrategy } = set.spec ?? {};
   const nowMs = context.world.clock.nowMs();
-  const ready = pods.filter((pod) => pod.status?.phase === 'Running' && isReady(pod));
+  const readyPods = pods.filter((pod) => pod.status?.phase === 'Running' && isReady(pod));
   const updatedCount = countPodsAtRevision(pods, updateRevision);
   const mayComplete =
     updateStrategy?.type !== 'OnDelete' || hasFeature(context.world, 'OnDeleteCurrentRevision');
   // The update becomes the current revision when all pods have it and are ready.
-  const isUpdateComplete = mayComplete && updatedCount >= replicas && ready.length >= replicas;
+  const isUpdateComplete = mayComplete && updatedCount >= replicas && readyPods.length >= replicas;
   const status: StatefulSetStatus = {
     ...set.status,
     observedGeneration: set.metadata.generation ?? 0,
     replicas: pods.length,
-    readyReplicas: ready.length,
-    availableReplicas: ready.filter((pod) => availability(pod, minReadySeconds, nowMs).available).length,
+    readyReplicas: readyPods.length,
+    availableReplicas: readyPods.filter((pod) => availability(pod, minReadySeconds, nowMs).available).length,
     currentReplicas: isUpdateComplete ? updatedCount : countPodsAtRevision(pods, currentRevision),
     updatedReplicas: updatedCount,
     currentRevision: isUpdateComplete ? updateRevision : currentRevision,

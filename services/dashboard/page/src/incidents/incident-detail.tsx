@@ -27,7 +27,7 @@ document.adoptedStyleSheets = [...document.adoptedStyleSheets, styleSheet];
  */
 export function IncidentDetail({ id }: { readonly id: string }) {
   const request = { id: /^\d+$/.test(id) ? Number(id) : id };
-  const { data, receivedMs, error } = useHistoryQuery<Incident>(
+  const { data, receivedAtMs, error } = useHistoryQuery<Incident>(
     'incident',
     request,
     ({ state }) => refreshMsByState[state],
@@ -35,7 +35,7 @@ export function IncidentDetail({ id }: { readonly id: string }) {
   if (data !== undefined)
     return (
       <IncidentReport incident={data} routeId={id}>
-        <FreshnessBanner freshness={data.freshness} receivedAtMs={receivedMs} error={error?.message} />
+        <FreshnessBanner freshness={data.freshness} receivedAtMs={receivedAtMs} error={error?.message} />
         {data.requestedId === undefined || data.requestedId === data.id ? null : (
           <p class="banner banner-warn">Incident {data.requestedId} was merged into this one.</p>
         )}

@@ -16,14 +16,14 @@ const badgeClasses = {
 
 /** Lists the incidents, the latest first. */
 export function IncidentTable() {
-  const { data, receivedMs, error } = useHistoryQuery<IncidentList>('incidents', {}, () => refreshMs);
+  const { data, receivedAtMs, error } = useHistoryQuery<IncidentList>('incidents', {}, () => refreshMs);
   return (
     <>
       <header class="view-head">
         <h1>Incidents</h1>
         <p class="muted">Failures, and how the cluster responded to them.</p>
       </header>
-      <FreshnessBanner freshness={data?.freshness} receivedAtMs={receivedMs} error={error?.message} />
+      <FreshnessBanner freshness={data?.freshness} receivedAtMs={receivedAtMs} error={error?.message} />
       {error === undefined || data !== undefined ? null : (
         <Notice tone="bad" title="Incidents could not be loaded">
           {error.message}

@@ -9,7 +9,7 @@ const retryMs = 2_000;
 export interface QueryState<Result> {
   /** The latest response. A failed poll does not clear it. */
   readonly data: Result | undefined;
-  readonly receivedMs: ReadonlySignal<number | undefined>;
+  readonly receivedAtMs: ReadonlySignal<number | undefined>;
   readonly error: ApiError | TypeError | undefined;
 }
 
@@ -24,7 +24,7 @@ export function useHistoryQuery<Result>(
 ): QueryState<Result> {
   const response = useSignal<Result | undefined>(undefined);
   const error = useSignal<QueryState<Result>['error']>(undefined);
-  const receivedMs = useSignal<number | undefined>(undefined);
+  const receivedAtMs = useSignal<number | undefined>(undefined);
   useEffect(() => {
     const abortController = new AbortController();
     let timer: number | undefined;
@@ -34,7 +34,7 @@ export function useHistoryQuery<Result>(
         if (!document.hidden) {
           const newResponse = await queryHistory<Result>(method, request, abortController.signal);
           if (JSON.stringify(newResponse) !== JSON.stringify(response.peek())) response.value = newResponse;
-          receivedMs.value = clusterNowMs();
+          receivedAtMs.value = clusterNowMs();
           error.value = undefined;
           waitMs = pollDelayMs(newResponse);
         }
@@ -51,5 +51,5 @@ export function useHistoryQuery<Result>(
       clearTimeout(timer);
     };
   }, [method, JSON.stringify(request)]);
-  return { data: response.value, receivedMs, error: error.value };
+  return { data: response.value, receivedAtMs, error: error.value };
 }

@@ -26,9 +26,9 @@ export const labSlideIndex = signal(0);
 
 const storedPage = storedList(sessionStorage, 'kubelab-lab-page');
 /** After a reload: the slide to restore once enough of the lab's events have been replayed. Otherwise 0. */
-let pageToRestore = 0;
-labSlideIndex.subscribe((page) => {
-  if (labRun.value !== undefined) storedPage.value = [String(page)];
+let slideToRestore = 0;
+labSlideIndex.subscribe((slideIndex) => {
+  if (labRun.value !== undefined) storedPage.value = [String(slideIndex)];
 });
 
 let endStream = () => {};
@@ -70,7 +70,7 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
         // A `lesson` is a pause with a question. The first one moves the learner past the slide with the
         // lab's goal.
         if ('lesson' in event && labRun.value?.lessons.length === 1) labSlideIndex.value = 1;
-        if (pageToRestore > 0) restorePage();
+        if (slideToRestore > 0) restoreSlide();
         if (labRun.value?.result === 'passed') markCompleted('lab', lab.name);
       },
       closed: (error) => {
@@ -90,7 +90,7 @@ export function stopLab(): void {
   endStream();
   labRun.value = undefined;
   labSlideIndex.value = 0;
-  pageToRestore = 0;
+  slideToRestore = 0;
 }
 
 /** Records the learner's prediction for the current question and resumes the lab. */
@@ -102,7 +102,7 @@ export async function submitLabPrediction(prediction: string): Promise<void> {
     ),
   }));
   labSlideIndex.value += 1;
-  pageToRestore = 0;
+  slideToRestore = 0;
   try {
     await callComponent('chaos-0', 'scenario.proceed');
   } catch (error) {
@@ -118,15 +118,15 @@ export async function rejoinLab(name: string, options: { readonly stepwise: bool
   const { labs } = await callComponent<{ labs: LabSummary[] }>('chaos-0', 'lab.list');
   const lab = labs.find((candidate) => candidate.name === name);
   if (lab === undefined) return;
-  const page = Number(storedPage.value[0]);
+  const slideIndex = Number(storedPage.value[0]);
   startLab(lab, options);
-  pageToRestore = page;
+  slideToRestore = slideIndex;
 }
 
-function restorePage(): void {
+function restoreSlide(): void {
   if (labRun.value !== undefined)
-    labSlideIndex.value = Math.min(pageToRestore, buildSlides(labRun.value).length - 1);
-  if (labSlideIndex.value === pageToRestore) pageToRestore = 0;
+    labSlideIndex.value = Math.min(slideToRestore, buildSlides(labRun.value).length - 1);
+  if (labSlideIndex.value === slideToRestore) slideToRestore = 0;
 }
 
 // After the cluster is rewound, reset the lab only if it was not running at the target time. Otherwise keep

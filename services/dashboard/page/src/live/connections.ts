@@ -3,7 +3,7 @@
 import { type Connection, lastHop } from '@kubelab/telemetry/connections';
 import { computed, signal } from '@preact/signals';
 import { clockSpeed, clusterNowMs } from '../cluster-clock.js';
-import { Rates } from '../model/rates.js';
+import { LinkRateTracker } from '../model/rates.js';
 import { lastSeenMs, RecentConnections, unresolvedFailures } from '../model/recent-connections.js';
 import { onClusterRewind } from '../tab/tab.js';
 
@@ -23,10 +23,10 @@ export const connectionFailures = computed(() => unresolvedFailures(connections.
 export const newConnections = signal<readonly Connection[]>([]);
 
 let recentConnections = new RecentConnections();
-let serviceRates = new Rates();
+let serviceRates = new LinkRateTracker();
 let isPublishScheduled = false;
 onClusterRewind(() => {
-  [recentConnections, serviceRates] = [new RecentConnections(), new Rates()];
+  [recentConnections, serviceRates] = [new RecentConnections(), new LinkRateTracker()];
   connections.value = [];
   newConnections.value = [];
 });
@@ -52,6 +52,6 @@ export function addConnections(reportedConnections: readonly Connection[]): void
 
 /** Returns the new connections per second of each Service. */
 export function connectionRates(): Map<string, number> {
-  // `Rates` tracks pairs of names, `a` and `b`. Here `a` is always empty, and `b` is the Service.
+  // `LinkRateTracker` tracks pairs of names, `a` and `b`. Here `a` is always empty, and `b` is the Service.
   return new Map(serviceRates.list(clusterNowMs()).map(({ b: service, perSecond }) => [service, perSecond]));
 }

@@ -1,6 +1,6 @@
 import type { Change } from '@kubelab/history/changes';
 import type { IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
-import type { PodCell } from '../objects/model/pods.js';
+import type { PodInfo } from '../objects/model/pods.js';
 import type { ActivityEntry } from './activity-entry.js';
 import { durationText } from './format.js';
 import { OverloadDetector } from './overload.js';
@@ -132,7 +132,7 @@ export class ActivityLog {
    * Adds only one entry per workload with failing pods, even though a crashing pod keeps changing its status.
    */
   recordPods(
-    pods: readonly Pick<PodCell, 'uid' | 'key' | 'ownerUid' | 'tone' | 'status'>[],
+    pods: readonly Pick<PodInfo, 'uid' | 'key' | 'ownerUid' | 'tone' | 'status'>[],
     atMs: number,
   ): void {
     const failedPods = pods.filter(({ uid, tone }) => tone === 'failed' || this.#failedPodUids.has(uid));

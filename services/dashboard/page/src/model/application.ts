@@ -3,7 +3,7 @@
 
 import type { EndpointSlice, Ingress, IngressBackend, Service } from '@kubelab/api';
 import { shortKey, systemServices } from '@kubelab/telemetry/connections';
-import type { PodCell } from '../objects/model/pods.js';
+import type { PodInfo } from '../objects/model/pods.js';
 import { type Scene, showsAny } from './scene.js';
 
 export interface ServiceCard {
@@ -36,7 +36,7 @@ export interface RowHeader extends Partial<IngressCard> {
   /** For a Service without a selector: the pod name, or else the address, of each ready endpoint. */
   readonly endpoints?: readonly string[];
   /** Undefined for a Service that has no selector and no pod among its endpoints. */
-  readonly pods?: readonly PodCell[] | undefined;
+  readonly pods?: readonly PodInfo[] | undefined;
 }
 
 /**
@@ -45,14 +45,14 @@ export interface RowHeader extends Partial<IngressCard> {
  */
 export interface Row {
   readonly headers: readonly RowHeader[];
-  readonly pods: readonly PodCell[];
+  readonly pods: readonly PodInfo[];
 }
 
 export interface Application {
   readonly services: readonly ServiceCard[];
   readonly ingresses: readonly IngressCard[];
   readonly slices?: readonly SliceCard[];
-  readonly pods: readonly PodCell[];
+  readonly pods: readonly PodInfo[];
 }
 
 /** Up to this number, the pods without a Service share one row. */
@@ -85,7 +85,7 @@ export function toIngressCard({ metadata: { namespace, name }, spec, status }: I
 }
 
 /** Returns the names by which a tutorial can show or highlight this pod. */
-export function partsOfPod({ name, workload }: PodCell): string[] {
+export function partsOfPod({ name, workload }: PodInfo): string[] {
   return ['pods', `pod/${name}`, `pod/${workload}`];
 }
 
@@ -115,8 +115,8 @@ export function buildRows(application: Application, show: Scene['show']): Row[] 
       }),
     );
   const ungroupedPods = new Set(application.pods.filter((pod) => showsAny(show, partsOfPod(pod))));
-  const rows: { headers: RowHeader[]; pods: PodCell[] }[] = [];
-  const rowOfPod = new Map<PodCell, (typeof rows)[number]>();
+  const rows: { headers: RowHeader[]; pods: PodInfo[] }[] = [];
+  const rowOfPod = new Map<PodInfo, (typeof rows)[number]>();
   for (const header of [...ingresses, ...services].filter(isShown)) {
     const sharedRow = header.pods?.map((pod) => rowOfPod.get(pod)).find((row) => row !== undefined);
     const row = sharedRow ?? { headers: [], pods: [] };
@@ -134,8 +134,8 @@ export function buildRows(application: Application, show: Scene['show']): Row[] 
 /**
  * Indexes pods by the values of their labels, so that matching a Service selector does not scan every pod.
  */
-function indexByLabelValue(pods: readonly PodCell[]): Map<string, PodCell[]> {
-  const podsByLabelValue = new Map<string, PodCell[]>();
+function indexByLabelValue(pods: readonly PodInfo[]): Map<string, PodInfo[]> {
+  const podsByLabelValue = new Map<string, PodInfo[]>();
   for (const pod of pods)
     for (const value of Object.values(pod.labels)) {
       const podsWithValue = podsByLabelValue.get(value);
@@ -147,8 +147,8 @@ function indexByLabelValue(pods: readonly PodCell[]): Map<string, PodCell[]> {
 
 function selectedPods(
   { namespace, selector }: ServiceCard,
-  podsByLabelValue: ReadonlyMap<string, readonly PodCell[]>,
-): PodCell[] | undefined {
+  podsByLabelValue: ReadonlyMap<string, readonly PodInfo[]>,
+): PodInfo[] | undefined {
   const [candidates] = selector
     .map(([, value]) => podsByLabelValue.get(value) ?? [])
     .sort((a, b) => a.length - b.length);
@@ -172,8 +172,8 @@ function endpointsOf(
   };
 }
 
-function rowsWithoutService(pods: readonly PodCell[]): Row[] {
-  const byWorkload = new Map<string, PodCell[]>();
+function rowsWithoutService(pods: readonly PodInfo[]): Row[] {
+  const byWorkload = new Map<string, PodInfo[]>();
   for (const pod of pods) {
     const key = `${pod.namespace}/${pod.workload}`;
     const workloadPods = byWorkload.get(key) ?? [];
@@ -181,7 +181,7 @@ function rowsWithoutService(pods: readonly PodCell[]): Row[] {
     workloadPods.push(pod);
   }
   const rows: Row[] = [];
-  const remainingPods: PodCell[] = [];
+  const remainingPods: PodInfo[] = [];
   for (const [key, workloadPods] of byWorkload)
     if (pods.length <= ungroupedPodsMax || workloadPods.length === 1) remainingPods.push(...workloadPods);
     else rows.push({ headers: [{ kind: 'workload', key, pods: workloadPods }], pods: workloadPods });
@@ -198,7 +198,7 @@ export function filterAndLimitRows(
 ): { rows: Row[]; isTruncated: boolean } {
   const matchesFilter = ({ key }: { readonly key: string }) =>
     shortKey(key).includes(filter.trim().toLowerCase());
-  const readinessRank = ({ tone }: PodCell) => Number(tone === 'ready');
+  const readinessRank = ({ tone }: PodInfo) => Number(tone === 'ready');
   const rows: Row[] = [];
   let [podBudget, isTruncated] = [drawLimits.pods, false];
   for (const { headers, pods: rowPods } of allRows) {

@@ -1,4 +1,4 @@
-import type { PodCell } from '../objects/model/pods.js';
+import type { PodInfo } from '../objects/model/pods.js';
 import type { Row, RowHeader } from './application.js';
 import type { Box } from './boxes.js';
 import type { Layout } from './layout.js';
@@ -9,7 +9,7 @@ import { type Band, headerWidth, type Machine, podBox, type RowSize } from './ma
  * crosses a machine's column.
  */
 export interface PlacedPod extends Box {
-  readonly pod: PodCell;
+  readonly pod: PodInfo;
   readonly band: Band;
   readonly machine: Machine;
 }
@@ -34,7 +34,7 @@ export interface Chart {
 }
 
 /** Returns the name of the box in which a pod is drawn. */
-type MachineOf = (pod: PodCell) => string;
+type MachineOf = (pod: PodInfo) => string;
 
 /** Reduces a row to the counts on which the layout depends. */
 export function rowSizeOf({ headers, pods }: Row, machineOf: MachineOf, hasContainers: boolean): RowSize {
@@ -52,7 +52,7 @@ export function buildChart(
 ): Chart {
   const pods = new Map<string, PlacedPod>();
   const headers = layout.bands.flatMap((band) => {
-    const row = rows[band.row] ?? { headers: [], pods: [] };
+    const row = rows[band.rowIndex] ?? { headers: [], pods: [] };
     for (const machine of band.machines)
       for (const [index, pod] of row.pods
         .filter((candidate) => machineOf(candidate) === machine.name)

@@ -43,7 +43,7 @@ type Stop =
 export function connectionRoutes(connection: Connection, chart: Chart): ConnectionRoute[] {
   const { hops, service } = connection;
   const serviceHeader = findHeaderWaypoint(chart, 'service', service);
-  const { visitors, places } = chart.layout;
+  const { visitors, cardsByName } = chart.layout;
   const stops = [
     findPodWaypoint(chart, hops[0].clientPod) ?? (visitors && ({ kind: 'entrance', box: visitors } as const)),
   ];
@@ -69,7 +69,7 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
     const hopWaypoint =
       hop.role === 'ingress' ? findHeaderWaypoint(chart, 'ingress', hop.ingress) : findCardWaypoint(chart, hop.by);
     stops.push(hopWaypoint);
-    if (!hasNextHop(hop) && (hop.role === 'ingress' || !places.has(hop.by))) stops.push(serviceHeader);
+    if (!hasNextHop(hop) && (hop.role === 'ingress' || !cardsByName.has(hop.by))) stops.push(serviceHeader);
     for (const attempt of hop.attempts) {
       const isLastAttempt = hop === lastHop(connection) && attempt === hop.attempts.at(-1);
       const isFailed = attempt.result !== 'connected' || (isLastAttempt && isBroken);
@@ -103,7 +103,7 @@ function findHeaderWaypoint({ headers }: Chart, kind: string, key = ''): Stop | 
 }
 
 function findCardWaypoint({ layout }: Chart, name: string): Stop | undefined {
-  const box = layout.places.get(name);
+  const box = layout.cardsByName.get(name);
   if (box?.zone !== 'machine') return undefined;
   const machine = layout.machines.findLast(({ x, y }) => x < box.x && y < box.y);
   return machine === undefined ? { kind: 'entrance', box } : { kind: 'proxy', box, machine };

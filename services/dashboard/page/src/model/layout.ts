@@ -23,8 +23,8 @@ export interface Caption {
   readonly y: number;
 }
 
-export interface Layout extends Size, Omit<MachineLayout, 'places'> {
-  readonly places: ReadonlyMap<string, PlacedCard>;
+export interface Layout extends Size, Omit<MachineLayout, 'cardsByName'> {
+  readonly cardsByName: ReadonlyMap<string, PlacedCard>;
   readonly captions: readonly Caption[];
   /** The strip below the apiservers, in which each of their clients has a horizontal lane. */
   readonly bus: { readonly y: number; readonly height: number };
@@ -94,7 +94,7 @@ const sideColumns: readonly (readonly (readonly [Appearance['zone'], string])[])
 ];
 
 /** The visible components, grouped by their zone in the diagram. */
-interface Parts extends MachineContents {
+interface VisibleParts extends MachineContents {
   readonly namesInZone: (zone: Appearance['zone']) => readonly string[];
   readonly sideCardCount: number;
   readonly hasControlPlane: boolean;
@@ -130,7 +130,7 @@ export function fitLayout(contents: DiagramContents, frame: Size): { layout: Lay
  * Finds the largest scale that fits. Prefers the wide layout even at a slightly smaller scale, so that
  * components keep their positions when a panel opens.
  */
-function fitToFrame(parts: Parts, frame: Size, minScale: number) {
+function fitToFrame(parts: VisibleParts, frame: Size, minScale: number) {
   const shrinkToFit = (startScale: number) => {
     for (let scale = startScale; ; scale = Math.max(minScale, scale - scaleStep)) {
       const availableSpace = { width: frame.width / scale, height: frame.height / scale };
@@ -162,7 +162,7 @@ function fitToFrame(parts: Parts, frame: Size, minScale: number) {
 /**
  * Machines fill the available space. The layout is taller than `availableSpace` if the contents do not fit.
  */
-function computeLayout(parts: Parts, availableSpace: Size): Layout {
+function computeLayout(parts: VisibleParts, availableSpace: Size): Layout {
   const { width } = availableSpace;
   const isWide = parts.sideCardCount === 0 || width >= wideWidthMin(parts);
   const centreWidth =
@@ -185,13 +185,13 @@ function computeLayout(parts: Parts, availableSpace: Size): Layout {
     ? Math.max(bus.y + bus.height, bottomOf(sides.places))
     : margin - channelHeight;
   const machinesLayout = layOutMachines(parts, top, availableSpace);
-  const places = [...etcdCards, ...apiserverCards, ...sides.places, ...machinesLayout.places];
+  const places = [...etcdCards, ...apiserverCards, ...sides.places, ...machinesLayout.cardsByName];
   const etcdCaption = { text: 'etcd', x: etcdCards[0]?.x ?? 0, y: margin - 4 };
   return {
     ...machinesLayout,
     width,
     height: Math.max(top, bottomOf(machinesLayout.machines)) + margin,
-    places: new Map(places.map((place) => [place.name, place])),
+    cardsByName: new Map(places.map((card) => [card.name, card])),
     captions: [...(etcdCards.length > 0 ? [etcdCaption] : []), ...sides.captions],
     bus,
     isWide,
@@ -209,7 +209,7 @@ function groupParts({
   hasExternalClients: hasExternalClients = false,
   hasOtherNodes,
   foreignNodes = [],
-}: DiagramContents): Omit<Parts, 'isCompact'> {
+}: DiagramContents): Omit<VisibleParts, 'isCompact'> {
   const visibleNames = [clientName, ...componentNames].filter((name) => showsAny(show, partsOfComponent(name)));
   const cardsByMachine = new Map<string, string[]>();
   if (showsNodes(show)) {
@@ -272,7 +272,7 @@ function slotCount(cards: number): number {
   return cards > cardsPerRowMax ? (cards + 1) / 2 : cards;
 }
 
-function centreWidthMin({ namesInZone }: Parts): number {
+function centreWidthMin({ namesInZone }: VisibleParts): number {
   const etcdWidth = slotCount(namesInZone('store').length) * (etcdMemberWidth.min + gap);
   const apiserverCount = namesInZone('api').length;
   return (
@@ -283,11 +283,11 @@ function centreWidthMin({ namesInZone }: Parts): number {
   );
 }
 
-function wideWidthMin(parts: Parts): number {
+function wideWidthMin(parts: VisibleParts): number {
   return parts.sideCardCount === 0 ? 0 : centreWidthMin(parts) + 2 * (margin + sideWidth + linkChannelWidth);
 }
 
-function widthMin(parts: Parts, machines: number): number {
+function widthMin(parts: VisibleParts, machines: number): number {
   const columnsWidth = parts.sideCardCount === 0 ? 0 : 2 * sideWidth + columnGap;
   return Math.max(machinesWidth(parts, machines), Math.max(columnsWidth, centreWidthMin(parts)) + 2 * margin);
 }
@@ -326,12 +326,12 @@ function placeApiservers(
 }
 
 function staggerInTwoRows(row: readonly PlacedCard[], distance: number): PlacedCard[] {
-  return row.map((place, index) =>
-    index % 2 === 0 ? place : { ...place, y: place.y + cardHeight + distance },
+  return row.map((card, index) =>
+    index % 2 === 0 ? card : { ...card, y: card.y + cardHeight + distance },
   );
 }
 
-function placeSideColumns({ namesInZone }: Parts, width: number, top: number, isWide: boolean) {
+function placeSideColumns({ namesInZone }: VisibleParts, width: number, top: number, isWide: boolean) {
   const places: PlacedCard[] = [];
   const captions: Caption[] = [];
   const cardWidth = isWide ? sideWidth : Math.min(sideWidth + 40, (width - columnGap) / 2 - margin);

@@ -38,10 +38,10 @@ export interface RowSize {
 
 export interface Band extends Box {
   /** The index of its row. */
-  readonly row: number;
+  readonly rowIndex: number;
   readonly machines: readonly Machine[];
   readonly podVariant: PodVariant;
-  readonly pod: Size;
+  readonly podSize: Size;
 }
 
 export interface MachineContents {
@@ -60,7 +60,7 @@ export interface MachineContents {
 
 export interface MachineLayout {
   /** The positioned cards of the components in this part of the diagram. */
-  readonly places: readonly PlacedCard[];
+  readonly cardsByName: readonly PlacedCard[];
   readonly machines: readonly Machine[];
   readonly bands: readonly Band[];
   /** The card of the clients outside of the cluster. */
@@ -136,7 +136,7 @@ export function layOutMachines(contents: MachineContents, top: number, available
   const visitors = hasExternalClients
     ? { ...entranceBox, y: entranceBox.y + (loadBalancerName ? cardHeight + gap : 0) }
     : undefined;
-  const places: PlacedCard[] = loadBalancerName
+  const cardsByName: PlacedCard[] = loadBalancerName
     ? [{ name: loadBalancerName, zone: 'machine', railX: left + headerWidth / 2, ...entranceBox }]
     : [];
   const [machines, bands]: [Machine[], Band[]] = [[], []];
@@ -160,19 +160,19 @@ export function layOutMachines(contents: MachineContents, top: number, available
       ) - y;
     const boxes = tierNodes.map(({ name, cards }, index): Machine => {
       const x = left + gutterWidthOf(contents) + index * (width + gap);
-      for (const card of cards) places.push({ ...card, x: x + card.x, y: y + card.y, railX: x + card.railX });
+      for (const card of cards) cardsByName.push({ ...card, x: x + card.x, y: y + card.y, railX: x + card.railX });
       return { name, x, y, width, height, cardsHeight };
     });
     const bandWidth = gutterWidthOf(contents) + tierNodes.length * (width + gap) - gap - 4;
     machines.push(...boxes);
     for (const shape of bandLayouts) bands.push({ x: left, width: bandWidth, machines: boxes, ...shape });
   }
-  return { places, machines, bands, visitors };
+  return { cardsByName, machines, bands, visitors };
 }
 
-function layOutColumns(contents: MachineContents, roomWidth: number) {
+function layOutColumns(contents: MachineContents, availableWidth: number) {
   const count = Math.max(1, contents.cardsByMachine.size);
-  const widthFrom = (left: number) => roomWidth - left - gutterWidthOf(contents) - margin + gap;
+  const widthFrom = (left: number) => availableWidth - left - gutterWidthOf(contents) - margin + gap;
   const machinesThatFit = (left: number) =>
     Math.max(1, Math.floor(widthFrom(left) / (machineWidthMinOf(contents) + gap) + 1e-6));
   // Links reach the lower tiers along the left edge.
@@ -198,14 +198,14 @@ function layOutBands(
   { names, width, y, tier }: { names: readonly string[]; width: number; y: number; tier: number },
 ) {
   let nextY = y;
-  return rows.flatMap((shape, row) => {
+  return rows.flatMap((shape, rowIndex) => {
     const pods = Math.max(...names.map((name) => shape.podsPerMachine[name] ?? 0));
     if (pods === 0 && (tier > 0 || shape.headerCount === 0)) return [];
-    const { look: podVariant, pod } = choosePodStyle(shape, { pods, width, isLarge: hasLargePods });
-    const lineCount = Math.ceil(pods / podsPerLine(pod, width));
+    const { look: podVariant, pod: podSize } = choosePodStyle(shape, { pods, width, isLarge: hasLargePods });
+    const lineCount = Math.ceil(pods / podsPerLine(podSize, width));
     const podsHeight =
-      spaceAbove(pod) + (lineCount - 1) * podSpacingOf(pod).height + pod.height + (hasLargePods ? 8 : 4);
-    const band = { row, podVariant, pod, y: nextY, height: Math.max(shape.headerCount * cardHeight, podsHeight) };
+      spaceAbove(podSize) + (lineCount - 1) * podSpacingOf(podSize).height + podSize.height + (hasLargePods ? 8 : 4);
+    const band = { rowIndex, podVariant, podSize, y: nextY, height: Math.max(shape.headerCount * cardHeight, podsHeight) };
     nextY += band.height + bandGap;
     return band;
   });
@@ -248,10 +248,10 @@ function podsPerLine(pod: Size, machineWidth: number): number {
 }
 
 /** Returns the box of the pod at `index` in the cell where a band crosses a machine. */
-export function podBox({ pod, y }: Band, machine: Machine, index: number): Box {
-  const [count, step] = [podsPerLine(pod, machine.width), podSpacingOf(pod)];
+export function podBox({ podSize, y }: Band, machine: Machine, index: number): Box {
+  const [count, step] = [podsPerLine(podSize, machine.width), podSpacingOf(podSize)];
   const x = machine.x + railWidth + (index % count) * step.width;
-  return { x, y: y + spaceAbove(pod) + Math.floor(index / count) * step.height, ...pod };
+  return { x, y: y + spaceAbove(podSize) + Math.floor(index / count) * step.height, ...podSize };
 }
 
 /**

@@ -30,7 +30,7 @@ export class Playback {
   readonly recording: Recording;
   readonly lengthMs: number;
   /** The Raft states of the etcd members, indexed by wall-clock time (`header.startedAtMs + t`). */
-  readonly raft = new RaftHistory();
+  readonly raftHistory = new RaftHistory();
   readonly notes: readonly TimedNote[];
   readonly #messages: readonly Timed<MessageRecord>[];
   readonly #statuses: readonly Timed<readonly RecordedStatus[]>[];
@@ -54,14 +54,14 @@ export class Playback {
     );
     for (const entry of entries) {
       const atMs = this.wallClockMs(entry.t);
-      if ('raft' in entry) for (const member of entry.raft) this.raft.add(atMs, member.name, member);
+      if ('raft' in entry) for (const member of entry.raft) this.raftHistory.add(atMs, member.name, member);
       if ('status' in entry)
         for (const { name, state } of entry.status)
           if (
             !responsiveStates.has(state) &&
-            (this.raft.memberNames.includes(name) || name.startsWith('etcd-raft-'))
+            (this.raftHistory.memberNames.includes(name) || name.startsWith('etcd-raft-'))
           )
-            this.raft.add(atMs, name, undefined);
+            this.raftHistory.add(atMs, name, undefined);
     }
     this.lengthMs = Math.max(1, entries.at(-1)?.t ?? 1);
   }

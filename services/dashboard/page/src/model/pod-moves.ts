@@ -1,11 +1,11 @@
-import type { PodCell } from '../objects/model/pods.js';
+import type { PodInfo } from '../objects/model/pods.js';
 
 /** How long after a pod's deletion a new pod can still count as its replacement. */
 const replacementWindowMs = 10_000;
 
 export interface PodMove {
-  readonly from: PodCell;
-  readonly to: PodCell;
+  readonly from: PodInfo;
+  readonly to: PodInfo;
 }
 
 /**
@@ -14,18 +14,18 @@ export interface PodMove {
  * deleted a moment ago.
  */
 export class PodMoveTracker {
-  #previousPods: ReadonlyMap<string, PodCell> | undefined;
+  #previousPods: ReadonlyMap<string, PodInfo> | undefined;
   /** Lost pods without a replacement, by uid, with the time at which they were last seen. */
-  readonly #lostPods = new Map<string, { readonly pod: PodCell; seenAtMs: number }>();
+  readonly #lostPods = new Map<string, { readonly pod: PodInfo; seenAtMs: number }>();
   /** Maps the UID of each unscheduled replacement to the pod that it replaces. */
-  readonly #unscheduledReplacements = new Map<string, PodCell>();
+  readonly #unscheduledReplacements = new Map<string, PodInfo>();
 
   /**
    * Returns the replacements that were scheduled to a different node from their predecessors since the last
    * call. The desired replica counts in `owners` distinguish the loss of a pod from a scale-down.
    */
   update(
-    pods: readonly PodCell[],
+    pods: readonly PodInfo[],
     nowMs: number,
     owners: readonly { uid: string; desired: number }[] = [],
   ): PodMove[] {
@@ -60,8 +60,8 @@ export class PodMoveTracker {
   }
 
   #updateLostPods(
-    previousPods: ReadonlyMap<string, PodCell>,
-    currentPods: ReadonlyMap<string, PodCell>,
+    previousPods: ReadonlyMap<string, PodInfo>,
+    currentPods: ReadonlyMap<string, PodInfo>,
     nowMs: number,
   ): void {
     for (const [uid, entry] of this.#lostPods) {
@@ -80,7 +80,7 @@ export class PodMoveTracker {
     }
   }
 
-  #takePredecessor({ ownerUid, name }: PodCell): PodCell | undefined {
+  #takePredecessor({ ownerUid, name }: PodInfo): PodInfo | undefined {
     const candidates = [...this.#lostPods.values()]
       .map(({ pod }) => pod)
       .filter((pod) => pod.ownerUid === ownerUid);
@@ -92,6 +92,6 @@ export class PodMoveTracker {
 }
 
 /** A pod counts as lost if it is terminating or was evicted. */
-function isLost({ tone, status }: PodCell): boolean {
+function isLost({ tone, status }: PodInfo): boolean {
   return tone === 'deleting' || status === 'Evicted';
 }

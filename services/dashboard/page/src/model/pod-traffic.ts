@@ -103,7 +103,7 @@ export function buildPodLinks(
       to,
     };
   });
-  const occupiedBoxes: Box[] = [...chart.pods.values(), ...chart.headers, ...chart.layout.places.values()];
+  const occupiedBoxes: Box[] = [...chart.pods.values(), ...chart.headers, ...chart.layout.cardsByName.values()];
   return links
     .sort((a, b) => Number(isBroken(b)) - Number(isBroken(a)) || b.bytesPerSecond - a.bytesPerSecond)
     .slice(0, linksMax)

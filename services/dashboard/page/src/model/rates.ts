@@ -23,7 +23,7 @@ export function linkKey(end: string, otherEnd: string): string {
  * Measures the messages per second between each pair of components, both directions combined, over a sliding
  * window of `windowSeconds`.
  */
-export class Rates {
+export class LinkRateTracker {
   readonly #slotsByLink = new Map<string, Slot[]>();
   #currentSecond = 0;
 

@@ -31,7 +31,7 @@ const zoneOrder: Readonly<Record<PlacedCard['zone'], number>> = { store: 0, api:
  * Returns the keys of the links that the components declare in `calledKinds`, whether or not they carry
  * traffic.
  */
-export function plannedLinks(names: readonly string[]): Set<string> {
+export function declaredLinkKeys(names: readonly string[]): Set<string> {
   const keys = new Set<string>();
   for (const name of [clientName, ...names]) {
     const declaredKinds = parseInstanceName(name)?.description.calledKinds ?? [];
@@ -73,8 +73,8 @@ export function routeOf(a: PlacedCard, b: PlacedCard, layout: Layout): Route {
   return roundCorners([...routeFromA, ...routeFromB.reverse()]);
 }
 
-function cardsInZone({ places }: Layout, zone: PlacedCard['zone']): PlacedCard[] {
-  return [...places.values()].filter((place) => place.zone === zone);
+function cardsInZone({ cardsByName }: Layout, zone: PlacedCard['zone']): PlacedCard[] {
+  return [...cardsByName.values()].filter((card) => card.zone === zone);
 }
 
 function isSamePoint(a: Point | undefined, b: Point | undefined): boolean {

@@ -20,14 +20,14 @@ import { type SliceState, toSliceState } from '../model/empty-services.js';
 import { poll } from './clock.js';
 import type { Feed, FeedOptions } from './feed.js';
 import { type NodeInfo, toNodeCard } from './model/nodes.js';
-import { type ResourceAmounts, type PodCell, toPodCell } from './model/pods.js';
+import { type ResourceAmounts, type PodInfo, toPodCell } from './model/pods.js';
 import type { Column, RawRow } from './model/table.js';
 import {
   daemonSetWorkload,
   deploymentWorkload,
   jobWorkload,
-  type ReplicaSetCard,
-  replicaSetCard,
+  type ReplicaSetInfo,
+  toReplicaSetInfo,
   statefulSetWorkload,
   type Workload,
 } from './model/workloads.js';
@@ -48,27 +48,27 @@ function statusOf(row: RawRow, columns: readonly Column[]): string {
   return typeof cell === 'string' ? cell : '';
 }
 
-/** Watches a list, and stores what `project` returns for each object. */
+/** Watches a list, and stores what `toItem` returns for each object. */
 export function useObjects<T extends KubeObject, Item extends { readonly key: string }>(
   source: Pick<FeedOptions<Item>, 'path' | 'labelSelector' | 'fieldSelector'>,
-  project: (object: T) => Item,
+  toItem: (object: T) => Item,
 ) {
   const feed = useFeed(JSON.stringify(source), () => ({
     ...source,
     includeObject: 'Object' as const,
-    project: (row) => project(objectOf<T>(row)),
+    toItem: (row) => toItem(objectOf<T>(row)),
   }));
   const [version = 0, state] = [feed?.version.value, feed?.state.value];
   const items = useMemo(() => [...(feed?.items.toSortedArray() ?? [])], [feed, version]);
   return { items, isLoading: version === 0, error: state?.kind === 'broken' ? state.error.message : '' };
 }
 
-export function usePods(namespace: string): Feed<PodCell> | undefined {
+export function usePods(namespace: string): Feed<PodInfo> | undefined {
   const path = namespace === '' ? '/api/v1/pods' : `/api/v1/namespaces/${namespace}/pods`;
   return useFeed(path, () => ({
     path,
     includeObject: 'Object' as const,
-    project: (row, columns) => toPodCell(objectOf<Pod>(row), statusOf(row, columns)),
+    toItem: (row, columns) => toPodCell(objectOf<Pod>(row), statusOf(row, columns)),
   }));
 }
 
@@ -76,7 +76,7 @@ export function useNodes(): Feed<NodeInfo> | undefined {
   return useFeed('nodes', () => ({
     path: '/api/v1/nodes',
     includeObject: 'Object' as const,
-    project: (row, columns) => toNodeCard(objectOf<Node>(row), statusOf(row, columns)),
+    toItem: (row, columns) => toNodeCard(objectOf<Node>(row), statusOf(row, columns)),
   }));
 }
 
@@ -86,7 +86,7 @@ export function useSlices(): Feed<SliceState> | undefined {
     path: '/apis/discovery.k8s.io/v1/endpointslices',
     labelSelector: 'endpointslice.kubernetes.io/managed-by=endpointslice-controller.k8s.io',
     includeObject: 'Object' as const,
-    project: (row) => toSliceState(objectOf<EndpointSlice>(row)),
+    toItem: (row) => toSliceState(objectOf<EndpointSlice>(row)),
   }));
 }
 
@@ -104,16 +104,16 @@ export function useWorkloads(
   const group = resource === 'jobs' ? 'batch' : 'apps';
   const namespacePath = namespace === '' ? '' : `/namespaces/${namespace}`;
   const path = `/apis/${group}/v1${namespacePath}/${resource}`;
-  return useFeed(path, () => ({ path, includeObject: 'Object' as const, project: workloadConverters[resource] }));
+  return useFeed(path, () => ({ path, includeObject: 'Object' as const, toItem: workloadConverters[resource] }));
 }
 
-export function useReplicaSets(namespace: string): Feed<ReplicaSetCard> | undefined {
+export function useReplicaSets(namespace: string): Feed<ReplicaSetInfo> | undefined {
   const namespacePath = namespace === '' ? '' : `/namespaces/${namespace}`;
   const path = `/apis/apps/v1${namespacePath}/replicasets`;
   return useFeed(path, () => ({
     path,
     includeObject: 'Object' as const,
-    project: (row) => replicaSetCard(objectOf<ReplicaSet>(row)),
+    toItem: (row) => toReplicaSetInfo(objectOf<ReplicaSet>(row)),
   }));
 }
 

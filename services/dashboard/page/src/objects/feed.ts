@@ -31,7 +31,7 @@ export interface FeedOptions<Item extends { readonly key: string }> {
   readonly path: string;
   /** Whether a row contains the whole object or only its metadata. */
   readonly includeObject: 'Object' | 'Metadata';
-  readonly project: (row: RawRow, columns: readonly Column[]) => Item;
+  readonly toItem: (row: RawRow, columns: readonly Column[]) => Item;
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
   readonly watchable?: boolean;
@@ -202,7 +202,7 @@ export class Feed<Item extends { readonly key: string }> {
     const table = parseTable(value);
     if (table === undefined) throw new Error('the apiserver sent no table');
     const columns = this.#updateColumns(table);
-    for (const row of table.rows) items.push(this.#options.project(row, columns));
+    for (const row of table.rows) items.push(this.#options.toItem(row, columns));
     return table;
   }
 
@@ -263,7 +263,7 @@ export class Feed<Item extends { readonly key: string }> {
     const metadata = isObject(row.object.metadata) ? row.object.metadata : {};
     if (typeof metadata.resourceVersion === 'string') this.#revision = metadata.resourceVersion;
     if (event.type === 'BOOKMARK') return true;
-    const item = this.#options.project(row, this.#updateColumns(table));
+    const item = this.#options.toItem(row, this.#updateColumns(table));
     if (event.type === 'DELETED') this.items.delete(item.key);
     else this.items.set(item);
     this.#scheduleDraw();

@@ -36,7 +36,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
     includeObject: 'Metadata' as const,
     labelSelector: labels,
     watchable: kind.verbs.includes('watch'),
-    project: parseRow,
+    toItem: parseRow,
   }));
   const searchRef = useRef<HTMLInputElement>(null);
   useEffect(() => {

@@ -17,7 +17,7 @@ import {
   usageFractions,
   zoneOf,
 } from './model/nodes.js';
-import { bytesText, cpuText, type PodCell } from './model/pods.js';
+import { bytesText, cpuText, type PodInfo } from './model/pods.js';
 import { cordonPatch } from './model/rollout-patches.js';
 import { Age, ErrorNotice, StaleDataBanner, PodCells, Spinner, ToneLegend } from './parts.js';
 
@@ -61,7 +61,7 @@ export default function NodesView() {
 
 function NodeGrid(props: {
   readonly nodes: Feed<NodeInfo>;
-  readonly pods: Feed<PodCell>;
+  readonly pods: Feed<PodInfo>;
   readonly searchText: string;
 }) {
   const { nodes, pods, searchText } = props;

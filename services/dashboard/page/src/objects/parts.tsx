@@ -12,7 +12,7 @@ import { apiState } from './api-health.js';
 import { nowMs } from './clock.js';
 import type { FeedState } from './feed.js';
 import { podLink } from './links.js';
-import { type PodCell, type PodTone, podTones, toneLabels } from './model/pods.js';
+import { type PodInfo, type PodTone, podTones, toneLabels } from './model/pods.js';
 
 /** Shows an error and advice about it. */
 export function ErrorNotice({ error, subject }: { readonly error: Error; readonly subject: string }) {
@@ -168,7 +168,7 @@ export function Age({ sinceMs }: { readonly sinceMs: number }) {
  * Shows pods as cells. Each is a link with the colour of its state, and its name is available as a tooltip
  * and for screen readers. Redrawn only when a pod has changed.
  */
-export function PodCells({ pods, max = 400 }: { readonly pods: readonly PodCell[]; readonly max?: number }) {
+export function PodCells({ pods, max = 400 }: { readonly pods: readonly PodInfo[]; readonly max?: number }) {
   const previousPods = useRef(pods);
   if (!areSame(previousPods.current, pods)) previousPods.current = pods;
   const stablePods = previousPods.current;
@@ -193,12 +193,12 @@ export function PodCells({ pods, max = 400 }: { readonly pods: readonly PodCell[
   );
 }
 
-function areSame(left: readonly PodCell[], right: readonly PodCell[]): boolean {
+function areSame(left: readonly PodInfo[], right: readonly PodInfo[]): boolean {
   return left.length === right.length && left.every((pod, index) => pod === right[index]);
 }
 
 /** Shows the colour and the number of pods for each simplified pod state (`tone`). */
-export function ToneLegend({ pods }: { readonly pods: readonly PodCell[] }) {
+export function ToneLegend({ pods }: { readonly pods: readonly PodInfo[] }) {
   const counts = new Map<PodTone, number>();
   for (const { tone } of pods) counts.set(tone, (counts.get(tone) ?? 0) + 1);
   return (

@@ -30,7 +30,7 @@ export function useObject(
       includeObject: 'Object',
       fieldSelector: `metadata.name=${name}`,
       watchable: kind.verbs.includes('watch'),
-      project: keyedObjectOf,
+      toItem: keyedObjectOf,
     }),
   );
   const [lastSeenObject, setLastSeenObject] = useState<JsonObject | undefined>(undefined);

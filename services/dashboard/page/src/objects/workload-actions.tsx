@@ -5,7 +5,7 @@ import { createSampledTrace, list, requestJson } from '../api.js';
 import { clusterNowMs } from '../cluster-clock.js';
 import { link } from '../router.js';
 import { type Patch, pausePatch, restartPatch, scalePatch, undoPatch } from './model/rollout-patches.js';
-import { canPause, imagesOf, type ReplicaSetCard, type Workload } from './model/workloads.js';
+import { canPause, imagesOf, type ReplicaSetInfo, type Workload } from './model/workloads.js';
 import { Dialog } from './parts.js';
 
 const replicasMax = 10_000;
@@ -18,7 +18,7 @@ type OpenDialog = 'none' | 'scale' | 'restart' | 'undo';
  */
 export function WorkloadActions(props: {
   readonly workload: Workload;
-  readonly replicaSets: readonly ReplicaSetCard[];
+  readonly replicaSets: readonly ReplicaSetInfo[];
 }) {
   const { workload } = props;
   const { kind, paused } = workload;

@@ -6,13 +6,13 @@ import { Notice } from '../ui/notice.js';
 import { usePods, useReplicaSets, useWorkloads } from './cluster-feeds.js';
 import type { Feed } from './feed.js';
 import { objectLink } from './links.js';
-import type { PodCell } from './model/pods.js';
+import type { PodInfo } from './model/pods.js';
 import {
   groupByRevision,
   type Progress,
   podsByOwner,
   progressOf,
-  type ReplicaSetCard,
+  type ReplicaSetInfo,
   type Workload,
 } from './model/workloads.js';
 import { Age, ErrorNotice, StaleDataBanner, NamespaceField, PodCells, Spinner, ToneLegend } from './parts.js';
@@ -72,8 +72,8 @@ export default function WorkloadsView() {
 
 function WorkloadList(props: {
   readonly feeds: readonly Feed<Workload>[];
-  readonly pods: Feed<PodCell>;
-  readonly replicaSets: Feed<ReplicaSetCard>;
+  readonly pods: Feed<PodInfo>;
+  readonly replicaSets: Feed<ReplicaSetInfo>;
   readonly searchText: string;
   /** Whether workloads of all namespaces are shown. */
   readonly showsAllNamespaces: boolean;
@@ -136,8 +136,8 @@ function byNamespaceAndName(a: Workload, b: Workload): number {
 
 function WorkloadCard(props: {
   readonly workload: Workload;
-  readonly replicaSets: readonly ReplicaSetCard[];
-  readonly byOwner: ReadonlyMap<string, readonly PodCell[]>;
+  readonly replicaSets: readonly ReplicaSetInfo[];
+  readonly byOwner: ReadonlyMap<string, readonly PodInfo[]>;
   readonly showsAllNamespaces: boolean;
 }) {
   const { workload, replicaSets, byOwner, showsAllNamespaces } = props;

@@ -7,7 +7,7 @@ import { session } from '../session.js';
 import { DraftInput } from '../ui/draft-input.js';
 import {
   periodChanges,
-  periodLengths,
+  periodLengthsMs,
   periodOf,
   type QueryChanges,
   shiftPeriod,
@@ -70,7 +70,7 @@ export function PeriodControls({ viewState }: Props) {
   return (
     <>
       <fieldset class="segments" aria-label="Show the last">
-        {Object.keys(periodLengths).map((preset) => (
+        {Object.keys(periodLengthsMs).map((preset) => (
           <button
             type="button"
             key={preset}

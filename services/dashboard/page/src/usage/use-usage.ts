@@ -9,7 +9,7 @@ import { queryHistory } from '../history-client.js';
 import { poll } from '../objects/clock.js';
 import { session } from '../session.js';
 import { buildMarks, type ChartMarker } from './model/charts.js';
-import { periodLengths, periodOf, toUsageQuery, type UsageViewState } from './model/view-state.js';
+import { periodLengthsMs, periodOf, toUsageQuery, type UsageViewState } from './model/view-state.js';
 
 const slowRefreshMs = 60_000;
 
@@ -71,7 +71,7 @@ export function useUsage(viewState: UsageViewState): {
     const { sinceMs } = periodOf(viewState, clusterNowMs());
     const stopPolling = poll(
       refresh,
-      clusterNowMs() - sinceMs < 2 * periodLengths['1h'] ? sampleStepMs : slowRefreshMs,
+      clusterNowMs() - sinceMs < 2 * periodLengthsMs['1h'] ? sampleStepMs : slowRefreshMs,
     );
     return () => {
       abortController.abort();

@@ -200,12 +200,12 @@ export class PeerClients {
     const existingConnection = this.#connections.get(to);
     if (peer === undefined || existingConnection !== undefined) return existingConnection;
     const { address, name } = peer;
-    // The `reveal` option decodes a request for users who inspect cluster traffic.
+    // The `decodeContent` option decodes a request for users who inspect cluster traffic.
     const client = dialWire(this.#context, {
       addresses: [address],
       tls: this.#tls,
       to: name,
-      reveal: (methodName, { payload }) =>
+      decodeContent: (methodName, { payload }) =>
         methodName === peerMethods.enqueue ? { body: revealCommand(payload) } : undefined,
     });
     const connection = { address, client, inFlight: 0 };

@@ -1,4 +1,4 @@
-import { revealTxn } from '@kubelab/store';
+import { txnForDisplay } from '@kubelab/store';
 import { decodeConfigurationData } from '../../raft/configuration.js';
 import type { Entry, RaftMessage } from '../../raft/types.js';
 import { decodeEntry } from '../../state/entry.js';
@@ -34,7 +34,7 @@ function revealEntry({ index, term, type, data }: Entry): object {
  */
 export function revealCommand(data: Uint8Array): object {
   const { command } = decodeEntry(data);
-  if (command.type === 'txn') return { txn: revealTxn(command.request) };
+  if (command.type === 'txn') return { txn: txnForDisplay(command.request) };
   return {
     command: ['compact', 'leaseGrant', 'leaseRevoke'].includes(command.type) ? command : command.type,
   };

@@ -109,7 +109,7 @@ export function createRaftTransport(
           tls,
           to: name,
           describe,
-          reveal,
+          decodeContent,
           onOpen: () => {
             isExitReported = false;
           },
@@ -252,7 +252,7 @@ export function describe(method: string, message: Message): { kind: string; key:
 }
 
 /** Returns a message's content for traffic inspection. A snapshot shows only its term, index and size. */
-function reveal(method: string, message: Message): MessageContent {
+function decodeContent(method: string, message: Message): MessageContent {
   if (method === messageMethod) return { body: revealRaftMessage(decodeMessage(fromWire(message))) };
   return {
     body: Object.fromEntries(

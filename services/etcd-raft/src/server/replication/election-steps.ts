@@ -71,7 +71,7 @@ export class ElectionSteps {
    * Records outgoing votes and a new leader's first commit. Call it for each Ready, before its messages are
    * sent.
    */
-  passed(ready: Ready): void {
+  onReady(ready: Ready): void {
     this.recordChanges();
     if (this.#role === 'leader') {
       this.#checkFirstCommit();

@@ -3,7 +3,7 @@ import { RaftUnavailableError } from '../../contract.js';
 import type { Raft } from '../../raft/raft.js';
 
 const readsMax = 20_000;
-const retryMs = 200;
+const retryAfterMs = 200;
 
 interface Read {
   readonly resolve: () => void;
@@ -56,7 +56,7 @@ export class PendingReads {
   /** When retry() should be called next; infinity if no barrier is pending. */
   get retryAtMs(): number {
     // The map is in the order of the requests.
-    for (const { requestedAtMs } of this.#requestedBarriers.values()) return requestedAtMs + retryMs;
+    for (const { requestedAtMs } of this.#requestedBarriers.values()) return requestedAtMs + retryAfterMs;
     return Number.POSITIVE_INFINITY;
   }
 
@@ -68,7 +68,7 @@ export class PendingReads {
     if (this.#requestedBarriers.size === 0) return;
     const nowMs = this.#world.clock.monotonicMs();
     for (const [requestId, { reads, requestedAtMs }] of this.#requestedBarriers) {
-      if (nowMs - requestedAtMs < retryMs) continue;
+      if (nowMs - requestedAtMs < retryAfterMs) continue;
       this.#requestedBarriers.delete(requestId);
       if (this.#raft.leader === undefined)
         this.#reject(reads, new RaftUnavailableError('noLeader', 'no leader confirmed the read'));

@@ -357,7 +357,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
    * the committed ones.
    */
   #handleReady(ready: Ready): void {
-    this.#electionSteps.passed(ready);
+    this.#electionSteps.onReady(ready);
     for (const message of ready.messages) this.#commitNotifier.send(message);
     for (const to of ready.snapshotsWanted) this.#snapshots.send(to);
     this.#persist(ready);

@@ -4,7 +4,7 @@ import type { AuthOperation } from '../../state/entry.js';
 import type { PasswordHasher } from '../../state/passwords.adapter.js';
 import {
   authenticateCaller,
-  readBarrier,
+  waitForReadIndex,
   type ServerDependencies,
   submitCommand,
   throwIfError,
@@ -55,7 +55,7 @@ export function createAuthServer(dependencies: ServerDependencies, hasher: Passw
 
 /** Checks the caller before a password is hashed, because hashing is slow. */
 async function authorizeAdmin(dependencies: ServerDependencies, caller: Caller): Promise<void> {
-  await readBarrier(dependencies);
+  await waitForReadIndex(dependencies);
   throwIfError(dependencies.state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
 }
 
@@ -65,7 +65,7 @@ function createReadHandlers(
   const { auth } = dependencies.state;
   /** `isSelf` returns true if the user requests their own data, which needs no admin permissions. */
   const authorize = async (caller: Caller, isSelf: (user: string) => boolean = () => false) => {
-    await readBarrier(dependencies);
+    await waitForReadIndex(dependencies);
     const origin = authenticateCaller(dependencies, caller);
     const authError = auth.checkAdmin(origin);
     if (authError?.code === 'permissionDenied' && origin.user !== undefined && isSelf(origin.user)) return;
@@ -112,7 +112,7 @@ async function authenticate(
   }: { readonly name: string; readonly password: string; readonly signal: AbortSignal },
 ): Promise<{ readonly header: ResponseHeader; readonly token: string }> {
   const { auth } = dependencies.state;
-  await readBarrier(dependencies);
+  await waitForReadIndex(dependencies);
   for (;;) {
     if (!auth.enabled) throw storeError('authNotEnabled');
     const passwordHash = auth.getUser(name)?.passwordHash ?? '';

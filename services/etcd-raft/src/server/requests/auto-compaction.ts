@@ -14,9 +14,9 @@ export type AutoCompaction =
 const hourMs = 3_600_000;
 /** A periodic compaction runs this many times per retention period, but at least once an hour. */
 const samplesPerRetention = 10;
-const periodMaxMs = hourMs;
-const periodMinMs = 100;
-const revisionCheckMs = 300_000;
+const intervalMaxMs = hourMs;
+const intervalMinMs = 100;
+const revisionModeIntervalMs = 300_000;
 
 /**
  * Compacts old history while this member leads. Every member records revisions over time, so
@@ -33,8 +33,8 @@ export class AutoCompactor {
     this.#policy = policy;
     const intervalMs =
       policy.mode === 'periodic'
-        ? Math.max(periodMinMs, Math.min(periodMaxMs, policy.retentionMs / samplesPerRetention))
-        : revisionCheckMs;
+        ? Math.max(intervalMinMs, Math.min(intervalMaxMs, policy.retentionMs / samplesPerRetention))
+        : revisionModeIntervalMs;
     if (policy.mode !== 'off')
       this.#ticker = dependencies.world.timers.setInterval(() => this.#maybeCompact(), intervalMs);
   }

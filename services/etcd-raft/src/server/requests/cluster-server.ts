@@ -4,7 +4,7 @@ import type { Caller, EtcdServer, Member, MembersResponse } from '../../etcd-ser
 import { addedMemberId, encodeMemberInfo } from '../../state/members.js';
 import {
   authenticateCaller,
-  readBarrier,
+  waitForReadIndex,
   type ServerDependencies,
   submitCommand,
   throwIfError,
@@ -27,7 +27,7 @@ type ClusterApi = Pick<
 export function createClusterServer(dependencies: ServerDependencies): ClusterApi {
   const { members } = dependencies.state;
   const authorize = async (caller: Caller) => {
-    await readBarrier(dependencies);
+    await waitForReadIndex(dependencies);
     throwIfError(dependencies.state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
   };
   const applyChanges = async (
@@ -39,7 +39,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
   };
   return {
     memberList: async ({ linearizable }, caller) => {
-      if (linearizable) await readBarrier(dependencies);
+      if (linearizable) await waitForReadIndex(dependencies);
       authenticateCaller(dependencies, caller);
       return { header: dependencies.header(), members: members.list };
     },

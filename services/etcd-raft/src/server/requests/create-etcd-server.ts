@@ -16,7 +16,7 @@ import { validateRange, validateTxn } from '../../mvcc/txn.js';
 import { encodeTxnEntry } from '../../state/entry.js';
 import { leaseLimits } from '../../state/lessor.js';
 import type { PasswordHasher } from '../../state/passwords.adapter.js';
-import { readTxn, type StoreState } from '../../state/state-machine.js';
+import { tryDecodeTxn, type StoreState } from '../../state/state-machine.js';
 import { Tokens } from '../../state/tokens.js';
 import { checkLeaseKeys, checkTxnPermissions, isReadOnly, isSerializable } from '../../state/txn-checks.js';
 import type { AppliedEntry, LeaderRpcs, PeerClients } from '../peers/peers.js';
@@ -26,7 +26,7 @@ import { createClusterServer } from './cluster-server.js';
 import {
   authenticateCaller,
   submitInternalCommand,
-  readBarrier,
+  waitForReadIndex,
   type ServerDependencies,
   submitCommand,
   submitEntry,
@@ -156,7 +156,7 @@ function createKvApi(
   return {
     range: async (request, caller): Promise<RangeResponse> => {
       throwIfError(validateRange(request));
-      if (request.serializable !== true) await readBarrier(dependencies);
+      if (request.serializable !== true) await waitForReadIndex(dependencies);
       else checkHasState(dependencies);
       throwIfError(auth.checkRange(authenticateCaller(dependencies, caller), request, 'read'));
       const result = valueOrThrow(store.range(request));
@@ -164,7 +164,7 @@ function createKvApi(
     },
     txn: async (bytes, caller): Promise<TxnResponse> => {
       if (bytes.byteLength > maxRequestBytes) throw storeError('requestTooLarge');
-      const request = valueOrThrow(readTxn(bytes));
+      const request = valueOrThrow(tryDecodeTxn(bytes));
       throwIfError(validateTxn(request));
       if (isReadOnly(request)) return runReadOnlyTxn(dependencies, request, caller);
       checkBacklog(dependencies);
@@ -219,7 +219,7 @@ async function runReadOnlyTxn(
   request: TxnRequest,
   caller: Caller,
 ): Promise<TxnResponse> {
-  if (!isSerializable(request)) await readBarrier(dependencies);
+  if (!isSerializable(request)) await waitForReadIndex(dependencies);
   else checkHasState(dependencies);
   throwIfError(checkTxnPermissions(request, authenticateCaller(dependencies, caller), dependencies.state));
   const { revision, succeeded, responses } = valueOrThrow(dependencies.state.store.readTxn(request));
@@ -272,12 +272,12 @@ function createLeaseApi(
     leaseTimeToLive: async ({ id, keys }, caller) => {
       const { ttl, grantedTtl } = id <= 0n ? { ttl: -1, grantedTtl: 0 } : await forwarder.leaseTimeToLive(id);
       if (!keys) return { header: header(), id, ttl, grantedTtl, keys: [] };
-      await readBarrier(dependencies);
+      await waitForReadIndex(dependencies);
       throwIfError(checkLeaseKeys(id, 'read', authenticateCaller(dependencies, caller), state));
       return { header: header(), id, ttl, grantedTtl, keys: lessor.keysOf(id) };
     },
     leaseLeases: async (caller) => {
-      await readBarrier(dependencies);
+      await waitForReadIndex(dependencies);
       const origin = authenticateCaller(dependencies, caller);
       throwIfError(state.auth.checkUser(origin));
       const ids = lessor.ids();

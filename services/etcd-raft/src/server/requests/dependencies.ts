@@ -50,7 +50,7 @@ export function authenticateCaller({ state, tokens, world }: ServerDependencies,
  * Resolves when everything that was committed before the call has been applied on this member, so that the
  * next read is linearizable.
  */
-export function readBarrier({ forwarder }: ServerDependencies): Promise<void> {
+export function waitForReadIndex({ forwarder }: ServerDependencies): Promise<void> {
   return forwarder.readBarrier();
 }
 
@@ -75,7 +75,7 @@ export async function submitEntry(
       return await dependencies.forwarder.forward(encode(origin));
     } catch (error) {
       if (!isStaleAuthError(error, origin) || attempt >= attemptsMax) throw error;
-      await readBarrier(dependencies);
+      await waitForReadIndex(dependencies);
     }
   }
 }

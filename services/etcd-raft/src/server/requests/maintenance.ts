@@ -6,7 +6,7 @@ import { mayPut } from '../../state/txn-checks.js';
 import {
   authenticateCaller,
   submitInternalCommand,
-  readBarrier,
+  waitForReadIndex,
   type ServerDependencies,
   submitCommand,
   throwIfError,
@@ -108,7 +108,7 @@ async function handleAlarm(
   const { alarms } = dependencies.state;
   const { action, memberId, alarm: type } = request;
   if (action === 'get') {
-    await readBarrier(dependencies);
+    await waitForReadIndex(dependencies);
     throwIfError(dependencies.state.auth.checkUser(authenticateCaller(dependencies, caller)));
     return { header: dependencies.header(), alarms: alarms.list(memberId, type) };
   }

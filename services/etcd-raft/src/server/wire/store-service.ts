@@ -12,7 +12,7 @@ import {
   encodeTimeToLiveResponse,
   encodeTxnResponse,
   type KeyRange,
-  revealStoreMessage,
+  storeMessageForDisplay,
   StoreError,
   storeError,
   toWireError,
@@ -52,14 +52,14 @@ export function storeService({ server, remoteLeaderName }: StoreServiceOptions):
     const leader = remoteLeaderName();
     return { head: leader === undefined ? null : { leader }, payload: bytes };
   };
-  // `describe` labels a message in traces, and `reveal` decodes it for users who inspect cluster traffic.
+  // `describe` labels a message in traces, and `decodeContent` decodes it for users who inspect cluster traffic.
   return {
     authorize: (peer, method) => {
       const accessError = checkMethodAccess(peer, method);
       if (accessError !== undefined) throw toWireError(accessError);
     },
     describe: describeStoreMessage,
-    reveal: revealStoreMessage,
+    decodeContent: storeMessageForDisplay,
     unary: {
       'store.range': wrapHandler(async (request, caller) => {
         const range = decodeRange(request.payload);

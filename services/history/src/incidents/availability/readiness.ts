@@ -2,7 +2,7 @@ import type { ServiceAvailability } from '@kubelab/history/availability';
 import { forever, type Span } from '../model/spans.js';
 
 /** The number of a Service's ready endpoints at the start of a period, and the lowest number within it. */
-export interface Readiness {
+export interface ReadyEndpointCounts {
   readonly initial: number;
   readonly lowest: number;
 }
@@ -21,7 +21,7 @@ export function pointsIn<Point extends { readonly timeMs: number }>(
 }
 
 /** Returns undefined if the Service's endpoints in that period are unknown. */
-export function readinessIn({ endpoints }: ServiceAvailability, period: Span): Readiness | undefined {
+export function readyEndpointCountsIn({ endpoints }: ServiceAvailability, period: Span): ReadyEndpointCounts | undefined {
   const counts = pointsIn(endpoints, period).flatMap(({ ready, isDeleted }) => (isDeleted ? [] : ready));
   const [initial] = counts;
   return initial === undefined ? undefined : { initial, lowest: Math.min(...counts) };

@@ -2,7 +2,7 @@ import type { IncidentState } from '@kubelab/history/incidents';
 import type { BlindSpot } from '../availability/blind-spots.js';
 import { isOnServicePath, type MeasuredService, type Measurements } from '../availability/measure.js';
 import type { ProxyOutage } from '../availability/node-proxies.js';
-import { pointsIn, type Readiness, readinessIn } from '../availability/readiness.js';
+import { pointsIn, type ReadyEndpointCounts, readyEndpointCountsIn } from '../availability/readiness.js';
 import { clipStates, spansIn, type TargetStates } from '../availability/states.js';
 import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
 import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
@@ -38,7 +38,7 @@ interface Impact {
 }
 
 export interface ObservedService extends Pick<MeasuredService, 'service' | 'ports' | 'disturbed'> {
-  readonly readiness: Readiness | undefined;
+  readonly readiness: ReadyEndpointCounts | undefined;
   /** The nodes of its ready endpoints, as far as they are known. */
   readonly nodes: readonly string[];
   readonly hasTraffic: boolean;
@@ -222,7 +222,7 @@ function clipMeasurements(
   { api, gateways, services, blindSpots }: Measurements,
 ): Assessment['observed'] {
   const existsInPeriod = (service: MeasuredService) =>
-    service.endpoints.length === 0 || readinessIn(service, period) !== undefined;
+    service.endpoints.length === 0 || readyEndpointCountsIn(service, period) !== undefined;
   return {
     api: clipStates(api, period),
     gateways: gateways
@@ -239,7 +239,7 @@ function clipServiceMeasurements(measuredService: MeasuredService, period: Span)
     service,
     ports: ports.map((port) => clipStates(port, period)),
     disturbed: clipSpans(disturbed, period),
-    readiness: readinessIn(measuredService, period),
+    readiness: readyEndpointCountsIn(measuredService, period),
     nodes: [...new Set(pointsIn(backends, period).flatMap(({ nodes }) => nodes))],
     hasTraffic: samples.some((sample) => overlap(sample, period)),
     outages: mergeSpans(ports.flatMap((port) => spansIn(port, 'down'))).filter((span) =>

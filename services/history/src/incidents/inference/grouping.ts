@@ -321,6 +321,6 @@ function affectsCluster([type]: ConditionKey, event: Event, graph: IncidentGraph
     return graph.events('raft.committed').every(({ timeMs }) => event.timeMs - timeMs >= lateReportMs);
   if (type !== 'disconnected') return true;
   // A client that was idle or paused notices the loss late, and nothing has waited for it.
-  const timeoutMs = event.wait === undefined ? 0 : limits.quietMs + limits.silenceMaxMs;
+  const timeoutMs = event.wait === undefined ? 0 : limits.pingAfterMs + limits.silenceMaxMs;
   return event.timeMs - (graph.links.get(event)?.[0]?.cause ?? event).timeMs <= timeoutMs + reactionMs;
 }

@@ -1,7 +1,7 @@
 import type { ConnectionCount } from '@kubelab/history/availability';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { MeasuredService } from '../availability/measure.js';
-import { pointsIn, readinessIn } from '../availability/readiness.js';
+import { pointsIn, readyEndpointCountsIn } from '../availability/readiness.js';
 import { createEvent, type Event, is, isAbout } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
@@ -208,7 +208,7 @@ function computeImpact(
 function inferPartitionedClients(measured: MeasuredService, graph: IncidentGraph, endMs: number): string[] {
   const { service, disturbed, backends = [] } = measured;
   const period = { fromMs: graph.startMs, toMs: endMs };
-  const readiness = readinessIn(measured, period);
+  const readiness = readyEndpointCountsIn(measured, period);
   const backendSnapshots = pointsIn(backends, period);
   const arePodsUnaffected =
     backendSnapshots.length > 0 &&

@@ -32,14 +32,14 @@ export function mergeFailureReports(events: readonly Event[]): Event[] {
 
 function witnessedComponents(event: Event): readonly string[] {
   if (is(event, 'command.given', 'fault.injected')) return event.targets;
-  if (provesContact(event)) return [event.instance];
+  if (provesReachable(event)) return [event.instance];
   if (is(event, 'component.exited')) return [event.name];
   const [cause] = event.causes;
   const reportsPeerFailure = cause?.kind === 'failure' && event.causes.length === 1;
   return reportsPeerFailure && !isAbout(event, 'component', 'command') ? [nameOf(cause.subject)] : [];
 }
 
-const provesContact = (event: Event) =>
+const provesReachable = (event: Event) =>
   is(event, 'raft.vote', 'raft.followed', 'raft.elected', 'raft.committed');
 const suspectsFailure = ({ causes: [cause] }: Event) => cause?.kind === 'failure';
 const sawExit = (event: Event) =>
@@ -114,7 +114,7 @@ function refineUnresponsiveTime(silentEvent: Event, witnesses: readonly Event[])
   const action =
     nearbyWitnesses.find(isPauseCommand) ?? nearbyWitnesses.find(({ includesPods }) => includesPods === true);
   if (action !== undefined) return withExactTime(silentEvent, action.timeMs);
-  const earliestMs = Math.max(silentEvent.earliestMs, nearbyWitnesses.findLast(provesContact)?.timeMs ?? 0);
+  const earliestMs = Math.max(silentEvent.earliestMs, nearbyWitnesses.findLast(provesReachable)?.timeMs ?? 0);
   const suspicion = nearbyWitnesses.find(
     (witness) => suspectsFailure(witness) && witness.timeMs >= earliestMs,
   );

@@ -41,8 +41,8 @@ export function deriveQuorumEvents({ events, failures, memberships, writeOutages
     const timeMs = Math.min(span.toMs, outage.toMs);
     if (!Number.isFinite(timeMs)) return [quorumLost];
     const recovery = downtimes.find(({ toMs }) => toMs === timeMs)?.end ?? [];
-    const reasons = [quorumLost, recovery].flat().map(toReference);
-    return [quorumLost, createEvent({ ...quorumFields, kind: 'raft.majorityBack', timeMs, causes: reasons })];
+    const recoveryCauses = [quorumLost, recovery].flat().map(toReference);
+    return [quorumLost, createEvent({ ...quorumFields, kind: 'raft.majorityBack', timeMs, causes: recoveryCauses })];
   });
 }
 

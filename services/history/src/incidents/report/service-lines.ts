@@ -2,7 +2,7 @@
 
 import { pluralize, formatTimeSpan } from '@kubelab/history/incident-text';
 import { systemServices } from '@kubelab/telemetry/connections';
-import type { Readiness } from '../availability/readiness.js';
+import type { ReadyEndpointCounts } from '../availability/readiness.js';
 import { spansIn, type TargetStates } from '../availability/states.js';
 import type { Assessment, ObservedService } from '../inference/assessment.js';
 import type { ServiceImpact } from '../inference/service-impact.js';
@@ -47,7 +47,7 @@ export function serviceLines(assessment: Assessment, nowMs: number): ImpactLine[
   ];
 }
 
-const readinessText = ({ initial, lowest }: Readiness): string =>
+const readinessText = ({ initial, lowest }: ReadyEndpointCounts): string =>
   initial === 1 && lowest === 1
     ? 'its only endpoint stayed ready'
     : `${lowest} of ${initial} endpoints stayed ready`;

@@ -17,7 +17,7 @@ import { recurrenceMs, sampleGapMs, simultaneousMs, timingErrorMs } from '../mod
  * dropped.
  */
 const samplesMax = 40_000;
-const pointsMax = 500;
+const endpointChangesMax = 500;
 
 export type RetainedEvidence = Pick<Evidence, 'records' | 'services' | 'apiConnections' | 'omissions'>;
 export type EvidenceItem = StepRecord | ConnectionCount;
@@ -61,7 +61,7 @@ export function selectRetained(evidence: Evidence, { fromMs, toMs }: Span): Reta
   const pointsInPeriod = <Point extends { readonly timeMs: number }>(points: readonly Point[]): Point[] =>
     points
       .filter(({ timeMs }, index) => timeMs < toMs && (points[index + 1]?.timeMs ?? forever) >= fromMs)
-      .slice(-pointsMax);
+      .slice(-endpointChangesMax);
   const services = oldEvidence.services
     .map((service) => ({
       ...service,

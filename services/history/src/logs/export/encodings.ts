@@ -1,5 +1,5 @@
 import { isObject } from '@kubelab/api';
-import { int, message, ProtobufError, ProtobufWriter, packedReader, wireTypes } from '@kubelab/wire/protobuf';
+import { int, message, ProtobufError, ProtobufWriter, nestedMessage, wireTypes } from '@kubelab/wire/protobuf';
 import type { AnyValue, KeyValue, LogRecord, ResourceLogs } from './records.js';
 
 /** A wire format for exporting logs over OTLP/HTTP. */
@@ -12,7 +12,7 @@ export interface Encoding {
 }
 
 const partialSuccessSchema = message({ rejectedLogRecords: int(1) });
-const responseSchema = message({ partialSuccess: packedReader(1, () => partialSuccessSchema) });
+const responseSchema = message({ partialSuccess: nestedMessage(1, () => partialSuccessSchema) });
 
 export const encodings: Readonly<Record<'http/protobuf' | 'http/json', Encoding>> = {
   'http/protobuf': {

@@ -176,8 +176,8 @@ function probeLastPassedAtMs(
   { tracer, clock }: { readonly tracer: Tracer; readonly clock: Clock },
 ): number | undefined {
   const passTimesMs = [...containers.values()].flatMap(({ probeRun }) => {
-    const { counter, passedMs = [] } = probeRun?.probeStates.get('readiness') ?? {};
-    return counter?.verdict === false ? passedMs : [];
+    const { counter, lastPassedAtMs = [] } = probeRun?.probeStates.get('readiness') ?? {};
+    return counter?.verdict === false ? lastPassedAtMs : [];
   });
   return passTimesMs.length === 0
     ? undefined

@@ -14,7 +14,7 @@ import {
   type Mount,
   type PodSandbox,
   RuntimeError,
-  roundAnnotation,
+  restartAllCountAnnotation,
   sandboxAttemptAnnotation,
   terminationPathAnnotation,
 } from '../../runtime/cri.js';
@@ -271,7 +271,7 @@ export class ContainerManager {
       annotations: {
         [terminationPathAnnotation]: container.terminationMessagePath ?? terminationPathDefault,
         [sandboxAttemptAnnotation]: String(sandbox.attempt ?? 0),
-        ...(podState.round ? { [roundAnnotation]: String(podState.round) } : {}),
+        ...(podState.restartAllCount ? { [restartAllCountAnnotation]: String(podState.restartAllCount) } : {}),
         ...(savedBackoffMs === undefined ? {} : { [backoffAnnotation]: String(savedBackoffMs) }),
       },
       stdin: container.stdin === true,
@@ -358,10 +358,10 @@ export class ContainerManager {
     const { queue, stopper } = this.#dependencies;
     const { pod, container, containerState, sandbox } = context;
     if (containerState.probeRun?.id !== run.id) containerState.probeRun = { id: run.id, probeStates: new Map() };
-    containerState.probeTicksMs ??= new Map();
+    containerState.lastProbeTimesMs ??= new Map();
     const dependencies = {
       ...this.#dependencies,
-      lastAttemptTimesMs: containerState.probeTicksMs,
+      lastAttemptTimesMs: containerState.lastProbeTimesMs,
       onFailure: (message: string) => this.#recordEvent(context, 'Warning', 'Unhealthy', message),
       span: () => this.#startSpan('probe', context),
       onVerdictChange: (trace?: Traceparent) =>

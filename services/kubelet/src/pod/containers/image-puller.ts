@@ -85,15 +85,15 @@ export async function ensureImage(
     containerState.waiting = { reason: 'ErrImageNeverPull', message };
     return neverPullRetryMs;
   }
-  const failedAtMs = containerState.pullFailed?.atMs ?? 0;
+  const failedAtMs = containerState.lastPullFailure?.atMs ?? 0;
   const remainingMs = backoff.remainingMs(backoffKey, failedAtMs, world.clock.nowMs());
-  if (remainingMs > 0 && containerState.pullFailed !== undefined) {
+  if (remainingMs > 0 && containerState.lastPullFailure !== undefined) {
     const message = `Back-off pulling image "${image}"`;
     if (containerState.waiting?.reason !== 'ImagePullBackOff') {
       recordEvent('Normal', 'BackOff', message);
       recordEvent('Warning', 'Failed', 'Error: ImagePullBackOff');
     }
-    const detail = `${message}: ErrImagePull: ${containerState.pullFailed.message}`;
+    const detail = `${message}: ErrImagePull: ${containerState.lastPullFailure.message}`;
     containerState.waiting = { reason: 'ImagePullBackOff', message: detail };
     return remainingMs;
   }
@@ -325,7 +325,7 @@ async function waitForPull(
   }
   delete containerState.pull;
   if (!('error' in pull.outcome)) {
-    delete containerState.pullFailed;
+    delete containerState.lastPullFailure;
     reportPull(dependencies, image, pull.outcome.image, pull.outcome.endedMs - pull.startedMs);
     return undefined;
   }
@@ -334,7 +334,7 @@ async function waitForPull(
   recordEvent('Warning', 'Failed', `Failed to pull image "${image}": ${error.message}`);
   recordEvent('Warning', 'Failed', 'Error: ErrImagePull');
   containerState.waiting = { reason: 'ErrImagePull', message: error.message };
-  containerState.pullFailed = { atMs: world.clock.nowMs(), message: error.message };
+  containerState.lastPullFailure = { atMs: world.clock.nowMs(), message: error.message };
   backoff.recordAttempt(backoffKey, world.clock.nowMs());
   return dependencyRetryMs;
 }

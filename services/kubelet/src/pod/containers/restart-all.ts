@@ -1,5 +1,5 @@
 import { type Container, hasRestartAllRule, type Pod } from '@kubelab/api';
-import { type ContainerStatus, roundAnnotation } from '../../runtime/cri.js';
+import { type ContainerStatus, restartAllCountAnnotation } from '../../runtime/cri.js';
 import type { Runs } from '../status/runs.js';
 import type { PodSyncState } from '../sync-state.js';
 import { ruleActionOf, shouldRestart } from './restart-policy.js';
@@ -20,7 +20,7 @@ export interface RestartRound {
 }
 
 const firstRound: RestartRound = { roundNumber: 0, outdatedRuns: [], isNew: false };
-const roundNumberOf = (run: ContainerStatus) => Number(run.annotations?.[roundAnnotation] ?? 0);
+const roundNumberOf = (run: ContainerStatus) => Number(run.annotations?.[restartAllCountAnnotation] ?? 0);
 
 export function triggersRestartAll(container: Container, { state, exitCode }: ContainerStatus): boolean {
   return state === 'CONTAINER_EXITED' && ruleActionOf(container, exitCode) === 'RestartAllContainers';
@@ -33,7 +33,7 @@ export function currentRoundOf(pod: Pod, podState: PodSyncState, runs: Runs | un
   const { initContainers = [], containers = [] } = pod.spec ?? {};
   const allContainers = [...initContainers, ...containers];
   const latestRuns = allContainers.flatMap(({ name }) => runs?.get(name)?.[0] ?? []);
-  const latestRoundNumber = Math.max(podState.round ?? 0, ...latestRuns.map(roundNumberOf));
+  const latestRoundNumber = Math.max(podState.restartAllCount ?? 0, ...latestRuns.map(roundNumberOf));
   const exitedRunOf = ({ name }: Container) =>
     latestRuns.find(
       (run) =>

@@ -31,7 +31,7 @@ interface CertificateState {
   nextKey?: PodKey | undefined;
   requestName?: string | undefined;
   /** Set once the signer has refused a request, which is final for the pod. */
-  refusal?: string;
+  refusalMessage?: string;
 }
 
 /**
@@ -62,17 +62,17 @@ export class PodCertificates implements CertificateSource {
     let problem = 'credential bundle is not issued yet';
     try {
       const needsCertificate =
-        certificateState.refusal === undefined &&
+        certificateState.refusalMessage === undefined &&
         nowMs >= (certificateState.issuedCredential?.refreshAtMs ?? 0);
       if (needsCertificate) await this.#syncRequest(pod, certificateState, source);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       problem = `while requesting a certificate: ${error.message}`;
     }
-    const { issuedCredential, refusal: message = problem } = certificateState;
+    const { issuedCredential, refusalMessage: message = problem } = certificateState;
     if (issuedCredential === undefined) return message;
     // The pod keeps its old certificate, so that its containers are still probed and restarted.
-    if (certificateState.refusal !== undefined || nowMs >= issuedCredential.refreshAtMs + overdueAfterMs) {
+    if (certificateState.refusalMessage !== undefined || nowMs >= issuedCredential.refreshAtMs + overdueAfterMs) {
       const reason =
         nowMs >= issuedCredential.expiresAtMs ? 'CertificateExpired' : 'CertificateOverdueForRefresh';
       this.#dependencies.events.record(pod, { type: 'Warning', reason, message });
@@ -103,7 +103,7 @@ export class PodCertificates implements CertificateSource {
     } = request.status ?? {};
     for (const { type, reason, message } of conditions) {
       if (type === 'Denied' || type === 'Failed')
-        certificateState.refusal = `PodCertificateRequest was permanently ${type.toLowerCase()}: reason="${reason}" message="${message}"`;
+        certificateState.refusalMessage = `PodCertificateRequest was permanently ${type.toLowerCase()}: reason="${reason}" message="${message}"`;
       if (type !== 'Issued') continue;
       certificateState.issuedCredential = {
         key,

@@ -9,7 +9,7 @@ import {
   type PodSandbox,
   type PodSandboxConfig,
   RuntimeError,
-  roundAnnotation,
+  restartAllCountAnnotation,
   type TcpStreams,
 } from '../cri.js';
 import type { ContainerStats } from '../cri-stats.js';
@@ -124,7 +124,7 @@ export class HollowRuntime implements SimulatedRuntime {
     const { name, attempt, image, annotations = {} } = config;
     // To save memory, annotations are stored only if they include the pod's count of RestartAllContainers
     // actions, which the kubelet reads back.
-    const annotationsField = roundAnnotation in annotations ? { annotations } : {};
+    const annotationsField = restartAllCountAnnotation in annotations ? { annotations } : {};
     this.#addContainer({
       id,
       podSandboxId,

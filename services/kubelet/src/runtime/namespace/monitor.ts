@@ -4,7 +4,7 @@ import {
   monitorFiles,
   monitorPlan,
   type Process,
-  runPlan,
+  buildRunPlan,
   type Spec,
   type Stage,
   type StageStep,
@@ -70,7 +70,7 @@ export function buildRunCommand(
       runtime.name === 'built-in'
         ? await launcher.prepareCommand(
             `${directory}/${planFile}`,
-            runPlan(spec, { architecture: launcher.architecture, planFile }),
+            buildRunPlan(spec, { architecture: launcher.architecture, planFile }),
           )
         : buildOciCommandLine(bundle, runtime.path, spec.process, ['run', ...flags, '--bundle', directory]);
     return buildMonitorCommand(dependencies, bundle, {

@@ -78,7 +78,7 @@ function buildPausePlan(sandbox: PodSandbox, architecture: Architecture): Uint8A
   return pausePlan({
     architecture,
     planFile: pausePlanFile,
-    record: 'pause',
+    recordFile: 'pause',
     shm: { path: shmPathOf(sandbox), sizeBytes: shmBytes },
     namespaces: { network: !hostNetwork, uts: !hostNetwork, ipc: ipcMode === 'POD', pid: pidMode === 'POD' },
     users: firstId === undefined ? undefined : { firstId, count: idsPerPod },

@@ -9,7 +9,7 @@ import {
   type MessageInput,
   message,
   messageList,
-  packedReader,
+  nestedMessage,
   text,
   textList,
 } from '@kubelab/wire/protobuf';
@@ -51,30 +51,30 @@ const portMapping = message({
   hostIp: text(4),
 });
 const sandboxSecurity = message({
-  namespaceOptions: packedReader(1, () => namespaceOption),
+  namespaceOptions: nestedMessage(1, () => namespaceOption),
   privileged: bool(6),
-  seccomp: packedReader(9, () => securityProfile),
+  seccomp: nestedMessage(9, () => securityProfile),
 });
 const linuxSandbox = message({
   cgroupParent: text(1),
-  securityContext: packedReader(2, () => sandboxSecurity),
+  securityContext: nestedMessage(2, () => sandboxSecurity),
   sysctls: mapField(3),
 });
 export const sandboxConfig = message({
-  metadata: packedReader(1, () => sandboxMetadata),
+  metadata: nestedMessage(1, () => sandboxMetadata),
   hostname: text(2),
   logDirectory: text(3),
   portMappings: messageList(5, () => portMapping),
   labels: mapField(6),
   annotations: mapField(7),
-  linux: packedReader(8, () => linuxSandbox),
+  linux: nestedMessage(8, () => linuxSandbox),
 });
 export type SandboxConfig = MessageInput<typeof sandboxConfig>;
 
 const sandboxStates = ['SANDBOX_READY', 'SANDBOX_NOTREADY'] as const;
 const sandbox = message({
   id: text(1),
-  metadata: packedReader(2, () => sandboxMetadata),
+  metadata: nestedMessage(2, () => sandboxMetadata),
   state: enumField(3, sandboxStates),
   createdAt: int64(4),
   labels: mapField(5),
@@ -85,7 +85,7 @@ const podIp = message({ ip: text(1) });
 const sandboxStatus = message({
   id: text(1),
   state: enumField(3, sandboxStates),
-  network: packedReader(5, () => podIp),
+  network: nestedMessage(5, () => podIp),
 });
 
 const imageSpec = message({ image: text(1) });
@@ -93,7 +93,7 @@ const image = message({
   id: text(1),
   repoTags: textList(2),
   size: int(4),
-  uid: packedReader(5, () => intValue),
+  uid: nestedMessage(5, () => intValue),
   username: text(6),
   pinned: bool(8),
 });
@@ -114,24 +114,24 @@ const resources = message({
 });
 const capability = message({ addCapabilities: textList(1), dropCapabilities: textList(2) });
 const containerSecurity = message({
-  capabilities: packedReader(1, () => capability),
+  capabilities: nestedMessage(1, () => capability),
   privileged: bool(2),
-  namespaceOptions: packedReader(3, () => namespaceOption),
-  runAsUser: packedReader(5, () => intValue),
+  namespaceOptions: nestedMessage(3, () => namespaceOption),
+  runAsUser: nestedMessage(5, () => intValue),
   runAsUsername: text(6),
   readonlyRootfs: bool(7),
   supplementalGroups: intList(8),
   noNewPrivs: bool(11),
-  runAsGroup: packedReader(12, () => intValue),
+  runAsGroup: nestedMessage(12, () => intValue),
   maskedPaths: textList(13),
   readonlyPaths: textList(14),
-  seccomp: packedReader(15, () => securityProfile),
-  apparmor: packedReader(16, () => securityProfile),
+  seccomp: nestedMessage(15, () => securityProfile),
+  apparmor: nestedMessage(16, () => securityProfile),
   supplementalGroupsPolicy: enumField(17, supplementalGroupsPolicies),
 });
 const linuxContainer = message({
-  resources: packedReader(1, () => resources),
-  securityContext: packedReader(2, () => containerSecurity),
+  resources: nestedMessage(1, () => resources),
+  securityContext: nestedMessage(2, () => containerSecurity),
 });
 const containerMetadata = message({ name: text(1), attempt: int(2) });
 const keyValue = message({ key: text(1), value: text(2) });
@@ -145,12 +145,12 @@ const mount = message({
     'PROPAGATION_BIDIRECTIONAL',
   ]),
   recursiveReadOnly: bool(8),
-  image: packedReader(9, () => imageSpec),
+  image: nestedMessage(9, () => imageSpec),
   imageSubPath: text(10),
 });
 export const containerConfig = message({
-  metadata: packedReader(1, () => containerMetadata),
-  image: packedReader(2, () => imageSpec),
+  metadata: nestedMessage(1, () => containerMetadata),
+  image: nestedMessage(2, () => imageSpec),
   command: textList(3),
   args: textList(4),
   workingDir: text(5),
@@ -162,7 +162,7 @@ export const containerConfig = message({
   stdin: bool(12),
   stdinOnce: bool(13),
   tty: bool(14),
-  linux: packedReader(15, () => linuxContainer),
+  linux: nestedMessage(15, () => linuxContainer),
 });
 export type RemoteContainerConfig = MessageInput<typeof containerConfig>;
 
@@ -175,8 +175,8 @@ const containerStates = [
 const container = message({
   id: text(1),
   podSandboxId: text(2),
-  metadata: packedReader(3, () => containerMetadata),
-  image: packedReader(4, () => imageSpec),
+  metadata: nestedMessage(3, () => containerMetadata),
+  image: nestedMessage(4, () => imageSpec),
   imageRef: text(5),
   state: enumField(6, containerStates),
   createdAt: int64(7),
@@ -186,7 +186,7 @@ const container = message({
 export type Container = Message<typeof container>;
 const containerStatus = message({
   id: text(1),
-  metadata: packedReader(2, () => containerMetadata),
+  metadata: nestedMessage(2, () => containerMetadata),
   state: enumField(3, containerStates),
   createdAt: int64(4),
   startedAt: int64(5),
@@ -198,7 +198,7 @@ const containerStatus = message({
 });
 export type RemoteStatus = Message<typeof containerStatus>;
 
-const intValueField = (fieldNumber: number) => packedReader(fieldNumber, () => intValue);
+const intValueField = (fieldNumber: number) => nestedMessage(fieldNumber, () => intValue);
 const statsAttributes = message({ id: text(1) });
 const cpuUsage = message({ usageCoreNanoSeconds: intValueField(2) });
 const memoryUsage = message({
@@ -210,10 +210,10 @@ const memoryUsage = message({
 });
 const filesystemUsage = message({ usedBytes: intValueField(3) });
 const containerStats = message({
-  attributes: packedReader(1, () => statsAttributes),
-  cpu: packedReader(2, () => cpuUsage),
-  memory: packedReader(3, () => memoryUsage),
-  writableLayer: packedReader(4, () => filesystemUsage),
+  attributes: nestedMessage(1, () => statsAttributes),
+  cpu: nestedMessage(2, () => cpuUsage),
+  memory: nestedMessage(3, () => memoryUsage),
+  writableLayer: nestedMessage(4, () => filesystemUsage),
 });
 const interfaceUsage = message({
   name: text(1),
@@ -222,11 +222,11 @@ const interfaceUsage = message({
   txBytes: intValueField(4),
   txErrors: intValueField(5),
 });
-const networkUsage = message({ defaultInterface: packedReader(2, () => interfaceUsage) });
-const linuxSandboxStats = message({ network: packedReader(3, () => networkUsage) });
+const networkUsage = message({ defaultInterface: nestedMessage(2, () => interfaceUsage) });
+const linuxSandboxStats = message({ network: nestedMessage(3, () => networkUsage) });
 const sandboxStats = message({
-  attributes: packedReader(1, () => statsAttributes),
-  linux: packedReader(2, () => linuxSandboxStats),
+  attributes: nestedMessage(1, () => statsAttributes),
+  linux: nestedMessage(2, () => linuxSandboxStats),
 });
 
 export type RemoteStats = Message<typeof containerStats>;
@@ -234,7 +234,7 @@ export type RemotePodStats = Message<typeof sandboxStats>;
 
 const runtimeCondition = message({ type: text(1), status: bool(2), reason: text(3), message: text(4) });
 const handlerFeatures = message({ recursiveReadOnlyMounts: bool(1) });
-const runtimeHandler = message({ name: text(1), features: packedReader(2, () => handlerFeatures) });
+const runtimeHandler = message({ name: text(1), features: nestedMessage(2, () => handlerFeatures) });
 export type RuntimeHandler = Message<typeof runtimeHandler>;
 const runtimeFeatures = message({ supplementalGroupsPolicy: bool(1) });
 const emptyMessage = message({});
@@ -263,22 +263,22 @@ export const criMethods = {
     'Status',
     message({ verbose: bool(1) }),
     message({
-      status: packedReader(1, () => message({ conditions: messageList(1, () => runtimeCondition) })),
+      status: nestedMessage(1, () => message({ conditions: messageList(1, () => runtimeCondition) })),
       info: mapField(2),
       runtimeHandlers: messageList(3, () => runtimeHandler),
-      features: packedReader(4, () => runtimeFeatures),
+      features: nestedMessage(4, () => runtimeFeatures),
     }),
   ),
   runtimeConfig: defineMethod(
     'RuntimeService',
     'RuntimeConfig',
     emptyMessage,
-    message({ linux: packedReader(1, () => message({ cgroupDriver: enumField(1, ['SYSTEMD', 'CGROUPFS']) })) }),
+    message({ linux: nestedMessage(1, () => message({ cgroupDriver: enumField(1, ['SYSTEMD', 'CGROUPFS']) })) }),
   ),
   runPodSandbox: defineMethod(
     'RuntimeService',
     'RunPodSandbox',
-    message({ config: packedReader(1, () => sandboxConfig), runtimeHandler: text(2) }),
+    message({ config: nestedMessage(1, () => sandboxConfig), runtimeHandler: text(2) }),
     sandboxId,
   ),
   stopPodSandbox: defineMethod('RuntimeService', 'StopPodSandbox', sandboxId, emptyMessage),
@@ -287,12 +287,12 @@ export const criMethods = {
     'RuntimeService',
     'PodSandboxStatus',
     message({ podSandboxId: text(1), verbose: bool(2) }),
-    message({ status: packedReader(1, () => sandboxStatus), info: mapField(2) }),
+    message({ status: nestedMessage(1, () => sandboxStatus), info: mapField(2) }),
   ),
   listPodSandbox: defineMethod(
     'RuntimeService',
     'ListPodSandbox',
-    message({ filter: packedReader(1, () => labelFilter(3)) }),
+    message({ filter: nestedMessage(1, () => labelFilter(3)) }),
     message({ items: messageList(1, () => sandbox) }),
   ),
   createContainer: defineMethod(
@@ -300,8 +300,8 @@ export const criMethods = {
     'CreateContainer',
     message({
       podSandboxId: text(1),
-      config: packedReader(2, () => containerConfig),
-      sandboxConfig: packedReader(3, () => sandboxConfig),
+      config: nestedMessage(2, () => containerConfig),
+      sandboxConfig: nestedMessage(3, () => sandboxConfig),
     }),
     containerId,
   ),
@@ -316,19 +316,19 @@ export const criMethods = {
   listContainers: defineMethod(
     'RuntimeService',
     'ListContainers',
-    message({ filter: packedReader(1, () => labelFilter(4)) }),
+    message({ filter: nestedMessage(1, () => labelFilter(4)) }),
     message({ containers: messageList(1, () => container) }),
   ),
   containerStatus: defineMethod(
     'RuntimeService',
     'ContainerStatus',
     containerId,
-    message({ status: packedReader(1, () => containerStatus) }),
+    message({ status: nestedMessage(1, () => containerStatus) }),
   ),
   updateContainerResources: defineMethod(
     'RuntimeService',
     'UpdateContainerResources',
-    message({ containerId: text(1), linux: packedReader(2, () => resources) }),
+    message({ containerId: text(1), linux: nestedMessage(2, () => resources) }),
     emptyMessage,
   ),
   reopenContainerLog: defineMethod('RuntimeService', 'ReopenContainerLog', containerId, emptyMessage),
@@ -366,20 +366,20 @@ export const criMethods = {
   listContainerStats: defineMethod(
     'RuntimeService',
     'ListContainerStats',
-    message({ filter: packedReader(1, () => labelFilter(3)) }),
+    message({ filter: nestedMessage(1, () => labelFilter(3)) }),
     message({ stats: messageList(1, () => containerStats) }),
   ),
   listPodSandboxStats: defineMethod(
     'RuntimeService',
     'ListPodSandboxStats',
-    message({ filter: packedReader(1, () => labelFilter(2)) }),
+    message({ filter: nestedMessage(1, () => labelFilter(2)) }),
     message({ stats: messageList(1, () => sandboxStats) }),
   ),
   imageStatus: defineMethod(
     'ImageService',
     'ImageStatus',
-    message({ image: packedReader(1, () => imageSpec) }),
-    message({ image: packedReader(1, () => image) }),
+    message({ image: nestedMessage(1, () => imageSpec) }),
+    message({ image: nestedMessage(1, () => image) }),
   ),
   listImages: defineMethod(
     'ImageService',
@@ -390,13 +390,13 @@ export const criMethods = {
   removeImage: defineMethod(
     'ImageService',
     'RemoveImage',
-    message({ image: packedReader(1, () => imageSpec) }),
+    message({ image: nestedMessage(1, () => imageSpec) }),
     emptyMessage,
   ),
   pullImage: defineMethod(
     'ImageService',
     'PullImage',
-    message({ image: packedReader(1, () => imageSpec), auth: packedReader(2, () => authConfig) }),
+    message({ image: nestedMessage(1, () => imageSpec), auth: nestedMessage(2, () => authConfig) }),
     message({ imageRef: text(1) }),
   ),
 };

@@ -37,7 +37,7 @@ export const confinement: readonly Behaviour[] = [
           ],
         });
       const pods = [createUserNamespacePod('users-1'), createUserNamespacePod('users-2')] as const;
-      const rangeStarts = new Set<string>();
+      const hostUidRangeStarts = new Set<string>();
       for (const pod of pods) {
         await pod.until('started or refused', () => pod.events().find((text) => /Started|Failed/.test(text)));
         // Skip the test if an event reports that the host's file system does not support ID mapping.
@@ -46,12 +46,12 @@ export const confinement: readonly Behaviour[] = [
         assert.match(text, /0:0 \/usr\n0:0 \/data\n0:0 \/etc\/hosts\n7:8 \/data\/new\n/);
         const [, rangeStart = ''] = /^ *0 +(\d+) +65536\n/.exec(text) ?? [];
         assert.ok(Number(rangeStart) >= 65_536, text);
-        rangeStarts.add(rangeStart);
+        hostUidRangeStarts.add(rangeStart);
         assert.equal((await pod.exec('id', '-u')).trim(), '0');
         const { uid } = await stat(`${node.directory}/node/pods/uid-${pod.name}/volumes/data/new`);
         assert.equal(uid, 7, 'the volume keeps the ids of the pod');
       }
-      assert.equal(rangeStarts.size, 2, 'each pod has its own range');
+      assert.equal(hostUidRangeStarts.size, 2, 'each pod has its own range');
     },
   },
   {

@@ -92,7 +92,7 @@ export const fileBehaviours: readonly Behaviour[] = [
         'CPU=2',
         'ALL_sky=blue',
         'HOSTNAME=box',
-        `ADDRESS=${pod.pod?.status?.podIP}`,
+        `ADDRESS=${pod.apiObject?.status?.podIP}`,
       ])
         assert.ok(lines.includes(line), `${line} in ${lines.join(' ')}`);
     },

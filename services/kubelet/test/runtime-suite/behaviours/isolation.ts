@@ -52,7 +52,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
       );
       for (const [index, pod] of pods.entries()) {
         await pod.untilReady();
-        assert.equal(await httpGetWithRetry(pod.pod?.status?.podIP ?? ''), ['first', 'second'][index]);
+        assert.equal(await httpGetWithRetry(pod.apiObject?.status?.podIP ?? ''), ['first', 'second'][index]);
       }
     },
   },
@@ -63,7 +63,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
         containers: [{ name: 'main', image: 'node', args: ['-e', serverScript('hello')] }],
       });
       await server.untilReady();
-      const clientScript = `const go = () => require('node:http').get('http://${server.pod?.status?.podIP}:8080', (r) => r.pipe(process.stdout)).on('error', () => setTimeout(go, 50)); go()`;
+      const clientScript = `const go = () => require('node:http').get('http://${server.apiObject?.status?.podIP}:8080', (r) => r.pipe(process.stdout)).on('error', () => setTimeout(go, 50)); go()`;
       const client = createPod(node, 'client', {
         ...neverRestart,
         containers: [{ name: 'main', image: 'node', args: ['-e', clientScript] }],
@@ -84,7 +84,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
         ],
       });
       await pod.untilLogged('inside');
-      await assert.rejects(httpGet(pod.pod?.status?.podIP ?? ''), /ECONNREFUSED/);
+      await assert.rejects(httpGet(pod.apiObject?.status?.podIP ?? ''), /ECONNREFUSED/);
     },
   },
   {
@@ -94,7 +94,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
         containers: [{ name: 'main', image: 'node', args: ['-e', serverScript('forwarded')] }],
       });
       await pod.untilReady();
-      await httpGetWithRetry(pod.pod?.status?.podIP ?? '');
+      await httpGetWithRetry(pod.apiObject?.status?.podIP ?? '');
       assert.match(await getViaPortForward(node, 'uid-forward'), /forwarded$/);
     },
   },
@@ -128,7 +128,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
         containers: [scriptContainer('ls /sys/class/net; echo .; exec sleep 60')],
       });
       await pod.untilReady();
-      assert.equal(pod.pod?.status?.podIP, node.nodeIp);
+      assert.equal(pod.apiObject?.status?.podIP, node.nodeIp);
       // The namespace runtime names the host interface of a node `kl-<hash>`.
       if (node.runtimeName === 'namespace') assert.match(await pod.untilLogged('.'), /kl-[0-9a-f]{8}/);
     },
@@ -144,7 +144,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
       const prefixLength = node.runtimeName === 'cri' ? 24 : 32; // CNI's ptp plugin gives the address the prefix length of the pod CIDR.
       assert.equal(
         (await pod.output()).replace(/ +/g, ' ').split(' brd')[0]?.split(' scope')[0],
-        `eth0\nlo\n2: eth0 inet ${pod.pod?.status?.podIP}/${prefixLength}`,
+        `eth0\nlo\n2: eth0 inet ${pod.apiObject?.status?.podIP}/${prefixLength}`,
       );
     },
   },
@@ -168,7 +168,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
       const text = await pod.output();
       assert.match(text, /^box\nbox\nnameserver 10\.9\.9\.9\nsearch a\.local\noptions ndots:2\n/);
       assert.match(text, /^10\.1\.2\.3\tdb\tdb\.local$/m);
-      const { podIP } = pod.pod?.status ?? {};
+      const { podIP } = pod.apiObject?.status ?? {};
       assert.ok(text.includes(`${podIP}\tbox.lab.default.svc.cluster.local\tbox\n`), text);
     },
   },

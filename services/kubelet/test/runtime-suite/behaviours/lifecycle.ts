@@ -24,12 +24,12 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createTestPod(node, 'runs', { containers: [scriptContainer('exec sleep 60')] });
       await pod.untilReady();
-      assert.equal(pod.pod?.status?.phase, 'Running');
+      assert.equal(pod.apiObject?.status?.phase, 'Running');
       assert.match(
-        pod.pod?.status?.podIP ?? '',
+        pod.apiObject?.status?.podIP ?? '',
         node.runtimeName === 'process' ? /^127\.95\.\d+\.\d+$/ : /^10\.95\.\d+\.\d+$/,
       );
-      const conditions = pod.pod?.status?.conditions ?? [];
+      const conditions = pod.apiObject?.status?.conditions ?? [];
       for (const type of ['Initialized', 'Ready', 'ContainersReady'])
         assert.equal(conditions.find((condition) => condition.type === type)?.status, 'True', type);
       for (const reason of ['Pulled', 'Created', 'Started'])
@@ -58,7 +58,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         assert.ok(startedAt !== undefined && finishedAt !== undefined && startedAt <= finishedAt);
         await pod.until(
           'reached its final phase',
-          () => pod.pod?.status?.phase === (exitCode === 0 ? 'Succeeded' : 'Failed'),
+          () => pod.apiObject?.status?.phase === (exitCode === 0 ? 'Succeeded' : 'Failed'),
         );
       }
     },
@@ -87,7 +87,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         restartPolicy: 'OnFailure',
         containers: [scriptContainer('echo x >>runs; [ "$(wc -l <runs)" -gt 2 ]', inDataVolume)],
       });
-      await pod.until('succeeded', () => pod.pod?.status?.phase === 'Succeeded');
+      await pod.until('succeeded', () => pod.apiObject?.status?.phase === 'Succeeded');
       assert.equal(pod.status()?.restartCount, 2);
     },
   },
@@ -130,7 +130,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         initContainers: [{ ...scriptContainer('exit 9'), name: 'bad' }],
         containers: [scriptContainer('echo never')],
       });
-      await pod.until('failed', () => pod.pod?.status?.phase === 'Failed');
+      await pod.until('failed', () => pod.apiObject?.status?.phase === 'Failed');
       assert.equal(pod.status('bad')?.state?.terminated?.exitCode, 9);
       assert.equal(pod.status()?.state?.waiting?.reason, 'PodInitializing');
     },
@@ -159,7 +159,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         containers: [scriptContainer('echo main >>order; cat order', inDataVolume)],
       });
       assert.equal(await pod.output(), 'start\nmain\n');
-      await pod.until('succeeded', () => pod.pod?.status?.phase === 'Succeeded');
+      await pod.until('succeeded', () => pod.apiObject?.status?.phase === 'Succeeded');
       assert.equal(pod.status('side')?.state?.terminated?.exitCode, 0);
     },
   },
@@ -280,8 +280,8 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         activeDeadlineSeconds: 1,
         containers: [scriptContainer('trap "exit 0" TERM; while :; do sleep 0.05; done')],
       });
-      await pod.until('failed', () => pod.pod?.status?.phase === 'Failed');
-      assert.equal(pod.pod?.status?.reason, 'DeadlineExceeded');
+      await pod.until('failed', () => pod.apiObject?.status?.phase === 'Failed');
+      assert.equal(pod.apiObject?.status?.reason, 'DeadlineExceeded');
     },
   },
   {
@@ -332,7 +332,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       assert.equal(terminatedState.exitCode, 128);
       assert.equal(terminatedState.reason, 'StartError');
       assert.match(terminatedState.message ?? '', /exec: "no-such": executable file not found/);
-      await pod.until('failed', () => pod.pod?.status?.phase === 'Failed');
+      await pod.until('failed', () => pod.apiObject?.status?.phase === 'Failed');
     },
   },
   {
@@ -342,7 +342,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       await pod.until('waits', () =>
         /ErrImagePull|ImagePullBackOff/.test(pod.status()?.state?.waiting?.reason ?? ''),
       );
-      assert.equal(pod.pod?.status?.phase, 'Pending');
+      assert.equal(pod.apiObject?.status?.phase, 'Pending');
       await pod.delete(0);
     },
   },

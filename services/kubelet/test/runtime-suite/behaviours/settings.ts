@@ -48,7 +48,7 @@ export const podSettingBehaviours: readonly Behaviour[] = [
           }),
         ],
       });
-      await pod.until('failed', () => pod.pod?.status?.phase === 'Failed');
+      await pod.until('failed', () => pod.apiObject?.status?.phase === 'Failed');
       assert.deepEqual([pod.status()?.restartCount, pod.status()?.state?.terminated?.exitCode], [1, 1]);
     },
   },

@@ -59,7 +59,7 @@ export const usageBehaviours: readonly Behaviour[] = [
         .listen(8080, () => console.log('listening'))`;
       const pod = TestPod.create(node, 'known-traffic', nodeScriptSpec(source));
       await pod.untilLogged('listening');
-      const host = await pod.until('has an address', () => pod.pod?.status?.podIP);
+      const host = await pod.until('has an address', () => pod.apiObject?.status?.podIP);
       assert.equal((await text(connect({ host, port: 8080 }))).length, 4 * mebibyte);
       const metricValue = await scrapeCadvisor(node, 'known-traffic');
       assertWithin(metricValue('network_transmit_bytes_total'), 4 * mebibyte, 6 * mebibyte);

@@ -12,8 +12,8 @@ import { compileRegex, unescapeString } from './values.js';
 
 const regexLiteral = /\/(\\.|\[\^?\]?(\[:\w+:\]|\\.|[^\]\\\n])*\]|[^/\\\n[])*\//y;
 
-const bareAssignmentError = (place: string) =>
-  new UnsupportedError(`an assignment ${place} without parentheses`);
+const bareAssignmentError = (location: string) =>
+  new UnsupportedError(`an assignment ${location} without parentheses`);
 
 /**
  * A recursive-descent parser for awk expressions. Each method parses one level of precedence, from the lowest

@@ -15,7 +15,7 @@ import {
   isTargeted,
   nameOf,
   podsOf,
-  propagationMs,
+  endpointPropagationMs,
   quoteLoggedError,
   stateAt,
 } from '../timeline.js';
@@ -33,7 +33,7 @@ const stuckMsMin = 15_000;
  * finding, but a crashing container fails the test even without client errors.
  */
 function symptomsSince(row: Row, fromMs: number): Attempt[] | undefined {
-  const symptoms = symptomsIn(row, { fromMs: fromMs - propagationMs, toMs: row.result.toMs });
+  const symptoms = symptomsIn(row, { fromMs: fromMs - endpointPropagationMs, toMs: row.result.toMs });
   return symptoms.length === 0 ? undefined : symptoms;
 }
 
@@ -74,8 +74,8 @@ export function detectExitingContainer(row: Row, workload: WorkloadRecord): Find
       ({ timeMs, isReady }) => isReady && timeMs >= lastExitEvent.timeMs,
     )?.timeMs;
     const period = {
-      fromMs: firstExit.timeMs - propagationMs,
-      toMs: (readyAtMs ?? lastExitEvent.timeMs) + propagationMs,
+      fromMs: firstExit.timeMs - endpointPropagationMs,
+      toMs: (readyAtMs ?? lastExitEvent.timeMs) + endpointPropagationMs,
     };
     // While another workload is down, that outage is the better explanation of the client's errors.
     const isOnlyOutage = row.workloads.every(

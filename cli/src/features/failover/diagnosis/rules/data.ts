@@ -6,7 +6,7 @@ import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { type Finding, type Row, violates } from '../row.js';
-import { isTargeted, podsOf, propagationMs } from '../timeline.js';
+import { isTargeted, podsOf, endpointPropagationMs } from '../timeline.js';
 import { hasPersistentVolume, statefulReason } from '../workload-settings.js';
 
 /** Replication and flushing normally lag by less than this. */
@@ -33,7 +33,7 @@ export function detectLostWrites(row: Row): Finding[] {
   if (missingWrites.length <= (limits.lostWrites ?? 0) || missingWrites.length !== clientMetrics?.lostWrites)
     return [];
   const faultAfter = ({ timeMs }: Write): FaultPeriod | undefined =>
-    faults.find(({ toMs }) => toMs + propagationMs >= timeMs) ?? faults.at(-1);
+    faults.find(({ toMs }) => toMs + endpointPropagationMs >= timeMs) ?? faults.at(-1);
   const lastLostWrite = missingWrites.at(-1);
   const fault = lastLostWrite && faultAfter(lastLostWrite);
   if (fault === undefined) return [];
@@ -61,7 +61,7 @@ export function detectLostWrites(row: Row): Finding[] {
   } as const;
   if (isTotalLoss || oldestAgeMs > lagMsMax)
     return [{ ...baseFinding, ...explainLostData(baseFinding.evidence, workload, fault, isTotalLoss) }];
-  if (fault.healedMs !== undefined && newestAgeMs < -propagationMs && workload?.replicas !== 1)
+  if (fault.healedMs !== undefined && newestAgeMs < -endpointPropagationMs && workload?.replicas !== 1)
     return [
       {
         ...baseFinding,

@@ -24,7 +24,7 @@ import {
   nameOf,
   periodsWhere,
   podsOf,
-  propagationMs,
+  endpointPropagationMs,
   servicesOf,
   stateAt,
 } from '../timeline.js';
@@ -65,7 +65,7 @@ function describeOutages(row: Row, workload: WorkloadRecord): Outage[] {
 function symptomsOf(row: Row, { fromMs, toMs }: Period): Attempt[] {
   const servedAtMs = row.attempts.find((attempt) => attempt.result === 'ok' && attempt.fromMs > toMs)?.fromMs;
   const endMs = Math.min(servedAtMs ?? toMs, toMs + callerRecoveryMsMax);
-  return symptomsIn(row, { fromMs, toMs: endMs + propagationMs });
+  return symptomsIn(row, { fromMs, toMs: endMs + endpointPropagationMs });
 }
 
 /** Finds pods that became unready although no fault hit them, and although they handled requests. */
@@ -125,8 +125,8 @@ function successRateDuring(row: Row, outage: Outage): number {
     .map(({ fromMs, toMs }) => {
       // If requests worked without the workload at first, something else made them fail later.
       const earlyPeriod = {
-        fromMs: fromMs + propagationMs,
-        toMs: Math.min(toMs - timestampToleranceMs, fromMs + 2 * propagationMs),
+        fromMs: fromMs + endpointPropagationMs,
+        toMs: Math.min(toMs - timestampToleranceMs, fromMs + 2 * endpointPropagationMs),
       };
       return Math.max(
         successRate(row, earlyPeriod) ?? 0,

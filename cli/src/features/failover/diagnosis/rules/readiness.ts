@@ -22,7 +22,7 @@ import {
   nameOf,
   periodsWhere,
   podsOf,
-  propagationMs,
+  endpointPropagationMs,
   quoteLoggedError,
   servicesOf,
   stateAt,
@@ -49,7 +49,7 @@ export function detectUnreadyEndpoint(row: Row, workload: WorkloadRecord): Findi
           id: 'publishes-not-ready',
           certainty: service.isHeadless ? 'likely' : 'observed',
           workload,
-          explainedSymptoms: symptomsIn(row, { fromMs: fromMs - propagationMs, toMs: toMs + propagationMs }),
+          explainedSymptoms: symptomsIn(row, { fromMs: fromMs - endpointPropagationMs, toMs: toMs + endpointPropagationMs }),
           evidence: `Service ${nameOf(service)} has publishNotReadyAddresses, and kept ${nameOf(pod)} as an endpoint for ${humanDuration(toMs - fromMs)} while it was not ready.`,
           advice: 'Use publishNotReadyAddresses only in a separate Service for peer discovery.',
           changes: service.isHeadless
@@ -86,7 +86,7 @@ export function detectFrozenEndpoint(row: Row, workload: WorkloadRecord): Findin
           ...defect,
           certainty: doOthersServe ? 'observed' : 'likely',
           workload,
-          explainedSymptoms: symptomsIn(row, { ...period, toMs: period.toMs + propagationMs }),
+          explainedSymptoms: symptomsIn(row, { ...period, toMs: period.toMs + endpointPropagationMs }),
           evidence: `${nameOf(pod)} stayed a ready endpoint for ${humanDuration(period.toMs - period.fromMs)} while it was frozen. ${defect.evidence}`,
         },
       ];
@@ -147,7 +147,7 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Fin
       const closedMs = wasPortClosed ? firstOpenSample.timeMs - socketSampleMs - readyAtMs : 0;
       const period = { fromMs: readyAtMs, toMs: errorBurst.at(-1)?.toMs ?? readyAtMs };
       // Errors that never stop, or that began before the pod became ready, have another cause.
-      if (!row.attempts.some(({ result, fromMs }) => result === 'ok' && fromMs > period.toMs + propagationMs))
+      if (!row.attempts.some(({ result, fromMs }) => result === 'ok' && fromMs > period.toMs + endpointPropagationMs))
         return [];
       const logExcerpt = quoteLoggedError(pod, period);
       if (
@@ -193,7 +193,7 @@ function findErrorBurst({ symptoms }: Row, startMs: number): Attempt[] {
   const errorBurst: Attempt[] = [];
   // Allows 200 ms, because the test observes a pod's readiness slightly late.
   for (const symptom of symptoms.filter(({ fromMs }) => fromMs >= startMs - 200)) {
-    if (symptom.fromMs > (errorBurst.at(-1)?.toMs ?? startMs) + propagationMs) break;
+    if (symptom.fromMs > (errorBurst.at(-1)?.toMs ?? startMs) + endpointPropagationMs) break;
     errorBurst.push(symptom);
   }
   return errorBurst;

@@ -6,7 +6,7 @@ import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { containerChange, suggestShutdownDelay } from '../remedies.js';
 import { type Attempt, type Finding, type Row, symptomsIn } from '../row.js';
-import { canServe, eventsOf, isInUse, nameOf, podsOf, propagationMs, servicesOf } from '../timeline.js';
+import { canServe, eventsOf, isInUse, nameOf, podsOf, endpointPropagationMs, servicesOf } from '../timeline.js';
 import { findServingContainer, graceSeconds, preStopSeconds } from '../workload-settings.js';
 
 /** The client may notice an exit this long before the pod's status shows it. */
@@ -42,7 +42,7 @@ function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
     const hasHookFailed = eventsOf(row, pod, /^FailedPreStopHook/).some(
       // Counts only early failures, because a hook that is cut off by the grace period also reports a
       // failure.
-      ({ timeMs }) => timeMs < deletedAtMs + Math.min(propagationMs, graceMs - timestampToleranceMs),
+      ({ timeMs }) => timeMs < deletedAtMs + Math.min(endpointPropagationMs, graceMs - timestampToleranceMs),
     );
     const hookMs = hasHookFailed ? 0 : (preStopSeconds(container) ?? 0) * 1_000;
     const isOverdue = exitedAtMs - deletedAtMs >= graceMs - statusDelayMs;
@@ -58,7 +58,7 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
     // Selects errors that began before the endpoint removal had propagated. Later requests reach the pod only
     // over existing connections.
     const routedErrors = row.symptoms.filter(
-      ({ fromMs, toMs }) => fromMs <= deletedAtMs + propagationMs && toMs >= deletedAtMs + sigtermDelayMs - timestampToleranceMs,
+      ({ fromMs, toMs }) => fromMs <= deletedAtMs + endpointPropagationMs && toMs >= deletedAtMs + sigtermDelayMs - timestampToleranceMs,
     );
     const errorsAtExit = routedErrors.filter(({ toMs }) => toMs >= exitedAtMs - statusDelayMs);
     const isRejected = ({ fromMs, result }: Attempt): boolean =>
@@ -70,9 +70,9 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
       const evidence = `${nameOf(pod)} was stopped with requests in progress when its grace period of ${graceSeconds(workload)} s ended.`;
       return { ...baseFinding, id: 'grace-period-too-short', explainedSymptoms: errorsAtExit, evidence };
     }
-    const isQuickExit = exitedAtMs - deletedAtMs <= propagationMs;
+    const isQuickExit = exitedAtMs - deletedAtMs <= endpointPropagationMs;
     if (
-      sigtermDelayMs < propagationMs &&
+      sigtermDelayMs < endpointPropagationMs &&
       routedErrors.some(isRejected) &&
       (isQuickExit || errorsAtExit.length < routedErrors.length)
     ) {
@@ -128,7 +128,7 @@ export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Finding[
 
 export function detectLingeringConnections(row: Row, workload: WorkloadRecord): Finding[] {
   return findShutdowns(row, workload)
-    .filter(({ deletedAtMs, exitedAtMs }) => exitedAtMs - deletedAtMs > propagationMs)
+    .filter(({ deletedAtMs, exitedAtMs }) => exitedAtMs - deletedAtMs > endpointPropagationMs)
     .map(({ pod, deletedAtMs, exitedAtMs, wasKilled }) => ({
       id: 'connections-not-drained',
       certainty: 'likely',

@@ -46,12 +46,12 @@ function usePlaybackState(playback: Playback) {
     listeners.current.add(listener);
     return () => void listeners.current.delete(listener);
   };
-  return { t: positionMs, playing: isPlaying, speed, onFlow };
+  return { t: positionMs, isPlaying: isPlaying, speed, onFlow };
 }
 
 /** Plays a recording from any moment at any speed. Space starts and pauses, arrow keys move step by step. */
 export function Player({ playback }: { readonly playback: Playback }) {
-  const { t: positionMs, playing: isPlaying, speed, onFlow } = usePlaybackState(playback);
+  const { t: positionMs, isPlaying: isPlaying, speed, onFlow } = usePlaybackState(playback);
   const activeTab = useSignal<(typeof tabs)[number]>('Topology');
   const currentSelection = useSignal('');
   const states = playback.statesAt(positionMs.value);
@@ -102,7 +102,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
           faults={parsedFaults}
           onFlow={onFlow}
           componentNames={componentNames}
-          members={playback.raft.membersAt(playback.wallClockMs(positionMs.value))}
+          members={playback.raftHistory.membersAt(playback.wallClockMs(positionMs.value))}
           placement={undefined}
           links={linkRates}
           hiddenGroups={noHiddenGroups}
@@ -114,7 +114,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
         />
       ) : activeTab.value === 'Raft' ? (
         <RaftPanel
-          history={playback.raft}
+          history={playback.raftHistory}
           nowMs={playback.wallClockMs(playback.lengthMs)}
           atMs={playback.wallClockMs(positionMs.value)}
         />

@@ -34,7 +34,7 @@ export function ActivityStrip() {
     <>
       <FreshnessBanner
         freshness={recentIncidents.freshness}
-        receivedAtMs={recentIncidents.receivedMs}
+        receivedAtMs={recentIncidents.receivedAtMs}
         error={recentIncidents.error}
       />
       <ServiceAlerts incidents={recentIncidents.incidents} />
@@ -122,8 +122,8 @@ function ActivityLine(props: {
 }
 
 /** Links to the latest incidents, preferring those that still have `open` (unresolved) problems. */
-function IncidentLinks({ incidents, receivedMs, error }: RecentIncidents) {
-  if (error !== '' && receivedMs.value === undefined)
+function IncidentLinks({ incidents, receivedAtMs, error }: RecentIncidents) {
+  if (error !== '' && receivedAtMs.value === undefined)
     return (
       <p class="stories muted" title={error}>
         Incidents could not be loaded: {error}

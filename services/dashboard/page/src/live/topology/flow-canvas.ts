@@ -109,7 +109,7 @@ export class FlowCanvas {
   }
 
   setLayout(layout: Layout, scale: number): void {
-    const fingerprint = JSON.stringify([scale, layout.width, ...layout.places.values()]);
+    const fingerprint = JSON.stringify([scale, layout.width, ...layout.cardsByName.values()]);
     if (fingerprint === this.#layoutFingerprint) return;
     this.#layoutFingerprint = fingerprint;
     this.#layout = layout;
@@ -118,7 +118,7 @@ export class FlowCanvas {
     const pixelRatio = Math.min(devicePixelRatio, 2);
     // End the canvas at the last card, because the pod rows below it may be many screens high.
     const linksHeight =
-      Math.max(layout.bus.y + layout.bus.height, bottomOf([...layout.places.values()])) + sparkLength;
+      Math.max(layout.bus.y + layout.bus.height, bottomOf([...layout.cardsByName.values()])) + sparkLength;
     const [width, height] = [layout.width * scale, linksHeight * scale];
     this.#canvas.width = Math.round(width * pixelRatio);
     this.#canvas.height = Math.round(height * pixelRatio);
@@ -198,7 +198,7 @@ export class FlowCanvas {
     const cachedLine = this.#lines.get(key);
     if (cachedLine !== undefined || this.#layout === undefined) return cachedLine;
     const [a = '', b = ''] = key.split('|');
-    const [start, end] = [this.#layout.places.get(a), this.#layout.places.get(b)];
+    const [start, end] = [this.#layout.cardsByName.get(a), this.#layout.cardsByName.get(b)];
     if (start === undefined || end === undefined) return undefined;
     const route = routeOf(start, end, this.#layout);
     const path = new Path2D();

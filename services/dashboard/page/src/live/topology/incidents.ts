@@ -15,7 +15,7 @@ export interface RecentIncidents {
   /** Oldest first. */
   readonly incidents: readonly IncidentSummary[];
   readonly freshness?: IncidentList['freshness'];
-  readonly receivedMs: ReadonlySignal<number | undefined>;
+  readonly receivedAtMs: ReadonlySignal<number | undefined>;
   /** Why the list may be outdated, or ''. */
   readonly error: string;
 }
@@ -25,8 +25,8 @@ export interface RecentIncidents {
  * the matching incident's timeline.
  */
 export function useIncidents(): RecentIncidents {
-  const receivedMs = useSignal<number | undefined>(undefined);
-  const recentIncidents = useSignal<RecentIncidents>({ incidents: [], receivedMs, error: '' });
+  const receivedAtMs = useSignal<number | undefined>(undefined);
+  const recentIncidents = useSignal<RecentIncidents>({ incidents: [], receivedAtMs, error: '' });
   useEffect(() => {
     const abortController = new AbortController();
     let lastCorrectedVersion = '';
@@ -38,8 +38,8 @@ export function useIncidents(): RecentIncidents {
           period,
           abortController.signal,
         );
-        receivedMs.value = clusterNowMs();
-        recentIncidents.value = { incidents, freshness, receivedMs, error: '' };
+        receivedAtMs.value = clusterNowMs();
+        recentIncidents.value = { incidents, freshness, receivedAtMs, error: '' };
         const latestEntry = activityEntries.peek().find(({ step }) => step !== undefined);
         const incident = latestEntry && findRelatedIncident(latestEntry, incidents);
         const version = `${latestEntry?.name} ${latestEntry?.text} ${incident?.id} ${incident?.stepCount}`;

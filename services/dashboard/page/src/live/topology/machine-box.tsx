@@ -46,7 +46,7 @@ export function MachineBox(props: {
             key={pod.uid}
             pod={pod}
             variant={band.podVariant}
-            box={{ x: x - box.x, y: y - box.y, ...band.pod }}
+            box={{ x: x - box.x, y: y - box.y, ...band.podSize }}
             isNodeNotReady={notReadyNodes.includes(pod.node)}
             isUnconfirmed={isStatusStale}
           />

@@ -15,7 +15,7 @@ export function MessageArrow({ layout }: { readonly layout: Layout }) {
   if (message === undefined) return null;
   // Each component has a card in the diagram. All other senders and receivers share the client's card.
   const [senderCard, receiverCard] = [message.from, message.to].map((name) =>
-    layout.places.get(parseInstanceName(name) === undefined ? clientName : name),
+    layout.cardsByName.get(parseInstanceName(name) === undefined ? clientName : name),
   );
   if (senderCard === undefined || receiverCard === undefined || senderCard === receiverCard) return null;
   // Take the same route as the canvas, which draws each link from the end whose name sorts first.

@@ -5,7 +5,7 @@ import type { Placement } from './placement.js';
 import { Pod } from './pod.js';
 
 const nodesMax = 3;
-const podsMax = 3;
+const podsPerNodeMax = 3;
 
 /**
  * A short list of nodes and their pods, unhealthy first. Shown above the topology on phones, where the
@@ -39,7 +39,7 @@ export function NodeSummary({ placement: { nodes, pods } }: { readonly placement
               <span class={`badge badge-${tone}`}>{status}</span>
               <a href={`#/objects/pods?q=${encodeURIComponent(name)}`}>{pluralize(nodePods.length, 'pod')}</a>
             </p>
-            {nodePods.slice(0, podsMax).map((pod) => (
+            {nodePods.slice(0, podsPerNodeMax).map((pod) => (
               <Pod
                 key={pod.uid}
                 pod={pod}

@@ -13,13 +13,13 @@ import { type PodMove, PodMoveTracker } from '../../model/pod-moves.js';
 import type { Scene } from '../../model/scene.js';
 import { useNodes, useObjects, usePods, useReplicaSets, useWorkloads } from '../../objects/cluster-feeds.js';
 import { externalNodeNames, type NodeInfo } from '../../objects/model/nodes.js';
-import type { PodCell } from '../../objects/model/pods.js';
+import type { PodInfo } from '../../objects/model/pods.js';
 import { updateActivity } from '../activity-feed.js';
 
 /** The nodes and pods in one box of the diagram. */
 export interface BoxContents {
   readonly nodes: readonly NodeInfo[];
-  readonly pods: readonly PodCell[];
+  readonly pods: readonly PodInfo[];
 }
 
 /**
@@ -32,14 +32,14 @@ export interface Placement {
   /** The diagram parts to draw, such as `pods` or `services`. Undefined means all parts. */
   readonly show: Scene['show'];
   readonly rows: readonly Row[];
-  readonly pods: readonly PodCell[];
+  readonly pods: readonly PodInfo[];
   /** There are more rows or pods than the diagram can show. */
   readonly isTruncated: boolean;
   /** Whether the diagram needs the shared box for nodes that have no box of their own. */
   readonly hasOtherNodes: boolean;
   /** Nodes that get a separate box although their kubelet is not run by kubelab. */
   readonly foreignNodes: readonly string[];
-  readonly unscheduledPods: readonly PodCell[];
+  readonly unscheduledPods: readonly PodInfo[];
   /** The replacement pods that were scheduled in the latest update. */
   readonly moves: readonly PodMove[];
   /** Why the nodes and pods may be outdated, or ''. */
@@ -86,7 +86,7 @@ export function usePlacement(
   const placeholderText = error === '' ? 'Loading pods…' : 'Pods unknown';
   const placeholder = podsVersion === 0 ? placeholderText : undefined;
   return useMemo(() => {
-    const contentsByBox = new Map<string, { nodes: NodeInfo[]; pods: PodCell[] }>();
+    const contentsByBox = new Map<string, { nodes: NodeInfo[]; pods: PodInfo[] }>();
     const foreignNodes = externalNodeNames(nodes, componentNames);
     // The empty name collects the unscheduled pods.
     const boxNames = new Set(['', ...componentNames, ...foreignNodes]);

@@ -13,7 +13,7 @@ import { bytesText } from '../../model/format.js';
 import { buildPodLinks, findPodProblems, isBroken, type PodLink } from '../../model/pod-traffic.js';
 import { lastSeenMs } from '../../model/recent-connections.js';
 import { poll } from '../../objects/clock.js';
-import type { PodCell } from '../../objects/model/pods.js';
+import type { PodInfo } from '../../objects/model/pods.js';
 import { browserCluster } from '../../tab/tab.js';
 import { activeFaults } from '../chaos/chaos.js';
 import { connectionFailures } from '../connections.js';
@@ -31,7 +31,7 @@ const stallReportMs = 60_000;
 export function PodLinks(props: {
   readonly chart: Chart;
   /** Includes the pods that are not drawn. */
-  readonly pods: readonly PodCell[];
+  readonly pods: readonly PodInfo[];
   readonly select: (selection: string) => void;
 }) {
   const { chart, pods, select } = props;

@@ -4,7 +4,7 @@ import type { Box } from '../../model/boxes.js';
 import { pluralize } from '../../model/format.js';
 import type { PodVariant } from '../../model/machine-layout.js';
 import { podLink } from '../../objects/links.js';
-import type { PodCell } from '../../objects/model/pods.js';
+import type { PodInfo } from '../../objects/model/pods.js';
 import { boxStyle } from './box-style.js';
 import { podProblems } from './pod-traffic-state.js';
 import { highlightClass } from './scene.js';
@@ -14,7 +14,7 @@ import { highlightClass } from './scene.js';
  * (its status category) sets the colour.
  */
 export function Pod(props: {
-  readonly pod: PodCell;
+  readonly pod: PodInfo;
   readonly variant: PodVariant;
   readonly box?: Box;
   /** The pod's node is NotReady, so the pod's state is unknown. */
@@ -26,15 +26,15 @@ export function Pod(props: {
   const { uid, namespace, name, status, tone, restarts } = pod;
   const isUnknown = isNodeNotReady && tone !== 'deleting' && tone !== 'done';
   const statusText = tone === 'starting' && status === 'Running' ? 'Running, not ready' : status;
-  const problem = tone === 'ready' || tone === 'starting' ? podProblems.value.get(pod.key) : undefined;
+  const networkProblem = tone === 'ready' || tone === 'starting' ? podProblems.value.get(pod.key) : undefined;
   const isUnconfirmed = props.isUnconfirmed === true && (tone === 'ready' || tone === 'starting');
   const reportedState = isUnknown ? `${pod.node} is NotReady` : `${isUnconfirmed ? 'was ' : ''}${statusText}`;
-  const state = `${problem?.state ?? reportedState}${restarts > 0 ? `, ${pluralize(restarts, 'restart')}` : ''}`;
+  const state = `${networkProblem?.state ?? reportedState}${restarts > 0 ? `, ${pluralize(restarts, 'restart')}` : ''}`;
   // Always show the name's suffix, which distinguishes the pods of a workload. Only the prefix is truncated.
   const nameSuffix = name.slice(name.lastIndexOf('-') + 1).slice(-6);
   return (
     <a
-      class={`pod pod-${isUnknown ? 'lost' : (problem?.tone ?? (isUnconfirmed ? 'unconfirmed' : tone))} pod-${variant} ${highlightClass(partsOfPod(pod))}`}
+      class={`pod pod-${isUnknown ? 'lost' : (networkProblem?.tone ?? (isUnconfirmed ? 'unconfirmed' : tone))} pod-${variant} ${highlightClass(partsOfPod(pod))}`}
       style={box && boxStyle(box)}
       href={podLink(namespace, name)}
       title={`${name}: ${state}`}

@@ -7,7 +7,7 @@ import type { Flow } from '../../model/flows.js';
 import { type Layout, runsInContainers } from '../../model/layout.js';
 import type { MessageGroup } from '../../model/message-groups.js';
 import type { LinkRate } from '../../model/rates.js';
-import { plannedLinks } from '../../model/routes.js';
+import { declaredLinkKeys } from '../../model/routes.js';
 import { effectiveTheme } from '../../theme.js';
 import { useSize } from '../../ui/use-size.js';
 import { findBrokenLinks } from './broken-links.js';
@@ -93,14 +93,14 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
     .filter(({ state }) => state !== 'running' && state !== 'starting')
     .map(({ name }) => name)
     .join();
-  const plannedKeys = useMemo(() => plannedLinks(componentNames), [componentNames]);
+  const expectedLinkKeys = useMemo(() => declaredLinkKeys(componentNames), [componentNames]);
   useEffect(() => {
     const brokenKeys = findBrokenLinks(faults, componentNames);
     const isInactive = (name: string) => joinedInactiveNames.split(',').includes(name);
     // Monitoring components (observers) poll every component. Their links would clutter the diagram, so they
     // appear only when selected.
     const shouldDraw = ({ key, a, b }: LinkRate) =>
-      plannedKeys.has(key) ||
+      expectedLinkKeys.has(key) ||
       [key, a, b].includes(selected) ||
       !(isObserver(a) || isObserver(b) || isDrawnElsewhere(key));
     const busyKeys = new Set(
@@ -108,7 +108,7 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
         .filter((link) => link.perSecond > 0 && shouldDraw(link) && !isInactive(link.a) && !isInactive(link.b))
         .map(({ key }) => key),
     );
-    const drawnLinks = [...new Set([...busyKeys, ...plannedKeys])].map((key) => ({
+    const drawnLinks = [...new Set([...busyKeys, ...expectedLinkKeys])].map((key) => ({
       key,
       style: brokenKeys.has(key)
         ? ('faulty' as const)
@@ -117,7 +117,7 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
           : ('quiet' as const),
     }));
     flowCanvas.current?.setLinks(drawnLinks, { selected, hiddenGroups });
-  }, [links, selected, hiddenGroups, faults, plannedKeys, joinedInactiveNames]);
+  }, [links, selected, hiddenGroups, faults, expectedLinkKeys, joinedInactiveNames]);
   return { canvas, flowCanvas: flowCanvas };
 }
 
@@ -139,7 +139,7 @@ export function TopologyDiagram(props: TopologyDiagramProps) {
   const scaleStyle = { transform: `scale(${scale})` };
   return (
     <div class={`plane card ${scale < smallScale ? 'plane-small' : ''}`} ref={frameRef}>
-      {layout?.places.size === 0 && layout.machines.length === 0 ? (
+      {layout?.cardsByName.size === 0 && layout.machines.length === 0 ? (
         <p class="plane-empty">{placement?.placeholder ?? 'No pods yet'}</p>
       ) : null}
       <div
@@ -185,12 +185,12 @@ export function TopologyDiagram(props: TopologyDiagramProps) {
           ))}
         </div>
         <ul class="plane-layer plane-nodes" style={scaleStyle}>
-          {[...(layout?.places.values() ?? [])].map((place) => (
+          {[...(layout?.cardsByName.values() ?? [])].map((position) => (
             <ComponentCard
-              key={place.name}
-              position={place}
-              card={getCard(place.name)}
-              isSelected={selected === place.name}
+              key={position.name}
+              position={position}
+              card={getCard(position.name)}
+              isSelected={selected === position.name}
               select={select}
               onHover={(name) => flowCanvas.current?.hover(name)}
             />

@@ -6,8 +6,8 @@ import { clusterNowMs } from '../../cluster-clock.js';
 import { countText } from '../../model/format.js';
 import { clientName, showsNodes } from '../../model/layout.js';
 import { groupTitles, type MessageGroup, messageGroups } from '../../model/message-groups.js';
-import { type LinkRate, Rates } from '../../model/rates.js';
-import { plannedLinks } from '../../model/routes.js';
+import { type LinkRate, LinkRateTracker } from '../../model/rates.js';
+import { declaredLinkKeys } from '../../model/routes.js';
 import { type Scene, showsAny } from '../../model/scene.js';
 import { route, setQuery } from '../../router.js';
 import { onClusterRewind } from '../../tab/tab.js';
@@ -40,9 +40,9 @@ const ElectionDiagram = lazyComponent(
 const NodeSummary = lazyComponent(async () => (await import('./node-summary.js')).NodeSummary);
 const ConnectionsStrip = lazyComponent(async () => (await import('./connections-strip.js')).ConnectionsStrip);
 /** The message rate of each link. This is module state, so that it survives a switch to another view. */
-let rates = new Rates();
+let rates = new LinkRateTracker();
 onClusterRewind(() => {
-  rates = new Rates();
+  rates = new LinkRateTracker();
 });
 onFlow((flows) => {
   for (const { from, to, messages, bytes } of flows) rates.add(from, to, messages, bytes, clusterNowMs());
@@ -153,7 +153,7 @@ function useLinks(componentNames: readonly string[]): readonly LinkRate[] {
     }, ratesRefreshMs);
     return () => clearInterval(timer);
   }, []);
-  const plannedKeys = useMemo(() => plannedLinks(componentNames), [componentNames]);
+  const plannedKeys = useMemo(() => declaredLinkKeys(componentNames), [componentNames]);
   return useMemo(() => {
     // Leave out the dashboard's own server and the messages that it receives.
     const drawnNames = new Set([clientName, ...componentNames]);

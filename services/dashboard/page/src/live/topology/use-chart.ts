@@ -3,7 +3,7 @@ import type { Size } from '../../model/boxes.js';
 import { buildChart, type Chart, rowSizeOf } from '../../model/chart.js';
 import { fitLayout, showsNodes } from '../../model/layout.js';
 import { noMachine } from '../../model/machine-layout.js';
-import type { PodCell } from '../../objects/model/pods.js';
+import type { PodInfo } from '../../objects/model/pods.js';
 import type { Placement } from './placement.js';
 
 /**
@@ -18,7 +18,7 @@ export function useChart(
 ): { chart: Chart | undefined; scale: number } {
   const { rows, show, hasOtherNodes = false, foreignNodes = [] } = placement ?? {};
   const hasNodes = showsNodes(show);
-  const machineOf = ({ node }: PodCell) => (hasNodes && placement ? placement.boxOf(node) : noMachine);
+  const machineOf = ({ node }: PodInfo) => (hasNodes && placement ? placement.boxOf(node) : noMachine);
   const rowSizes = useMemo(
     () => rows?.map((row) => rowSizeOf(row, machineOf, show?.includes('containers') ?? false)),
     [placement],

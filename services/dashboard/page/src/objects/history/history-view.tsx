@@ -107,18 +107,18 @@ function storedGroup({ group }: { readonly group: string }): string {
 }
 
 function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
-  const { page, error } = useChanges(scope);
+  const { changeList, error } = useChanges(scope);
   const { query } = route.value;
   // In the URL, `at` is the selected revision and `from` is the revision to compare it with. 0 means unset.
   const requestedRevision = Number(query.get('at') ?? 0);
-  const pinnedRevision = Number(query.get('from') ?? 0);
-  if (error !== undefined && page === undefined) return <ErrorNotice error={error} subject="The history" />;
-  if (page === undefined) return <Spinner subject="the changes" />;
-  const changes = searchChanges(page.changes, query.get('q') ?? '');
+  const comparisonRevision = Number(query.get('from') ?? 0);
+  if (error !== undefined && changeList === undefined) return <ErrorNotice error={error} subject="The history" />;
+  if (changeList === undefined) return <Spinner subject="the changes" />;
+  const changes = searchChanges(changeList.changes, query.get('q') ?? '');
   const isOpenEnded = scope.untilMs === undefined;
   const coverageNotices = (
     <>
-      <HistoryCoverage page={page} />
+      <HistoryCoverage page={changeList} />
       {error === undefined ? null : <StaleDataBanner state={{ kind: 'broken', error }} />}
     </>
   );
@@ -128,7 +128,7 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
     return (
       <>
         {coverageNotices}
-        <Notice title={page.changes.length === 0 ? 'No changes recorded' : 'No loaded change matches'}>
+        <Notice title={changeList.changes.length === 0 ? 'No changes recorded' : 'No loaded change matches'}>
           {isOpenEnded ? 'New changes appear here within two seconds.' : 'Choose a later time.'}
         </Notice>
       </>
@@ -149,17 +149,17 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
         changes={changes}
         index={index}
         isLive={requestedRevision === 0 && isOpenEnded}
-        pinnedRevision={pinnedRevision || undefined}
+        pinnedRevision={comparisonRevision || undefined}
         onMove={selectChange}
         onGoLive={() => setQuery({ at: '', until: '' })}
-        onPin={() => setQuery({ from: pinnedRevision === 0 ? String(change.revision) : '' })}
+        onPin={() => setQuery({ from: comparisonRevision === 0 ? String(change.revision) : '' })}
       />
       <div class="o-travel">
         <ChangeTable changes={changes} index={index} onMove={selectChange} />
-        {pinnedRevision === 0 ? (
+        {comparisonRevision === 0 ? (
           <ChangeDetail key={`${change.revision}${change.name}`} change={change} />
         ) : (
-          <RevisionComparison from={pinnedRevision} to={change.revision} scope={scope} />
+          <RevisionComparison from={comparisonRevision} to={change.revision} scope={scope} />
         )}
       </div>
     </>

@@ -13,7 +13,7 @@ const changesMax = 2_000;
  * changes.
  */
 export function useChanges(query: ChangeQuery) {
-  const [page, setPage] = useState<ChangeList | undefined>(undefined);
+  const [changeList, setPage] = useState<ChangeList | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
   useEffect(() => {
     const abortController = new AbortController();
@@ -47,5 +47,5 @@ export function useChanges(query: ChangeQuery) {
       stopPolling();
     };
   }, []);
-  return { page, error };
+  return { changeList, error };
 }

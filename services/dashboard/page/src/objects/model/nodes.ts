@@ -1,6 +1,6 @@
 import type { Node, NodeCondition, Taint } from '@kubelab/api';
 import { quantityValue } from '@kubelab/api/quantity';
-import { type ResourceAmounts, addAmounts, bytesText, cpuText, type PodCell, zeroAmounts } from './pods.js';
+import { type ResourceAmounts, addAmounts, bytesText, cpuText, type PodInfo, zeroAmounts } from './pods.js';
 
 /** The data that the Nodes view stores per node. */
 export interface NodeInfo {
@@ -86,7 +86,7 @@ function parseAmounts(resources: Readonly<Record<string, string>> | undefined): 
 /** A node with its pods. The totals exclude completed and evicted pods. */
 export interface NodeLoad {
   readonly node: NodeInfo;
-  readonly pods: readonly PodCell[];
+  readonly pods: readonly PodInfo[];
   readonly requests: ResourceAmounts;
   readonly limits: ResourceAmounts;
   /** Undefined without measurements. */
@@ -95,10 +95,10 @@ export interface NodeLoad {
 
 export function computeNodeLoads(
   nodes: readonly NodeInfo[],
-  pods: readonly PodCell[],
+  pods: readonly PodInfo[],
   usageByNode: ReadonlyMap<string, ResourceAmounts>,
 ): NodeLoad[] {
-  const podsByNode = new Map<string, PodCell[]>();
+  const podsByNode = new Map<string, PodInfo[]>();
   for (const pod of pods) {
     if (pod.node === '') continue;
     const podsOnNode = podsByNode.get(pod.node);

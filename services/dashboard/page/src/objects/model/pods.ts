@@ -5,7 +5,7 @@ import { quantityValue } from '@kubelab/api/quantity';
 export type PodTone = 'ready' | 'starting' | 'pending' | 'failed' | 'done' | 'deleting';
 
 /** The fields of a pod that the dashboard's views need. The rest of the object is dropped to save memory. */
-export interface PodCell {
+export interface PodInfo {
   /** `NAMESPACE/NAME` */
   readonly key: string;
   readonly namespace: string;
@@ -39,7 +39,7 @@ export interface ResourceAmounts {
 
 export const zeroAmounts: ResourceAmounts = { cpu: 0, memoryBytes: 0 };
 
-export function toPodCell(pod: Pod, status: string): PodCell {
+export function toPodCell(pod: Pod, status: string): PodInfo {
   const { metadata, spec } = pod;
   const statuses = pod.status?.containerStatuses ?? [];
   const namespace = metadata.namespace ?? '';

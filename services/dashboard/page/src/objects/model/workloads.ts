@@ -1,6 +1,6 @@
 import type { DaemonSet, Deployment, Job, PodTemplateSpec, ReplicaSet, StatefulSet } from '@kubelab/api';
 import { pluralize } from '../../model/format.js';
-import type { PodCell } from './pods.js';
+import type { PodInfo } from './pods.js';
 
 export type WorkloadKind = 'Deployment' | 'StatefulSet' | 'DaemonSet' | 'Job';
 
@@ -229,7 +229,7 @@ function jobProgress(
 }
 
 /** The fields of a ReplicaSet that the Workloads view needs. */
-export interface ReplicaSetCard {
+export interface ReplicaSetInfo {
   readonly key: string;
   readonly namespace: string;
   readonly name: string;
@@ -244,7 +244,7 @@ export interface ReplicaSetCard {
   readonly createdAtMs: number;
 }
 
-export function replicaSetCard({ metadata, spec, status }: ReplicaSet): ReplicaSetCard {
+export function toReplicaSetInfo({ metadata, spec, status }: ReplicaSet): ReplicaSetInfo {
   const namespace = metadata.namespace ?? '';
   return {
     key: `${namespace}/${metadata.name}`,
@@ -267,7 +267,7 @@ export interface RevisionGroup {
   readonly images: readonly string[];
   readonly isNewest: boolean;
   readonly desired: number | undefined;
-  readonly pods: readonly PodCell[];
+  readonly pods: readonly PodInfo[];
 }
 
 /**
@@ -276,8 +276,8 @@ export interface RevisionGroup {
  */
 export function groupByRevision(
   workload: Workload,
-  replicaSets: readonly ReplicaSetCard[],
-  podsByOwner: ReadonlyMap<string, readonly PodCell[]>,
+  replicaSets: readonly ReplicaSetInfo[],
+  podsByOwner: ReadonlyMap<string, readonly PodInfo[]>,
 ): RevisionGroup[] {
   if (workload.kind !== 'Deployment') return groupsByLabel(workload, podsByOwner.get(workload.uid) ?? []);
   const ownedSets = replicaSets.filter(({ ownerUid }) => ownerUid === workload.uid);
@@ -295,7 +295,7 @@ export function groupByRevision(
     .filter(({ isNewest, pods, desired }) => isNewest || pods.length > 0 || desired > 0);
 }
 
-function groupsByLabel({ updateRevision, images }: Workload, pods: readonly PodCell[]): RevisionGroup[] {
+function groupsByLabel({ updateRevision, images }: Workload, pods: readonly PodInfo[]): RevisionGroup[] {
   const revisions = [...new Set(pods.map(({ revision }) => revision))].sort();
   return revisions.map((revision) => {
     const isNewest = updateRevision === '' ? revisions.length === 1 : revision === updateRevision;
@@ -310,8 +310,8 @@ function groupsByLabel({ updateRevision, images }: Workload, pods: readonly PodC
   });
 }
 
-export function podsByOwner(pods: readonly PodCell[]): Map<string, PodCell[]> {
-  const byOwner = new Map<string, PodCell[]>();
+export function podsByOwner(pods: readonly PodInfo[]): Map<string, PodInfo[]> {
+  const byOwner = new Map<string, PodInfo[]>();
   for (const pod of pods) {
     const ownedPods = byOwner.get(pod.ownerUid);
     if (ownedPods === undefined) byOwner.set(pod.ownerUid, [pod]);

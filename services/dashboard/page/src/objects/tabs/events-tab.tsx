@@ -31,7 +31,7 @@ export function useEvents(object: JsonObject) {
         : '/api/v1/events',
     includeObject: 'Object' as const,
     fieldSelector: `involvedObject.uid=${uid}`,
-    project: (row: RawRow) => toEventLine(row.object),
+    toItem: (row: RawRow) => toEventLine(row.object),
   }));
   // `version` is never negative. Reading it subscribes the component to the feed's changes.
   const lines = feed === undefined || feed.version.value < 0 ? [] : feed.items.toSortedArray();

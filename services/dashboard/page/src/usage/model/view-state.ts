@@ -12,7 +12,7 @@ import {
 
 const minuteMs = 60_000;
 /** The lengths of the preset periods, such as the last 15 minutes, by their names in the URL. */
-export const periodLengths = {
+export const periodLengthsMs = {
   '15m': 15 * minuteMs,
   '1h': 60 * minuteMs,
   '6h': 360 * minuteMs,
@@ -20,7 +20,7 @@ export const periodLengths = {
   '7d': 10_080 * minuteMs,
 } as const;
 const lengthMinMs = minuteMs;
-const lengthMaxMs = 366 * periodLengths['24h'];
+const lengthMaxMs = 366 * periodLengthsMs['24h'];
 const topPodCount = 10;
 
 export interface Period {
@@ -37,7 +37,7 @@ export interface UsageViewState {
   /** Without `sinceMs` the period has the length `last`, and without `untilMs` it ends now. */
   readonly sinceMs: number | undefined;
   readonly untilMs: number | undefined;
-  readonly last: keyof typeof periodLengths;
+  readonly last: keyof typeof periodLengthsMs;
   readonly node: string;
   readonly namespace: string;
   readonly workload: string;
@@ -52,7 +52,7 @@ export interface UsageViewState {
 /** New values for URL query parameters. Undefined removes a parameter. */
 export type QueryChanges = Readonly<Record<string, string | undefined>>;
 
-const isPeriodName = (name: string): name is UsageViewState['last'] => Object.hasOwn(periodLengths, name);
+const isPeriodName = (name: string): name is UsageViewState['last'] => Object.hasOwn(periodLengthsMs, name);
 
 export function parseUsageViewState(query: URLSearchParams): UsageViewState {
   const getParameter = (name: string) => query.get(name) ?? '';
@@ -78,7 +78,7 @@ export function parseUsageViewState(query: URLSearchParams): UsageViewState {
 
 export function periodOf({ sinceMs, untilMs, last }: UsageViewState, nowMs: number): Period {
   const endMs = untilMs ?? nowMs;
-  const startMs = Math.min(sinceMs ?? endMs - periodLengths[last], endMs - lengthMinMs);
+  const startMs = Math.min(sinceMs ?? endMs - periodLengthsMs[last], endMs - lengthMinMs);
   return { sinceMs: Math.max(0, startMs), untilMs: endMs };
 }
 

@@ -6,7 +6,7 @@ import {
   hoistClusterOptions,
   isClusterName,
   namedDataDirectory,
-  stateDirectory,
+  containerDataDirectory,
 } from './cluster/data-directory.js';
 import { addHelpCommand } from './commands/help.js';
 import { commandGroups, hiddenCommands } from './commands/index.js';
@@ -67,8 +67,8 @@ interface ClusterChoice {
 
 function resolveDataDirectory(host: CommandHost, { data, name }: ClusterChoice): string {
   if (name === undefined) return data === undefined ? host.dataDirectory : host.resolvePath(data);
-  // `stateDirectory` is the data directory inside a Docker Compose container.
-  if (data === stateDirectory)
+  // `containerDataDirectory` is the data directory inside a Docker Compose container.
+  if (data === containerDataDirectory)
     throw new UsageError('in docker compose, COMPOSE_PROJECT_NAME selects the cluster instead of --name', 2);
   if (data !== undefined) throw new UsageError('--data and --name cannot be used together', 2);
   if (!isClusterName(name))
@@ -81,7 +81,7 @@ async function withRemedies(host: CommandHost, choice: ClusterChoice, cause: unk
   const isValid = choice.name === undefined || (choice.data === undefined && isClusterName(choice.name));
   const directory = isValid ? resolveDataDirectory(host, choice) : host.dataDirectory;
   const hasContainers =
-    directory === stateDirectory || (await host.world.disk.exists(clusterPaths(directory).compose));
+    directory === containerDataDirectory || (await host.world.disk.exists(clusterPaths(directory).compose));
   const isArgumentError = cause instanceof UsageError && cause.exitCode === 2;
   let error = cause;
   if (hasContainers && !isArgumentError) {

@@ -26,7 +26,7 @@ import { createLinks, serveWire } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { parse } from 'yaml';
-import { adaptQuotedCommands, withWrapper } from '../src/cluster/data-directory.js';
+import { adaptQuotedCommands, withWrapperScript } from '../src/cluster/data-directory.js';
 import { selectCluster } from '../src/cluster/running-cluster.js';
 import { shellPathOnHost } from '../src/features/access/host-paths.js';
 
@@ -207,8 +207,8 @@ t.test('if no container runs, the error says how to start the containers', async
 t.test("hints name the user's way to run kubelab, and never the container's folder", async (t) => {
   const host = { dataDirectory: '/kubelab/.kubelab', env: { KUBELAB_COMMAND: './$&/kubelab' } };
   t.equal(adaptQuotedCommands(host, '/state', "see 'kubelab status'"), "see './$&/kubelab status'");
-  t.equal(withWrapper('kubectl get pods', './kubelab'), './kubelab kubectl get pods');
-  t.equal(withWrapper('kubelab status', './kubelab'), './kubelab status');
+  t.equal(withWrapperScript('kubectl get pods', './kubelab'), './kubelab kubectl get pods');
+  t.equal(withWrapperScript('kubelab status', './kubelab'), './kubelab status');
 });
 
 t.test('in the container, up and down name the commands of Docker', async (t) => {

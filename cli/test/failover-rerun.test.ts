@@ -10,7 +10,7 @@ import { ImagePreparation } from '../src/features/failover/install/image-prepara
 import { ClusterCache } from '../src/features/failover/run/cluster-cache.js';
 import { readSettledIncidents } from '../src/features/failover/run/history.js';
 import { cacheSettings } from '../src/features/images/image-cache.adapter.js';
-import { selfTestRecordOf } from '../src/features/machine/containers.js';
+import { selfTestCacheFileOf } from '../src/features/machine/containers.js';
 import { computeFingerprint } from '../src/features/machine/fingerprint.adapter.js';
 import { readOutcomes, writeOutcomes } from '../src/features/machine/self-test-cache.js';
 import { createHost } from './failover-applications.js';
@@ -23,14 +23,14 @@ t.test('a new cluster reuses successful self-tests, and an unusable cache is onl
   const warnings: string[] = [];
   // A self-test starts a container with one OCI runtime. Its cached outcome is an error message, or '' for a
   // success.
-  const startAndListInherited = async (directory = `${parent}/cache`) => {
+  const listReusedSelfTests = async (directory = `${parent}/cache`) => {
     const dataDirectory = `${parent}/${host.world.random.id(8)}`;
     mkdirSync(`${dataDirectory}/proof`, { recursive: true });
     const cache = new ClusterCache({ host, parent, dataDirectory, progress: (text) => warnings.push(text) });
     await cache.open({ directory, bytesMax: 1 });
     const cacheFileArgs = [
       host.world.disk,
-      selfTestRecordOf(dataDirectory).path,
+      selfTestCacheFileOf(dataDirectory).path,
       computeFingerprint(host, dataDirectory),
     ] as const;
     const cachedOutcomes = await readOutcomes(...cacheFileArgs);
@@ -39,10 +39,10 @@ t.test('a new cluster reuses successful self-tests, and an unusable cache is onl
     await cache.close();
     return [...cachedOutcomes.keys()];
   };
-  t.strictSame([await startAndListInherited(), await startAndListInherited()], [[], ['runc']]);
+  t.strictSame([await listReusedSelfTests(), await listReusedSelfTests()], [[], ['runc']]);
   writeFileSync(`${parent}/supervisor/assets/a`, 'an upgrade');
-  t.strictSame([await startAndListInherited(), warnings], [[], []]);
-  t.strictSame(await startAndListInherited(`${parent}/file/unwritable`), []);
+  t.strictSame([await listReusedSelfTests(), warnings], [[], []]);
+  t.strictSame(await listReusedSelfTests(`${parent}/file/unwritable`), []);
   t.match(warnings.join(), /^warning: image cache: .*set KUBELAB_IMAGE_CACHE/);
 });
 

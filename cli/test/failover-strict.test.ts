@@ -16,7 +16,7 @@ interface FaultState {
   readonly target: string;
   readonly ageSeconds: number;
   readonly isActive: boolean;
-  readonly sinceHealing: number;
+  readonly secondsSinceHealing: number;
 }
 
 interface ApplicationModel {
@@ -41,12 +41,12 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
   const isTrueAt = (condition: ApplicationModel['failsWhen'], tick: number): boolean => {
     const lastInjection = injections.findLast(({ fromTick }) => fromTick <= tick);
     if (lastInjection === undefined || condition === undefined) return false;
-    const sinceHealing = (tick - lastInjection.toTick) / 10;
+    const secondsSinceHealing = (tick - lastInjection.toTick) / 10;
     return condition({
       ...lastInjection,
       ageSeconds: (tick - lastInjection.fromTick) / 10,
-      isActive: sinceHealing < 0,
-      sinceHealing,
+      isActive: secondsSinceHealing < 0,
+      secondsSinceHealing,
     });
   };
   const statusFields = [
@@ -163,7 +163,7 @@ const verdictCases: readonly [name: string, fault: string, model: ApplicationMod
   [
     'a long outage when the replica returns',
     'freeze',
-    { failsWhen: ({ sinceHealing }) => sinceHealing > 1 && sinceHealing < 50 },
+    { failsWhen: ({ secondsSinceHealing }) => secondsSinceHealing > 1 && secondsSinceHealing < 50 },
     'FAILED stays-up',
   ],
   [
@@ -180,7 +180,7 @@ const verdictCases: readonly [name: string, fault: string, model: ApplicationMod
   [
     'a late outage',
     'freeze',
-    { kind: 'StatefulSet', failsWhen: ({ sinceHealing }) => sinceHealing > 6 && sinceHealing < 9 },
+    { kind: 'StatefulSet', failsWhen: ({ secondsSinceHealing }) => secondsSinceHealing > 6 && secondsSinceHealing < 9 },
     'FAILED stays-up',
   ],
   [

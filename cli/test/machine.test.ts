@@ -121,7 +121,7 @@ t.test('doctor gives advice for each failed check', async (t) => {
     singleIdAdvice: 'install newuidmap',
     cpuLimitsRequirement: 'you have a group',
     outboundProblem: '',
-    translatesAddresses: false,
+    hasNatProgram: false,
     missingForIpv6: ['IPv6'],
   };
   const [containersFinding, ...otherFindings] = findingsOf({

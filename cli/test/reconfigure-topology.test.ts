@@ -7,7 +7,7 @@ import {
   beginChange,
   completePhase,
   instanceNames,
-  withNumbers,
+  withInstanceNumbers,
   withoutKinds,
 } from '@kubelab/supervisor/reconfigure';
 import { createReconfigureHandlers } from '@kubelab/supervisor/service';
@@ -69,7 +69,7 @@ t.test(
 t.test('the largest cluster has no duplicate ports, and cannot grow', async (t) => {
   let cluster = baseCluster;
   for (const { kind, displayName, max } of scalableKinds) {
-    cluster = withNumbers(
+    cluster = withInstanceNumbers(
       cluster,
       kind,
       Array.from({ length: max }, (_, index) => index + Number(displayName === 'node')),

@@ -42,7 +42,7 @@ function searchWith(outcomeFor: (request: RunRequest) => Partial<Run>, options: 
       plans: undefined,
       budgetMs: 1e6,
       jobs: 1,
-      shrinks: true,
+      shouldShrink: true,
       ...options,
     },
     {

@@ -9,8 +9,8 @@ const preflightScript = fileURLToPath(
 );
 
 t.test('the advised settings apply at once, and again after a boot', async (t) => {
-  const skip = missingPrograms('sysctl', 'ip');
-  if (skip !== undefined) return void t.pass(t.name, { skip });
+  const skipReason = missingPrograms('sysctl', 'ip');
+  if (skipReason !== undefined) return void t.pass(t.name, { skip: skipReason });
   const folder = t.testdir();
   /**
    * Simulates a reboot: runs a script in a new network namespace, after loading the settings from a private

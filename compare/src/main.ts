@@ -107,7 +107,7 @@ async function main(): Promise<number> {
   }
   const { self, out } = values;
   const jobs = parseCount('jobs', values.jobs, 64);
-  const show = parseCount('show', values.show, 100_000);
+  const shownDifferencesMax = parseCount('show', values.show, 100_000);
   const firstSeed = parseCount('seed', values.seed, 2 ** 31);
   const sequenceCount = values.random === undefined ? 0 : parseCount('random', values.random, 10_000);
   const scenarios = sequenceCount > 0 ? [] : chooseScenarios(positionals, values);
@@ -119,7 +119,7 @@ async function main(): Promise<number> {
   const scenarioVerdicts: Verdict[] = [];
   const reportOutcome = (outcome: Outcome) => {
     scenarioVerdicts.push(verdictOf(outcome, self));
-    print(...formatOutcome(outcome, { self, show }));
+    print(...formatOutcome(outcome, { self, show: shownDifferencesMax }));
     if (out !== undefined) writeTranscripts(out, outcome);
   };
   const runSeeds = async (subject: Subject, seeds: Iterable<number>) => {

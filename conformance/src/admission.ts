@@ -88,7 +88,7 @@ export async function installWebhooks(
     metadata: { name, labels },
     webhooks,
   });
-  await lab.wait(async () => {
+  await lab.retryUntilNoProblem(async () => {
     const metadata = { name: 'marker', labels: { marker: name } };
     await lab
       .create('configmaps', { metadata, data: { sent: 'yes' } }, { query: { dryRun: 'All' } })
@@ -105,7 +105,7 @@ export function createConfigMap(lab: Lab, name: string, data: object = { sent: '
 /** Creates ConfigMaps until one is stored with `data`, because admission changes take effect with a delay. */
 export async function untilAdmittedWith(lab: Lab, data: object): Promise<void> {
   let attemptCount = 0;
-  await lab.wait(async () => {
+  await lab.retryUntilNoProblem(async () => {
     attemptCount += 1;
     const createdConfigMap = await createConfigMap(lab, `try-${attemptCount}`);
     const mismatch = Object.entries(data).find(

@@ -26,7 +26,7 @@ export interface ConformanceCheck {
   readonly title: string;
   readonly needs: readonly Prerequisite[];
   /** The first minor version of Kubernetes whose suite requires this behaviour; 0 for all versions. */
-  readonly since: number;
+  readonly sinceMinorVersion: number;
   /** The check's timeout. */
   readonly limitMs: number;
   /**
@@ -38,7 +38,7 @@ export interface ConformanceCheck {
 
 export interface CheckOptions {
   readonly needs?: readonly Prerequisite[];
-  readonly since?: number;
+  readonly sinceMinorVersion?: number;
   readonly limitMs?: number;
 }
 
@@ -48,7 +48,7 @@ export function checkFactoryFor(area: string) {
     area,
     title,
     needs: options.needs ?? [],
-    since: options.since ?? 0,
+    sinceMinorVersion: options.sinceMinorVersion ?? 0,
     limitMs: options.limitMs ?? 60_000,
     run,
   });

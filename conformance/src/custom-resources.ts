@@ -62,8 +62,8 @@ export async function installCrd(
   const manifest = crdManifest(lab, versions, spec, plural);
   const crd = await lab.create('customresourcedefinitions', manifest);
   await untilEstablished(lab, crd.metadata.name);
-  useVersion(lab, versions[0]?.name ?? 'v1', plural);
-  await lab.wait(async () => {
+  useCrdVersion(lab, versions[0]?.name ?? 'v1', plural);
+  await lab.retryUntilNoProblem(async () => {
     const { code } = await lab.rawRequest('GET', lab.path(plural));
     return code === 200 ? undefined : `answers ${code}`;
   }, plural);
@@ -71,14 +71,14 @@ export async function installCrd(
 }
 
 /** Makes later requests of `lab` use this API version of the custom resource. */
-export function useVersion(lab: Lab, version: string, plural = 'labs'): void {
+export function useCrdVersion(lab: Lab, version: string, plural = 'labs'): void {
   const kind = plural[0]?.toUpperCase() + plural.slice(1, -1);
   lab.registerResource({ plural, apiVersion: `${crdGroupOf(lab)}/${version}`, kind, namespaced: true });
 }
 
 export async function untilEstablished(lab: Lab, name: string): Promise<void> {
   const isEstablished = including({ type: 'Established', status: 'True' });
-  await lab.until('customresourcedefinitions', name, { status: { conditions: isEstablished } });
+  await lab.untilMatches('customresourcedefinitions', name, { status: { conditions: isEstablished } });
 }
 
 export function objectSchema(properties: object, extraFields: object = {}): object {

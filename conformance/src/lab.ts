@@ -166,7 +166,7 @@ export class Lab {
   }
 
   /** Waits until the object matches `pattern`, and returns it. */
-  async until(
+  async untilMatches(
     plural: string,
     name: string,
     pattern: unknown,
@@ -174,7 +174,7 @@ export class Lab {
     target: RequestTarget = {},
   ): Promise<ApiObject> {
     let latestObject: ApiObject | undefined;
-    await this.wait(
+    await this.retryUntilNoProblem(
       async () => {
         latestObject = await this.read(plural, name, target);
         return findMismatch(latestObject, pattern);
@@ -186,14 +186,14 @@ export class Lab {
   }
 
   /** Waits until the list's items match `pattern` (a list, or a function of the items), and returns them. */
-  async untilList(
+  async untilListMatches(
     plural: string,
     labelSelector: string | undefined,
     pattern: unknown,
     timeoutMs = defaultTimeoutMs,
   ): Promise<ApiObject[]> {
     let items: ApiObject[] = [];
-    await this.wait(
+    await this.retryUntilNoProblem(
       async () => {
         items = (await this.list(plural, { labelSelector })).items;
         const mismatch = findMismatch(items, pattern);
@@ -214,7 +214,7 @@ export class Lab {
     timeoutMs = defaultTimeoutMs,
     target: RequestTarget = {},
   ): Promise<void> {
-    await this.wait(
+    await this.retryUntilNoProblem(
       async () => {
         const { code } = await this.rawRequest('GET', this.path(plural, name, target));
         return code === 404 ? undefined : `still there (${code})`;
@@ -227,7 +227,7 @@ export class Lab {
   /**
    * Retries `findProblem` until it returns undefined instead of a problem. A `ApiResponseError` also causes a retry.
    */
-  async wait(
+  async retryUntilNoProblem(
     findProblem: () => Promise<string | undefined>,
     description: string,
     timeoutMs = defaultTimeoutMs,
@@ -284,7 +284,7 @@ export class Lab {
   /** Pods are refused until their namespace has its default service account. */
   #untilServiceAccount(namespace: string): Promise<unknown> {
     const waitForAccount = () =>
-      this.until('serviceaccounts', 'default', {}, defaultTimeoutMs, { namespace });
+      this.untilMatches('serviceaccounts', 'default', {}, defaultTimeoutMs, { namespace });
     if (namespace !== this.id) return waitForAccount();
     this.#serviceAccountReady ??= waitForAccount();
     return this.#serviceAccountReady;

@@ -79,30 +79,30 @@ function print(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
-const { values, positionals } = parseArguments();
+const { values: flags, positionals } = parseArguments();
 const titleFilters = positionals.map((word) => word.toLowerCase());
-const jobs = Number(values.jobs);
-const printsJson = values.output === 'json';
-if (values.help) {
+const jobs = Number(flags.jobs);
+const printsJson = flags.output === 'json';
+if (flags.help) {
   print(helpText);
   process.exit(0);
 }
 if (!Number.isInteger(jobs) || jobs < 1 || jobs > 64)
-  exitWithUsageError(`--jobs must be 1 to 64, not ${values.jobs}`);
-if (values.output !== undefined && !printsJson) exitWithUsageError(`-o must be json, not ${values.output}`);
-if (values.area !== undefined && !areas.includes(values.area))
-  exitWithUsageError(`there is no area '${values.area}'; there are: ${areas.join(', ')}`);
+  exitWithUsageError(`--jobs must be 1 to 64, not ${flags.jobs}`);
+if (flags.output !== undefined && !printsJson) exitWithUsageError(`-o must be json, not ${flags.output}`);
+if (flags.area !== undefined && !areas.includes(flags.area))
+  exitWithUsageError(`there is no area '${flags.area}'; there are: ${areas.join(', ')}`);
 const selectedChecks = allChecks.filter(
   ({ area, title }) =>
-    (values.area === undefined || area === values.area) &&
+    (flags.area === undefined || area === flags.area) &&
     (titleFilters.length === 0 || titleFilters.some((word) => title.toLowerCase().includes(word))),
 );
 if (selectedChecks.length === 0) exitWithUsageError(`no check has ${positionals.join(' or ')} in its title`);
 
 const startedAtMs = performance.now();
-const kubeconfig = values.kubeconfig ?? process.env.KUBECONFIG;
+const kubeconfig = flags.kubeconfig ?? process.env.KUBECONFIG;
 const startsClusters = kubeconfig === undefined || kubeconfig === '';
-if (values.kubernetes) process.exitCode = await withKubernetes(checkKubernetes);
+if (flags.kubernetes) process.exitCode = await withKubernetes(checkKubernetes);
 else
   process.exitCode = reportResult(
     startsClusters ? await runOnTemporaryClusters() : await runChecks(kubeconfig, selectedChecks),
@@ -162,7 +162,7 @@ async function runInContainers(checks: readonly ConformanceCheck[]): Promise<rea
 
 async function runChecks(kubeconfigPath: string, checks: readonly ConformanceCheck[]): Promise<RunResult> {
   const connection = await Connection.open(kubeconfigPath);
-  const facts = await detectClusterFacts(connection, values);
+  const facts = await detectClusterFacts(connection, flags);
   if (!printsJson) print(`${checks.length} checks, ${connection.server.href} (${facts.version})`);
   const previousOutcomes = readRecordedOutcomes();
   const outcomes = await runConformanceChecks(connection, facts, checks, {
@@ -197,7 +197,7 @@ async function checkKubernetes(kubeconfigPath: string): Promise<number> {
 function reportResult({ version, outcomes }: RunResult): number {
   const previousOutcomes = readRecordedOutcomes();
   const regressedChecks = findRegressions(previousOutcomes, outcomes);
-  const shouldWrite = titleFilters.length === 0 && (regressedChecks.length === 0 || values.accept);
+  const shouldWrite = titleFilters.length === 0 && (regressedChecks.length === 0 || flags.accept);
   // Keeps the rows of other areas, including rows that another run has written meanwhile.
   const rows = allChecks.flatMap(
     (check) => findOutcome(outcomes, check) ?? findOutcome(previousOutcomes, check) ?? [],

@@ -32,7 +32,7 @@ export function createUnscheduledPod(lab: Lab, options: PodOptions = {}): Promis
 }
 
 export function untilRunning(lab: Lab, name = 'pod'): Promise<ApiObject> {
-  return lab.until('pods', name, { status: { phase: 'Running', containerStatuses: [{ ready: true }] } });
+  return lab.untilMatches('pods', name, { status: { phase: 'Running', containerStatuses: [{ ready: true }] } });
 }
 
 export async function readLog(lab: Lab, name = 'pod', query = {}): Promise<string> {
@@ -55,7 +55,7 @@ export async function runInPod(
     spec: { restartPolicy: 'Never', ...spec },
   });
   const hasFinished = (phase: unknown) => phase === 'Succeeded' || phase === 'Failed';
-  const pod = await lab.until('pods', name, { status: { phase: hasFinished } });
+  const pod = await lab.untilMatches('pods', name, { status: { phase: hasFinished } });
   const text = await readLog(lab, name);
   if (fieldAt(pod, 'status.phase') === 'Failed')
     throw new Error(`${command.join(' ')} failed: ${text.slice(0, 200)}`);

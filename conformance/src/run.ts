@@ -69,7 +69,7 @@ export function mergeAttempts(firstOutcome: Outcome | undefined, latestOutcome: 
 async function runCheck(
   servers: Pick<Lab, 'connection' | 'webhooks'>,
   facts: ClusterFacts,
-  { area, title, needs, since, limitMs, run }: ConformanceCheck,
+  { area, title, needs, sinceMinorVersion, limitMs, run }: ConformanceCheck,
   id: string,
 ): Promise<Outcome> {
   const skipReason = needs.map((need) => facts.unmetNeeds.get(need)).find((reason) => reason !== undefined);
@@ -78,7 +78,7 @@ async function runCheck(
   // A `Lab` gives the check an API client and a namespace with the name `id`.
   const lab = new Lab(servers, id);
   const timerAbort = new AbortController();
-  const needsNewerVersion = since > facts.minorVersion;
+  const needsNewerVersion = sinceMinorVersion > facts.minorVersion;
   const checkTimeoutMs = needsNewerVersion ? Math.min(limitMs, newerVersionTimeoutMs) : limitMs;
   const timeout = sleep(checkTimeoutMs, undefined, { signal: timerAbort.signal }).then(() => {
     throw new Error(`timed out after ${checkTimeoutMs / 1000} s`);
@@ -92,7 +92,7 @@ async function runCheck(
     const note = message.replaceAll(id, 'NAME').replace(/\s+/g, ' ').slice(0, 240);
     const tookMs = performance.now() - startedAtMs;
     return needsNewerVersion
-      ? { area, title, state: 'not applicable', note: `requires Kubernetes 1.${since}`, tookMs }
+      ? { area, title, state: 'not applicable', note: `requires Kubernetes 1.${sinceMinorVersion}`, tookMs }
       : { area, title, state: 'fails', note, tookMs };
   } finally {
     timerAbort.abort();

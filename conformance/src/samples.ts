@@ -63,7 +63,7 @@ const customManifests: Readonly<Record<string, Sample['makeManifest']>> = {
     spec: { taint: { key: 'example.com/lab', effect: 'NoSchedule' }, deviceSelector: { driver: 'lab' } },
   }),
   clustertrustbundles: async (lab) => {
-    const caConfigMap = await lab.until('configmaps', 'kube-root-ca.crt', {});
+    const caConfigMap = await lab.untilMatches('configmaps', 'kube-root-ca.crt', {});
     return {
       spec: { trustBundle: propertiesOf(caConfigMap.data)['ca.crt'] },
     };

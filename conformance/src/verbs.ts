@@ -93,7 +93,7 @@ export async function checkEveryVerb(lab: Lab, sample: Sample): Promise<void> {
   await watch.until({ type: 'DELETED', object: { metadata: { name } } });
   await lab.untilGone(plural, name);
   await lab.removeByLabel(plural, labelSelector);
-  await lab.untilList(plural, labelSelector, []);
+  await lab.untilListMatches(plural, labelSelector, []);
 }
 
 async function putAnnotation(lab: Lab, plural: string, name: string): Promise<void> {
@@ -143,6 +143,6 @@ export async function checkDeleteCollection(lab: Lab, sample: Sample): Promise<v
     formatValue(deletionSelector),
   );
   await lab.removeByLabel(plural, deletionSelector);
-  await lab.untilList(plural, deletionSelector, []);
+  await lab.untilListMatches(plural, deletionSelector, []);
   expect((await lab.list(plural, { labelSelector: `lab=${lab.id}` })).items.length, 1, 'objects that stay');
 }

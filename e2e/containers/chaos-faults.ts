@@ -12,7 +12,7 @@ import { faultNames, faultObjects } from '../src/fault-objects.js';
 import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, waitTimeoutMs } from './compose-cluster.js';
-import { untilEchoPodsReady, untilVerdictIsClean } from './recovery-checks.js';
+import { untilEchoPodsReady, untilConsistencyCheckPasses } from './recovery-checks.js';
 
 /** All kinds of faults, with the expected description of each. */
 const faultCases: readonly {
@@ -119,7 +119,7 @@ const faultObjectsTest: ClusterTest = {
     await kubectl('delete', 'faults', '--all', '--timeout=90s');
     await cluster.untilReady();
     await untilEchoPodsReady(cluster);
-    await untilVerdictIsClean(cluster);
+    await untilConsistencyCheckPasses(cluster);
   },
 };
 

@@ -9,7 +9,7 @@ import { isBriefRun } from '../src/brief.js';
 import { type Load, listNames, measureOutageMs, startHttpLoad, startWriteLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
-import { untilEchoPodsReady, untilVerdictIsClean } from './recovery-checks.js';
+import { untilEchoPodsReady, untilConsistencyCheckPasses } from './recovery-checks.js';
 
 /** The pause between two client requests. It is long, so that the containers get enough CPU time. */
 const loadPauseMs = 150;
@@ -217,7 +217,7 @@ const perKindTests = victimGroups.map(
       await untilEchoPodsReady(cluster);
       // The consistency checker runs in chaos-0, so it must be restarted if chaos-0 was hit.
       if (isTargeted('chaos-0')) await cluster.kubelab('verdict', 'start');
-      await untilVerdictIsClean(cluster);
+      await untilConsistencyCheckPasses(cluster);
       t.pass('the consistency checker reports no violations');
     },
   }),
@@ -243,7 +243,7 @@ const longPartitionTest: ClusterTest = {
     await docker('network', 'connect', '--ip', `${subnetPrefix}.102`, network, machine);
     await kubectl('wait', '--for=condition=Ready', 'node/node-2', `--timeout=${waitTimeoutMs}ms`);
     await untilEchoPodsReady(cluster);
-    await untilVerdictIsClean(cluster);
+    await untilConsistencyCheckPasses(cluster);
   },
 };
 

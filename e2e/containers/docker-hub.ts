@@ -3,7 +3,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import { serveLayout, writeLayout } from '../src/machine-images.js';
+import { serveOciLayout, writeOciLayout } from '../src/machine-images.js';
 import { nginxImage } from '../systems/images.js';
 import type { ComposeCluster } from './compose-cluster.js';
 
@@ -17,8 +17,8 @@ export async function mockDockerHub({
   dataFolder,
 }: ComposeCluster): Promise<() => Promise<void>> {
   const layoutFolder = mkdtempSync(join(tmpdir(), 'kubelab-layout-'));
-  writeLayout(layoutFolder, { 'library/nginx': nginxImage });
-  const registry = await serveLayout(layoutFolder);
+  writeOciLayout(layoutFolder, { 'library/nginx': nginxImage });
+  const registry = await serveOciLayout(layoutFolder);
   rmSync(layoutFolder, { recursive: true });
   const sockets = new Set<Socket>();
   const tcpProxy = createServer((client) => {

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Test } from 'tap';
-import { writeLayout } from '../src/machine-images.js';
+import { writeOciLayout } from '../src/machine-images.js';
 import { mustRun, run, until } from '../src/run.js';
 import { greeterImage } from '../systems/images.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
@@ -150,7 +150,7 @@ const imagesTest: ClusterTest = {
   run: async (t, cluster) => {
     const layoutFolder = mkdtempSync(join(tmpdir(), 'kubelab-layout-'));
     t.teardown(() => rmSync(layoutFolder, { recursive: true }));
-    writeLayout(layoutFolder, { 'greeter:1': greeterImage });
+    writeOciLayout(layoutFolder, { 'greeter:1': greeterImage });
     t.equal(await cluster.kubelab('image', 'load', layoutFolder), 'Loaded image: greeter:1\n');
     const pipelineArgs = [
       '-c',

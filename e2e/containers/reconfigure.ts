@@ -6,7 +6,7 @@ import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 import { startLoad } from './docker-faults.js';
-import { untilEchoPodsReady, untilVerdictIsClean } from './recovery-checks.js';
+import { untilEchoPodsReady, untilConsistencyCheckPasses } from './recovery-checks.js';
 
 /** Runs `./kubelab`, and checks that it succeeds and prints `expectedLine`. */
 async function expectKubelabOutput(
@@ -97,7 +97,7 @@ const resizeTest: ClusterTest = {
       'no acknowledged write is lost',
     );
     await untilEchoPodsReady(cluster);
-    await untilVerdictIsClean(cluster);
+    await untilConsistencyCheckPasses(cluster);
   },
 };
 
@@ -111,7 +111,7 @@ const restoreTest: ClusterTest = {
     await until('a write is acknowledged', hasWritten, { timeoutMs: waitTimeoutMs });
     const acknowledgedWrites = writes.attempts.filter(({ ok }) => ok);
     t.match(await cluster.runKubelabScript(['backup', 'lab.tar']), { code: 0 });
-    await untilVerdictIsClean(cluster);
+    await untilConsistencyCheckPasses(cluster);
     await kubelab('verdict', 'stop');
     await kubectl('create', 'configmap', 'after-backup');
 
@@ -134,7 +134,7 @@ const restoreTest: ClusterTest = {
     t.notOk(storedNames.has('after-backup'));
     await kubelab('verdict', 'start');
     await untilEchoPodsReady(cluster);
-    await untilVerdictIsClean(cluster);
+    await untilConsistencyCheckPasses(cluster);
   },
 };
 

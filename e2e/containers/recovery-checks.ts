@@ -19,7 +19,7 @@ export async function untilEchoPodsReady({ kubectl }: ComposeCluster): Promise<v
  * Waits until the consistency checker, `kubelab verdict`, reports no problems. Until then the command fails
  * and prints its findings.
  */
-export async function untilVerdictIsClean({ kubelab }: ComposeCluster): Promise<void> {
+export async function untilConsistencyCheckPasses({ kubelab }: ComposeCluster): Promise<void> {
   const isClean = async () => JSON.parse(await kubelab('verdict', '-o', 'json')).state === 'clean';
   await until('the verdict is clean', isClean, { timeoutMs: waitTimeoutMs, everyMs: 500 });
 }

@@ -26,7 +26,7 @@ if (unmatchedFilter !== undefined)
   throw new Error(
     `no row matches ${unmatchedFilter}; the rows are:\n${faultCases.map(({ name }) => name).join('\n')}`,
   );
-const selectedRows = faultCases.filter(
+const selectedCases = faultCases.filter(
   ({ name }) => filters.length === 0 || filters.some((filter) => name.includes(filter)),
 );
 const cluster = await createComposeCluster({
@@ -45,7 +45,7 @@ t.test('the cluster serves examples/echo.yaml', { bail: true }, async (t) => {
   await t.resolves(untilEchoPodsReady(cluster));
 });
 
-for (const faultCase of selectedRows) t.test(faultCase.name, (t) => runFaultCase(t, faultCase));
+for (const faultCase of selectedCases) t.test(faultCase.name, (t) => runFaultCase(t, faultCase));
 
 async function runFaultCase(t: Test, faultCase: FaultCase): Promise<void> {
   await spreadPods();

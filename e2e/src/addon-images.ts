@@ -1,7 +1,7 @@
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { ensureCached, fetchFromCondaForge } from './foreign-clients.js';
-import { writeLayout } from './machine-images.js';
+import { writeOciLayout } from './machine-images.js';
 
 const fetchProgram = async (name: string, version: string) =>
   realpathSync(join(await fetchFromCondaForge(`${name}=${version}`), 'bin', name));
@@ -14,7 +14,7 @@ export function buildAddonImages(): Promise<string> {
   return ensureCached('addon-images-3.5.0-3.7.1', async (folder) => {
     const prometheus = await fetchProgram('prometheus', '2.34.0');
     const traefik = await fetchProgram('traefik', '3.7.1');
-    writeLayout(folder, {
+    writeOciLayout(folder, {
       // conda-forge has no newer Prometheus, so 2.34 stands in for the pinned version.
       'docker.io/prom/prometheus:v3.5.0': {
         programs: [prometheus],

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { root } from './cluster.js';
 import type { GuideShell } from './guide-shell.js';
 import { until } from './run.js';
-import { describeMismatch, parseTranscript, type Step, toTranscriptLines } from './transcript.js';
+import { describeMismatch, parseTranscript, type TranscriptStep, toTranscriptLines } from './transcript.js';
 
 const retryMsMax = 90_000;
 /** The guide tells readers to repeat read-only commands until the output appears. */
@@ -13,7 +13,7 @@ const readOnlyCommand = /^(kubectl (get|logs|exec)|kubelab by-hand (check|log|st
 const errorLinePattern = /^(problem: |command terminated with exit code)/;
 
 /** Returns the commands in the `console` blocks of docs/start/by-hand.md, with their expected output. */
-export function readGuideSteps(): Step[] {
+export function readGuideSteps(): TranscriptStep[] {
   const text = readFileSync(join(root, 'docs/start/by-hand.md'), 'utf8').replaceAll('\r\n', '\n');
   return [...text.matchAll(/^```console\n(.*?)^```$/gms)].flatMap(([, block = '']) => parseTranscript(block));
 }
@@ -22,7 +22,7 @@ export function readGuideSteps(): Step[] {
  * Throws unless the command prints what the guide shows. The command must fail if and only if the guide shows
  * an error.
  */
-export async function runGuideStep(shell: GuideShell, step: Step, command = step.command): Promise<void> {
+export async function runGuideStep(shell: GuideShell, step: TranscriptStep, command = step.command): Promise<void> {
   const expectedCode = step.expectedLines.some((line) => errorLinePattern.test(line)) ? 1 : 0;
   const attempt = async () => {
     const { output, code } = await shell.runLine(command);

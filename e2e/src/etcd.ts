@@ -159,7 +159,7 @@ export async function restoreMember(
  * Starts a single member of Debian's etcd (etcd-server, 3.4). With `pki`, clients need a
  * certificate; without it, there is no TLS.
  */
-export function startEtcd(
+export function startRealEtcd(
   options: Pick<MemberOptions, 'name' | 'dataDirectory' | 'ports' | 'flags'> & { readonly pki?: PkiFiles },
 ): Promise<EtcdProcess> {
   const { name, dataDirectory, ports, pki, flags = [] } = options;

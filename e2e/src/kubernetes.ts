@@ -10,7 +10,7 @@ import { Client } from '@kubelab/client';
 import { httpsTransport } from '@kubelab/client/https';
 import { ensurePki, kubeconfig } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
-import { findFreePorts, requireEtcd, startEtcd } from './etcd.js';
+import { findFreePorts, requireEtcd, startRealEtcd } from './etcd.js';
 import { fetchFromCondaForge } from './foreign-clients.js';
 import { until } from './run.js';
 
@@ -71,7 +71,7 @@ export async function startRealControlPlane(
   const etcdPorts = await findFreePorts();
   // etcd before 3.4.31 must send periodic progress notifications, or the apiserver's idle watches time out.
   const progressFlag = '--experimental-watch-progress-notify-interval=1s';
-  const etcd = await startEtcd({
+  const etcd = await startRealEtcd({
     name: 'etcd',
     dataDirectory: pathTo('etcd'),
     ports: etcdPorts,

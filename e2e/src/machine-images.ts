@@ -70,7 +70,7 @@ function buildFileLayer({ files = {}, links = {} }: MachineImage): Buffer {
 }
 
 /** Writes an OCI image layout for `kubelab image load`. The keys are the names of the images. */
-export function writeLayout(folder: string, images: Readonly<Record<string, MachineImage>>): void {
+export function writeOciLayout(folder: string, images: Readonly<Record<string, MachineImage>>): void {
   const blobFolder = join(folder, 'blobs/sha256');
   mkdirSync(blobFolder, { recursive: true });
   const addBlob = (mediaSubtype: string, bytes: Buffer) => {
@@ -99,8 +99,8 @@ export function writeLayout(folder: string, images: Readonly<Record<string, Mach
   writeFileSync(join(folder, 'oci-layout'), JSON.stringify({ imageLayoutVersion: '1.0.0' }));
 }
 
-/** Starts a registry on 127.0.0.1 with the images of a layout from `writeLayout`, each as `NAME:latest`. */
-export async function serveLayout(folder: string): Promise<MockRegistry> {
+/** Starts a registry on 127.0.0.1 with the images of a layout from `writeOciLayout`, each as `NAME:latest`. */
+export async function serveOciLayout(folder: string): Promise<MockRegistry> {
   const registry = await MockRegistry.start();
   const blobFolder = join(folder, 'blobs/sha256');
   for (const name of readdirSync(blobFolder))

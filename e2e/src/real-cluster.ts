@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Node, nodeKind } from '@kubelab/api';
 import { type RealControlPlane, startRealControlPlane } from './kubernetes.js';
-import { writeLayout } from './machine-images.js';
+import { writeOciLayout } from './machine-images.js';
 import { kubeletFlags, missingNodePrerequisites, type RealNode, startRealNode } from './real-node.js';
 import { mustRun, until } from './run.js';
 
@@ -105,7 +105,7 @@ async function writeImages(folder: string): Promise<void> {
   const links = Object.fromEntries(applets.map((applet) => [`bin/${applet}`, busyboxPath]));
   const files = { 'etc/passwd': 'root:x:0:0::/:/bin/sh\n', 'etc/group': 'root:x:0:\n', 'tmp/.keep': '' };
   const busyboxImage = { programs: [busyboxPath], links, files, config: { Env: ['PATH=/bin'], Cmd: ['sh'] } };
-  writeLayout(folder, {
+  writeOciLayout(folder, {
     ...Object.fromEntries(['1.36', '1.37'].map((tag) => [`docker.io/library/busybox:${tag}`, busyboxImage])),
     'docker.io/library/node:22-alpine': {
       ...busyboxImage,

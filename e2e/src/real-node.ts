@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from './cluster.js';
-import { writeLayout } from './machine-images.js';
+import { writeOciLayout } from './machine-images.js';
 import { type BackgroundCommand, mustRun, runInBackground, until } from './run.js';
 
 const timeoutMs = 120_000;
@@ -138,5 +138,5 @@ export async function writeBusyboxImage(folder: string): Promise<void> {
   const applets = (await mustRun(busyboxPath, ['--list'])).trim().split('\n');
   const links = Object.fromEntries(applets.map((applet) => [`sbin/${applet}`, busyboxPath]));
   const config = { Env: ['PATH=/sbin'], Cmd: ['sleep', '1000000'] };
-  writeLayout(folder, { [nodeImage]: { programs: [busyboxPath], links, config } });
+  writeOciLayout(folder, { [nodeImage]: { programs: [busyboxPath], links, config } });
 }

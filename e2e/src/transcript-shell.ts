@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { root } from './cluster.js';
 import { kubectlMinor } from './kubectl.js';
 import { run, until } from './run.js';
-import { describeMismatch, parseTranscript, type Step, toTranscriptLines } from './transcript.js';
+import { describeMismatch, parseTranscript, type TranscriptStep, toTranscriptLines } from './transcript.js';
 
 const retryTimeoutMs = 40_000;
 /** A step's timeout. It is generous, because on a busy machine, one step may start kubectl sixty times. */
 const stepTimeoutMs = 180_000;
 
 export interface StepOutcome {
-  readonly step: Step;
+  readonly step: TranscriptStep;
   readonly actualLines: readonly string[];
   /** The first difference from the expected output, or undefined. */
   readonly difference: string | undefined;
@@ -51,12 +51,12 @@ export function createTranscriptShell(options: {
   };
   const runBash = (script: string) =>
     run('bash', ['-c', `exec 2>&1\n${script}`], { env, cwd: workFolder, timeoutMs: stepTimeoutMs });
-  const runOnce = async (step: Step): Promise<StepOutcome> => {
+  const runOnce = async (step: TranscriptStep): Promise<StepOutcome> => {
     const { stdout, code } = await runBash(step.command);
     const actualLines = toTranscriptLines(stdout, code);
     return { step, actualLines, difference: describeMismatch(step.expectedLines, actualLines, namespace) };
   };
-  const runStep = async (step: Step): Promise<StepOutcome> => {
+  const runStep = async (step: TranscriptStep): Promise<StepOutcome> => {
     if (!step.shouldRetry) return runOnce(step);
     let lastOutcome = await runOnce(step);
     const probe = async () => {

@@ -16,7 +16,7 @@
  * transcript's namespace. Two or more spaces match any number of spaces from two on, because the width of
  * columns depends on their contents. `<from>` is the namespace that kubectl 1.34 added to "deleted".
  */
-export interface Step {
+export interface TranscriptStep {
   readonly lineNumber: number;
   readonly command: string;
   readonly expectedLines: readonly string[];
@@ -37,8 +37,8 @@ const placeholders: Readonly<Record<string, string>> = {
   '*': '.*',
 };
 
-export function parseTranscript(text: string): Step[] {
-  const steps: { -readonly [Key in keyof Step]: Step[Key] }[] = [];
+export function parseTranscript(text: string): TranscriptStep[] {
+  const steps: { -readonly [Key in keyof TranscriptStep]: TranscriptStep[Key] }[] = [];
   let expectedLines: string[] = [];
   text.split('\n').forEach((line, index) => {
     const commandMatch = /^\$(~?)(?:\[([\d.]*)([+-]?)([\d.]*)\])? (.*)$/.exec(line);

@@ -255,13 +255,13 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBriefRun ||
 
 testStep('with namespace.yml, pods are containers', async (t) => {
   await firstMachine.runScript(findGuideCommands('namespace.yml'));
-  const useNamespaceRuntime = async () => {
+  const allNodesUseNamespaceRuntime = async () => {
     const nodes = (await callApi(firstMachine, '/api/v1/nodes')).items();
     return nodes.every((node) =>
       /^namespace:/.test(String(node.at('status.nodeInfo.containerRuntimeVersion'))),
     );
   };
-  await until('all nodes have the namespace runtime', useNamespaceRuntime, waitOptions);
+  await until('all nodes have the namespace runtime', allNodesUseNamespaceRuntime, waitOptions);
   await untilServiceReachesAllPods(machines);
   for (const pod of await untilPodsOn(machines)) {
     const hostname = await kubectl(firstMachine, 'exec', pod, '--', 'node', '--print', 'os.hostname()');

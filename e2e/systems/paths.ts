@@ -4,6 +4,6 @@
  */
 export const checkoutFolder = '/srv/checkout';
 /** The mount point of the kubelab npm package, kubectl and the test images. */
-export const suppliesFolder = '/srv/supplies';
+export const testInputsFolder = '/srv/supplies';
 /** Holds programs that the test needs even if the system under test lacks them. */
 export const programsFolder = '/srv/programs';

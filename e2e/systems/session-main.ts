@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import t from 'tap';
-import { serveLayout } from '../src/machine-images.js';
+import { serveOciLayout } from '../src/machine-images.js';
 import { runApplications } from './applications.js';
-import { suppliesFolder } from './paths.js';
+import { testInputsFolder } from './paths.js';
 import { Session } from './session.js';
 import { systems } from './table.js';
 import { assertBasicWorkflow, assertNothingIsLeft, assertSystem } from './tour.js';
@@ -14,7 +14,7 @@ const system = systems.find(({ name }) => name === process.argv[2]);
 assert.ok(system, `no system is called ${process.argv[2]}`);
 
 t.test('a cluster starts, runs workloads, and leaves nothing behind after `down`', async (t) => {
-  const registry = await serveLayout(join(suppliesFolder, 'images'));
+  const registry = await serveOciLayout(join(testInputsFolder, 'images'));
   t.teardown(() => registry.close());
   const session = new Session(system, registry.host);
   await assertSystem(t, system);

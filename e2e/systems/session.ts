@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { unreplicatedConfig, writeConfigFlags } from '../src/cluster.js';
 import { createKubectl } from '../src/kubectl.js';
 import { mustRun, run } from '../src/run.js';
-import { checkoutFolder, suppliesFolder } from './paths.js';
+import { checkoutFolder, testInputsFolder } from './paths.js';
 import type { System } from './table.js';
 
 export const timeoutMs = 120_000;
@@ -18,7 +18,7 @@ export class Session {
   readonly registry: string;
   readonly kubeconfig = join(installFolder, '.kubelab/kubeconfig');
   readonly examplesFolder = join(installFolder, 'examples');
-  readonly kubectl = createKubectl(join(suppliesFolder, 'kubectl'), {
+  readonly kubectl = createKubectl(join(testInputsFolder, 'kubectl'), {
     kubeconfig: this.kubeconfig,
     cacheDirectory: join(homedir(), '.kube/cache'),
   });
@@ -32,7 +32,7 @@ export class Session {
   async install(): Promise<void> {
     mkdirSync(installFolder);
     const tarFlags = ['--strip-components=1', '--no-same-owner', '--no-same-permissions'];
-    await mustRun('tar', ['-xzf', join(suppliesFolder, 'kubelab.tgz'), '-C', installFolder, ...tarFlags]);
+    await mustRun('tar', ['-xzf', join(testInputsFolder, 'kubelab.tgz'), '-C', installFolder, ...tarFlags]);
     // The link provides lmdb, an optional native module.
     symlinkSync(join(checkoutFolder, 'node_modules'), join(installFolder, 'node_modules'));
   }

@@ -8,7 +8,7 @@ import { isBriefRun } from '../src/brief.js';
 import { root as checkout } from '../src/cluster.js';
 import { cacheFolder } from '../src/foreign-clients.js';
 import { findKubectls } from '../src/kubectl.js';
-import { writeLayout } from '../src/machine-images.js';
+import { writeOciLayout } from '../src/machine-images.js';
 import { packKubelab } from '../src/package.js';
 import { applicationImages, greeterImage } from './images.js';
 import { accountOf, installSystem } from './install.js';
@@ -29,19 +29,19 @@ if (unknownNames.length > 0) throw new Error(`e2e/systems/table.ts has no system
 mkdirSync(cacheFolder, { recursive: true });
 const directory = mkdtempSync(join(cacheFolder, 'systems-'));
 /** Holds kubectl, the kubelab package and the test images. It is mounted into each system. */
-const suppliesFolder = join(directory, 'supplies');
+const testInputsFolder = join(directory, 'supplies');
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 
 t.before(async () => {
   const kubectlPath = findKubectls().at(-1);
   if (kubectlPath === undefined) throw new Error('kubectl is missing: apt-get install kubernetes-client');
-  mkdirSync(suppliesFolder);
-  copyFileSync(kubectlPath, join(suppliesFolder, 'kubectl'));
-  await packKubelab(join(suppliesFolder, 'kubelab.tgz'));
+  mkdirSync(testInputsFolder);
+  copyFileSync(kubectlPath, join(testInputsFolder, 'kubectl'));
+  await packKubelab(join(testInputsFolder, 'kubelab.tgz'));
   const extraImages = selectedSystems.some(({ runsApplications }) => runsApplications)
     ? applicationImages()
     : {};
-  writeLayout(join(suppliesFolder, 'images'), { greeter: greeterImage, ...extraImages });
+  writeOciLayout(join(testInputsFolder, 'images'), { greeter: greeterImage, ...extraImages });
 });
 
 /** Returns the bash arguments that enter the system's root file system and run session-main.ts there. */
@@ -51,7 +51,7 @@ function sessionArguments(system: System, rootfs: string): string[] {
     join(checkout, 'e2e/systems/enter.sh'),
     rootfs,
     checkout,
-    suppliesFolder,
+    testInputsFolder,
     String(id),
     home,
   ];

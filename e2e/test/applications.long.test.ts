@@ -6,7 +6,7 @@ import t from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { fetchHelmAndKubectl } from '../src/foreign-clients.js';
 import { curl } from '../src/http.js';
-import { writeLayout } from '../src/machine-images.js';
+import { writeOciLayout } from '../src/machine-images.js';
 import { mustRun, until } from '../src/run.js';
 
 /**
@@ -68,7 +68,7 @@ t.before(async () => {
     throw new Error(`this machine cannot run the applications: ${missingPrerequisites.join(', ')}`);
   await cluster.up('--runtime', 'namespace');
   const layout = join(cluster.dataDirectory, 'layout');
-  writeLayout(layout, images);
+  writeOciLayout(layout, images);
   await cluster.kubelab('image', 'load', layout);
 });
 t.teardown(() => cluster.remove());

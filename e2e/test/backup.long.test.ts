@@ -46,7 +46,7 @@ spec:
   volumes: [{name: a, persistentVolumeClaim: {claimName: notes}}, {name: b, persistentVolumeClaim: {claimName: disk}}]`;
 
 /** Returns the host path of the file `note` in the first provisioned volume below `folder`. */
-function testFilePath({ dataDirectory }: TestCluster, folder = 'volumes'): string {
+function fileInVolume({ dataDirectory }: TestCluster, folder = 'volumes'): string {
   const volumesFolder = join(dataDirectory, folder);
   return join(
     volumesFolder,
@@ -100,13 +100,13 @@ t.test(
       untilPodReady(cluster, 'notes'),
       untilPodReady(cluster, 'early'),
     ]);
-    writeFileSync(testFilePath(cluster), 'saved', { mode: 0o640 });
-    writeFileSync(testFilePath(cluster, 'volumes/disks'), 'on a disk');
+    writeFileSync(fileInVolume(cluster), 'saved', { mode: 0o640 });
+    writeFileSync(fileInVolume(cluster, 'volumes/disks'), 'on a disk');
     t.match(await cluster.kubelab('backup', '--volumes', backupPath), /^saved revision \d+ and 2 volumes/);
     t.equal(statSync(backupPath).mode & 0o777, 0o600);
     // The guide's first block saves an etcdctl snapshot. Its second block restores that snapshot.
     await runGuideBlock(0);
-    writeFileSync(testFilePath(cluster), 'changed');
+    writeFileSync(fileInVolume(cluster), 'changed');
     await kubectl('create', 'configmap', 'lost');
 
     for (const file of [backupPath, snapshotPath]) {
@@ -151,7 +151,7 @@ t.test('watches, controllers and kubelets resynchronize after a restore', { time
     waitOptions,
   );
   t.strictSame(await untilPodsReady(kubectl, 3), podsBeforeRestore, 'other pods keep running');
-  t.equal(readFileSync(testFilePath(cluster), 'utf8'), 'changed');
+  t.equal(readFileSync(fileInVolume(cluster), 'utf8'), 'changed');
   await kubectl('scale', 'deployment', 'echo', '--replicas=1');
   await untilPodsReady(kubectl, 1);
   const incidents = (await cluster.kubelab('incidents')).split('\n').filter((line) => /^\d/.test(line));
@@ -174,14 +174,14 @@ t.test('concurrent restores are rejected, and a killed restore can be run again'
   t.match(await cluster.kubelabResult('restore', backupPath, '--yes'), { code: 1, stderr: /is in use by/ });
   await firstRestore.stop();
   await cluster.kubelab('restore', backupPath, '--yes');
-  t.equal(readFileSync(testFilePath(cluster), 'utf8'), 'saved');
+  t.equal(readFileSync(fileInVolume(cluster), 'utf8'), 'saved');
   t.ok((await getResourceVersion('kept')) > versionBeforeRestore);
   await untilPodsReady(kubectl, 3);
   await cluster.untilReady();
 });
 
 t.test('a retained volume is saved, and only --force deletes it with its node', { timeout }, async (t) => {
-  const volume = basename(dirname(testFilePath(cluster)));
+  const volume = basename(dirname(fileInVolume(cluster)));
   const node = String((await kubectl.json('get', 'pod', 'notes')).at('spec.nodeName'));
   await kubectl('patch', 'pv', volume, '-p', '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}');
   await kubectl('delete', 'pod/notes', 'pod/early', 'pvc/notes', '--now');
@@ -197,7 +197,7 @@ spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], claimRef: {namesp
   });
   t.match((await cluster.kubelabResult('remove', node)).stderr, volume);
   await cluster.kubelab('remove', node, '--force');
-  t.strictSame([testFilePath(cluster), testFilePath(cluster, 'volumes/disks')].map(existsSync), [
+  t.strictSame([fileInVolume(cluster), fileInVolume(cluster, 'volumes/disks')].map(existsSync), [
     false,
     true,
   ]);
@@ -226,9 +226,9 @@ t.test(
     const kubectl = newCluster.kubectl();
     await Promise.all([untilPodsReady(kubectl, 3), untilPodReady(newCluster, 'notes')]);
     t.equal(await kubectl('get', 'nodes', '-o', 'name'), 'node/node-1\n');
-    const testFilePaths = [testFilePath(newCluster), testFilePath(newCluster, 'volumes/disks')];
+    const testFilePaths = [fileInVolume(newCluster), fileInVolume(newCluster, 'volumes/disks')];
     t.equal(await kubectl('exec', 'notes', '--', 'cat', ...testFilePaths), 'savedon a disk');
-    t.equal(statSync(testFilePath(newCluster)).mode & 0o777, 0o640);
+    t.equal(statSync(fileInVolume(newCluster)).mode & 0o777, 0o640);
     const { clusterIP, ports } = propertiesOf((await kubectl.json('get', 'service', 'echo')).at('spec'));
     await until(
       'the Service responds',

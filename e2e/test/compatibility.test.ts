@@ -81,7 +81,7 @@ t.test('a renamed or narrowed option is detected, and a new one passes', async (
 
 t.test('removed fields, changed values and changed units are detected, and additions pass', async (t) => {
   const row = { url: 'http://a', text: 'works', timeMs: 1.8e12 };
-  const factsOf = (rows: readonly object[]) => jsonFacts([rows], { values: /url/ });
+  const factsOf = (rows: readonly object[]) => jsonFacts([rows], { exactValuePaths: /url/ });
   const factsLostBy = (...rows: object[]) => findLostFacts(factsOf([row]), factsOf(rows));
   t.strictSame(factsLostBy({}, { ...row, text: 'is ready', more: 1 }), []);
   t.strictSame(factsLostBy({ url: 'tcp://a', timeMs: 5 }), [
@@ -93,7 +93,7 @@ t.test('removed fields, changed values and changed units are detected, and addit
 });
 
 t.test('a changed duration unit and an array item of the wrong type are detected', async (t) => {
-  const factsOf = (tookMs: readonly unknown[]) => jsonFacts([{ tookMs }], { scales: { '.tookMs[]': 100 } });
+  const factsOf = (tookMs: readonly unknown[]) => jsonFacts([{ tookMs }], { lowerBounds: { '.tookMs[]': 100 } });
   const factsLostBy = (...tookMs: unknown[]) => findLostFacts(factsOf([1_500, 0]), factsOf(tookMs));
   t.strictSame(factsLostBy(9_000), []);
   for (const rescaledDuration of [1.5, 2, 1_500_000])

@@ -16,7 +16,7 @@ const screens = {
   laptop: { width: 1366, height: 768 },
 };
 const themes = ['light', 'dark'] as const;
-const waitOptions = { timeout: 600_000 };
+const testOptions = { timeout: 600_000 };
 
 t.setTimeout(1_200_000);
 const websiteServer = await serveSite();
@@ -68,7 +68,7 @@ async function findLayoutProblems(name: string): Promise<string[]> {
   return problems;
 }
 
-t.test('repeated ConfigMap changes do not push a failure out of the topology view\'s activity list', waitOptions, async (t) => {
+t.test('repeated ConfigMap changes do not push a failure out of the topology view\'s activity list', testOptions, async (t) => {
   await page.goto(`${websiteServer.url}#/?seed=1`);
   await clickButton('Terminal');
   const deployCommand = (name: string, image: string) =>
@@ -118,7 +118,7 @@ const views = {
   traces: ['/traces', '.trace-repeats'],
 } as const;
 
-t.test('the text of every view is readable', waitOptions, async (t) => {
+t.test('the text of every view is readable', testOptions, async (t) => {
   for (const [name, [path, selector]] of Object.entries(views)) {
     await openView(path, selector);
     t.strictSame(await findLayoutProblems(name), [], name);
@@ -141,13 +141,13 @@ t.test('the text of every view is readable', waitOptions, async (t) => {
   t.strictSame(await findLayoutProblems('decision'), [], 'decision');
 });
 
-t.test('after a reload, the Raft view lists the earlier election', waitOptions, async (t) => {
+t.test('after a reload, the Raft view lists the earlier election', testOptions, async (t) => {
   await openView('/raft', '.raft-leader');
   await page.reload();
   t.match(await page.locator('.raft-events a').first().textContent(), /raft-\d was elected in term \d/);
 });
 
-t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
+t.test('an election shows timers, votes and logs', testOptions, async (t) => {
   // `/start/N` opens page N of the introductory guide. Each `.elector` element shows one etcd member.
   await openView('/start/4', '.guide ~ main .pod');
   t.strictSame(await findLayoutProblems('first-steps'), [], 'first steps');
@@ -172,7 +172,7 @@ t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
   t.strictSame(pageErrors, []);
 });
 
-t.test('the layout check finds each kind of problem', waitOptions, async (t) => {
+t.test('the layout check finds each kind of problem', testOptions, async (t) => {
   const brokenStyles = {
     overlap: 'margin-bottom: -1.2em',
     clipped: 'width: 3em; overflow: hidden',

@@ -7,7 +7,7 @@ import {
   findFreePorts,
   requireEtcd,
   type EtcdProcess,
-  startEtcd,
+  startRealEtcd,
   startMember,
 } from '../src/etcd.js';
 import { run } from '../src/run.js';
@@ -25,7 +25,7 @@ t.before(async () => {
   const pki = await createMemberPki(join(tempFolder, 'pki'));
   servers = await Promise.all([
     startMember({ name: 'm', dataDirectory: join(tempFolder, 'own'), pki, ports: await findFreePorts() }),
-    startEtcd({ name: 'm', dataDirectory: join(tempFolder, 'etcd'), pki, ports: await findFreePorts() }),
+    startRealEtcd({ name: 'm', dataDirectory: join(tempFolder, 'etcd'), pki, ports: await findFreePorts() }),
   ]);
 });
 

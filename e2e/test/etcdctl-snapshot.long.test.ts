@@ -12,7 +12,7 @@ import {
   requireEtcd,
   restoreMember,
   type EtcdProcess,
-  startEtcd,
+  startRealEtcd,
   startMember,
 } from '../src/etcd.js';
 import { run } from '../src/run.js';
@@ -166,7 +166,7 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
     '--initial-advertise-peer-urls',
     etcdPeerUrl(etcdOptions),
   );
-  await verifyTestData(t, await stopAtTeardown(startEtcd(etcdOptions)), testData);
+  await verifyTestData(t, await stopAtTeardown(startRealEtcd(etcdOptions)), testData);
 
   const restoreOptions = { ...(await memberOptions('again')), flags: ['--backend', 'lmdb'] };
   const { stdout, stderr } = await restoreMember({ ...restoreOptions, snapshot: tempPath('own.db') });
@@ -194,7 +194,7 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
 
 t.test('kubelab can use a snapshot that etcd saved', async (t) => {
   const options = await memberOptions('etcd');
-  const etcd = await stopAtTeardown(startEtcd(options));
+  const etcd = await stopAtTeardown(startRealEtcd(options));
   const testData = await writeTestData(etcd);
   await etcd.etcdctl('snapshot', 'save', tempPath('real.db'));
   await etcd.stop();

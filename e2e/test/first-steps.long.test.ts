@@ -7,7 +7,7 @@ import { serveSite } from '../src/site-server.js';
  * Follows the first-steps tutorial in a browser, as a new user would. Each test continues from the state that
  * the previous test leaves.
  */
-const waitOptions = { timeout: 240_000 };
+const testOptions = { timeout: 240_000 };
 const messagesMax = 60;
 
 t.setTimeout(900_000);
@@ -69,7 +69,7 @@ async function runCommand(command: string): Promise<void> {
   await prompt.press('Enter');
 }
 
-t.test('the first screen has one container, and no mention of the control plane', waitOptions, async (t) => {
+t.test('the first screen has one container, and no mention of the control plane', testOptions, async (t) => {
   await page.locator('.command:enabled').waitFor();
   await clickCommands(page);
   await page.locator('.pod-ready[aria-label^=hello]').waitFor();
@@ -80,7 +80,7 @@ t.test('the first screen has one container, and no mention of the control plane'
   );
 });
 
-t.test('a clicked or typed command counts as done only if it gives the expected result', waitOptions, async (t) => {
+t.test('a clicked or typed command counts as done only if it gives the expected result', testOptions, async (t) => {
   await goToNextSlide('is a pod');
   await page.locator('.command', { hasText: 'delete' }).click();
   await page.locator('.command', { hasText: 'exec' }).click();
@@ -98,7 +98,7 @@ t.test('a clicked or typed command counts as done only if it gives the expected 
   t.equal(await prompt.inputValue(), 'kubectl get pods -w');
 });
 
-t.test('long output is shown from its top', waitOptions, async (t) => {
+t.test('long output is shown from its top', testOptions, async (t) => {
   await runCommand('kubectl get deployment web -o yaml');
   await outputOf('-o yaml');
   const commandLineBox = await page.locator('.transcript-line').last().boundingBox();
@@ -112,7 +112,7 @@ t.test('long output is shown from its top', waitOptions, async (t) => {
 
 t.test(
   'the slides walk through fixing an application, and then introduce the components',
-  waitOptions,
+  testOptions,
   async (t) => {
     for (const title of ['One name', 'The scheduler', 'Pull the plug', 'A broken', 'Fix it', 'Who did']) {
       await goToNextSlide(title);
@@ -124,7 +124,7 @@ t.test(
   },
 );
 
-t.test('the leader is killed, and nothing is lost', waitOptions, async (t) => {
+t.test('the leader is killed, and nothing is lost', testOptions, async (t) => {
   await goToNextSlide('memory');
   await clickCommands(page);
   await page.locator('.happenings', { hasText: 'is the new leader' }).waitFor();
@@ -132,7 +132,7 @@ t.test('the leader is killed, and nothing is lost', waitOptions, async (t) => {
   t.match(await outputOf('get deployments'), /web +6\/6/);
 });
 
-t.test('a shared link opens the election at the same message on a small screen', waitOptions, async (t) => {
+t.test('a shared link opens the election at the same message on a small screen', testOptions, async (t) => {
   await clickButton('Next');
   await clickButton('Kill the leader, and stop time');
   await page.locator('.election-message span', { hasText: 'PreVote' }).waitFor();
@@ -156,7 +156,7 @@ t.test('a shared link opens the election at the same message on a small screen',
   await otherPage.close();
 });
 
-t.test('the user steps through the election message by message', waitOptions, async (t) => {
+t.test('the user steps through the election message by message', testOptions, async (t) => {
   const stepperTexts = [await stepperTextOf(page)];
   while (stepperTexts.length < messagesMax && !stepperTexts.at(-1)?.includes('is over')) {
     await page.keyboard.press('n');
@@ -165,7 +165,7 @@ t.test('the user steps through the election message by message', waitOptions, as
   t.match(stepperTexts.join('\n'), /for its vote.* votes for .*The leader .*The election is over/s);
 });
 
-t.test('an exercise is repaired with a hint and kubectl edit', waitOptions, async (t) => {
+t.test('an exercise is repaired with a hint and kubectl edit', testOptions, async (t) => {
   await page.getByLabel('Speed').selectOption('3');
   await goToNextSlide('The whole cluster');
   await clickButton('Copy a link to this moment');
@@ -187,7 +187,7 @@ t.test('an exercise is repaired with a hint and kubectl edit', waitOptions, asyn
   t.match(await page.locator('.exercise-check').textContent(), /^Solved/);
 });
 
-t.test('rewinding the last command uses a spare worker, and keeps the slide open', waitOptions, async (t) => {
+t.test('rewinding the last command uses a spare worker, and keeps the slide open', testOptions, async (t) => {
   await runCommand('kubectl -n exercise delete deployment web');
   await outputOf('exercise delete');
   await clickButton('Rewind');
@@ -200,7 +200,7 @@ t.test('rewinding the last command uses a spare worker, and keeps the slide open
   t.match(await outputOf('exercise get'), /web +2\/2/);
 });
 
-t.test('a rewind undoes commands, but solved exercises stay solved', waitOptions, async (t) => {
+t.test('a rewind undoes commands, but solved exercises stay solved', testOptions, async (t) => {
   await page.getByRole('link', { name: '‹ Exercises' }).click();
   await clickButton('Rewind');
   await page.locator('.rewind-inputs button', { hasText: '-o yaml' }).click();
@@ -213,7 +213,7 @@ t.test('a rewind undoes commands, but solved exercises stay solved', waitOptions
 
 t.test(
   'a chapter opens its view and explains its terms, and an invalid link shows an error',
-  waitOptions,
+  testOptions,
   async (t) => {
     await page.goto(`${websiteServer.url}#/course/13-raft/3`);
     await page.waitForURL(/#\/raft/);

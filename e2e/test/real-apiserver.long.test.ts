@@ -111,7 +111,7 @@ t.test("kubelab's scheduler and controllers roll out a Deployment over HTTPS", a
       controlPlane.kubeconfig(`system:kube-${kind}`),
       ...flags,
     ]);
-  const schedulerLog = startComponent('scheduler');
+  const readSchedulerLog = startComponent('scheduler');
   const readControllerLog = startComponent('controller-manager', '--node-monitor-grace-period-ms=600000');
   const allocatable = { cpu: '2', memory: '2Gi', pods: '20' };
   const status = { allocatable, capacity: allocatable, conditions: [{ type: 'Ready', status: 'True' }] };
@@ -142,5 +142,5 @@ t.test("kubelab's scheduler and controllers roll out a Deployment over HTTPS", a
   t.match(await kubectl('get', 'configmap', 'kube-root-ca.crt', '-o', 'yaml'), /BEGIN CERTIFICATE/);
   t.match(await kubectl('get', 'clusterrole', 'view', '-o', 'yaml'), /- deployments/, 'roles are aggregated');
   t.match(readControllerLog(), /horizontalpodautoscalers.*does not serve this kind/);
-  t.notMatch(schedulerLog() + readControllerLog(), /forbidden|"level":(50|"error")/);
+  t.notMatch(readSchedulerLog() + readControllerLog(), /forbidden|"level":(50|"error")/);
 });

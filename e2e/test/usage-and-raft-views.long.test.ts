@@ -12,7 +12,7 @@ import { until } from '../src/run.js';
  */
 const cluster = testCluster({ port: 25_243, nodes: 1 });
 const screen = { width: 1280, height: 720 };
-const waitOptions = { timeout: 120_000 };
+const testOptions = { timeout: 120_000 };
 
 await cluster.up('--history-mib', '64', '--history-hours', '8', '--elect-on-disconnect', 'false');
 const { page, open, errors, close } = await openDashboard(cluster);
@@ -79,7 +79,7 @@ t.test('component charts share the keyboard cursor, and dragging zooms the time 
   t.strictSame(errors, []);
 });
 
-t.test('the history has the limits that the options set', waitOptions, async (t) => {
+t.test('the history has the limits that the options set', testOptions, async (t) => {
   const { ageMaxMs, parts }: HistoryStatus = JSON.parse(await cluster.kubelab('history', '-o', 'json'));
   t.equal(ageMaxMs, 8 * 3_600_000);
   const mebibytes = parts.reduce((sum, { bytesMax }) => sum + bytesMax, 0) / 2 ** 20;
@@ -88,7 +88,7 @@ t.test('the history has the limits that the options set', waitOptions, async (t)
 
 t.test(
   'followers show a running election timer, and the log shows where a new term begins',
-  waitOptions,
+  testOptions,
   async (t) => {
     await page.setViewportSize(screen);
     await open('#/raft');
@@ -106,7 +106,7 @@ t.test(
   },
 );
 
-t.test('a lab shows its question, Continue button and its view without scrolling', waitOptions, async (t) => {
+t.test('a lab shows its question, Continue button and its view without scrolling', testOptions, async (t) => {
   await open('#/labs/leader-failover');
   const lab = page.locator('.guide');
   await lab.getByRole('button', { name: 'Step by step' }).click();

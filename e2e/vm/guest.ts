@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync 
 import { join } from 'node:path';
 import { root } from '../src/cluster.js';
 import { ensureCached } from '../src/foreign-clients.js';
-import { writeLayout } from '../src/machine-images.js';
+import { writeOciLayout } from '../src/machine-images.js';
 import { mustRun, runInBackground, until } from '../src/run.js';
 
 const scriptsFolder = join(root, 'e2e/vm');
@@ -58,7 +58,7 @@ async function writeFiles(overlayFolder: string, image: string): Promise<void> {
   const applets = ['sh', 'cat', 'cp', 'httpd', 'mkdir', 'sleep', 'tail'];
   const links = Object.fromEntries(applets.map((name) => [`bin/${name}`, 'busybox']));
   const webFiles = { 'www/index.html': 'hello\n' };
-  writeLayout(join(checkoutCopy, 'pod-image'), {
+  writeOciLayout(join(checkoutCopy, 'pod-image'), {
     'tools:1': { programs: ['/bin/busybox'], links, files: webFiles, config: {} },
   });
 }

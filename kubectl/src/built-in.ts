@@ -3,7 +3,7 @@ import { Arguments } from './arguments.js';
 import { type KubectlContext, KubectlError } from './contract.js';
 import { toKubectlError } from './errors.js';
 import { resolveTemplate } from './printers.js';
-import { Session, titleOf, type Verb } from './session.js';
+import { Session, commandNameOf, type Verb } from './session.js';
 import { verbs as ownVerbs } from './verbs/index.js';
 
 export const commonFlags = [
@@ -52,13 +52,13 @@ async function runCommand(
   // Reports `create pod` as an unknown command instead of treating `pod` as an argument.
   const isUnknownSubcommand = words.length > 1 && verbs.some(({ name }) => name.startsWith(`${verb?.name} `));
   if (verb === undefined || isUnknownSubcommand) {
-    const isGroup = verbs.some((candidate) => titleOf(candidate).startsWith(`${words.join(' ')} `));
+    const isGroup = verbs.some((candidate) => commandNameOf(candidate).startsWith(`${words.join(' ')} `));
     if (words.length === 0 || isGroup)
       return context.terminal.print(formatCommandList(context, words.join(' ')));
     if (words[0] === 'options') return context.terminal.print(['Global flags:', ...commonFlags].join('\n  '));
     throw unknownCommandError(context, words);
   }
-  const unknownFlagHint = `'${programName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${stockKubectlHint(context)}`;
+  const unknownFlagHint = `'${programName(context)} ${commandNameOf(verb)} --help' lists the flags of the built-in kubectl.\n${stockKubectlHint(context)}`;
   const verbArgs = words.slice(verb.name.split(' ').length);
   const args = new Arguments(
     [...verbArgs, ...remainingArgs],
@@ -106,11 +106,11 @@ function unknownCommandError(
   [commandName, subcommandName]: readonly string[],
 ): KubectlError {
   const { verbs } = context;
-  const subcommandTitles = verbs.map(titleOf).filter((title) => title.startsWith(`${commandName} `));
+  const subcommandTitles = verbs.map(commandNameOf).filter((title) => title.startsWith(`${commandName} `));
   const supportedCommands =
     subcommandTitles.length > 0
       ? subcommandTitles
-      : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));
+      : new Set(verbs.map((verb) => commandNameOf(verb).split(' ')[0]));
   const typedCommand = subcommandTitles.length > 0 ? `${commandName} ${subcommandName}` : commandName;
   return new KubectlError(
     `unknown command "${typedCommand}" for the built-in kubectl, which supports: ${[...supportedCommands].join(', ')}.\n${stockKubectlHint(context)}`,
@@ -120,7 +120,7 @@ function unknownCommandError(
 function formatCommandList(context: ContextWithVerbs, group: string): string {
   const rows = context.verbs
     .filter(({ name }) => name.startsWith(group))
-    .map((verb) => [`  ${titleOf(verb)}`, verb.usage]);
+    .map((verb) => [`  ${commandNameOf(verb)}`, verb.usage]);
   return [
     context.kubelabCommand === undefined
       ? 'The built-in kubectl supports these commands:\n'
@@ -136,7 +136,7 @@ function formatVerbHelp(context: ContextWithVerbs, verb: Verb): string {
     (candidate) => candidate === verb || candidate.name.startsWith(`${verb.name} `),
   );
   const usages = relatedVerbs.map((candidate) =>
-    `  ${programName(context)} ${titleOf(candidate)} ${candidate.usage}`.trimEnd(),
+    `  ${programName(context)} ${commandNameOf(candidate)} ${candidate.usage}`.trimEnd(),
   );
   return [
     'Usage:',

@@ -64,7 +64,7 @@ function openWebSocket(server: Server, stdio: Stdio, stream: StreamRequest): Pro
   stream.signal?.addEventListener('abort', () => socket.terminate(), { once: true });
   return new Promise((resolve, reject) => {
     let status: unknown;
-    socket.on('open', () => socket.on('close', sendInput(socket, stdio, stream)));
+    socket.on('open', () => socket.on('close', startForwardingInput(socket, stdio, stream)));
     socket.on('message', (message: Buffer) => {
       const payload = message.subarray(1);
       const output = message[0] === channels.stderr ? stdio.stderr : stdio.stdout;
@@ -93,7 +93,7 @@ function openWebSocket(server: Server, stdio: Stdio, stream: StreamRequest): Pro
  * Forwards stdin and terminal resizes to the container. The returned function stops forwarding and restores
  * the terminal.
  */
-function sendInput(socket: WebSocket, stdio: Stdio, { stdin: hasStdin, tty }: StreamRequest): () => void {
+function startForwardingInput(socket: WebSocket, stdio: Stdio, { stdin: hasStdin, tty }: StreamRequest): () => void {
   if (!hasStdin) return () => undefined;
   const { stdin, stdout } = stdio;
   const encodeFrame = (channel: number, bytes: Uint8Array) => Buffer.concat([Uint8Array.of(channel), bytes]);

@@ -18,7 +18,7 @@ export const applyManager = 'kubectl-client-side-apply';
  * Earlier releases of the built-in kubectl used server-side apply with this field manager, and wrote no
  * annotation.
  */
-const serverSideManager = 'kubelab-kubectl';
+const legacyServerSideManager = 'kubelab-kubectl';
 
 export function withLastApplied(object: KubeObject): KubeObject {
   const { [lastAppliedAnnotation]: _old, ...declaredAnnotations } = object.metadata.annotations ?? {};
@@ -49,7 +49,7 @@ export function lastAppliedOf({ kind, object }: ObjectWithKind): JsonObject | un
   const text = annotations?.[lastAppliedAnnotation];
   const recordedManifest = text === undefined ? undefined : parseAnnotation(text || '{}');
   const entryOf = (name: string) => managedFields.find(({ manager }) => manager === name);
-  const serverSideEntry = entryOf(serverSideManager);
+  const serverSideEntry = entryOf(legacyServerSideManager);
   if (serverSideEntry === undefined || (entryOf(applyManager)?.time ?? '') > (serverSideEntry.time ?? ''))
     return recordedManifest;
   const otherSets = managedFields

@@ -35,7 +35,7 @@ export interface Verb {
 }
 
 /** Returns the verb's name without its aliases: `create namespace|ns` becomes `create namespace`. */
-export function titleOf({ name }: Pick<Verb, 'name'>): string {
+export function commandNameOf({ name }: Pick<Verb, 'name'>): string {
   return name.replace(/\|\S+/g, '');
 }
 
@@ -105,7 +105,7 @@ export class Session {
       );
     // An invalid format is refused before anything is written.
     this.printer = verb.flags.includes(outputFlag) ? createObjectPrinter(context.terminal, args) : undefined;
-    this.#commandName = titleOf(verb);
+    this.#commandName = commandNameOf(verb);
     const fieldManager = verb.fieldManager ?? `kubectl-${verb.name.split(/[ |]/)[0]}`;
     const dryRun = this.dryRun === 'none' ? undefined : 'All';
     const printedWarnings = new Set<string>();

@@ -96,14 +96,14 @@ function diffNestedMap(field: Field | undefined, versions: Versions<JsonObject>)
  */
 function diffLists(field: Field, versions: Versions<unknown[]>): JsonObject {
   const { name, mergeKey } = field;
-  const [originalByKey, wanted, live] = [
+  const [originalByKey, desiredByKey, live] = [
     indexByMergeKey(field, versions.original),
     indexByMergeKey(field, versions.desired),
     indexByMergeKey(field, versions.live),
   ];
   const pickMergeKey = (item: unknown) =>
     mergeKey === undefined ? {} : { [mergeKey]: asMap(item)[mergeKey] };
-  const changedItems = [...wanted].flatMap(([key, item]) => {
+  const changedItems = [...desiredByKey].flatMap(([key, item]) => {
     if (!live.has(key)) return [item];
     const patch = diffNestedMap(field, {
       original: asMap(originalByKey.get(key)),
@@ -113,10 +113,10 @@ function diffLists(field: Field, versions: Versions<unknown[]>): JsonObject {
     return isEmpty(patch) ? [] : [{ ...pickMergeKey(item), ...patch }];
   });
   const removedItems = [...originalByKey.keys()]
-    .filter((key) => !wanted.has(key))
+    .filter((key) => !desiredByKey.has(key))
     .sort()
     .map((key) => originalByKey.get(key));
-  if (changedItems.length + removedItems.length === 0 && deepEqual([...wanted.keys()], [...live.keys()]))
+  if (changedItems.length + removedItems.length === 0 && deepEqual([...desiredByKey.keys()], [...live.keys()]))
     return {};
   const entries =
     mergeKey === undefined

@@ -3,7 +3,7 @@ import { isObject, jsonPathText } from '@kubelab/api';
 
 /** A long string is wrapped at the first space after this column. */
 const columnMax = 80;
-const unprintable = /[^\n -~\u00a0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd]/u;
+const unprintablePattern = /[^\n -~\u00a0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd]/u;
 /** Strings that need quotes, because YAML would parse them as a boolean, null, number or date. */
 const nonStringPatterns = [
   /^(|~|<<|[yYnN]|[Yy]es|YES|[Nn]o|NO|[Tt]rue|TRUE|[Ff]alse|FALSE|[Oo]n|ON|[Oo]ff|OFF|[Nn]ull|NULL)$/,
@@ -12,7 +12,7 @@ const nonStringPatterns = [
   /^\d{4}-\d\d?-\d\d?([Tt][\d:.]{5,}(Z|[-+]\d\d:\d\d)| [\d:.]{5,})?$/,
 ];
 const yamlSyntaxPattern = /^(---|\.\.\.|[ #,[\]{}&*!|>'"%@`]|[?-]( |$))|:( |$)| #| $/;
-const defaultEscapePattern = new RegExp(`${unprintable.source}|[\\n"\\\\]`, 'gu');
+const defaultEscapePattern = new RegExp(`${unprintablePattern.source}|[\\n"\\\\]`, 'gu');
 const escapes = new Map(
   [...'\0\x07\b\t\n\v\f\r\x1b"\\\x85\xa0\u2028\u2029'].map((from, index) => [
     from,
@@ -66,7 +66,7 @@ function compareNaturally(a: string, b: string): number {
 
 function renderString(text: string, indent: string, column: number): string {
   const isMultiline = text.includes('\n');
-  if (unprintable.test(text) || (isMultiline && / (\n|$)/.test(text)) || looksLikeNonString(text))
+  if (unprintablePattern.test(text) || (isMultiline && / (\n|$)/.test(text)) || looksLikeNonString(text))
     return foldLines(doubleQuoted(text).split(/(?<! |^") (?!"$)/), indent, column);
   if (isMultiline) {
     const chompingIndicator = /(^|\n)\n$/.test(text) ? '+' : text.endsWith('\n') ? '' : '-';

@@ -26,10 +26,10 @@ export interface ApplyContext {
  * Applies the objects in order with server-side apply. After a CRD, waits until it is served. After a
  * Namespace, waits until it accepts pods. Throws ManifestError for the first object that the API refuses.
  */
-export async function applyAll(tools: ApplyContext, objects: readonly SourcedObject[]): Promise<void> {
+export async function applyAll(applyContext: ApplyContext, objects: readonly SourcedObject[]): Promise<void> {
   for (const { object, file } of objects) {
     try {
-      await applyObject(tools, object);
+      await applyObject(applyContext, object);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const { code, reason, message } = error;
@@ -38,8 +38,8 @@ export async function applyAll(tools: ApplyContext, objects: readonly SourcedObj
   }
 }
 
-async function applyObject(tools: ApplyContext, object: KubeObject): Promise<void> {
-  const { client, until, createsServiceAccounts } = tools;
+async function applyObject(applyContext: ApplyContext, object: KubeObject): Promise<void> {
+  const { client, until, createsServiceAccounts } = applyContext;
   const kind = await resolveKind(client, object);
   const { name, namespace = 'default' } = object.metadata;
   const objectKey = { name, namespace: kind.namespaced ? namespace : undefined };

@@ -124,10 +124,10 @@ export async function runCluster(environment: ClusterEnvironment, options: Check
       credentials.kubeconfig({ cluster: options.name, server, directory, ...checkUser(identity) });
     const kubeconfig = await kubeconfigFor(adminUser);
     await untilReady(startup);
-    const tools = createApplyContext(startup, internals.handler);
-    controls = createControls(startup, tools, server, internals);
+    const applyContext = createApplyContext(startup, internals.handler);
+    controls = createControls(startup, applyContext, server, internals);
     if (options.podRules !== undefined) await controls.setPodRules(options.podRules);
-    await prepareCluster(startup, tools, controls, objects);
+    await prepareCluster(startup, applyContext, controls, objects);
     return registerInternals(internals, {
       name: options.name,
       url: server,
@@ -241,7 +241,7 @@ async function startApi(
  */
 async function prepareCluster(
   startup: StartupState,
-  tools: ApplyContext,
+  applyContext: ApplyContext,
   { faults }: Controls,
   objects: readonly SourcedObject[],
 ): Promise<void> {
@@ -252,14 +252,14 @@ async function prepareCluster(
       'chaos-0',
       startup.credentials.inProcessIdentity('kubelab:chaos-0'),
     );
-    startup.faultObjects = startFaultObjects(startup.world, telemetry, tools, faults);
+    startup.faultObjects = startFaultObjects(startup.world, telemetry, applyContext, faults);
     await startup.faultObjects.untilHandled();
   }
-  if (tools.createsServiceAccounts)
-    await tools.until('the first service account exists', () =>
-      hasDefaultServiceAccount(tools.client, 'default'),
+  if (applyContext.createsServiceAccounts)
+    await applyContext.until('the first service account exists', () =>
+      hasDefaultServiceAccount(applyContext.client, 'default'),
     );
-  await applyAll(tools, objects);
+  await applyAll(applyContext, objects);
   await startup.faultObjects?.untilHandled();
 }
 
@@ -284,7 +284,7 @@ interface Controls extends Pick<Cluster, 'setPodRules' | 'dashboardLink' | 'heal
 
 function createControls(
   startup: StartupState,
-  tools: ApplyContext,
+  applyContext: ApplyContext,
   server: string,
   { apiFaults }: Internals,
 ): Controls {
@@ -295,7 +295,7 @@ function createControls(
       const { hollowKubelet, world } = startup;
       if (hollowKubelet === undefined) throw new ClusterOptionError('podRules needs simulatedNodes');
       const { loadPodRules, writePodRules } = await import('./simulated-nodes.js');
-      await writePodRules(tools, hollowKubelet, await loadPodRules(world.disk, rules));
+      await writePodRules(applyContext, hollowKubelet, await loadPodRules(world.disk, rules));
     },
     dashboardLink: async () => {
       dashboard ??= addDashboard(startup, server);

@@ -21,9 +21,9 @@ export async function reserveSubnet(
 ): Promise<Subnet> {
   const firstSubnetIndex = random.int(subnetCount);
   for (let offset = 0; offset < subnetCount; offset += 1) {
-    const subnet = (firstSubnetIndex + offset) % subnetCount;
-    const release = await claimSubnet(subnetClaimAddress(subnet));
-    if (release !== undefined) return { ...addressesInSubnet(subnet), release };
+    const subnetIndex = (firstSubnetIndex + offset) % subnetCount;
+    const release = await claimSubnet(subnetClaimAddress(subnetIndex));
+    if (release !== undefined) return { ...addressesInSubnet(subnetIndex), release };
   }
   return { ...addressesInSubnet(firstSubnetIndex), release: () => undefined };
 }

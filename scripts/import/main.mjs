@@ -39,7 +39,7 @@ function tableSource(name, rows) {
 }
 
 /** Returns the table row that says how Go serializes the unset fields of a type, if the type needs one. */
-function unsetRow([type, fields]) {
+function unsetFieldsRow([type, fields]) {
   const markedFields = fields.filter(({ unset }) => unset).map(({ unset, name }) => unset + name);
   return type.endsWith('List') || markedFields.length === 0 ? [] : [[type, markedFields.join(' ')]];
 }
@@ -93,7 +93,7 @@ ${lateKinds.map(({ type }) => `  '${shortName(type)}',\n`).join('')}];\n`,
 ${resources.map(({ row }) => `  '${row}',\n`).join('')}];\n`,
   types: generateInterfaces(schema, resources),
   'go-fields': `// Unset fields in Go's JSON: \`-omitted\` also if zero, \`+written\` as a zero value, \`?null\`.
-${tableSource('goFields', [...schema].flatMap(unsetRow))}`,
+${tableSource('goFields', [...schema].flatMap(unsetFieldsRow))}`,
   'go-names': `${tableSource('namedGoTypes', goNames.named)}
 // \`GoName=jsonName\` after the zero value: ? null, " text, 0 number, ! false, + struct, - omitted.
 ${tableSource('internalGoFields', goNames.internal)}`,

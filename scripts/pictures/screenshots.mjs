@@ -143,7 +143,7 @@ const views = {
 };
 
 const clickButton = (page, name) => page.getByRole('button', { name }).click();
-const tabViews = {
+const inBrowserViews = {
   exercise: async (page) => {
     await page.goto(`${staticServer.url}#/exercises/never-starts`);
     await clickButton(page, 'Start the exercise');
@@ -197,7 +197,7 @@ async function convertToWebp(png) {
   return Buffer.from(await encoderPage.evaluate(encode, [png.toString('base64'), webpQuality]), 'base64');
 }
 
-for (const [name, prepareView] of Object.entries({ ...views, ...tabViews })) {
+for (const [name, prepareView] of Object.entries({ ...views, ...inBrowserViews })) {
   if (!isSelected(name)) continue;
   for (const colorScheme of ['light', 'dark']) {
     await page.emulateMedia({ colorScheme });

@@ -32,7 +32,7 @@ export class FileGraph {
   /** @type {Set<string>} */
   files;
   /** @type {Map<string, string[]>} From a file or folder to the files that use it. */
-  #users = new Map();
+  #dependentsByPath = new Map();
 
   /**
    * @param {string} root
@@ -65,14 +65,14 @@ export class FileGraph {
       ...paths.flatMap(ancestorFolders).filter((folder) => !isBaseFolder(folder)),
     ]);
     for (const path of dependents)
-      for (const dependent of this.#users.get(path) ?? []) dependents.add(dependent);
+      for (const dependent of this.#dependentsByPath.get(path) ?? []) dependents.add(dependent);
     return dependents;
   }
 
   /** @type {(used: string, user: string) => void} */
   #addDependency(dependency, dependent) {
-    if (!this.#users.has(dependency)) this.#users.set(dependency, []);
-    this.#users.get(dependency)?.push(dependent);
+    if (!this.#dependentsByPath.has(dependency)) this.#dependentsByPath.set(dependency, []);
+    this.#dependentsByPath.get(dependency)?.push(dependent);
   }
 }
 

@@ -48,13 +48,13 @@ const virtualTimeTests =
 /** Enough memory for a job that runs two clusters, or a cluster and a browser. */
 const memoryPerJobBytes = 2 * 1024 ** 3;
 
-const { values, positionals: words } = parseArgsOrExit();
-const advice = unsupportedPlatformMessage(process.platform, words.length > 0 || values.changed);
+const { values, positionals: pathFilters } = parseArgsOrExit();
+const advice = unsupportedPlatformMessage(process.platform, pathFilters.length > 0 || values.changed);
 if (advice !== undefined && !values.list) fail(advice, 1);
-const changedPaths = values.changed ? changesSince(words[0] ?? 'HEAD') : undefined;
+const changedPaths = values.changed ? changesSince(pathFilters[0] ?? 'HEAD') : undefined;
 const graph = new FileGraph(root, changedPaths);
 const { tests: candidates, notes } =
-  changedPaths === undefined ? selectByWords() : selectByChange(changedPaths);
+  changedPaths === undefined ? selectByPath() : selectByChange(changedPaths);
 const tests = candidates.filter(
   (test) => values.time === undefined || virtualTimeTests.test(test) === (values.time === 'virtual'),
 );
@@ -94,13 +94,13 @@ async function buildBundles() {
 }
 
 /** @type {() => { tests: string[], notes: string[] }} */
-function selectByWords() {
+function selectByPath() {
   const allTests = testsOf(graph);
   const matchesLongFlag = (/** @type {string} */ test) => isLong(test) === values.long;
   const isSkipped = (/** @type {string} */ test) => process.env.KUBELAB_BRIEF === '1' && isRedundant(test);
-  if (words.length === 0)
+  if (pathFilters.length === 0)
     return { tests: allTests.filter((test) => matchesLongFlag(test) && !isSkipped(test)), notes: [] };
-  const selectedTests = words.flatMap((word) => {
+  const selectedTests = pathFilters.flatMap((word) => {
     const matchingTests = allTests.filter(
       (test) => test.includes(word) || compiledPathOf(test).includes(word),
     );
@@ -115,7 +115,7 @@ function selectByWords() {
 /** @type {(changed: string[]) => { tests: string[], notes: string[] }} */
 function selectByChange(changedPaths) {
   if (changedPaths.length === 0)
-    return { tests: [], notes: [`nothing has changed since ${words[0] ?? 'HEAD'}`] };
+    return { tests: [], notes: [`nothing has changed since ${pathFilters[0] ?? 'HEAD'}`] };
   // `near` lists the closely related tests, `clusters` the whole-cluster tests, and `steps` the affected CI
   // steps.
   const { near, clusters, long, steps } = testsForChange(graph, changedPaths);

@@ -28,18 +28,18 @@ export async function runTests(files, options) {
   console.log(`TAP version 14\n1..${files.length}`);
   /** @type {FileResult[]} */
   const results = [];
-  const tree = new ProcessTree();
+  const processTree = new ProcessTree();
   /** @type {(groups: string[][], mayRetry: boolean) => Promise<string[]>} */
   const runAndListFailures = async (groups, mayRetry) => {
     const firstResultIndex = results.length;
-    await runGroups(groups, { ...options, tree, live: files.length === 1 }, (rawResult) => {
-      if (tree.isInterrupted) return;
+    await runGroups(groups, { ...options, tree: processTree, live: files.length === 1 }, (rawResult) => {
+      if (processTree.isInterrupted) return;
       const result = applySkipPolicy(rawResult, options.env);
       results.push(result);
       printResult(result, results.length, mayRetry);
     });
     // ProcessTree exits the runner when the last child has stopped.
-    if (tree.isInterrupted) await new Promise(() => {});
+    if (processTree.isInterrupted) await new Promise(() => {});
     return results.slice(firstResultIndex).flatMap(({ ok, file }) => (ok ? [] : [file]));
   };
   const failedFiles = new Set(await runAndListFailures(groupFiles(files, options), retriedFilesMax > 0));
@@ -52,7 +52,7 @@ export async function runTests(files, options) {
       failedFiles.delete(file);
     }
   }
-  tree.close();
+  processTree.close();
   printSummary(results, performance.now() - startedAtMs);
   if (failedFiles.size > 0)
     console.log(`# To rerun the failed files: npm test -- ${[...failedFiles].join(' ')}`);

@@ -58,7 +58,7 @@ export class DurableBackend implements Backend {
   #removedKeys: string[] = [];
   #pendingBatches: Batch[] = [];
   #isWriting = false;
-  #settleWaiters: (() => void)[] = [];
+  #flushWaiters: (() => void)[] = [];
 
   constructor(world: World, durableData: DurableData, faults: () => DiskFaults) {
     this.#world = world;
@@ -138,7 +138,7 @@ export class DurableBackend implements Backend {
 
   flush(): Promise<void> {
     if (this.#pendingBatches.length === 0 && !this.#isWriting) return Promise.resolve();
-    return new Promise((resolve) => this.#settleWaiters.push(resolve));
+    return new Promise((resolve) => this.#flushWaiters.push(resolve));
   }
 
   clear(): void {
@@ -171,7 +171,7 @@ export class DurableBackend implements Backend {
       for (const batch of batches) this.#persist(batch);
     }
     this.#isWriting = false;
-    for (const resolve of this.#settleWaiters.splice(0)) resolve();
+    for (const resolve of this.#flushWaiters.splice(0)) resolve();
   }
 
   #persist({ state, wasCleared, removedKeys, addedRecords, meta }: Batch): void {

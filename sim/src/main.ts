@@ -278,14 +278,14 @@ async function simulateCluster(): Promise<boolean> {
     exitWithUsageError(`--planted is all, or one of ${Object.keys(controllerBugs).join(', ')}`);
   const parseOptionalInt = (name: string, text: string | undefined) =>
     text === undefined ? undefined : parsePositiveInt(name, text);
-  const shrinks = !flags['no-shrink'];
+  const shouldShrink = !flags['no-shrink'];
   const passed = await runClusterCommand(
     {
       planted,
       logs,
       json,
       jobs,
-      shrinks,
+      shouldShrink,
       isWorker,
       step: parsePositiveInt('step', flags.step),
       seed: parseOptionalInt('seed', seed),

@@ -33,7 +33,7 @@ const convergenceCheckIntervalMs = 20;
 const keyPrefix = 'key/';
 /** The timeout of a client request. */
 const deadlineMs = 3_000;
-const shortDeadlineMs = 150;
+const shortRequestTimeoutMs = 150;
 const leaseTtlSeconds = 1;
 /**
  * Bounds for a lease's expiry. An election resets a lease's TTL, and then the leader must notice the expiry
@@ -187,7 +187,7 @@ class SimulationRun {
       runClient({ name, ...this.#etcdCluster.client(name), recorder, workload, shouldStop });
     // Each of these clients uses one member. Short deadlines keep them sending to a partitioned leader while
     // its successor also gets requests.
-    const shortTimeoutWorkload: Workload = { ...workload, deadlineMs: shortDeadlineMs };
+    const shortTimeoutWorkload: Workload = { ...workload, deadlineMs: shortRequestTimeoutMs };
     const readOnlyWorkload: Workload = {
       ...shortTimeoutWorkload,
       thinkMsMax: 30,

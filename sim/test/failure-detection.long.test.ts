@@ -181,17 +181,17 @@ t.test('a crashed leader is replaced immediately, a paused leader within 20 s', 
 });
 
 t.test("with Kubernetes' timings, an exited process is detected as late as a hung one", async (t) => {
-  const slowFixture = await ClusterFixture.start(t, 'kubernetes');
-  slowFixture.cluster.crash(slowFixture.activeManager);
-  const takeoverSeconds = await slowFixture.secondsUntil(
+  const upstreamTimingsFixture = await ClusterFixture.start(t, 'kubernetes');
+  upstreamTimingsFixture.cluster.crash(upstreamTimingsFixture.activeManager);
+  const takeoverSeconds = await upstreamTimingsFixture.secondsUntil(
     'the standby leads',
-    () => slowFixture.activeManager !== '',
+    () => upstreamTimingsFixture.activeManager !== '',
   );
   t.ok(takeoverSeconds >= 13 && takeoverSeconds <= 18, `the standby leads after ${takeoverSeconds} s`);
-  await slowFixture.advanceSeconds(15);
-  slowFixture.cluster.crash('node-1');
-  await slowFixture.assertNodesStayReady(t, 28);
+  await upstreamTimingsFixture.advanceSeconds(15);
+  upstreamTimingsFixture.cluster.crash('node-1');
+  await upstreamTimingsFixture.assertNodesStayReady(t, 28);
   await t.resolves(
-    slowFixture.secondsUntil('node-1 is lost', async () => (await slowFixture.notReadyNodes()).length > 0),
+    upstreamTimingsFixture.secondsUntil('node-1 is lost', async () => (await upstreamTimingsFixture.notReadyNodes()).length > 0),
   );
 });

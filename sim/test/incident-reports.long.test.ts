@@ -8,7 +8,7 @@ import { IncidentCluster, type ObservedEvent } from '../src/incidents/incident-c
 // when the failed component is back too.
 
 /** KUBELAB_STORY_SEEDS=50 runs 50 seeds instead of one. */
-const seeds = Array.from({ length: Number(process.env.KUBELAB_STORY_SEEDS ?? 1) }, (_, at) => at + 1);
+const seedsToRun = Array.from({ length: Number(process.env.KUBELAB_STORY_SEEDS ?? 1) }, (_, at) => at + 1);
 /**
  * The allowed time difference. A reported step is timestamped when a component decides to act, but the
  * observer sees the result only after a write and a watch event.
@@ -128,7 +128,7 @@ function expectOneIncident(t: Test, incidents: readonly Incident[]): Incident {
   return incident;
 }
 
-for (const seed of seeds)
+for (const seed of seedsToRun)
   await t.test(`seed ${seed}`, async (t) => {
     const fixture = await IncidentCluster.start(seed);
     const { cluster, simulation } = fixture;

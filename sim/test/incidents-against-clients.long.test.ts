@@ -10,10 +10,10 @@ import type { HistoryBug } from '../src/planted/bugs.js';
 
 // The argument is the simulation's seed. In the schedules below, `gapMs` is the delay after the previous
 // fault.
-const trial = await IncidentTrial.start(1);
+const faultExperiment = await IncidentTrial.start(1);
 
 await t.test('a lost quorum is reported, and waiting for a restart is not counted as a timer', async (t) => {
-  const { truth, incidents } = await trial.runSchedule([
+  const { truth, incidents } = await faultExperiment.runSchedule([
     { action: 'kill', role: 'leader', gapMs: 0, durationMs: 16_000 },
     { action: 'kill', role: 'follower', gapMs: 3_000, durationMs: 14_000 },
   ]);
@@ -38,7 +38,7 @@ await t.test('a lost quorum is reported, and waiting for a restart is not counte
 });
 
 await t.test('reports of a node crash and a paused leader match what clients observed', async (t) => {
-  const { truth, incidents } = await trial.runSchedule([
+  const { truth, incidents } = await faultExperiment.runSchedule([
     { action: 'kill', role: 'node', gapMs: 0, durationMs: 16_000 },
     { action: 'pause', role: 'leader', gapMs: 7_000, durationMs: 5_000 },
   ]);
@@ -66,15 +66,15 @@ await t.test('reports of a node crash and a paused leader match what clients obs
     ['failuresAsSuccesses', /^noFalseHealth/m],
     ['faultsShareStory', /^oneStory/m],
   ];
-  await trial.incidentCluster.advanceSeconds(10);
+  await faultExperiment.incidentCluster.advanceSeconds(10);
   t.strictSame(
-    findMismatches(truth, await trial.replayIncidents(incidents, undefined)),
+    findMismatches(truth, await faultExperiment.replayIncidents(incidents, undefined)),
     [],
     'the reports still match after the history service restarts',
   );
   for (const [bug, checkPattern] of checkNamesByBug)
     t.match(
-      findMismatches(truth, await trial.replayIncidents(incidents, bug)).join('\n'),
+      findMismatches(truth, await faultExperiment.replayIncidents(incidents, bug)).join('\n'),
       checkPattern,
       `${bug} is noticed`,
     );

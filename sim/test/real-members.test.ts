@@ -36,7 +36,7 @@ t.test('three members elect a leader, commit, replace a stopped leader, and a wa
   const initialCluster = Object.fromEntries(
     memberNames.map((name, at) => [name, { host: '127.0.0.1', port: basePort + at }]),
   );
-  const telemetry = silentTelemetry(world, 'apiserver', 'apiserver-0');
+  const clientTelemetry = silentTelemetry(world, 'apiserver', 'apiserver-0');
   const members = await Promise.all(
     memberNames.map(async (name, at) => {
       const telemetry = silentTelemetry(world, 'etcd-raft', name);
@@ -66,7 +66,7 @@ t.test('three members elect a leader, commit, replace a stopped leader, and a wa
     }),
   );
   const store = connectStore(
-    { world, telemetry, links: createLinks() },
+    { world, telemetry: clientTelemetry, links: createLinks() },
     { addresses, tls: await loadTlsFor('api') },
   );
   t.teardown(async () => {

@@ -42,7 +42,7 @@ export class SimulatedStore {
   readonly #runningMembers = new Map<string, { ready(): boolean } | undefined>();
   /** How often each member's data was erased. The count is part of the data directory's name. */
   readonly #diskGenerations = new Map<string, number>();
-  readonly #startedMembers = new Set<string>();
+  readonly #membersWithData = new Set<string>();
 
   constructor(seed: number) {
     this.simulation = createSimulation({ seed });
@@ -93,7 +93,7 @@ export class SimulatedStore {
       stop: async (name) => this.kill(name),
       erase: async (name) => {
         this.#diskGenerations.set(name, (this.#diskGenerations.get(name) ?? 0) + 1);
-        this.#startedMembers.delete(name);
+        this.#membersWithData.delete(name);
       },
     };
     this.reconfigurer = startReconfigurer({
@@ -103,14 +103,14 @@ export class SimulatedStore {
       driver,
     });
     for (const name of this.memberNames)
-      if (this.storedOptions.own?.[name]?.phase !== 'joining' || this.#startedMembers.has(name))
+      if (this.storedOptions.own?.[name]?.phase !== 'joining' || this.#membersWithData.has(name))
         this.start(name);
   }
 
   start(name: string): void {
     if (this.#runningMembers.has(name) || this.brokenMembers.has(name)) return;
     this.#runningMembers.set(name, undefined);
-    this.#startedMembers.add(name);
+    this.#membersWithData.add(name);
     const context = this.#createContext(name);
     const processInfo = () => ({ pid: 0, memoryBytes: 0 });
     const debug = debugService({

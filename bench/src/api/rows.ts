@@ -29,7 +29,7 @@ const fewPodsPath = '/api/v1/namespaces/few/pods';
 const warmPodsPath = '/api/v1/namespaces/warm/pods';
 const configMapsPath = `${namespacePath}/configmaps`;
 const podCount = 10_000;
-const watchersMax = 1_000;
+const fanOutWatcherCount = 1_000;
 const coldFanOutWrites = 20;
 /**
  * The number of writes in the warmed-up fan-out run. The cold run lasts about a second, during which V8 is
@@ -225,12 +225,12 @@ export const apiRows: readonly ApiRow[] = [
     measure: (cluster) => measureWatchFanOut(cluster, 'one', 1, 200),
   },
   {
-    name: `write to event, ${watchersMax.toLocaleString('en-US')} watchers`,
-    measure: (cluster) => measureWatchFanOut(cluster, 'many', watchersMax, coldFanOutWrites),
+    name: `write to event, ${fanOutWatcherCount.toLocaleString('en-US')} watchers`,
+    measure: (cluster) => measureWatchFanOut(cluster, 'many', fanOutWatcherCount, coldFanOutWrites),
   },
   {
-    name: `write to event after warm-up, ${watchersMax.toLocaleString('en-US')} watchers`,
-    measure: (cluster) => measureWatchFanOut(cluster, 'later', watchersMax, warmFanOutWrites),
+    name: `write to event after warm-up, ${fanOutWatcherCount.toLocaleString('en-US')} watchers`,
+    measure: (cluster) => measureWatchFanOut(cluster, 'later', fanOutWatcherCount, warmFanOutWrites),
   },
   {
     name: 'create pod with a webhook, 16 clients',

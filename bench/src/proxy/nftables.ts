@@ -104,9 +104,9 @@ export async function benchNftables(
 /** Starts a node with HAProxy, a Service and two pods: nginx and a client. Returns the client pod's PID. */
 async function startTestNetwork(directory: string, children: ChildProcess[]): Promise<number> {
   const [nodePid, clientPid, serverPid] = [
-    await startNamespace(children),
-    await startNamespace(children),
-    await startNamespace(children),
+    await startNetworkNamespace(children),
+    await startNetworkNamespace(children),
+    await startNetworkNamespace(children),
   ];
   const nodeNetnsArgs = [`--net=/proc/${nodePid}/ns/net`];
   await run('nsenter', [...nodeNetnsArgs, 'sh', '-c', setUpNodeScript]);
@@ -140,7 +140,7 @@ async function startTestNetwork(directory: string, children: ChildProcess[]): Pr
   return clientPid;
 }
 
-async function startNamespace(children: ChildProcess[]): Promise<number> {
+async function startNetworkNamespace(children: ChildProcess[]): Promise<number> {
   const child = spawn('unshare', ['--net', 'sh', '-c', 'echo ready; exec sleep 3600'], {
     stdio: ['ignore', 'pipe', 'ignore'],
   });

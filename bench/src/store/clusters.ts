@@ -24,12 +24,12 @@ export abstract class StoreCluster {
   abstract readonly name: string;
   abstract readonly version: string;
   readonly directory: string;
-  readonly tlsOf: (name: string) => TlsFiles;
+  readonly tlsFilesOf: (name: string) => TlsFiles;
   readonly #processes = new Map<number, ChildProcess>();
 
-  constructor(directory: string, tlsOf: (name: string) => TlsFiles) {
+  constructor(directory: string, tlsFilesOf: (name: string) => TlsFiles) {
     this.directory = directory;
-    this.tlsOf = tlsOf;
+    this.tlsFilesOf = tlsFilesOf;
   }
 
   protected abstract memberCommand(member: number): readonly string[];
@@ -72,7 +72,7 @@ export abstract class StoreCluster {
   async runDriver(taskOptions: Omit<DriverTask, 'endpoints' | keyof TlsFiles>): Promise<DriverReport> {
     const [program = '', ...args] = this.driverCommand();
     const endpoints = members.map((member) => this.driverEndpoint(member));
-    const task: DriverTask = { ...taskOptions, endpoints, ...this.tlsOf('driver') };
+    const task: DriverTask = { ...taskOptions, endpoints, ...this.tlsFilesOf('driver') };
     const { stdout } = await execFileAsync(program, [...args, JSON.stringify(task)], {
       timeout: commandTimeoutMs,
       maxBuffer: driverOutputBytesMax,
@@ -84,7 +84,7 @@ export abstract class StoreCluster {
    * Saves a snapshot of the first member with etcdctl over gRPC, and returns the milliseconds that it took.
    */
   async saveSnapshot(): Promise<number> {
-    const { caFile, certFile, keyFile } = this.tlsOf('driver');
+    const { caFile, certFile, keyFile } = this.tlsFilesOf('driver');
     const file = join(this.directory, 'saved.db');
     const connectionFlags = [
       `--endpoints=https://${this.etcdEndpoint(0)}`,
@@ -134,8 +134,8 @@ export class KubelabCluster extends StoreCluster {
   readonly #root: string;
   readonly #backend: string;
 
-  constructor(directory: string, tlsOf: (name: string) => TlsFiles, root: string, backend = 'memory') {
-    super(directory, tlsOf);
+  constructor(directory: string, tlsFilesOf: (name: string) => TlsFiles, root: string, backend = 'memory') {
+    super(directory, tlsFilesOf);
     this.#root = root;
     this.#backend = backend;
   }
@@ -150,7 +150,7 @@ export class KubelabCluster extends StoreCluster {
 
   protected memberCommand(member: number): readonly string[] {
     const name = `etcd-raft-${member}`;
-    const tls = this.tlsOf(name);
+    const tls = this.tlsFilesOf(name);
     const initialCluster = members.map((other) => `etcd-raft-${other}=${this.driverEndpoint(other)}`).join(',');
     return [
       process.execPath,
@@ -198,8 +198,8 @@ export class EtcdCluster extends StoreCluster {
   readonly version: string;
   readonly #driverPath: string;
 
-  constructor(directory: string, tlsOf: (name: string) => TlsFiles, driverPath: string) {
-    super(directory, tlsOf);
+  constructor(directory: string, tlsFilesOf: (name: string) => TlsFiles, driverPath: string) {
+    super(directory, tlsFilesOf);
     this.#driverPath = driverPath;
     const { stdout } = spawnSync('etcd', ['--version'], { encoding: 'utf8' });
     this.version = /etcd Version: (\S+)/.exec(stdout ?? '')?.[1] ?? '';
@@ -216,7 +216,7 @@ export class EtcdCluster extends StoreCluster {
 
   protected memberCommand(member: number): readonly string[] {
     const name = `m${member}`;
-    const { caFile, certFile, keyFile } = this.tlsOf(`etcd-raft-${member}`);
+    const { caFile, certFile, keyFile } = this.tlsFilesOf(`etcd-raft-${member}`);
     const clientUrl = `https://${this.driverEndpoint(member)}`;
     const peerUrl = (other: number) => `https://127.0.0.1:${memberPort(19_490, other)}`;
     const initialCluster = members.map((other) => `m${other}=${peerUrl(other)}`).join(',');

@@ -49,9 +49,9 @@ export async function benchStore(options: StoreBenchOptions): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-store-'));
   const cacheDirectory = join(options.root, 'node_modules/.cache/kubelab-bench');
   mkdirSync(cacheDirectory, { recursive: true });
-  const tlsOf = await createCertificates(directory);
-  const etcd = new EtcdCluster(join(directory, 'etcd'), tlsOf, buildEtcdDriver(options.root, cacheDirectory));
-  const kubelab = new KubelabCluster(join(directory, 'kubelab'), tlsOf, options.root, options.backend);
+  const tlsFilesOf = await createCertificates(directory);
+  const etcd = new EtcdCluster(join(directory, 'etcd'), tlsFilesOf, buildEtcdDriver(options.root, cacheDirectory));
+  const kubelab = new KubelabCluster(join(directory, 'kubelab'), tlsFilesOf, options.root, options.backend);
   const clusters = [kubelab, etcd];
   const killClusters = () => Promise.all(clusters.map((cluster) => cluster.stop('SIGKILL')));
   process.once('SIGINT', () => void killClusters().finally(() => process.exit(130)));

@@ -6,7 +6,7 @@ import { measurePodTimes, type PodTimes } from './pod-times.js';
 import { type ProcessMetrics, readProcessMetrics } from './process-metrics.js';
 import { benchPodStarts } from './runtimes.js';
 
-const settleMs = 10_000;
+const waitAfterDeletionMs = 10_000;
 /** How long a new cluster gets to become idle. */
 const waitBeforeIdleMs = 60_000;
 /** How long idle usage is measured. It is long enough to include infrequent background work. */
@@ -107,7 +107,7 @@ export async function benchMemory(options: Pick<WorkloadsOptions, 'root' | 'json
     loadedUsage = await measureComponents(cluster, async () => {
       await measurePodTimes(client, { name: 'load', pods: loadPodCount, hasProbe: true });
       await client.for<Deployment>(deploymentKind).delete({ namespace: 'default', name: 'load' });
-      await sleep(settleMs);
+      await sleep(waitAfterDeletionMs);
     });
   } finally {
     await cluster.remove();

@@ -22,9 +22,9 @@ export async function lockCluster(
 ): Promise<FolderLock> {
   try {
     const lock = await world.disk.lock(dataDirectory, { holder, waitMs });
-    if (lock.unsupported !== undefined)
+    if (lock.unsupportedCode !== undefined)
       terminal.progress(
-        `warning: ${dataDirectory} cannot be locked on this file system (${lock.unsupported}). Make sure that no other cluster uses it`,
+        `warning: ${dataDirectory} cannot be locked on this file system (${lock.unsupportedCode}). Make sure that no other cluster uses it`,
       );
     return lock;
   } catch (error) {

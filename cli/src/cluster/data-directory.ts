@@ -26,7 +26,7 @@ export function defaultDataDirectory(installation: {
 }
 
 /** The data directory when the kubelab CLI runs inside a Docker Compose container. */
-export const stateDirectory = '/state';
+export const containerDataDirectory = '/state';
 
 const clusterNamePattern = /^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$/;
 
@@ -56,7 +56,7 @@ export function clusterNameOf(defaultDirectory: string, dataDirectory: string): 
 
 /** Returns the option that selects this cluster in other commands: ` --name a`, ` --data DIR`, or nothing. */
 export function clusterFlag(defaultDirectory: string, dataDirectory: string): string {
-  if (dataDirectory === defaultDirectory || dataDirectory === stateDirectory) return '';
+  if (dataDirectory === defaultDirectory || dataDirectory === containerDataDirectory) return '';
   const name = clusterNameOf(defaultDirectory, dataDirectory);
   return name === undefined ? ` --data ${shellQuote(dataDirectory)}` : ` --name ${name}`;
 }
@@ -86,7 +86,7 @@ export function adaptQuotedCommands(
  * Rewrites a kubelab or kubectl command line to use the Docker wrapper script: `kubectl get pods` becomes
  * `./kubelab kubectl get pods`.
  */
-export function withWrapper(line: string, wrapper: string | undefined): string {
+export function withWrapperScript(line: string, wrapper: string | undefined): string {
   if (wrapper === undefined || !/^(kubelab|kubectl) /.test(line)) return line;
   return `${wrapper} ${line.replace(/^kubelab /, '')}`;
 }

@@ -17,7 +17,7 @@ import {
 import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
 import type { CommandHost } from '../host/command-host.js';
-import { stateDirectory } from './data-directory.js';
+import { containerDataDirectory } from './data-directory.js';
 
 /** If the supervisor responds within this time, no connections to the components are opened. */
 const supervisorHeadStartMs = 200;
@@ -82,7 +82,7 @@ export async function selectCluster(world: World, dataDirectory: string): Promis
 export async function requireCluster(world: World, dataDirectory: string): Promise<KnownCluster> {
   const knownCluster = await selectCluster(world, dataDirectory);
   if (knownCluster !== undefined) return knownCluster;
-  if (dataDirectory === stateDirectory) throw new UsageError(containersDownAdvice);
+  if (dataDirectory === containerDataDirectory) throw new UsageError(containersDownAdvice);
   throw new UsageError(
     `there is no cluster in ${dataDirectory}; start one with 'npm start' or 'docker compose up' (or select another with --data or --name)`,
   );

@@ -34,7 +34,7 @@ export const addAddCommand: AddCommand = (program, host, getDataDirectory, withE
       const addition = parseAddArguments(host, { kindName, args, flags });
       const { changeCluster } = await import('../actions/reconfigure/change.js');
       await withExitCode(
-        changeCluster(host, getDataDirectory(), addition, { wait: flags.wait, words: program.args }),
+        changeCluster(host, getDataDirectory(), addition, { wait: flags.wait, commandArgs: program.args }),
       );
     });
 };

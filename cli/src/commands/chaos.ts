@@ -4,7 +4,7 @@ import type { ActionHost } from '../actions/action-host.js';
 import { findIgnoredFlags, parseFaultArguments } from '../features/faults/chaos-arguments.js';
 import type { EngineOptions } from '../features/faults/engine.js';
 import type { AddCommand } from '../flags/add-command.js';
-import { withEngineOptions } from '../flags/engine-options.js';
+import { withChaosEngineOptions } from '../flags/engine-options.js';
 import { examples, outputOption } from '../flags/help.js';
 import { parseWholeNumber } from '../host/option-values.js';
 
@@ -15,7 +15,7 @@ type InjectOptions = FaultOptions & EngineOptions & OutputOptions & { readonly r
 export const addChaosCommand: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
   const command = program.command('chaos').description('inject, list and heal faults in the running cluster');
   addInjectCommand(command, host, getDataDirectory);
-  withEngineOptions(
+  withChaosEngineOptions(
     command.command('list').description('list active and past faults, and how often each took effect'),
   )
     .addOption(outputOption('table'))
@@ -23,7 +23,7 @@ export const addChaosCommand: AddCommand<ActionHost> = (program, host, getDataDi
       const { chaosList } = host.preloadedActions ?? (await import('../actions/faults/chaos.js'));
       await chaosList(host, getDataDirectory(), options);
     });
-  withEngineOptions(
+  withChaosEngineOptions(
     command
       .command('report')
       .description(
@@ -40,7 +40,7 @@ export const addChaosCommand: AddCommand<ActionHost> = (program, host, getDataDi
       const { chaosReport } = host.preloadedActions ?? (await import('../actions/faults/chaos-report.js'));
       await chaosReport(host, getDataDirectory(), { ...options, id });
     });
-  withEngineOptions(
+  withChaosEngineOptions(
     command
       .command('heal')
       .description('heal one fault or all faults; exits with 1 if a fault cannot be healed')
@@ -76,7 +76,7 @@ function addInjectCommand(command: Command, host: ActionHost, getDataDirectory: 
     else injectCommand.option<unknown>(flags, help, valueType === 'list' ? parseCommaList : parseWholeNumber);
   }
   injectCommand.option('--reason <text>', 'note to store with the fault');
-  withEngineOptions(injectCommand)
+  withChaosEngineOptions(injectCommand)
     .addOption(outputOption('table'))
     .addHelpText('after', examples(...exampleLines))
     .action(async (faultArgs: string[], options: InjectOptions) => {

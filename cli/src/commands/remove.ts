@@ -21,7 +21,7 @@ export const addRemoveCommand: AddCommand = (program, host, getDataDirectory, wi
       const change: Change = { action: 'remove', name, force: flags.force };
       const { changeCluster } = await import('../actions/reconfigure/change.js');
       await withExitCode(
-        changeCluster(host, getDataDirectory(), change, { wait: flags.wait, words: program.args }),
+        changeCluster(host, getDataDirectory(), change, { wait: flags.wait, commandArgs: program.args }),
       );
     });
 };

@@ -13,7 +13,7 @@ export const addReplaceCommand: AddCommand = (program, host, getDataDirectory, w
       const change: Change = { action: 'replace', name };
       const { changeCluster } = await import('../actions/reconfigure/change.js');
       await withExitCode(
-        changeCluster(host, getDataDirectory(), change, { wait: flags.wait, words: program.args }),
+        changeCluster(host, getDataDirectory(), change, { wait: flags.wait, commandArgs: program.args }),
       );
     });
 };

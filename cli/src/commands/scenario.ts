@@ -3,7 +3,7 @@ import type { ActionHost } from '../actions/action-host.js';
 import type { ScenarioOptions } from '../actions/faults/scenario.js';
 import type { EngineOptions } from '../features/faults/engine.js';
 import type { AddCommand } from '../flags/add-command.js';
-import { withEngineOptions } from '../flags/engine-options.js';
+import { withChaosEngineOptions } from '../flags/engine-options.js';
 import { addFailoverOptions, requireAppOrScenario } from '../flags/failover-options.js';
 import { examples, outputOption } from '../flags/help.js';
 
@@ -22,7 +22,7 @@ export const defineScenarioCommand =
       .description(
         `run ${runWithTests ? 'a failover test, ' : ''}a lab or your own fault scenario in the running cluster`,
       );
-    const runCommand: Command = withEngineOptions(scenarioCommand.command('run'))
+    const runCommand: Command = withChaosEngineOptions(scenarioCommand.command('run'))
       .description('run a lab or a scenario file; exits with 1 if an expectation is not met')
       .argument(
         runWithTests === undefined ? '<file-or-lab>' : '[file-or-lab]',
@@ -57,7 +57,7 @@ export const defineScenarioCommand =
         },
       );
     if (runWithTests !== undefined) addFailoverOptions(runCommand);
-    withEngineOptions(scenarioCommand.command('list'))
+    withChaosEngineOptions(scenarioCommand.command('list'))
       .description('list the labs, which are the built-in scenarios in examples/labs')
       .addOption(outputOption('text'))
       .action(async (options: EngineOptions & { output: 'text' | 'json' }) => {

@@ -10,7 +10,7 @@ import {
 import { optionalKinds } from '@kubelab/supervisor/kinds';
 import { UsageError } from '@kubelab/terminal';
 import { type Command, Option } from 'commander';
-import { stateDirectory } from '../cluster/data-directory.js';
+import { containerDataDirectory } from '../cluster/data-directory.js';
 import type { UpFlags } from '../features/lifecycle/up-options.js';
 import { examples } from '../flags/help.js';
 import { addTuningOptions } from '../flags/tuning-options.js';
@@ -129,7 +129,7 @@ export function addUpCommand(
  * resolves with false once it is ready.
  */
 async function runUp(host: CommandHost, dataDirectory: string, command: Command): Promise<boolean> {
-  if (dataDirectory === stateDirectory)
+  if (dataDirectory === containerDataDirectory)
     throw new UsageError(
       "this cluster runs in Docker: start it with 'docker compose up -d'. To change its components, see 'kubelab add --help' and 'kubelab compose-file --help'",
     );

@@ -2,7 +2,7 @@ import { InvalidArgumentError } from 'commander';
 import type { ActionHost } from '../actions/action-host.js';
 import type { EngineOptions } from '../features/faults/engine.js';
 import type { AddCommand } from '../flags/add-command.js';
-import { withEngineOptions } from '../flags/engine-options.js';
+import { withChaosEngineOptions } from '../flags/engine-options.js';
 import { examples, outputOption } from '../flags/help.js';
 import { parseWholeNumber } from '../host/option-values.js';
 
@@ -15,7 +15,7 @@ interface VerdictFlags extends EngineOptions {
 }
 
 export const addVerdictCommand: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
-  withEngineOptions(program.command('verdict'))
+  withChaosEngineOptions(program.command('verdict'))
     .description(
       'check that etcd is linearizable, watches miss no events and controllers converge in the running cluster; exits with 1 on a violation, or 2 if inconclusive',
     )

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
 
-export function withEngineOptions(command: Command): Command {
+export function withChaosEngineOptions(command: Command): Command {
   return command
     .option('--engine <address>', "HOST:PORT of a remote cluster's fault injector (chaos-0)", parseAddress)
     .option('--kubeconfig <file>', 'kubeconfig of the remote cluster');

@@ -3,7 +3,7 @@ import type { Deployment, KubeObject, Node, Pod, Service } from '@kubelab/api';
 import { type Connection, patchTypes, versionPath } from '@kubelab/e2e/connection';
 import { applyPatches, renderApplication } from '@kubelab/e2e/corpus';
 import { until } from '@kubelab/e2e/run';
-import type { Side } from './contract.js';
+import type { FailoverCluster } from './contract.js';
 
 const readRepoFile = (path: string) => readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8');
 export const pollOptions = { timeoutMs: 180_000, everyMs: 1_000 };
@@ -24,14 +24,14 @@ export const restartsOf = ({ status }: Pod) => status?.containerStatuses?.[0]?.r
 export class Application {
   readonly name: string;
   readonly #api: Connection;
-  readonly #side: Side;
+  readonly #cluster: FailoverCluster;
   readonly #podsPath: string;
   readonly #deploymentPath: string;
 
-  constructor(name: string, api: Connection, side: Side) {
+  constructor(name: string, api: Connection, cluster: FailoverCluster) {
     this.name = name;
     this.#api = api;
-    this.#side = side;
+    this.#cluster = cluster;
     this.#podsPath = `/api/v1/namespaces/${name}/pods`;
     this.#deploymentPath = `/apis/apps/v1/namespaces/${name}/deployments/web`;
   }
@@ -40,7 +40,7 @@ export class Application {
     // Node faults hit only the victim node. Prefer that node, so that they also affect applications that run
     // on a single node.
     const preference = {
-      matchFields: [{ key: 'metadata.name', operator: 'In', values: [this.#side.victimNode] }],
+      matchFields: [{ key: 'metadata.name', operator: 'In', values: [this.#cluster.victimNode] }],
     };
     const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] };
     const { objects } = applyPatches(renderApplication(this.name), {
@@ -86,7 +86,7 @@ export class Application {
       kind: 'Pod',
       metadata: { name },
       spec: {
-        nodeName: this.#side.clientNode,
+        nodeName: this.#cluster.clientNode,
         restartPolicy: 'Never',
         containers: [container],
         volumes: [{ name, configMap: { name } }],
@@ -115,9 +115,9 @@ export class Application {
 
   async podsOnVictimNode(): Promise<[Pod, ...Pod[]]> {
     const [first, ...others] = (await this.listPods()).filter(
-      ({ spec }) => spec?.nodeName === this.#side.victimNode,
+      ({ spec }) => spec?.nodeName === this.#cluster.victimNode,
     );
-    if (first === undefined) throw new Error(`${this.name} has no pod on ${this.#side.victimNode}`);
+    if (first === undefined) throw new Error(`${this.name} has no pod on ${this.#cluster.victimNode}`);
     return [first, ...others];
   }
 

@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { findKubernetesBinary, missingClusterPrerequisites } from '@kubelab/e2e';
-import { faultNames, type Run, type Side, sideNames } from './contract.js';
+import { faultNames, type Run, type FailoverCluster, sideNames } from './contract.js';
 import { runFaults } from './driver.js';
 import { startKubelab } from './kubelab-side.js';
 import { startKubernetes } from './kubernetes-side.js';
@@ -96,7 +96,7 @@ export async function compareFailover(args: string[], print: (...lines: string[]
   if (KUBELAB_COMPARE_SIDE !== undefined && Object.keys(networkInterfaces()).length === 0) {
     const name = requireOneOf(sideNames, KUBELAB_COMPARE_SIDE);
     const runFile = join(runsFolder, `${name}-${Date.now()}.json`);
-    const side: Side = await (name === 'kubernetes'
+    const side: FailoverCluster = await (name === 'kubernetes'
       ? startKubernetes(binaryFolder)
       : startKubelab(proxyMode));
     process.once('SIGINT', () => side.stop().then(() => process.exit(130)));

@@ -34,7 +34,7 @@ export interface ActiveFault {
  * One side of the comparison (Kubernetes or kubelab): a cluster of two workers and a client node. Its methods
  * inject the faults that the Kubernetes API cannot inject.
  */
-export interface Side {
+export interface FailoverCluster {
   readonly kubeconfig: string;
   /** The worker that fails. Pod faults also hit pods of this node. */
   readonly victimNode: string;

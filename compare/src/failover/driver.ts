@@ -2,7 +2,7 @@ import { loadavg } from 'node:os';
 import { Connection } from '@kubelab/e2e/connection';
 import { sleep } from '@kubelab/e2e/run';
 import { Application, isReady, restartsOf } from './application.js';
-import { type FaultName, faultKinds, type Row, type Run, type Side } from './contract.js';
+import { type FaultName, faultKinds, type Row, type Run, type FailoverCluster } from './contract.js';
 import { faultInjectors, patchNode, type TestBed } from './faults.js';
 
 /** How long to check that the replicas stay stable after they have recovered from a fault. */
@@ -13,18 +13,18 @@ const observationMs = { planned: 10_000, failure: 15_000 };
  * yields the results so far after each fault.
  */
 export async function* runFaults(
-  side: Side,
+  cluster: FailoverCluster,
   applicationNames: readonly string[],
   faultNames: readonly FaultName[],
 ): AsyncGenerator<Omit<Run, 'side'>> {
-  const api = await Connection.open(side.kubeconfig);
+  const api = await Connection.open(cluster.kubeconfig);
   try {
-    await patchNode(api, side.clientNode, { taints: [{ key: 'kubelab.dev/client', effect: 'NoSchedule' }] });
-    const applications = applicationNames.map((name) => new Application(name, api, side));
+    await patchNode(api, cluster.clientNode, { taints: [{ key: 'kubelab.dev/client', effect: 'NoSchedule' }] });
+    const applications = applicationNames.map((name) => new Application(name, api, cluster));
     await Promise.all(applications.map((application) => application.install()));
     const rows: Row[] = [];
     for (const fault of faultNames) {
-      rows.push(...(await measureFault({ side, api, applications }, fault)));
+      rows.push(...(await measureFault({ cluster, api, applications }, fault)));
       const logs = applications.map(async (application) => [
         application.name,
         await application.readClientLog(),

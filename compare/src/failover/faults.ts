@@ -6,7 +6,7 @@ import type { Node, Pod } from '@kubelab/api';
 import { type Connection, patchTypes } from '@kubelab/e2e/connection';
 import { sleep, until } from '@kubelab/e2e/run';
 import { type Application, isReady, pollOptions, restartsOf } from './application.js';
-import type { ActiveFault, FaultName, Round, Side } from './contract.js';
+import type { ActiveFault, FaultName, Round, FailoverCluster } from './contract.js';
 
 /** Fixed durations make the error counts comparable for applications that do not recover. */
 const durationsMs = { freeze: 35_000, node: 70_000, api: 60_000 };
@@ -19,7 +19,7 @@ const evictionRetryMs = 5_000;
 const evictionAttempts = 4;
 
 export interface TestBed {
-  readonly side: Side;
+  readonly cluster: FailoverCluster;
   readonly api: Connection;
   readonly applications: readonly Application[];
 }
@@ -38,7 +38,7 @@ export const faultInjectors: Readonly<Record<FaultName, (testBed: TestBed) => Pr
     injectStaggered(testBed, async (application, pod) => [await timeOperation(application.deletePod(pod))]),
   crash: (testBed) =>
     injectStaggered(testBed, async (application, pod) => {
-      const fromMs = await testBed.side.crash(pod);
+      const fromMs = await testBed.cluster.crash(pod);
       const hasRestarted = (currentPod: Pod) =>
         currentPod.metadata.uid === pod.metadata.uid && restartsOf(currentPod) > restartsOf(pod);
       await until(
@@ -50,18 +50,18 @@ export const faultInjectors: Readonly<Record<FaultName, (testBed: TestBed) => Pr
     }),
   freeze: (testBed) =>
     injectStaggered(testBed, async (_, pod) => [
-      await healAfter(await testBed.side.freeze(pod), durationsMs.freeze),
+      await healAfter(await testBed.cluster.freeze(pod), durationsMs.freeze),
     ]),
-  isolation: (testBed) => failNode(testBed, testBed.side.isolate),
-  'power-off': (testBed) => failNode(testBed, testBed.side.powerOff),
+  isolation: (testBed) => failNode(testBed, testBed.cluster.isolate),
+  'power-off': (testBed) => failNode(testBed, testBed.cluster.powerOff),
   drain: async (testBed) => {
-    await patchNode(testBed.api, testBed.side.victimNode, { unschedulable: true });
+    await patchNode(testBed.api, testBed.cluster.victimNode, { unschedulable: true });
     const rounds = await injectStaggered(testBed, evictVictims);
-    await patchNode(testBed.api, testBed.side.victimNode, { unschedulable: null });
+    await patchNode(testBed.api, testBed.cluster.victimNode, { unschedulable: null });
     return rounds;
   },
-  'api-outage': async ({ side, api, applications }) => {
-    const round = await healAfter(await side.stopApi(), durationsMs.api);
+  'api-outage': async ({ cluster, api, applications }) => {
+    const round = await healAfter(await cluster.stopApi(), durationsMs.api);
     await until('the API responds', () => api.callOrThrow('GET', '/api/v1/nodes'), pollOptions);
     return applications.map(() => [round]);
   },
@@ -98,11 +98,11 @@ async function healAfter({ fromMs, heal }: ActiveFault, durationMs: number): Pro
 }
 
 async function failNode(
-  { side, api, applications }: TestBed,
+  { cluster, api, applications }: TestBed,
   inject: () => Promise<ActiveFault>,
 ): Promise<Round[][]> {
   const timeIfNotReady = async () =>
-    !isReady((await api.callOrThrow('GET', `/api/v1/nodes/${side.victimNode}`)) as Node) && Date.now();
+    !isReady((await api.callOrThrow('GET', `/api/v1/nodes/${cluster.victimNode}`)) as Node) && Date.now();
   // Throws if the fault would miss an application.
   await Promise.all(applications.map((application) => application.podsOnVictimNode()));
   const [round, detectedMs] = await Promise.all([

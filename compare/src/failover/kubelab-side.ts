@@ -2,14 +2,14 @@ import { fileURLToPath } from 'node:url';
 import type { Pod } from '@kubelab/api';
 import { testCluster } from '@kubelab/e2e';
 import { mustRun } from '@kubelab/e2e/run';
-import type { ActiveFault, Side } from './contract.js';
+import type { ActiveFault, FailoverCluster } from './contract.js';
 
 const victimNode = 'node-2';
 /** Gives kubelab the same control plane layout as the Kubernetes cluster that it is compared with. */
 const configFile = fileURLToPath(new URL('../../../failover-cluster.yaml', import.meta.url));
 
 /** Starts the kubelab cluster of the failover comparison. Faults are injected with `kubelab chaos`. */
-export async function startKubelab(proxyMode: string): Promise<Side> {
+export async function startKubelab(proxyMode: string): Promise<FailoverCluster> {
   await mustRun('sh', ['-ec', 'ip link set lo up; sysctl -w net.ipv4.ip_forward=1']);
   const cluster = testCluster({ port: 6443, nodes: 3 });
   await cluster.up('--strict', '--runtime', 'namespace', '--config', configFile, '--proxy-mode', proxyMode);

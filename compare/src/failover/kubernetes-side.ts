@@ -1,6 +1,6 @@
 import type { Pod } from '@kubelab/api';
 import { startRealCluster } from '@kubelab/e2e';
-import type { ActiveFault, Side } from './contract.js';
+import type { ActiveFault, FailoverCluster } from './contract.js';
 
 const ctr = 'ctr -n k8s.io';
 
@@ -8,7 +8,7 @@ const ctr = 'ctr -n k8s.io';
  * Starts the real Kubernetes cluster of the failover comparison. `binaryFolder` contains kubelet and
  * kube-proxy.
  */
-export async function startKubernetes(binaryFolder: string): Promise<Side> {
+export async function startKubernetes(binaryFolder: string): Promise<FailoverCluster> {
   const { kubeconfig, controlPlane, nodes, stop } = await startRealCluster(binaryFolder, {
     nodeCount: 3,
     tuning: 'default',

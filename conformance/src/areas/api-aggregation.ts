@@ -77,7 +77,7 @@ export const aggregationChecks: readonly ConformanceCheck[] = [
         },
       });
       const available = including({ type: 'Available', status: 'True' });
-      await lab.until('apiservices', `v1.${group}`, { status: { conditions: available } });
+      await lab.untilMatches('apiservices', `v1.${group}`, { status: { conditions: available } });
       expect(fieldAt(await lab.request('GET', '/apis'), 'groups'), including({ name: group }));
       const flundersPath = `/apis/${group}/v1/namespaces/${lab.id}/flunders`;
       const selfReview = await lab.request('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {

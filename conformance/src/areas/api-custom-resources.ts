@@ -75,7 +75,7 @@ export const customResourceChecks: readonly ConformanceCheck[] = [
     const labelSelector = `lab=${lab.id},group=goes`;
     expect((await lab.list(crds, { labelSelector })).items, [{}, {}]);
     await lab.removeByLabel(crds, labelSelector);
-    await lab.untilList(crds, `lab=${lab.id}`, [{ metadata: { name: `cups.${crdGroupOf(lab)}` } }]);
+    await lab.untilListMatches(crds, `lab=${lab.id}`, [{ metadata: { name: `cups.${crdGroupOf(lab)}` } }]);
   }),
   check('defaults of a schema show in old objects and are stored in new ones', async (lab) => {
     const makeSchema = (fields: object) => objectSchema({ ...fields, b: { type: 'string' } });
@@ -83,10 +83,10 @@ export const customResourceChecks: readonly ConformanceCheck[] = [
     await installCrd(lab, [{ name: 'v1', schema: makeSchema({ a: { type: 'string' } }) }]);
     await lab.create('labs', { metadata: { name: 'old' } });
     await setSchema(lab, defaultingSchema);
-    await lab.until('labs', 'old', { a: 'A' });
+    await lab.untilMatches('labs', 'old', { a: 'A' });
     expect(await lab.create('labs', { metadata: { name: 'new' } }), { a: 'A' });
     await setSchema(lab, makeSchema({ a: { type: 'string' }, c: { type: 'string', default: 'C' } }));
-    await lab.until('labs', 'old', { a: absent, c: 'C' });
+    await lab.untilMatches('labs', 'old', { a: absent, c: 'C' });
     expect(await lab.read('labs', 'new'), { a: 'A', c: 'C' });
   }),
   check('custom resources are selected by their fields', async (lab) => {

@@ -23,14 +23,14 @@ async function createReplicationController(lab: Lab, name = 'web', replicas = 2)
     metadata: { name },
     spec: { replicas, selector: { app: name }, template: podTemplate(name, unscheduledSpec) },
   });
-  await lab.untilList('pods', `app=${name}`, hasLength(replicas));
+  await lab.untilListMatches('pods', `app=${name}`, hasLength(replicas));
   return controller;
 }
 
 async function createDeployment(lab: Lab): Promise<void> {
   const { spec } = makeWorkload('web', { replicas: 2 }, unscheduledSpec);
   await lab.create('deployments', { metadata: { name: 'web' }, spec });
-  await lab.untilList('pods', appSelector, hasLength(2));
+  await lab.untilListMatches('pods', appSelector, hasLength(2));
 }
 
 async function createPod(lab: Lab, name: string, ownerReferences: object[] = [], finalizers: string[] = []) {
@@ -66,13 +66,13 @@ export const garbageCollectionChecks: readonly ConformanceCheck[] = [
   check('a Deployment deleted in the background takes all along', async (lab) => {
     await createDeployment(lab);
     await lab.remove('deployments', 'web', { propagationPolicy: 'Background' });
-    await lab.untilList('replicasets', appSelector, []);
-    await lab.untilList('pods', appSelector, []);
+    await lab.untilListMatches('replicasets', appSelector, []);
+    await lab.untilListMatches('pods', appSelector, []);
   }),
   check('a ReplicationController deleted in the background takes its pods along', async (lab) => {
     await createReplicationController(lab);
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Background' });
-    await lab.untilList('pods', appSelector, []);
+    await lab.untilListMatches('pods', appSelector, []);
   }),
   check('a ReplicationController deleted in the foreground goes after its pods', async (lab) => {
     await createReplicationController(lab);
@@ -80,7 +80,7 @@ export const garbageCollectionChecks: readonly ConformanceCheck[] = [
     const { name = '' } = firstPod?.metadata ?? {};
     await lab.patch('pods', name, { metadata: { finalizers: ['example.com/lab'] } });
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Foreground' });
-    await lab.untilList('pods', appSelector, hasLength(1));
+    await lab.untilListMatches('pods', appSelector, hasLength(1));
     const awaitingDependents = { metadata: { deletionTimestamp: /./, finalizers: ['foregroundDeletion'] } };
     expect(await lab.read('replicationcontrollers', 'web'), awaitingDependents);
     await lab.patch('pods', name, { metadata: { finalizers: null } });
@@ -96,7 +96,7 @@ export const garbageCollectionChecks: readonly ConformanceCheck[] = [
         });
     }
     await lab.remove('pods', 'a');
-    await lab.untilList('pods', appSelector, []);
+    await lab.untilListMatches('pods', appSelector, []);
   }),
   check('a pod with a second owner stays', async (lab) => {
     const deletedOwner = await createReplicationController(lab, 'goes', 1);
@@ -116,7 +116,7 @@ export const garbageCollectionChecks: readonly ConformanceCheck[] = [
     await createDeployment(lab);
     await lab.remove('deployments', 'web', { propagationPolicy: 'Orphan' });
     await lab.untilGone('deployments', 'web');
-    await lab.untilList('replicasets', appSelector, [{ metadata: { ownerReferences: absent } }]);
+    await lab.untilListMatches('replicasets', appSelector, [{ metadata: { ownerReferences: absent } }]);
     await lab.sleep(500);
     expect((await lab.list('pods')).items, [{}, {}]);
   }),
@@ -125,7 +125,7 @@ export const garbageCollectionChecks: readonly ConformanceCheck[] = [
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Orphan' });
     await lab.untilGone('replicationcontrollers', 'web');
     const orphan = { metadata: { ownerReferences: absent } };
-    await lab.untilList('pods', appSelector, [orphan, orphan]);
+    await lab.untilListMatches('pods', appSelector, [orphan, orphan]);
   }),
 ];
 
@@ -181,14 +181,14 @@ export const namespaceChecks: readonly ConformanceCheck[] = [
       lab.onTeardown(() => lab.patch('configmaps', 'waits', { metadata: { finalizers: null } }));
       lab.onTeardown(() => lab.patch('pods', 'held', { metadata: { finalizers: null } }));
       await lab.remove('namespaces');
-      await lab.until('pods', 'held', { metadata: { deletionTimestamp: /./ } });
+      await lab.untilMatches('pods', 'held', { metadata: { deletionTimestamp: /./ } });
       await lab.sleep(1_000);
       expect(await lab.read('configmaps', 'waits'), { metadata: { deletionTimestamp: absent } });
       await lab.patch('pods', 'held', { metadata: { finalizers: null } });
-      await lab.until('configmaps', 'waits', { metadata: { deletionTimestamp: /./ } });
+      await lab.untilMatches('configmaps', 'waits', { metadata: { deletionTimestamp: /./ } });
       const status = { phase: 'Terminating', conditions: including({ status: 'True' }) };
-      await lab.until('namespaces', lab.id, { status });
+      await lab.untilMatches('namespaces', lab.id, { status });
     },
-    { since: 34 },
+    { sinceMinorVersion: 34 },
   ),
 ];

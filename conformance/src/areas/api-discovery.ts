@@ -37,7 +37,7 @@ function hasResource(group: string | undefined, version: string, resource: strin
 async function checkCrdIsDiscovered(lab: Lab, accept: string): Promise<void> {
   // The CRD defines the resource `labs` in an API group that is unique to this check.
   await installCrd(lab, [{ name: 'v1' }]);
-  await lab.wait(async () => {
+  await lab.retryUntilNoProblem(async () => {
     const list = await discover(lab, '/apis', accept);
     return hasResource(crdGroupOf(lab), 'v1', 'labs')(list) ? undefined : 'labs are not listed';
   }, 'aggregated discovery');
@@ -153,7 +153,7 @@ export const discoveryChecks: readonly ConformanceCheck[] = [
       const firstPage = await lab.list('podtemplates', { limit: 1 });
       const oldToken = firstPage.metadata.continue;
       let newToken: unknown;
-      await lab.wait(
+      await lab.retryUntilNoProblem(
         async () => {
           await lab.sleep(10_000);
           const { code, body } = await lab.rawRequest('GET', path, { query: { limit: 1, continue: oldToken } });

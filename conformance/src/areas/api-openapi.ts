@@ -20,7 +20,7 @@ async function untilPublished(
   removedNames: readonly string[] = [],
 ): Promise<void> {
   const definitionKeyOf = (name: string) => `"com.example.${lab.id}.${name}"`;
-  await lab.wait(async () => {
+  await lab.retryUntilNoProblem(async () => {
     const { text } = await lab.rawRequest('GET', '/openapi/v2');
     const missing = expectedNames.find((name) => !text.includes(`${definitionKeyOf(name)}:`));
     if (missing !== undefined) return `${missing} is missing`;
@@ -50,7 +50,7 @@ const explainTimeoutMs = 6_000;
 
 /** Waits until the output of `kubectl explain` matches all patterns. */
 async function untilExplained(lab: Lab, path: string, patterns: readonly RegExp[]): Promise<void> {
-  await lab.wait(
+  await lab.retryUntilNoProblem(
     async () => {
       const { stdout, stderr } = await kubectl(lab, ['explain', path]);
       const missing = patterns.find((pattern) => !pattern.test(stdout));
@@ -137,7 +137,7 @@ export const openApiChecks: readonly ConformanceCheck[] = [
       spec: { group, scope: 'Namespaced', names: crdNames, versions },
     });
     await untilPublished(lab, ['v1.Lab']);
-    await lab.wait(async () => {
+    await lab.retryUntilNoProblem(async () => {
       const { text } = await lab.rawRequest('GET', '/openapi/v2');
       return text.includes(`"com.example.${lab.id}-two.v1.Cup":`) ? undefined : 'v1.Cup is missing';
     }, '/openapi/v2');

@@ -39,7 +39,7 @@ async function installPolicy(lab: Lab, kind: 'mutating' | 'validating', spec: ob
 
 /** Retries until the request is denied, because policies take effect with a delay. */
 async function untilRefused(lab: Lab, manifest: Manifest, messagePattern: RegExp): Promise<void> {
-  await lab.wait(async () => {
+  await lab.retryUntilNoProblem(async () => {
     const response = await lab
       .create('deployments', manifest, { query: { dryRun: 'All' } })
       .catch((error: Error) => error);
@@ -52,7 +52,7 @@ async function untilRefused(lab: Lab, manifest: Manifest, messagePattern: RegExp
 async function checkMutation(lab: Lab, expression: string, pattern: object): Promise<void> {
   const mutation = { patchType: 'ApplyConfiguration', applyConfiguration: { expression } };
   await installPolicy(lab, 'mutating', { reinvocationPolicy: 'Never', mutations: [mutation] });
-  await lab.wait(
+  await lab.retryUntilNoProblem(
     async () => {
       const created = await lab.create('deployments', makeDeployment('web', 1), { query: { dryRun: 'All' } });
       try {
@@ -140,7 +140,7 @@ export const policyChecks: readonly ConformanceCheck[] = [
   check(
     'a mutating policy changes the spec',
     (lab) => checkMutation(lab, 'Object{spec: Object.spec{replicas: 3}}', { spec: { replicas: 3 } }),
-    { since: 36 },
+    { sinceMinorVersion: 36 },
   ),
   check(
     'a mutating policy adds annotations',
@@ -148,6 +148,6 @@ export const policyChecks: readonly ConformanceCheck[] = [
       checkMutation(lab, "Object{metadata: Object.metadata{annotations: {'lab': 'mutated'}}}", {
         metadata: { annotations: { lab: 'mutated' } },
       }),
-    { since: 36 },
+    { sinceMinorVersion: 36 },
   ),
 ];

@@ -33,13 +33,13 @@ function createQuota(
 }
 
 function untilUsed(lab: Lab, amounts: Record<string, string>, name = 'quota') {
-  return lab.until('resourcequotas', name, { status: { used: amounts } });
+  return lab.untilMatches('resourcequotas', name, { status: { used: amounts } });
 }
 
 /** Checks that a quota's usage tracks the creation and deletion of an object. */
 async function checkCounted(lab: Lab, resource: string, plural: string, hard = '5'): Promise<void> {
   await createQuota(lab, { [resource]: hard });
-  const initialQuota = await lab.until('resourcequotas', 'quota', { status: { used: { [resource]: /./ } } });
+  const initialQuota = await lab.untilMatches('resourcequotas', 'quota', { status: { used: { [resource]: /./ } } });
   const initialUsage = Number(valueAt(initialQuota.status, 'used', resource));
   await lab.create(plural, await sampleFor(plural).makeManifest(lab));
   await untilUsed(lab, { [resource]: String(initialUsage + 1) });
@@ -71,7 +71,7 @@ const burstableResources = { resources: { requests: { cpu: '100m', memory: '10Mi
 export const quotaChecks: readonly ConformanceCheck[] = [
   check('a quota counts ConfigMaps', async (lab) => {
     // Waits for the namespace's automatic ConfigMap, which would otherwise change the count during the check.
-    await lab.until('configmaps', 'kube-root-ca.crt', {});
+    await lab.untilMatches('configmaps', 'kube-root-ca.crt', {});
     await checkCounted(lab, 'configmaps', 'configmaps');
   }),
   check('a quota counts Secrets', (lab) => checkCounted(lab, 'secrets', 'secrets', '20')),
@@ -149,7 +149,7 @@ export const quotaChecks: readonly ConformanceCheck[] = [
   check("a new quota's status is complete at once", async (lab) => {
     const hard = { configmaps: '10', pods: '5', resourcequotas: '1', secrets: '10', services: '10' };
     await createQuota(lab, hard);
-    await lab.until('resourcequotas', 'quota', {
+    await lab.untilMatches('resourcequotas', 'quota', {
       status: {
         hard,
         used: { configmaps: /\d/, pods: '0', resourcequotas: '1', secrets: /\d/, services: '0' },
@@ -174,7 +174,7 @@ export const quotaChecks: readonly ConformanceCheck[] = [
     const change = { metadata: { labels: { step: 'two' } }, spec: { hard: { pods: '2' } } };
     expect(await lab.patch('resourcequotas', 'quota', change), change);
     await lab.removeByLabel('resourcequotas', `lab=${lab.id}`);
-    await lab.untilList('resourcequotas', undefined, []);
+    await lab.untilListMatches('resourcequotas', undefined, []);
   }),
   check("a quota's status at /status is corrected by the controller", async (lab) => {
     await createQuota(lab, { pods: '5' });
@@ -192,7 +192,7 @@ export const quotaChecks: readonly ConformanceCheck[] = [
     });
     // Without a change of the spec, Kubernetes corrects the status only after five minutes.
     await lab.patch('resourcequotas', 'quota', { spec: { hard: { pods: '6' } } });
-    await lab.until('resourcequotas', 'quota', { status: { hard: { pods: '6' } } });
+    await lab.untilMatches('resourcequotas', 'quota', { status: { hard: { pods: '6' } } });
   }),
   check('a ReplicationController tells that a quota stops it', async (lab) => {
     await createQuota(lab, { pods: '2' });
@@ -204,9 +204,9 @@ export const quotaChecks: readonly ConformanceCheck[] = [
       spec: { replicas: 3, selector: { app: 'few' }, template },
     });
     const hasReplicaFailure = (value: unknown) => JSON.stringify(value ?? []).includes('ReplicaFailure');
-    await lab.until('replicationcontrollers', 'few', { status: { conditions: hasReplicaFailure } });
+    await lab.untilMatches('replicationcontrollers', 'few', { status: { conditions: hasReplicaFailure } });
     await lab.patch('replicationcontrollers', 'few', { spec: { replicas: 2 } });
-    await lab.until('replicationcontrollers', 'few', {
+    await lab.untilMatches('replicationcontrollers', 'few', {
       status: { conditions: (value: unknown) => !hasReplicaFailure(value) },
     });
   }),

@@ -13,7 +13,7 @@ import {
   type Verdict,
 } from '../admission.js';
 import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
-import { crdManifest, crdGroupOf, installCrd, objectSchema, useVersion } from '../custom-resources.js';
+import { crdManifest, crdGroupOf, installCrd, objectSchema, useCrdVersion } from '../custom-resources.js';
 import { kubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';
@@ -33,7 +33,7 @@ const responseByKind = {
 async function untilWebhookApplies(lab: Lab, kind: WebhookKind, shouldApply: boolean): Promise<void> {
   if (kind === 'mutating') return untilAdmittedWith(lab, { hooked: shouldApply ? 'yes' : absent });
   let attemptCount = 0;
-  await lab.wait(async () => {
+  await lab.retryUntilNoProblem(async () => {
     attemptCount += 1;
     const wasDenied = await createConfigMap(lab, `try-${attemptCount}`).then(
       () => false,
@@ -228,7 +228,7 @@ const denialChecks: readonly ConformanceCheck[] = [
       webhooks: [{ ...firstWebhook, name: 'closed.example.com', clientConfig, failurePolicy: 'Fail' }],
     });
     let attemptCount = 0;
-    await lab.wait(async () => {
+    await lab.retryUntilNoProblem(async () => {
       attemptCount += 1;
       const response = await createConfigMap(lab, `try-${attemptCount}`).catch((error: Error) => error);
       return response instanceof Error && /500.*failed calling webhook/.test(response.message)
@@ -276,7 +276,7 @@ const mutationChecks: readonly ConformanceCheck[] = [
     const patch = [setStorage(0, false), setStorage(1, true)];
     await lab.patch('customresourcedefinitions', crd.metadata.name, patch, { type: 'json' });
     expect(await lab.patch('labs', 'old', { size: 1 }), { size: 1, hooked: 'yes' });
-    useVersion(lab, 'v2');
+    useCrdVersion(lab, 'v2');
     expect(await lab.read('labs', 'old'), { apiVersion: `${crdGroupOf(lab)}/v2`, size: 1, hooked: 'yes' });
   }),
   check('fields that webhooks add are pruned by the schema', async (lab) => {
@@ -346,7 +346,7 @@ const conversionChecks: readonly ConformanceCheck[] = [
   check('a custom resource is converted by a webhook', async (lab) => {
     await installCrd(lab, makeTwoVersions(), { conversion: startConversionWebhook(lab) });
     await lab.create('labs', { size: 'big' });
-    useVersion(lab, 'v2');
+    useCrdVersion(lab, 'v2');
     expect(await lab.read('labs'), { apiVersion: `${crdGroupOf(lab)}/v2`, spec: { size: 'big' }, size: absent });
   }),
   check('a list of both stored versions is converted by a webhook', async (lab) => {
@@ -359,10 +359,10 @@ const conversionChecks: readonly ConformanceCheck[] = [
     });
     const patch = [setStorage(0, false), setStorage(1, true)];
     await lab.patch('customresourcedefinitions', crd.metadata.name, patch, { type: 'json' });
-    useVersion(lab, 'v2');
+    useCrdVersion(lab, 'v2');
     await lab.create('labs', { metadata: { name: 'two' }, spec: { size: 'two' } });
     expect((await lab.list('labs')).items, [{ spec: { size: 'one' } }, { spec: { size: 'two' } }]);
-    useVersion(lab, 'v1');
+    useCrdVersion(lab, 'v1');
     expect((await lab.list('labs')).items, [{ size: 'one' }, { size: 'two' }]);
   }),
   check('fields of converted custom resources can be selected by', async (lab) => {
@@ -374,7 +374,7 @@ const conversionChecks: readonly ConformanceCheck[] = [
     const includesExpected = including({ metadata: { name: 'one' } });
     const v1Items = (await lab.list('labs', { fieldSelector: 'size=big' })).items;
     expect([v1Items.length, includesExpected(v1Items)], [1, true], 'v1');
-    useVersion(lab, 'v2');
+    useCrdVersion(lab, 'v2');
     const watch = await lab.watch('labs', { fieldSelector: 'spec.size=big' });
     const v2Items = (await lab.list('labs', { fieldSelector: 'spec.size=big' })).items;
     expect(v2Items, [{ metadata: { name: 'one' }, spec: { size: 'big' } }], 'v2');

@@ -36,7 +36,7 @@ function setTemplate(lab: Lab, plural: string, podSpec: object): Promise<ApiObje
 }
 
 /** Returns a pod spec patch that changes an environment variable, to trigger a rollout. */
-function stepEnvPatch(value: string): object {
+function rolloutTriggerPatch(value: string): object {
   return { containers: [{ name: 'main', env: [{ name: 'STEP', value }] }] };
 }
 
@@ -54,9 +54,9 @@ async function checkScale(lab: Lab, plural: string): Promise<void> {
   expect(await lab.read(plural, 'web', subresource), scale);
   const withTwoReplicas = (current: ApiObject) => ({ ...current, spec: { replicas: 2 } });
   expect(await lab.replace(plural, 'web', withTwoReplicas, subresource), { spec: { replicas: 2 } });
-  await lab.until(plural, 'web', { spec: { replicas: 2 }, status: { replicas: 2 } });
+  await lab.untilMatches(plural, 'web', { spec: { replicas: 2 }, status: { replicas: 2 } });
   expect(await lab.patch(plural, 'web', { spec: { replicas: 3 } }, subresource), { spec: { replicas: 3 } });
-  await lab.until(plural, 'web', { spec: { replicas: 3 }, status: { replicas: 3 } });
+  await lab.untilMatches(plural, 'web', { spec: { replicas: 3 }, status: { replicas: 3 } });
 }
 
 /** A pod with the controller's labels is adopted; a pod that loses them is released and replaced. */
@@ -70,12 +70,12 @@ async function checkAdoption(
   await lab.create('pods', { metadata: { name: 'orphan', labels: { app: 'web' } }, spec });
   const { metadata } = await lab.create(plural, manifest);
   const ownedPod = { metadata: { ownerReferences: [{ uid: metadata.uid, controller: true }] } };
-  await lab.until('pods', 'orphan', ownedPod);
-  await lab.untilList('pods', 'app=web', hasLength(1));
+  await lab.untilMatches('pods', 'orphan', ownedPod);
+  await lab.untilListMatches('pods', 'app=web', hasLength(1));
   if (!shouldCheckRelease) return;
   await lab.patch('pods', 'orphan', { metadata: { labels: { app: 'other' } } });
-  await lab.until('pods', 'orphan', { metadata: { ownerReferences: absent } });
-  await lab.untilList('pods', 'app=web', [ownedPod]);
+  await lab.untilMatches('pods', 'orphan', { metadata: { ownerReferences: absent } });
+  await lab.untilListMatches('pods', 'app=web', [ownedPod]);
 }
 
 export const replicaChecks: readonly ConformanceCheck[] = [
@@ -114,9 +114,9 @@ export const replicaChecks: readonly ConformanceCheck[] = [
     await createWorkload(lab, 'replicasets', { replicas: 1 }, unscheduledSpec);
     const change = { metadata: { labels: { step: 'two' } }, spec: { replicas: 2 } };
     await lab.patch('replicasets', 'web', change, { type: 'strategic' });
-    await setTemplate(lab, 'replicasets', stepEnvPatch('two'));
+    await setTemplate(lab, 'replicasets', rolloutTriggerPatch('two'));
     const env = [{ name: 'STEP', value: 'two' }];
-    await lab.until('replicasets', 'web', {
+    await lab.untilMatches('replicasets', 'web', {
       ...change,
       spec: { replicas: 2, template: { spec: { containers: [{ env }] } } },
       status: { replicas: 2 },
@@ -143,7 +143,7 @@ export const replicaChecks: readonly ConformanceCheck[] = [
 
 /** Waits until the Deployment's ReplicaSets have these desired replica counts, in ascending order. */
 async function untilReplicaCounts(lab: Lab, expectedCounts: readonly number[]): Promise<void> {
-  await lab.untilList('replicasets', 'app=web', (items: unknown) => {
+  await lab.untilListMatches('replicasets', 'app=web', (items: unknown) => {
     const actualCounts = (items as ApiObject[])
       .map((set) => Number(fieldAt(set, 'spec.replicas')))
       .sort((a, b) => a - b);
@@ -161,11 +161,11 @@ export const deploymentChecks: readonly ConformanceCheck[] = [
     async (lab) => {
       const strategy = { type: 'Recreate' };
       await createWorkload(lab, 'deployments', { replicas: 2, strategy });
-      await lab.until('deployments', 'web', rolloutComplete(2));
+      await lab.untilMatches('deployments', 'web', rolloutComplete(2));
       const watch = await lab.watch('pods');
-      await setTemplate(lab, 'deployments', stepEnvPatch('two'));
-      await lab.until('deployments', 'web', rolloutComplete(2, { observedGeneration: 2 }));
-      await lab.untilList('pods', 'app=web', hasLength(2));
+      await setTemplate(lab, 'deployments', rolloutTriggerPatch('two'));
+      await lab.untilMatches('deployments', 'web', rolloutComplete(2, { observedGeneration: 2 }));
+      await lab.untilListMatches('pods', 'app=web', hasLength(2));
       const oldPodNames = new Set<string>();
       for (const { type, object } of watch.events) {
         const isNew = fieldAt(object, 'spec.containers.0.env.0.value') === 'two';
@@ -189,11 +189,11 @@ export const deploymentChecks: readonly ConformanceCheck[] = [
       });
       const containers = [{ ...idleContainer, env: [{ name: 'STEP', value: 'one' }] }];
       await createWorkload(lab, 'deployments', { replicas: 1 }, { containers });
-      await lab.until('replicasets', 'old', {
+      await lab.untilMatches('replicasets', 'old', {
         spec: { replicas: 0 },
         metadata: { ownerReferences: [{ name: 'web' }] },
       });
-      await lab.until('deployments', 'web', {
+      await lab.untilMatches('deployments', 'web', {
         metadata: { annotations: { 'deployment.kubernetes.io/revision': '3546343826724305833' } },
       });
     },
@@ -203,9 +203,9 @@ export const deploymentChecks: readonly ConformanceCheck[] = [
     'revisionHistoryLimit 0 leaves no old ReplicaSets',
     async (lab) => {
       await createWorkload(lab, 'deployments', { replicas: 1, revisionHistoryLimit: 0 });
-      await lab.until('deployments', 'web', rolloutComplete(1));
-      await setTemplate(lab, 'deployments', stepEnvPatch('two'));
-      await lab.untilList('replicasets', 'app=web', [{ status: { availableReplicas: 1 } }]);
+      await lab.untilMatches('deployments', 'web', rolloutComplete(1));
+      await setTemplate(lab, 'deployments', rolloutTriggerPatch('two'));
+      await lab.untilListMatches('replicasets', 'app=web', [{ status: { availableReplicas: 1 } }]);
     },
     withNodes,
   ),
@@ -214,7 +214,7 @@ export const deploymentChecks: readonly ConformanceCheck[] = [
     async (lab) => {
       const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 3, maxUnavailable: 2 } };
       await createWorkload(lab, 'deployments', { replicas: 10, strategy });
-      await lab.until('deployments', 'web', rolloutComplete(10));
+      await lab.untilMatches('deployments', 'web', rolloutComplete(10));
       await setTemplate(lab, 'deployments', missingImage);
       // The rollout is stuck at 8 old replicas (10 - maxUnavailable) and 5 new replicas (10 + maxSurge in
       // total).
@@ -229,13 +229,13 @@ export const deploymentChecks: readonly ConformanceCheck[] = [
     'a rollout that hangs gives way to the next',
     async (lab) => {
       await createWorkload(lab, 'deployments', { replicas: 1 });
-      await lab.until('deployments', 'web', rolloutComplete(1));
+      await lab.untilMatches('deployments', 'web', rolloutComplete(1));
       await setTemplate(lab, 'deployments', missingImage);
-      await lab.untilList('replicasets', 'app=web', hasLength(2));
+      await lab.untilListMatches('replicasets', 'app=web', hasLength(2));
       await setTemplate(lab, 'deployments', {
         containers: [{ ...idleContainer, env: [{ name: 'STEP', value: '3' }] }],
       });
-      await lab.until(
+      await lab.untilMatches(
         'deployments',
         'web',
         rolloutComplete(1, { observedGeneration: 3, unavailableReplicas: absent }),
@@ -252,7 +252,7 @@ export const deploymentChecks: readonly ConformanceCheck[] = [
       await watch.until({ type: 'ADDED' });
       await watch.until({ object: rolloutComplete(1) });
       await lab.patch('deployments', 'web', { spec: { replicas: 2 } });
-      await setTemplate(lab, 'deployments', stepEnvPatch('two'));
+      await setTemplate(lab, 'deployments', rolloutTriggerPatch('two'));
       await watch.until({ object: rolloutComplete(2) });
       await checkStatusSubresource(lab, 'deployments', 'web', testStatus);
       await lab.removeByLabel('deployments', `lab=${lab.id}`);
@@ -267,7 +267,7 @@ function createDaemonSet(lab: Lab, podSpec: object = {}): Promise<ApiObject> {
 }
 
 async function untilOnEveryNode(lab: Lab, extraStatus: object = {}): Promise<ApiObject> {
-  const set = await lab.until('daemonsets', 'web', {
+  const set = await lab.untilMatches('daemonsets', 'web', {
     status: {
       desiredNumberScheduled: (nodeCount: number) => nodeCount > 0,
       numberUnavailable: absent,
@@ -275,7 +275,7 @@ async function untilOnEveryNode(lab: Lab, extraStatus: object = {}): Promise<Api
     },
   });
   const desiredPodCount = Number(fieldAt(set, 'status.desiredNumberScheduled'));
-  return lab.until('daemonsets', 'web', { status: { numberReady: desiredPodCount, updatedNumberScheduled: desiredPodCount } });
+  return lab.untilMatches('daemonsets', 'web', { status: { numberReady: desiredPodCount, updatedNumberScheduled: desiredPodCount } });
 }
 
 export const daemonSetChecks: readonly ConformanceCheck[] = [
@@ -284,13 +284,13 @@ export const daemonSetChecks: readonly ConformanceCheck[] = [
     async (lab) => {
       await createDaemonSet(lab);
       const nodeCount = Number(fieldAt(await untilOnEveryNode(lab), 'status.desiredNumberScheduled'));
-      const pods = await lab.untilList('pods', 'app=web', hasLength(nodeCount));
+      const pods = await lab.untilListMatches('pods', 'app=web', hasLength(nodeCount));
       expect(new Set(pods.map((pod) => fieldAt(pod, 'spec.nodeName'))).size, nodeCount, 'nodes with a pod');
       const { name, uid } = pods[0]?.metadata ?? { name: '', uid: '' };
       await lab.remove('pods', name);
       const isReplaced = (items: unknown) =>
         hasLength(nodeCount)(items) && !including({ metadata: { uid } })(items);
-      await lab.untilList('pods', 'app=web', isReplaced);
+      await lab.untilListMatches('pods', 'app=web', isReplaced);
     },
     { needs: ['two nodes'] },
   ),
@@ -307,7 +307,7 @@ export const daemonSetChecks: readonly ConformanceCheck[] = [
         { status: { phase: 'Failed', containerStatuses: null } },
         { sub: 'status' },
       );
-      await lab.untilList('pods', 'app=web', (items: unknown) => !including({ metadata: { uid } })(items));
+      await lab.untilListMatches('pods', 'app=web', (items: unknown) => !including({ metadata: { uid } })(items));
       await untilOnEveryNode(lab);
     },
     withNodes,
@@ -321,13 +321,13 @@ export const daemonSetChecks: readonly ConformanceCheck[] = [
         lab.patch('nodes', name, { metadata: { labels: { [lab.id]: value } } });
       lab.onTeardown(() => setNodeLabel(null));
       await createDaemonSet(lab, { nodeSelector: { [lab.id]: 'blue' } });
-      await lab.until('daemonsets', 'web', { status: { observedGeneration: 1, desiredNumberScheduled: 0 } });
+      await lab.untilMatches('daemonsets', 'web', { status: { observedGeneration: 1, desiredNumberScheduled: 0 } });
       await setNodeLabel('blue');
-      await lab.untilList('pods', 'app=web', [{ spec: { nodeName: name }, status: { phase: 'Running' } }]);
+      await lab.untilListMatches('pods', 'app=web', [{ spec: { nodeName: name }, status: { phase: 'Running' } }]);
       await setNodeLabel('green');
-      await lab.untilList('pods', 'app=web', []);
+      await lab.untilListMatches('pods', 'app=web', []);
       await setTemplate(lab, 'daemonsets', { nodeSelector: { [lab.id]: 'green' } });
-      await lab.untilList('pods', 'app=web', [{ spec: { nodeName: name }, status: { phase: 'Running' } }]);
+      await lab.untilListMatches('pods', 'app=web', [{ spec: { nodeName: name }, status: { phase: 'Running' } }]);
     },
     withNodes,
   ),
@@ -336,12 +336,12 @@ export const daemonSetChecks: readonly ConformanceCheck[] = [
     async (lab) => {
       await createDaemonSet(lab);
       await untilOnEveryNode(lab);
-      await setTemplate(lab, 'daemonsets', stepEnvPatch('two'));
+      await setTemplate(lab, 'daemonsets', rolloutTriggerPatch('two'));
       await untilOnEveryNode(lab, { observedGeneration: 2 });
       const env = [{ name: 'STEP', value: 'two' }];
       const isNew = (pod: unknown) => hasEnv(pod, env);
-      await lab.untilList('pods', 'app=web', (items: unknown) => Array.isArray(items) && items.every(isNew));
-      await lab.untilList('controllerrevisions', 'app=web', hasLength(2));
+      await lab.untilListMatches('pods', 'app=web', (items: unknown) => Array.isArray(items) && items.every(isNew));
+      await lab.untilListMatches('controllerrevisions', 'app=web', hasLength(2));
     },
     { needs: ['two nodes'] },
   ),
@@ -352,7 +352,7 @@ export const daemonSetChecks: readonly ConformanceCheck[] = [
       await untilOnEveryNode(lab);
       const podsBefore = (await lab.list('pods')).items;
       await setTemplate(lab, 'daemonsets', missingImage);
-      await lab.untilList('pods', 'app=web', including({ spec: missingImage }));
+      await lab.untilListMatches('pods', 'app=web', including({ spec: missingImage }));
       await setTemplate(lab, 'daemonsets', { containers: [idleContainer] });
       await untilOnEveryNode(lab, { observedGeneration: 3 });
       const podsAfter = (await lab.list('pods')).items.filter(
@@ -368,7 +368,7 @@ export const daemonSetChecks: readonly ConformanceCheck[] = [
   ),
   check("a DaemonSet's revisions are objects of their own", async (lab) => {
     const { metadata } = await createDaemonSet(lab, { nodeSelector: { lab: 'none' } });
-    const [firstRevision] = await lab.untilList('controllerrevisions', 'app=web', [{ revision: 1 }]);
+    const [firstRevision] = await lab.untilListMatches('controllerrevisions', 'app=web', [{ revision: 1 }]);
     const { name = '' } = firstRevision?.metadata ?? {};
     const change = { metadata: { labels: { [lab.id]: 'patched' } } };
     expect(await lab.patch('controllerrevisions', name, change), change);
@@ -381,8 +381,8 @@ export const daemonSetChecks: readonly ConformanceCheck[] = [
       revision: 2,
       data: firstRevision?.data,
     });
-    await setTemplate(lab, 'daemonsets', stepEnvPatch('two'));
-    await lab.untilList('controllerrevisions', 'app=web', including({ revision: 3 }));
+    await setTemplate(lab, 'daemonsets', rolloutTriggerPatch('two'));
+    await lab.untilListMatches('controllerrevisions', 'app=web', including({ revision: 3 }));
     await lab.remove('controllerrevisions', 'second').catch(() => undefined);
     await lab.untilGone('controllerrevisions', 'second');
     await lab.removeByLabel('controllerrevisions', `${lab.id}=patched`);

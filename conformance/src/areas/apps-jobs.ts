@@ -40,7 +40,7 @@ function finishedStatus(type: 'Complete' | 'Failed', reason?: string) {
 }
 
 function untilJobStatus(lab: Lab, status: object): Promise<ApiObject> {
-  return lab.until('jobs', 'job', { status }, 45_000);
+  return lab.untilMatches('jobs', 'job', { status }, 45_000);
 }
 
 const failOddIndexes = 'exit $((JOB_COMPLETION_INDEX % 2))';
@@ -56,7 +56,7 @@ async function checkSuccessPolicy(lab: Lab, rule: object, script = exitOnlyIndex
     fieldAt(completedJob, 'status.conditions'),
     including({ type: 'SuccessCriteriaMet', reason: 'SuccessPolicy' }),
   );
-  await lab.untilList(
+  await lab.untilListMatches(
     'pods',
     'app=job',
     (items: unknown) => !including({ status: { phase: 'Running' } })(items),
@@ -66,26 +66,26 @@ async function checkSuccessPolicy(lab: Lab, rule: object, script = exitOnlyIndex
 export const jobChecks: readonly ConformanceCheck[] = [
   check('a Job adopts and releases pods', async (lab) => {
     const { metadata } = await lab.create('jobs', makeJob('sleep 3600', { parallelism: 1 }));
-    const [pod] = await lab.untilList('pods', 'app=job', [{ status: { phase: 'Running' } }]);
+    const [pod] = await lab.untilListMatches('pods', 'app=job', [{ status: { phase: 'Running' } }]);
     const { name = '' } = pod?.metadata ?? {};
     await lab.patch('pods', name, { metadata: { ownerReferences: null } });
-    await lab.until('pods', name, { metadata: { ownerReferences: [{ uid: metadata.uid }] } });
+    await lab.untilMatches('pods', name, { metadata: { ownerReferences: [{ uid: metadata.uid }] } });
     const labels = Object.fromEntries(Object.keys(pod?.metadata.labels ?? {}).map((label) => [label, null]));
     await lab.patch('pods', name, { metadata: { labels } });
-    await lab.until('pods', name, { metadata: { ownerReferences: absent } });
+    await lab.untilMatches('pods', name, { metadata: { ownerReferences: absent } });
   }),
   check('evictions do not count against a Job that ignores them', async (lab) => {
     const podFailurePolicy = {
       rules: [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }],
     };
     await createIndexedJob(lab, 'sleep 3600', 1, { backoffLimit: 0, podFailurePolicy });
-    const [pod] = await lab.untilList('pods', 'app=job', [{ status: { phase: 'Running' } }]);
+    const [pod] = await lab.untilListMatches('pods', 'app=job', [{ status: { phase: 'Running' } }]);
     const { name = '' } = pod?.metadata ?? {};
     const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
     await lab.request('POST', lab.path('pods', name, { sub: 'eviction' }), { body });
     // With backoffLimit 0, a replacement pod runs only if the eviction did not count as a failure.
     const isNew = (other: unknown) => other !== name;
-    await lab.untilList(
+    await lab.untilListMatches(
       'pods',
       'app=job',
       [{ metadata: { name: isNew }, status: { phase: 'Running' } }],
@@ -120,7 +120,7 @@ export const jobChecks: readonly ConformanceCheck[] = [
     await untilJobStatus(lab, { active: 2 });
     await lab.remove('jobs', 'job', { propagationPolicy: 'Foreground' });
     await lab.untilGone('jobs', 'job');
-    await lab.untilList('pods', 'app=job', []);
+    await lab.untilListMatches('pods', 'app=job', []);
   }),
   check('a Job with a limit for each index finishes the others', async (lab) => {
     await createIndexedJob(lab, failOddIndexes, 4, { backoffLimitPerIndex: 1 });
@@ -181,7 +181,7 @@ export const jobChecks: readonly ConformanceCheck[] = [
     const reason = 'MaxFailedIndexesExceeded';
     const { status } = await untilJobStatus(lab, finishedStatus('Failed', reason));
     expect(propertiesOf(status).conditions, including({ type: 'FailureTarget', reason }));
-    await lab.untilList(
+    await lab.untilListMatches(
       'pods',
       'app=job',
       (items: unknown) => !including({ status: { phase: 'Running' } })(items),
@@ -227,22 +227,22 @@ export const cronJobChecks: readonly ConformanceCheck[] = [
   }),
   cronCheck('CronJob Forbid waits for its Job', async (lab) => {
     await createCronJob(lab, 'Forbid');
-    const [firstJob] = await lab.untilList('jobs', undefined, [{}]);
+    const [firstJob] = await lab.untilListMatches('jobs', undefined, [{}]);
     await sleepUntilNextMinute(lab);
     expect((await lab.list('jobs')).items, [{ metadata: { uid: firstJob?.metadata.uid } }]);
   }),
   cronCheck('CronJob Replace ends its Job for the next', async (lab) => {
     await createCronJob(lab, 'Replace');
-    const [firstJob] = await lab.untilList('jobs', undefined, [{}]);
+    const [firstJob] = await lab.untilListMatches('jobs', undefined, [{}]);
     await sleepUntilNextMinute(lab, 0);
-    await lab.untilList('jobs', undefined, [
+    await lab.untilListMatches('jobs', undefined, [
       { metadata: { uid: (uid: string) => uid !== firstJob?.metadata.uid } },
     ]);
   }),
   cronCheck('CronJob Allow runs Jobs side by side', async (lab) => {
     await createCronJob(lab, 'Allow');
-    await lab.until('cronjobs', 'cron', { status: { active: [{}] } });
+    await lab.untilMatches('cronjobs', 'cron', { status: { active: [{}] } });
     await sleepUntilNextMinute(lab, 0);
-    await lab.until('cronjobs', 'cron', { status: { active: [{}, {}] } });
+    await lab.untilMatches('cronjobs', 'cron', { status: { active: [{}, {}] } });
   }),
 ];

@@ -42,7 +42,7 @@ function createStatefulSet(lab: Lab, spec: object = {}, podSpec: object = {}): P
 
 function untilReady(replicas: number, extraFields: object = {}, timeoutMs = 45_000) {
   return (lab: Lab) =>
-    lab.until(
+    lab.untilMatches(
       'statefulsets',
       'web',
       { status: { replicas, readyReplicas: replicas || absent, ...extraFields } },
@@ -54,7 +54,7 @@ function untilReady(replicas: number, extraFields: object = {}, timeoutMs = 45_0
  * Sets the annotation `step` in the pod template. This starts a rolling update, and shows which pods have
  * been updated.
  */
-function setStep(lab: Lab, value: string | null, extraFields: object = {}): Promise<ApiObject> {
+function setStepAnnotation(lab: Lab, value: string | null, extraFields: object = {}): Promise<ApiObject> {
   const annotations = { step: value };
   return lab.patch('statefulsets', 'web', {
     spec: { template: { metadata: { annotations } }, ...extraFields },
@@ -68,8 +68,8 @@ async function readStepAnnotations(lab: Lab): Promise<unknown[]> {
   return steps;
 }
 
-async function untilSteps(lab: Lab, expectedSteps: readonly unknown[]): Promise<void> {
-  await lab.wait(
+async function untilStepAnnotations(lab: Lab, expectedSteps: readonly unknown[]): Promise<void> {
+  await lab.retryUntilNoProblem(
     async () => {
       const steps = await readStepAnnotations(lab);
       return steps.every((step, index) => step === expectedSteps[index])
@@ -87,7 +87,7 @@ const statefulSetChecks: readonly ConformanceCheck[] = [
     await createStatefulSet(lab);
     await untilReady(3)(lab);
     await lab.patch('statefulsets', 'web', { spec: { replicas: 0 } }, { sub: 'scale' });
-    await lab.untilList('pods', undefined, []);
+    await lab.untilListMatches('pods', undefined, []);
     await watch.until({ type: 'DELETED', object: { metadata: { name: 'web-0' } } });
     const podNames = ['web-0', 'web-1', 'web-2'];
     const deletions = [...podNames].reverse().map((name) => `DELETED ${name}`);
@@ -96,18 +96,18 @@ const statefulSetChecks: readonly ConformanceCheck[] = [
   }),
   check('a StatefulSet waits for a pod that is not ready', async (lab) => {
     await createStatefulSet(lab, { replicas: 2 }, fileReadinessSpec);
-    await lab.until('pods', 'web-0', { status: { phase: 'Running' } });
+    await lab.untilMatches('pods', 'web-0', { status: { phase: 'Running' } });
     await lab.sleep(1_500);
     expect((await lab.list('pods')).items, [{ metadata: { name: 'web-0' } }]);
   }),
   check('a parallel StatefulSet does not wait', async (lab) => {
     await createStatefulSet(lab, { replicas: 2, podManagementPolicy: 'Parallel' }, fileReadinessSpec);
     const runningPod = { status: { phase: 'Running' } };
-    await lab.untilList('pods', undefined, [runningPod, runningPod]);
+    await lab.untilListMatches('pods', undefined, [runningPod, runningPod]);
     await lab.patch('statefulsets', 'web', { spec: { replicas: 4 } }, { sub: 'scale' });
-    await lab.untilList('pods', undefined, [runningPod, runningPod, runningPod, runningPod]);
+    await lab.untilListMatches('pods', undefined, [runningPod, runningPod, runningPod, runningPod]);
     await lab.patch('statefulsets', 'web', { spec: { replicas: 0 } }, { sub: 'scale' });
-    await lab.untilList('pods', undefined, []);
+    await lab.untilListMatches('pods', undefined, []);
   }),
   check('a StatefulSet makes a rejected pod again', async (lab) => {
     const ports = [{ containerPort: 80, hostPort: 54_322 }];
@@ -124,7 +124,7 @@ const statefulSetChecks: readonly ConformanceCheck[] = [
   check('a StatefulSet is patched and deleted by label', async (lab) => {
     await createStatefulSet(lab, { replicas: 1 });
     await untilReady(1)(lab);
-    await setStep(lab, 'two', { replicas: 2 });
+    await setStepAnnotation(lab, 'two', { replicas: 2 });
     await untilReady(2, { updatedReplicas: 2 })(lab);
     await lab.removeByLabel('statefulsets', `lab=${lab.id}`);
     await lab.untilGone('statefulsets', 'web');
@@ -135,27 +135,27 @@ const statefulSetChecks: readonly ConformanceCheck[] = [
     });
     await createStatefulSet(lab, updateStrategy(2));
     await untilReady(3)(lab);
-    await setStep(lab, 'two');
-    await untilSteps(lab, [undefined, undefined, 'two']);
+    await setStepAnnotation(lab, 'two');
+    await untilStepAnnotations(lab, [undefined, undefined, 'two']);
     await lab.remove('pods', 'web-0');
     await lab.sleep(300);
     await untilReady(3)(lab);
     expect(await readStepAnnotations(lab), [absent, absent, 'two'], 'after a deletion');
     await lab.patch('statefulsets', 'web', { spec: updateStrategy(0) });
-    await untilSteps(lab, ['two', 'two', 'two']);
+    await untilStepAnnotations(lab, ['two', 'two', 'two']);
   }),
   check('a StatefulSet updates its pods and goes back', async (lab) => {
     await createStatefulSet(lab);
     const { status } = await untilReady(3)(lab);
     const firstRevision = fieldAt(status, 'currentRevision');
-    await setStep(lab, 'two');
-    await untilSteps(lab, ['two', 'two', 'two']);
+    await setStepAnnotation(lab, 'two');
+    await untilStepAnnotations(lab, ['two', 'two', 'two']);
     const updatedSet = await untilReady(3, {
       currentRevision: (revision: unknown) => revision !== firstRevision,
     })(lab);
     expect(fieldAt(updatedSet, 'status.updateRevision'), fieldAt(updatedSet, 'status.currentRevision'));
-    await setStep(lab, null);
-    await untilSteps(lab, [undefined, undefined, undefined]);
+    await setStepAnnotation(lab, null);
+    await untilStepAnnotations(lab, [undefined, undefined, undefined]);
     await untilReady(3, { currentRevision: firstRevision, updateRevision: firstRevision })(lab);
   }),
 ];
@@ -173,28 +173,28 @@ const budgetChecks: readonly ConformanceCheck[] = [
     await startPod(lab);
     await untilRunning(lab);
     await createBudget(lab, 1);
-    await lab.until('poddisruptionbudgets', 'budget', {
+    await lab.untilMatches('poddisruptionbudgets', 'budget', {
       status: { currentHealthy: 1, disruptionsAllowed: 0 },
     });
     const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'pod' } };
     const evict = () => lab.request('POST', lab.path('pods', 'pod', { sub: 'eviction' }), { body });
     await lab.expectRejected(429, /disruption budget/, evict());
     await lab.patch('poddisruptionbudgets', 'budget', { spec: { minAvailable: 0 } });
-    await lab.until('poddisruptionbudgets', 'budget', { status: { disruptionsAllowed: 1 } });
+    await lab.untilMatches('poddisruptionbudgets', 'budget', { status: { disruptionsAllowed: 1 } });
     await evict();
     await lab.untilGone('pods', 'pod');
   }),
   check("a PodDisruptionBudget's status follows its pods", async (lab) => {
     await createBudget(lab, 1);
-    await lab.until('poddisruptionbudgets', 'budget', { status: { expectedPods: 0, disruptionsAllowed: 0 } });
+    await lab.untilMatches('poddisruptionbudgets', 'budget', { status: { expectedPods: 0, disruptionsAllowed: 0 } });
     for (const name of ['a', 'b']) await startPod(lab, { metadata: { name, labels: { app: 'pod' } } });
-    await lab.until('poddisruptionbudgets', 'budget', {
+    await lab.untilMatches('poddisruptionbudgets', 'budget', {
       status: { expectedPods: 2, currentHealthy: 2, disruptionsAllowed: 1 },
     });
   }),
   baseCheck('a PodDisruptionBudget takes disrupted pods at /status', async (lab) => {
     await createBudget(lab, 1);
-    await lab.until('poddisruptionbudgets', 'budget', { status: { observedGeneration: 1 } });
+    await lab.untilMatches('poddisruptionbudgets', 'budget', { status: { observedGeneration: 1 } });
     const disruptedPods = { pod: '2026-01-02T03:04:05Z' };
     const subresource = { sub: 'status' };
     const withDisruptedPods = (current: ApiObject) => ({
@@ -233,7 +233,7 @@ const proxyChecks = (['replicasets', 'replicationcontrollers'] as const).map((pl
         spec: { ...propertiesOf(manifest.spec), ...selector },
       });
       const readyPod = { status: { conditions: including({ type: 'Ready', status: 'True' }) } };
-      for (const { metadata } of await lab.untilList('pods', 'app=web', [readyPod, readyPod])) {
+      for (const { metadata } of await lab.untilListMatches('pods', 'app=web', [readyPod, readyPod])) {
         const { text } = await lab.rawRequest(
           'GET',
           `${lab.path('pods', `${metadata.name}:8080`, { sub: 'proxy' })}/`,

@@ -20,7 +20,7 @@ const certificateRequest =
 
 async function requestToken(lab: Lab, spec: object = {}): Promise<string> {
   const { apiVersion, kind } = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest' };
-  await lab.until('serviceaccounts', 'default', {});
+  await lab.untilMatches('serviceaccounts', 'default', {});
   const path = lab.path('serviceaccounts', 'default', { sub: 'token' });
   return String(
     fieldAt(await lab.request('POST', path, { body: { apiVersion, kind, spec } }), 'status.token'),
@@ -128,11 +128,11 @@ export const authChecks: readonly ConformanceCheck[] = [
     const hasCertificate = {
       data: (data: object) => /BEGIN CERT/.test(String(propertiesOf(data)['ca.crt'])),
     };
-    const { metadata } = await lab.until('configmaps', name, hasCertificate);
+    const { metadata } = await lab.untilMatches('configmaps', name, hasCertificate);
     await lab.remove('configmaps', name);
-    await lab.until('configmaps', name, { metadata: { uid: (uid: string) => uid !== metadata.uid } });
+    await lab.untilMatches('configmaps', name, { metadata: { uid: (uid: string) => uid !== metadata.uid } });
     await lab.patch('configmaps', name, { data: { 'ca.crt': 'spoiled' } });
-    await lab.until('configmaps', name, hasCertificate);
+    await lab.untilMatches('configmaps', name, hasCertificate);
   }),
   check(
     'containers have the token, the certificate and the namespace',
@@ -182,7 +182,7 @@ export const authChecks: readonly ConformanceCheck[] = [
       const expectedReview = { status: { allowed: isAllowed || absent } };
       const isExpected = (value: unknown) => Boolean(fieldAt(value, 'status.allowed')) === isAllowed;
       const path = `/apis/authorization.k8s.io/v1/namespaces/${lab.id}/localsubjectaccessreviews`;
-      await lab.wait(async () => {
+      await lab.retryUntilNoProblem(async () => {
         const clusterReview = await postReview(lab, 'authorization', 'subjectaccessreviews', {
           spec: body.spec,
         });

@@ -72,7 +72,7 @@ export const cliChecks: readonly ConformanceCheck[] = [
     'kubectl describe tells about pods, controllers, Services, nodes and namespaces',
     async (lab) => {
       await createReplicationController(lab, 1);
-      const [pod] = await lab.untilList('pods', 'app=web', runningPods(1));
+      const [pod] = await lab.untilListMatches('pods', 'app=web', runningPods(1));
       await lab.create('services', {
         metadata: { name: 'web' },
         spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
@@ -117,7 +117,7 @@ export const cliChecks: readonly ConformanceCheck[] = [
   }),
   checkOnNodes('kubectl expose makes Services of a controller and of a Service', async (lab) => {
     await createReplicationController(lab, 1);
-    await lab.untilList('pods', 'app=web', runningPods(1));
+    await lab.untilListMatches('pods', 'app=web', runningPods(1));
     await kubectlOutput(lab, ['expose', 'rc', 'web', '--name=first', '--port=1234', '--target-port=6379']);
     await kubectlOutput(lab, [
       'expose',
@@ -129,7 +129,7 @@ export const cliChecks: readonly ConformanceCheck[] = [
     ]);
     expect(await lab.read('services', 'second'), { spec: { ports: [{ port: 2_345, targetPort: 6_379 }] } });
     const subsets = [{ addresses: [{}], ports: [{ port: 6_379 }] }];
-    for (const name of ['first', 'second']) await lab.until('endpoints', name, { subsets });
+    for (const name of ['first', 'second']) await lab.untilMatches('endpoints', name, { subsets });
   }),
   check('kubectl label sets and removes a label', async (lab) => {
     await createUnscheduledPod(lab);
@@ -140,7 +140,7 @@ export const cliChecks: readonly ConformanceCheck[] = [
   }),
   check('kubectl patch annotates the pods of a controller', async (lab) => {
     await createReplicationController(lab, 2, { schedulerName: 'none' });
-    const pods = await lab.untilList('pods', 'app=web', [{}, {}]);
+    const pods = await lab.untilListMatches('pods', 'app=web', [{}, {}]);
     const patch = JSON.stringify({ metadata: { annotations: { x: 'y' } } });
     for (const { metadata } of pods) await kubectlOutput(lab, ['patch', 'pod', metadata.name, '-p', patch]);
     const annotatedPod = { metadata: { annotations: { x: 'y' } } };
@@ -164,13 +164,13 @@ export const cliChecks: readonly ConformanceCheck[] = [
       'sleep',
       '3600',
     ]);
-    await lab.until('pods', 'pod', { status: { phase: 'Running' } });
+    await lab.untilMatches('pods', 'pod', { status: { phase: 'Running' } });
     const text = await kubectlOutput(lab, ['get', 'pod', 'pod', '-o', 'json']);
     await kubectlOutput(lab, ['replace', '-f', '-'], text.replaceAll('busybox:1.36', 'busybox:1.37'));
     expect(await lab.read('pods', 'pod'), { spec: { containers: [{ image: 'busybox:1.37' }] } });
   }),
   check('kubectl run makes one pod', async (lab) => {
-    await lab.until('serviceaccounts', 'default', {});
+    await lab.untilMatches('serviceaccounts', 'default', {});
     await kubectlOutput(lab, ['run', 'one', '--restart=Never', '--image=busybox:1.36']);
     expect(await lab.read('pods', 'one'), {
       spec: { restartPolicy: 'Never', containers: [{ image: 'busybox:1.36' }] },
@@ -194,19 +194,19 @@ export const cliChecks: readonly ConformanceCheck[] = [
     }),
   ),
   checkOnNodes('kubectl makes and ends a controller with two pods', async (lab) => {
-    await lab.until('serviceaccounts', 'default', {});
+    await lab.untilMatches('serviceaccounts', 'default', {});
     const spec = { replicas: 2, selector: { app: 'web' }, template: podTemplate('web') };
     const manifest = { apiVersion: 'v1', kind: 'ReplicationController', metadata: { name: 'web' }, spec };
     await kubectlOutput(lab, ['create', '-f', '-'], manifest);
-    await lab.untilList('pods', 'app=web', runningPods(2));
+    await lab.untilListMatches('pods', 'app=web', runningPods(2));
     await kubectlOutput(lab, ['delete', '--grace-period=0', '--force', '-f', '-'], manifest);
-    await lab.untilList('pods', 'app=web', []);
+    await lab.untilListMatches('pods', 'app=web', []);
   }),
   checkOnNodes('kubectl scales a controller down and up', async (lab) => {
     await createReplicationController(lab, 2);
     for (const count of [2, 1, 2]) {
       await kubectlOutput(lab, ['scale', 'rc', 'web', `--replicas=${count}`, '--timeout=30s']);
-      await lab.untilList('pods', 'app=web', runningPods(count));
+      await lab.untilListMatches('pods', 'app=web', runningPods(count));
     }
   }),
   checkOnNodes('kubectl logs cuts the log', async (lab) => {

@@ -15,7 +15,7 @@ const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
 const nodeJsContainer = { image: 'node:22-alpine', command: undefined };
 
 /** Responds to datagrams with the name of the pod. */
-const udpEchoScript = `const socket = require('dgram').createSocket('udp4');
+const udpServerScript = `const socket = require('dgram').createSocket('udp4');
 socket.on('message', (_, from) => socket.send(process.env.NAME, from.port, from.address));
 socket.bind(8080, process.env.POD_IP, () => console.log('listens'));`;
 
@@ -30,7 +30,7 @@ async function startUdpServer(
   await startPod(lab, {
     name,
     spec,
-    container: { ...nodeJsContainer, args: ['-e', udpEchoScript], env, ports },
+    container: { ...nodeJsContainer, args: ['-e', udpServerScript], env, ports },
   });
   return untilRunning(lab, name);
 }
@@ -136,7 +136,7 @@ async function checkTcpAndUdp(lab: Lab): Promise<void> {
       env: [{ name: 'NAME', value: 'both' }],
       args: [
         '-e',
-        `${udpEchoScript}require('http').createServer((_, answer) => answer.end('both')).listen(8080);`,
+        `${udpServerScript}require('http').createServer((_, answer) => answer.end('both')).listen(8080);`,
       ],
     },
   });

@@ -88,7 +88,7 @@ ask();`;
 }
 
 export function untilEndpoints(lab: Lab, subsets: unknown, name = 'web'): Promise<ApiObject> {
-  return lab.until('endpoints', name, { subsets });
+  return lab.untilMatches('endpoints', name, { subsets });
 }
 
 const endpointChecks: readonly ConformanceCheck[] = [
@@ -123,11 +123,11 @@ const endpointChecks: readonly ConformanceCheck[] = [
   check('a Service without pods has an empty slice', async (lab) => {
     await createService(lab, { selector: { app: 'none' } });
     const labelSelector = `${sliceLabel}=web`;
-    await lab.untilList('endpointslices', labelSelector, [
+    await lab.untilListMatches('endpointslices', labelSelector, [
       { endpoints: (list: unknown) => !Array.isArray(list) || list.length === 0 },
     ]);
     await lab.remove('services', 'web');
-    await lab.untilList('endpointslices', labelSelector, []);
+    await lab.untilListMatches('endpointslices', labelSelector, []);
   }),
   check('a Service without pods has empty Endpoints', async (lab) => {
     await createService(lab, { selector: { app: 'none' } });
@@ -140,20 +140,20 @@ const endpointChecks: readonly ConformanceCheck[] = [
     const subset = (ip: string) => ({ subsets: [{ addresses: [{ ip }], ports: [{ port: 80 }] }] });
     await lab.create('endpoints', { metadata: { name: 'web' }, ...subset('10.1.2.3') });
     const slice = (address: string) => [{ endpoints: [{ addresses: [address] }], ports: [{ port: 80 }] }];
-    await lab.untilList('endpointslices', `${sliceLabel}=web`, slice('10.1.2.3'));
+    await lab.untilListMatches('endpointslices', `${sliceLabel}=web`, slice('10.1.2.3'));
     await lab.patch('endpoints', 'web', subset('10.2.3.4'));
-    await lab.untilList('endpointslices', `${sliceLabel}=web`, slice('10.2.3.4'));
+    await lab.untilListMatches('endpointslices', `${sliceLabel}=web`, slice('10.2.3.4'));
     await lab.remove('endpoints', 'web');
-    await lab.untilList('endpointslices', `${sliceLabel}=web`, []);
+    await lab.untilListMatches('endpointslices', `${sliceLabel}=web`, []);
   }),
   checkOnNodes("a Service's slices list its pods", async (lab) => {
     await createService(lab, { selector: { app: 'pod' } });
     const { metadata } = await startPod(lab);
     const addresses = [fieldAt(await untilRunning(lab), 'status.podIP')];
     const targetRef = { kind: 'Pod', name: 'pod', uid: metadata.uid };
-    await lab.untilList('endpointslices', `${sliceLabel}=web`, [{ endpoints: [{ addresses, targetRef }] }]);
+    await lab.untilListMatches('endpointslices', `${sliceLabel}=web`, [{ endpoints: [{ addresses, targetRef }] }]);
     await lab.remove('services', 'web');
-    await lab.untilList('endpointslices', `${sliceLabel}=web`, []);
+    await lab.untilListMatches('endpointslices', `${sliceLabel}=web`, []);
   }),
   checkOnNodes("a Service's Endpoints list its pods", async (lab) => {
     await createService(lab, { selector: { app: 'pod' } });
@@ -227,14 +227,14 @@ async function checkProxy(lab: Lab, path: string): Promise<void> {
 const routingChecks: readonly ConformanceCheck[] = [
   baseCheck('slices made by hand lead to two pods', (lab) => checkManualSlices(lab, ['web', 'other']), {
     needs: ['nodes'],
-    since: 34,
+    sinceMinorVersion: 34,
   }),
   baseCheck(
     'slices made by hand lead to two ports of a pod',
     (lab) => checkManualSlices(lab, ['web', 'web']),
     {
       needs: ['nodes'],
-      since: 34,
+      sinceMinorVersion: 34,
     },
   ),
   checkOnNodes('the proxy relays every method', async (lab) => {
@@ -391,7 +391,7 @@ const serviceChecks: readonly ConformanceCheck[] = [
       });
       expect((await lab.list('servicecidrs')).items, including({ metadata: { name: 'kubernetes' } }));
     },
-    { since: 34 },
+    { sinceMinorVersion: 34 },
   ),
 ];
 
@@ -402,7 +402,7 @@ async function untilResolves(
   expectedPattern: RegExp,
   clientName = 'client',
 ): Promise<void> {
-  await lab.wait(async () => {
+  await lab.retryUntilNoProblem(async () => {
     const text = await runInPod(lab, ['nslookup', name], { name: `${clientName}-${Date.now()}` }).catch(
       String,
     );

@@ -74,7 +74,7 @@ const envSourceChecks: readonly ConformanceCheck[] = envSources.flatMap(({ plura
           prefixes.map((prefix) => `${prefix}color=red`),
         );
       },
-      { needs: ['nodes'], since: 34 },
+      { needs: ['nodes'], sinceMinorVersion: 34 },
     ),
     baseCheck(`${noun} has no empty key`, async (lab) => {
       await lab.expectRejected(422, /./, createSource(lab, { '': 'red' }));
@@ -179,7 +179,7 @@ async function expectTerminationMessage(
 ) {
   const container = { ...shellContainer(script), ...extraFields, ...(args.length > 0 ? { args } : {}) };
   await startPod(lab, { container, spec: { restartPolicy: 'Never' } });
-  const pod = await lab.until('pods', 'pod', terminatedStatus({ reason: /./ }));
+  const pod = await lab.untilMatches('pods', 'pod', terminatedStatus({ reason: /./ }));
   expect(fieldAt(pod, 'status.containerStatuses.0.state.terminated.message') ?? '', expectedMessage);
 }
 
@@ -231,16 +231,16 @@ const terminationChecks: readonly ConformanceCheck[] = [
     const podStatusPattern = (phase: string, restartCount: number) => ({
       status: { phase, containerStatuses: [{ restartCount }] },
     });
-    await lab.until('pods', 'never', podStatusPattern('Failed', 0));
-    await lab.until('pods', 'onfailure', podStatusPattern('Succeeded', 1));
+    await lab.untilMatches('pods', 'never', podStatusPattern('Failed', 0));
+    await lab.untilMatches('pods', 'onfailure', podStatusPattern('Succeeded', 1));
     const running = {
       status: { phase: 'Running', containerStatuses: [{ restartCount: 2, state: { running: {} } }] },
     };
-    await lab.until('pods', 'always', running, 50_000);
+    await lab.untilMatches('pods', 'always', running, 50_000);
   }),
   check('a container that always fails can be deleted', async (lab) => {
     await startPod(lab, { container: shellContainer('exit 1') });
-    await lab.until('pods', 'pod', {
+    await lab.untilMatches('pods', 'pod', {
       status: { containerStatuses: [{ lastState: { terminated: { exitCode: 1 } } }] },
     });
     await lab.remove('pods', 'pod');
@@ -248,7 +248,7 @@ const terminationChecks: readonly ConformanceCheck[] = [
   }),
   check('a failed container tells a reason', async (lab) => {
     await startPod(lab, { container: shellContainer('exit 1'), spec: { restartPolicy: 'Never' } });
-    await lab.until('pods', 'pod', terminatedStatus({ reason: 'Error', exitCode: 1 }));
+    await lab.untilMatches('pods', 'pod', terminatedStatus({ reason: 'Error', exitCode: 1 }));
   }),
   check("a container's output is its log", async (lab) => {
     const text = await runInPod(lab, ['sh', '-c', 'echo out; echo err >&2']);
@@ -273,7 +273,7 @@ const commandChecks: readonly ConformanceCheck[] = [
   check('an image runs its own program', async (lab) => {
     await startPod(lab, { container: { command: undefined }, spec: { restartPolicy: 'Never' } });
     // busybox's default command is a shell, which exits immediately without stdin.
-    await lab.until('pods', 'pod', { status: { phase: 'Succeeded' } });
+    await lab.untilMatches('pods', 'pod', { status: { phase: 'Succeeded' } });
   }),
 ];
 
@@ -287,7 +287,7 @@ const initializedCondition = (status: string, extraFields: object = {}) =>
 async function checkInitFailure(lab: Lab, restartPolicy: string, status: object): Promise<void> {
   const initContainers = [initContainer('first', 'exit 1'), initContainer('second', 'true')];
   await startPod(lab, { spec: { restartPolicy, initContainers } });
-  const pod = await lab.until('pods', 'pod', { status });
+  const pod = await lab.untilMatches('pods', 'pod', { status });
   expect(
     fieldAt(pod, 'status.conditions'),
     initializedCondition('False', { reason: 'ContainersNotInitialized' }),
@@ -308,7 +308,7 @@ const initContainerChecks: readonly ConformanceCheck[] = [
       await startPod(lab, { container: mainContainer, spec });
       const completedStatus = { state: { terminated: { exitCode: 0 } } };
       const phase = restartPolicy === 'Always' ? 'Running' : 'Succeeded';
-      const pod = await lab.until('pods', 'pod', {
+      const pod = await lab.untilMatches('pods', 'pod', {
         status: { phase, initContainerStatuses: [completedStatus, completedStatus] },
       });
       expect(fieldAt(pod, 'status.conditions'), initializedCondition('True'));
@@ -335,7 +335,7 @@ async function addEphemeralContainer(lab: Lab, name: string): Promise<void> {
   const spec = { ephemeralContainers: [ephemeralContainer(name)] };
   await lab.patch('pods', 'pod', { spec }, { sub: 'ephemeralcontainers', type: 'strategic' });
   const running = (list: unknown) => including({ name, state: { running: {} } })(list);
-  await lab.until('pods', 'pod', { status: { ephemeralContainerStatuses: running } });
+  await lab.untilMatches('pods', 'pod', { status: { ephemeralContainerStatuses: running } });
 }
 
 const runningPodChecks: readonly ConformanceCheck[] = [
@@ -378,11 +378,11 @@ const runningPodChecks: readonly ConformanceCheck[] = [
     await startPod(lab);
     await untilRunning(lab);
     await lab.patch('pods', 'pod', { spec: { activeDeadlineSeconds: 1 } });
-    await lab.until('pods', 'pod', { status: { phase: 'Failed', reason: 'DeadlineExceeded' } });
+    await lab.untilMatches('pods', 'pod', { status: { phase: 'Failed', reason: 'DeadlineExceeded' } });
   }),
   check('a pod tells its host address', async (lab) => {
     await startPod(lab);
-    await lab.until('pods', 'pod', { status: { hostIP: /^[\da-f.:]+$/ } });
+    await lab.untilMatches('pods', 'pod', { status: { hostIP: /^[\da-f.:]+$/ } });
   }),
   baseCheck('a pod with equal requests and limits is Guaranteed', async (lab) => {
     const guaranteedResources = { resources: { requests: resources.requests, limits: resources.requests } };

@@ -41,7 +41,7 @@ const podApiChecks: readonly ConformanceCheck[] = [
     const metadata = (name: string) => ({ name, labels: { group: name === 'c' ? 'stays' : 'goes' } });
     for (const name of ['a', 'b', 'c']) await createUnscheduledPod(lab, { metadata: metadata(name) });
     await lab.removeByLabel('pods', 'group=goes');
-    await lab.untilList('pods', undefined, [{ metadata: { name: 'c' } }]);
+    await lab.untilListMatches('pods', undefined, [{ metadata: { name: 'c' } }]);
   }),
   check("a pod's status takes a message", async (lab) => {
     await createUnscheduledPod(lab);
@@ -82,7 +82,7 @@ const generationChecks: readonly ConformanceCheck[] = [
       await lab.patch('pods', 'pod', { metadata: { finalizers: null } });
       await lab.remove('pods', 'pod', { gracePeriodSeconds: 0 });
     },
-    { since: 35 },
+    { sinceMinorVersion: 35 },
   ),
   ...[5, 500].map((generation) =>
     baseCheck(
@@ -93,14 +93,14 @@ const generationChecks: readonly ConformanceCheck[] = [
         for (let step = 2; step <= generation; step += 1)
           await lab.patch('pods', 'pod', { spec: { activeDeadlineSeconds: 10_000 - step } });
         await lab.patch('pods', 'pod', { metadata: { labels: { step: 'last' } } });
-        await lab.until(
+        await lab.untilMatches(
           'pods',
           'pod',
           { metadata: { generation }, status: { observedGeneration: generation } },
           10_000,
         );
       },
-      { needs: ['nodes'], since: 35 },
+      { needs: ['nodes'], sinceMinorVersion: 35 },
     ),
   ),
 ];
@@ -109,7 +109,7 @@ const runtimeClassChecks: readonly ConformanceCheck[] = [
   check('a pod with a deleted RuntimeClass is refused', async (lab) => {
     await lab.create('runtimeclasses', { handler: 'lab' });
     await lab.remove('runtimeclasses');
-    await lab.wait(async () => {
+    await lab.retryUntilNoProblem(async () => {
       const spec = { runtimeClassName: lab.id };
       const response = await createUnscheduledPod(lab, { name: `try-${Date.now()}`, spec }).catch(
         (error: Error) => error,
@@ -131,7 +131,7 @@ const runtimeClassChecks: readonly ConformanceCheck[] = [
         await lab.sleep(500);
         const createdPod = await startPod(lab, { spec: { runtimeClassName: lab.id } });
         expect(createdPod, { spec: { overhead: overhead?.podFixed ?? absent } });
-        await lab.until('pods', 'pod', { spec: { nodeName: /./ } });
+        await lab.untilMatches('pods', 'pod', { spec: { nodeName: /./ } });
       },
     ),
   ),
@@ -207,9 +207,9 @@ async function expectNoRestart(lab: Lab, name = 'pod'): Promise<void> {
 }
 
 /** Starts a pod, and waits until its container has restarted `count` times. */
-function startUntilRestarted(lab: Lab, container: object, count = 1): Promise<ApiObject> {
+function startAndAwaitRestart(lab: Lab, container: object, count = 1): Promise<ApiObject> {
   return startPod(lab, { container }).then(() =>
-    lab.until(
+    lab.untilMatches(
       'pods',
       'pod',
       restartCountMatching((restartCount) => restartCount >= count),
@@ -247,7 +247,7 @@ const probeChecks: readonly ConformanceCheck[] = [
     await expectNoRestart(lab);
   }),
   checkOnNodes('a bad HTTP probe restarts the container', async (lab) => {
-    await startUntilRestarted(lab, serverWithLivenessProbe({ httpGet: { port: 8_080 } }, httpServerScript(500)));
+    await startAndAwaitRestart(lab, serverWithLivenessProbe({ httpGet: { port: 8_080 } }, httpServerScript(500)));
   }),
   checkOnNodes('a good TCP probe restarts nothing, whatever HTTP says', async (lab) => {
     await startPod(lab, {
@@ -260,7 +260,7 @@ const probeChecks: readonly ConformanceCheck[] = [
     await expectNoRestart(lab);
   }),
   checkOnNodes('a gRPC probe without a server restarts the container', async (lab) => {
-    await startUntilRestarted(lab, serverWithLivenessProbe({ grpc: { port: 2_333 } }, httpServerScript(200)));
+    await startAndAwaitRestart(lab, serverWithLivenessProbe({ grpc: { port: 2_333 } }, httpServerScript(200)));
   }),
   checkOnNodes('a good command as a probe restarts nothing', async (lab) => {
     const livenessProbe = { ...fastProbe, exec: { command: ['true'] } };
@@ -268,12 +268,12 @@ const probeChecks: readonly ConformanceCheck[] = [
     await expectNoRestart(lab);
   }),
   checkOnNodes('a bad command as a probe restarts the container', async (lab) => {
-    await startUntilRestarted(lab, { livenessProbe: { ...fastProbe, exec: { command: ['false'] } } });
+    await startAndAwaitRestart(lab, { livenessProbe: { ...fastProbe, exec: { command: ['false'] } } });
   }),
   checkOnNodes('the count of restarts only rises', async (lab) => {
-    await startUntilRestarted(lab, { livenessProbe: { ...fastProbe, exec: { command: ['false'] } } });
+    await startAndAwaitRestart(lab, { livenessProbe: { ...fastProbe, exec: { command: ['false'] } } });
     let previousCount = 0;
-    await lab.wait(
+    await lab.retryUntilNoProblem(
       async () => {
         const count = Number(
           fieldAt(await lab.read('pods', 'pod'), 'status.containerStatuses.0.restartCount'),
@@ -301,7 +301,7 @@ const probeChecks: readonly ConformanceCheck[] = [
   checkOnNodes('a failing readiness probe restarts nothing', async (lab) => {
     const readinessProbe = { ...fastProbe, exec: { command: ['false'] } };
     await startPod(lab, { container: { readinessProbe } });
-    await lab.until('pods', 'pod', { status: { phase: 'Running' } });
+    await lab.untilMatches('pods', 'pod', { status: { phase: 'Running' } });
     await lab.sleep(observationMs);
     expect(await lab.read('pods', 'pod'), {
       status: { containerStatuses: [{ ready: false, restartCount: 0 }] },
@@ -322,7 +322,7 @@ async function startListener(lab: Lab): Promise<unknown> {
 }
 
 async function untilRequested(lab: Lab, path: string): Promise<void> {
-  await lab.wait(async () => {
+  await lab.retryUntilNoProblem(async () => {
     const text = await readLog(lab, 'listener');
     return text.includes(path) ? undefined : `heard ${formatValue(text)}`;
   }, path);
@@ -374,12 +374,12 @@ async function checkResize(
   const expectedSpec = { containers: [{ resources: resources(cpu) }] };
   expect(await sendResize(resources(cpu)), { spec: expectedSpec });
   const status = { containerStatuses: [{ resources: resources(cpu), restartCount: 0 }] };
-  await lab.until('pods', 'pod', { status });
+  await lab.untilMatches('pods', 'pod', { status });
 }
 
 const resizeCheck = (title: string, run: (lab: Lab) => Promise<void>) =>
-  baseCheck(title, run, { needs: ['nodes'], since: 35 });
-const subresource = { sub: 'resize' };
+  baseCheck(title, run, { needs: ['nodes'], sinceMinorVersion: 35 });
+const resizeSubresource = { sub: 'resize' };
 
 const resizeChecks: readonly ConformanceCheck[] = [
   resizeCheck('a running container is resized', (lab) =>
@@ -390,7 +390,7 @@ const resizeChecks: readonly ConformanceCheck[] = [
           'pods',
           'pod',
           { spec: { containers: [{ name: 'main', resources }] } },
-          { ...subresource, type: 'strategic' },
+          { ...resizeSubresource, type: 'strategic' },
         ),
       '20m',
     ),
@@ -403,7 +403,7 @@ const resizeChecks: readonly ConformanceCheck[] = [
           'pods',
           'pod',
           { spec: { containers: [{ name: 'main', resources }] } },
-          { ...subresource, type: 'strategic' },
+          { ...resizeSubresource, type: 'strategic' },
         ),
       '1m',
     ),
@@ -422,7 +422,7 @@ const resizeChecks: readonly ConformanceCheck[] = [
               containers: [{ ...propertiesOf(fieldAt(current, 'spec.containers.0')), resources }],
             },
           }),
-          subresource,
+          resizeSubresource,
         ),
       '20m',
     ),
@@ -436,7 +436,7 @@ const resizeChecks: readonly ConformanceCheck[] = [
       });
       expect(createdPod, { status: { qosClass: 'Guaranteed' } });
     },
-    { since: 38 },
+    { sinceMinorVersion: 38 },
   ),
 ];
 
@@ -469,7 +469,7 @@ const otherChecks: readonly ConformanceCheck[] = [
       const files = await runInPod(lab, ['ls', '/lab'], { container: { volumeMounts }, spec: { volumes } });
       expect(files, /^(pause|image\.json)$/m);
     },
-    { needs: ['nodes', 'isolated containers'], since: 36 },
+    { needs: ['nodes', 'isolated containers'], sinceMinorVersion: 36 },
   ),
 ];
 

@@ -34,7 +34,7 @@ async function createTestNode(lab: Lab, extraResources: Record<string, string> =
   const status = { capacity: allocatable, allocatable, conditions: [readyCondition] };
   await lab.patch('nodes', lab.id, { status }, { sub: 'status', type: 'strategic' });
   const hasOnlyTestTaint = (taints: unknown) => Array.isArray(taints) && taints.length === 1;
-  await lab.until('nodes', lab.id, { spec: { taints: hasOnlyTestTaint } });
+  await lab.untilMatches('nodes', lab.id, { spec: { taints: hasOnlyTestTaint } });
 }
 
 /** The fields that place a pod on the Node from `createTestNode`. */
@@ -51,7 +51,7 @@ async function createPriorityClass(lab: Lab, value: number): Promise<string> {
   await lab.create('priorityclasses', { metadata: { name }, value });
   // Admission reads PriorityClasses from a cache, so a new class takes effect with a delay.
   const pod = { spec: { priorityClassName: name, containers: [{ name: 'c', image: 'none' }] } };
-  await lab.wait(
+  await lab.retryUntilNoProblem(
     () => lab.create('pods', pod, { query: { dryRun: 'All' } }).then(() => undefined),
     'a pod of the new class',
   );
@@ -79,8 +79,8 @@ async function checkPreemption(
     metadata: { finalizers },
   });
   await startPod(lab, { name: 'middle', container: withCpu('2'), spec: onTestNode(lab, mediumPriority) });
-  await lab.until('pods', 'low', scheduledPod);
-  await lab.until('pods', 'middle', scheduledPod);
+  await lab.untilMatches('pods', 'low', scheduledPod);
+  await lab.untilMatches('pods', 'middle', scheduledPod);
   const spec = {
     containers: [{ name: 'main', image: 'busybox', ...withCpu('2') }],
     ...onTestNode(lab, preemptorSpec),
@@ -90,14 +90,14 @@ async function checkPreemption(
   await lab.create('pods', { metadata, spec: { terminationGracePeriodSeconds: 0, ...spec } }, { namespace });
   if (finalizers.length > 0) {
     const disruptionCondition = { type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler' };
-    await lab.until('pods', 'low', {
+    await lab.untilMatches('pods', 'low', {
       metadata: { deletionTimestamp: /./ },
       status: { conditions: including(disruptionCondition) },
     });
     await lab.patch('pods', 'low', { metadata: { finalizers: null } });
   }
   await lab.untilGone('pods', 'low');
-  await lab.until('pods', lab.id, scheduledPod, undefined, { namespace });
+  await lab.untilMatches('pods', lab.id, scheduledPod, undefined, { namespace });
   expect(await lab.read('pods', 'middle'), { metadata: { deletionTimestamp: absent } });
 }
 
@@ -123,7 +123,7 @@ export const schedulingChecks: readonly ConformanceCheck[] = [
       ],
     });
     await lab.create('limitranges', { spec: limitRangeSpec('1') });
-    await lab.wait(async () => {
+    await lab.retryUntilNoProblem(async () => {
       const pod = await createUnscheduledPod(lab, { name: `try-${Date.now()}` });
       return fieldAt(pod, 'spec.containers.0.resources.requests.cpu') === '100m'
         ? undefined
@@ -142,7 +142,7 @@ export const schedulingChecks: readonly ConformanceCheck[] = [
       createUnscheduledPod(lab, { name: 'large', container: withCpu('2') }),
     );
     await lab.replace('limitranges', lab.id, (current) => ({ ...current, spec: limitRangeSpec('3') }));
-    await lab.wait(async () => {
+    await lab.retryUntilNoProblem(async () => {
       await createUnscheduledPod(lab, { name: 'larger', container: withCpu('2') });
       return undefined;
     }, 'a pod within the new range');
@@ -150,25 +150,25 @@ export const schedulingChecks: readonly ConformanceCheck[] = [
   check('a pod that asks for too much stays Pending', async (lab) => {
     await createTestNode(lab);
     await startPod(lab, { name: 'first', container: withCpu('3'), spec: onTestNode(lab) });
-    await lab.until('pods', 'first', scheduledPod);
+    await lab.untilMatches('pods', 'first', scheduledPod);
     await startPod(lab, { name: 'second', container: withCpu('2'), spec: onTestNode(lab) });
-    await lab.until('pods', 'second', unschedulablePod);
+    await lab.untilMatches('pods', 'second', unschedulablePod);
   }),
   check('a nodeSelector finds its node', async (lab) => {
     await createTestNode(lab);
     await startPod(lab, { spec: onTestNode(lab) });
-    await lab.until('pods', 'pod', { spec: { nodeName: lab.id } });
+    await lab.untilMatches('pods', 'pod', { spec: { nodeName: lab.id } });
   }),
   check('a nodeSelector without a node keeps the pod Pending', async (lab) => {
     await startPod(lab, { spec: { nodeSelector: { lab: 'none' } } });
-    await lab.until('pods', 'pod', unschedulablePod);
+    await lab.untilMatches('pods', 'pod', unschedulablePod);
   }),
   check('a hostPort without a hostIP conflicts with the same port on 127.0.0.1', async (lab) => {
     await createTestNode(lab);
     await startPod(lab, { name: 'first', container: withHostPort(), spec: onTestNode(lab) });
-    await lab.until('pods', 'first', scheduledPod);
+    await lab.untilMatches('pods', 'first', scheduledPod);
     await startPod(lab, { name: 'second', container: withHostPort('127.0.0.1'), spec: onTestNode(lab) });
-    await lab.until('pods', 'second', unschedulablePod);
+    await lab.untilMatches('pods', 'second', unschedulablePod);
   }),
   check('preemption evicts no more pods than needed', async (lab) => {
     const resourceName = 'example.com/place';
@@ -186,7 +186,7 @@ export const schedulingChecks: readonly ConformanceCheck[] = [
         container: withRequest(count),
         spec: onTestNode(lab, { priorityClassName }),
       });
-      await lab.until('pods', `of-${value}`, scheduledPod);
+      await lab.untilMatches('pods', `of-${value}`, scheduledPod);
     }
     const priorityClassName = await createPriorityClass(lab, 4);
     await startPod(lab, {
@@ -194,7 +194,7 @@ export const schedulingChecks: readonly ConformanceCheck[] = [
       container: withRequest('4'),
       spec: onTestNode(lab, { priorityClassName }),
     });
-    await lab.until('pods', 'of-4', scheduledPod);
+    await lab.untilMatches('pods', 'of-4', scheduledPod);
     await Promise.all([lab.untilGone('pods', 'of-1'), lab.untilGone('pods', 'of-2')]);
     expect(await lab.read('pods', 'of-3'), { metadata: { deletionTimestamp: absent } });
   }),

@@ -93,7 +93,7 @@ const updateTimeoutMs = 130_000;
 const slowCheckOptions = { needs: ['nodes'] as const, limitMs: 150_000 };
 
 async function untilFileHas(lab: Lab, path: string, expectedContent: string | RegExp): Promise<void> {
-  await lab.wait(
+  await lab.retryUntilNoProblem(
     async () => {
       const { out } = await exec(lab, ['cat', path]);
       const matches =
@@ -332,8 +332,8 @@ const emptyDirChecks: readonly ConformanceCheck[] = [
     await startPod(lab, {
       spec: { containers: [writerContainer, readerContainer], volumes: [{ name: 'lab', emptyDir: {} }] },
     });
-    await lab.until('pods', 'pod', { status: { phase: 'Running' } });
-    await lab.wait(async () => {
+    await lab.untilMatches('pods', 'pod', { status: { phase: 'Running' } });
+    await lab.retryUntilNoProblem(async () => {
       const text = await readLog(lab, 'pod', { container: 'reader' });
       return text === 'hello\n' ? undefined : `the reader has ${formatValue(text)}`;
     }, 'the file');
@@ -363,7 +363,7 @@ const emptyDir = [{ name: 'lab', emptyDir: {} }];
 async function expectConfigError(lab: Lab, value: string): Promise<void> {
   const container = withSubPathExpr('$(FOLDER)', [{ name: 'FOLDER', value }]);
   await startPod(lab, { container, spec: { volumes: emptyDir } });
-  await lab.until('pods', 'pod', {
+  await lab.untilMatches('pods', 'pod', {
     status: { containerStatuses: [{ state: { waiting: { reason: 'CreateContainerConfigError' } } }] },
   });
 }
@@ -426,7 +426,7 @@ const subPathExprChecks: readonly ConformanceCheck[] = [
         container: withSubPathExpr('$(FOLDER)', env),
         spec: { volumes: emptyDir },
       });
-      await lab.until('pods', 'pod', {
+      await lab.untilMatches('pods', 'pod', {
         status: { containerStatuses: [{ state: { waiting: { reason: /Error/ } } }] },
       });
       await lab.patch('pods', 'pod', { metadata: { annotations: { folder: 'good' } } });

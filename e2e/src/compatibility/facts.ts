@@ -51,14 +51,14 @@ export function findLostFacts(
 
 export interface JsonSelection {
   /** Paths whose values are the same on every machine. Other fields are compared by type. */
-  readonly values?: RegExp;
+  readonly exactValuePaths?: RegExp;
   /** Paths that exist only on some machines, or with some timing. */
-  readonly skip?: RegExp;
+  readonly ignoredPaths?: RegExp;
   /**
    * The lower bound of each measured quantity, by path. The largest value must be less than 1,000 times the
    * bound, which detects a change of unit, such as from milliseconds to seconds.
    */
-  readonly scales?: Readonly<Record<string, number>>;
+  readonly lowerBounds?: Readonly<Record<string, number>>;
 }
 
 /** These fields quote Kubernetes objects or API requests, so they can have any type. */
@@ -71,7 +71,7 @@ const untypedPaths = /\.(old|new|before|after|value|targetPort)\b/;
 export function jsonFacts(documents: readonly unknown[], selection: JsonSelection): string[] {
   const valuesByPath = new Map<string, Set<unknown>>();
   const visit = (value: unknown, path: string): void => {
-    if (value === null || value === undefined || selection.skip?.test(path)) return;
+    if (value === null || value === undefined || selection.ignoredPaths?.test(path)) return;
     valuesByPath.set(path, (valuesByPath.get(path) ?? new Set()).add(value));
     if (typeof value !== 'object') return;
     for (const [name, child] of Object.entries(value))
@@ -91,11 +91,11 @@ function pathFacts(path: string, values: readonly unknown[], selection: JsonSele
     .filter((value) => typeOf(value) !== 'object')
     .map((value) => `${path}: ${isEpochTime(value) ? 'epoch milliseconds' : typeOf(value)}`);
   if (new Set(values.map(typeOf)).size === 1 && !untypedPaths.test(path)) facts.push(`${path} has one type`);
-  if (selection.values?.test(path)) {
+  if (selection.exactValuePaths?.test(path)) {
     const scalars = values.filter((value) => typeof value !== 'object');
     facts.push(...scalars.map((value) => `${path} = ${JSON.stringify(value)}`));
   }
-  const lowerBound = selection.scales?.[path];
+  const lowerBound = selection.lowerBounds?.[path];
   if (lowerBound !== undefined) {
     const largest = Math.max(...values.map(Number));
     if (largest >= lowerBound && largest < lowerBound * 1_000)

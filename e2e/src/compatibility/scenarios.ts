@@ -42,8 +42,8 @@ export async function collectScenarioFacts(checkout: string): Promise<Facts> {
 }
 
 function valueFacts(value: object): string[] {
-  const skip = /\.(text|line|column)$|\.kind\.(?!kind$)|\.objects\[\].*\.spec/;
-  return jsonFacts([value], { values: /./, skip }).filter((fact) => fact.includes(' = '));
+  const ignoredPaths = /\.(text|line|column)$|\.kind\.(?!kind$)|\.objects\[\].*\.spec/;
+  return jsonFacts([value], { exactValuePaths: /./, ignoredPaths }).filter((fact) => fact.includes(' = '));
 }
 
 interface Schema {

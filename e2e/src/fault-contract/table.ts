@@ -61,7 +61,7 @@ export interface ContractRow {
 
 const disconnectedOutcomes: ConnectionOutcomes = { fresh: 'silent', busy: 'hangs', idle: 'timeout', healed: 'works' };
 const frozenOutcomes: ConnectionOutcomes = { fresh: 'accepted', busy: 'hangs', idle: 'open', healed: 'works' };
-const workingView: ConnectionOutcomes = { fresh: 'works', busy: 'works', idle: 'open', healed: 'works' };
+const workingOutcomes: ConnectionOutcomes = { fresh: 'works', busy: 'works', idle: 'open', healed: 'works' };
 
 export const faultContract: readonly ContractRow[] = [
   {
@@ -135,7 +135,7 @@ export const faultContract: readonly ContractRow[] = [
     name: 'from-api',
     command: 'isolate pod/POD --from api',
     linuxEquivalent: {},
-    expectedOutcomes: workingView,
+    expectedOutcomes: workingOutcomes,
     api: 'unchanged',
   },
   {
@@ -149,7 +149,7 @@ export const faultContract: readonly ContractRow[] = [
     name: 'loss',
     command: 'pod-link POD CLIENT --loss 2%',
     linuxEquivalent: { router: 'dropsSome' },
-    expectedOutcomes: workingView,
+    expectedOutcomes: workingOutcomes,
     api: 'unchanged',
   },
   {

@@ -2,7 +2,7 @@
  * Generates cases that compare the built-in kubectl with the stock kubectl. For every verb of the built-in
  * kubectl, they cover each value of each flag, and each pair of flags.
  */
-import { commonFlags, titleOf, verbs } from '@kubelab/kubectl';
+import { commonFlags, commandNameOf, verbs } from '@kubelab/kubectl';
 import { type Case, parseCase } from './contract.js';
 
 /**
@@ -215,7 +215,7 @@ function buildCommandLine(verbName: string, flags: readonly string[]): string {
 /** Throws if a verb or a flag has no entry above. */
 export function generateFlagCases(): Case[] {
   const lines = verbs.flatMap((verb) => {
-    const verbName = titleOf(verb);
+    const verbName = commandNameOf(verb);
     const flags = [...verb.flags, ...commonFlags]
       .filter((flag) => !sharedFlags.test(flag))
       .map((flag) => flagVariants(verbName, flag));

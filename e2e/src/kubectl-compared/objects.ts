@@ -36,11 +36,11 @@ const makePod = (name: string, spec: string, extraMetadata = '') =>
   );
 const evictableSpec = 'nodeName: web, terminationGracePeriodSeconds: 0';
 /** lastTimestamp is far in the future, so that the Event does not expire. */
-const makeEvent = (name: string, versionAndKind: string, day: number, namespace = 'default') =>
+const makeEvent = (name: string, eventType: string, day: number, namespace = 'default') =>
   objectYaml(
     'v1 Event',
     name,
-    `type: ${versionAndKind}, reason: Seen, message: a text, count: ${day}, firstTimestamp: "2020-01-01T00:00:00Z", lastTimestamp: "2999-01-0${day}T00:00:00Z", involvedObject: { apiVersion: v1, kind: Pod, name: ${name}, namespace: ${namespace} }`,
+    `type: ${eventType}, reason: Seen, message: a text, count: ${day}, firstTimestamp: "2020-01-01T00:00:00Z", lastTimestamp: "2999-01-0${day}T00:00:00Z", involvedObject: { apiVersion: v1, kind: Pod, name: ${name}, namespace: ${namespace} }`,
     `namespace: ${namespace}`,
   );
 const jobSpec = `template: { spec: { restartPolicy: Never, ${containersYaml()} } }`;

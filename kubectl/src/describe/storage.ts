@@ -47,7 +47,7 @@ export function phaseLine(
   return `Status:\tTerminating (lasts ${formatAge(context.clock.nowMs() - Date.parse(deletionTimestamp))})`;
 }
 
-function termLines(
+function selectorTermLines(
   terms: readonly (readonly { key: string; operator?: string; values?: string[] }[] | undefined)[],
 ): string[] {
   const termTexts = terms.map((term = []) =>
@@ -75,7 +75,7 @@ export function describeVolume({ metadata, spec = {}, status }: PersistentVolume
     optionalLine('VolumeMode', spec.volumeMode),
     `Capacity:\t${capacity?.storage}`,
     terms
-      ? ['Node Affinity:\t', indentLines(['Required Terms:\t', termLines(terms)])]
+      ? ['Node Affinity:\t', indentLines(['Required Terms:\t', selectorTermLines(terms)])]
       : `Node Affinity:\t${none}`,
     `Message:\t${status?.message ?? ''}`,
     section('Source', indentLines(sourceLines(source))),
@@ -99,7 +99,7 @@ export function describeStorageClass(storageClass: StorageClass): Lines {
     optionalLine('VolumeBindingMode', storageClass.volumeBindingMode),
     allowedTopologies && [
       'AllowedTopologies:\t',
-      termLines(allowedTopologies.map((term) => term.matchLabelExpressions)),
+      selectorTermLines(allowedTopologies.map((term) => term.matchLabelExpressions)),
     ],
   ];
 }

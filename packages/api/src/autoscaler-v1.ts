@@ -13,7 +13,7 @@ import { cpuMetric } from './rules/conditional-defaults.js';
 const annotationPrefix = 'autoscaling.alpha.kubernetes.io/';
 
 /** The field that holds a metric's values: `target` in the spec, and `current` in the status. */
-type Side = 'target' | 'current';
+type ValueField = 'target' | 'current';
 
 /** A field's name in v1 and its path in v2. `*` stands for "target" or "current". */
 const v2PathByV1Field = {
@@ -42,20 +42,20 @@ const listOf = (value: unknown): JsonObject[] => (Array.isArray(value) ? value.f
 const valueAt = (root: unknown, path: string) =>
   path.split('.').reduce((value, key) => fieldsOf(value)[key], root);
 
-function metricToV1(metric: JsonObject, side: Side): JsonObject {
+function metricToV1(metric: JsonObject, valueField: ValueField): JsonObject {
   const v1Metric: JsonObject = { type: metric.type };
   for (const [source, v1FieldNames] of v1FieldsBySource.filter(([name]) => name in metric)) {
     const requiredField =
-      side === 'current' || source === 'object'
+      valueField === 'current' || source === 'object'
         ? v1FieldNames.find((name) => name.endsWith('Value'))
         : undefined;
     v1Metric[source] = Object.fromEntries(
       v1FieldNames.map((name) => {
         const value =
-          valueAt(metric[source], v2PathByV1Field[name].replace('*', side)) ??
+          valueAt(metric[source], v2PathByV1Field[name].replace('*', valueField)) ??
           (name === requiredField ? '0' : undefined);
         return [
-          name.replace('*', side),
+          name.replace('*', valueField),
           name === 'target' ? { kind: '', name: '', ...fieldsOf(value) } : value,
         ];
       }),
@@ -64,21 +64,21 @@ function metricToV1(metric: JsonObject, side: Side): JsonObject {
   return v1Metric;
 }
 
-function metricFromV1(v1Metric: JsonObject, side: Side): JsonObject {
+function metricFromV1(v1Metric: JsonObject, valueField: ValueField): JsonObject {
   const metric: JsonObject = { type: v1Metric.type };
   for (const [source, v1FieldNames] of v1FieldsBySource.filter(([name]) => isObject(v1Metric[name]))) {
     const v1Fields = fieldsOf(v1Metric[source]);
     // Earlier kubelab releases wrote the annotation in v2 format, which needs no conversion.
-    if ('metric' in v1Fields || ('name' in v1Fields && side in v1Fields)) return v1Metric;
+    if ('metric' in v1Fields || ('name' in v1Fields && valueField in v1Fields)) return v1Metric;
     const fields: JsonObject = {};
     for (const name of v1FieldNames) {
-      const value = v1Fields[name.replace('*', side)];
-      const [outerKey = '', innerKey] = v2PathByV1Field[name].replace('*', side).split('.');
+      const value = v1Fields[name.replace('*', valueField)];
+      const [outerKey = '', innerKey] = v2PathByV1Field[name].replace('*', valueField).split('.');
       if (value !== undefined)
         fields[outerKey] =
           innerKey === undefined ? value : { ...fieldsOf(fields[outerKey]), [innerKey]: value };
     }
-    if (side === 'target') fields.target = withTargetType(fieldsOf(fields.target));
+    if (valueField === 'target') fields.target = withTargetType(fieldsOf(fields.target));
     metric[source] = fields;
   }
   return metric;
@@ -109,9 +109,9 @@ function behaviorToV1({ scaleUp, scaleDown }: HorizontalPodAutoscalerBehavior): 
   return { ScaleUp: rulesToV1(scaleUp), ScaleDown: rulesToV1(scaleDown) };
 }
 
-function cpuUtilization(metric: JsonObject, side: Side): unknown {
+function cpuUtilization(metric: JsonObject, valueField: ValueField): unknown {
   return valueAt(metric, 'resource.name') === 'cpu'
-    ? valueAt(metric, `resource.${side}.averageUtilization`)
+    ? valueAt(metric, `resource.${valueField}.averageUtilization`)
     : undefined;
 }
 
@@ -142,8 +142,8 @@ export function autoscalerFromV1(object: KubeObject): KubeObject {
   const { targetCPUUtilizationPercentage: target, ...spec } = fieldsOf(object.spec);
   const { currentCPUUtilizationPercentage: currentCpu, ...status } = fieldsOf(object.status);
   const annotationTextOf = (name: string) => object.metadata.annotations?.[annotationPrefix + name] ?? 'null';
-  const parseMetrics = (name: string, side: Side) =>
-    listOf(JSON.parse(annotationTextOf(name))).map((v1Metric) => metricFromV1(v1Metric, side));
+  const parseMetrics = (name: string, valueField: ValueField) =>
+    listOf(JSON.parse(annotationTextOf(name))).map((v1Metric) => metricFromV1(v1Metric, valueField));
   const metrics = decodeAnnotation('MetricSpec', () => parseMetrics('metrics', 'target'));
   if (typeof target === 'number' || metrics.length === 0)
     metrics.push(cpuMetric(typeof target === 'number' ? target : undefined));

@@ -1,6 +1,6 @@
 import type { CustomKind, KindInfo, KubeObject } from './contract.js';
 import { versionHasField } from './features.js';
-import { base64ErrorMessage, MismatchError, quantityErrorMessage, timeError } from './go/decode-errors.js';
+import { base64ErrorMessage, MismatchError, quantityErrorMessage, timeErrorMessage } from './go/decode-errors.js';
 import { deepClone, isObject, type JsonObject, setField } from './json/json.js';
 import { findKind, groupVersionOf } from './kinds.js';
 import { type Field, type FieldType, hasType, objectType, type ScalarType } from './schema.js';
@@ -220,7 +220,7 @@ class Decoder {
         if (typeof value !== 'string') throw scalarMismatchError(type, value);
         const time = canonicalTime(value, type === 'microTime');
         if (time === undefined || (type === 'microTime' && !/\.\d{6}\D/.test(value)))
-          throw this.#badRequest(timeError(value, type));
+          throw this.#badRequest(timeErrorMessage(value, type));
         return time;
       }
       case 'boolean':

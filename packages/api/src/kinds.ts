@@ -91,7 +91,7 @@ function storedKind(name: string): KindInfo {
  * Kinds that are served by converting from another stored version: HorizontalPodAutoscaler in autoscaling/v1
  * and Event in events.k8s.io.
  */
-export const viewKinds: readonly KindInfo[] = builtInKinds.filter((kind) => kind.storedAs !== undefined);
+export const convertedKinds: readonly KindInfo[] = builtInKinds.filter((kind) => kind.storedAs !== undefined);
 
 /** Review kinds, such as SubjectAccessReview. The apiserver evaluates them but does not store them. */
 export const reviewKinds: readonly KindInfo[] = [
@@ -167,7 +167,7 @@ const groupOrder = [
 const groupRank = ({ group }: KindInfo) =>
   groupOrder.includes(group) ? groupOrder.indexOf(group) : groupOrder.length;
 
-const everyKind = [...kinds, ...viewKinds, ...reviewKinds, componentStatusKind, bindingKind].sort(
+const everyKind = [...kinds, ...convertedKinds, ...reviewKinds, componentStatusKind, bindingKind].sort(
   (a, b) => groupRank(a) - groupRank(b),
 );
 const byKind = new Map(everyKind.map((kind) => [`${kind.group}/${kind.version}/${kind.kind}`, kind]));
@@ -193,7 +193,7 @@ export function findResource(group: string, version: string, resource: string): 
  * Examples: `deploy`, `deployments.apps`.
  */
 export function findResourceByName(typedName: string): KindInfo | undefined {
-  return [...kinds, ...viewKinds].find((kind) => isKindNamed(kind, typedName));
+  return [...kinds, ...convertedKinds].find((kind) => isKindNamed(kind, typedName));
 }
 
 export function isKindNamed(kind: KindInfo, typedName: string): boolean {

@@ -15,12 +15,12 @@ import {
   toStored,
 } from '../src/index.js';
 import { parseResource } from '../src/kind-rows.js';
-import { kinds, reviewKinds, viewKinds } from '../src/kinds.js';
+import { kinds, reviewKinds, convertedKinds } from '../src/kinds.js';
 import { shortType, typesWithRules } from '../src/rules/index.js';
 
 import { decodeWithDefaults } from './support.js';
 
-const everyKind = [...kinds, ...viewKinds, ...reviewKinds];
+const everyKind = [...kinds, ...convertedKinds, ...reviewKinds];
 /** ComponentStatus and Binding are defined separately, so they are not in `everyKind`. */
 const separateKinds = ['ComponentStatus', 'Binding'];
 

@@ -24,7 +24,7 @@ function matchesPrefixes(actualErrors: readonly string[], expectedPrefixes: read
  * Registers a validation test for each table. Also asserts that the tables have at least `rowsMin` rows in
  * total, so that rows are not lost unnoticed.
  */
-export function testTables(tables: readonly Table[], rowsMin: number): void {
+export function testValidationTables(tables: readonly Table[], rowsMin: number): void {
   const rowCount = tables.reduce((sum, [, rows]) => sum + rows.length, 0);
   t.test(`at least ${rowsMin} rows`, async (t) => t.ok(rowCount >= rowsMin, String(rowCount)));
   for (const [kindName, rows, buildObject] of tables)

@@ -30,7 +30,7 @@ export interface ControllerRunContext {
   /** Stops the informer of a kind that is no longer served. */
   releaseInformer(kind: KindInfo): void;
   /** Aborts when the controllers must stop. */
-  readonly stopping: AbortSignal;
+  readonly stopSignal: AbortSignal;
 }
 
 /** A controller adds keys to its queue when objects change, and reconciles one key at a time. */
@@ -111,7 +111,7 @@ export async function runControllers<Base extends ControllerDependencies>(
       return informer;
     },
     releaseInformer: (kind) => informers.release(kind),
-    stopping: signal,
+    stopSignal: signal,
   };
   const enabledControllers = controllers.filter(
     ({ feature }) => !feature || hasFeature(dependencies.world, feature),

@@ -99,7 +99,7 @@ export class Informer<T extends KubeObject> {
   readonly #indexes: ObjectIndex<T>[] = [this.#namespaceIndex];
   readonly #stopController = new AbortController();
   readonly #syncWaiters: (() => void)[] = [];
-  readonly #settleWaiters: (() => void)[] = [];
+  readonly #syncOrForbiddenWaiters: (() => void)[] = [];
   /**
    * The object that was added last. The next new object is often a replica of the same workload, and can
    * share nested values with this object.
@@ -135,7 +135,7 @@ export class Informer<T extends KubeObject> {
   /** Resolves when the informer is synced, or when the server keeps forbidding the list. */
   whenSettled(): Promise<void> {
     if (this.#synced || this.#isForbidden) return Promise.resolve();
-    return new Promise((resolve) => this.#settleWaiters.push(resolve));
+    return new Promise((resolve) => this.#syncOrForbiddenWaiters.push(resolve));
   }
 
   /** Calls the handlers for all existing objects, then for changes. */
@@ -225,7 +225,7 @@ export class Informer<T extends KubeObject> {
 
   #markSynced(): void {
     this.#synced = true;
-    for (const wake of [...this.#syncWaiters.splice(0), ...this.#settleWaiters.splice(0)]) wake();
+    for (const wake of [...this.#syncWaiters.splice(0), ...this.#syncOrForbiddenWaiters.splice(0)]) wake();
   }
 
   #handleListError({ code, message }: ApiError): void {
@@ -243,7 +243,7 @@ export class Informer<T extends KubeObject> {
       if (this.#hasWarned) log.warn({ resource, error: message }, logMessage);
       else if (!this.#isForbidden) log.info({ resource, error: message }, logMessage);
       this.#isForbidden = true;
-      for (const wake of this.#settleWaiters.splice(0)) wake();
+      for (const wake of this.#syncOrForbiddenWaiters.splice(0)) wake();
     }
   }
 

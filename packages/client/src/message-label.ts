@@ -1,9 +1,9 @@
-import { kinds, viewKinds } from '@kubelab/api';
+import { kinds, convertedKinds } from '@kubelab/api';
 import type { Message } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 
 const resourceByKind: ReadonlyMap<string, string> = new Map(
-  [...kinds, ...viewKinds].map(({ kind, resource }) => [kind, resource]),
+  [...kinds, ...convertedKinds].map(({ kind, resource }) => [kind, resource]),
 );
 const eventPrefixPattern = /^\{"type":"(ADDED|MODIFIED|DELETED|BOOKMARK|ERROR)","object":\{/;
 /** How many bytes each attempt scans for the object's name. The second attempt covers long annotations. */

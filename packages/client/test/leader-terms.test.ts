@@ -26,7 +26,7 @@ class Election {
   async startElector(identity: string, options: Partial<ElectionOptions> = {}) {
     const { simulation } = this.host;
     const host = simulatedHost(identity, simulation);
-    const { world, log, tls, telemetry, steps } = host;
+    const { world, log, tls, telemetry, incidentSteps } = host;
     const transport = new ScriptedTransport();
     transport.onRequest = (request) =>
       this.disconnectedElectors.has(identity) ? jsonResponse('down', 503) : this.#respond(request);
@@ -54,7 +54,7 @@ class Election {
       transport.requests
         .map(({ method, query }) => (query?.resourceVersion === '0' ? 'cached' : method))
         .join(' ');
-    return { elector, steps, requestMethods, requests: transport.requests };
+    return { elector, steps: incidentSteps, requestMethods, requests: transport.requests };
   }
 
   storeLease(lease: Lease): void {

@@ -238,7 +238,7 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
     address: { host: 'a', port: 1 },
   });
   const leasesPath = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
-  const steps: [pauseMs: number, Partial<ApiRequest>, holder: string, role: string][] = [
+  const leaseRequests: [pauseMs: number, Partial<ApiRequest>, holder: string, role: string][] = [
     [0, { path: '/apis/coordination.k8s.io/v1/namespaces/other/leases/lock' }, 'me', 'serving'],
     [0, { query: { dryRun: 'All' } }, 'me', 'standby'],
     [0, { method: 'DELETE' }, 'b', 'standby'],
@@ -249,7 +249,7 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
     [0, {}, 'me', 'active'],
     [0, {}, '', 'standby'],
   ];
-  for (const [pauseMs, request, holderIdentity, role] of steps) {
+  for (const [pauseMs, request, holderIdentity, role] of leaseRequests) {
     await host.advanceTime(pauseMs);
     const spec = { holderIdentity, leaseDurationSeconds: 4 };
     const response = jsonResponse({
@@ -265,12 +265,12 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
     t.strictSame([observedLease.role, body === response.body], [role, true]);
   }
   // These are the timeline entries that were recorded for incident reports.
-  t.match(host.steps, [
+  t.match(host.incidentSteps, [
     { text: /b has not renewed it/, wait: { value: '4 s' } },
     { kind: 'lease.acquired' },
     { kind: 'lease.lost' },
   ]);
-  t.equal(host.steps.at(-1)?.kind, 'lease.acquired', 'releasing the Lease does not report lease.lost');
+  t.equal(host.incidentSteps.at(-1)?.kind, 'lease.acquired', 'releasing the Lease does not report lease.lost');
 });
 
 t.test("a write continues the latest change's trace, ignoring Leases and own status writes", async (t) => {

@@ -59,9 +59,9 @@ export function simulatedHost(name = 'client', simulation = createSimulation({ s
   simulation.makeDiskInstant(name);
   const world = simulation.world(name);
   const baseTelemetry = silentTelemetry(world, 'test', name);
-  const steps: Step[] = [];
+  const incidentSteps: Step[] = [];
   const logMessages: string[] = [];
-  baseTelemetry.tracer.recordStep = (step) => void steps.push(step);
+  baseTelemetry.tracer.recordStep = (step) => void incidentSteps.push(step);
   const recorderForLevel = (level: string) => (_fields: object, message: string) =>
     void logMessages.push(`${level} ${message}`);
   const log = { ...baseTelemetry.log, warn: recorderForLevel('warn'), error: recorderForLevel('error') };
@@ -82,7 +82,7 @@ export function simulatedHost(name = 'client', simulation = createSimulation({ s
     telemetry: { ...baseTelemetry, log },
     links: createLinks(),
     tls,
-    steps,
+    incidentSteps,
     logMessages,
     runUntilSettled,
     advanceTime,

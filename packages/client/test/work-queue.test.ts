@@ -20,7 +20,7 @@ function setUp() {
     await simulation.run({ untilMs: simulation.nowMs + ms });
   };
   /** Each reconcile that has started, as `KEY@MS`. */
-  const starts: string[] = [];
+  const reconcileStarts: string[] = [];
   /** The level of each line that the workers have logged. */
   const logLevels: string[] = [];
   const log: Logger = {
@@ -32,13 +32,13 @@ function setUp() {
   };
   const startWorkers = (reconcile: Reconcile = async () => undefined, workers = 1) => {
     const recordingReconcile: Reconcile = (key, context) => {
-      starts.push(`${key}@${simulation.nowMs}`);
-      if (starts.length === reconcilesMax) queue.stop();
+      reconcileStarts.push(`${key}@${simulation.nowMs}`);
+      if (reconcileStarts.length === reconcilesMax) queue.stop();
       return reconcile(key, context);
     };
     return runWorkers(queue, recordingReconcile, { workers, log, tracer, name: 'test' });
   };
-  return { simulation, queue, tracer, sleep, advanceTime, starts, logLevels, startWorkers };
+  return { simulation, queue, tracer, sleep, advanceTime, starts: reconcileStarts, logLevels, startWorkers };
 }
 
 const apiErrorWithCode = (code: number, overrides: Partial<Status> = {}) =>
@@ -49,72 +49,72 @@ const sampledTrace = (id: number) => makeTraceparent(id, '01');
 const unsampledTrace = (id: number) => makeTraceparent(id, '00');
 
 t.test('keys are processed in order, and a key that is added twice is processed once', async (t) => {
-  const { queue, advanceTime, starts, startWorkers } = setUp();
+  const { queue, advanceTime, starts: reconcileStarts, startWorkers } = setUp();
   for (const key of ['a', 'b', 'a', 'c']) queue.add(key);
   t.equal(queue.length, 3);
   void startWorkers();
   await advanceTime(100);
-  t.strictSame(starts, ['a@0', 'b@0', 'c@0']);
+  t.strictSame(reconcileStarts, ['a@0', 'b@0', 'c@0']);
   t.equal(queue.length, 0);
 });
 
 t.test('an idle worker starts immediately, even with a key that was processed before', async (t) => {
-  const { queue, advanceTime, starts, startWorkers } = setUp();
+  const { queue, advanceTime, starts: reconcileStarts, startWorkers } = setUp();
   void startWorkers();
   for (const key of ['a', 'a']) {
     await advanceTime(10);
     queue.add(key);
   }
   await advanceTime(10);
-  t.strictSame(starts, ['a@10', 'a@20']);
+  t.strictSame(reconcileStarts, ['a@10', 'a@20']);
 });
 
 t.test('a key that is added during its reconcile is processed once more, afterwards', async (t) => {
-  const { queue, sleep, advanceTime, starts, startWorkers } = setUp();
+  const { queue, sleep, advanceTime, starts: reconcileStarts, startWorkers } = setUp();
   void startWorkers(async () => void (await sleep(100)), 2);
   queue.add('a');
   await advanceTime(10);
   queue.add('a');
   queue.add('a');
   await advanceTime(1_000);
-  t.strictSame(starts, ['a@0', 'a@100'], 'the key waits although the second worker is idle');
+  t.strictSame(reconcileStarts, ['a@0', 'a@100'], 'the key waits although the second worker is idle');
 });
 
 t.test('as many keys are processed at a time as there are workers', async (t) => {
-  const { queue, sleep, advanceTime, starts, startWorkers } = setUp();
+  const { queue, sleep, advanceTime, starts: reconcileStarts, startWorkers } = setUp();
   void startWorkers(async () => void (await sleep(100)), 2);
   for (const key of ['a', 'b', 'c']) queue.add(key);
   await advanceTime(1_000);
-  t.strictSame(starts, ['a@0', 'b@0', 'c@100']);
+  t.strictSame(reconcileStarts, ['a@0', 'b@0', 'c@100']);
 });
 
 t.test('a key with two delays is processed once, after the shorter one', async (t) => {
-  const { queue, advanceTime, starts, startWorkers } = setUp();
+  const { queue, advanceTime, starts: reconcileStarts, startWorkers } = setUp();
   void startWorkers();
   queue.addAfter('a', 100);
   queue.addAfter('a', 500);
   queue.addAfter('b', 500);
   queue.addAfter('b', 200);
   await advanceTime(1_000);
-  t.strictSame(starts, ['a@100', 'b@200']);
+  t.strictSame(reconcileStarts, ['a@100', 'b@200']);
 });
 
 t.test('a shorter delay does not replace a delay that expires earlier', async (t) => {
-  const { queue, advanceTime, starts, startWorkers } = setUp();
+  const { queue, advanceTime, starts: reconcileStarts, startWorkers } = setUp();
   void startWorkers();
   queue.addAfter('a', 100);
   await advanceTime(80);
   queue.addAfter('a', 50);
   await advanceTime(1_000);
-  t.strictSame(starts, ['a@100']);
+  t.strictSame(reconcileStarts, ['a@100']);
 });
 
 t.test('a reconcile can ask to be repeated after a delay', async (t) => {
-  const { queue, advanceTime, starts, startWorkers } = setUp();
-  void startWorkers(async () => (starts.length < 3 ? { requeueAfterMs: 100 } : undefined));
+  const { queue, advanceTime, starts: reconcileStarts, startWorkers } = setUp();
+  void startWorkers(async () => (reconcileStarts.length < 3 ? { requeueAfterMs: 100 } : undefined));
   queue.add('a');
   await advanceTime(1_000);
-  t.strictSame(starts, ['a@0', 'a@100', 'a@200']);
+  t.strictSame(reconcileStarts, ['a@0', 'a@100', 'a@200']);
 });
 
 t.test('the delay after a failure doubles from 5 ms up to 30 s', async (t) => {
@@ -135,7 +135,7 @@ t.test('the delay after a failure doubles from 5 ms up to 30 s', async (t) => {
 });
 
 t.test('backoff is tracked per key, and a success resets it', async (t) => {
-  const { queue, advanceTime, starts, startWorkers } = setUp();
+  const { queue, advanceTime, starts: reconcileStarts, startWorkers } = setUp();
   let failuresLeft = 0;
   void startWorkers(async () => {
     if (failuresLeft === 0) return undefined;
@@ -147,8 +147,8 @@ t.test('backoff is tracked per key, and a success resets it', async (t) => {
     for (const key of keys) queue.add(key);
     await advanceTime(100);
   }
-  t.strictSame(starts.slice(0, 6), ['a@0', 'a@5', 'a@15', 'a@100', 'a@105', 'a@115']);
-  t.strictSame(starts.slice(6).sort(), ['a@200', 'a@205', 'b@200', 'b@205']);
+  t.strictSame(reconcileStarts.slice(0, 6), ['a@0', 'a@5', 'a@15', 'a@100', 'a@105', 'a@115']);
+  t.strictSame(reconcileStarts.slice(6).sort(), ['a@200', 'a@205', 'b@200', 'b@205']);
 });
 
 t.test('every failure is retried, but only an unexpected one is logged as an error', async (t) => {
@@ -169,19 +169,19 @@ t.test('every failure is retried, but only an unexpected one is logged as an err
 });
 
 t.test('a failure in a terminating namespace is not retried', async (t) => {
-  const { queue, advanceTime, starts, logLevels, startWorkers } = setUp();
+  const { queue, advanceTime, starts: reconcileStarts, logLevels, startWorkers } = setUp();
   const error = apiErrorWithCode(403, { details: { causes: [{ reason: 'NamespaceTerminating' }] } });
   void startWorkers(() => Promise.reject(error));
   queue.add('a');
   await advanceTime(100);
   queue.add('a');
   await advanceTime(100);
-  t.strictSame(starts, ['a@0', 'a@100'], 'only a new event starts another reconcile');
+  t.strictSame(reconcileStarts, ['a@0', 'a@100'], 'only a new event starts another reconcile');
   t.strictSame(logLevels, ['debug', 'debug']);
 });
 
 t.test('after stop, running reconciles finish and no new reconcile starts', async (t) => {
-  const { simulation, queue, sleep, advanceTime, starts, startWorkers } = setUp();
+  const { simulation, queue, sleep, advanceTime, starts: reconcileStarts, startWorkers } = setUp();
   let finishedAtMs: number | undefined;
   void startWorkers(async () => void (await sleep(100)), 2).then(() => {
     finishedAtMs = simulation.nowMs;
@@ -191,7 +191,7 @@ t.test('after stop, running reconciles finish and no new reconcile starts', asyn
   queue.add('a');
   queue.stop();
   await advanceTime(1_000);
-  t.strictSame(starts, ['a@0']);
+  t.strictSame(reconcileStarts, ['a@0']);
   t.equal(finishedAtMs, 100, 'both the busy and the idle worker have finished');
 });
 
@@ -225,13 +225,13 @@ t.test('takeCause returns the latest sampled trace that added a key, and up to 1
 });
 
 t.test("a reconcile's span is a child of the span that added the key, and a retry continues the trace", async (t) => {
-  const { queue, tracer, advanceTime, starts, startWorkers } = setUp();
+  const { queue, tracer, advanceTime, starts: reconcileStarts, startWorkers } = setUp();
   const spanIds: (string | undefined)[] = [];
   queue.add('a', sampledTrace(1));
   queue.add('a', sampledTrace(2));
   void startWorkers(async (_key, { trace }) => {
     spanIds.push(parseTraceparent(trace)?.spanId);
-    if (starts.length === 1) throw apiErrorWithCode(409, { message: 'stale' });
+    if (reconcileStarts.length === 1) throw apiErrorWithCode(409, { message: 'stale' });
     return undefined;
   });
   await advanceTime(100);

@@ -19,9 +19,9 @@ export async function withDataDirectory(
 ): Promise<RunningComponent> {
   const lock = await lockDirectory(world, directory, name);
   // The lock carries an error if the file system does not support locking.
-  if (lock.unsupported !== undefined)
+  if (lock.unsupportedCode !== undefined)
     log.warn(
-      { directory, error: lock.unsupported },
+      { directory, error: lock.unsupportedCode },
       'the data directory cannot be locked on this file system: never start two processes on it',
     );
   try {

@@ -159,7 +159,7 @@ function requireVersion(text: string): KubernetesVersion {
  * Stops the process if the peers file names another Kubernetes version. This is how upgrades work under
  * Docker Compose, which then restarts the component.
  */
-function stopForUpgrade(
+function stopIfVersionChanged(
   { log }: Telemetry,
   currentVersion: KubernetesVersion,
   desiredVersion: KubernetesVersion,
@@ -232,7 +232,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   process.on('uncaughtException', (error) => logAndExit(telemetry, 'uncaught exception', error));
   process.on('unhandledRejection', (error) => logAndExit(telemetry, 'unhandled rejection', error));
   followPeers(commonValues['peers-file'], telemetry, () => {
-    stopForUpgrade(telemetry, kubernetesVersion, readVersion());
+    stopIfVersionChanged(telemetry, kubernetesVersion, readVersion());
     return updateFlags(flags, readFlags());
   });
   registerProcessMetrics(telemetry.metrics);
@@ -343,11 +343,11 @@ async function loadComponentTls(world: World, telemetry: Telemetry, commonValues
     certFile: commonValues['cert-file'],
     keyFile: commonValues['key-file'],
   });
-  warnOfExpiry(telemetry, expiryOf(tls.certPem), world.clock.nowMs());
+  logIfCertificateExpired(telemetry, expiryOf(tls.certPem), world.clock.nowMs());
   return tls;
 }
 
-function warnOfExpiry({ log }: Telemetry, expiresAtMs: number, nowMs: number): void {
+function logIfCertificateExpired({ log }: Telemetry, expiresAtMs: number, nowMs: number): void {
   if (expiresAtMs > nowMs) return;
   log.error(
     { notAfter: new Date(expiresAtMs).toISOString() },

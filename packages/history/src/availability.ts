@@ -118,7 +118,7 @@ export interface Availability {
   readonly timelines?: readonly Timeline[] | undefined;
 }
 
-export interface ServiceEffect {
+export interface ServiceImpact {
   readonly service: string;
   /** The intervals in which the Service had no ready endpoint. */
   readonly noPod: readonly Interval[];
@@ -155,7 +155,7 @@ export interface IncidentImpact extends ApiAvailability {
   /** The intervals in which writes stalled at the named apiserver while another apiserver still served. */
   readonly servers: readonly (Interval & { readonly server: string })[];
   /** The affected Services. */
-  readonly services: readonly ServiceEffect[];
+  readonly services: readonly ServiceImpact[];
   /** The states during the incident, whatever caused them. Absent in incidents of earlier versions. */
   readonly timelines?: readonly Timeline[] | undefined;
   /**

@@ -3,7 +3,7 @@
  * and reads no payloads. A connection that opens and closes between two samples is not seen.
  */
 
-export const socketSampleMs = 2_000;
+export const socketSampleIntervalMs = 2_000;
 /** A sample that is older than this counts as stale. */
 export const socketSampleAgeMaxMs = 7_000;
 

@@ -46,9 +46,9 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
     (pause.toMs <= startMs || incident.effect?.servedMs === undefined) &&
     !waits.some(({ fromMs, toMs }) => fromMs <= pause.fromMs && toMs >= pause.toMs);
   const proportionalPauses = pauses.filter((pause) => pause.toMs <= recoveredMs && !isUnexplainedPause(pause));
-  const toScaleMs = proportionalPauses.reduce((sum, pause) => sum + lengthOf(pause), 0);
+  const proportionalMs = proportionalPauses.reduce((sum, pause) => sum + lengthOf(pause), 0);
   // If there was no outage, no part of the axis needs true proportions.
-  const baseMs = toScaleMs > 0 ? toScaleMs : Math.min(pauseUncutMaxMs, (times.at(-1) ?? startMs) - startMs);
+  const baseMs = proportionalMs > 0 ? proportionalMs : Math.min(pauseUncutMaxMs, (times.at(-1) ?? startMs) - startMs);
   const cutWidthMs = baseMs * cutWidthRatio;
   const cutPauses = pauses.filter(
     (pause) => !proportionalPauses.includes(pause) && lengthOf(pause) > Math.max(100, 3 * cutWidthMs),

@@ -52,7 +52,7 @@ export function sequenceMarkup(
     const pauseMs = (rows[index + 1]?.step.timeMs ?? 0) - row.step.timeMs;
     const recoveryCaption = `${recoveryLabel(incident)} after ${recoveryText(incident)}`;
     return [
-      stepItem(incident, row, laneRow, links),
+      renderStepRow(incident, row, laneRow, links),
       row === lastRowBeforeRecovery
         ? renderDivider('story-recovery', recoveryCaption, strokesBelow)
         : undefined,
@@ -96,7 +96,7 @@ function renderLegend(): Markup {
   );
 }
 
-function stepItem({ startMs }: Incident, row: TimelineRow, laneRow: LaneRow, links: TimelineLinks): Markup {
+function renderStepRow({ startMs }: Incident, row: TimelineRow, laneRow: LaneRow, links: TimelineLinks): Markup {
   const { step, wait, folded } = row;
   const causeLinks = step.causes.map((cause, index) =>
     element(

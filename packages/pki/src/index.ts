@@ -12,6 +12,6 @@ export {
   csrPublicKey,
   type RequestedCertificate,
   parseCsr,
-  signRequest,
+  signCsr,
 } from './sign-request.js';
 export { type CertificateSpec, ensurePki, reissueCertificate } from './store.js';

@@ -90,7 +90,7 @@ const shortLivedMaxMs = 8 * 3_600_000;
 /**
  * Issues a certificate with the subject, names and key of a request. It expires no later than the authority.
  */
-export async function signRequest(
+export async function signCsr(
   authority: CertificateKeyPair,
   pem: string,
   options: {

@@ -3,7 +3,7 @@
 
 import type { World } from '@kubelab/world';
 import { type Credentials, RegistryError } from './contract.js';
-import { folderNameOf, readOptionalFile, userFolder, type Warn } from './hosts.js';
+import { folderNameOf, readOptionalFile, userFolderPlaceholder, type Warn } from './hosts.js';
 import { credentialsFor } from './keyring.js';
 import { isLoopback } from './proxy.js';
 import type { ImageReference } from './reference.js';
@@ -18,7 +18,7 @@ export interface RegistryFolders {
    * If the node runs in a container, the path that the first of `hostsFolders` has on the user's machine.
    * Error messages show this path.
    */
-  readonly shownFolder?: string | undefined;
+  readonly displayPath?: string | undefined;
   readonly warn?: Warn;
 }
 
@@ -58,7 +58,7 @@ export async function withUserFacingErrors<T>(
     return await work();
   } catch (error) {
     if (!(error instanceof RegistryError)) throw error;
-    const advice = folders.shownFolder === undefined ? '' : adviceFor(error, registry, folders.shownFolder);
+    const advice = folders.displayPath === undefined ? '' : adviceFor(error, registry, folders.displayPath);
     throw new RegistryError(error.code, `${messageForUser(folders, error.message)}${advice}`, {
       cause: error,
     });
@@ -69,17 +69,17 @@ export async function withUserFacingErrors<T>(
  * Rewrites the paths in a message to those of the user's machine. In a container, it also explains that a
  * loopback proxy address refers to the node and not to the user's machine.
  */
-export function messageForUser({ hostsFolders, shownFolder }: RegistryFolders, message: string): string {
-  const [firstFolder = userFolder] = hostsFolders;
-  if (shownFolder === undefined)
+export function messageForUser({ hostsFolders, displayPath }: RegistryFolders, message: string): string {
+  const [firstFolder = userFolderPlaceholder] = hostsFolders;
+  if (displayPath === undefined)
     return message
-      .split(userFolder)
+      .split(userFolderPlaceholder)
       .join(hostsFolders.find((path) => path.endsWith('/kubelab/certs.d')) ?? firstFolder);
   const rewrittenMessage = message
-    .split(userFolder)
+    .split(userFolderPlaceholder)
     .join(firstFolder)
     .split(`${firstFolder}/`)
-    .join(`${shownFolder}/`);
+    .join(`${displayPath}/`);
   const [, scheme, host = '', port = '', variable] =
     /the proxy (\w+):\/\/(\S+?)(:\d+)? of (\w+)/.exec(message) ?? [];
   if (!isLoopback(host)) return rewrittenMessage;

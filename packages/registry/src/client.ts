@@ -55,7 +55,7 @@ export class RegistryClient {
   readonly #options: RegistryClientOptions;
   /** The header `Authorization` for each server that has asked for one, by authorizationKey(). */
   readonly #authorizations = new Map<string, string>();
-  readonly #storageTlsByHost = new Map<RegistryHost, TlsSettings>();
+  readonly #redirectTlsByHost = new Map<RegistryHost, TlsSettings>();
   /** Mirrors that could not be reached, and why. A failure may take minutes, so they are not tried again. */
   readonly #unreachableMirrors = new Map<RegistryHost, string>();
   /** Hosts on this machine that turned out to have no TLS. */
@@ -227,7 +227,7 @@ export class RegistryClient {
         this.#followRedirects(realm, ({ origin }) => ({
           method: 'GET',
           headers: origin === realm.origin ? authHeaders : {},
-          tls: isSameOrigin && origin === realm.origin ? host.tls : this.#storageTls(host),
+          tls: isSameOrigin && origin === realm.origin ? host.tls : this.#redirectTls(host),
         })).catch((error: unknown) => {
           throw toConnectionError(error, realm, host);
         }),
@@ -244,12 +244,12 @@ export class RegistryClient {
    * Returns the TLS settings for servers to which a host redirects. A private registry's storage usually has
    * a certificate of the same authority. The client's certificate is for the host only.
    */
-  #storageTls(host: RegistryHost): TlsSettings | undefined {
+  #redirectTls(host: RegistryHost): TlsSettings | undefined {
     if (host.tls === undefined) return undefined;
     const { ca, skipVerify } = host.tls;
     // Cached, because requests share a connection only if they pass the same settings object.
-    const settings = this.#storageTlsByHost.get(host) ?? { ca, skipVerify };
-    this.#storageTlsByHost.set(host, settings);
+    const settings = this.#redirectTlsByHost.get(host) ?? { ca, skipVerify };
+    this.#redirectTlsByHost.set(host, settings);
     return settings;
   }
 
@@ -270,7 +270,7 @@ export class RegistryClient {
             ...(isSameOrigin ? host.headers : {}),
             ...(authorization === undefined ? {} : { authorization }),
           },
-          tls: isSameOrigin ? host.tls : this.#storageTls(host),
+          tls: isSameOrigin ? host.tls : this.#redirectTls(host),
         };
       });
     } catch (error) {

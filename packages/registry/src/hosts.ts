@@ -33,7 +33,7 @@ export interface RegistryHost {
 export type Warn = (text: string) => void;
 
 /** Stands for the user's folder in error messages, until access.ts replaces it by the true path. */
-export const userFolder = '~/.config/kubelab/certs.d';
+export const userFolderPlaceholder = '~/.config/kubelab/certs.d';
 
 /** Returns the folders with hosts.toml files: those given, the user's, and the machine's. */
 export function registryFolders(
@@ -91,7 +91,7 @@ function defaultHostOf(registry: string): RegistryHost {
   const host = registry === 'docker.io' ? 'registry-1.docker.io' : registry;
   const url = new URL(`https://${host}/v2/`);
   const allowsPlainHttp = isLoopback(url.hostname);
-  const directory = `${userFolder}/${folderNameOf(registry)}`;
+  const directory = `${userFolderPlaceholder}/${folderNameOf(registry)}`;
   return {
     url,
     namespace: undefined,
@@ -120,7 +120,7 @@ async function parseHosts(world: World, file: HostsFile): Promise<RegistryHost[]
     throw new RegistryError('invalid', `${path}, line ${error.line}: ${error.message.split('\n')[0]}`);
   }
   const topTable = createTable({ ...file, path }, content, 0);
-  const hostFor = (server: string, table: Table) => parseHost(world, { ...file, path }, server, table);
+  const hostFor = (server: string, table: TomlTable) => parseHost(world, { ...file, path }, server, table);
   const mirrors = Object.entries(propertiesOf(topTable.field('host')))
     .map(([server, settings]) => {
       const headerOffset = file.text.search(
@@ -151,7 +151,7 @@ async function parseHosts(world: World, file: HostsFile): Promise<RegistryHost[]
 const escapeRegExp = (text: string) => text.replace(/\W/g, '\\$&');
 
 /** The settings of one server. */
-interface Table {
+interface TomlTable {
   readonly field: (name: string) => unknown;
   readonly error: (name: string, problem: string) => RegistryError;
 }
@@ -160,8 +160,8 @@ interface Table {
  * Wraps a parsed TOML table, and warns about misspelled keys. `start` is the table's position in the text.
  * The TOML parser reports no line numbers, so errors find a key's line by searching from that position.
  */
-function createTable(file: HostsFile & { readonly path: string }, settings: object, start: number): Table {
-  const table: Table = {
+function createTable(file: HostsFile & { readonly path: string }, settings: object, start: number): TomlTable {
+  const table: TomlTable = {
     field: (name) => propertiesOf(settings)[name],
     error: (name, problem) => {
       const offset = file.text.slice(start).search(new RegExp(`(?<=^[ \\t[]*)${escapeRegExp(name)}\\b`, 'm'));
@@ -219,7 +219,7 @@ function isMisspelling(name: string, key: string): boolean {
 const knownCapabilities = ['pull', 'resolve', 'push', 'referrers'];
 
 /** Like containerd, ignores case and treats an empty list as all capabilities. */
-function capabilitiesOf({ field, error }: Table): readonly string[] {
+function capabilitiesOf({ field, error }: TomlTable): readonly string[] {
   const rawCapabilities = field('capabilities') ?? [];
   if (!Array.isArray(rawCapabilities)) throw error('capabilities', 'must be a list like ["pull", "resolve"]');
   const capabilityNames = rawCapabilities.map((name) => String(name).toLowerCase());
@@ -229,7 +229,7 @@ function capabilitiesOf({ field, error }: Table): readonly string[] {
   return capabilityNames.length === 0 ? knownCapabilities : capabilityNames;
 }
 
-function readBoolean({ field, error }: Table, name: string): boolean {
+function readBoolean({ field, error }: TomlTable, name: string): boolean {
   const value = field(name) ?? false;
   if (typeof value !== 'boolean') throw error(name, 'must be true or false, without quotes');
   return value;
@@ -239,7 +239,7 @@ async function parseHost(
   world: World,
   file: HostsFile & { readonly path: string },
   server: string,
-  table: Table,
+  table: TomlTable,
 ): Promise<RegistryHost> {
   const text = server.includes('://')
     ? server
@@ -273,7 +273,7 @@ async function parseHost(
 async function loadTlsSettings(
   world: World,
   { directory, path }: { readonly directory: string; readonly path: string },
-  table: Table,
+  table: TomlTable,
 ): Promise<TlsSettings | undefined> {
   const { field } = table;
   const read = async (name: string) => {

@@ -74,7 +74,7 @@ export function pullImage(options: PullOptions, reference: ImageReference): Prom
 interface PullTarget {
   readonly reference: ImageReference;
   readonly name: string;
-  readonly reportBlobs: (wanted: readonly Descriptor[]) => void;
+  readonly reportBlobs: (requiredBlobs: readonly Descriptor[]) => void;
 }
 
 async function fetchImage(

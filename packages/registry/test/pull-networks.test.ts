@@ -69,12 +69,12 @@ function writeTextFile(path: string, text: string): void {
 }
 
 /**
- * `before` is the initial content of hosts.toml. `shownFolder` is the path that errors show to the user when
+ * `before` is the initial content of hosts.toml. `displayPath` is the path that errors show to the user when
  * the node runs in a container.
  */
 const certificateCases = [
   { title: 'Docker Hub' },
-  { title: 'Docker Hub in docker compose', folders: { shownFolder: './certs.d' } },
+  { title: 'Docker Hub in docker compose', folders: { displayPath: './certs.d' } },
   { title: 'a mirror', before: 'server = "http://127.0.0.1:1"\n[host."https://mirror.example"]\n' },
 ];
 for (const { title, folders, before = '' } of certificateCases)
@@ -146,7 +146,7 @@ t.test('the advice works for a loopback proxy in a node and for a missing proxy 
   const { pull, writeHostsToml, port } = await setUpBehindProxy(t, 'USER:PASSWORD');
   writeHostsToml('docker.io', 'skip_verify = true');
   const pullInNode = (HTTPS_PROXY = '') =>
-    pull('nginx', { shownFolder: './certs.d', proxies: proxySettings({ HTTPS_PROXY }) });
+    pull('nginx', { displayPath: './certs.d', proxies: proxySettings({ HTTPS_PROXY }) });
   const getAdvisedProxy = async (proxy?: string) =>
     /HTTPS_PROXY=(\S+\d)/.exec(await errorMessageOf(pullInNode(proxy)))?.[1];
   const hostProxy = await getAdvisedProxy(`http://127.0.0.2:${port}`);

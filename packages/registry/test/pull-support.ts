@@ -29,7 +29,7 @@ export async function setUp(t: Test, tls?: { readonly cert: string; readonly key
       credentials?: Credentials;
       egressSocket?: string;
       store?: ImageStore;
-      shownFolder?: string;
+      displayPath?: string;
       proxies?: typeof noProxies;
     } = {},
   ) => {

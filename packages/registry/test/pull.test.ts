@@ -350,8 +350,8 @@ t.test('config.json has credentials for all pulls; errors show the path as the u
     response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
     return true;
   };
-  // A node in a container sets `shownFolder` to the path of certs.d on the user's machine.
-  const pullInNode = (name: string) => pull(name, { shownFolder: './.kubelab/certs.d' });
+  // A node in a container sets `displayPath` to the path of certs.d on the user's machine.
+  const pullInNode = (name: string) => pull(name, { displayPath: './.kubelab/certs.d' });
   await t.rejects(pullInNode(`${host}/app`), { message: 'belong in ./.kubelab/certs.d/config.json' });
   writeHostsToml(host, 'server =');
   await t.rejects(pullInNode(`${host}/app`), {

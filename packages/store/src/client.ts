@@ -221,7 +221,7 @@ class StoreClient implements Store {
       try {
         const response = await this.#sendRequest(member, method, message, {
           untilMs,
-          tryMs: attemptTimeoutMs,
+          attemptTimeoutMs: attemptTimeoutMs,
           ...options,
         });
         if (method !== 'store.status') this.#members.recordResponse(member, response.head);
@@ -249,12 +249,12 @@ class StoreClient implements Store {
     member: Member,
     method: string,
     message: Message,
-    options: ResolvedCallOptions & { readonly untilMs: number; readonly tryMs: number },
+    options: ResolvedCallOptions & { readonly untilMs: number; readonly attemptTimeoutMs: number },
   ): Promise<Message> {
     const { clock } = this.#context.world;
     const nowMs = clock.monotonicMs();
     const remainingMs = options.untilMs - nowMs;
-    const deadlineMs = Math.max(1, options.write ? remainingMs : Math.min(remainingMs, options.tryMs));
+    const deadlineMs = Math.max(1, options.write ? remainingMs : Math.min(remainingMs, options.attemptTimeoutMs));
     const { signal, trace } = options;
     member.pendingRequests += 1;
     try {

@@ -136,7 +136,7 @@ export interface Port {
    */
   readonly hostPortOffset: number;
   /** Default: 1. */
-  readonly step?: number;
+  readonly hostPortStep?: number;
   /** The port number inside a container. */
   readonly containerPort: number;
   /** docker compose publishes the port at KUBELAB_ADDRESS, which other machines may be able to reach. */

@@ -77,6 +77,6 @@ export function portOf({ kind, ports }: ComponentDescription, name: string): Por
 
 /** Returns the number of a port on 127.0.0.1, in a cluster whose first port is `clusterPort`. */
 export function localPort({ index, description }: Instance, name: string, clusterPort: number): number {
-  const { hostPortOffset, step = 1 } = portOf(description, name);
-  return clusterPort + hostPortOffset + index * step;
+  const { hostPortOffset, hostPortStep = 1 } = portOf(description, name);
+  return clusterPort + hostPortOffset + index * hostPortStep;
 }

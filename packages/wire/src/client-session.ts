@@ -3,7 +3,7 @@ import { type DialOptions, type Message, type WireContext, WireError } from './c
 import { type Frame, ProtocolError } from './frame.js';
 import { limits } from './limits.js';
 import { type FrameLabel, labelOf, responseLabel, Session } from './session.js';
-import { createStreamTransport, type StreamEnd } from './stream.js';
+import { createStreamTransport, type StreamEndpoint } from './stream.js';
 
 interface PendingCall {
   readonly method: string;
@@ -23,7 +23,7 @@ export interface PendingRequest extends PendingCall {
 
 export interface PendingStream extends PendingCall {
   /** The client's end of the stream. */
-  readonly end: StreamEnd;
+  readonly end: StreamEndpoint;
 }
 
 export function failPending(pending: PendingRequest | PendingStream, error: WireError): void {

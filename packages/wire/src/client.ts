@@ -20,7 +20,7 @@ import { limits } from './limits.js';
 import { currentValueOf, onChange } from './live-value.js';
 import { MachineDownError } from './machine-down.js';
 import { labelOf } from './session.js';
-import { StreamEnd } from './stream.js';
+import { StreamEndpoint } from './stream.js';
 
 /**
  * Creates a client for kubelab's RPC protocol between components. The client connects in the background to
@@ -126,7 +126,7 @@ class Client implements WireClient {
   openStream(method: string, message: Message, options: CallOptions = {}): WireStream {
     const { signal, trace } = options;
     const abort = () => end.fail(canceledError());
-    const end: StreamEnd = new StreamEnd(() => {
+    const end: StreamEndpoint = new StreamEndpoint(() => {
       signal?.removeEventListener('abort', abort);
       this.#queuedCalls.delete(pendingCall);
       pendingCall.sentOn?.session.forgetStream(pendingCall.sentOn.id);
@@ -172,7 +172,7 @@ class Client implements WireClient {
     if (this.#closed) return new WireError('canceled', 'the client was closed');
     if (signal?.aborted === true) return canceledError();
     const pendingCount = this.#queuedCalls.size + (this.#session?.inFlightCount ?? 0);
-    if (pendingCount < limits.waitingMax) return undefined;
+    if (pendingCount < limits.pendingCallsMax) return undefined;
     const text = `${pendingCount} requests wait for ${this.#options.to}`;
     return new WireError('resourceExhausted', text, { retryable: true });
   }

@@ -14,7 +14,7 @@ export const limits = {
    * A client's requests and streams, running or waiting for a connection; further ones are refused in the
    * same way.
    */
-  waitingMax: 4_096,
+  pendingCallsMax: 4_096,
   /** Unread bytes that the receiver of a stream accepts. */
   streamWindowBytes: 2 ** 20,
   /**
@@ -35,8 +35,8 @@ export const limits = {
   datagramPingAfterMs: 5_000,
   idlePingAfterMs: 30_000,
   /** Idle times after which a server sends a ping. They are longer, because clients send pings, too. */
-  serverQuietMs: 8_000,
-  serverIdleQuietMs: 40_000,
+  serverPingAfterMs: 8_000,
+  serverIdlePingAfterMs: 40_000,
   /**
    * Time without a response after which a ping is sent. Further silence is measured in steps of this
    * interval.

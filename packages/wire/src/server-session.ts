@@ -14,7 +14,7 @@ import {
 import { type Frame, ProtocolError } from './frame.js';
 import { closeCodes, limits } from './limits.js';
 import { type FrameLabel, labelOf, responseLabel, Session } from './session.js';
-import { createStreamTransport, StreamEnd } from './stream.js';
+import { createStreamTransport, StreamEndpoint } from './stream.js';
 
 /** All methods of a listener with their services. */
 export interface MethodTable {
@@ -78,7 +78,7 @@ export class ServerSession {
   readonly #requests = new Map<number, ServerCall>();
   readonly #streams = new Map<
     number,
-    { readonly endpoint: StreamEnd; readonly call: ServerCall; readonly label: FrameLabel }
+    { readonly endpoint: StreamEndpoint; readonly call: ServerCall; readonly label: FrameLabel }
   >();
   #isDraining = false;
 
@@ -93,7 +93,7 @@ export class ServerSession {
       expireDeadlines: (nowMs) => this.#expireDeadlines(nowMs),
       contentOf: (frame) => this.#contentOf(frame),
       pingAfterMs: () =>
-        this.hasRunningRequests || this.#streams.size > 0 ? limits.serverQuietMs : limits.serverIdleQuietMs,
+        this.hasRunningRequests || this.#streams.size > 0 ? limits.serverPingAfterMs : limits.serverIdlePingAfterMs,
     });
   }
 
@@ -227,7 +227,7 @@ export class ServerSession {
     const transport = createStreamTransport(this.#session, id, (sentMessage, sentTrace) =>
       labelOf(describe, method, sentMessage, sentTrace),
     );
-    const endpoint = new StreamEnd(onFinished, transport);
+    const endpoint = new StreamEndpoint(onFinished, transport);
     this.#streams.set(id, { endpoint, call, label });
     this.#session.reportReceived(frame, label);
     this.#session.registerDeadline(call.deadlineAtMs);
@@ -236,7 +236,7 @@ export class ServerSession {
 
   async #serveStream(
     handler: StreamHandler,
-    end: StreamEnd,
+    end: StreamEndpoint,
     message: Message,
     call: ServerCall,
   ): Promise<void> {

@@ -13,7 +13,7 @@ import type { FrameLabel, Session } from './session.js';
  * The part of a connection that a stream uses. A client's stream has no transport while it waits for a
  * connection.
  */
-export interface StreamPort {
+export interface StreamTransport {
   /** Throws WireError if the message cannot be sent. */
   sendMessage(message: Message, trace: CallOptions['trace']): void;
   sendEnd(): void;
@@ -31,10 +31,10 @@ export const creditCostOf = (message: Message): number => message.payload.byteLe
  * credit is not positive, messages wait in `#queue` in order. `#unreadBytes` exceeds the window by one
  * message at most.
  */
-export class StreamEnd implements WireStream {
+export class StreamEndpoint implements WireStream {
   readonly #onFinished: () => void;
   readonly #abortController = new AbortController();
-  #transport: StreamPort | undefined;
+  #transport: StreamTransport | undefined;
   #creditBytes: number = limits.streamWindowBytes;
   #queue: { message: Message; trace: CallOptions['trace'] }[] = [];
   #queuedBytes = 0;
@@ -51,7 +51,7 @@ export class StreamEnd implements WireStream {
     reject: (error: WireError) => void;
   }[] = [];
 
-  constructor(onFinished: () => void, transport?: StreamPort) {
+  constructor(onFinished: () => void, transport?: StreamTransport) {
     this.#onFinished = onFinished;
     this.#transport = transport;
   }
@@ -69,7 +69,7 @@ export class StreamEnd implements WireStream {
     return this.#failure !== undefined || (this.#endSent && this.#inboxClosed);
   }
 
-  attach(transport: StreamPort): void {
+  attach(transport: StreamTransport): void {
     this.#transport = transport;
     this.#flush();
   }
@@ -214,7 +214,7 @@ export function createStreamTransport(
   session: Session,
   id: number,
   labelMessage: (message: Message, trace: string | undefined) => FrameLabel,
-): StreamPort {
+): StreamTransport {
   return {
     sendMessage: (message, trace) =>
       session.send({ type: 'streamMessage', id, message, trace }, labelMessage(message, trace)),

@@ -5,7 +5,7 @@ import { SimulatedHosts } from './simulated-hosts.js';
 const buildMessage = (head: unknown, bytes = 0): Message => ({ head, payload: new Uint8Array(bytes) });
 /** Returns each request as its response. */
 const echoService: WireService = {
-  unary: { slow: (sendRequest) => sendRequest, quick: (sendRequest) => sendRequest },
+  unary: { slow: (request) => request, quick: (request) => request },
 };
 
 t.test('several faults of a link are combined, each for its kinds of messages', async (t) => {

@@ -28,7 +28,7 @@ const kubelabTimings = {
   shutdownGraceMs: 2_000,
   /** Interval of updates of mounted ConfigMaps and Secrets. */
   volumeSyncMs: 10_000,
-  staticPodCheckMs: 2_000,
+  staticPodCheckIntervalMs: 2_000,
   /** A container's first probe is retried without waiting a full period if the connection is refused. */
   repeatsRefusedProbes: true,
   dnsTtlSeconds: 5,
@@ -47,7 +47,7 @@ const kubernetesTimings: typeof kubelabTimings = {
   bindsPvcsImmediately: false,
   shutdownGraceMs: 60_000,
   volumeSyncMs: 60_000,
-  staticPodCheckMs: 20_000,
+  staticPodCheckIntervalMs: 20_000,
   repeatsRefusedProbes: false,
   dnsTtlSeconds: 30,
 };

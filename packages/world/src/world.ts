@@ -266,7 +266,7 @@ export interface Disk {
 
 export interface FolderLock {
   /** Error code of a file system that does not support the lock; undefined if the folder is locked. */
-  readonly unsupported: string | undefined;
+  readonly unsupportedCode: string | undefined;
   /** Idempotent. */
   release(): Promise<void>;
 }

@@ -36,7 +36,7 @@ t.test('a folder lock has one holder, whose name is shown, and kill -9 frees it'
     await killAndWait(holder);
   }
   const lock = await disk.lock(directory, noWait);
-  t.equal(lock.unsupported, undefined);
+  t.equal(lock.unsupportedCode, undefined);
   await t.rejects(
     disk.lock(directory, noWait),
     { code: 'inUse', message: /the test/ },
@@ -74,7 +74,7 @@ t.test('a waiting process gets the folder when its holder exits', async (t) => {
   const firstLock = await disk.lock(directory, noWait);
   const secondLock = disk.lock(directory, { ...noWait, waitMs: 60_000 });
   await firstLock.release();
-  t.equal((await secondLock).unsupported, undefined);
+  t.equal((await secondLock).unsupportedCode, undefined);
   await (await secondLock).release();
 });
 
@@ -119,13 +119,13 @@ t.test('on macOS a released folder is free, and a long path cannot be locked', a
   imitateMacos(t);
   for (const _ of [1, 2]) {
     const lock = await disk.lock(directory, noWait);
-    t.equal(lock.unsupported, undefined);
+    t.equal(lock.unsupportedCode, undefined);
     await t.rejects(disk.lock(directory, noWait), { code: 'inUse' });
     await lock.release();
   }
   const longPath = `${directory}/${'long'.repeat(40)}`;
   mkdirSync(longPath);
-  t.equal((await disk.lock(longPath, noWait)).unsupported, 'ENAMETOOLONG');
+  t.equal((await disk.lock(longPath, noWait)).unsupportedCode, 'ENAMETOOLONG');
 });
 
 t.test('a process with too many open files keeps its lock', async (t) => {

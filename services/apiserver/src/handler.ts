@@ -181,13 +181,13 @@ async function route(
   switch (info.verb) {
     case 'list':
       checkPartialForm(form, kind, 'list');
-      return listObjects({ storage, kind, namespace, call, form, warn, stale: faultyRequest });
+      return listObjects({ storage, kind, namespace, call, form, warn, staleReads: faultyRequest });
     case 'watch': {
-      const sentEvents = dependencies.requestMetrics.watchEvents(kind);
+      const sentEventCounter = dependencies.requestMetrics.watchEventCounterFor(kind);
       const { tracer } = dependencies.context.telemetry;
       const openGate: WatchDependencies['openGate'] = (sink) =>
         dependencies.faults.interceptWatch(call, info, faultyRequest?.request, sink);
-      const watchDependencies = { world, storage, sentEvents, tracer, openGate, staleReads: faultyRequest };
+      const watchDependencies = { world, storage, sentEventCounter, tracer, openGate, staleReads: faultyRequest };
       return serveWatch(watchDependencies, kind, { namespace, name }, call, form);
     }
     case 'get':

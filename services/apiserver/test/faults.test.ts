@@ -37,7 +37,7 @@ const syncRevision = async () =>
   String((await server.call('GET', configMapsPath)).at('metadata.resourceVersion'));
 
 /** Returns the arguments for connecting to the apiserver over wire, kubelab's internal RPC protocol. */
-function wireArguments({ world, identities, apiserver }: TestServer, user = 'admin') {
+function wireClientArguments({ world, identities, apiserver }: TestServer, user = 'admin') {
   const tls = identities[user];
   assert.ok(tls);
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
@@ -45,7 +45,7 @@ function wireArguments({ world, identities, apiserver }: TestServer, user = 'adm
 }
 
 async function setFaults(instance: TestServer, faults: unknown, user?: string): Promise<unknown> {
-  const client = dialWire(...wireArguments(instance, user));
+  const client = dialWire(...wireClientArguments(instance, user));
   const request = client.request(
     apiFaultMethods.set,
     { head: { faults }, payload: noBytes },
@@ -147,7 +147,7 @@ async function testRequests(t: Test): Promise<void> {
 async function testTransports(t: Test): Promise<void> {
   await t.test('with a lost response, HTTP/2 and wire requests fail although they are applied', async (t) => {
     injectFault(t, { effect: 'loseAnswer', verbs: ['create'] });
-    const [context, options] = wireArguments(server);
+    const [context, options] = wireClientArguments(server);
     const { caPem: ca, certPem: cert, keyPem: key } = options.tls;
     const session = connect(`https://127.0.0.1:${server.apiserver.secureAddress.port}`, { ca, cert, key });
     const transport = connectApiserver(context, options);

@@ -37,7 +37,7 @@ const healTimeoutMs = 20_000;
  * How long a failed injection waits for its rollback before it reports the error. Later checks handle
  * unresponsive components.
  */
-const undoTimeoutMs = 1_000;
+const rollbackTimeoutMs = 1_000;
 
 export interface EngineDependencies extends ResolveDependencies, Pick<InjectionDependencies, 'killPods'> {
   readonly world: World;
@@ -204,7 +204,7 @@ export class ChaosEngine {
       const unhealedEntries = entriesToHeal.filter(
         ({ record }) => this.find(record.id)?.healedAtMs === undefined,
       );
-      const sweepFailures =
+      const untrackedHealFailures =
         id === undefined && unhealedEntries.length === 0
           ? await healUntrackedFaults(
               { ...this.#dependencies, resetKubeletFaults, hasFault },
@@ -212,7 +212,7 @@ export class ChaosEngine {
             )
           : [];
       if (
-        (unhealedEntries.length === 0 && sweepFailures.length === 0) ||
+        (unhealedEntries.length === 0 && untrackedHealFailures.length === 0) ||
         world.clock.monotonicMs() > deadlineMs
       )
         return {
@@ -227,7 +227,7 @@ export class ChaosEngine {
               id: record.id,
               why: this.find(record.id)?.error ?? 'its components have not recovered yet',
             })),
-            ...sweepFailures,
+            ...untrackedHealFailures,
           ],
         };
       await world.timers.sleep(checkIntervalMs);
@@ -262,7 +262,7 @@ export class ChaosEngine {
       const rollbacks = instancesOf(entry.effects.filter(isLasting)).map((name) =>
         this.#reconciler.reconcile(name),
       );
-      await Promise.race([Promise.all(rollbacks), timers.sleep(undoTimeoutMs)]);
+      await Promise.race([Promise.all(rollbacks), timers.sleep(rollbackTimeoutMs)]);
       throw error;
     } finally {
       this.#scheduleCheck();

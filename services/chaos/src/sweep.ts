@@ -3,7 +3,7 @@ import { WireError } from '@kubelab/wire';
 import type { ComponentCalls } from './component-calls.js';
 import type { ProcessControl } from './process-control.js';
 
-interface SweepDependencies {
+interface HealDependencies {
   readonly calls: ComponentCalls;
   readonly processes: ProcessControl;
   /** Removes faults that a kubelet has stored and the engine does not know. */
@@ -19,7 +19,7 @@ interface SweepDependencies {
  * healed components to `healedComponents`, and returns those that could not be healed.
  */
 export async function healUntrackedFaults(
-  dependencies: SweepDependencies,
+  dependencies: HealDependencies,
   healedComponents: Set<string>,
 ): Promise<{ id: string; why: string }[]> {
   const { calls, processes, name: engineName } = dependencies;

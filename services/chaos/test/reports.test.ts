@@ -97,7 +97,7 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   const { operations, leaderHistory, watchGaps, readiness, failures } = measurements;
   const recorder = new Recorder();
   const recordResponse = (calledAtMs: number, returnedAtMs: number, revision: number, changedStore: boolean) =>
-    recorder.revisions.push({ client: 'c', what: 'x', calledAtMs, returnedAtMs, revision, changedStore });
+    recorder.revisions.push({ client: 'c', description: 'x', calledAtMs, returnedAtMs, revision, changedStore });
   // The fault begins at 1,000 ms. etcd sends no response from 1,100 to 1,900 ms, and has no leader from 1,050
   // to 1,400 ms.
   recordResponse(900, 990, 1, true);
@@ -272,7 +272,7 @@ t.test('an acknowledged write is lost if a watch has passed its revision without
     recorder.writes.push({ key: 'k', value: 'v', revision });
     recorder.revisions.push({
       client: 'c',
-      what: 'put',
+      description: 'put',
       calledAtMs: revision * 10,
       returnedAtMs: revision * 10 + 1,
       revision,

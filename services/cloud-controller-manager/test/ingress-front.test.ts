@@ -26,12 +26,12 @@ function createProxy(host: string, apiserverResponds: boolean) {
     close: () => Promise.resolve(),
   };
   const client = new Client(transport);
-  const stopping = new AbortController();
+  const stopController = new AbortController();
   const context = {
     world,
     log,
     client,
-    stopping: stopping.signal,
+    stopSignal: stopController.signal,
     releaseInformer: () => {},
     events: new EventRecorder({ world, log, client, component: 'test' }),
     informer: <T extends KubeObject>(kind: KindInfo) => {
@@ -40,13 +40,13 @@ function createProxy(host: string, apiserverResponds: boolean) {
       return informer;
     },
   };
-  return { proxy: new IngressProxy(context, { host, certificate: undefined, telemetry }), stopping, watches };
+  return { proxy: new IngressProxy(context, { host, certificate: undefined, telemetry }), stopping: stopController, watches };
 }
 
 t.test('stopping the controllers aborts a start that waits for the apiserver', async (t) => {
-  const { proxy, stopping } = createProxy('127.0.0.1', false);
+  const { proxy, stopping: stopController } = createProxy('127.0.0.1', false);
   const startResult = proxy.start();
-  stopping.abort();
+  stopController.abort();
   t.equal(await startResult, undefined);
 });
 

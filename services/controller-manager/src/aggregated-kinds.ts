@@ -117,10 +117,10 @@ class AggregatedKindTracker {
       changed: (apiService, old) => (isAggregated(apiService) || isAggregated(old)) && queue.add('all'),
       deleted: (apiService) => isAggregated(apiService) && queue.add('all'),
     });
-    context.stopping.addEventListener('abort', () => queue.stop(), { once: true });
+    context.stopSignal.addEventListener('abort', () => queue.stop(), { once: true });
     const refresh = async (_key: string, callContext: CallContext) => {
       const { kinds } = await discoverAggregatedKinds(context, callContext);
-      if (!context.stopping.aborted) this.#replaceKinds(kinds);
+      if (!context.stopSignal.aborted) this.#replaceKinds(kinds);
       return apiServices.list().some(isAggregated) ? { requeueAfterMs: discoveryIntervalMs } : undefined;
     };
     void runWorkers(queue, refresh, { workers: 1, log: context.log, name: 'discovery' });

@@ -74,9 +74,9 @@ void runComponent({
     // controllers.
     const program = programConfigOf(flags);
     if (program !== undefined) {
-      const { startProgram } = await import('./program.js');
+      const { startExternalControllerManager } = await import('./program.js');
       const keyFiles = Object.fromEntries(keyFlags.map((flag) => [flag, flags[flag]]));
-      return startProgram(world, commonConfig, { program, keyFiles });
+      return startExternalControllerManager(world, commonConfig, { program, keyFiles });
     }
     return startControllerManager(world, {
       ...commonConfig,

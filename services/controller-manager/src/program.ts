@@ -21,7 +21,7 @@ type KeyFiles = Readonly<Record<string, string>>;
  * Runs an external binary, such as the real kube-controller-manager, instead of kubelab's built-in
  * controllers.
  */
-export async function startProgram(
+export async function startExternalControllerManager(
   world: World,
   config: ControllerManagerConfig,
   { program, keyFiles }: { readonly program: ProgramConfig; readonly keyFiles: KeyFiles },

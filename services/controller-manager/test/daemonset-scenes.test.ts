@@ -137,7 +137,7 @@ t.test('the status counts nodes, and revisions that pods still use are not prune
     makeDaemonPod('t-new'),
   );
   t.strictSame(await fixture.collectWrites(), ['DELETE controllerrevisions/unused']);
-  t.strictSame(fixture.status, {
+  t.strictSame(fixture.writtenStatus, {
     desiredNumberScheduled: 2,
     currentNumberScheduled: 2,
     numberMisscheduled: 1,
@@ -148,7 +148,7 @@ t.test('the status counts nodes, and revisions that pods still use are not prune
     observedGeneration: 1,
   });
   await fixture.put({ ...baseObject('Node', 'a'), status: { phase: 'Running' } }).collectWrites();
-  t.equal(fixture.status, undefined, 'a node status change triggers no reconciliation');
+  t.equal(fixture.writtenStatus, undefined, 'a node status change triggers no reconciliation');
 });
 
 t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the backoff', async (t) => {
@@ -219,6 +219,6 @@ t.test('a node with two pods is counted by its older pod, and the name breaks a 
       makeDaemonPod('b-old'),
     );
     await fixture.collectWrites();
-    t.match(fixture.status, { numberReady, numberUnavailable: 2 - numberReady });
+    t.match(fixture.writtenStatus, { numberReady, numberUnavailable: 2 - numberReady });
   }
 });

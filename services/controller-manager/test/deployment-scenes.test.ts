@@ -245,7 +245,7 @@ t.test('Recreate waits for running old pods, but not for failed or unrelated pod
     podInState('Ready', 'foreign'),
   );
   t.strictSame([await fixture.collectWrites(), await fixture.remove(terminatingPod).collectWrites()], [[], ['POST replicasets']]);
-  t.hasStrict(fixture.status, { conditions: [{ reason: 'NewReplicaSetCreated' }] });
+  t.hasStrict(fixture.writtenStatus, { conditions: [{ reason: 'NewReplicaSetCreated' }] });
   t.strictSame(
     await new ControllerFixture(deploymentController, makeDeployment(recreateStrategy), {
       ...old,
@@ -279,7 +279,7 @@ t.test('a failed ReplicaSet creation records an Event; creating an empty set doe
   const fixture = new ControllerFixture(deploymentController, makeDeployment({ replicas: 0 }));
   fixture.writeErrors.set('POST', apiError('Forbidden', 'quota'));
   await fixture.collectWrites();
-  t.hasStrict(fixture.status, { conditions: [{ status: 'False', reason: 'ReplicaSetCreateError' }] });
+  t.hasStrict(fixture.writtenStatus, { conditions: [{ status: 'False', reason: 'ReplicaSetCreateError' }] });
   fixture.writeErrors.clear();
   t.strictSame(await fixture.collectWrites(10), ['POST replicasets']);
   t.match(fixture.events.join('\n'), /^ReplicaSetCreateError: .*quota$/);

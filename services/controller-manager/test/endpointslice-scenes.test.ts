@@ -118,7 +118,7 @@ t.test('each change of the ready endpoints is recorded with its likely cause', a
     podInState('Ready', 'z'),
   );
   await fixture.collectWrites();
-  t.match(fixture.steps, [
+  t.match(fixture.incidentSteps, [
     {
       kind: 'endpoint.removed',
       text: /^removes x from/,

@@ -237,7 +237,7 @@ t.test(
         makePod('Running', 'x', indexMetadata(index)),
       );
       t.strictSame(await fixture.collectWrites(), ['PATCH pods/x', 'DELETE pods/x']);
-      t.hasStrict(fixture.status, { active: 1, ready: 1, terminating: 1, failed: 0 });
+      t.hasStrict(fixture.writtenStatus, { active: 1, ready: 1, terminating: 1, failed: 0 });
     }
   },
 );
@@ -254,7 +254,7 @@ t.test('a job is Failed only after its last pod has terminated', async (t) => {
       makePod(state, 'x', { finalizers: [], ...deletionMetadata }),
     );
     t.strictSame(await fixture.collectWrites(), []);
-    t.hasStrict(fixture.status, { terminating, conditions: [{ type: 'FailureTarget' }] });
+    t.hasStrict(fixture.writtenStatus, { terminating, conditions: [{ type: 'FailureTarget' }] });
     // The Event about the failure is recorded only once no pod is terminating.
     t.equal(fixture.events.length, 1 - terminating);
   }

@@ -33,7 +33,7 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
   await fixture.collectWrites(39_500);
   t.strictSame(await fixture.put(unrelatedLease, makeNode('a'), makeNode('b', 'True', {}, 39)).collectWrites(5_000), []);
   t.strictSame(await fixture.put(unrelatedLease).collectWrites(1_000), ['PATCH nodes/a']);
-  t.hasStrict(fixture.status, {
+  t.hasStrict(fixture.writtenStatus, {
     conditions: [
       { status: 'True' },
       { reason: 'NodeStatusUnknown' },
@@ -60,7 +60,7 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
     'RegisteredNode,RegisteredNode,NodeNotReady,NodeNotReady,RemovingNode',
   );
   t.equal(
-    fixture.steps.map(({ kind }) => kind).join(),
+    fixture.incidentSteps.map(({ kind }) => kind).join(),
     'node.lost,node.notReady,node.tainted,node.ready,node.removed',
   );
 });

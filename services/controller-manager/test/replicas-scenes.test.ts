@@ -39,7 +39,7 @@ for (const [kind, controller, availableField] of [
     const fixture = createFixture();
     t.strictSame(await fixture.collectWrites(), ['POST pods']);
     // Store the written status, because the Job controller does not continue until it observes that status.
-    t.strictSame(await fixture.put({ ...owner, status: fixture.status }).collectWrites(29_000), []);
+    t.strictSame(await fixture.put({ ...owner, status: fixture.writtenStatus }).collectWrites(29_000), []);
     t.strictSame(await fixture.collectWrites(1_100), ['POST pods']);
     await fixture.remove(owner).collectWrites();
     t.strictSame(await fixture.put(owner).collectWrites(), ['POST pods'], 'a new owner with the same name does not wait');
@@ -54,7 +54,7 @@ for (const [kind, controller, availableField] of [
       const fixture = createFixture(ownerWithoutDelay).put(...pods);
       fixture.writeErrors.set(rejectedWrite, apiError('Forbidden', 'no'));
       await fixture.collectWrites();
-      await fixture.put({ ...ownerWithoutDelay, status: fixture.status }).collectWrites();
+      await fixture.put({ ...ownerWithoutDelay, status: fixture.writtenStatus }).collectWrites();
       t.ok((await fixture.collectWrites(100)).some((target) => target.startsWith(rejectedWrite)));
       t.ok(fixture.events.some((event) => reason.test(event)));
     }
@@ -68,11 +68,11 @@ for (const [kind, controller, availableField] of [
     t.test(`${kind}: the status is written only if it changes, as after minReadySeconds`, async (t) => {
       const fixture = createFixture().put(makePod('web-0'));
       await fixture.collectWrites();
-      t.hasStrict(fixture.status, { observedGeneration: 1, [availableField]: 0 });
-      await fixture.put({ ...owner, status: fixture.status }).collectWrites(4_900);
-      t.equal(fixture.status, undefined);
+      t.hasStrict(fixture.writtenStatus, { observedGeneration: 1, [availableField]: 0 });
+      await fixture.put({ ...owner, status: fixture.writtenStatus }).collectWrites(4_900);
+      t.equal(fixture.writtenStatus, undefined);
       await fixture.collectWrites(200);
-      t.hasStrict(fixture.status, { [availableField]: 1 });
+      t.hasStrict(fixture.writtenStatus, { [availableField]: 1 });
     });
 }
 
@@ -119,7 +119,7 @@ t.test("a ReplicaSet's status reports missing labels and a failed deletion", asy
   const fixture = new ControllerFixture(replicaSetController, set, podInState('Running', 'x', ownedBy(set)));
   fixture.writeErrors.set('DELETE', apiError('Forbidden', 'no'));
   await fixture.collectWrites();
-  t.hasStrict(fixture.status, {
+  t.hasStrict(fixture.writtenStatus, {
     replicas: 1,
     fullyLabeledReplicas: 0,
     conditions: [{ type: 'ReplicaFailure', reason: 'FailedDelete' }],

@@ -24,7 +24,7 @@ const resourceOf = (object: KubeObject) => kinds.find(({ kind }) => kind === obj
  */
 export class ControllerFixture {
   /** The entries of the incident timeline that the controller has recorded. */
-  readonly steps: Step[] = [];
+  readonly incidentSteps: Step[] = [];
   /** Maps a request prefix, such as `POST pods`, to the error with which matching writes fail. */
   readonly writeErrors = new Map<string, ApiError>();
   /** Responses to reads and deletions by path, for APIs that are not built in. */
@@ -38,7 +38,7 @@ export class ControllerFixture {
     this.put(...objects);
     const [world, api] = [this.#world, this.#api];
     const { log, tracer } = silentTelemetry(world, 'controller-manager', 'test');
-    tracer.recordStep = (step) => void this.steps.push(step);
+    tracer.recordStep = (step) => void this.incidentSteps.push(step);
     const client = new Client({
       request: (request) => this.#respond(request),
       stream: (request) => api.stream(request),
@@ -84,7 +84,7 @@ export class ControllerFixture {
     return this.#writes.findLast(({ target }) => target.includes(text))?.body;
   }
 
-  get status(): unknown {
+  get writtenStatus(): unknown {
     return this.lastWrite('/status')?.status;
   }
 

@@ -106,7 +106,7 @@ t.test('the update becomes the current revision when all pods have it and are re
   ] as const) {
     const fixture = createFixture({ replicas: 2, revisionHistoryLimit: 0 }, pods);
     t.strictSame(await fixture.collectWrites(), ['DELETE controllerrevisions/unused']);
-    t.hasStrict(fixture.status, { currentRevision, currentReplicas, updatedReplicas, readyReplicas });
+    t.hasStrict(fixture.writtenStatus, { currentRevision, currentReplicas, updatedReplicas, readyReplicas });
   }
 });
 

@@ -152,12 +152,12 @@ t.test('the proxy impersonates the user and groups, and rejects names invalid in
   });
   const { log } = silentTelemetry(world, 'dashboard', 'dashboard-0');
   const proxy = createApiProxy({ apiservers: [await listen(apiserver)], tls, log });
-  const currentSession = { visitor: user };
+  const currentSession = { user: user };
   const proxyServer = createServer((request, response) =>
-    proxy.serve(request, response, request.url ?? '', currentSession.visitor),
+    proxy.serve(request, response, request.url ?? '', currentSession.user),
   );
   proxyServer.on('upgrade', (request, socket, head) =>
-    proxy.upgrade(request, socket, head, '/', currentSession.visitor),
+    proxy.upgrade(request, socket, head, '/', currentSession.user),
   );
   const { port } = await listen(proxyServer);
   t.teardown(() => {
@@ -176,10 +176,10 @@ t.test('the proxy impersonates the user and groups, and rejects names invalid in
     ['jane', ['x\r\nimpersonate-group: system:masters'], 'refused'],
     ['jane\n', [], 'refused'],
   ] as const) {
-    currentSession.visitor = { commonName, organizations };
+    currentSession.user = { commonName, organizations };
     const response = await fetch(`http://${host}:${port}/`);
     const responseBody: unknown = await response.json();
-    const label = JSON.stringify(currentSession.visitor);
+    const label = JSON.stringify(currentSession.user);
     if (expected !== 'refused') {
       t.strictSame(responseBody, expected, label);
       continue;

@@ -16,7 +16,7 @@ import { buildPodLinks, findPodProblems } from '../page/src/model/pod-traffic.js
 import { unresolvedFailures } from '../page/src/model/recent-connections.js';
 import type { Point } from '../page/src/model/routes.js';
 import { buildTrack } from '../page/src/model/track.js';
-import { type PodInfo, toPodCell } from '../page/src/objects/model/pods.js';
+import { type PodInfo, toPodInfo } from '../page/src/objects/model/pods.js';
 import { ConnectionFeed } from '../src/live/connection-feed.js';
 
 const componentNames = [
@@ -34,7 +34,7 @@ function buildApplication(services: number, replicas: number): Application {
   const buildPod = (app: string, index: number) => {
     const metadata = { namespace: 'default', name: `${app}-${index}`, labels: { app } };
     const spec = { nodeName: `node-${(index % 3) + 1}`, containers: [{ name: 'main' }] };
-    return toPodCell({ apiVersion: 'v1', kind: 'Pod', metadata, spec }, 'Running');
+    return toPodInfo({ apiVersion: 'v1', kind: 'Pod', metadata, spec }, 'Running');
   };
   return {
     ingresses: [],
@@ -46,10 +46,10 @@ function buildApplication(services: number, replicas: number): Application {
 function layOutChart(objects: Application, show?: readonly string[], frameSize = frame) {
   const rows = buildRows(objects, show);
   const machineOf = ({ node }: PodInfo) => (showsNodes(show) ? node : noMachine);
-  const shapes = rows.map((row) => rowSizeOf(row, machineOf, show?.includes('containers') ?? false));
+  const rowSizes = rows.map((row) => rowSizeOf(row, machineOf, show?.includes('containers') ?? false));
   const hasExternalClients = rows.some(({ headers }) => headers.length > 0);
   const { layout, scale } = fitLayout(
-    { componentNames: componentNames, show, rows: shapes, hasExternalClients, hasOtherNodes: false },
+    { componentNames: componentNames, show, rows: rowSizes, hasExternalClients, hasOtherNodes: false },
     frameSize,
   );
   return { scale, ...buildChart(layout, rows, machineOf) };
@@ -216,7 +216,7 @@ t.test('a connection is drawn through its visible hops, and a failed attempt sto
   const describeRoutes = (show: readonly string[]) => {
     const chart = layOutChart(buildApplication(1, 3), show);
     const boxes = [
-      ['visitors', chart.layout.visitors],
+      ['visitors', chart.layout.externalClientsBox],
       ['service', chart.headers[0]],
       ...chart.layout.cardsByName,
       ...chart.pods,

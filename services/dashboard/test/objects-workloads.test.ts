@@ -4,10 +4,10 @@ import {
   computeNodeLoads,
   isUnhealthyCondition,
   taintText,
-  toNodeCard,
+  toNodeInfo,
   usageFractions,
 } from '../page/src/objects/model/nodes.js';
-import { bytesText, cpuText, podAmounts, podTone, toPodCell } from '../page/src/objects/model/pods.js';
+import { bytesText, cpuText, podAmounts, podTone, toPodInfo } from '../page/src/objects/model/pods.js';
 import { restartPatch, undoPatch } from '../page/src/objects/model/rollout-patches.js';
 import {
   deploymentWorkload,
@@ -178,7 +178,7 @@ t.test('revisions are shown side by side with their pods', async (t) => {
     spec: { replicas, selector: {} },
   });
   const podOwnedBy = (name: string, owner: string) =>
-    toPodCell(
+    toPodInfo(
       buildPod({
         metadata: {
           name,
@@ -240,7 +240,7 @@ t.test('the load of a node is the requests of its pods, except finished ones', a
     },
   };
   const podWithRequests = (status: Pod['status'], cpu: string) =>
-    toPodCell(
+    toPodInfo(
       buildPod({
         spec: { containers: [{ name: 'c', resources: { requests: { cpu } } }] },
         ...(status === undefined ? {} : { status }),
@@ -249,7 +249,7 @@ t.test('the load of a node is the requests of its pods, except finished ones', a
     );
   const usageByNode = new Map([['node-1', { cpu: 0.1, memoryBytes: 5 }]]);
   const [load] = computeNodeLoads(
-    [toNodeCard(node, 'NotReady')],
+    [toNodeInfo(node, 'NotReady')],
     [podWithRequests({ phase: 'Running' }, '500m'), podWithRequests({ phase: 'Succeeded' }, '1')],
     usageByNode,
   );

@@ -266,7 +266,7 @@ t.test("the fault form's field values are converted to a fault", async (t) => {
 });
 
 t.test('a recorded status lists only changed components; the others stay the same', async (t) => {
-  const status = (name: string, state: string) => ({
+  const buildRecordedStatus = (name: string, state: string) => ({
     name,
     state,
     kind: 'etcd-raft',
@@ -286,11 +286,11 @@ t.test('a recorded status lists only changed components; the others stay the sam
     },
     truncated: false,
     entries: [
-      { t: 1, status: [status('a', 'running')] },
-      { t: 2, status: [status('b', 'running')] },
+      { t: 1, status: [buildRecordedStatus('a', 'running')] },
+      { t: 2, status: [buildRecordedStatus('b', 'running')] },
       { t: 3, raft: [buildMemberStatus('a', { role: 'leader' })] },
       { t: 4, raft: [buildMemberStatus('b')] },
-      { t: 5, status: [status('a', 'stopped')] },
+      { t: 5, status: [buildRecordedStatus('a', 'stopped')] },
     ],
   });
   const statesAt = (timeMs: number) => playback.statesAt(timeMs).map(({ name, state }) => `${name} ${state}`);
@@ -300,7 +300,7 @@ t.test('a recorded status lists only changed components; the others stay the sam
   t.strictSame(rolesAt(4), ['leader', 'follower'], 'an unlisted member keeps its role');
   t.strictSame(rolesAt(5), [undefined, 'follower'], 'a stopped member has no role');
   t.equal(playback.diagramNameOf('reader-1'), 'client');
-  const leaderStatus = (name: string, state: string) => ({ ...status(name, state), role: 'leader' });
+  const leaderStatus = (name: string, state: string) => ({ ...buildRecordedStatus(name, state), role: 'leader' });
   const entries = [
     { t: 1, status: [leaderStatus('a', 'running')] },
     { t: 5, status: [leaderStatus('a', 'stopped'), leaderStatus('b', 'running')] },

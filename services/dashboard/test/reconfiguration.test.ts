@@ -12,7 +12,7 @@ import { withExistingInstances } from '../page/src/model/fault-fields.js';
 import { fitLayout } from '../page/src/model/layout.js';
 import { quorumAt, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
-import { describeNode, externalNodeNames, toNodeCard } from '../page/src/objects/model/nodes.js';
+import { describeNode, externalNodeNames, toNodeInfo } from '../page/src/objects/model/nodes.js';
 import { createComponentClients } from '../src/component-clients.js';
 import { pollStatus } from '../src/live/status-polls.js';
 
@@ -93,7 +93,7 @@ t.test('a node with an external kubelet gets a topology box that shows its zone 
   const buildNodeCard = (name: string, labels: Record<string, string> = {}) => {
     const status = { capacity: { cpu: '2', memory: '4Gi' } };
     const node: Node = { apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, status };
-    return toNodeCard(node, 'Ready');
+    return toNodeInfo(node, 'Ready');
   };
   const componentNames = ['apiserver-0', 'node-3'];
   const foreignNodes = externalNodeNames(

@@ -8,7 +8,7 @@ import { ActivityLog, findRelatedIncident } from '../page/src/model/activity-log
 import { buildCard } from '../page/src/model/cards.js';
 import { PodMoveTracker } from '../page/src/model/pod-moves.js';
 import { diagnosePod } from '../page/src/objects/model/pod-findings.js';
-import { type PodInfo, toPodCell } from '../page/src/objects/model/pods.js';
+import { type PodInfo, toPodInfo } from '../page/src/objects/model/pods.js';
 
 /** A component's process state. 'silent' means that the process exists but does not respond. */
 type State = 'running' | 'starting' | 'silent' | 'down';
@@ -161,7 +161,7 @@ function buildPod(name: string, nodeName: string, options: { uid?: string; delet
     ],
     deletionTimestamp: options.deleted && '2026-01-01T00:00:00Z',
   };
-  return toPodCell(
+  return toPodInfo(
     { apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName, containers: [] } },
     'Running',
   );
@@ -208,8 +208,8 @@ t.test('scaling to zero and back is not a pod move, but is reported as a Service
   );
   t.equal(countMovesAtScale(1, buildPod('web-c', 'node-1')), 1, 'a lost pod is replaced');
   const activity = new ActivityLog();
-  for (const [index, serves] of [false, true, false, true].entries())
-    activity.recordServices(new Map([['a/web', serves]]), index * 2_500);
+  for (const [index, hasReadyEndpoint] of [false, true, false, true].entries())
+    activity.recordServices(new Map([['a/web', hasReadyEndpoint]]), index * 2_500);
   t.strictSame(linesOf(activity), [
     '5000 Service a/web lost its last ready pod',
     '7500 Service a/web has a ready pod again after 2.5 s',
@@ -222,7 +222,7 @@ t.test('a failing pod is explained by its most severe reason', async (t) => {
     ...events: { reason: string; message: string; count: number }[]
   ) => {
     const [finding] = diagnosePod({ metadata: {}, spec: { nodeName: 'node-1' }, status } as Pod, events);
-    return `${finding?.tone} ${finding?.title}: ${finding?.text}`;
+    return `${finding?.severity} ${finding?.title}: ${finding?.text}`;
   };
   const baseStatus = { name: 'main', image: '', imageID: '', ready: false, restartCount: 0 };
   const crashingStatus = {

@@ -152,21 +152,21 @@ t.test('heartbeats request replies twice per election timeout, or every time if 
 });
 
 t.test('a commit can omit a follower if enough other voters are at least as up to date', async (t) => {
-  const sparesOf = (raft: Raft) => [...'abcd'].filter((id) => raft.canCommitWithout(id)).join('');
+  const omittableFollowersOf = (raft: Raft) => [...'abcd'].filter((id) => raft.canCommitWithout(id)).join('');
   t.strictSame(
-    ['bcd', 'b', 'c', 'd'].map((responsiveIds) => sparesOf(createLeader(responsiveIds))),
+    ['bcd', 'b', 'c', 'd'].map((responsiveIds) => omittableFollowersOf(createLeader(responsiveIds))),
     ['cd', 'cd', 'bd', 'cd'],
   );
   const raft = createLeader();
   raft.transferLeadership('c');
-  t.equal(sparesOf(raft), 'd');
+  t.equal(omittableFollowersOf(raft), 'd');
   const transitionalConfigs: Configuration[] = [
     { ...learnerConfig, votersOutgoing: ['a'] },
     configWithVoters('b', 'c', 'd'),
   ];
   for (const configuration of transitionalConfigs) {
     raft.applyConfiguration(configuration);
-    t.equal(sparesOf(raft), '');
+    t.equal(omittableFollowersOf(raft), '');
   }
 });
 

@@ -184,10 +184,10 @@ async function startGroup(seed: number): Promise<Group> {
   return group;
 }
 
-async function propose(group: Group, count: number, size = 4): Promise<void> {
+async function propose(group: Group, count: number, entryBytes = 4): Promise<void> {
   const { node } = group.leader();
   for (let index = 0; index < count; index += 1)
-    await node.enqueue(Buffer.from(`${index}`.padEnd(size, '.')));
+    await node.enqueue(Buffer.from(`${index}`.padEnd(entryBytes, '.')));
 }
 
 t.test('all members apply the same entries in the same order, also after a restart', async (t) => {

@@ -9,7 +9,7 @@ import { raftLimits } from '../src/raft/types.js';
 function createProgress(messageCount: number, bytes = 1): Progress {
   const progress = new Progress(6, true);
   progress.recordAck(5);
-  for (let count = 0; count < messageCount; count += 1) progress.sent(progress.next, 1, bytes);
+  for (let count = 0; count < messageCount; count += 1) progress.recordSentAppend(progress.next, 1, bytes);
   return progress;
 }
 const formatState = ({ state, match, next, inflight, isPaused }: Progress) =>
@@ -24,11 +24,11 @@ t.test('a full in-flight window pauses replication until the follower replies', 
     t.ok(progress.isPaused);
     progress.recordAck(6);
     t.notOk(progress.isPaused);
-    progress.sent(progress.next, 1, bytes);
+    progress.recordSentAppend(progress.next, 1, bytes);
     progress.recordHeartbeatAck();
     progress.recordHeartbeatAck();
     t.strictSame([progress.isPaused, progress.inflight], [false, messageCount - 1], 'room for one message');
-    progress.sent(progress.next, 1, bytes);
+    progress.recordSentAppend(progress.next, 1, bytes);
     // The follower rejects the entries after index 9, and suggests a retry after index 6.
     progress.recordRejection(9, 6);
     progress.recordAck(6);
@@ -40,7 +40,7 @@ t.test('late replies and empty messages change nothing', async (t) => {
   const progress = createProgress(2);
   t.strictSame([progress.recordAck(4), progress.recordAck(5)], [false, false]);
   progress.recordRejection(5, 1);
-  progress.sent(7, 0, 0);
+  progress.recordSentAppend(7, 0, 0);
   t.equal(formatState(progress), 'replicate match=5 next=8 inflight=2');
   progress.recordAck(8);
   t.equal(formatState(progress), 'replicate match=8 next=9 inflight=0');
@@ -55,7 +55,7 @@ t.test("a rejected probe is retried at the follower's hint, but never before the
   ] as const) {
     const progress = createProgress(0);
     progress.becomeProbe(10);
-    progress.sent(10, 1, 1);
+    progress.recordSentAppend(10, 1, 1);
     progress.recordRejection(rejectedIndex, hintIndex);
     t.equal(formatState(progress), `probe match=5 ${expected}`);
   }

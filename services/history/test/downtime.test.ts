@@ -39,7 +39,7 @@ async function setUp() {
     compose,
     run,
     advanceSeconds,
-    start: startComponent,
+    startComponent: startComponent,
     history,
     fromMs,
     restartAndListIncidents,
@@ -51,7 +51,7 @@ await t.test('history-0 determines when it went down, and what else stopped mean
   const {
     simulation,
     advanceSeconds,
-    start: startComponent,
+    startComponent: startComponent,
     fromMs,
     restartAndListIncidents,
   } = await setUp();
@@ -77,7 +77,7 @@ for (const stopCause of ['a kill of everything', 'a restart of Docker', 'down'])
       compose,
       run,
       advanceSeconds,
-      start: startComponent,
+      startComponent: startComponent,
       history,
       restartAndListIncidents,
       queryHistory,

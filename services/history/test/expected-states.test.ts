@@ -6,7 +6,7 @@ import t from 'tap';
 import type { Finding, Traffic } from '../src/diagnosis/contract.js';
 import { diagnose, type Target } from '../src/diagnosis/diagnose.js';
 import { isProblem } from '../src/diagnosis/findings.js';
-import { withStrandedClients } from '../src/diagnosis/stranded-clients.js';
+import { escalateIfServiceInUse } from '../src/diagnosis/stranded-clients.js';
 import { detectOutage, type OutageContext } from '../src/services/outage-rules.js';
 import { createFakeEvidence } from './diagnosis-evidence.js';
 
@@ -58,7 +58,7 @@ async function findingOf(kind: Target['kind'], objects: readonly KubeObject[], t
   const target = { ...metadata, kind };
   const [finding] = await diagnose(evidence, target);
   if (finding === undefined) throw new Error('there is no finding');
-  return withStrandedClients(evidence, finding, { target, pods: [] });
+  return escalateIfServiceInUse(evidence, finding, { target, pods: [] });
 }
 
 t.test('a state that the spec asks for is explained, but is not a problem', async (t) => {

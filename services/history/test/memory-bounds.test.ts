@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { type SpanHead, SpanLog } from '../src/changes/span-log.js';
+import { type SpanBlockHeader, SpanLog } from '../src/changes/span-log.js';
 import { TaggedLog } from '../src/changes/tagged-log.js';
 import { IncidentArchive } from '../src/incidents/archive.js';
 import { LogBudgets } from '../src/logs/budgets.js';
@@ -37,8 +37,8 @@ t.test('a buffered routine span does not keep the rest of its batch in memory', 
   const world = createRealWorld({ host: 'test' });
   const directory = t.testdir();
   const limits = { bytesMax: 2 ** 24, ageMaxMs: 3_600_000 };
-  const notable = await SegmentLog.open<SpanHead>(world, `${directory}/notable`, limits);
-  const routine = await SegmentLog.open<SpanHead>(world, `${directory}/routine`, limits);
+  const notable = await SegmentLog.open<SpanBlockHeader>(world, `${directory}/notable`, limits);
+  const routine = await SegmentLog.open<SpanBlockHeader>(world, `${directory}/routine`, limits);
   const spans = new SpanLog({
     notable: new TaggedLog(world, notable),
     routine: new TaggedLog(world, routine),

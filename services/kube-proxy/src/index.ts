@@ -6,7 +6,7 @@ export { sampleServiceRules } from './nftables/sample-rules.js';
 export { diffTables, type TableChange } from './nftables/table-change.js';
 export { buildFilterTable, type FilterInput, type FilterTable } from './policy/filter-table.js';
 export { Balancer } from './proxy/balancer.js';
-export type { DataPlaneOptions, ServicePlane } from './proxy/data-plane.js';
+export type { DataPlaneOptions, ServiceDataPlane } from './proxy/data-plane.js';
 export type { Link } from './proxy/link.js';
 export { TcpProxy, type TcpProxyOptions } from './proxy/tcp-proxy.adapter.js';
 export { UdpServer, type UdpServerOptions } from './proxy/udp-server.adapter.js';

@@ -14,7 +14,7 @@ import { NodeServices, type NodeServicesOptions, removeServiceTable } from './nf
 import { hostCidrs, ipv6AddressesOf, nodeHosts } from './node-hosts.js';
 import { NodePods } from './node-pods.js';
 import { hasPodNetworks, NodePolicies } from './policy/node-policies.js';
-import { DataPlane, type DataPlaneOptions, type ServicePlane } from './proxy/data-plane.js';
+import { DataPlane, type DataPlaneOptions, type ServiceDataPlane } from './proxy/data-plane.js';
 import { ProxySpans } from './proxy-spans.js';
 import { healthChecks } from './rules/health-checks.js';
 import { type DesiredListener, desiredListeners, type RulesInput } from './rules/rules.js';
@@ -49,7 +49,7 @@ export interface KubeProxyConfig extends ComponentConfig {
    * On a simulated node, creates a data plane without real sockets. Service addresses are then not assigned
    * to an interface.
    */
-  readonly simulatedPlane?: (options: DataPlaneOptions) => ServicePlane;
+  readonly createSimulatedDataPlane?: (options: DataPlaneOptions) => ServiceDataPlane;
 }
 
 export interface RunningKubeProxy extends RunningComponent {
@@ -77,7 +77,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const events = new EventRecorder({ world, log, client, component: 'kube-proxy', host: config.nodeName });
   const createPodInformer = () => new Informer<Pod>(client, podKind, { world, log });
   const dataPlaneHooks = {
-    seesAllConnections: config.simulatedPlane !== undefined,
+    seesAllConnections: config.createSimulatedDataPlane !== undefined,
     onFaultsChanged: (): void => dataPlane.onFaultsChanged?.(),
   };
   const faults = new PodFaults({ ...config, ...dataPlaneHooks, world, nodes, createPodInformer, watch });
@@ -175,7 +175,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
 
 function createClientNames(
   world: World,
-  { loadBalancerIps = [], network, nodeName, simulatedPlane }: KubeProxyConfig,
+  { loadBalancerIps = [], network, nodeName, createSimulatedDataPlane }: KubeProxyConfig,
   dependencies: { nodes: Informer<Node>; createPodInformer: () => Informer<Pod>; localPodAt: NodePods['podAt'] },
 ): ClientNames {
   return new ClientNames({
@@ -183,7 +183,7 @@ function createClientNames(
     loadBalancerIps,
     localPodAt: dependencies.localPodAt,
     createPodInformer: network === 'loopback' ? dependencies.createPodInformer : undefined,
-    podsAreProcesses: () => simulatedPlane === undefined && !hasPodNetworks(dependencies.nodes.get(nodeName)),
+    podsAreProcesses: () => createSimulatedDataPlane === undefined && !hasPodNetworks(dependencies.nodes.get(nodeName)),
   });
 }
 
@@ -196,7 +196,7 @@ interface DataPlaneDependencies {
   readonly events: EventRecorder;
 }
 
-function openDataPlane(world: World, config: KubeProxyConfig, dependencies: DataPlaneDependencies): ServicePlane {
+function openDataPlane(world: World, config: KubeProxyConfig, dependencies: DataPlaneDependencies): ServiceDataPlane {
   const { telemetry, coordinationAddress } = config;
   const deniedPorts = new DeniedPorts({
     log: telemetry.log,
@@ -205,8 +205,8 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Data
       if (dataPlane.reportsSharedProblems) dependencies.events.record(service, event);
     },
   });
-  const createDataPlane = config.simulatedPlane ?? ((options) => new DataPlane(options));
-  const dataPlane: ServicePlane = createDataPlane({
+  const createDataPlane = config.createSimulatedDataPlane ?? ((options) => new DataPlane(options));
+  const dataPlane: ServiceDataPlane = createDataPlane({
     world,
     telemetry,
     coordinationAddress,
@@ -215,7 +215,7 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Data
       telemetry,
       role: 'kube-proxy',
       identifyClient: dependencies.clientIdentifier.identify,
-      isAlwaysWatched: config.simulatedPlane !== undefined,
+      isAlwaysWatched: config.createSimulatedDataPlane !== undefined,
     }),
     spans: dependencies.spans,
     permits: dependencies.policies.permits,
@@ -239,10 +239,10 @@ function onTopologyChange(nodes: Informer<Node>, onChange: () => void): void {
 
 /** Returns the manager of the nftables rules for Services, or undefined in userspace mode. */
 function createKernelRules(
-  { proxyMode, nodeName, nodeIp, nodeIpv6, network, simulatedPlane }: KubeProxyConfig,
+  { proxyMode, nodeName, nodeIp, nodeIpv6, network, createSimulatedDataPlane }: KubeProxyConfig,
   dependencies: Pick<NodeServicesOptions, 'world' | 'telemetry' | 'listNodes' | 'watch'>,
 ): NodeServices | undefined {
-  if (simulatedPlane !== undefined) return undefined;
+  if (createSimulatedDataPlane !== undefined) return undefined;
   const options = { ...dependencies, nodeName, nodeIp, nodeIpv6, network };
   if (proxyMode === 'nftables') return new NodeServices(options);
   // Remove rules left by the nftables mode. A node with a loopback address has none: that mode refuses to run
@@ -257,7 +257,7 @@ function addressesToAssign(
   { services }: Pick<RulesInput, 'services'>,
   config: KubeProxyConfig,
 ): ReadonlySet<string> {
-  if (config.simulatedPlane !== undefined) return new Set();
+  if (config.createSimulatedDataPlane !== undefined) return new Set();
   if (config.network === 'loopback')
     return new Set(config.nodeIpv6 === undefined ? [] : ipv6AddressesOf(services));
   const { tcp, udp } = nodeHosts(config);

@@ -62,9 +62,9 @@ function expectedEffects(activeFaults: readonly DesiredFault<PodNetworkFault>[])
     .filter(({ from, to, oneWay }) => to.name === 'db' || (from.name === 'db' && !oneWay));
   if (faultsOnPath.some(({ kind }) => kind === 'podPartition'))
     return { datagramsMs: [], streamMs: Number.POSITIVE_INFINITY, resets: false };
-  const segments: readonly Omit<PodLinkFault, 'kind'>[] = faultsOnPath;
-  const delayMs = segments.reduce((sum, segment) => sum + (segment.delayMs ?? 0), 0);
-  const transmitMs = segments.map(({ bandwidthBytesPerSecond: rate }) =>
+  const linkFaults: readonly Omit<PodLinkFault, 'kind'>[] = faultsOnPath;
+  const delayMs = linkFaults.reduce((sum, linkFault) => sum + (linkFault.delayMs ?? 0), 0);
+  const transmitMs = linkFaults.map(({ bandwidthBytesPerSecond: rate }) =>
     rate ? (packetBytes * 1_000) / rate : 0,
   );
   const firstArrivalMs = transmitMs.reduce((sum, ms) => sum + ms, delayMs);
@@ -72,7 +72,7 @@ function expectedEffects(activeFaults: readonly DesiredFault<PodNetworkFault>[])
   return {
     datagramsMs: [firstArrivalMs, firstArrivalMs + gapMs],
     streamMs: delayMs + gapMs,
-    resets: segments.some(({ reset }) => reset),
+    resets: linkFaults.some(({ reset }) => reset),
   };
 }
 

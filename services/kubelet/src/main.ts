@@ -209,7 +209,7 @@ void runComponent({
       shutdown,
       apiservers: flags.apiserver,
       nodeName: flags['node-name'],
-      traits: readNodeFlags(flags),
+      nodeOverrides: readNodeFlags(flags),
       ...readAddressFlags(flags['node-ip'], flags['pod-cidr'].split(','), runtimeSocket ?? runtime),
       network,
       runtime,
@@ -231,7 +231,7 @@ void runComponent({
       registries: {
         hostsFolders: registryFolders(process.env, flags['registry-config-dirs']),
         warn: (text) => config.telemetry.log.warn({}, text),
-        shownFolder: flags['registry-config-name'] || undefined,
+        displayPath: flags['registry-config-name'] || undefined,
         proxies: proxySettings(process.env),
         egressSocket: flags['egress-socket'] === '' ? undefined : resolve(flags['egress-socket']),
       },

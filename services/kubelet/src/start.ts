@@ -73,7 +73,7 @@ export interface KubeletConfig extends ComponentConfig {
   readonly apiservers: MaybeLive<readonly Address[]>;
   readonly nodeName: string;
   /** Configured properties of the Node object, such as its capacity. */
-  readonly traits?: NodeOverrides;
+  readonly nodeOverrides?: NodeOverrides;
   readonly nodeIp: string;
   readonly podCidr: string;
   /** The node's IPv6 addresses, in a cluster with both IP families. Needs the namespace runtime. */
@@ -153,7 +153,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const events = new EventRecorder({ world, log, client, component: 'kubelet', host: nodeName });
   const commonOptions = { world, log, client, nodeName, nodeIp, nodeIpv6: ipv6?.nodeIp };
   const backoff = new Backoff(config.containerRestartBackoffMs);
-  const allocatable = { ...capacityOf(machine, config.dataDirectory), ...config.traits?.capacity };
+  const allocatable = { ...capacityOf(machine, config.dataDirectory), ...config.nodeOverrides?.capacity };
   const metrics = new KubeletMetrics();
   const logShipping = createLogShipping(world, config, faults.runtime, (key) => podSyncLoop.pod(key));
   const csi = new LazyVolumes({
@@ -216,7 +216,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     thresholds,
     runtimeInfo,
   };
-  const heartbeat = new Heartbeat({ ...nodeOptions, capacity: allocatable, traits: config.traits });
+  const heartbeat = new Heartbeat({ ...nodeOptions, capacity: allocatable, nodeOverrides: config.nodeOverrides });
   const networkReconcilers = createNetworkReconcilers(commonOptions, config, podNetwork);
   const shutdownPeriods = config.shutdown ?? noGracefulShutdown;
   const shutdown = createNodeShutdown({ world, log, runtime, pods: podSyncLoop, heartbeat, shutdownPeriods });

@@ -67,7 +67,7 @@ export async function bindPod(
 ): Promise<Status | undefined> {
   for (const plugin of profile.plugins.preBind) {
     const status = await plugin.preBind?.(podInfo, nodeName);
-    if (status !== undefined) return withPhase('PreBind', status);
+    if (status !== undefined) return withExtensionPoint('PreBind', status);
   }
   const status = await runBindPlugins(profile.plugins.bind, podInfo, nodeName);
   if (status !== undefined) return status;
@@ -83,13 +83,13 @@ async function runBindPlugins(
   for (const binder of binders) {
     const result = await binder.bind?.(podInfo, nodeName);
     if (result === 'bound') return undefined;
-    if (result !== undefined && result !== 'skip') return withPhase('Bind', result);
+    if (result !== undefined && result !== 'skip') return withExtensionPoint('Bind', result);
   }
   return errorStatus('Bind', 'no bind plugin took the pod');
 }
 
 /** Adds the extension point and the plugin name to the message of an error status. */
-function withPhase(extensionPoint: string, status: Status): Status {
+function withExtensionPoint(extensionPoint: string, status: Status): Status {
   const { code, plugin, reasons } = status;
   return code === 'error'
     ? errorStatus(plugin, `running ${extensionPoint} plugin "${plugin}": ${reasons.join(', ')}`)

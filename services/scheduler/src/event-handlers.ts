@@ -20,7 +20,7 @@ export interface EventTargets {
   readonly informers: Informers;
   readonly cache: SchedulerCache;
   readonly nominator: Nominator;
-  readonly statuses: StatusWriter;
+  readonly statusWriter: StatusWriter;
   readonly traces?: PodTraces | undefined;
   /** Whether the pod belongs to one of this scheduler's profiles. */
   isResponsibleFor(pod: Pod): boolean;
@@ -87,7 +87,7 @@ class PodEventHandler {
   }
 
   onChanged(pod: Pod, before: Pod | undefined): void {
-    const { cache, nominator, statuses, isResponsibleFor, queue } = this.#targets;
+    const { cache, nominator, statusWriter, isResponsibleFor, queue } = this.#targets;
     const key = keyOf(pod);
     if (isFinished(pod)) {
       if (before !== undefined && !isFinished(before)) this.onDeleted(pod);
@@ -99,7 +99,7 @@ class PodEventHandler {
       cache.putPod(createPodInfo(pod), nodeName);
       queue()?.remove(key);
       nominator.remove(key);
-      statuses.drop(key);
+      statusWriter.drop(key);
       const wasBound = before !== undefined && (before.spec?.nodeName ?? '') !== '';
       const events: ClusterEvent[] =
         wasBound && cachedNodeName !== undefined
@@ -112,25 +112,25 @@ class PodEventHandler {
   }
 
   onDeleted(pod: Pod): void {
-    const { cache, nominator, statuses, queue } = this.#targets;
+    const { cache, nominator, statusWriter, queue } = this.#targets;
     const key = keyOf(pod);
     cache.removePod(key);
     queue()?.remove(key);
     nominator.remove(key);
-    statuses.drop(key);
+    statusWriter.drop(key);
     // A deleted pod also releases the node that it was nominated to.
     if ((pod.spec?.nodeName ?? '') !== '' || (pod.status?.nominatedNodeName ?? '') !== '')
       queue()?.handleEvent({ kind: 'AssignedPod/Delete', pod: { before: pod } });
   }
 
   #onPendingPodChanged(pod: Pod, before: Pod | undefined): void {
-    const { cache, nominator, statuses, queue } = this.#targets;
+    const { cache, nominator, statusWriter, queue } = this.#targets;
     const key = keyOf(pod);
     const schedulingQueue = queue();
     if (pod.metadata.deletionTimestamp !== undefined) {
       schedulingQueue?.remove(key);
       nominator.remove(key);
-      statuses.drop(key);
+      statusWriter.drop(key);
       return;
     }
     if (schedulingQueue === undefined) return;

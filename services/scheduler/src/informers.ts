@@ -27,7 +27,7 @@ import {
   type StorageClass,
   serviceKind,
   type VolumeAttachment,
-  viewKinds,
+  convertedKinds,
 } from '@kubelab/api';
 import { type Client, Informer } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
@@ -41,7 +41,7 @@ function kindOf(name: string, candidates = kinds): KindInfo {
 }
 
 /** The events.k8s.io Event kind, which the scheduler uses to write event series. */
-export const seriesEventKind = kindOf('Event', viewKinds);
+export const seriesEventKind = kindOf('Event', convertedKinds);
 export const claimKind = kindOf('PersistentVolumeClaim');
 export const resourceClaimKind = kindOf('ResourceClaim');
 export const volumeKind = kindOf('PersistentVolume');

@@ -119,7 +119,7 @@ export class Scheduler {
       informers: this.#informers,
       cache: this.#cache,
       nominator: this.#nominator,
-      statuses: this.#statusWriter,
+      statusWriter: this.#statusWriter,
       traces: this.#traces,
       isResponsibleFor: (pod) => this.#profiles.has(pod.spec?.schedulerName ?? ''),
       queue: () => this.#queue,
@@ -185,7 +185,7 @@ export class Scheduler {
               // A dry run must not consume random numbers, because that would change the course of a
               // simulation.
               random: { int: () => 0 },
-              start: { index: 0 },
+              searchCursor: { index: 0 },
               dryRun: true,
             },
             info,
@@ -303,7 +303,7 @@ export class Scheduler {
       snapshot: this.#snapshot,
       nominations: this.#nominator,
       random,
-      start: this.#searchStart,
+      searchCursor: this.#searchStart,
     };
     const now = () => clock.monotonicMs();
     const decision = this.#traces.traceCycle(info.key, profile, now, (tracedProfile) =>

@@ -217,8 +217,8 @@ const cases: [
   ],
 ];
 
-for (const [plugin, waitsFor, options, requeueingEvents, ignoredEvents] of cases)
-  t.test(`${plugin}: a pod waits for ${waitsFor}`, async (t) => {
+for (const [plugin, awaitedChange, options, requeueingEvents, ignoredEvents] of cases)
+  t.test(`${plugin}: a pod waits for ${awaitedChange}`, async (t) => {
     const table = new HintTable(createCluster({ nodes: [] }).profile);
     const requeues = (event: ClusterEvent) =>
       table.shouldRequeue(plugin, createPodInfo(makePod('p', options)), event);

@@ -279,13 +279,13 @@ t.test('while its victims terminate, a pod preempts no others', async (t) => {
   terminatingVictim.status = {
     conditions: [{ type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler' }],
   };
-  const wanted = highPriorityPod();
-  wanted.status = { nominatedNodeName: 'a' };
+  const preemptor = highPriorityPod();
+  preemptor.status = { nominatedNodeName: 'a' };
   const { schedule, preemptions } = createCluster({
     nodes: [nodeA, nodeB],
     pods: [terminatingVictim, lowPriorityPod('y', 'b')],
   });
-  const decision = schedule(wanted);
+  const decision = schedule(preemptor);
   t.match(decision, {
     message: /preemption: not eligible due to a terminating pod on the nominated node\.$/,
   });

@@ -22,7 +22,7 @@ const makeClaim = (
 });
 const allocatedOn = (name: string, ...consumerPods: string[]) => ({
   allocation: { nodeSelector: pinnedToNode(name).nodeAffinity.required },
-  reservedFor: consumerPods.map((user) => ({ resource: 'pods', name: user, uid: `uid-default-${user}` })),
+  reservedFor: consumerPods.map((podName) => ({ resource: 'pods', name: podName, uid: `uid-default-${podName}` })),
 });
 const podWithClaims = (...names: string[]) =>
   makePod('p', { resourceClaims: names.map((name) => ({ name, resourceClaimName: name })) });
@@ -59,7 +59,7 @@ function clusterWithClaims(...claims: ResourceClaim[]) {
     const info = createPodInfo(incomingPod);
     snapshot.update(cache);
     const decision = schedulePod(
-      { profile, snapshot, nominations: nominator, random: handle.random, start: { index: 0 } },
+      { profile, snapshot, nominations: nominator, random: handle.random, searchCursor: { index: 0 } },
       info,
     );
     if (decision.kind !== 'fits' || plugin?.reserve?.(info, decision.node) !== undefined)

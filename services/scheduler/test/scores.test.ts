@@ -238,7 +238,7 @@ t.test('weights are those of Kubernetes', async (t) => {
   );
 });
 
-for (const [nodes, percentage, want] of [
+for (const [nodes, percentage, expectedCount] of [
   // Each row has the cluster size, percentageOfNodesToScore, and the number of feasible nodes at which the
   // search stops.
   [50, undefined, 50],
@@ -251,9 +251,9 @@ for (const [nodes, percentage, want] of [
   [200, 10, 100],
 ] as const) {
   t.test(
-    `of ${nodes} nodes ${want} feasible nodes end the search at ${percentage ?? 'the default'} percent`,
+    `of ${nodes} nodes ${expectedCount} feasible nodes end the search at ${percentage ?? 'the default'} percent`,
     async (t) => {
-      t.equal(feasibleNodesToFind(nodes, percentage), want);
+      t.equal(feasibleNodesToFind(nodes, percentage), expectedCount);
     },
   );
 }

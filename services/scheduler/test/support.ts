@@ -136,8 +136,8 @@ export interface TestCluster {
   schedule(incomingPod: Pod, options?: { readonly dryRun?: boolean }): Decision;
 }
 
-export function createCluster(shape: ClusterOptions): TestCluster {
-  const { nodes, pods = [], listers = {}, config, actions = {} } = shape;
+export function createCluster(clusterOptions: ClusterOptions): TestCluster {
+  const { nodes, pods = [], listers = {}, config, actions = {} } = clusterOptions;
   const cache = new SchedulerCache();
   for (const member of nodes) cache.putNode(member);
   for (const boundPod of pods) cache.putPod(createPodInfo(boundPod), boundPod.spec?.nodeName ?? '');
@@ -146,7 +146,7 @@ export function createCluster(shape: ClusterOptions): TestCluster {
   const preemptions: string[] = [];
   const noop = async () => {};
   const handle: Handle = {
-    kubernetesVersion: shape.kubernetesVersion,
+    kubernetesVersion: clusterOptions.kubernetesVersion,
     listers: {
       pods: listerOf([]),
       nodes: listerOf(nodes),
@@ -191,7 +191,7 @@ export function createCluster(shape: ClusterOptions): TestCluster {
   const [configuration] = (config === undefined ? defaultConfiguration : parseConfiguration(config)).profiles;
   if (configuration === undefined) throw new Error('no profile');
   const profile = createProfile(configuration, handle);
-  const start = { index: 0 };
+  const searchCursor = { index: 0 };
   return {
     profile,
     nominator,
@@ -201,7 +201,7 @@ export function createCluster(shape: ClusterOptions): TestCluster {
     preemptions,
     schedule: (incomingPod, options = {}) => {
       snapshot.update(cache);
-      const context = { profile, snapshot, nominations: nominator, random: handle.random, start, ...options };
+      const context = { profile, snapshot, nominations: nominator, random: handle.random, searchCursor, ...options };
       return schedulePod(context, createPodInfo(incomingPod));
     },
   };

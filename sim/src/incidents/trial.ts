@@ -54,7 +54,7 @@ export class IncidentTrial {
     await incidentCluster.runUntil(() => incidentCluster.cluster.isReady());
     await incidentCluster.advanceSeconds(2);
     for (const name of ['web', ...patchedServices]) {
-      await incidentCluster.runUntilSettled(client.for<KubeObject>(deploymentKind).create(workload(name)));
+      await incidentCluster.runUntilSettled(client.for<KubeObject>(deploymentKind).create(makePinnedDeployment(name)));
       await incidentCluster.runUntilSettled(client.for<KubeObject>(serviceKind).create(makeService(name, 'ClusterIP')));
     }
     await incidentCluster.advanceSeconds(8);
@@ -201,7 +201,7 @@ export class IncidentTrial {
 }
 
 /** Builds a one-replica Deployment. `web` avoids `safeNode`, and the other Deployments run only there. */
-function workload(name: string): KubeObject {
+function makePinnedDeployment(name: string): KubeObject {
   const { spec, ...deploymentFields } = makeDeployment(name, 1, {});
   const matchFields = [
     { key: 'metadata.name', operator: name === 'web' ? 'NotIn' : 'In', values: [safeNode] },

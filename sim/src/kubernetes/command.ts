@@ -3,7 +3,7 @@ import { runSeeds } from '../seeds.adapter.js';
 import { shrinkSchedule } from '../shrink.js';
 import { type ClusterRunResult, runClusterSeed } from './run.js';
 
-const seedsDefault = 20;
+const defaultSeedCount = 20;
 /** Each planted bug must be caught within this many seeds, as docs/design/simulation.md promises. */
 const plantedSeedsMax = 200;
 const bugColumnWidth = 26;
@@ -27,7 +27,7 @@ export interface ClusterCommand {
   readonly logs: boolean;
   readonly json: boolean;
   /** Whether to reduce a failing run to the fewest faults and actions that still fail. */
-  readonly shrinks: boolean;
+  readonly shouldShrink: boolean;
   readonly isWorker: boolean;
   /** Receives the recording of a single seed. */
   readonly record: ((text: string) => void) | undefined;
@@ -71,11 +71,11 @@ async function runAndReport(
   bug: ControllerBug | undefined,
   output: Output,
 ) {
-  const { minutes, logs, json, shrinks } = command;
+  const { minutes, logs, json, shouldShrink } = command;
   const { print } = output;
   const result = await runClusterSeed({ seed, plantedBug: bug, minutes, withLogs: logs });
   const reportedRun =
-    result.violation === undefined || !shrinks ? result : await shrinkFailure(command, result, bug, output);
+    result.violation === undefined || !shouldShrink ? result : await shrinkFailure(command, result, bug, output);
   const { record } = command;
   const { schedule } = reportedRun;
   if (record !== undefined) await runClusterSeed({ seed, plantedBug: bug, minutes, schedule, record });
@@ -128,7 +128,7 @@ function workerFlagsOf({ minutes }: ClusterCommand): string[] {
 }
 
 async function runManySeeds(command: ClusterCommand, { print, progress }: Output): Promise<boolean> {
-  const { from, seeds: count = seedsDefault, jobs, json } = command;
+  const { from, seeds: count = defaultSeedCount, jobs, json } = command;
   const flags = workerFlagsOf(command);
   let finishedSeeds = 0;
   let virtualMs = 0;

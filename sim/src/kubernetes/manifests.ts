@@ -48,9 +48,9 @@ function baseObject(apiVersion: string, kind: string, name: string, namespace = 
 }
 
 function storageClass(): KubeObject {
-  const { metadata, ...type } = baseObject('storage.k8s.io/v1', 'StorageClass', 'local');
+  const { metadata, ...typeMeta } = baseObject('storage.k8s.io/v1', 'StorageClass', 'local');
   const provisioningFields = { provisioner: 'kubelab.dev/local', volumeBindingMode: 'WaitForFirstConsumer' };
-  return { ...type, ...provisioningFields, metadata: { name: metadata.name } };
+  return { ...typeMeta, ...provisioningFields, metadata: { name: metadata.name } };
 }
 
 function claimTemplate(): KubeObject {
@@ -112,7 +112,7 @@ export function makeJob(name: string, hasTtl: boolean, workSeconds: number): Kub
 
 /** A ConfigMap with several owners, which the garbage collector must keep until the last owner is deleted. */
 export function sharedConfigMap(name: string, owners: readonly KubeObject[]): KubeObject {
-  const { metadata, ...type } = baseObject('v1', 'ConfigMap', name);
+  const { metadata, ...typeMeta } = baseObject('v1', 'ConfigMap', name);
   const ownerReferences = owners.map(({ apiVersion, kind, metadata: { name: owner, uid = '' } }) => ({
     apiVersion,
     kind,
@@ -120,5 +120,5 @@ export function sharedConfigMap(name: string, owners: readonly KubeObject[]): Ku
     uid,
     blockOwnerDeletion: true,
   }));
-  return { ...type, metadata: { ...metadata, ownerReferences } };
+  return { ...typeMeta, metadata: { ...metadata, ownerReferences } };
 }

@@ -81,7 +81,7 @@ export class WatchedContainer {
     if (fastResponse !== undefined && fastResponse.state !== 'unresponsive') return fastResponse;
     const { listen } = this.spec;
     const probeRpcPort = (signal: AbortSignal) => probeForFailure(world, listen, this.#tls, { signal });
-    const wirePortFailure = withQueryTimeout(world, probeRpcPort, queryTimeoutMs - fastResponseMs).then(
+    const rpcPortFailure = withQueryTimeout(world, probeRpcPort, queryTimeoutMs - fastResponseMs).then(
       (result) => ('value' in result ? result.value : 'timeout'),
     );
     const holdPortFailure = await probeForFailure(
@@ -95,7 +95,7 @@ export class WatchedContainer {
     // that the container's network is reachable. The cause 'gone' means that the network is missing, 'ended'
     // that the process has exited, and 'frozen' that it hangs.
     const fallbackCause = holdPortFailure === 'unreachable' ? 'gone' : 'unknown';
-    const cause = holdPortFailure === 'refused' ? unresponsiveCauseOf(await wirePortFailure) : fallbackCause;
+    const cause = holdPortFailure === 'refused' ? unresponsiveCauseOf(await rpcPortFailure) : fallbackCause;
     const hasExited = !this.client.connected && (cause === 'gone' || cause === 'ended');
     const lateStatus = hasExited ? undefined : await statusRequest;
     if (lateStatus !== undefined && lateStatus.state !== 'unresponsive') return lateStatus;

@@ -9,7 +9,7 @@ export {
   resizedInstanceNumbers,
   type TopologyOptions,
   withKind,
-  withNumbers,
+  withInstanceNumbers,
   withoutEtcdBootstrap,
   withoutKinds,
   withPhase,

@@ -34,9 +34,9 @@ export class Reconfigurer implements Reconfiguration {
   readonly #progressByName = new Map<string, ChangeProgress>();
   readonly #changingInstances = new Set<string>();
   readonly #forcedRemovals = new Map<string, { readonly deletesVolumes: boolean }>();
-  readonly #serializeWrite = createSerialQueue();
+  readonly #enqueueWrite = createSerialQueue();
   /** Serializes membership steps, so that nothing changes between a step's quorum check and its change. */
-  readonly #serializeMemberStep = createSerialQueue();
+  readonly #enqueueMemberStep = createSerialQueue();
   #isStopped = false;
 
   constructor(options: ReconfigurerOptions) {
@@ -55,7 +55,7 @@ export class Reconfigurer implements Reconfiguration {
       const { findChangeProblem } = await import('./steps.js');
       const refusal = await findChangeProblem(this.#dependenciesOf(name), change);
       if (refusal !== undefined) throw new Error(refusal);
-      return await this.#serializeWrite(async () => {
+      return await this.#enqueueWrite(async () => {
         const { cluster, names } = beginChange(this.#cluster, change);
         // `kubelab add` force-removes a new node that fails to start. Any volumes with that node's name
         // belong to an earlier node, so they are not deleted.
@@ -72,7 +72,7 @@ export class Reconfigurer implements Reconfiguration {
   }
 
   editTopology(edit: (cluster: ClusterOptions) => ClusterOptions): Promise<void> {
-    return this.#serializeWrite(() => this.#saveTopology(edit(this.#cluster)));
+    return this.#enqueueWrite(() => this.#saveTopology(edit(this.#cluster)));
   }
 
   startInstance(name: string): Promise<void> {
@@ -102,7 +102,7 @@ export class Reconfigurer implements Reconfiguration {
   /** Starts no further step. Resolves when a write of the topology that is in progress has finished. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await this.#serializeWrite(async () => undefined);
+    await this.#enqueueWrite(async () => undefined);
   }
 
   #phaseOf(name: string) {
@@ -150,13 +150,13 @@ export class Reconfigurer implements Reconfiguration {
         startedSteps.push(step.text);
         this.#options.context.telemetry.log.info({ name, phase }, step.text);
         await this.#retryUntilDone(
-          isEtcdMember ? () => this.#serializeMemberStep(step.run) : step.run,
+          isEtcdMember ? () => this.#enqueueMemberStep(step.run) : step.run,
           isPhaseCurrent,
           reportProgress,
         );
       }
       const finishPhase = () =>
-        this.#serializeWrite(async () => {
+        this.#enqueueWrite(async () => {
           if (isPhaseCurrent()) await this.#saveTopology(completePhase(this.#cluster, name));
           return undefined;
         });

@@ -28,7 +28,7 @@ export function instanceNames(cluster: TopologyOptions, kind: string): string[] 
 }
 
 /** Returns the cluster with exactly these instances of a kind. Removed instances lose their settings. */
-export function withNumbers<T extends TopologyOptions>(
+export function withInstanceNumbers<T extends TopologyOptions>(
   cluster: T,
   kind: string,
   numbers: readonly number[],
@@ -77,7 +77,7 @@ export function withoutKinds<T extends TopologyOptions>(cluster: T, kinds: reado
   const invalidKind = kinds.find((kind) => !optionalKinds.some((optional) => optional === kind));
   if (invalidKind !== undefined)
     throw new UsageError(`only ${optionalKinds.join(', ')} can be omitted, not '${invalidKind}'`, 2);
-  return kinds.reduce((nextCluster, kind) => withNumbers(nextCluster, kind, []), cluster);
+  return kinds.reduce((nextCluster, kind) => withInstanceNumbers(nextCluster, kind, []), cluster);
 }
 
 /** Undoes withoutKinds() for one kind. */
@@ -153,7 +153,7 @@ function beginAddition(cluster: ClusterOptions, kind: string, settings: Instance
     throw new UsageError(`a cluster can have at most ${scalableKind.max} ${scalableKind.displayName}s`);
   const numbers = resizedInstanceNumbers(cluster, kind, currentNumbers.length + 1);
   const name = nameOf(descriptionOf(kind), numbers.at(-1) ?? 0);
-  const grownCluster = withNumbers(cluster, kind, numbers);
+  const grownCluster = withInstanceNumbers(cluster, kind, numbers);
   return { cluster: withSettings(grownCluster, name, { ...settings, phase: 'joining' }), names: [name] };
 }
 
@@ -204,5 +204,5 @@ export function completePhase(cluster: ClusterOptions, name: string): ClusterOpt
     return withPhase(cluster, name, phase === 'replacing' ? 'joining' : undefined);
   const { kind } = instance.description;
   const remainingNumbers = instanceNumbers(cluster, kind).filter((number) => number !== instance.index);
-  return withNumbers(cluster, kind, remainingNumbers);
+  return withInstanceNumbers(cluster, kind, remainingNumbers);
 }

@@ -67,14 +67,14 @@ export class SimulatedProcess {
     const { name, kind } = this.definition;
     // The value is the time at which the certificate expired, or null if it is valid.
     const certificateExpired = this.#environment.expiredCertificates.get(name) ?? null;
-    const unresponsiveState = certificateExpired === null ? 'starting' : 'unresponsive';
+    const stateWhileUnreachable = certificateExpired === null ? 'starting' : 'unresponsive';
     return {
       name,
       kind,
       pid: this.#currentRun?.pid ?? null,
       address: `${name}:${wireAddressOf(name).port}`,
       state:
-        this.state === 'running' && this.#reachableComponent === undefined ? unresponsiveState : this.state,
+        this.state === 'running' && this.#reachableComponent === undefined ? stateWhileUnreachable : this.state,
       role: this.#reachableComponent?.role() ?? '',
       ready: this.isReady,
       restarts: this.#restarts,

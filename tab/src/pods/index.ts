@@ -17,7 +17,7 @@ import { nodeSize } from './system/contract.js';
 import { diskPath } from './system/files.js';
 
 const clusterDomain = 'cluster.local';
-const userIp = '192.168.49.1';
+const userMachineIp = '192.168.49.1';
 const containerRestartBackoffMs = 10_000;
 const capacity = {
   cpu: String(nodeSize.cores),
@@ -99,12 +99,12 @@ export class SimulatedPods {
   startKubeProxy(world: World, config: NodeConfig): Promise<RunningComponent> {
     const nodeIp = nodeIpOf(config.index);
     // Creates the data plane that kube-proxy uses in place of real sockets.
-    const simulatedPlane = (options: DataPlaneOptions) => {
+    const createSimulatedDataPlane = (options: DataPlaneOptions) => {
       const dataPlane = new SimulatedDataPlane(options, nodeIp);
       this.#network.setDataPlane(nodeIp, dataPlane);
       return dataPlane;
     };
-    return startKubeProxy(world, { ...config, nodeIp, network: 'interface', simulatedPlane });
+    return startKubeProxy(world, { ...config, nodeIp, network: 'interface', createSimulatedDataPlane });
   }
 
   startDns(world: World, config: InstanceConfig & Pick<DnsConfig, 'peers'>): Promise<RunningComponent> {
@@ -113,7 +113,7 @@ export class SimulatedPods {
       dnsListen: { host: `192.168.49.${200 + config.index}`, port: 53 },
       clusterDomain: clusterDomain,
       clusterIp: this.#dnsIp,
-      upstreams: [{ host: userIp, port: 53 }],
+      upstreams: [{ host: userMachineIp, port: 53 }],
       sockets: createDnsSockets(this.#network),
     });
   }
@@ -122,7 +122,7 @@ export class SimulatedPods {
   externalClient(world: World, namespace = 'default'): NetworkClient {
     const searches = [`${namespace}.svc.${clusterDomain}`, `svc.${clusterDomain}`, clusterDomain];
     const dns = { servers: [this.#dnsIp], searches, options: ['ndots:5'] };
-    return new NetworkClient({ world, network: this.#network, ip: userIp, nodeIp: undefined, dns });
+    return new NetworkClient({ world, network: this.#network, ip: userMachineIp, nodeIp: undefined, dns });
   }
 
   /** Returns the server that listens at a pod's address, bypassing Services and NetworkPolicies. */

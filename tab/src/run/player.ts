@@ -9,7 +9,7 @@ import type { SimulationRun } from './run.js';
  */
 const tickMs = 100;
 /** A tick stops simulating after this much real time, so that the dashboard stays responsive. */
-const workMsMax = 100;
+const tickWorkMsMax = 100;
 /**
  * Before it stops early, a tick runs at least this many events, so that the dashboard's polling cannot starve
  * the simulation.
@@ -135,7 +135,7 @@ export class Player {
     const elapsedWorkMs = () => clock.monotonicMs() - beganAtMs;
     const ranOutOfTime = await this.#run.advanceTo(
       toUs,
-      () => simulation.eventCount >= eventCountTarget && elapsedWorkMs() > workMsMax,
+      () => simulation.eventCount >= eventCountTarget && elapsedWorkMs() > tickWorkMsMax,
     );
     this.#actualRate = ranOutOfTime
       ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / elapsedWorkMs())

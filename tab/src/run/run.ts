@@ -6,7 +6,7 @@ import { type Input, isInput, labelOf, runLimits, TabError, type TimedInput } fr
 import { MessageTracker } from './messages.js';
 import { type ReplayPoint, replayPointBefore } from './moment.js';
 import type { Replier } from './replies.js';
-import { User } from './user.js';
+import { SimulatedUser } from './user.js';
 
 const startTimeoutUs = 60e6;
 const readyCheckUs = 50_000;
@@ -23,7 +23,7 @@ export class SimulationRun {
   readonly cluster: Cluster;
   readonly messages: MessageTracker;
   readonly shell: Shell;
-  readonly user: User;
+  readonly user: SimulatedUser;
   readonly shellListeners = new Set<(event: ShellEvent) => void>();
   onInput: ((action: RecordedUserAction) => void) | undefined;
   readonly #website: WebsiteAssets;
@@ -39,7 +39,7 @@ export class SimulationRun {
     this.cluster = new Cluster(seed, website);
     this.messages = new MessageTracker(this.cluster);
     this.shell = createShell({ ...this.cluster.user, pods: this.cluster.pods, version: website.version });
-    this.user = new User(this.cluster.user, this.shell, (event) => {
+    this.user = new SimulatedUser(this.cluster.user, this.shell, (event) => {
       for (const listener of this.shellListeners) listener(event);
     });
   }
@@ -97,7 +97,7 @@ export class SimulationRun {
       );
     this.#inputBytes = totalBytes;
     this.#inputs = [...this.#inputs, { atUs: this.#nowUs, input }];
-    this.onInput?.(toInputMark({ atUs: this.#nowUs, input }));
+    this.onInput?.(toRecordedAction({ atUs: this.#nowUs, input }));
     if (input.type === 'drop') this.messages.drop(input.message);
     else void this.user.perform(id, input, sendReply);
     await this.advanceTo(this.#nowUs);
@@ -118,7 +118,7 @@ export class SimulationRun {
 
   /** Returns the time and label of each input, which the dashboard offers as rewind points. */
   recordedActions(): RecordedUserAction[] {
-    return this.#inputs.map(toInputMark);
+    return this.#inputs.map(toRecordedAction);
   }
 
   /** Whether this run can reach the given replay point by continuing, without starting over. */
@@ -160,7 +160,7 @@ export class SimulationRun {
   }
 }
 
-function toInputMark({ atUs, input }: TimedInput): RecordedUserAction {
+function toRecordedAction({ atUs, input }: TimedInput): RecordedUserAction {
   const isFollowUp = input.type === 'cancel' || input.type === 'edited';
   return { atMs: atUs / 1_000, label: labelOf(input).slice(0, labelLengthMax), isFollowUp };
 }

@@ -23,7 +23,7 @@ interface Stream {
  * action is an `Input`, whose ID is its position in the run's input log. `input.of` is the ID of the earlier
  * command or stream that the input refers to.
  */
-export class User {
+export class SimulatedUser {
   readonly #context: ShellContext;
   readonly #shell: Shell;
   readonly #emitEvent: (event: ShellEvent) => void;

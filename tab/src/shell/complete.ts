@@ -1,7 +1,7 @@
 import { ApiError, findResourceByName, kinds } from '@kubelab/api';
 import { completionsAfter } from '@kubelab/cli/in-tab';
 import { type ApiTransport, Client } from '@kubelab/client';
-import { commonFlags, verbs as ownVerbs, titleOf } from '@kubelab/kubectl';
+import { commonFlags, verbs as ownVerbs, commandNameOf } from '@kubelab/kubectl';
 import { imageNames } from '../pods/images/catalogue.js';
 import type { Files } from '../pods/system/files.js';
 import { Pipe } from '../pods/system/pipe.js';
@@ -9,12 +9,12 @@ import { resolvePath } from '../pods/system/task.js';
 import { helpTopics } from './help.js';
 import { createCliHost } from './kubelab.js';
 import type { ShellEnvironment } from './session.js';
-import { tabVerbs } from './verbs/index.js';
+import { browserKubectlVerbs } from './verbs/index.js';
 
 /**
  * All kubectl subcommands: those of kubelab's built-in kubectl, and those that are specific to the browser.
  */
-const verbs = [...ownVerbs, ...tabVerbs];
+const verbs = [...ownVerbs, ...browserKubectlVerbs];
 const candidatesMax = 200;
 const fileFlags = ['-f', '--filename', '--file', '>', '>>', '<'];
 const flagsWithValue = /^(-[nlocs]|--(namespace|selector|output|container|as))$/;
@@ -90,18 +90,18 @@ async function kubectlCandidates(
   if (partialWord.startsWith('--image=')) return imageNames().map((name) => `--image=${name}`);
   const words = args.filter((word, at) => !word.startsWith('-') && !flagsWithValue.test(args[at - 1] ?? ''));
   const commandPrefix = words.map((word) => `${word} `).join('');
-  const verb = verbs.findLast((candidate) => commandPrefix.startsWith(`${titleOf(candidate)} `));
+  const verb = verbs.findLast((candidate) => commandPrefix.startsWith(`${commandNameOf(candidate)} `));
   if (partialWord.startsWith('-'))
     return [...(verb?.flags ?? []), ...commonFlags].flatMap((flag) => /--[\w-]+/.exec(flag) ?? []);
   const nextVerbWords = verbs
-    .map(titleOf)
+    .map(commandNameOf)
     .filter((title) => title.startsWith(commandPrefix))
     .flatMap((title) => title.split(' ')[words.length] ?? []);
   if (verb === undefined || nextVerbWords.length > 0) return nextVerbWords;
   const [prefix = '', name] = partialWord.split('/');
   if (name !== undefined)
     return (await listNames(sources, prefix)).map((objectName) => `${prefix}/${objectName}`);
-  const type = impliedTypes.get(titleOf(verb)) ?? words[verb.name.split(' ').length];
+  const type = impliedTypes.get(commandNameOf(verb)) ?? words[verb.name.split(' ').length];
   return type === undefined ? kinds.map(({ resource }) => resource) : listNames(sources, type);
 }
 

@@ -11,7 +11,7 @@ import { waitForAbort } from '@kubelab/world';
 import type { ShellContext } from '../contract.js';
 import type { Task } from '../pods/system/contract.js';
 import { ProgramError } from '../pods/system/errors.js';
-import { fork, onAbort, resolvePath, runKillable, terminatedCode } from '../pods/system/task.js';
+import { fork, onAbort, resolvePath, runKillable, sigtermExitCode } from '../pods/system/task.js';
 import { Tty } from '../pods/system/tty.js';
 import { createApiTransport } from './api-transport.js';
 import { createCommandWorld } from './command-world.js';
@@ -19,7 +19,7 @@ import { loadDocumentedExample } from './documented-examples.js';
 import { adminUser, defaultServer, Kubeconfig } from './kubeconfig.js';
 import { runPodCommand } from './pod-command.js';
 import { createTaskTerminal, readStdinBytes, type Session } from './session.js';
-import { tabVerbs } from './verbs/index.js';
+import { browserKubectlVerbs } from './verbs/index.js';
 
 /**
  * The `kubectl` command of the browser terminal. It runs kubelab's built-in kubectl against the simulated
@@ -31,7 +31,7 @@ export async function kubectl(session: Session, task: Task, args: readonly strin
       !word.startsWith('-') && !/^(-n|--(namespace|context|kubeconfig|as))$/.test(args[at - 1] ?? ''),
   );
   const work = (child: Task) =>
-    runKillable(child, new AbortController(), terminatedCode, (killableTask) =>
+    runKillable(child, new AbortController(), sigtermExitCode, (killableTask) =>
       runKubectl(session, killableTask, args, verb),
     );
   const opensLocalPort =
@@ -122,7 +122,7 @@ async function runKubectl(
   if (kubeconfigFile !== undefined) task.env.set('KUBECONFIG', kubeconfigFile);
   const { namespace, flags } =
     verb === 'config' ? { namespace: 'default', flags: [] } : resolveContext(task, contextName);
-  const verbs = tabVerbs.map((verb): Verb => ({ ...verb, run: (run) => verb.run(run, task, session) }));
+  const verbs = browserKubectlVerbs.map((verb): Verb => ({ ...verb, run: (run) => verb.run(run, task, session) }));
   const { world, exit } = createCommandWorld(context.wire.world, task.system.files);
   const removeAbortListener = onAbort(task.signal, exit);
   const environment = {

@@ -29,7 +29,7 @@ export interface Session {
 }
 
 /** A command of kubectl that needs the user's simulated machine. */
-export interface TabVerb extends Omit<Verb, 'run'> {
+export interface BrowserKubectlVerb extends Omit<Verb, 'run'> {
   run(kubectl: KubectlSession, task: Task, session: Session): Promise<void>;
 }
 

@@ -32,7 +32,7 @@ export class DashboardServer {
   readonly #exchanges = new Map<number, OpenExchange>();
   #phase: Phase = { type: 'starting' };
   #shouldContinueReplay = true;
-  #unfollowTranscript = () => {};
+  #unsubscribeFromTranscript = () => {};
 
   constructor(website: WebsiteAssets, initialState: InitialState, post: PostToDashboard, replayer = new Replayer()) {
     this.#post = post;
@@ -44,7 +44,7 @@ export class DashboardServer {
   async attach(post: PostToDashboard): Promise<void> {
     for (const { closeController } of this.#exchanges.values()) closeController.abort(reloadReason);
     this.#exchanges.clear();
-    this.#unfollowTranscript();
+    this.#unsubscribeFromTranscript();
     this.#post = post;
     const activeRun = await this.#activeRun;
     await activeRun.player.runExclusive(() => {
@@ -139,7 +139,7 @@ export class DashboardServer {
   #streamHistory({ run, transcript }: RunWithTranscript): void {
     run.onInput = (mark) => this.#post({ type: 'input', mark });
     for (const mark of run.recordedActions()) run.onInput(mark);
-    this.#unfollowTranscript = transcript.subscribe((event) => this.#post({ type: 'shell', event }));
+    this.#unsubscribeFromTranscript = transcript.subscribe((event) => this.#post({ type: 'shell', event }));
   }
 
   async #replay(website: WebsiteAssets, replayPoint: ReplayPoint, replayer: Replayer) {

@@ -50,10 +50,10 @@ class AwkGrammar {
         `printf("${randomConversion(choose, 'feg')} ${randomConversion(choose, 'xXo')} %c\\n", ${randomDecimal(choose)}, NR, 64 + NR)`,
       () => `{ y = ${value()}; ${target()} = y; print }`,
       () =>
-        `{ ${choose.word('x $2 list[$1]')}${choose.oneOf('++', '--', ' += NF', ' -= 0.5', ' /= 4')}; print x, $0 }`,
+        `{ ${choose.oneWordOf('x $2 list[$1]')}${choose.oneOf('++', '--', ' += NF', ' -= 0.5', ' /= 4')}; print x, $0 }`,
       () => `{ NF = ${choose.integer(0, 4)}; print; print NF }`,
       () =>
-        `{ y = ${choose.word('sub gsub')}(${this.#randomRegex()}, "${choose.oneOf('', 'X', '<&>', '\\\\&')}"${choose.maybe(', $1')}); print y, $0, NF }`,
+        `{ y = ${choose.oneWordOf('sub gsub')}(${this.#randomRegex()}, "${choose.oneOf('', 'X', '<&>', '\\\\&')}"${choose.maybe(', $1')}); print y, $0, NF }`,
       () =>
         `{ y = split(${this.#randomField()}, parts${choose.oneOf('', ', ":"', ', "."', ', /[,:]/', ', " "')}); print y, parts[1], (parts[2] < 5) }`,
       () =>
@@ -69,17 +69,17 @@ class AwkGrammar {
       () =>
         `if (${this.#randomCondition(1)}) ${body(jumpStatement)}${choose.maybe(` else ${body(jumpStatement)}`)}`,
       () => `if (${this.#randomCondition(1)}) print "yes"; else print "no"`,
-      () => `for (${counter} = 1; ${counter} <= 2; ${counter}++) ${body(choose.word('break continue'))}`,
-      () => `{ ${counter} = 2; while (${counter}-- > 0) ${body(choose.word('break continue'))} }`,
+      () => `for (${counter} = 1; ${counter} <= 2; ${counter}++) ${body(choose.oneWordOf('break continue'))}`,
+      () => `{ ${counter} = 2; while (${counter}-- > 0) ${body(choose.oneWordOf('break continue'))} }`,
     );
   }
 
   #randomField(): string {
-    return this.#choose.word('$0 $1 $1 $2 $2 $3 $NF $(NF+1)');
+    return this.#choose.oneWordOf('$0 $1 $1 $2 $2 $3 $NF $(NF+1)');
   }
 
   #randomKey(): string {
-    return this.#choose.word('$1 NR "a" 1 NR,1');
+    return this.#choose.oneWordOf('$1 NR "a" 1 NR,1');
   }
 
   #randomRegex(): string {
@@ -95,17 +95,17 @@ class AwkGrammar {
     const choose = this.#choose;
     const leaf = () =>
       choose.oneOf(
-        () => choose.word('NR NF FNR 0 1 2 10 0.1 2.5 1e2 unset "3x" length($1)'),
+        () => choose.oneWordOf('NR NF FNR 0 1 2 10 0.1 2.5 1e2 unset "3x" length($1)'),
         () => `(${this.#randomField()} % 1000)`,
       );
     if (depth === 0) return leaf();
     const operand = () => this.#randomNumber(depth - 1);
     // Adding 0 avoids a negative zero, which versions of mawk print differently.
     return choose.oneOf(
-      () => `(${operand()} ${choose.word('+ - *')} ${leaf()} ${choose.word('+ - / %')} 3 + 0)`,
+      () => `(${operand()} ${choose.oneWordOf('+ - *')} ${leaf()} ${choose.oneWordOf('+ - / %')} 3 + 0)`,
       () => `(-${leaf()} ^ 2 + 0)`,
       () => `(int(${operand()}) + 0)`,
-      () => `index(${this.#randomField()}, "${choose.word('a b ab :')}")`,
+      () => `index(${this.#randomField()}, "${choose.oneWordOf('a b ab :')}")`,
       'sqrt(NR)',
     );
   }
@@ -115,7 +115,7 @@ class AwkGrammar {
     const leaf = () =>
       choose.oneOf(
         () => this.#randomField(),
-        () => choose.word('x y unset NR 1.10 "a" "" "10" "1.1" "a\\tb" list[1]'),
+        () => choose.oneWordOf('x y unset NR 1.10 "a" "" "10" "1.1" "a\\tb" list[1]'),
       );
     if (depth === 0) return leaf();
     const operand = () => this.#randomValue(depth - 1);
@@ -126,7 +126,7 @@ class AwkGrammar {
       () => `(${operand()} "_" ${operand()})`,
       () => `(${this.#randomCondition(depth - 1)})`,
       () => `(${this.#randomCondition(depth - 1)} ? ${operand()} : ${operand()})`,
-      () => `${choose.word('toupper tolower length')}(${operand()})`,
+      () => `${choose.oneWordOf('toupper tolower length')}(${operand()})`,
       () => `substr(${operand()}, ${choose.integer(1, 4)}${choose.oneOf('', `, ${choose.integer(0, 3)}`)})`,
     );
   }
@@ -134,21 +134,21 @@ class AwkGrammar {
   #randomCondition(depth: number): string {
     const choose = this.#choose;
     const simpleChoices = [
-      () => `${this.#randomValue(depth)} ${choose.word('== != < <= > >=')} ${this.#randomValue(0)}`,
+      () => `${this.#randomValue(depth)} ${choose.oneWordOf('== != < <= > >=')} ${this.#randomValue(0)}`,
       () =>
-        `${this.#randomField()} ${choose.word('~ !~')} ${choose.oneOf(() => this.#randomRegex(), '"^a"')}`,
+        `${this.#randomField()} ${choose.oneWordOf('~ !~')} ${choose.oneOf(() => this.#randomRegex(), '"^a"')}`,
       () =>
         `${choose.maybe('!')}${choose.oneOf(
           () => this.#randomField(),
           () => this.#randomRegex(),
         )}`,
       () => `(${this.#randomKey()}) in list`,
-      () => `NR ${choose.word('== >')} ${choose.integer(1, 3)}`,
+      () => `NR ${choose.oneWordOf('== >')} ${choose.integer(1, 3)}`,
     ];
     if (depth === 0) return choose.oneOf(...simpleChoices);
     return choose.oneOf(
       ...simpleChoices,
-      () => `${this.#randomCondition(0)} ${choose.word('&& ||')} ${this.#randomCondition(depth - 1)}`,
+      () => `${this.#randomCondition(0)} ${choose.oneWordOf('&& ||')} ${this.#randomCondition(depth - 1)}`,
     );
   }
 }

@@ -21,7 +21,7 @@ export class Chooser {
   }
 
   /** Returns one of the space-separated words. */
-  word(words: string): string {
+  oneWordOf(words: string): string {
     return this.oneOf(...words.split(' '));
   }
 

@@ -21,7 +21,7 @@ export type ReferenceShell = keyof typeof referenceOptions;
 
 const programs = new Map(Object.entries(commonPrograms));
 const home = '/home/ann';
-const separator = '\x1e';
+const exitCodeDelimiter = '\x1e';
 
 export const shellQuote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
 
@@ -58,7 +58,7 @@ export function runInRealShell(shell: ReferenceShell, scripts: readonly string[]
   const lines = [
     'awk() { mawk "$@"; }',
     'sed() { command sed --sandbox "$@"; }',
-    ...scripts.map((script) => `(eval ${shellQuote(script)}) </dev/null; printf '${separator}%s${separator}' $?`),
+    ...scripts.map((script) => `(eval ${shellQuote(script)}) </dev/null; printf '${exitCodeDelimiter}%s${exitCodeDelimiter}' $?`),
   ];
   const { stdout, error } = spawnSync(shell, referenceOptions[shell], {
     input: `${lines.join('\n')}\n`,
@@ -69,7 +69,7 @@ export function runInRealShell(shell: ReferenceShell, scripts: readonly string[]
     maxBuffer: 2 ** 26,
   });
   if (error !== undefined) throw error;
-  const pieces = stdout.split(new RegExp(`${separator}(\\d+)${separator}`));
+  const pieces = stdout.split(new RegExp(`${exitCodeDelimiter}(\\d+)${exitCodeDelimiter}`));
   if (pieces.length !== 2 * scripts.length + 1) throw new Error(`${shell} did not run all scripts`);
   return scripts.map((_script, index) => ({
     stdout: pieces[2 * index] ?? '',

@@ -23,18 +23,18 @@ function randomProgram(choose: Chooser, dialect: RegexDialect): string {
     const replacement = choose.repeat(0, 3, () =>
       choose.oneOf('X', '<&>', `[${reference}]`, '\\n', '\\t', '\\&', '\\\\', ' '),
     );
-    const delimiter = choose.word('/ / # @');
+    const delimiter = choose.oneWordOf('/ / # @');
     return ['s', pattern, replacement, choose.oneOf('', '', 'g', 'g', '2', '2g', 'p', 'gp', 'I')].join(
       delimiter,
     );
   };
   const textCommand = () =>
-    `${choose.word('a i c')}${choose.oneOf(' ', '\\\n', '\\  ')}${choose.oneOf('new', 'a; b}', 'x\\ty', 'x\\\ny')}\n`;
+    `${choose.oneWordOf('a i c')}${choose.oneOf(' ', '\\\n', '\\  ')}${choose.oneOf('new', 'a; b}', 'x\\ty', 'x\\\ny')}\n`;
   const command = (depth: number): string => {
     const selector = choose.oneOf('', () => choose.oneOf(address, range) + choose.oneOf('', '', '', '!'));
     const block = () => (depth > 1 ? 'p;' : `{${choose.repeat(1, 3, () => command(depth + 1))}};`);
     const simpleCommand = () =>
-      choose.oneOf(substitution, substitution, () => choose.word('p p d = n N')) +
+      choose.oneOf(substitution, substitution, () => choose.oneWordOf('p p d = n N')) +
       choose.oneOf(';', '\n', ' ; ');
     return choose.integer(0, 15) === 0
       ? `${address()}q;`

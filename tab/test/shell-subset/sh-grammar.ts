@@ -30,42 +30,42 @@ function randomPrelude(choose: Chooser): string {
 }
 
 function randomArithmetic(choose: Chooser, depth: number): string {
-  const leaf = () => choose.word('n m $m e u 0 1 2 7 010 0x1f 4611686018427387904');
+  const leaf = () => choose.oneWordOf('n m $m e u 0 1 2 7 010 0x1f 4611686018427387904');
   if (depth === 0) return leaf();
   const operand = () => randomArithmetic(choose, depth - 1);
-  const binary = () => `${operand()} ${choose.word('+ - * + - * < <= > >= == != && ||')} ${operand()}`;
+  const binary = () => `${operand()} ${choose.oneWordOf('+ - * + - * < <= > >= == != && ||')} ${operand()}`;
   return choose.oneOf(
     leaf,
     binary,
     binary,
-    () => `${operand()} ${choose.word('/ %')} ${choose.word('m 2 -3')}`,
-    () => `${choose.word('- ! +')}(${operand()})`,
+    () => `${operand()} ${choose.oneWordOf('/ %')} ${choose.oneWordOf('m 2 -3')}`,
+    () => `${choose.oneWordOf('- ! +')}(${operand()})`,
     () => `(${operand()} ? ${operand()} : ${operand()})`,
-    () => `(n ${choose.word('= += -= *=')} ${operand()})`,
-    () => `(${choose.word('n++ n-- ++n --n')})`,
+    () => `(n ${choose.oneWordOf('= += -= *=')} ${operand()})`,
+    () => `(${choose.oneWordOf('n++ n-- ++n --n')})`,
   );
 }
 
 function randomPattern(choose: Chooser): string {
   return choose.repeat(1, 3, () =>
-    choose.word(`* * ? a b . , [ab] [!a] [a-c] [[:space:]] "*" \\? '.' "$b" $e`),
+    choose.oneWordOf(`* * ? a b . , [ab] [!a] [a-c] [[:space:]] "*" \\? '.' "$b" $e`),
   );
 }
 
 function randomExpansion(choose: Chooser): string {
-  const name = () => choose.word('a a b e u 1 2');
+  const name = () => choose.oneWordOf('a a b e u 1 2');
   const fallback = () => choose.oneOf('', 'x', 'x y', '"x  y"', '$b', '"$b"', '*.txt');
   return choose.oneOf(
     () => `\${${name()}}`,
     () => `\${${name()}}`,
     () => `\${#${name()}}`,
-    () => `\${${name()}${choose.word('- :- + :+')}${fallback()}}`,
-    () => `\${${choose.word('e u a')}${choose.word('= :=')}3}`,
-    () => `\${${name()}${choose.word('# ## % %%')}${randomPattern(choose)}}`,
+    () => `\${${name()}${choose.oneWordOf('- :- + :+')}${fallback()}}`,
+    () => `\${${choose.oneWordOf('e u a')}${choose.oneWordOf('= :=')}3}`,
+    () => `\${${name()}${choose.oneWordOf('# ## % %%')}${randomPattern(choose)}}`,
     () =>
-      `\${${name()}${choose.word('/ //')}${randomPattern(choose)}${choose.oneOf('', '/', '/X', '/"x y"', '/$m')}}`,
+      `\${${name()}${choose.oneWordOf('/ //')}${randomPattern(choose)}${choose.oneOf('', '/', '/X', '/"x y"', '/$m')}}`,
     () =>
-      `\${${name()}:${choose.oneOf('0', '1', 'm', '$m', ' -2', 'm+1', '9')}${choose.maybe(`:${choose.word('0 2 m')}`)}}`,
+      `\${${name()}:${choose.oneOf('0', '1', 'm', '$m', ' -2', 'm+1', '9')}${choose.maybe(`:${choose.oneWordOf('0 2 m')}`)}}`,
     () => `$((${randomArithmetic(choose, 2)}))`,
     () => choose.oneOf('$(echo "$a")', '$(printf "x y\\n\\n")', '`echo $b`', '$#'),
   );
@@ -83,33 +83,33 @@ function randomWord(choose: Chooser): string {
         choose.oneOf('x', 'a', '\\ ', "'a  $b'", "''", "$'a\\tb\\''", '*.txt', 'in[0-2]', '?', '=', '"$@"'),
     );
   const braces = () =>
-    choose.word(
+    choose.oneWordOf(
       '{a,b} x{,y}z {1..3} {03..1} {-1..01} {a,{b,c}}{1,2} {"$a",${b}} {a} {} {.items[*].a} ~ ~/x x=~/y',
     );
   return choose.oneOf(piece, piece, () => choose.repeat(2, 3, piece), braces);
 }
 
 function randomCondition(choose: Chooser): string {
-  const text = () => choose.word('"$a" "$b" "$e" a ! -n =');
+  const text = () => choose.oneWordOf('"$a" "$b" "$e" a ! -n =');
   const test = () =>
     choose.oneOf(
-      () => `${choose.word('-z -n')} ${text()}`,
-      () => `${choose.word('-e -f -d -s')} ${choose.word('a.txt ab.txt none . ""')}`,
-      () => `"$a" ${choose.word('= !=')} "$b"`,
-      () => `"$n" ${choose.word('-eq -ne -lt -le -gt -ge')} ${choose.word('0 3 010')}`,
+      () => `${choose.oneWordOf('-z -n')} ${text()}`,
+      () => `${choose.oneWordOf('-e -f -d -s')} ${choose.oneWordOf('a.txt ab.txt none . ""')}`,
+      () => `"$a" ${choose.oneWordOf('= !=')} "$b"`,
+      () => `"$n" ${choose.oneWordOf('-eq -ne -lt -le -gt -ge')} ${choose.oneWordOf('0 3 010')}`,
     );
   const extendedTest = () =>
     choose.maybe('! ') +
     choose.oneOf(
       test,
-      () => `$a ${choose.word('== !=')} ${randomPattern(choose)}`,
-      () => `$a =~ ${choose.word('^a (b|c)$ a.b "." [,:]+ a"*"')}`,
+      () => `$a ${choose.oneWordOf('== !=')} ${randomPattern(choose)}`,
+      () => `$a =~ ${choose.oneWordOf('^a (b|c)$ a.b "." [,:]+ a"*"')}`,
     );
   return choose.oneOf(
     'true',
     'false',
     () => `[ ${choose.maybe('! ')}${choose.oneOf(test, text)} ]`,
-    () => `[[ ${extendedTest()}${choose.repeat(0, 2, () => ` ${choose.word('&& ||')} ${extendedTest()}`)} ]]`,
+    () => `[[ ${extendedTest()}${choose.repeat(0, 2, () => ` ${choose.oneWordOf('&& ||')} ${extendedTest()}`)} ]]`,
     () => `((${randomArithmetic(choose, 2)}))`,
   );
 }
@@ -143,14 +143,14 @@ function randomSimpleCommand(choose: Chooser, jumps: readonly string[]): string 
         'set -o pipefail',
         'set -- "$b" c',
       ),
-    () => `${choose.oneOf('', 'export ')}${choose.word('a b')}=${value()}`,
+    () => `${choose.oneOf('', 'export ')}${choose.oneWordOf('a b')}=${value()}`,
     () => `b=${value()} eval ${shellQuote('p "$b"')}`,
     () => `{ old=$IFS; IFS=${separators()}; ${print()}; IFS=$old; }`,
     () =>
       `{ ${choose.maybe(`IFS=${separators()} `)}read ${choose.maybe('-r ')}${choose.oneOf('', 'a', 'a b')} ${choose.oneOf('<<< "$a"', '<<< "x\\\\ y $b"', `< ${randomInputName(choose)}`)}; p $? "$a" "$b" "$REPLY"; }`,
     () =>
       `echo ${choose.oneOf('', '-n ', '-e ', '-n -e ', '-eE ')}${choose.oneOf(words, "'a\\tb\\x41\\0101\\101\\q'")}`,
-    () => `{ ${print()} ${choose.word('> >> &>')} out; p "$(cat out)" > out; cat < out; }`,
+    () => `{ ${print()} ${choose.oneWordOf('> >> &>')} out; p "$(cat out)" > out; cat < out; }`,
     () => `{ echo out; echo err >&2; } ${choose.oneOf('2>&1', '2>&1 > out', '> out 2>&1', '2> out')}`,
     () => `${randomCondition(choose)} && ${choose.oneOf('exit 5', ...jumps, ...jumps)}`,
     () =>
@@ -172,9 +172,9 @@ function randomCommand(choose: Chooser, depth: number, jumps: readonly string[])
     leafCommand,
     leafCommand,
     () =>
-      `{ ${choose.maybe('! ')}${randomCondition(choose)} ${choose.word('&& ||')} ${leafCommand()} ${choose.word('&& ||')} ${leafCommand()}; }`,
+      `{ ${choose.maybe('! ')}${randomCondition(choose)} ${choose.oneWordOf('&& ||')} ${leafCommand()} ${choose.oneWordOf('&& ||')} ${leafCommand()}; }`,
     () => `if ${list(jumps)}; then ${list(jumps)}; ${otherBranches()}fi`,
-    () => `for b${choose.oneOf('', ` in ${choose.word('$a "$@" x{1,2} $e')}`)}; ${body()}`,
+    () => `for b${choose.oneOf('', ` in ${choose.oneWordOf('$a "$@" x{1,2} $e')}`)}; ${body()}`,
     () => `for ((${counter} = 0; ${counter} < 2; ${counter}++)); ${body()}`,
     () =>
       `${counter}=0; ${choose.oneOf(`while ((${counter}++ < 2))`, `until [ $((${counter} += 1)) -gt 2 ]`)}; ${body()}`,
@@ -191,7 +191,7 @@ function randomCommand(choose: Chooser, depth: number, jumps: readonly string[])
 /** Generates a random script, with which shell-subset.test.ts compares the simulated shell with bash. */
 export function randomShellScript(choose: Chooser): string {
   // bash 5.2 fails on some here-documents inside `$(...)`, so they occur only at the top level.
-  const hereDocument = `cat <<${choose.word(`END 'END' -END`)} | cat; echo next\n\t${randomExpansion(choose)} "\\$a" '\\x' \\\nb\nEND\n`;
+  const hereDocument = `cat <<${choose.oneWordOf(`END 'END' -END`)} | cat; echo next\n\t${randomExpansion(choose)} "\\$a" '\\x' \\\nb\nEND\n`;
   return `${randomPrelude(choose)}${choose.maybe(hereDocument)}${choose.repeat(1, 3, () => randomCommand(choose, 2, []), '; ')}; p $? "$a" "$b" $n`;
 }
 

@@ -10,7 +10,7 @@ const inputCount = 6;
  */
 export function randomInputFiles(choose: Chooser): Record<string, string> {
   const word = () =>
-    choose.word('a b ab abc aab ba Abc c cab 0 1 2 10 1.1 1.10 -3 07 1e2 2.5 10m a.b a,b a:b:c a::1 x*');
+    choose.oneWordOf('a b ab abc aab ba Abc c cab 0 1 2 10 1.1 1.10 -3 07 1e2 2.5 10m a.b a,b a:b:c a::1 x*');
   const line = () =>
     choose.maybe(' ') + choose.repeat(0, 4, word, choose.oneOf(' ', ' ', '  ', '\t', ':', ','));
   // The first file can be empty, and every third file has no final newline.
@@ -37,16 +37,16 @@ export function randomRegex(choose: Chooser, dialect: RegexDialect, { repeatsGro
   const escapeOperator = (text: string) => (dialect === 'basic' ? text.replace(/[(){}|+?]/g, '\\$&') : text);
   // Before 2023, mawk had no intervals.
   const repetition = () =>
-    escapeOperator(choose.word(dialect === 'awk' ? '* + ?' : '* * + ? {2} {1,} {0,2}'));
+    escapeOperator(choose.oneWordOf(dialect === 'awk' ? '* + ?' : '* * + ? {2} {1,} {0,2}'));
   const character = () =>
     choose.oneOf(
-      () => choose.word('a a b b c 1 0 : , .'),
+      () => choose.oneWordOf('a a b b c 1 0 : , .'),
       () =>
-        choose.word(
+        choose.oneWordOf(
           String.raw`. \. \* \t [ab] [^a] [a-c] [0-9] [^,:] []a] [a-] [[:alpha:]] [[:space:]] [^[:digit:]b]`,
         ),
       () =>
-        dialect === 'awk' ? choose.oneOf(' ', '[ \\t]', '\\/') : choose.word(String.raw`\w \s \S \W a b`),
+        dialect === 'awk' ? choose.oneOf(' ', '[ \\t]', '\\/') : choose.oneWordOf(String.raw`\w \s \S \W a b`),
     );
   const sequence = () => choose.repeat(1, 2, () => character() + choose.maybe(repetition()));
   const group = () =>
@@ -76,6 +76,6 @@ export function randomDecimal(choose: Chooser): string {
   return choose.oneOf(
     digits,
     () => `${digits()}.${digits()}`,
-    () => choose.word('0.5 1.5 2.5 0.125 2.675 99999.95 999999.5 1e-5 0.0001 1.25e3'),
+    () => choose.oneWordOf('0.5 1.5 2.5 0.125 2.675 99999.95 999999.5 1e-5 0.0001 1.25e3'),
   );
 }

@@ -1,5 +1,5 @@
 import { UsageError } from '@kubelab/terminal';
-import { stateDirectory } from '../../cluster/data-directory.js';
+import { containerDataDirectory } from '../../cluster/data-directory.js';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { createLinkFromKubeconfig, dashboardLink } from '../../features/access/dashboard-link.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -33,7 +33,7 @@ export async function printDashboardLink(
       : await createLinkFromKubeconfig(host, kubeconfig, port);
   host.terminal.print(link);
   if (!open) return;
-  if (dataDirectory === stateDirectory)
+  if (dataDirectory === containerDataDirectory)
     return host.terminal.progress(
       'this command runs in a container, which cannot start your browser; open the link above yourself',
     );

@@ -3,7 +3,7 @@ import { containersDownAdvice, NoSupervisorError } from '@kubelab/supervisor/con
 import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
-import { stateDirectory } from '../../cluster/data-directory.js';
+import { containerDataDirectory } from '../../cluster/data-directory.js';
 import { isSupervisorRunning, selectCluster } from '../../cluster/running-cluster.js';
 import { readChunks } from '../../features/backup/archive.js';
 import {
@@ -125,7 +125,7 @@ async function stageForFirstStart(
   options: RestoreOptions,
 ): Promise<void> {
   const { world, terminal } = host;
-  if (dataDirectory === stateDirectory) throw new UsageError(containersDownAdvice);
+  if (dataDirectory === containerDataDirectory) throw new UsageError(containersDownAdvice);
   await confirm(
     host,
     options,

@@ -4,8 +4,8 @@
 import { type ExerciseList, exerciseMethods, type OpenExercise } from '@kubelab/chaos';
 import { styled } from '@kubelab/terminal';
 import { noBytes, type WireClient } from '@kubelab/wire';
-import { withWrapper } from '../../cluster/data-directory.js';
-import { callChaos, withEngine } from '../../features/faults/engine.js';
+import { withWrapperScript } from '../../cluster/data-directory.js';
+import { callChaos, withChaosEngine } from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { formatExerciseTable, formatGoalResults, wrapParagraphs } from './lines.js';
 
@@ -16,7 +16,7 @@ export interface OutputOptions {
 }
 
 function callChaosEngine<T>(host: CommandHost, dataDirectory: string, method: string): Promise<T> {
-  return withEngine(host, dataDirectory, {}, (client) => callChaos<T>(client, method, {}));
+  return withChaosEngine(host, dataDirectory, {}, (client) => callChaos<T>(client, method, {}));
 }
 
 export async function listExercises(
@@ -45,7 +45,7 @@ export async function checkExercise(
   { output, wait = 0 }: OutputOptions & { readonly wait?: number },
 ): Promise<number> {
   const { terminal } = host;
-  const exercise = await withEngine(host, dataDirectory, {}, (client) =>
+  const exercise = await withChaosEngine(host, dataDirectory, {}, (client) =>
     checkUntilPassed(host, client, wait),
   );
   const { passed = false, goals = [] } = exercise.check ?? {};
@@ -98,7 +98,7 @@ export async function showSolution(
   const commands = solution.map((line) =>
     line
       .split(' | ')
-      .map((command) => withWrapper(command, env.KUBELAB_COMMAND))
+      .map((command) => withWrapperScript(command, env.KUBELAB_COMMAND))
       .join(' | '),
   );
   for (const line of [...wrapParagraphs(terminal, explanation), '', ...commands, '']) terminal.print(line);
@@ -106,7 +106,7 @@ export async function showSolution(
 }
 
 export async function endExercise(host: CommandHost, dataDirectory: string): Promise<void> {
-  await withEngine(host, dataDirectory, {}, async (client) => {
+  await withChaosEngine(host, dataDirectory, {}, async (client) => {
     const options = { deadlineMs: Number.POSITIVE_INFINITY };
     const stream = client.openStream(exerciseMethods.end, { head: {}, payload: noBytes }, options);
     // The stream carries no messages. It closes when the cleanup is complete.

@@ -12,7 +12,7 @@ import { LiveLine, styled, UsageError } from '@kubelab/terminal';
 import { noBytes, type WireClient } from '@kubelab/wire';
 import { DiskError, UserFileError } from '@kubelab/world';
 import { clusterOf } from '../../cluster/running-cluster.js';
-import { callChaos, withEngine } from '../../features/faults/engine.js';
+import { callChaos, withChaosEngine } from '../../features/faults/engine.js';
 import { createPatcher } from '../../features/faults/user-patch.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
@@ -46,7 +46,7 @@ export async function openExercise(
         return backup(file);
       }),
   });
-  const { title, symptom } = await withEngine(host, dataDirectory, {}, (engine) =>
+  const { title, symptom } = await withChaosEngine(host, dataDirectory, {}, (engine) =>
     startExercise(createCaller(engine), source),
   ).finally(() => {
     progressLine.clear();

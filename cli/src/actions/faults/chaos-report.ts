@@ -4,7 +4,7 @@ import { UsageError } from '@kubelab/terminal';
 import { noBytes, type WireClient } from '@kubelab/wire';
 import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { withHistory } from '../../cluster/history-client.js';
-import { type EngineOptions, lastsUntilHealed, withEngine } from '../../features/faults/engine.js';
+import { type EngineOptions, lastsUntilHealed, withChaosEngine } from '../../features/faults/engine.js';
 import { type KillReport, latestKillReport } from '../../features/incidents/kill-report.js';
 import { withShortDeadline } from '../../features/incidents/short-deadline.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -28,7 +28,7 @@ export async function chaosReport(
       for (const line of formatFaultReport(lines))
         host.terminal.print(adaptQuotedCommands(host, dataDirectory, line));
   };
-  await withEngine(host, dataDirectory, options, async (client) => {
+  await withChaosEngine(host, dataDirectory, options, async (client) => {
     const { head } = await client.request(chaosMethods.list, { head: {}, payload: noBytes });
     const { faults } = head as { readonly faults: readonly FaultRecord[] };
     const latestFault = faults.findLast(({ state }) => state !== 'failed');

@@ -11,7 +11,7 @@ import {
   podKey,
 } from '@kubelab/chaos';
 import { columns, styled, UsageError } from '@kubelab/terminal';
-import { callChaos, type EngineOptions, lastsUntilHealed, withEngine } from '../../features/faults/engine.js';
+import { callChaos, type EngineOptions, lastsUntilHealed, withChaosEngine } from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 export async function chaosInject(
@@ -24,7 +24,7 @@ export async function chaosInject(
     readonly output: 'table' | 'json';
   },
 ): Promise<void> {
-  await withEngine(host, dataDirectory, options, async (client) => {
+  await withChaosEngine(host, dataDirectory, options, async (client) => {
     const { fault, reason, ignoredFlags } = options;
     const { id } = await callChaos<{ id: string }>(client, chaosMethods.inject, {
       fault,
@@ -57,7 +57,7 @@ export async function chaosList(
   dataDirectory: string,
   options: EngineOptions & { readonly output: 'table' | 'json' },
 ): Promise<void> {
-  await withEngine(host, dataDirectory, options, async (client) => {
+  await withChaosEngine(host, dataDirectory, options, async (client) => {
     const { faults } = await callChaos<{ faults: FaultRecord[] }>(client, chaosMethods.list, {});
     if (options.output === 'json') {
       host.terminal.print(JSON.stringify(faults, null, 2));
@@ -98,7 +98,7 @@ export async function chaosHeal(
   dataDirectory: string,
   options: EngineOptions & { readonly id?: string | undefined; readonly output: 'table' | 'json' },
 ): Promise<number> {
-  return withEngine(host, dataDirectory, options, async (client) => {
+  return withChaosEngine(host, dataDirectory, options, async (client) => {
     const { id } = options;
     const response = await callChaos<HealResponse>(client, chaosMethods.heal, id === undefined ? {} : { id });
     if (options.output === 'json') {

@@ -1,6 +1,6 @@
 import type { Lesson, ScenarioEvent } from '@kubelab/chaos';
 import { styled, type Terminal } from '@kubelab/terminal';
-import { withWrapper } from '../../cluster/data-directory.js';
+import { withWrapperScript } from '../../cluster/data-directory.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { wrapText } from '../../host/words.js';
 
@@ -55,7 +55,7 @@ export class LessonPresenter {
       this.#print(
         '',
         'Verify it in a second terminal:',
-        ...lesson.look.map((line) => `  ${withWrapper(line, this.#kubelabCommand)}`),
+        ...lesson.look.map((line) => `  ${withWrapperScript(line, this.#kubelabCommand)}`),
       );
   }
 

@@ -9,8 +9,8 @@ import { readScenarioFile } from '@kubelab/chaos-engine';
 import { columns, LiveLine, styled, type Terminal, UsageError } from '@kubelab/terminal';
 import { noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { DiskError, UserFileError } from '@kubelab/world';
-import { withWrapper } from '../../cluster/data-directory.js';
-import { callChaos, type EngineOptions, withEngine } from '../../features/faults/engine.js';
+import { withWrapperScript } from '../../cluster/data-directory.js';
+import { callChaos, type EngineOptions, withChaosEngine } from '../../features/faults/engine.js';
 import { parseScenarioEvent } from '../../features/faults/scenario-events.js';
 import { patchAsUser } from '../../features/faults/user-patch.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -45,7 +45,7 @@ export async function runScenario(
     throw new UsageError('--step is interactive and cannot be combined with -o json', 2);
   const input = await readScenario(host, options);
   const head = { ...input.head, ...(step ? { step } : {}) };
-  return withEngine(host, dataDirectory, options, async (client) => {
+  return withChaosEngine(host, dataDirectory, options, async (client) => {
     const isLab = options.output === 'text' && input.intro === undefined;
     const lab = isLab ? (await fetchLabs(client)).find(({ name }) => name === options.scenario) : undefined;
     if (options.output === 'text') {
@@ -129,7 +129,7 @@ export async function listLabs(
   dataDirectory: string,
   { output, ...engineOptions }: EngineOptions & { readonly output: 'text' | 'json' },
 ): Promise<void> {
-  await withEngine(host, dataDirectory, engineOptions, async (client) => {
+  await withChaosEngine(host, dataDirectory, engineOptions, async (client) => {
     const labs = await fetchLabs(client);
     const summaries = labs.map(({ outline: _outline, ...summary }) => summary);
     const lines =
@@ -155,7 +155,7 @@ function formatIntroduction({ terminal, env }: CommandHost, intro: ScenarioIntro
       : [
           '',
           'Meanwhile, in another terminal:',
-          ...suggestedCommands.map((line) => `  ${withWrapper(line, env.KUBELAB_COMMAND)}`),
+          ...suggestedCommands.map((line) => `  ${withWrapperScript(line, env.KUBELAB_COMMAND)}`),
         ]),
     '',
   ];

@@ -1,7 +1,7 @@
 import { describeOutage, checkerAndScenarioMethods, type VerdictReport } from '@kubelab/chaos';
 import { LiveLine, styled, type Terminal } from '@kubelab/terminal';
 import { noBytes, type WireClient, WireError } from '@kubelab/wire';
-import { type EngineOptions, withEngine } from '../../features/faults/engine.js';
+import { type EngineOptions, withChaosEngine } from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
@@ -25,7 +25,7 @@ export interface VerdictOptions extends EngineOptions {
  * violated, 2 undecided.
  */
 export function verdict(host: CommandHost, dataDirectory: string, options: VerdictOptions): Promise<number> {
-  return withEngine(host, dataDirectory, options, async (client) => {
+  return withChaosEngine(host, dataDirectory, options, async (client) => {
     const { action, clients } = options;
     const method =
       action === 'start' ? checkerAndScenarioMethods.start : action === 'stop' ? checkerAndScenarioMethods.stop : checkerAndScenarioMethods.status;

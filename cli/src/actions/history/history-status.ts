@@ -25,7 +25,7 @@ export async function historyStatus(
 }
 
 export function formatHistoryStatus(terminal: Terminal, status: HistoryStatus): string[] {
-  const { parts, gaps, unreached, problem } = status;
+  const { parts, gaps, unreached: unreachableSources, problem } = status;
   // Each part stores one category of records, and has its own size limit.
   const rows = parts.map(({ name, bytes, bytesMax, oldestMs }) => [
     name,
@@ -40,8 +40,8 @@ export function formatHistoryStatus(terminal: Terminal, status: HistoryStatus): 
     `The oldest records are removed when a part reaches its size limit, or after ${retentionHours} ${retentionHours === 1 ? 'hour' : 'hours'}.`,
     ...formatGaps(terminal, gaps),
   ];
-  if (unreached.length > 0)
-    lines.push('', styled(terminal, 'yellow', `Currently unreachable: ${unreached.join(', ')}`));
+  if (unreachableSources.length > 0)
+    lines.push('', styled(terminal, 'yellow', `Currently unreachable: ${unreachableSources.join(', ')}`));
   if (problem !== undefined) lines.push('', styled(terminal, 'red', `Nothing is being stored: ${problem}`));
   return lines;
 }

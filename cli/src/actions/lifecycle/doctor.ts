@@ -1,5 +1,5 @@
 import { styled } from '@kubelab/terminal';
-import { stateDirectory } from '../../cluster/data-directory.js';
+import { containerDataDirectory } from '../../cluster/data-directory.js';
 import { examineContainers } from '../../features/lifecycle/doctor-containers.js';
 import { examineMachine } from '../../features/machine/facts.js';
 import { findingsOf } from '../../features/machine/findings.js';
@@ -19,7 +19,7 @@ export async function doctor(
   // The first Ctrl-C lets the checks finish, so that they remove their files.
   host.onInterrupt(async () => terminal.progress('stopping ...'));
   const findings =
-    dataDirectory === stateDirectory
+    dataDirectory === containerDataDirectory
       ? await examineContainers(host, dataDirectory)
       : findingsOf(await examineMachine(host, dataDirectory));
   // The first finding says whether pods can run as containers.

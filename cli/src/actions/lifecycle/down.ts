@@ -12,7 +12,7 @@ import { removeContainerFiles, removeImageFiles, removeStaleCgroup } from '@kube
 import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
-import { stateDirectory } from '../../cluster/data-directory.js';
+import { containerDataDirectory } from '../../cluster/data-directory.js';
 import { findRunningComposeCluster } from '../../cluster/running-cluster.js';
 import { unmergeKubeconfig } from '../../features/kubeconfig/user-kubeconfig.js';
 import { withOverloadNotice } from '../../features/lifecycle/overload-notice.js';
@@ -38,7 +38,7 @@ export async function down(
   const { world, terminal } = host;
   /** The error that tells the user to stop the cluster with Docker Compose. */
   const useComposeError = new UsageError(options.wipe ? wipeWithDockerAdvice : stopWithDockerAdvice);
-  if (dataDirectory === stateDirectory) throw useComposeError;
+  if (dataDirectory === containerDataDirectory) throw useComposeError;
   const isComposeRunning = (await findRunningComposeCluster(world, dataDirectory)) !== undefined;
   const cluster = await readCluster(world, dataDirectory).catch((error: unknown) => {
     if (!options.wipe || !(error instanceof DamagedClusterFile)) throw error;

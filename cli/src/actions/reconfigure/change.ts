@@ -13,15 +13,15 @@ const pastTense = { add: 'added', remove: 'removed', replace: 'replaced' } as co
 
 /**
  * Implements `kubelab add`, `remove` and `replace`: sends the topology change to the supervisor and prints
- * its progress. `words` are the command's own arguments. Returns the exit code.
+ * its progress. `commandArgs` are the command's own arguments. Returns the exit code.
  */
 export function changeCluster(
   host: CommandHost,
   dataDirectory: string,
   change: Change,
-  { wait, words }: { readonly wait: boolean; readonly words: readonly string[] },
+  { wait, commandArgs }: { readonly wait: boolean; readonly commandArgs: readonly string[] },
 ): Promise<number> {
-  return withChangeSession(host, dataDirectory, words, async (session) => {
+  return withChangeSession(host, dataDirectory, commandArgs, async (session) => {
     const { knownCluster, client, docker } = session;
     if (change.action === 'add') await checkAddition(knownCluster, change);
     const requestChange = () => client.reconfigure(change);

@@ -169,7 +169,7 @@ async function readSearchOptions(
     kinds: flags.kinds ?? planKinds,
     plans: flags.plan,
     budgetMs: flags.budget ?? 600_000,
-    shrinks: flags.shrink && flags.plan === undefined,
+    shouldShrink: flags.shrink && flags.plan === undefined,
   };
 }
 

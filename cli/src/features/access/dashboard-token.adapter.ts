@@ -2,7 +2,7 @@ import { request } from 'node:https';
 import { UsageError } from '@kubelab/terminal';
 import type { TlsMaterial } from '@kubelab/world';
 
-const timeoutMs = 15_000;
+const tokenRequestTimeoutMs = 15_000;
 const httpProbeTimeoutMs = 2_000;
 const responseBytesMax = 64 * 1024;
 
@@ -26,8 +26,8 @@ export function requestDashboardToken(
       key,
       agent: false,
     });
-    tokenRequest.setTimeout(timeoutMs, () =>
-      tokenRequest.destroy(new Error(`no response within ${timeoutMs} ms`)),
+    tokenRequest.setTimeout(tokenRequestTimeoutMs, () =>
+      tokenRequest.destroy(new Error(`no response within ${tokenRequestTimeoutMs} ms`)),
     );
     tokenRequest.on('error', (error) => fail(error.message));
     tokenRequest.on('response', (response) => {

@@ -183,7 +183,7 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
   const volumeRanges = new Map<string, ByteRange>();
   let snapshot: ByteRange | undefined;
   let currentVolume:
-    | { readonly volume: string; readonly span: ByteRange; readonly order: EntryOrder }
+    | { readonly volume: string; readonly byteRange: ByteRange; readonly order: EntryOrder }
     | undefined;
   let gaps: string[] = [];
   let position = 0;
@@ -212,16 +212,16 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
       if (!isVolumePath(volume) || volumeRanges.has(volume))
         throw new TarError(`${quoteTarName(part.path)} is at an unexpected position in the archive`);
       if (volumeRanges.size >= volumesMax) throw new TarError(`it has more than ${volumesMax} volumes`);
-      currentVolume = { volume, span: { from, to: from }, order: new EntryOrder(volume) };
-      volumeRanges.set(volume, currentVolume.span);
+      currentVolume = { volume, byteRange: { from, to: from }, order: new EntryOrder(volume) };
+      volumeRanges.set(volume, currentVolume.byteRange);
     }
     // Throws if the entry is out of order within its volume.
     currentVolume.order.accept(part);
-    currentVolume.span.to = position + part.sizeBytes + padding(part.sizeBytes).length;
+    currentVolume.byteRange.to = position + part.sizeBytes + padding(part.sizeBytes).length;
   }
   if (snapshot === undefined) throw new TarError(`its second entry is not ${entryNames.snapshot}`);
   if (position !== file.sizeBytes - trailerBytes) throw new TarError('it has extra data after its entries');
-  const volumes = new Map([...volumeRanges].map(([volume, span]) => [volume, () => readChunks(file, span)]));
+  const volumes = new Map([...volumeRanges].map(([volume, byteRange]) => [volume, () => readChunks(file, byteRange)]));
   return { snapshot: createSnapshotSource(file, snapshot), volumes, gaps };
 }
 

@@ -1,5 +1,5 @@
 import type { PersistentVolume } from '@kubelab/api';
-import { BoltError, SavedKeys } from '@kubelab/etcd-raft/backup';
+import { BoltError, EditableSnapshot } from '@kubelab/etcd-raft/backup';
 import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
@@ -15,13 +15,13 @@ import { type MinorVersions, restoredMinorVersions, versionNotes } from './versi
 
 export interface Backup {
   readonly archive: Archive;
-  readonly keys: SavedKeys;
+  readonly keys: EditableSnapshot;
 }
 
 /** Checks the whole file, and loads the etcd keys of its snapshot. Rejects with UsageError. */
 export async function loadBackup(world: World, file: OpenFile): Promise<Backup> {
   const archive = await readArchive(file);
-  const keys = await SavedKeys.load(world, archive.snapshot).catch((error: unknown) => {
+  const keys = await EditableSnapshot.load(world, archive.snapshot).catch((error: unknown) => {
     if (!(error instanceof BoltError)) throw error;
     const isTruncated = error.message.includes('no hash at its end');
     throw new UsageError(

@@ -1,4 +1,4 @@
-import type { RestorableMember, SavedKeys } from '@kubelab/etcd-raft/backup';
+import type { RestorableMember, EditableSnapshot } from '@kubelab/etcd-raft/backup';
 import type { VolumeFolders } from '@kubelab/kubelet/backup';
 import { UsageError } from '@kubelab/terminal';
 import type { Address, World } from '@kubelab/world';
@@ -34,7 +34,7 @@ export interface PlannedVolume {
 }
 
 export interface RestorePlan {
-  readonly keys: Pick<SavedKeys, 'revision' | 'snapshot'>;
+  readonly keys: Pick<EditableSnapshot, 'revision' | 'snapshot'>;
   readonly volumes: readonly PlannedVolume[];
   /**
    * CSI disks whose data is not restored. The restore must still ensure that their folders exist, because a

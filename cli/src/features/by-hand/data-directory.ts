@@ -11,7 +11,7 @@ import {
 } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
-import { stateDirectory } from '../../cluster/data-directory.js';
+import { containerDataDirectory } from '../../cluster/data-directory.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { layoutOf } from './layout.js';
 
@@ -20,7 +20,7 @@ export async function readByHandCluster(
   host: CommandHost,
   directory: string,
 ): Promise<ClusterOptions | undefined> {
-  if (directory === stateDirectory)
+  if (directory === containerDataDirectory)
     throw new UsageError(
       '\'kubelab by-hand\' needs a container that keeps running between commands; see "Only Docker" in docs/start/by-hand.md',
     );

@@ -9,7 +9,7 @@ import {
   processLayoutOf,
   topologyOf,
 } from '@kubelab/supervisor/cluster';
-import { instanceNumbers, withNumbers } from '@kubelab/supervisor/reconfigure';
+import { instanceNumbers, withInstanceNumbers } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import { type ClusterLayout, componentKinds, flagsOf, type Instance, instancesOf } from '@kubelab/topology';
 
@@ -57,7 +57,7 @@ export function withInstance(
   cluster: ClusterOptions,
   { description: { kind }, index }: Instance,
 ): ClusterOptions {
-  return withNumbers(cluster, kind, [...new Set([...instanceNumbers(cluster, kind), index])]);
+  return withInstanceNumbers(cluster, kind, [...new Set([...instanceNumbers(cluster, kind), index])]);
 }
 
 export function layoutOf(cluster: ClusterOptions): ClusterLayout {

@@ -26,7 +26,7 @@ export function lastsUntilHealed(fault: Fault): boolean {
 }
 
 /** Connects to the cluster's chaos-0 and runs the function. Errors from chaos-0 become one-line messages. */
-export async function withEngine<T>(
+export async function withChaosEngine<T>(
   host: CommandHost,
   dataDirectory: string,
   options: EngineOptions,

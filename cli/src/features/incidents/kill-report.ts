@@ -55,7 +55,7 @@ function buildKillReport(incident: Incident, kill: IncidentStep): KillReport {
   const takeovers = [...new Set(handovers.flatMap(({ takeoverStep }) => takeoverStep ?? []))];
   const election = takeovers.find(({ kind }) => kind === 'raft.elected');
   const leaderlessMs = election === undefined ? null : Math.round(election.timeMs - kill.timeMs);
-  const victims = handovers.map(({ exitedInstance }) => ` ${exitedInstance}`).join(' and');
+  const victimNamesText = handovers.map(({ exitedInstance }) => ` ${exitedInstance}`).join(' and');
   return {
     faultId: null,
     incidentId: incident.id,
@@ -68,7 +68,7 @@ function buildKillReport(incident: Incident, kill: IncidentStep): KillReport {
     failedRequests: null,
     longestSilenceMs: null,
     text: [
-      `kill${victims} (a command, ${dateText(kill.timeMs)})`,
+      `kill${victimNamesText} (a command, ${dateText(kill.timeMs)})`,
       ...(leaderlessMs === null ? [] : [`without a leader for ${formatTimeSpan(leaderlessMs)}`]),
       ...takeovers.map((step) => takeoverText(step, kill.timeMs)),
       ...handovers.flatMap(({ exitedInstance, readyStep }) =>

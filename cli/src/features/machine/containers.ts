@@ -71,9 +71,9 @@ function adviceFor(
  * `path` is a file of cached self-test results. The results are valid for the file system that contains
  * `directory`.
  */
-export type SelfTestRecord = Readonly<Record<'path' | 'directory', string>>;
+export type SelfTestCacheFile = Readonly<Record<'path' | 'directory', string>>;
 
-export function selfTestRecordOf(dataDirectory: string): SelfTestRecord {
+export function selfTestCacheFileOf(dataDirectory: string): SelfTestCacheFile {
   return { path: `${dataDirectory}/proof/outcomes.json`, directory: dataDirectory };
 }
 
@@ -83,7 +83,7 @@ export function selfTestRecordOf(dataDirectory: string): SelfTestRecord {
  */
 export async function copySelfTests(
   host: CommandHost,
-  { from, to }: Readonly<Record<'from' | 'to', SelfTestRecord>>,
+  { from, to }: Readonly<Record<'from' | 'to', SelfTestCacheFile>>,
 ): Promise<void> {
   const { disk } = host.world;
   const outcomes = await readOutcomes(disk, from.path, computeFingerprint(host, from.directory));
@@ -104,7 +104,7 @@ export async function chooseContainerSetup(
   onUnavailable: (feature: string) => void,
 ): Promise<ContainerSupport> {
   const { disk } = host.world;
-  const { path } = selfTestRecordOf(dataDirectory);
+  const { path } = selfTestCacheFileOf(dataDirectory);
   const machineFingerprint = computeFingerprint(host, dataDirectory);
   const outcomes = await readOutcomes(disk, path, machineFingerprint);
   let hasNewOutcomes = false;

@@ -46,7 +46,7 @@ export interface ContainerFacts extends WorkingRuntime, NodeCapabilities {
    */
   readonly outboundProblem: string | undefined;
   /** Whether nft or iptables is installed. One of them is needed to masquerade the pods' traffic. */
-  readonly translatesAddresses: boolean;
+  readonly hasNatProgram: boolean;
   readonly missingForIpv6: readonly string[];
 }
 
@@ -130,7 +130,7 @@ async function examineContainers(
     singleIdAdvice: (await findIdMappings()).singleIdAdvice,
     cpuLimitsRequirement: (await probeSystemdScope(currentUser())).cpuLimitsAdvice,
     outboundProblem,
-    translatesAddresses: natPrograms.some((path) => path !== undefined),
+    hasNatProgram: natPrograms.some((path) => path !== undefined),
     missingForIpv6: await unmetRequirements(world, ['ipv6']),
   };
 }

@@ -141,7 +141,7 @@ function nodeFindings({ conditions, cpuLimitsRequirement, terminalProblem }: Con
 }
 
 function networkFindings(facts: ContainerFacts): Finding[] {
-  const { conditions, outboundProblem, translatesAddresses, missingForIpv6, missingForMachine, placement } =
+  const { conditions, outboundProblem, hasNatProgram, missingForIpv6, missingForMachine, placement } =
     facts;
   const policyCondition = conditions.find(({ type }) => type === packetFilterCondition);
   const userNetworkingAdvice = 'install slirp4netns or pasta (Debian, Ubuntu: sudo apt install slirp4netns)';
@@ -150,7 +150,7 @@ function networkFindings(facts: ContainerFacts): Finding[] {
     : installNftAdvice;
   const outboundAdvice = [
     ...(outboundProblem === undefined ? [] : [outboundProblem || userNetworkingAdvice]),
-    ...(translatesAddresses ? [] : [nftAdvice]),
+    ...(hasNatProgram ? [] : [nftAdvice]),
   ];
   const reachableFindings =
     placement === 'machine' ? [passedCheck('pod addresses', 'are reachable from this machine')] : [];

@@ -3,7 +3,7 @@ import {
   instanceNames,
   resizedInstanceNumbers,
   type TopologyOptions,
-  withNumbers,
+  withInstanceNumbers,
   withoutKinds,
 } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
@@ -56,7 +56,7 @@ export async function chooseTopology(
     const setsCountOnly = topology.numbers?.kubelet === undefined || nodes > nodesMax;
     topology = setsCountOnly
       ? { ...topology, nodes }
-      : withNumbers(topology, 'kubelet', resizedInstanceNumbers(topology, 'kubelet', nodes));
+      : withInstanceNumbers(topology, 'kubelet', resizedInstanceNumbers(topology, 'kubelet', nodes));
   }
   return withoutKinds(topology, without);
 }

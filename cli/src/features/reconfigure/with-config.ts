@@ -5,7 +5,7 @@ import {
   resizedInstanceNumbers,
   type TopologyOptions,
   withKind,
-  withNumbers,
+  withInstanceNumbers,
   withoutEtcdBootstrap,
   withoutKinds,
   withPhase,
@@ -53,7 +53,7 @@ function withInstances<T extends TopologyOptions>(
   const needsGracefulRemoval = kind === 'etcd-raft' || kind === 'kubelet';
   const leavingNumbers = needsGracefulRemoval ? existingNumbers.filter((number) => !numbers.includes(number)) : [];
   const instanceName = (number: number) => nameOf(descriptionOf(kind), number);
-  let updatedCluster = withNumbers(cluster, kind, [...numbers, ...leavingNumbers]);
+  let updatedCluster = withInstanceNumbers(cluster, kind, [...numbers, ...leavingNumbers]);
   for (const number of leavingNumbers)
     updatedCluster = withPhase(updatedCluster, instanceName(number), 'leaving');
   for (const [index, number] of numbers.entries()) {

@@ -19,7 +19,7 @@ export const tunings = [
     value: '<n>',
     variable: 'KUBELAB_HISTORY_MIB',
     helpText: 'maximum disk space for stored logs, traces and object changes, in MiB',
-    usual: historyMiB.defaultValue,
+    defaultValue: historyMiB.defaultValue,
     parse: numberWithin(historyMiB),
   },
   {
@@ -28,7 +28,7 @@ export const tunings = [
     value: '<n>',
     variable: 'KUBELAB_HISTORY_HOURS',
     helpText: 'number of hours to keep stored logs, traces and object changes',
-    usual: historyHours.defaultValue,
+    defaultValue: historyHours.defaultValue,
     parse: numberWithin(historyHours),
   },
   {
@@ -37,7 +37,7 @@ export const tunings = [
     value: '<true|false>',
     variable: 'KUBELAB_ELECT_ON_DISCONNECT',
     helpText: 'if false, a killed etcd leader is detected only after the election timeout, as in real etcd',
-    usual: true,
+    defaultValue: true,
     parse: parseBoolean,
   },
   {
@@ -46,7 +46,7 @@ export const tunings = [
     value: '<kubelab|kubernetes>',
     variable: 'KUBELAB_TIMINGS',
     helpText: 'which timeouts to use; with kubernetes, failover takes as long as in real Kubernetes and etcd',
-    usual: 'kubelab',
+    defaultValue: 'kubelab',
     parse: parseTimingsName,
   },
   {
@@ -56,7 +56,7 @@ export const tunings = [
     variable: 'KUBELAB_STRICT',
     helpText:
       "use Kubernetes' timeouts and endpoint propagation, choose endpoints at random, and never retry",
-    usual: false,
+    defaultValue: false,
     parse: parseBoolean,
   },
   {
@@ -65,7 +65,7 @@ export const tunings = [
     value: '<duration>',
     variable: 'KUBELAB_ENDPOINT_DELAY',
     helpText: 'additional time until Services and Ingresses apply an endpoint change',
-    usual: '0s',
+    defaultValue: '0s',
     parse: parseEndpointDelay,
   },
 ] as const;
@@ -124,13 +124,13 @@ export function tuningArguments(tuning: Tuning): string[] {
   );
 }
 
-const variables = [...tunings, { setting: 'auditPolicy', variable: auditVariable, usual: '' }];
+const variables = [...tunings, { setting: 'auditPolicy', variable: auditVariable, defaultValue: '' }];
 
 /**
  * Maps each setting to a `${VARIABLE:-default}` expression, which Docker interpolates in the Compose file.
  */
 export const tuningExpressions = Object.fromEntries(
-  variables.map(({ setting, variable, usual }) => [setting, `\${${variable}:-${usual}}`]),
+  variables.map(({ setting, variable, defaultValue }) => [setting, `\${${variable}:-${defaultValue}}`]),
 );
 
 /** Passes the variables to the `set-up` container, which validates them before any component starts. */

@@ -39,7 +39,7 @@ export interface SearchOptions {
   readonly plans: readonly Plan[] | undefined;
   readonly budgetMs: number;
   readonly jobs: number;
-  readonly shrinks: boolean;
+  readonly shouldShrink: boolean;
 }
 
 export interface SearchTools {
@@ -124,7 +124,7 @@ class Search {
   }
 
   async #explore(): Promise<void> {
-    const { stages, plans, kinds, jobs, shrinks } = this.#options;
+    const { stages, plans, kinds, jobs, shouldShrink } = this.#options;
     this.#tools.progress('Running the scenario twice without faults');
     this.#baseline = await this.#recordBaseline(stages);
     const failedBaselineRun = findFailedRun(this.#baseline);
@@ -154,7 +154,7 @@ class Search {
     // Wait for all workers before rethrowing an error, so that none leaves its cluster behind.
     const results = await Promise.allSettled(Array.from({ length: jobs }, () => this.#runWorker(queue)));
     for (const result of results) if (result.status === 'rejected') throw result.reason;
-    if (shrinks) for (const group of groupByCause([...this.#failures.values()])) await this.#shrink(group);
+    if (shouldShrink) for (const group of groupByCause([...this.#failures.values()])) await this.#shrink(group);
   }
 
   async #recordBaseline(stages: readonly Stage[]): Promise<Baseline> {
@@ -170,7 +170,7 @@ class Search {
   }
 
   async #runWorker(queue: Plan[]): Promise<void> {
-    const budgetShare = () => (this.#options.shrinks && this.#failures.size > 0 ? 1 - shrinkingShare : 1);
+    const budgetShare = () => (this.#options.shouldShrink && this.#failures.size > 0 ? 1 - shrinkingShare : 1);
     try {
       for (
         let plan = queue.shift();

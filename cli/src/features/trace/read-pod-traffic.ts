@@ -1,7 +1,7 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
 import { createLabelMatcher } from '@kubelab/api/label-selector';
 import { activePodCuts, chaosMethods, type FaultRecord, type PodCut } from '@kubelab/chaos';
-import { type ObservedPod, type SocketsResponse, socketSampleMs } from '@kubelab/history/sockets';
+import { type ObservedPod, type SocketsResponse, socketSampleIntervalMs } from '@kubelab/history/sockets';
 import { withApiClient } from '@kubelab/supervisor/api-client';
 import { components, type KnownCluster } from '@kubelab/supervisor/cluster';
 import {
@@ -60,7 +60,7 @@ export async function readPodTraffic(options: PodTrafficOptions): Promise<void> 
     for (const record of traffic.takeChanges({ timeMs: clock.nowMs(), pods, blockingFaults }))
       onRecord(record);
     if (!follow) return;
-    await timers.sleep(socketSampleMs, signal).catch(() => waitForAbort(signal));
+    await timers.sleep(socketSampleIntervalMs, signal).catch(() => waitForAbort(signal));
   }
 }
 

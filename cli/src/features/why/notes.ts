@@ -59,10 +59,10 @@ export function clusterNotes(
   ];
 }
 
-export function historyNotes({ withoutHistory }: Pick<LiveEvidence, 'withoutHistory'>): string[] {
-  return withoutHistory === undefined
+export function historyNotes({ withoutHistory: historyError }: Pick<LiveEvidence, 'withoutHistory'>): string[] {
+  return historyError === undefined
     ? []
-    : [`The history of changes and connections cannot be read: ${withoutHistory}`];
+    : [`The history of changes and connections cannot be read: ${historyError}`];
 }
 
 export function oldSettingsNotes(pods: readonly Pod[], changes: readonly ObjectChange[]): string[] {
@@ -78,12 +78,12 @@ export function oldSettingsNotes(pods: readonly Pod[], changes: readonly ObjectC
 }
 
 export function trafficNotes(
-  { succeededMs = 0, failedMs: lastFailureAtMs = 0, failures }: Traffic,
+  { succeededMs: lastSuccessAtMs = 0, failedMs: lastFailureAtMs = 0, failures }: Traffic,
   { nowMs, works }: { readonly nowMs: number; readonly works: boolean },
 ): string[] {
   if (works && failures?.denied)
     return [`NetworkPolicies denied ${pluralize(failures.denied, 'connection')}`];
-  const hasNoLaterSuccess = lastFailureAtMs > succeededMs && (works || nowMs - lastFailureAtMs > trafficAgeMaxMs);
+  const hasNoLaterSuccess = lastFailureAtMs > lastSuccessAtMs && (works || nowMs - lastFailureAtMs > trafficAgeMaxMs);
   // The kernel refuses connections to a Service without endpoints, and such attempts are not recorded, so
   // clients may still be trying.
   return hasNoLaterSuccess

@@ -15,7 +15,7 @@ import {
   type Ref,
   refOf,
   type Target,
-  withStrandedClients,
+  escalateIfServiceInUse,
 } from '@kubelab/history-service/diagnosis';
 import { isFinished } from '@kubelab/network-policy';
 import { findKindFailure, findNodeDisruption, findPodDisruption } from './disruptions.js';
@@ -38,7 +38,7 @@ export async function collectFindings(
 ): Promise<readonly Finding[]> {
   const objectFindings = await Promise.all(
     (await diagnose(evidence, target, scope.port)).map((finding) =>
-      withStrandedClients(evidence, withComponentFailure(evidence, finding), { target, pods: scope.pods }),
+      escalateIfServiceInUse(evidence, withComponentFailure(evidence, finding), { target, pods: scope.pods }),
     ),
   );
   return mergeFindings(objectFindings, await findDisruptions(evidence, target, scope));

@@ -74,11 +74,11 @@ export async function withSession<T>(
       probeApi(host.world, queries, specs),
       readActiveFaults(queries, knownCluster, missingDataNotes),
     ]);
-    return withOptionalHistory(host, dataDirectory, async (history, withoutHistory) => {
+    return withOptionalHistory(host, dataDirectory, async (history, historyError) => {
       const tryQuery: OptionalQuery = (method, request) =>
         history.query<never>(method, request, historyDeadlineMs).catch((error: unknown) => {
           if (!(error instanceof UsageError)) throw error;
-          if (withoutHistory === undefined)
+          if (historyError === undefined)
             missingDataNotes.push(`Some evidence (${method}) cannot be read: ${error.message}`);
           return undefined;
         });
@@ -86,7 +86,7 @@ export async function withSession<T>(
         probes,
         tryQuery<Reachability>('reachability', {}),
       ]);
-      if (api.apiserver === undefined && withoutHistory !== undefined)
+      if (api.apiserver === undefined && historyError !== undefined)
         await requireRunning(host.world, knownCluster);
       const { transport, lastKnown } = await openObjectSource({ context, queries, history, missingDataNotes }, api);
       const client = new Client(transport);
@@ -99,7 +99,7 @@ export async function withSession<T>(
         dependencies: createDependencyReader(tryQuery, missingDataNotes),
         faults,
         missingDataNotes,
-        withoutHistory,
+        withoutHistory: historyError,
         lastKnown,
       };
       return work({ evidence, client, history, queries, specs });
@@ -113,7 +113,7 @@ export async function withSession<T>(
 async function withOptionalHistory<T>(
   host: CommandHost,
   dataDirectory: string,
-  work: (history: HistoryClient, withoutHistory?: string) => Promise<T>,
+  work: (history: HistoryClient, historyError?: string) => Promise<T>,
 ): Promise<T> {
   let hasConnected = false;
   let failure: NoHistoryError | undefined;

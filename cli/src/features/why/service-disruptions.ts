@@ -12,7 +12,7 @@ import {
   prependSymptom,
   refOf,
   respondsToClients,
-  selects,
+  serviceSelects,
   serviceKeyOf,
   trafficOfPort,
 } from '@kubelab/history-service/diagnosis';
@@ -59,7 +59,7 @@ export async function podsBehind(
   };
   const ready = readyPodsIn(await evidence.list('EndpointSlice', namespace));
   if (Object.keys(service.spec?.selector ?? {}).length > 0)
-    return { ready, all: pods.filter((pod) => selects(service, pod)) };
+    return { ready, all: pods.filter((pod) => serviceSelects(service, pod)) };
   if (ready.length > 0) return { ready, all: ready };
   const edits = await evidence.edits({ kind: 'EndpointSlice', namespace });
   const formerPods = edits.map(({ before }) =>

@@ -32,14 +32,14 @@ const extensionExpressions = `
   cel.bind(a, 1, a == 1)
   'ab'.reverse() == 'ba'`;
 
-const makeCelScenario = (name: string, steps: string): Scenario => ({
+const makeCelScenario = (name: string, expressions: string): Scenario => ({
   name,
-  steps,
+  steps: expressions,
   async run(session) {
     const resourceRules = [
       { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] },
     ];
-    for (const expression of steps.trim().split(/\n */))
+    for (const expression of expressions.trim().split(/\n */))
       await session.request({
         label: expression,
         method: 'POST',

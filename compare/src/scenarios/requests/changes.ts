@@ -84,20 +84,20 @@ function shouldChange(
  * tries other enum values, and combinations of mutually exclusive fields. To keep the number of requests low,
  * a sample's absent fields are set only in the first object of each type.
  */
-export function generateChanges(subjects: readonly ParsedSample[]): Change[][] {
-  const presentFields = subjects.flatMap(allFields).filter(({ value }) => value !== undefined);
+export function generateChanges(samples: readonly ParsedSample[]): Change[][] {
+  const presentFields = samples.flatMap(allFields).filter(({ value }) => value !== undefined);
   const seenKeys = new Set<string>();
-  return subjects.map((subject) => {
+  return samples.map((parsedSample) => {
     const addedKeys = new Set<string>();
-    const changes = allFields(subject).flatMap((node) => {
-      if (!shouldChange(subject, node) || (node.value === undefined && addedKeys.has(node.key))) return [];
+    const changes = allFields(parsedSample).flatMap((node) => {
+      if (!shouldChange(parsedSample, node) || (node.value === undefined && addedKeys.has(node.key))) return [];
       if (node.value === undefined) addedKeys.add(node.key);
       const valuesElsewhere = presentFields.filter(({ key }) => key === node.key).map(({ value }) => value);
       const isFirstOccurrence = !seenKeys.has(node.key);
       seenKeys.add(node.key);
       return generateFieldChanges(node, valuesElsewhere, isFirstOccurrence);
     });
-    const explicitChanges = Object.entries(subject.sample.extraValues ?? {}).flatMap(([path, values]) =>
+    const explicitChanges = Object.entries(parsedSample.sample.extraValues ?? {}).flatMap(([path, values]) =>
       values.map((value): Change => ({ path: path.split('.'), value, category: 'plausible' })),
     );
     return [...changes, ...explicitChanges];

@@ -20,24 +20,24 @@ interface Verb {
  * update or status update. The session records the responses for comparison.
  */
 export async function sendChanges(session: Session, samples: readonly Sample[], stride = 1): Promise<void> {
-  const subjects = samples.map((sample, subjectIndex) =>
-    parseSample(sample, session.namespace, subjectIndex),
+  const parsedSamples = samples.map((sample, sampleIndex) =>
+    parseSample(sample, session.namespace, sampleIndex),
   );
-  const changesBySample = generateChanges(subjects);
-  for (const [subjectIndex, subject] of subjects.entries()) {
-    const changes = (changesBySample[subjectIndex] ?? []).filter((_, index) => index % stride === 0);
-    const { kind, object, sample } = subject;
+  const changesBySample = generateChanges(parsedSamples);
+  for (const [sampleIndex, parsedSample] of parsedSamples.entries()) {
+    const changes = (changesBySample[sampleIndex] ?? []).filter((_, index) => index % stride === 0);
+    const { kind, object, sample } = parsedSample;
     const collectionPath = objectPath(kind, session.namespace);
     const path = objectPath(kind, session.namespace, object.metadata.name);
-    await sendWithVerb(session, subject, changes, makeCreateVerb(subject, collectionPath));
+    await sendWithVerb(session, parsedSample, changes, makeCreateVerb(parsedSample, collectionPath));
     if (sample.createOnly === true) continue;
     await session.request({ method: 'POST', path: collectionPath, body: object, select: ({ code }) => code });
     // Waits for the controller to write the status, because some validation rules depend on the stored
     // status.
     if (kind.group === 'apps' && kind.hasStatus) await session.settle();
-    await sendWithVerb(session, subject, changes, makeUpdateVerb(path));
+    await sendWithVerb(session, parsedSample, changes, makeUpdateVerb(path));
     if (object.status !== undefined)
-      await sendWithVerb(session, subject, changes, makeStatusVerb(subject, path));
+      await sendWithVerb(session, parsedSample, changes, makeStatusVerb(parsedSample, path));
     await session.request({ method: 'DELETE', path, select: ({ code }) => code });
   }
 }
@@ -85,8 +85,8 @@ function makeStatusVerb({ object }: ParsedSample, path: string): Verb {
   };
 }
 
-async function sendWithVerb(session: Session, subject: ParsedSample, changes: readonly Change[], verb: Verb) {
-  const { object, sample } = subject;
+async function sendWithVerb(session: Session, parsedSample: ParsedSample, changes: readonly Change[], verb: Verb) {
+  const { object, sample } = parsedSample;
   const title = `${verb.name} ${object.kind} ${object.metadata.name}`;
   const objectJson = JSON.stringify(object);
   const context = {

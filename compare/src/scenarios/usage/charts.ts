@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { manifestHeader, listYaml, podTemplate, webHeader, webSelector } from './script-fragments.js';
+import { manifestHeader, listYaml, podTemplate, webDeploymentHeader, webSelector } from './script-fragments.js';
 
 /**
  * A Deployment as a Helm chart produces it. Chart templates render unset values as null, as empty collections
@@ -18,7 +18,7 @@ const serviceYaml = (spec: string) =>
   `{${manifestHeader('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
 const chartService = serviceYaml("clusterIP: '', ports: [{port: 80, targetPort: http, nodePort: null}]");
 const zeroReplicaDeployment = (spec: string) =>
-  `{${webHeader}, spec: {replicas: 0, ${webSelector}, ${spec}}}`;
+  `{${webDeploymentHeader}, spec: {replicas: 0, ${webSelector}, ${spec}}}`;
 const databaseYaml = (
   storage: string,
 ) => `{${manifestHeader('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
@@ -150,15 +150,15 @@ export const chartScenarios: readonly Scenario[] = [
   scriptedScenario(
     'chart-replicas-handover',
     `
-    ${applyWebAs}=helm quiet {${webHeader}, spec: {replicas: 1, ${webSelector}, ${podTemplate()}}}
+    ${applyWebAs}=helm quiet {${webDeploymentHeader}, spec: {replicas: 1, ${webSelector}, ${podTemplate()}}}
     ready
     PUT apps/v1/deployments/web/scale?fieldManager=scaler {${manifestHeader('autoscaling/v1', 'Scale', 'web')}, spec: {replicas: 2}}
     ready
-    ${applyWebAs}=helm {${webHeader}, spec: {replicas: 1, ${webSelector}, ${podTemplate()}}}
-    ${applyWebAs}=helm {${webHeader}, spec: {${webSelector}, ${podTemplate()}}}
+    ${applyWebAs}=helm {${webDeploymentHeader}, spec: {replicas: 1, ${webSelector}, ${podTemplate()}}}
+    ${applyWebAs}=helm {${webDeploymentHeader}, spec: {${webSelector}, ${podTemplate()}}}
     JSON apps/v1/deployments/web [{op: replace, path: /metadata/managedFields, value: [{}]}]
-    ${applyWebAs}=flux {${webHeader}, spec: {replicas: 1}}
-    ${applyWebAs}=flux {${webHeader}, spec: {minReadySeconds: 0, revisionHistoryLimit: 10}}
+    ${applyWebAs}=flux {${webDeploymentHeader}, spec: {replicas: 1}}
+    ${applyWebAs}=flux {${webDeploymentHeader}, spec: {minReadySeconds: 0, revisionHistoryLimit: 10}}
     snapshot end`,
   ),
   scriptedScenario(

@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { manifestHeader, podTemplate, webHeader, webSelector } from './script-fragments.js';
+import { manifestHeader, podTemplate, webDeploymentHeader, webSelector } from './script-fragments.js';
 
 const rbacApi = 'rbac.authorization.k8s.io/v1';
 const networkingApi = 'networking.k8s.io/v1';
@@ -95,7 +95,7 @@ export const platformScenarios: readonly Scenario[] = [
     ready
     PUT apps/v1/deployments/web {${manifestHeader('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${webSelector}, ${podTemplate()}}}
     APPLY apps/v1/deployments/web?fieldManager=a {${manifestHeader('apps/v1', 'Deployment', 'web', 'uid: a')}}
-    PUT apps/v1/deployments/web {${webHeader}, spec: {${webSelector}, ${podTemplate()}}}
+    PUT apps/v1/deployments/web {${webDeploymentHeader}, spec: {${webSelector}, ${podTemplate()}}}
     create {${manifestHeader('v1', 'PersistentVolumeClaim', 'data', "annotations: {pv.kubernetes.io/bind-completed: 'yes'}")},
       spec: {volumeName: $NS, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
     phase persistentvolumeclaims/data Lost

@@ -15,4 +15,4 @@ export const webSelector = 'selector: {matchLabels: {app: web}}';
 export const podTemplate = (containerFields = '', specFields = '') =>
   `template: {metadata: {labels: {app: web}}, spec: {containers: [{name: main, image: unready, ${containerFields}}], ${specFields}}}`;
 
-export const webHeader = manifestHeader('apps/v1', 'Deployment', 'web');
+export const webDeploymentHeader = manifestHeader('apps/v1', 'Deployment', 'web');

@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { manifestHeader, listYaml, podTemplate, webHeader, webSelector } from './script-fragments.js';
+import { manifestHeader, listYaml, podTemplate, webDeploymentHeader, webSelector } from './script-fragments.js';
 
 const labelledConfigMap = (name: string) => `{${manifestHeader('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
 const asRobot = '--as=system:serviceaccount:$NS:robot';
@@ -28,7 +28,7 @@ export const userScenarios: readonly Scenario[] = [
   scriptedScenario(
     'user-set-and-restart',
     `
-    create {${webHeader}, spec: {${webSelector}, ${podTemplate()}}}
+    create {${webDeploymentHeader}, spec: {${webSelector}, ${podTemplate()}}}
     ready
     kubectl create configmap settings --from-literal=log-level=debug
     kubectl set env deployment/web --from=configmap/settings
@@ -59,14 +59,14 @@ export const userScenarios: readonly Scenario[] = [
   scriptedScenario(
     'user-mistakes',
     `
-    kubectl apply -f - < {${webHeader}, spec: {replica: 2, ${webSelector}, ${podTemplate('port: 80')}}}
-    kubectl apply -f - < {${webHeader}, spec: {${webSelector}, ${podTemplate('env: [{name: A, value: 1}]')}}}
-    kubectl apply -f - < {${webHeader}, spec: {${webSelector}, ${podTemplate('resources: {limits: {memory: 1GB}}')}}}
-    kubectl apply -f - < {${webHeader}, spec: {${podTemplate('volumeMounts: [{name: a, mountPath: /a}]', 'restartPolicy: Never')}}}
+    kubectl apply -f - < {${webDeploymentHeader}, spec: {replica: 2, ${webSelector}, ${podTemplate('port: 80')}}}
+    kubectl apply -f - < {${webDeploymentHeader}, spec: {${webSelector}, ${podTemplate('env: [{name: A, value: 1}]')}}}
+    kubectl apply -f - < {${webDeploymentHeader}, spec: {${webSelector}, ${podTemplate('resources: {limits: {memory: 1GB}}')}}}
+    kubectl apply -f - < {${webDeploymentHeader}, spec: {${podTemplate('volumeMounts: [{name: a, mountPath: /a}]', 'restartPolicy: Never')}}}
     kubectl apply -f - < {${manifestHeader('extensions/v1beta1', 'Ingress', 'web')}}
     kubectl apply -f - < {${manifestHeader('v1', 'Secret', 'a')}, data: {password: not base64}}
-    kubectl apply --server-side -f - < {${webHeader}, spec: {replicas: two, ${webSelector}, ${podTemplate()}}}
-    kubectl apply --server-side -f - < {${webHeader}, spec: {${webSelector}, ${podTemplate('command: sleep')}}}
+    kubectl apply --server-side -f - < {${webDeploymentHeader}, spec: {replicas: two, ${webSelector}, ${podTemplate()}}}
+    kubectl apply --server-side -f - < {${webDeploymentHeader}, spec: {${webSelector}, ${podTemplate('command: sleep')}}}
     kubectl create configmap My_Map
     kubectl create configmap a -n absent
     kubectl get pods --field-selector=spec.image=a`,
@@ -123,7 +123,7 @@ export const userScenarios: readonly Scenario[] = [
     create {${manifestHeader('v1', 'LimitRange', 'defaults')}, spec: {limits: [{type: Container, default: {cpu: 500m, memory: 256Mi}}]}}
     kubectl create quota team --hard=limits.cpu=500m,requests.memory=1G,count/deployments.apps=1
     settle
-    create {${webHeader}, spec: {${webSelector}, ${podTemplate()}}}
+    create {${webDeploymentHeader}, spec: {${webSelector}, ${podTemplate()}}}
     ready
     kubectl create deployment second --image=web
     kubectl set image deployment/web main=unready:2

@@ -7,7 +7,7 @@ import type { Scenario, Session } from '../../contract.js';
 import { anySchema, crdPrefix, crdsPath, thingsPath } from '../api/custom.js';
 import { runScript } from '../api/script.js';
 import { createCa, issueServingCert } from '../authority.js';
-import { manifestHeader, podTemplate, webHeader, webSelector } from './script-fragments.js';
+import { manifestHeader, podTemplate, webDeploymentHeader, webSelector } from './script-fragments.js';
 
 /** The request of an AdmissionReview or of a ConversionReview. */
 interface Review {
@@ -78,7 +78,7 @@ export const webhookScenarios: readonly Scenario[] = [
     ${registerWebhook('Mutating', 'operations: [CREATE], resources: [pods]')}
     POST v1/pods?dryRun=All {metadata: {name: a}, spec: {containers: [{name: main, image: web}]}}
     POST v1/pods {metadata: {name: a}, spec: {containers: [{name: proxy, image: web}]}}
-    create {${webHeader}, spec: {${webSelector}, ${podTemplate()}}}
+    create {${webDeploymentHeader}, spec: {${webSelector}, ${podTemplate()}}}
     ready
     snapshot injected`,
   ),
@@ -97,7 +97,7 @@ export const webhookScenarios: readonly Scenario[] = [
     MERGE v1/secrets/a?dryRun=All {stringData: {a: b}}
     DELETE v1/secrets/a?dryRun=All
     DELETE v1/secrets {propagationPolicy: Background}
-    create {${webHeader}, spec: {replicas: 0, ${webSelector}, ${podTemplate()}}}
+    create {${webDeploymentHeader}, spec: {replicas: 0, ${webSelector}, ${podTemplate()}}}
     settle
     MERGE apps/v1/deployments/web/scale?dryRun=All {spec: {replicas: 1}}
     POST v1/pods/a/eviction {${manifestHeader('policy/v1', 'Eviction', 'a')}}`,

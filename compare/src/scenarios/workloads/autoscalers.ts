@@ -4,7 +4,7 @@
 import type { Event } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import { labels, makeAutoscaler, makeReplicaSet, makeTemplate } from './manifests.js';
-import { withMetrics } from './metrics-adapter.js';
+import { withMetricsAdapter } from './metrics-adapter.js';
 import { untilCondition, untilCount, untilStatus } from './steps.js';
 
 const webHpa = 'horizontalpodautoscalers/web';
@@ -151,7 +151,7 @@ export const autoscalerScenarios: readonly Scenario[] = [
       const noStabilization = { scaleDown: { stabilizationWindowSeconds: 0 } };
       // Each row is [name, initial replicas, metrics, behavior]. The fake adapter reports about 155m of CPU
       // and 100Mi of memory for each of a workload's first two pods.
-      await withMetrics(session, () =>
+      await withMetricsAdapter(session, () =>
         recordFirstDecisions(session, [
           ['rate', 1, [cpuMetric(10)]],
           ['maximum', 2, [cpuMetric(10)], {}],

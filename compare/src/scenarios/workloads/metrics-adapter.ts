@@ -38,7 +38,7 @@ async function buildResponse(session: Session, { pathname, searchParams }: URL):
 }
 
 /** Serves the three metrics APIs on the loopback interface while `action` runs. */
-export async function withMetrics(session: Session, action: () => Promise<void>): Promise<void> {
+export async function withMetricsAdapter(session: Session, action: () => Promise<void>): Promise<void> {
   const server = await serveHttps(await createCa('metrics'), async (_body, response, request) => {
     const body = await buildResponse(session, new URL(request.url ?? '', 'https://metrics'));
     sendResponse(response, body, body === undefined ? 404 : 200);

@@ -7,7 +7,7 @@ import type {
   PodCertificateRequest,
   ServiceAccount,
 } from '../generated/types.js';
-import { ageColumn, column, nameColumn, noneText, wide } from '../printing/column.js';
+import { ageColumn, column, nameColumn, noneText, wideOnly } from '../printing/column.js';
 import { signingRequestValidator } from '../validate/cluster/certificates.js';
 import { podCertificateValidator, trustBundleValidator } from '../validate/cluster/pod-certificates.js';
 import { roleBindingValidator, roleValidator } from '../validate/cluster/rbac.js';
@@ -20,7 +20,7 @@ export const serviceAccount: BuiltInKind = {
   kind: 'ServiceAccount',
   shortNames: ['sa'],
   returnsDeleted: true,
-  validator: { strictFinalizers: true },
+  validator: { requiresQualifiedFinalizers: true },
   warner: serviceAccountWarner,
   columns: [
     nameColumn,
@@ -60,9 +60,9 @@ const roleBindingColumns = [
   nameColumn,
   column<ClusterRoleBinding>('Role', ({ roleRef }) => `${roleRef.kind}/${roleRef.name}`),
   ageColumn,
-  column<ClusterRoleBinding>('Users', subjectNamesCell('User'), wide),
-  column<ClusterRoleBinding>('Groups', subjectNamesCell('Group'), wide),
-  column<ClusterRoleBinding>('ServiceAccounts', subjectNamesCell('ServiceAccount'), wide),
+  column<ClusterRoleBinding>('Users', subjectNamesCell('User'), wideOnly),
+  column<ClusterRoleBinding>('Groups', subjectNamesCell('Group'), wideOnly),
+  column<ClusterRoleBinding>('ServiceAccounts', subjectNamesCell('ServiceAccount'), wideOnly),
 ];
 
 export const roleBinding: BuiltInKind = {

@@ -1,7 +1,7 @@
 // The API behavior and `kubectl get` columns of Events, in both the core group and events.k8s.io.
 
 import type { Event } from '../generated/types.js';
-import { ageText, column, nameColumn, wide } from '../printing/column.js';
+import { ageText, column, nameColumn, wideOnly } from '../printing/column.js';
 import { coreEventValidator, eventValidator } from '../validate/cluster/events.js';
 import type { BuiltInKind } from './contract.js';
 
@@ -19,7 +19,7 @@ const eventColumns = [
     ({ involvedObject: { kind = '', name } }) =>
       `${kind.toLowerCase()}${name === undefined ? '' : `/${name}`}`,
   ),
-  column<Event>('Subobject', ({ involvedObject }) => involvedObject.fieldPath ?? '', wide),
+  column<Event>('Subobject', ({ involvedObject }) => involvedObject.fieldPath ?? '', wideOnly),
   column<Event>(
     'Source',
     (object) =>
@@ -29,15 +29,15 @@ const eventColumns = [
       ]
         .filter(Boolean)
         .join(', '),
-    wide,
+    wideOnly,
   ),
   column<Event>('Message', ({ message }) => message?.trim() ?? ''),
   column<Event>(
     'First Seen',
     (object, nowMs) => ageText(object.firstTimestamp ?? object.eventTime, nowMs),
-    wide,
+    wideOnly,
   ),
-  column<Event>('Count', ({ count, series }) => series?.count ?? count ?? 1, wide),
+  column<Event>('Count', ({ count, series }) => series?.count ?? count ?? 1, wideOnly),
   { ...nameColumn, priority: 1 },
 ];
 

@@ -10,7 +10,7 @@ import {
   column,
   createdColumn,
   nameColumn,
-  wide,
+  wideOnly,
 } from '../printing/column.js';
 import { migrationValidator, trueConditionTypes } from '../validate/cluster/migration.js';
 import { apiServiceValidator } from '../validate/extension/api-service.js';
@@ -51,10 +51,10 @@ export const customResourceDefinition: BuiltInKind = {
     gatedCrdColumn('Scope', ({ spec }) => spec.scope),
     gatedCrdColumn('Versions', formatServedVersions),
     createdColumn,
-    gatedCrdColumn('Group', ({ spec }) => spec.group, wide),
-    gatedCrdColumn('Kind', ({ spec }) => spec.names.kind, wide),
-    gatedCrdColumn('ShortNames', ({ spec }) => spec.names.shortNames?.join(',') ?? '', wide),
-    gatedCrdColumn('Established', isEstablished, { ...wide, ...booleanType }),
+    gatedCrdColumn('Group', ({ spec }) => spec.group, wideOnly),
+    gatedCrdColumn('Kind', ({ spec }) => spec.names.kind, wideOnly),
+    gatedCrdColumn('ShortNames', ({ spec }) => spec.names.shortNames?.join(',') ?? '', wideOnly),
+    gatedCrdColumn('Established', isEstablished, { ...wideOnly, ...booleanType }),
   ],
 };
 

@@ -10,7 +10,7 @@ import {
   noneText,
   selectorText,
   templateColumns,
-  wide,
+  wideOnly,
 } from '../printing/column.js';
 import { cronJobValidator, jobValidator } from '../validate/workloads/job.js';
 import { formatAge } from '../values/names-and-times.js';
@@ -56,7 +56,7 @@ export const job: BuiltInKind = {
     column<Job>('Duration', jobDuration),
     ageColumn,
     ...templateColumns<Job>(({ spec }) => spec?.template.spec),
-    column<Job>('Selector', ({ spec }) => selectorText(spec?.selector), wide),
+    column<Job>('Selector', ({ spec }) => selectorText(spec?.selector), wideOnly),
   ],
 };
 
@@ -81,6 +81,6 @@ export const cronJob: BuiltInKind = {
     ),
     ageColumn,
     ...templateColumns<CronJob>(({ spec }) => spec?.jobTemplate.spec?.template.spec),
-    column<CronJob>('Selector', ({ spec }) => selectorText(spec?.jobTemplate.spec?.selector), wide),
+    column<CronJob>('Selector', ({ spec }) => selectorText(spec?.jobTemplate.spec?.selector), wideOnly),
   ],
 };

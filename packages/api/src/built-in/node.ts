@@ -1,7 +1,7 @@
 // Defines the Node and Lease kinds: their names, validation and `kubectl get` columns.
 
 import type { Lease, Node } from '../generated/types.js';
-import { ageColumn, column, nameColumn, noneText, wide } from '../printing/column.js';
+import { ageColumn, column, nameColumn, noneText, wideOnly } from '../printing/column.js';
 import { leaseValidator, nodeValidator } from '../validate/cluster/node.js';
 import { nodeWarner } from '../warnings/cluster.js';
 import type { BuiltInKind } from './contract.js';
@@ -47,15 +47,15 @@ export const node: BuiltInKind = {
     column<Node>('Roles', nodeRoles),
     ageColumn,
     column<Node>('Version', (object) => object.status?.nodeInfo?.kubeletVersion ?? ''),
-    column<Node>('Internal-IP', (object) => nodeAddress(object, 'InternalIP'), wide),
-    column<Node>('External-IP', (object) => nodeAddress(object, 'ExternalIP'), wide),
-    column<Node>('OS-Image', (object) => object.status?.nodeInfo?.osImage || '<unknown>', wide),
-    column<Node>('Kernel-Version', kernelVersion, { ...wide, featureGate: 'PlainKernelVersionColumn' }),
-    column<Node>('Kernel-Version', kernelAndArchitecture, { ...wide, featureGate: 'NodeArchitectureColumn' }),
+    column<Node>('Internal-IP', (object) => nodeAddress(object, 'InternalIP'), wideOnly),
+    column<Node>('External-IP', (object) => nodeAddress(object, 'ExternalIP'), wideOnly),
+    column<Node>('OS-Image', (object) => object.status?.nodeInfo?.osImage || '<unknown>', wideOnly),
+    column<Node>('Kernel-Version', kernelVersion, { ...wideOnly, featureGate: 'PlainKernelVersionColumn' }),
+    column<Node>('Kernel-Version', kernelAndArchitecture, { ...wideOnly, featureGate: 'NodeArchitectureColumn' }),
     column<Node>(
       'Container-Runtime',
       (object) => object.status?.nodeInfo?.containerRuntimeVersion || '<unknown>',
-      wide,
+      wideOnly,
     ),
   ],
 };

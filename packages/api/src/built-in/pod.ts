@@ -8,7 +8,7 @@ import {
   nameColumn,
   noneText,
   selectorText,
-  wide,
+  wideOnly,
 } from '../printing/column.js';
 import { readinessGatesText, readyText, restartsText, statusText } from '../printing/pod-status.js';
 import { podTemplateValidator, podValidator } from '../validate/pod/pod.js';
@@ -30,10 +30,10 @@ export const pod: BuiltInKind = {
     column<Pod>('Status', statusText),
     column<Pod>('Restarts', restartsText),
     ageColumn,
-    column<Pod>('IP', (object) => object.status?.podIPs?.[0]?.ip ?? object.status?.podIP ?? noneText, wide),
-    column<Pod>('Node', (object) => object.spec?.nodeName ?? noneText, wide),
-    column<Pod>('Nominated Node', (object) => object.status?.nominatedNodeName ?? noneText, wide),
-    column<Pod>('Readiness Gates', readinessGatesText, wide),
+    column<Pod>('IP', (object) => object.status?.podIPs?.[0]?.ip ?? object.status?.podIP ?? noneText, wideOnly),
+    column<Pod>('Node', (object) => object.spec?.nodeName ?? noneText, wideOnly),
+    column<Pod>('Nominated Node', (object) => object.status?.nominatedNodeName ?? noneText, wideOnly),
+    column<Pod>('Readiness Gates', readinessGatesText, wideOnly),
   ],
 };
 

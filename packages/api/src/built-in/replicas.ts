@@ -9,7 +9,7 @@ import {
   nameColumn,
   selectorText,
   templateColumns,
-  wide,
+  wideOnly,
 } from '../printing/column.js';
 import {
   deploymentValidator,
@@ -33,9 +33,9 @@ export const deployment: BuiltInKind = {
     column<Deployment>('Up-to-date', ({ status }) => status?.updatedReplicas ?? 0),
     column<Deployment>('Available', ({ status }) => status?.availableReplicas ?? 0),
     ageColumn,
-    column<Deployment>('Containers', ({ spec }) => containerFieldText(spec?.template.spec, 'name'), wide),
-    column<Deployment>('Images', ({ spec }) => containerFieldText(spec?.template.spec, 'image'), wide),
-    column<Deployment>('Selector', ({ spec }) => selectorText(spec?.selector), wide),
+    column<Deployment>('Containers', ({ spec }) => containerFieldText(spec?.template.spec, 'name'), wideOnly),
+    column<Deployment>('Images', ({ spec }) => containerFieldText(spec?.template.spec, 'image'), wideOnly),
+    column<Deployment>('Selector', ({ spec }) => selectorText(spec?.selector), wideOnly),
   ],
 };
 
@@ -53,9 +53,9 @@ export const replicaSet: BuiltInKind = {
     column<ReplicaSet>('Current', ({ status }) => status?.replicas ?? 0, integerType),
     column<ReplicaSet>('Ready', ({ status }) => status?.readyReplicas ?? 0, integerType),
     ageColumn,
-    column<ReplicaSet>('Containers', ({ spec }) => containerFieldText(spec?.template?.spec, 'name'), wide),
-    column<ReplicaSet>('Images', ({ spec }) => containerFieldText(spec?.template?.spec, 'image'), wide),
-    column<ReplicaSet>('Selector', ({ spec }) => selectorText(spec?.selector), wide),
+    column<ReplicaSet>('Containers', ({ spec }) => containerFieldText(spec?.template?.spec, 'name'), wideOnly),
+    column<ReplicaSet>('Images', ({ spec }) => containerFieldText(spec?.template?.spec, 'image'), wideOnly),
+    column<ReplicaSet>('Selector', ({ spec }) => selectorText(spec?.selector), wideOnly),
   ],
 };
 
@@ -77,7 +77,7 @@ export const replicationController: BuiltInKind = {
     column<ReplicationController>(
       'Selector',
       ({ spec }) => selectorText({ matchLabels: spec?.selector ?? {} }),
-      wide,
+      wideOnly,
     ),
   ],
 };

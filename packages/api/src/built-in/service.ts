@@ -1,7 +1,7 @@
 // Defines Service, Endpoints and EndpointSlice: their names, validation and `kubectl get` columns.
 
 import type { EndpointSlice, Endpoints, Service } from '../generated/types.js';
-import { ageColumn, column, nameColumn, noneText, selectorText, wide } from '../printing/column.js';
+import { ageColumn, column, nameColumn, noneText, selectorText, wideOnly } from '../printing/column.js';
 import { endpointSliceValidator, endpointsValidator } from '../validate/network/endpoints.js';
 import { serviceValidator } from '../validate/network/service.js';
 import { endpointSliceWarner, endpointsWarner, serviceWarner } from '../warnings/network.js';
@@ -41,7 +41,7 @@ export const service: BuiltInKind = {
     column<Service>('External-IP', externalIp),
     column<Service>('Port(s)', servicePorts),
     ageColumn,
-    column<Service>('Selector', ({ spec }) => selectorText({ matchLabels: spec?.selector ?? {} }), wide),
+    column<Service>('Selector', ({ spec }) => selectorText({ matchLabels: spec?.selector ?? {} }), wideOnly),
   ],
 };
 

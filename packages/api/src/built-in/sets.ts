@@ -10,7 +10,7 @@ import {
   noneText,
   selectorText,
   templateColumns,
-  wide,
+  wideOnly,
 } from '../printing/column.js';
 import { daemonSetValidator, revisionValidator, statefulSetValidator } from '../validate/workloads/sets.js';
 import { daemonSetWarner, statefulSetWarner } from '../warnings/workloads.js';
@@ -36,7 +36,7 @@ export const daemonSet: BuiltInKind = {
     ),
     ageColumn,
     ...templateColumns<DaemonSet>(({ spec }) => spec?.template.spec),
-    column<DaemonSet>('Selector', ({ spec }) => selectorText(spec?.selector), wide),
+    column<DaemonSet>('Selector', ({ spec }) => selectorText(spec?.selector), wideOnly),
   ],
 };
 

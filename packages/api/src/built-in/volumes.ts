@@ -6,7 +6,7 @@ import type {
   StorageClass,
   VolumeAttributesClass,
 } from '../generated/types.js';
-import { ageColumn, column, nameColumn, unsetText, wide } from '../printing/column.js';
+import { ageColumn, column, nameColumn, unsetText, wideOnly } from '../printing/column.js';
 import { pvcValidator } from '../validate/storage/claim.js';
 import { attributesClassValidator, storageClassValidator } from '../validate/storage/drivers.js';
 import { volumeValidator } from '../validate/storage/volume.js';
@@ -57,7 +57,7 @@ export const persistentVolume: BuiltInKind = {
     ),
     column<PersistentVolume>('Reason', ({ status }) => status?.reason ?? ''),
     ageColumn,
-    column<PersistentVolume>('VolumeMode', ({ spec }) => spec?.volumeMode ?? unsetText, wide),
+    column<PersistentVolume>('VolumeMode', ({ spec }) => spec?.volumeMode ?? unsetText, wideOnly),
   ],
 };
 
@@ -88,7 +88,7 @@ export const persistentVolumeClaim: BuiltInKind = {
       ({ spec }) => spec?.volumeAttributesClassName ?? unsetText,
     ),
     ageColumn,
-    column<PersistentVolumeClaim>('VolumeMode', ({ spec }) => spec?.volumeMode ?? unsetText, wide),
+    column<PersistentVolumeClaim>('VolumeMode', ({ spec }) => spec?.volumeMode ?? unsetText, wideOnly),
   ],
 };
 

@@ -92,7 +92,7 @@ export function quantityErrorMessage(text: string): string {
 const layoutParts = ['2006', '-', '01', '-', '02', 'T', '15', ':', '04', ':', '05', '.000000', 'Z07:00'];
 
 /** Returns Go's error for a malformed time, which names the first layout element that does not match. */
-export function timeError(text: string, type: 'time' | 'microTime'): string {
+export function timeErrorMessage(text: string, type: 'time' | 'microTime'): string {
   const parts = layoutParts.filter((part) => part !== '.000000' || type === 'microTime');
   let remainingText = text;
   for (const part of parts) {

@@ -198,7 +198,7 @@ export function applyIntent(
   const abandonedPaths =
     writerEntry === undefined
       ? emptySet
-      : removeAbandoned(context, result, { writerEntry: writerEntry, otherEntries: otherEntries, wanted: intentFields });
+      : removeAbandoned(context, result, { writerEntry: writerEntry, otherEntries: otherEntries, intentFields: intentFields });
   if (context.manager === kubectlManager) updateLastApplied(result, sent ?? intent);
   const removed = isEmpty(abandonedPaths)
     ? emptySet
@@ -225,8 +225,8 @@ function removeAbandoned(
   {
     writerEntry: writerEntry,
     otherEntries: otherEntries,
-    wanted: intentFields,
-  }: { readonly writerEntry: Entry; readonly otherEntries: readonly Entry[]; readonly wanted: FieldSet },
+    intentFields: intentFields,
+  }: { readonly writerEntry: Entry; readonly otherEntries: readonly Entry[]; readonly intentFields: FieldSet },
 ): FieldSet {
   const { kind } = context;
   const fieldsOwnedBy = (entries: readonly Entry[]) =>

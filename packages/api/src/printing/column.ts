@@ -48,7 +48,7 @@ export function column<T extends KubeObject>(
   return { name, ...options, cell: (object, nowMs) => cell(object as T, nowMs) };
 }
 /** Options for a column that is shown only with `-o wide`. */
-export const wide = { priority: 1 } as const;
+export const wideOnly = { priority: 1 } as const;
 export const integerType = { type: 'integer' } as const;
 
 export function containerFieldText(spec: PodSpec | undefined, field: 'name' | 'image'): string {
@@ -68,7 +68,7 @@ export function templateColumns<T extends KubeObject>(
   podSpecOf: (object: T) => PodSpec | undefined,
 ): Column[] {
   return [
-    column<T>('Containers', (object) => containerFieldText(podSpecOf(object), 'name'), wide),
-    column<T>('Images', (object) => containerFieldText(podSpecOf(object), 'image'), wide),
+    column<T>('Containers', (object) => containerFieldText(podSpecOf(object), 'name'), wideOnly),
+    column<T>('Images', (object) => containerFieldText(podSpecOf(object), 'image'), wideOnly),
   ];
 }

@@ -89,7 +89,7 @@ function simplePathError(field: string, path = ''): FieldError | undefined {
  * Each row has a field of the scale subresource, the pattern of its valid values, and the wording for the
  * error message.
  */
-const scaleRoots = [
+const scalePathRules = [
   ['specReplicasPath', /^\.spec\./, '.spec'],
   ['statusReplicasPath', /^\.status\./, '.status'],
   ['labelSelectorPath', /^$|^\.(spec|status)\./, 'either .spec or .status'],
@@ -98,7 +98,7 @@ const scaleRoots = [
 function scaleErrors({ subresources }: VersionFields, path: string): FieldError[] {
   const scale = subresources?.scale;
   if (scale === undefined) return [];
-  return scaleRoots.flatMap(([name, validPattern, rootsText]) => {
+  return scalePathRules.flatMap(([name, validPattern, rootsText]) => {
     const [field, value] = [`${path}.${name}`, scale[name] ?? ''];
     if (validPattern.test(value)) return [];
     return (

@@ -106,7 +106,7 @@ function* specErrors(spec: Spec): Iterable<FieldError> {
     );
   if (new Set(perVersion.map(({ name }) => name)).size < perVersion.length)
     yield versionsError('must contain unique version names');
-  if (perVersion.filter(({ storage: storageVersions }) => storageVersions).length !== 1)
+  if (perVersion.filter(({ storage: isStorageVersion }) => isStorageVersion).length !== 1)
     yield versionsError('must have exactly one version marked as storage version');
   if (perVersion[0]?.name) yield* dnsLabelErrors('spec.version', perVersion[0].name);
   for (const name of ['plural', 'singular', 'kind', 'listKind'] as const)

@@ -13,7 +13,7 @@ export interface Validator<T extends KubeObject> {
   /** Returns the format of `metadata.name`, if the format depends on the object or the Kubernetes version. */
   nameFormatOf?(object: FieldCursor<T>): Format;
   /** Whether to reject non-standard finalizers that have no domain prefix.  */
-  readonly strictFinalizers?: boolean;
+  readonly requiresQualifiedFinalizers?: boolean;
   /** Checks a new object, or one that replaces `old`. */
   check?(object: FieldCursor<T>, old: T | undefined): void;
   /** Checks an update of the subresource `status`. */

@@ -238,7 +238,7 @@ export class FieldCursor<T> {
   }
 
   /** Reports a duplicate if the key is already in `seenKeys`. Adds the key to `seenKeys`. */
-  unique(seenKeys: Set<unknown>, key: unknown = this.value ?? ''): boolean {
+  checkUnique(seenKeys: Set<unknown>, key: unknown = this.value ?? ''): boolean {
     if (!wasSeenBefore(seenKeys, key)) return true;
     this.duplicate();
     return false;

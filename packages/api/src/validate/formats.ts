@@ -37,7 +37,7 @@ export const validateDnsSubdomain = regexFormat(
   253,
 );
 
-const undottedLabel = regexFormat(
+const validateLabelPattern = regexFormat(
   labelPattern,
   `a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', ${alphanumericEndsText}`,
   ['my-name', '123-abc'],
@@ -46,7 +46,7 @@ const undottedLabel = regexFormat(
 const subdomainRegex = new RegExp(`^${subdomainPattern}$`);
 
 export const validateDnsLabel: Format = (text) => {
-  const details = undottedLabel(text);
+  const details = validateLabelPattern(text);
   if (details.length === 0 || !text.includes('.') || !subdomainRegex.test(text)) return details;
   return [...details.slice(0, -1), 'must not contain dots'];
 };
@@ -59,7 +59,7 @@ export const validateDns1035Label = regexFormat(
   63,
 );
 
-export const wildcardDomain = regexFormat(
+export const validateWildcardDomain = regexFormat(
   `\\*\\.${subdomainPattern}`,
   "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, " +
     "which must consist of lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character",
@@ -68,7 +68,7 @@ export const wildcardDomain = regexFormat(
 );
 
 /** Validates a DNS search domain, which may contain underscores (KEP-4427). */
-export const searchDomain = regexFormat(
+export const validateSearchDomain = regexFormat(
   '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\\._?[a-z0-9]([-_a-z0-9]*[a-z0-9])?)*',
   `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', ${alphanumericEndsText}`,
   ['example.com'],
@@ -139,12 +139,12 @@ const portNameRules: readonly (readonly [RegExp, string])[] = [
 export const validatePortName: Format = (name) =>
   portNameRules.filter(([regex]) => !regex.test(name)).map(([, detail]) => detail);
 
-export const withoutBacksteps: Format = (path) =>
+export const validateNoBacksteps: Format = (path) =>
   /(^|\/)\.\.(\/|$)/.test(path) ? ["must not contain '..'"] : [];
 
 /** Requires a relative path without `..` segments. */
 export const validateDescendingPath: Format = (path) =>
-  path.startsWith('/') ? ['must be a relative path', ...withoutBacksteps(path)] : withoutBacksteps(path);
+  path.startsWith('/') ? ['must be a relative path', ...validateNoBacksteps(path)] : validateNoBacksteps(path);
 
 export function caseInsensitive(format: Format): Format {
   return (text) => format(text.toLowerCase());

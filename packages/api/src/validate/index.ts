@@ -64,7 +64,7 @@ function builtInErrors(
   const root = FieldCursor.root(toStoredVersion(object), schema, cluster);
   const metadata = new FieldCursor(object.metadata, metadataType, undefined, root.errors).withErrorPath('metadata');
   checkMetadata(metadata, validator.nameFormatOf?.(root) ?? validator.nameFormat ?? validateDnsSubdomain);
-  if (validator.strictFinalizers)
+  if (validator.requiresQualifiedFinalizers)
     for (const name of metadata.itemsAt('finalizers')) name.checkFormat(validateQualifiedFinalizer);
   if (old === undefined) validator.check?.(root, undefined);
   else if (subresource === 'status') validator.checkStatus?.(root, toStoredVersion(old));

@@ -85,7 +85,7 @@ export const conditionStatuses = ['False', 'True', 'Unknown'];
 export function checkConditions(conditions: FieldCursor<Condition[]>): void {
   const seenTypes = new Set();
   for (const condition of conditions.items()) {
-    condition.at('type').unique(seenTypes);
+    condition.at('type').checkUnique(seenTypes);
     condition.at('type').checkFormat(validateQualifiedName);
     condition.at('status').checkEnum(conditionStatuses);
     condition.at('observedGeneration').atLeast(0, 'must be greater than or equal to zero');

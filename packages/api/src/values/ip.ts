@@ -137,6 +137,6 @@ export function canonicalCidr(text: string): string {
   const [, host, prefix] = /^([^/]+)\/(\d+)$/.exec(text) ?? [];
   if (host === undefined) return text;
   const address = standardIp(host);
-  const wasMapped = host.includes(':') && isIP(address) === 4;
-  return `${address}/${Number(prefix) - (wasMapped ? addressBits[6] - addressBits[4] : 0)}`;
+  const wasIpv4Mapped = host.includes(':') && isIP(address) === 4;
+  return `${address}/${Number(prefix) - (wasIpv4Mapped ? addressBits[6] - addressBits[4] : 0)}`;
 }

@@ -74,6 +74,6 @@ export function canonicalTime(text: string, isMicro: boolean): string | undefine
   const match = rfc3339Pattern.exec(text);
   const ms = Date.parse(text);
   if (match === null || Number.isNaN(ms)) return undefined;
-  const seconds = timestamp(ms);
-  return isMicro ? seconds.replace('Z', `.${(match[1] ?? '').padEnd(6, '0').slice(0, 6)}Z`) : seconds;
+  const wholeSecondTimestamp = timestamp(ms);
+  return isMicro ? wholeSecondTimestamp.replace('Z', `.${(match[1] ?? '').padEnd(6, '0').slice(0, 6)}Z`) : wholeSecondTimestamp;
 }

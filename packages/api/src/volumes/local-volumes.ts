@@ -22,9 +22,9 @@ export async function localVolumeFolder(
   disk: { exists(path: string): Promise<boolean> },
 ): Promise<string> {
   const specPath = spec?.hostPath?.path ?? '';
-  const volumePath = `${root}/${metadata.name}`;
-  if (root === undefined || volumePath === specPath) return specPath;
-  if (await disk.exists(volumePath)) return volumePath;
+  const pathInDefaultFolder = `${root}/${metadata.name}`;
+  if (root === undefined || pathInDefaultFolder === specPath) return specPath;
+  if (await disk.exists(pathInDefaultFolder)) return pathInDefaultFolder;
   const isInDefaultFolder = metadata.annotations?.[inDefaultFolderAnnotation] === 'true';
-  return isInDefaultFolder && !(await disk.exists(specPath)) ? volumePath : specPath;
+  return isInDefaultFolder && !(await disk.exists(specPath)) ? pathInDefaultFolder : specPath;
 }

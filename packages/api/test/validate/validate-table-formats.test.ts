@@ -3,7 +3,7 @@
 // error. A row without errors must be valid.
 
 import { podWith } from '../support.js';
-import { type Row, type Table, testTables } from '../table-support.js';
+import { type Row, type Table, testValidationTables } from '../table-support.js';
 
 const namedObject = (fields: object) => ({ metadata: { name: 'x' }, ...fields });
 const createSpecBuilder = (baseSpec: object) => (fields: object) =>
@@ -242,4 +242,4 @@ const tables: readonly Table[] = [
 ];
 
 // The last argument is the minimum number of rows that the tables must contain.
-testTables(tables, 50);
+testValidationTables(tables, 50);

@@ -2,7 +2,7 @@
 // each expected error. A row without errors must be valid.
 
 import { podWith } from '../support.js';
-import { invalidIpMessage as ip, type Row, testTables } from '../table-support.js';
+import { invalidIpMessage as ip, type Row, testValidationTables } from '../table-support.js';
 
 const rangeMessage = (min: number, max: number) => `must be between ${min} and ${max}, inclusive`;
 const idRangeMessage = rangeMessage(0, 2_147_483_647);
@@ -454,7 +454,7 @@ const mountRows: readonly Row[] = [
 ];
 
 // The last argument is the minimum number of rows that the tables must contain.
-testTables(
+testValidationTables(
   [
     ['pods', podSpecRows, (fields) => podWith(fields)],
     ['pods', containerRows, (fields) => podWith({}, fields)],

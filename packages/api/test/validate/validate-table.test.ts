@@ -1,7 +1,7 @@
 // Table tests for the validation of specs, with one table per kind. A row has a spec, followed by a prefix of
 // each expected error. A row without errors must be valid.
 
-import { invalidIpMessage as ip, type Row, type Table, testTables } from '../table-support.js';
+import { invalidIpMessage as ip, type Row, type Table, testValidationTables } from '../table-support.js';
 
 const invalidCidrMessage = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
 
@@ -405,4 +405,4 @@ const tables: readonly Table[] = [
 ];
 
 // The last argument is the minimum number of rows that the tables must contain.
-testTables(tables, 60);
+testValidationTables(tables, 60);

@@ -197,7 +197,7 @@ function barSvg(
   );
 }
 
-interface Step {
+interface LinearizationPoint {
   readonly x: number;
   readonly y: number;
   readonly orderPosition: number;
@@ -210,7 +210,7 @@ function linearizationPoints<State, Operation>(
   bars: readonly Bar[],
   columnX: (column: number) => number,
   rowY: (row: number) => number,
-): Step[] {
+): LinearizationPoint[] {
   let stepX = 0;
   return counterexample.order.placed.flatMap(({ entry, state }) => {
     const bar = bars.find((candidate) => candidate.entry === entry);

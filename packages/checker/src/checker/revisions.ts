@@ -2,7 +2,7 @@
 export interface RevisionEntry {
   readonly client: string;
   /** A description of the operation, for error messages. */
-  readonly what: string;
+  readonly description: string;
   readonly calledAtMs: number;
   readonly returnedAtMs: number;
   readonly revision: number;
@@ -48,8 +48,8 @@ export function checkRevisions(entries: readonly RevisionEntry[]): string | unde
   return undefined;
 }
 
-function describeEntry({ client, what, revision, calledAtMs, returnedAtMs }: RevisionEntry): string {
-  return `${client} ${what} (revision ${revision}, ${calledAtMs.toFixed(1)} to ${returnedAtMs.toFixed(1)} ms)`;
+function describeEntry({ client, description, revision, calledAtMs, returnedAtMs }: RevisionEntry): string {
+  return `${client} ${description} (revision ${revision}, ${calledAtMs.toFixed(1)} to ${returnedAtMs.toFixed(1)} ms)`;
 }
 
 /**

@@ -1,6 +1,6 @@
 import { hiddenValue, type Range, redactFreeText } from './credentials.js';
 import { listAt, type OutputSource, podContainers, podCredentials } from './pod-secrets.js';
-import { ValueIndex } from './value-index.js';
+import { SecretIndex } from './value-index.js';
 import { findSecretRanges } from './value-search.js';
 
 /**
@@ -67,7 +67,7 @@ function createCredentialFinder(
 ): (text: string) => Range[] | undefined {
   if (credentials === undefined || credentials.join('').length > credentialsLengthMax) return () => undefined;
   if (credentials.length === 0) return () => [];
-  const index = new ValueIndex(credentials);
+  const index = new SecretIndex(credentials);
   return (text) => findSecretRanges(text, index);
 }
 

@@ -39,7 +39,7 @@ export function toByteString(text: string): string {
  * An index of substrings of secret values, which value-search.ts uses to find secrets in a program's output.
  * All strings are in the form of toByteString().
  */
-export class ValueIndex {
+export class SecretIndex {
   /** These three sets hold the whole values, prefixes and suffixes that are shorter than `pieceLength`. */
   readonly shortValues = new Set<string>();
   readonly prefixes = new Set<string>();

@@ -6,7 +6,7 @@
  */
 import type { Range } from './credentials.js';
 import { decodeLayers, type Escape, findEncodedBlocks, findEscapes, unknownCharacter } from './escapes.js';
-import { decodedLengthMin, pieceLength, toByteString, type ValueIndex } from './value-index.js';
+import { decodedLengthMin, pieceLength, toByteString, type SecretIndex } from './value-index.js';
 
 /** Keeps the work linear in the length of the text, however ambiguous the text is. */
 const stepsPerCharacterMax = 512;
@@ -23,7 +23,7 @@ interface Decoding {
 }
 
 /** Returns the ranges to mask, or undefined if the text is too ambiguous to search. */
-export function findSecretRanges(text: string, index: ValueIndex): Range[] | undefined {
+export function findSecretRanges(text: string, index: SecretIndex): Range[] | undefined {
   const search = new SecretSearch(index, text.length * stepsPerCharacterMax);
   const ranges = decodeLayers(text).flatMap((layer) => {
     const secretBlocks = [...findEncodedBlocks(layer.text)].filter(
@@ -39,9 +39,9 @@ export function findSecretRanges(text: string, index: ValueIndex): Range[] | und
 
 class SecretSearch {
   stepsLeft: number;
-  readonly #index: ValueIndex;
+  readonly #index: SecretIndex;
 
-  constructor(index: ValueIndex, stepsMax: number) {
+  constructor(index: SecretIndex, stepsMax: number) {
     this.#index = index;
     this.stepsLeft = stepsMax;
   }

@@ -13,7 +13,7 @@ export const kubeProxy = defineComponent({
   perNode: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-proxy' },
-  ports: { wire: { hostPortOffset: 101, step: 2, containerPort: 10_256 } },
+  ports: { wire: { hostPortOffset: 101, hostPortStep: 2, containerPort: 10_256 } },
   flags: ({ index, network, settings, peers }) => ({
     apiserver: addressList(peers('apiserver')),
     'node-name': `node-${index}`,

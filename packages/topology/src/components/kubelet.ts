@@ -29,7 +29,7 @@ export const kubelet = defineComponent({
   instancePrefix: 'node',
   calledKinds: ['apiserver'],
   identity: { user: (name) => `system:node:${name}`, groups: [groups.nodes] },
-  ports: { wire: { hostPortOffset: 100, step: 2, containerPort: 10_250 } },
+  ports: { wire: { hostPortOffset: 100, hostPortStep: 2, containerPort: 10_250 } },
   flags: ({ topology, name, index, instanceSettings, network, settings, dataDirectory, peers }) => ({
     apiserver: addressList(peers('apiserver')),
     'node-name': name,

@@ -8,7 +8,7 @@ const { varint, lengthDelimited } = wireTypes;
 
 /** Encoding of one value of a field, without its tag. */
 interface ValueCodec<Out, In = Out> {
-  readonly wire: number;
+  readonly wireType: number;
   /** Value of an absent field; undefined for messages, which may be absent. */
   readonly zero: Out | undefined;
   isZero(value: In): boolean;
@@ -19,7 +19,7 @@ interface ValueCodec<Out, In = Out> {
 export interface Field<Out, In = Out, Optional extends boolean = boolean> {
   readonly id: number;
   readonly optional: Optional;
-  readonly wire: number;
+  readonly wireType: number;
   /** Value before any input was read. */
   initial(): Out | undefined;
   /** `before`: the value from earlier occurrences of the field in the same message. */
@@ -99,19 +99,19 @@ function plainField<Out, In>(id: number, codec: ValueCodec<Out, In>): Field<Out,
 }
 
 function singularField<Out, In>(id: number, codec: ValueCodec<Out, In>): Omit<Field<Out, In>, 'optional'> {
-  const { wire } = codec;
+  const { wireType } = codec;
   return {
     id,
-    wire,
+    wireType,
     initial: () => codec.zero,
     read: (reader, actualWireType) => {
-      requireWireType(id, actualWireType, wire);
+      requireWireType(id, actualWireType, wireType);
       return codec.read(reader);
     },
     write: (writer, value) => {
       if (codec.isZero(value)) return;
       codec.write(writer, value);
-      writer.tag(id, wire);
+      writer.tag(id, wireType);
     },
   };
 }
@@ -122,7 +122,7 @@ function requireWireType(id: number, actualWireType: number, expectedWireType: n
 }
 
 const bytesCodec: ValueCodec<Uint8Array> = {
-  wire: lengthDelimited,
+  wireType: lengthDelimited,
   zero: new Uint8Array(),
   isZero: (value) => value.byteLength === 0,
   read: (reader) => reader.bytes(),
@@ -132,8 +132,8 @@ const bytesCodec: ValueCodec<Uint8Array> = {
   },
 };
 
-const textKind: ValueCodec<string> = {
-  wire: lengthDelimited,
+const textCodec: ValueCodec<string> = {
+  wireType: lengthDelimited,
   zero: '',
   isZero: (value) => value === '',
   read: (reader) => reader.text(),
@@ -145,7 +145,7 @@ const textKind: ValueCodec<string> = {
 };
 
 const intCodec: ValueCodec<number> = {
-  wire: varint,
+  wireType: varint,
   zero: 0,
   isZero: (value) => value === 0,
   read: (reader) => reader.int(),
@@ -153,7 +153,7 @@ const intCodec: ValueCodec<number> = {
 };
 
 const boolCodec: ValueCodec<boolean> = {
-  wire: varint,
+  wireType: varint,
   zero: false,
   isZero: (value) => !value,
   read: (reader) => reader.bigUint() !== 0n,
@@ -161,7 +161,7 @@ const boolCodec: ValueCodec<boolean> = {
 };
 
 const int64Codec: ValueCodec<bigint> = {
-  wire: varint,
+  wireType: varint,
   zero: 0n,
   isZero: (value) => value === 0n,
   read: (reader) => BigInt.asIntN(64, reader.bigUint()),
@@ -173,7 +173,7 @@ const int64Codec: ValueCodec<bigint> = {
  * compared and used as keys.
  */
 const idCodec: ValueCodec<number | bigint> = {
-  wire: varint,
+  wireType: varint,
   zero: 0,
   isZero: (value) => value === 0,
   read: (reader) => {
@@ -189,7 +189,7 @@ const idCodec: ValueCodec<number | bigint> = {
 
 const hexZero = '0'.repeat(16);
 const hexCodec: ValueCodec<string> = {
-  wire: varint,
+  wireType: varint,
   zero: hexZero,
   isZero: (value) => value === '' || value === hexZero,
   read: (reader) => reader.bigUint().toString(16).padStart(16, '0'),
@@ -206,7 +206,7 @@ function enumCodec<const Names extends readonly string[]>(
 ): ValueCodec<Names[number]> {
   const zero: Names[number] | undefined = names[0];
   return {
-    wire: varint,
+    wireType: varint,
     zero,
     isZero: (value) => value === zero,
     read: (reader) => {
@@ -227,7 +227,7 @@ function enumCodec<const Names extends readonly string[]>(
 /** `type` is a function, because messages may refer to each other. */
 function messageCodec<Out, In>(type: () => MessageType<Out, In>): ValueCodec<Out, In> {
   return {
-    wire: lengthDelimited,
+    wireType: lengthDelimited,
     zero: undefined,
     isZero: () => false,
     read: (reader) => type().read(reader.subReader()),
@@ -240,17 +240,17 @@ function messageCodec<Out, In>(type: () => MessageType<Out, In>): ValueCodec<Out
 }
 
 function repeatedField<Out, In>(id: number, codec: ValueCodec<Out, In>): Field<Out[], readonly In[], false> {
-  const { wire } = codec;
-  const isPacked = wire === varint;
+  const { wireType } = codec;
+  const isPacked = wireType === varint;
   return {
     id,
     optional: false,
-    wire,
+    wireType,
     initial: () => [],
     // Decoders must accept numbers packed or one by one, whatever the schema says.
     read: (reader, actualWireType, before = []) => {
       if (!(isPacked && actualWireType === lengthDelimited)) {
-        requireWireType(id, actualWireType, wire);
+        requireWireType(id, actualWireType, wireType);
         before.push(codec.read(reader));
       } else
         for (const submessage = reader.subReader(); !submessage.done; ) before.push(codec.read(submessage));
@@ -261,7 +261,7 @@ function repeatedField<Out, In>(id: number, codec: ValueCodec<Out, In>): Field<O
       const startSize = writer.size;
       for (const value of values.toReversed()) {
         codec.write(writer, value);
-        if (!isPacked) writer.tag(id, wire);
+        if (!isPacked) writer.tag(id, wireType);
       }
       if (!isPacked) return;
       writer.varint(writer.size - startSize);
@@ -275,7 +275,7 @@ export const bytes = (id: number) => plainField(id, bytesCodec);
 export function optionalBytes(id: number): Field<Uint8Array, Uint8Array, true> {
   return { ...singularField(id, bytesCodec), optional: true, initial: () => undefined };
 }
-export const text = (id: number) => plainField(id, textKind);
+export const text = (id: number) => plainField(id, textCodec);
 export const bool = (id: number) => plainField(id, boolCodec);
 /** Any of protobuf's varint types. Values beyond 2^53 are clamped to the safe integers. */
 export const int = (id: number) => plainField(id, intCodec);
@@ -296,7 +296,7 @@ export function nestedMessage<Out, In>(id: number, type: () => MessageType<Out, 
 export const messageList = <Out, In>(id: number, type: () => MessageType<Out, In>) =>
   repeatedField(id, messageCodec(type));
 export const bytesList = (id: number) => repeatedField(id, bytesCodec);
-export const textList = (id: number) => repeatedField(id, textKind);
+export const textList = (id: number) => repeatedField(id, textCodec);
 export const intList = (id: number) => repeatedField(id, intCodec);
 /** A `map<string, string>`, which has the format of a list of pairs. */
 export function textMap(id: number): Field<Record<string, string>, Readonly<Record<string, string>>, false> {

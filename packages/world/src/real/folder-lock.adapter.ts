@@ -64,14 +64,14 @@ export async function lockFolder(
     server.unref();
     const name = await acquireLock({ directory, folder, tempName, deadlineAtMs: performance.now() + waitMs });
     const { ino } = await lstat(`${directory}/${tempName}`);
-    return { unsupported: undefined, release: () => release(server, `${directory}/${name}`, ino) };
+    return { unsupportedCode: undefined, release: () => release(server, `${directory}/${name}`, ino) };
   } catch (error) {
     server.close();
     const code = codeOf(error);
     if (error instanceof DiskError || !unsupportedCodes.has(String(code))) throw error;
     // This file system cannot lock. The caller continues without a lock, and gets the error code in the
     // result.
-    return { unsupported: String(code), release: () => Promise.resolve() };
+    return { unsupportedCode: String(code), release: () => Promise.resolve() };
   } finally {
     await rm(`${directory}/${tempName}`, { force: true });
     await folder.close();

@@ -178,7 +178,7 @@ export class SimulatedDisk {
         const lock = { holder };
         this.#locks.set(path, lock);
         const release = async () => void (this.#locks.get(path) === lock && this.#locks.delete(path));
-        return { unsupported: undefined, release };
+        return { unsupportedCode: undefined, release };
       },
     };
   }

@@ -97,7 +97,7 @@ export class Admission {
     const phaseStartedAtMs = clock.monotonicMs();
     let stepStartedAtMs = phaseStartedAtMs;
     for (const step of phase.steps) {
-      if (!runsAllPlugins && step.seesRequests !== isSubresourceRequest) continue;
+      if (!runsAllPlugins && step.seesOriginalRequest !== isSubresourceRequest) continue;
       if (this.#isUnconfigured(step.configuredBy, kind)) {
         step.accepted(0);
         continue;

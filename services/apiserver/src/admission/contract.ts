@@ -64,7 +64,7 @@ export interface AdmissionPlugin {
    * Set for webhooks and policies: they see requests as the client sent them, but not the
    * changes that follow from an Eviction.
    */
-  readonly seesRequests?: true;
+  readonly seesOriginalRequest?: true;
   /**
    * May change the object, in place. Not called for deletions. Returning 'again' runs all plugins once more.
    */
@@ -117,7 +117,7 @@ export interface AdmissionObserver {
   readonly pluginRecorder: DurationRecorderFactory<'name' | 'type' | 'operation' | 'rejected'>;
   /** The duration of one phase (`admit` or `validate`) of all plugins together. */
   readonly phaseRecorder: DurationRecorderFactory<'type' | 'operation' | 'rejected'>;
-  readonly webhook: RecordMetric<'name' | 'type' | 'operation' | 'rejected'>;
+  readonly recordWebhookCall: RecordMetric<'name' | 'type' | 'operation' | 'rejected'>;
   /** Counts the failed validations of policies. */
   readonly recordPolicyFailure: RecordMetric<'policy' | 'policy_binding' | 'error_type' | 'enforcement_action'>;
 }

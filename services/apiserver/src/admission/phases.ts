@@ -17,7 +17,7 @@ interface Step extends DurationRecorders {
    * True for webhooks and policies. This field and the next are copied from the plugin, because V8 reads
    * fields faster from objects of one shape.
    */
-  readonly seesRequests: boolean;
+  readonly seesOriginalRequest: boolean;
   /** The plugin is skipped while no object of this kind exists. */
   readonly configuredBy: KindInfo | undefined;
 }
@@ -43,7 +43,7 @@ export function createPhaseLookup(
       )
       .map((plugin) => ({
         plugin,
-        seesRequests: plugin.seesRequests === true,
+        seesOriginalRequest: plugin.seesOriginalRequest === true,
         configuredBy: plugin.configuredBy,
         accepted: observer.pluginRecorder({ name: plugin.name, type, operation, rejected: 'false' }),
         rejected: observer.pluginRecorder({ name: plugin.name, type, operation, rejected: 'true' }),

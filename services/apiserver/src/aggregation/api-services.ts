@@ -290,7 +290,7 @@ export class ApiServices {
     const [namespace = '', serviceName = ''] = [service?.namespace, service?.name];
     const { storage } = this.#dependencies.apiObjects;
     // Wait for the caches. Right after the start, an existing Service may still be missing from them.
-    for (const kind of [serviceKind, endpointSliceKind]) await storage.cache(kind).waitFor(0);
+    for (const kind of [serviceKind, endpointSliceKind]) await storage.cache(kind).waitForRevision(0);
     const slices = storage
       .cache(endpointSliceKind)
       .list(namespace)
@@ -362,7 +362,7 @@ export class ApiServices {
     const { apiObjects, custom, context } = this.#dependencies;
     const scope = serverScope(context.world);
     const cache = apiObjects.storage.cache(apiServiceKind);
-    await cache.waitFor(0);
+    await cache.waitForRevision(0);
     const registeredNames = new Set(cache.all().map(({ object }) => object.metadata.name));
     const missingApiServices = buildLocalApiServices(custom.groupVersions()).filter(
       ({ metadata }) => !registeredNames.has(metadata.name),

@@ -2,8 +2,8 @@
 
 export const auditApiVersion = 'audit.k8s.io/v1';
 export const auditLevels = ['None', 'Metadata', 'Request', 'RequestResponse'] as const;
-export const stages = ['RequestReceived', 'ResponseStarted', 'ResponseComplete', 'Panic'] as const;
-export type Stage = (typeof stages)[number];
+export const auditStages = ['RequestReceived', 'ResponseStarted', 'ResponseComplete', 'Panic'] as const;
+export type Stage = (typeof auditStages)[number];
 
 export interface GroupResources {
   readonly group: string;

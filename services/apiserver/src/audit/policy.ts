@@ -1,7 +1,7 @@
 import { parseYamlNodes, type YamlNode } from '@kubelab/api';
 import { type Disk, readUserBytes } from '@kubelab/world';
 import { parseUserFile, UserFileError } from '@kubelab/world/user-file';
-import { type AuditRule, auditApiVersion, type GroupResources, auditLevels, stages } from './contract.js';
+import { type AuditRule, auditApiVersion, type GroupResources, auditLevels, auditStages } from './contract.js';
 
 const rulesMax = 1_000;
 const commonFields = ['omitStages', 'omitManagedFields'];
@@ -53,7 +53,7 @@ function parseRule(node: YamlNode, policy: FieldReader): AuditRule {
     namespaces,
     nonResourceURLs,
     omitStages: [...policy.readList('omitStages'), ...rule.readList('omitStages')].map((stage) =>
-      requireOneOf(stage, 'a stage', stages),
+      requireOneOf(stage, 'a stage', auditStages),
     ),
     omitManagedFields:
       rule.readBoolean('omitManagedFields') ?? policy.readBoolean('omitManagedFields') ?? false,

@@ -236,7 +236,7 @@ const kubelabRoles: readonly ClusterRole[] = [
  * their tokens and read Secrets. Any of these permissions would make chaos-0 an administrator if some
  * ServiceAccount has admin privileges.
  */
-export const withdrawnRules: Readonly<Record<string, readonly PolicyRule[]>> = {
+export const revokedRules: Readonly<Record<string, readonly PolicyRule[]>> = {
   'kubelab:chaos': [parseRule('create get update | apiextensions.k8s.io | customresourcedefinitions')],
   'system:controller:persistent-volume-binder': [
     'read | - | nodes',
@@ -244,7 +244,7 @@ export const withdrawnRules: Readonly<Record<string, readonly PolicyRule[]>> = {
     'get list | - | secrets',
   ].map(parseRule),
 };
-export const withdrawnSubjects: Readonly<Record<string, readonly Subject[]>> = {
+export const revokedSubjects: Readonly<Record<string, readonly Subject[]>> = {
   admin: [parseSubject('User:kubelab:chaos-0')],
 };
 

@@ -44,7 +44,7 @@ export class AvailabilityMeter {
   readonly #telemetry: Telemetry;
   readonly #store: Store;
   readonly #readTracker: StallTracker;
-  readonly #writeStall: StallTracker;
+  readonly #writeTracker: StallTracker;
   #timer: Timer | undefined;
   #nextCheckAtMs = Number.POSITIVE_INFINITY;
   #isProbingWrite = false;
@@ -57,7 +57,7 @@ export class AvailabilityMeter {
     this.#store = store;
     this.#recordWriteDuration = slowRequestRecorder(telemetry, 'writes');
     this.#readTracker = new StallTracker(telemetry.tracer, telemetry.instance, 'reads');
-    this.#writeStall = new StallTracker(telemetry.tracer, telemetry.instance, 'writes');
+    this.#writeTracker = new StallTracker(telemetry.tracer, telemetry.instance, 'writes');
     this.#scheduleCheck(probeEveryMs, telemetry.tracer.nowMs());
   }
 
@@ -71,7 +71,7 @@ export class AvailabilityMeter {
           : this.#observe(this.#readTracker, store.range(request, options)),
       txn: (request, options) => {
         const isWrite = request.success.some(({ type }) => type !== 'range');
-        return this.#observe(isWrite ? this.#writeStall : this.#readTracker, store.txn(request, options));
+        return this.#observe(isWrite ? this.#writeTracker : this.#readTracker, store.txn(request, options));
       },
       watch: (request, options) => store.watch(request, options),
       compact: (revision, options) => store.compact(revision, options),
@@ -96,22 +96,22 @@ export class AvailabilityMeter {
   onMemberDisconnected(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#readTracker.onDisconnect(nowMs);
-    this.#writeStall.onDisconnect(nowMs);
+    this.#writeTracker.onDisconnect(nowMs);
     this.#scheduleCheck(0, nowMs);
   }
 
-  #observe<Result>(stall: StallTracker, response: Promise<Result>): Promise<Result> {
+  #observe<Result>(tracker: StallTracker, response: Promise<Result>): Promise<Result> {
     const { tracer } = this.#telemetry;
     const startedAtMs = tracer.nowMs();
-    stall.onRequestStart(startedAtMs);
+    tracker.onRequestStart(startedAtMs);
     this.#scheduleCheck(probeEveryMs, startedAtMs);
     const finish = (hasResponse: boolean) => {
       const nowMs = tracer.nowMs();
-      if (stall === this.#writeStall) this.#recordWriteDuration(nowMs - startedAtMs);
+      if (tracker === this.#writeTracker) this.#recordWriteDuration(nowMs - startedAtMs);
       if (!hasResponse) return;
       this.#recordStalls(nowMs);
       this.#readTracker.onSuccess(nowMs);
-      if (stall === this.#writeStall) stall.onSuccess(nowMs);
+      if (tracker === this.#writeTracker) tracker.onSuccess(nowMs);
     };
     response.then(
       () => finish(true),
@@ -123,8 +123,8 @@ export class AvailabilityMeter {
   /** A read needs the leader and a majority, so writes cannot succeed while reads stall. */
   #recordStalls(nowMs: number): void {
     if (this.#readTracker.recordIfStalled(nowMs))
-      this.#writeStall.onRequestStart(this.#readTracker.waitingSinceMs ?? nowMs);
-    this.#writeStall.recordIfStalled(nowMs);
+      this.#writeTracker.onRequestStart(this.#readTracker.waitingSinceMs ?? nowMs);
+    this.#writeTracker.recordIfStalled(nowMs);
   }
 
   #scheduleCheck(delayMs: number, nowMs: number): void {
@@ -137,12 +137,12 @@ export class AvailabilityMeter {
   #check(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#recordStalls(nowMs);
-    const waitingSinceMs = this.#writeStall.waitingSinceMs ?? this.#readTracker.waitingSinceMs;
+    const waitingSinceMs = this.#writeTracker.waitingSinceMs ?? this.#readTracker.waitingSinceMs;
     const dueAtMs =
       waitingSinceMs === undefined
         ? this.#readTracker.lastSuccessAtMs + idleProbeMs
         : waitingSinceMs + probeEveryMs;
-    const isDue = this.#writeStall.needsProbe || dueAtMs <= nowMs + 1;
+    const isDue = this.#writeTracker.needsProbe || dueAtMs <= nowMs + 1;
     if (isDue) void this.#probe();
     const probeIntervalMs = nowMs - (waitingSinceMs ?? nowMs) > longStallMs ? 2 * probeEveryMs : probeEveryMs;
     this.#nextCheckAtMs = Number.POSITIVE_INFINITY;
@@ -152,9 +152,9 @@ export class AvailabilityMeter {
   async #probe(): Promise<void> {
     try {
       await this.#observe(this.#readTracker, this.#store.range({ key }, probeOptions));
-      if (!this.#writeStall.needsProbe || this.#isProbingWrite || this.#isClosed) return;
+      if (!this.#writeTracker.needsProbe || this.#isProbingWrite || this.#isClosed) return;
       this.#isProbingWrite = true;
-      await this.#observe(this.#writeStall, this.#store.txn(noopWrite, probeOptions)).finally(() => {
+      await this.#observe(this.#writeTracker, this.#store.txn(noopWrite, probeOptions)).finally(() => {
         this.#isProbingWrite = false;
       });
     } catch (error) {

@@ -114,7 +114,7 @@ export class CustomResources {
   async find(group: string, version: string, resource: string): Promise<KindInfo | undefined> {
     const servedVersion = this.#byResource.get(`${group}/${version}/${resource}`);
     if (servedVersion !== undefined || !group.includes('.')) return servedVersion?.kind;
-    await this.#crdCache.waitFor(await this.#apiObjects.storage.currentRevision());
+    await this.#crdCache.waitForRevision(await this.#apiObjects.storage.currentRevision());
     await this.#synced;
     return this.#byResource.get(`${group}/${version}/${resource}`)?.kind;
   }
@@ -305,7 +305,7 @@ export class CustomResources {
       !tracksGeneration || definition.status?.observedGeneration === definition.metadata.generation;
     if (isObserved && sameStatus(desiredStatus, definition.status)) return;
     // The decision must take all existing definitions into account.
-    await this.#crdCache.waitFor(await this.#apiObjects.storage.currentRevision());
+    await this.#crdCache.waitForRevision(await this.#apiObjects.storage.currentRevision());
     const { name } = definition.metadata;
     const ref = { kind: crdKind, namespace: '', name };
     await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {

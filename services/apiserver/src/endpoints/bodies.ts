@@ -180,7 +180,7 @@ function jsonPatchFieldProblems(operations: readonly unknown[], duplicates: read
     statusErrors.badRequest(
       `error decoding patch: json: cannot unmarshal ${jsonKindOf(value)} into Go ${target}`,
     );
-  const unknownFieldFindings = operations.flatMap((operation, index) => {
+  const unknownFieldProblems = operations.flatMap((operation, index) => {
     if (operation === null) return [];
     if (!isObject(operation)) throw wrongTypeError(operation, 'value of type handlers.jsonPatchOp');
     return Object.entries(operation).flatMap(([name, value]) => {
@@ -189,5 +189,5 @@ function jsonPatchFieldProblems(operations: readonly unknown[], duplicates: read
       throw wrongTypeError(value, `struct field jsonPatchOp.${name} of type string`);
     });
   });
-  return [...duplicates, ...unknownFieldFindings].map((problem) => `json patch ${problem}`);
+  return [...duplicates, ...unknownFieldProblems].map((problem) => `json patch ${problem}`);
 }

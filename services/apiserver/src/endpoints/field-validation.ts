@@ -24,7 +24,7 @@ export function validateObjectFields(
   scope: RequestScope,
 ): void {
   const label = `${kind.kind} in version "${kind.version}"`;
-  if (warnOrReject(call, findings, scope))
+  if (applyValidationMode(call, findings, scope))
     throw statusErrors.badRequest(
       `${label} cannot be handled as a ${kind.kind}: strict decoding error: ${findings.join(', ')}`,
     );
@@ -66,20 +66,20 @@ export function validatePatchFields(
   scope: RequestScope,
   badValue: () => unknown,
 ): void {
-  if (warnOrReject(call, findings, scope))
+  if (applyValidationMode(call, findings, scope))
     throw invalidPatchError(`strict decoding error: ${findings.join(', ')}`, badValue());
 }
 
 /** `findings` are the duplicate keys in a server-side apply patch. */
 export function validateApplyFields(call: ApiCall, findings: readonly string[], scope: RequestScope): void {
-  if (warnOrReject(call, findings, scope))
+  if (applyValidationMode(call, findings, scope))
     throw statusErrors.badRequest(
       `error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  ${findings.join('\n  ')}`,
     );
 }
 
 /** Returns true if the findings must fail the request. In Warn mode, adds them as warnings instead. */
-function warnOrReject(call: ApiCall, findings: readonly string[], scope: RequestScope): boolean {
+function applyValidationMode(call: ApiCall, findings: readonly string[], scope: RequestScope): boolean {
   const mode = call.query.fieldValidation?.[0] ?? 'Warn';
   if (findings.length === 0 || mode === 'Ignore') return false;
   if (mode === 'Strict') return true;

@@ -45,33 +45,33 @@ function listForAudit(context: ListContext, page: readonly StoredObject[]): unkn
 
 const bytesOf = (page: readonly StoredObject[]) => page.reduce((sum, stored) => sum + stored.sizeBytes, 0);
 
-function encodeWhole(writer: ListEncoder, page: readonly StoredObject[]): Buffer {
-  const encodedItems = page.flatMap((stored, at) => writer.item(stored, at === 0));
-  return Buffer.concat([textEncoder.encode(writer.head), ...encodedItems, textEncoder.encode(writer.tail)]);
+function encodeWhole(listEncoder: ListEncoder, page: readonly StoredObject[]): Buffer {
+  const encodedItems = page.flatMap((stored, at) => listEncoder.item(stored, at === 0));
+  return Buffer.concat([textEncoder.encode(listEncoder.head), ...encodedItems, textEncoder.encode(listEncoder.tail)]);
 }
 
 async function encodeList(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
   if (context.form.type === protobufType) return protobufListReply(context, page);
   const headers = { 'content-type': context.form.type };
-  const writer = createListEncoder(context, page.length === 0);
+  const listEncoder = createListEncoder(context, page.length === 0);
   if (bytesOf(page) > listChunkBytes)
-    return { code: 200, headers, body: encodeChunks(writer, page, context), isFiniteStream: true };
-  return { code: 200, headers, body: new Uint8Array(encodeWhole(writer, page)) };
+    return { code: 200, headers, body: encodeChunks(listEncoder, page, context), isFiniteStream: true };
+  return { code: 200, headers, body: new Uint8Array(encodeWhole(listEncoder, page)) };
 }
 
 async function* encodeChunks(
-  writer: ListEncoder,
+  listEncoder: ListEncoder,
   page: readonly StoredObject[],
   context: ListContext,
 ): AsyncGenerator<StreamChunk> {
-  let bufferedParts: Uint8Array[] = [textEncoder.encode(writer.head)];
+  let bufferedParts: Uint8Array[] = [textEncoder.encode(listEncoder.head)];
   let bufferedBytes = 0;
   // Forms that take long to encode (YAML, tables) are sent in smaller pieces.
   const timeSlice = new TimeSlice(context);
   // Yield before the first piece too, because many lists may arrive at the same time.
   await timeSlice.pause();
   for (const [at, stored] of page.entries()) {
-    for (const bytes of writer.item(stored, at === 0)) {
+    for (const bytes of listEncoder.item(stored, at === 0)) {
       bufferedParts.push(bytes);
       bufferedBytes += bytes.byteLength;
     }
@@ -81,7 +81,7 @@ async function* encodeChunks(
     bufferedBytes = 0;
     await timeSlice.pause();
   }
-  bufferedParts.push(textEncoder.encode(writer.tail));
+  bufferedParts.push(textEncoder.encode(listEncoder.tail));
   yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
 }
 
@@ -103,7 +103,7 @@ function createListEncoder(context: ListContext, isEmpty: boolean): ListEncoder 
     apiVersion: groupVersionOf(kind),
     metadata: kind.custom === undefined ? metadata : { continue: '', ...metadata },
   };
-  if (form.type === 'application/yaml') return yamlWriter(kind, head, isEmpty);
+  if (form.type === 'application/yaml') return yamlListEncoder(kind, head, isEmpty);
   if (wantsPretty(call)) return jsonListEncoder(call, head, 'items', isEmpty, (stored) => itemOf(kind, stored));
   const openHeadJson = JSON.stringify(head).slice(0, -1);
   return {
@@ -155,7 +155,7 @@ function jsonListEncoder(
 }
 
 /** Kubernetes sorts the keys of YAML, so `items` comes between `apiVersion` and `kind`. */
-function yamlWriter(kind: KindInfo, { apiVersion, ...rest }: ListHead, isEmpty: boolean): ListEncoder {
+function yamlListEncoder(kind: KindInfo, { apiVersion, ...rest }: ListHead, isEmpty: boolean): ListEncoder {
   return {
     head: `${yamlText({ apiVersion })}items:${isEmpty ? ' []' : ''}\n`,
     item: (stored) => [textEncoder.encode(yamlText([itemOf(kind, stored)]))],

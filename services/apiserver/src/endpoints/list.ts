@@ -67,7 +67,7 @@ export interface StaleReads {
 }
 
 export interface ListRequest {
-  readonly stale?: StaleReads | undefined;
+  readonly staleReads?: StaleReads | undefined;
   readonly storage: Storage;
   readonly kind: KindInfo;
   readonly namespace: string;
@@ -150,9 +150,9 @@ async function readListing(
     return readStorePage(request, { after: '', revision: await storage.currentRevision(), limit }, selects);
   if (resourceVersion === undefined) await storage.consistentCache(kind, call.signal);
   else if (!allowsStale(options, 'list')) return readPageAtRevision(request, resourceVersion, limit, selects);
-  else await cache.waitFor(resourceVersion, call.signal);
+  else await cache.waitForRevision(resourceVersion, call.signal);
   const page = { after: '', limit: resourceVersion === 0 ? 0 : limit };
-  const revision = request.stale?.staleRevision(cache);
+  const revision = request.staleReads?.staleRevision(cache);
   if (revision !== undefined) return readStorePage(request, { ...page, revision }, selects);
   return readCachePage(request, page, selects);
 }

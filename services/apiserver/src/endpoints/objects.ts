@@ -12,7 +12,7 @@ import {
 import type { World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ApiObjects } from '../objects/api-objects.js';
-import { type MergeRule, mainMergeRule, statusAspect } from '../objects/aspects.js';
+import { type MergeRule, mainMergeRule, statusMergeRule } from '../objects/aspects.js';
 import type { ObjectRef } from '../objects/preconditions.js';
 import { checkNameMatchesUrl, checkNamespace } from '../objects/preconditions.js';
 import { continueTrace } from '../objects/trace-annotation.js';
@@ -23,7 +23,7 @@ import type { DeleteOptions } from '../request/delete-options.js';
 import { readBoolean } from '../request/request-info.js';
 import type { RequestScope } from '../request/scope.js';
 import { objectKeyText } from '../storage/keys.js';
-import { type LazyObject, writtenLine } from '../storage/stored-json.js';
+import { type LazyObject, writtenJsonLine } from '../storage/stored-json.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import { decodeBody, readPatch } from './bodies.js';
 import { listPage, encodingContext } from './list.js';
@@ -79,7 +79,7 @@ export async function getObject(request: ObjectCall): Promise<ApiReply> {
 async function readFromCache(request: ObjectCall, revision: number): Promise<LazyObject | undefined> {
   const { kind, namespace, name, apiObjects, call } = request;
   const cache = apiObjects.storage.cache(kind);
-  await cache.waitFor(revision, call.signal);
+  await cache.waitForRevision(revision, call.signal);
   const cachedObject = cache.get(objectKeyText(kind, namespace, name));
   return (
     cachedObject && {
@@ -208,7 +208,7 @@ function objectRefOf({ kind, namespace, name }: ObjectCall): ObjectRef {
 
 /** Returns the rule that decides which fields a write to the requested subresource may change. */
 function mergeRuleOf({ subresource }: ObjectCall): MergeRule {
-  if (subresource === 'status') return statusAspect;
+  if (subresource === 'status') return statusMergeRule;
   if (subresource === 'finalize') return finalizeMergeRule;
   if (subresource === 'approval') return approvalMergeRule;
   if (subresource === 'ephemeralcontainers') return ephemeralContainersMergeRule;
@@ -278,7 +278,7 @@ export function parseDeleteOptions(body: Record<string, unknown>): DeleteOptions
 }
 
 function objectReply(request: ObjectCall, code: number, object: KubeObject): ApiReply {
-  return replyInForm(request, code, { object: () => object, line: () => writtenLine(object) });
+  return replyInForm(request, code, { object: () => object, line: () => writtenJsonLine(object) });
 }
 
 function replyInForm(request: ObjectCall, code: number, read: LazyObject): ApiReply {

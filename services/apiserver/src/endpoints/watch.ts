@@ -32,7 +32,7 @@ export interface WatchDependencies {
   readonly storage: Storage;
   readonly tracer: Tracer;
   /** Counts events for /metrics. */
-  readonly sentEvents: { value: number };
+  readonly sentEventCounter: { value: number };
   /** Wraps the watch's output in a gate, through which injected faults can delay or withhold events. */
   readonly openGate: (sink: WatchSink) => WatchGate;
   /** Lets an injected fault start the watch from an old revision. */
@@ -96,7 +96,7 @@ async function resolveStart(
   if (resourceVersion === undefined) await storage.consistentCache(kind, signal);
   // If the watch starts at a revision that this cache has not reached, it need not wait: the changes arrive
   // later.
-  else await cache.waitFor(sendsInitialState ? resourceVersion : 0, signal);
+  else await cache.waitForRevision(sendsInitialState ? resourceVersion : 0, signal);
   const staleRevision = staleReads?.staleRevision(cache);
   const staleObjects = staleRevision === undefined ? undefined : cache.listAtRevision(staleRevision, '', '');
   if (staleRevision !== undefined && staleObjects !== undefined)
@@ -174,15 +174,15 @@ function startStream(
   const initialChunks = initialEvents(initialObjects, activeWatch, storage.createYielder());
   return {
     body: streamBody(initialChunks, initialEventsBookmark, queue, stopWatch),
-    setChunkSink: (take) => {
-      queue.trySend = take;
+    setChunkSink: (trySend) => {
+      queue.trySend = trySend;
     },
   };
 }
 
 /** Returns the function that encodes a change and queues it for the client. */
 function createSender(
-  { sentEvents, tracer }: WatchDependencies,
+  { sentEventCounter, tracer }: WatchDependencies,
   call: ApiCall,
   { cache, encoder }: ActiveWatch,
   queue: EventQueue,
@@ -193,7 +193,7 @@ function createSender(
     try {
       const chunk =
         type === 'DELETED' ? encoder.encodeDeletion(stored, revision) : encoder.encodeChange(type, stored);
-      sentEvents.value += 1;
+      sentEventCounter.value += 1;
       const hasSpan = incrementWatcherCount(cache, revision) <= spansPerChangeMax;
       queue.push(chunk, trace, hasSpan ? watchSpan(tracer, call, kind, change) : undefined);
     } catch (error) {

@@ -163,7 +163,7 @@ export class FlowControl {
   }
 
   #objectCount(info: RequestInfo): number {
-    return info.resource && info.kind !== undefined ? this.#storage.sizeOf(info.kind) : 0;
+    return info.resource && info.kind !== undefined ? this.#storage.objectCountOf(info.kind) : 0;
   }
 
   /** Applies the objects in the cache. Running and waiting requests keep their seats and queue positions. */

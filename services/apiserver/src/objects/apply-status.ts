@@ -2,7 +2,7 @@ import { groupVersionOf, type KindInfo, type KubeObject } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import { serverScope } from '../request/scope.js';
 import type { ApiObjects } from './api-objects.js';
-import { statusAspect } from './aspects.js';
+import { statusMergeRule } from './aspects.js';
 import { ignoreNotFound } from './check-on-change.js';
 
 /**
@@ -23,7 +23,7 @@ export function applyStatus(
     metadata: { name },
     status,
   };
-  const mergeRule = { ...statusAspect, isServerWrite: true };
+  const mergeRule = { ...statusMergeRule, isServerWrite: true };
   return ignoreNotFound(
     apiObjects.patch(scope, { kind, namespace: '', name }, { type: 'apply', intent, force: true }, mergeRule),
   );

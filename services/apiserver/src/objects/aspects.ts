@@ -49,7 +49,7 @@ const statusOnlyKinds: ReadonlySet<string> = new Set([
 ]);
 
 /** The /status endpoint changes the status and, for most kinds, the metadata. */
-export const statusAspect: MergeRule = {
+export const statusMergeRule: MergeRule = {
   subresource: 'status',
   filterApply: (_kind, { apiVersion, kind, metadata, status }) =>
     status === undefined ? { apiVersion, kind, metadata } : { apiVersion, kind, metadata, status },

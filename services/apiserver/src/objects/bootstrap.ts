@@ -256,7 +256,7 @@ export class Bootstrap {
     ] as const;
     for (const [kind, desiredObjects] of rbacObjects)
       await this.#systemObjects.ensureAll(kind, desiredObjects.filter(isWanted));
-    await this.#systemObjects.withdrawSubjects();
+    await this.#systemObjects.removeRevokedSubjects();
     await this.#systemObjects.createMissing([
       ...systemPriorityClasses,
       ...(extraObjects === 'all' ? objectsForPods : []),

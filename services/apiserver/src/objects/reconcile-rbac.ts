@@ -12,19 +12,19 @@ const autoupdateAnnotation = 'rbac.authorization.kubernetes.io/autoupdate';
 
 /**
  * Adds missing rules to a default role when the apiserver starts. Rules that users added are kept; only
- * `withdrawn` rules, which an earlier release created, are removed. Objects with `autoupdate: "false"` are
+ * `revoked` rules, which an earlier release created, are removed. Objects with `autoupdate: "false"` are
  * not changed (https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation). Returns
  * `existing` itself if nothing changes.
  */
 export function reconcileRole(
   existing: ClusterRole,
   desired: ClusterRole,
-  withdrawn: readonly PolicyRule[] = [],
+  revoked: readonly PolicyRule[] = [],
 ): ClusterRole {
   if (hasAutoupdateOff(existing)) return existing;
   const next: ClusterRole = { ...existing, metadata: mergedMetadata(existing, desired) };
   if (desired.aggregationRule === undefined) {
-    const keptRules = without(existing.rules ?? [], withdrawn);
+    const keptRules = without(existing.rules ?? [], revoked);
     const rulesToAdd = missingRules(keptRules, desired.rules ?? []);
     if (rulesToAdd.length > 0 || keptRules.length < (existing.rules ?? []).length)
       next.rules = [...keptRules, ...rulesToAdd];
@@ -66,10 +66,10 @@ export function reconcileBinding(
  */
 export function withoutSubjects(
   existing: ClusterRoleBinding,
-  withdrawn: readonly Subject[],
+  revoked: readonly Subject[],
 ): ClusterRoleBinding | undefined {
   const currentSubjects = existing.subjects ?? [];
-  const subjects = without(currentSubjects, withdrawn);
+  const subjects = without(currentSubjects, revoked);
   if (hasAutoupdateOff(existing) || subjects.length === currentSubjects.length) return existing;
   return subjects.length === 0 ? undefined : { ...existing, subjects };
 }

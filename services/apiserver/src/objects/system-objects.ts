@@ -12,7 +12,7 @@ import {
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { flowSchemaKind } from '../admission/kinds.js';
-import { withdrawnRules, withdrawnSubjects } from '../auth/bootstrap.js';
+import { revokedRules, revokedSubjects } from '../auth/bootstrap.js';
 import { grantsPermissions } from '../auth/rbac.js';
 import { type RequestScope, serverScope } from '../request/scope.js';
 import { objectKeyText } from '../storage/keys.js';
@@ -143,15 +143,15 @@ export class SystemObjects {
     const { namespace = '', name } = desired.metadata;
     const next = kind.kind.endsWith('Binding')
       ? reconcileBinding(existing as ClusterRoleBinding, desired as ClusterRoleBinding)
-      : reconcileRole(existing as ClusterRole, desired as ClusterRole, withdrawnRules[name]);
+      : reconcileRole(existing as ClusterRole, desired as ClusterRole, revokedRules[name]);
     if (next === existing) return;
     await this.#replaceOrDelete({ kind, namespace, name }, next);
     if (next === undefined) await this.ensure(kind, desired);
   }
 
   /** Removes the binding subjects that an earlier release added by mistake. */
-  async withdrawSubjects(): Promise<void> {
-    for (const [name, subjects] of Object.entries(withdrawnSubjects)) {
+  async removeRevokedSubjects(): Promise<void> {
+    for (const [name, subjects] of Object.entries(revokedSubjects)) {
       const existing = await this.find(clusterRoleBindingKind, '', name);
       if (existing === undefined || existing === 'undecodable') continue;
       const next = withoutSubjects(existing as ClusterRoleBinding, subjects);

@@ -24,7 +24,7 @@ export interface ApiCall {
    * Reads the body, if `body` is still empty. It is called after authorization. Rejects with 413 if the body
    * exceeds `bytesMax`, and with 429 if the memory for bodies is full.
    */
-  readonly readBody?: (bytesMax: number, share: BodyReservation) => Promise<Uint8Array>;
+  readonly readBody?: (bytesMax: number, reservation: BodyReservation) => Promise<Uint8Array>;
   /**
    * The body as it arrives, of any size, for requests that are passed on to another
    * server. It replaces `readBody`.
@@ -69,9 +69,9 @@ export interface ApiReply {
   readonly body: Uint8Array | AsyncIterable<StreamChunk>;
   /**
    * A shortcut for the reader of a streamed body. While the reader waits for the next chunk, new chunks are
-   * passed to `take` without any promise. The body still yields the chunks for which `take` returns false.
+   * passed to `trySend` without any promise. The body still yields the chunks for which `trySend` returns false.
    */
-  readonly setChunkSink?: (take: (chunk: StreamChunk) => boolean) => void;
+  readonly setChunkSink?: (trySend: (chunk: StreamChunk) => boolean) => void;
   /** Returns the object in the body for the audit log, or undefined if it is too large. */
   readonly value?: () => unknown;
   /**

@@ -20,7 +20,7 @@ export class CachedObjectReader {
   async list<T extends KubeObject>(kind: KindInfo, namespace?: string): Promise<readonly T[]> {
     const cache = this.#storage.cache(kind);
     // Waiting for revision 0 waits only for the initial load.
-    if (!cache.loaded) await cache.waitFor(0);
+    if (!cache.loaded) await cache.waitForRevision(0);
     if (cache.size === 0 || namespace === '') return [];
     return (namespace === undefined ? cache.all() : cache.list(namespace)).map(({ object }) => object as T);
   }

@@ -137,7 +137,7 @@ export class Storage {
     for (const kind of [...kindsReadByServer, ...kindsOf(this)]) {
       if (this.#stopped) return;
       try {
-        await this.cache(kind).waitFor(0);
+        await this.cache(kind).waitForRevision(0);
       } catch (error) {
         // The wait failed, but the cache keeps loading in the background. Continue with the next kind.
         if (!(error instanceof ApiError)) throw error;
@@ -165,7 +165,7 @@ export class Storage {
     if (cache === undefined) return;
     try {
       // A cache that is not loaded has no watches.
-      if (cache.loaded) await cache.waitFor(await this.currentRevision());
+      if (cache.loaded) await cache.waitForRevision(await this.currentRevision());
     } catch (error) {
       // The store does not respond. Clients notice the removal when they list again.
       if (!(error instanceof ApiError)) throw error;
@@ -233,7 +233,7 @@ export class Storage {
     cache.start();
     const startedAtMs = this.monotonicMs();
     try {
-      await cache.waitFor(await this.currentRevision(), signal);
+      await cache.waitForRevision(await this.currentRevision(), signal);
     } finally {
       this.#onReadWait?.(this.monotonicMs() - startedAtMs);
     }
@@ -241,7 +241,7 @@ export class Storage {
   }
 
   /** Number of objects of a kind, or 0 if it is not loaded. */
-  sizeOf(kind: KindInfo): number {
+  objectCountOf(kind: KindInfo): number {
     return this.#caches.get(kind.schema)?.size ?? 0;
   }
 

@@ -113,6 +113,6 @@ export function rememberWritten(object: KubeObject, written: WrittenValue, revis
 }
 
 /** Returns the JSON of an object and a line feed, or undefined if the object was not just written. */
-export function writtenLine(object: KubeObject): Uint8Array | undefined {
+export function writtenJsonLine(object: KubeObject): Uint8Array | undefined {
   return writtenLines.get(object)?.();
 }

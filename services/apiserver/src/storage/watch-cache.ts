@@ -41,7 +41,7 @@ interface PendingEvent {
 /**
  * All objects of one kind at `revision`, updated by the feed (the etcd watch that all caches share), and the
  * latest events. All clients' reads and watches are served from here. The cache is loaded when it is first
- * used, so callers must await `waitFor` before all() and get().
+ * used, so callers must await `waitForRevision` before all() and get().
  *
  * If a webhook converts the objects, events arrive after their conversion. If a conversion fails, watches
  * end, as in Kubernetes, and the cache is loaded again when it is next used.
@@ -58,7 +58,7 @@ export class WatchCache implements FeedListener {
   readonly pendingWrites = new PendingWrites();
   /** Keys with values that cannot be decoded, and the previous object, which watchers still have. */
   readonly #undecodableEntries = new Map<string, StoredObject | undefined>();
-  readonly #window = new EventWindow();
+  readonly #eventWindow = new EventWindow();
   /** All values from this revision on could be decoded, except those in `#undecodableEntries`. */
   #decodableFrom = 0;
   /** Events that arrive while the state is being read. Undefined once the state is loaded. */
@@ -90,7 +90,7 @@ export class WatchCache implements FeedListener {
 
   /** Limits the memory that the recent events of all these caches use together. */
   static fitIntoBudget(caches: Iterable<WatchCache>): void {
-    EventWindow.fitIntoBudget(Array.from(caches, (cache) => cache.#window));
+    EventWindow.fitIntoBudget(Array.from(caches, (cache) => cache.#eventWindow));
   }
 
   get loaded(): boolean {
@@ -107,7 +107,7 @@ export class WatchCache implements FeedListener {
 
   /** The cache can rebuild the states from this revision on. */
   get earliestRevision(): number {
-    return Math.max(this.#window.startRevision, this.#decodableFrom);
+    return Math.max(this.#eventWindow.startRevision, this.#decodableFrom);
   }
 
   get size(): number {
@@ -175,7 +175,7 @@ export class WatchCache implements FeedListener {
     if (!isInWindow || this.#undecodableEntries.size > 0) return undefined;
     const scope = namespace === '' ? undefined : namespace;
     const prefix = collectionPrefixText(this.kind, scope);
-    return undoEvents(this.#objects.slice(prefix, after), this.#window.eventsAfter(revision), {
+    return undoEvents(this.#objects.slice(prefix, after), this.#eventWindow.eventsAfter(revision), {
       prefix,
       after,
     });
@@ -185,7 +185,7 @@ export class WatchCache implements FeedListener {
    * Resolves once the cache has reached `revision`. Rejects after 3 s (32 s with a conversion webhook) with
    * Timeout (504), or with 429 if it is not loaded yet.
    */
-  async waitFor(revision: number, signal?: AbortSignal): Promise<void> {
+  async waitForRevision(revision: number, signal?: AbortSignal): Promise<void> {
     if (this.#loaded && this.revision >= revision) return;
     if (this.#stopped) throw initializingError();
     this.start();
@@ -207,9 +207,9 @@ export class WatchCache implements FeedListener {
 
   /** Throws Expired (410) if the window no longer contains all events after `afterRevision`. */
   assertRetained(afterRevision: number): void {
-    if (afterRevision < this.#window.startRevision)
+    if (afterRevision < this.#eventWindow.startRevision)
       throw statusErrors.expired(
-        `too old resource version: ${afterRevision} (${this.#window.startRevision})`,
+        `too old resource version: ${afterRevision} (${this.#eventWindow.startRevision})`,
       );
   }
 
@@ -219,7 +219,7 @@ export class WatchCache implements FeedListener {
    */
   subscribe(afterRevision: number, subscriber: Subscriber): () => void {
     this.assertRetained(afterRevision);
-    for (const event of this.#window.events) if (event.revision > afterRevision) subscriber.onEvent(event);
+    for (const event of this.#eventWindow.events) if (event.revision > afterRevision) subscriber.onEvent(event);
     this.#subscribers.add(subscriber);
     return () => void this.#subscribers.delete(subscriber);
   }
@@ -335,7 +335,7 @@ export class WatchCache implements FeedListener {
       decoded.shareParts();
       this.#objects.set(decoded);
     }
-    this.#window.reset(revision);
+    this.#eventWindow.reset(revision);
     this.#decodableFrom = revision;
     this.#revision = revision;
     if (this.#loaded) for (const subscriber of [...this.#subscribers]) subscriber.onExpired();
@@ -385,7 +385,7 @@ export class WatchCache implements FeedListener {
     else this.#objects.set(current);
     if (current === undefined && previous === undefined) return;
     const event: CacheEvent = { revision, current, previous, trace };
-    this.#window.add(event);
+    this.#eventWindow.add(event);
     current?.shareParts();
     current?.beginDelivery();
     previous?.beginDelivery();
@@ -399,7 +399,7 @@ export class WatchCache implements FeedListener {
    */
   coldObjects(): StoredObject[] {
     const candidates: StoredObject[] = [];
-    for (const { previous } of this.#window.events)
+    for (const { previous } of this.#eventWindow.events)
       if (previous?.isCompressed === false) candidates.push(previous);
     if (this.kind.kind === eventKind.kind && this.kind.custom === undefined)
       for (const stored of this.#objects.values()) if (!stored.isCompressed) candidates.push(stored);
@@ -410,7 +410,7 @@ export class WatchCache implements FeedListener {
    * Drops events up to `revision` until the rest is small. Watches that begin before a dropped event get 410.
    */
   forgetHistory(revision: number): void {
-    this.#window.forgetHistory(revision);
+    this.#eventWindow.forgetHistory(revision);
   }
 }
 

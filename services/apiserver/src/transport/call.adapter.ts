@@ -65,7 +65,7 @@ export async function handleRequest(
     headers,
     repeated,
     body: noBytes,
-    readBody: body && ((bytesMax, share) => readBody(options, body, bytesMax, share)),
+    readBody: body && ((bytesMax, reservation) => readBody(options, body, bytesMax, reservation)),
     bodyStream: body && bodyStream(body),
     user,
     remoteHost,

@@ -129,7 +129,7 @@ export function splitTarget(target: string): Pick<ApiCall, 'path' | 'query' | 's
 }
 
 /**
- * Reads a request body. Rejects with 413 if the body is too large, 429 if the memory budget (`share`) is
+ * Reads a request body. Rejects with 413 if the body is too large, 429 if the memory budget (`reservation`) is
  * exhausted, and 504 on a timeout. After a rejection, the remaining body is read and discarded, so that the
  * client receives the response.
  */
@@ -137,11 +137,11 @@ export async function readBody(
   { world }: { readonly world: Pick<World, 'timers'> },
   request: Readable,
   bytesMax: number,
-  share: BodyReservation,
+  reservation: BodyReservation,
 ): Promise<Uint8Array> {
   const bufferedBody = readBufferedBody(request, bytesMax);
   if (bufferedBody !== undefined) {
-    share.add(bufferedBody.byteLength);
+    reservation.add(bufferedBody.byteLength);
     return bufferedBody;
   }
   const chunks: Buffer[] = [];
@@ -149,7 +149,7 @@ export async function readBody(
   const rejectBody = (error: unknown) => {
     rejection = error;
     chunks.length = 0;
-    share.release();
+    reservation.release();
   };
   const bodyReceived = new Promise<void>((resolve, reject) => {
     let size = 0;
@@ -159,7 +159,7 @@ export async function readBody(
       try {
         if (rejection !== undefined) return;
         if (size > bytesMax) throw statusErrors.tooLarge(bytesMax);
-        share.add(chunk.length);
+        reservation.add(chunk.length);
         chunks.push(chunk);
       } catch (error) {
         rejectBody(error);

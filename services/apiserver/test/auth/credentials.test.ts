@@ -25,14 +25,14 @@ t.test('after a key rotation, an apiserver still accepts tokens signed with the 
   const newKeyServer = await startReadyServer(store, 'apiserver-1', rotatedConfig);
   t.teardown(() => newKeyServer.stop());
   await createServiceAccount(oldKeyServer, 'robot');
-  const [oldKeyToken, secondToken] = [
+  const [oldKeyToken, newKeyToken] = [
     await requestToken(oldKeyServer, 'robot'),
     await requestToken(newKeyServer, 'robot'),
   ];
   // `whoami` creates a SelfSubjectReview, so 201 means that the token was accepted.
   t.equal((await whoami(newKeyServer, oldKeyToken)).code, 201, 'a token of the previous key is accepted');
-  t.equal((await whoami(newKeyServer, secondToken)).code, 201);
-  t.equal((await whoami(oldKeyServer, secondToken)).code, 401, 'an apiserver without the new key rejects it');
+  t.equal((await whoami(newKeyServer, newKeyToken)).code, 201);
+  t.equal((await whoami(oldKeyServer, newKeyToken)).code, 401, 'an apiserver without the new key rejects it');
 });
 
 t.test('a cluster may use RSA keys', async (t) => {

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { timestamp } from '@kubelab/api';
-import { createAuthority, signRequest } from '@kubelab/pki';
+import { createAuthority, signCsr } from '@kubelab/pki';
 import t from 'tap';
 import { parseRule } from '../../src/auth/roles/rules.js';
 import { startServerWithVersion } from '../harness.js';
@@ -148,7 +148,7 @@ t.test('authorization rules of the features added in Kubernetes 1.36 and 1.37', 
     // Signs the CSR and writes the certificate into the request's status. Returns the error message, or
     // undefined on success.
     const issueCertificate = async (csrPem: string, user = signer, durationMs = 7_200_000) => {
-      const certificateChain = await signRequest(authority, csrPem, {
+      const certificateChain = await signCsr(authority, csrPem, {
         usages: [],
         nowMs: nowMs + 240_000,
         durationMs,

@@ -286,9 +286,9 @@ t.test('a server responds in protobuf', async (t) => {
       [`${protobufType};as=Table;g=meta.k8s.io;v=v1`, 406, 'application/json'],
       ['application/cbor', 406, 'application/json'],
     ];
-    for (const [wanted, code, expectedType] of negotiationCases) {
-      const response = await call('GET', configMapsPath, { headers: { accept: wanted } });
-      t.strictSame([response.code, response.headers['content-type']], [code, expectedType], wanted);
+    for (const [acceptHeader, code, expectedType] of negotiationCases) {
+      const response = await call('GET', configMapsPath, { headers: { accept: acceptHeader } });
+      t.strictSame([response.code, response.headers['content-type']], [code, expectedType], acceptHeader);
     }
   });
 
@@ -302,10 +302,10 @@ t.test('a server responds in protobuf', async (t) => {
     t.equal(pick(object, 'metadata.name'), 'meta');
     t.notOk('data' in object);
     for (const version of ['v1', 'v1beta1']) {
-      const wanted = `${protobufType};as=PartialObjectMetadataList;g=meta.k8s.io;v=${version}`;
+      const acceptHeader = `${protobufType};as=PartialObjectMetadataList;g=meta.k8s.io;v=${version}`;
       // The items are field 2 in v1, but field 1 in v1beta1.
       const list = decodeList(
-        (await call('GET', configMapsPath, { headers: { accept: wanted } })).bytes,
+        (await call('GET', configMapsPath, { headers: { accept: acceptHeader } })).bytes,
         version === 'v1' ? 2 : 1,
       );
       t.strictSame(list.typeMeta, {

@@ -10,7 +10,7 @@ import {
   reviewKinds,
   scaleKind,
   tokenRequestKind,
-  viewKinds,
+  convertedKinds,
 } from '@kubelab/api';
 import { ProtobufError } from '@kubelab/wire/protobuf';
 import t from 'tap';
@@ -83,7 +83,7 @@ t.test('invalid messages are refused', async (t) => {
 
 t.test('every served kind has a protobuf message that begins with its metadata', async (t) => {
   const metadata = encodeField(1, encodeField(1, 'x'));
-  for (const kind of [...kinds, ...viewKinds]) {
+  for (const kind of [...kinds, ...convertedKinds]) {
     const decoded = decodeProtobuf(wrapInEnvelope(groupVersionOf(kind), kind.kind, metadata));
     t.strictSame(decoded, { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name: 'x' } });
   }
@@ -167,7 +167,7 @@ t.test('every protobuf message has the same fields as its JSON schema, recursive
     for (const name of fields.keys())
       if (!objectType(schema).has(name)) mismatches.push(`${key} has ${name}, ${schema} has not`);
   };
-  for (const kind of [...kinds, ...viewKinds]) {
+  for (const kind of [...kinds, ...convertedKinds]) {
     const group = kind.group === '' ? 'core' : kind.group.split('.')[0];
     compareFields(kind.schema, `${group}/${kind.version}.${kind.kind}`);
   }

@@ -132,18 +132,18 @@ t.test('random JSON values survive a round trip through YAML 1.1 and 1.2 parsers
     const jsonValue: unknown = JSON.parse(JSON.stringify(generatedValue));
     for (const version of ['1.1', '1.2'] as const)
       if (
-        JSON.stringify(sortKeys(parse(yamlText(jsonValue), { version }))) !==
-        JSON.stringify(sortKeys(jsonValue))
+        JSON.stringify(toSortedEntries(parse(yamlText(jsonValue), { version }))) !==
+        JSON.stringify(toSortedEntries(jsonValue))
       )
         throw new Error(yamlText(jsonValue));
   });
   await checkProperty(t, 'YAML round trip', property, 400);
 });
 
-function sortKeys(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sortKeys);
+function toSortedEntries(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(toSortedEntries);
   if (typeof value !== 'object' || value === null) return value;
   return Object.entries(value)
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([key, field]) => [key, sortKeys(field)]);
+    .map(([key, field]) => [key, toSortedEntries(field)]);
 }

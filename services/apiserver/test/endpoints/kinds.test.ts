@@ -1,7 +1,7 @@
 // Takes a sample of every built-in kind through create, get, update, patch, apply, list, table output, delete
 // and watch.
 
-import { crdKind, groupVersionOf, type KindInfo, kinds, objectPath, viewKinds } from '@kubelab/api';
+import { crdKind, groupVersionOf, type KindInfo, kinds, objectPath, convertedKinds } from '@kubelab/api';
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
 import {
@@ -17,8 +17,8 @@ import { samples } from '../samples.js';
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 const tableHeaders = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
-/** The stored kinds, and `viewKinds`, which serve stored objects in another API group or version. */
-const servedKinds = [...kinds, ...viewKinds];
+/** The stored kinds, and `convertedKinds`, which serve stored objects in another API group or version. */
+const servedKinds = [...kinds, ...convertedKinds];
 
 const keyOf = (kind: KindInfo) => `${groupVersionOf(kind)} ${kind.kind}`;
 const errorOf = (response: ApiResult) => (response.code < 300 ? '' : `${response.code} ${response.text}`);

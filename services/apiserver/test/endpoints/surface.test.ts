@@ -1,6 +1,6 @@
 // Tests discovery, OpenAPI, and behavior that is specific to individual built-in kinds.
 
-import { groupVersionOf, groupVersions, kindsOf, reviewKinds, viewKinds } from '@kubelab/api';
+import { groupVersionOf, groupVersions, kindsOf, reviewKinds, convertedKinds } from '@kubelab/api';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { commonNameAttribute, createCsr } from '../auth/certificate-requests.js';
@@ -60,9 +60,9 @@ t.test('the API surface', async (t) => {
           }
     }
     t.strictSame(aggregatedEntries, legacyEntries);
-    // `kindsOf({})` lists the stored kinds of the default Kubernetes version. `viewKinds` are converted from
+    // `kindsOf({})` lists the stored kinds of the default Kubernetes version. `convertedKinds` are converted from
     // other kinds, and `reviewKinds` are never stored.
-    for (const kind of [...kindsOf({}), ...viewKinds, ...reviewKinds])
+    for (const kind of [...kindsOf({}), ...convertedKinds, ...reviewKinds])
       t.ok(legacyEntries.includes(`${groupVersionOf(kind)} ${kind.resource} ${kind.kind}`), kind.kind);
   });
 

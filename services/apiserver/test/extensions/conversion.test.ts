@@ -85,7 +85,7 @@ async function startWithWebhook(test: { teardown(work: () => Promise<void>): voi
   });
   if (createResponse.code !== 201) throw new Error(createResponse.text);
   await eventually('served', async () => (await server.call('GET', v1Path)).code === 200);
-  return { server, hook, state: webhookBehavior, requests, call: server.call };
+  return { server, hook, webhookBehavior: webhookBehavior, requests, call: server.call };
 }
 
 const codeAndMessage = (response: ApiResult) => `${response.code} ${String(response.at('message') ?? '')}`;
@@ -161,7 +161,7 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
 });
 
 t.test('scaling takes ownership of the replicas field, even if its name differs by version', async (t) => {
-  const { call, state: webhookBehavior } = await startWithWebhook(t);
+  const { call, webhookBehavior: webhookBehavior } = await startWithWebhook(t);
   webhookBehavior.respond = ({ objects, desiredAPIVersion: apiVersion }) => ({
     result: { status: 'Success' },
     convertedObjects: objects.map(({ spec, ...object }) => ({
@@ -317,7 +317,7 @@ t.test('a conversion failure does not affect lists in other namespaces', async (
 });
 
 t.test('a conversion webhook cannot change metadata except labels and annotations', async (t) => {
-  const { state: webhookBehavior, call } = await startWithWebhook(t);
+  const { webhookBehavior: webhookBehavior, call } = await startWithWebhook(t);
   await call('POST', v1Path, {
     body: { ...v1TypeMeta, metadata: { name: 'a', labels: { is: 'old' } }, spec: { host: 'x' } },
   });

@@ -152,7 +152,7 @@ t.test('requests for other paths do not build the OpenAPI documents', async (t) 
     signal: new AbortController().signal,
   };
   const buildDocuments = () => t.fail('the documents were built') as never;
-  const turn = () => Promise.resolve();
+  const yieldToEventLoop = () => Promise.resolve();
   for (const path of ['/', '/metrics', '/version', '/openid/v1/jwks'])
-    t.equal(await serveOpenApi(call, path, turn, buildDocuments), undefined);
+    t.equal(await serveOpenApi(call, path, yieldToEventLoop, buildDocuments), undefined);
 });

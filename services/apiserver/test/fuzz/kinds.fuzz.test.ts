@@ -1,4 +1,4 @@
-import { groupVersionOf, type KindInfo, kinds, objectPath, viewKinds } from '@kubelab/api';
+import { groupVersionOf, type KindInfo, kinds, objectPath, convertedKinds } from '@kubelab/api';
 import fc from 'fast-check';
 import t from 'tap';
 import { startServerWithVersion } from '../harness.js';
@@ -40,7 +40,7 @@ t.test('a random object is rejected, or can be written back, shown as a Table an
     if (deleteResponse.code !== 200) throw new Error(`not deleted: ${deleteResponse.text}`);
   };
 
-  for (const kind of [...kinds, ...viewKinds].filter((candidate) => candidate.kind !== 'Namespace')) {
+  for (const kind of [...kinds, ...convertedKinds].filter((candidate) => candidate.kind !== 'Namespace')) {
     const property = fc.asyncProperty(fc.gen(), (draw) =>
       checkLifecycle(kind, randomObject(draw, kind.schema, 0)),
     );

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ConfigMap, knownKind } from '@kubelab/api';
 import { Client, connectApiserver } from '@kubelab/client';
-import { signRequest } from '@kubelab/pki';
+import { signCsr } from '@kubelab/pki';
 import { type RangeRequest, StoreError } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
@@ -56,7 +56,7 @@ t.test('a client of the internal RPC protocol receives a list that exceeds the m
   ]);
   const authority = { certPem: caPem, keyPem: readFileSync(join(server.directory, 'ca.key'), 'utf8') };
   const validity = { nowMs: Date.now(), durationMs: 600_000, serialNumber: new Uint8Array(16).fill(9) };
-  const certPem = await signRequest(authority, pem, {
+  const certPem = await signCsr(authority, pem, {
     usages: ['digital signature', 'client auth'],
     ...validity,
   });

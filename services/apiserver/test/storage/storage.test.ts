@@ -130,7 +130,7 @@ t.test('a write during the loading of a kind appears once, also for watchers', a
   await store.put('ConfigMap', 'a');
   releaseRange();
   const cache = await loadingCache;
-  await cache.waitFor(await storage.currentRevision());
+  await cache.waitForRevision(await storage.currentRevision());
   t.strictSame(
     cache.all().map(({ key }) => key.split('/').at(-1)),
     ['a', 'b'],

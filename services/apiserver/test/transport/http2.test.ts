@@ -260,14 +260,14 @@ t.test('a client that sends its body too slowly gets 504', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('apiserver-0');
   const bodyMemoryPool = new BodyMemory(100_000);
-  const share = bodyMemoryPool.newReservation();
+  const reservation = bodyMemoryPool.newReservation();
   async function* trickle() {
     for (;;) {
       yield Buffer.alloc(20_000);
       await world.timers.sleep(50_000);
     }
   }
-  const rejectionCheck = t.rejects(readBody({ world }, Readable.from(trickle()), 1_000_000, share), {
+  const rejectionCheck = t.rejects(readBody({ world }, Readable.from(trickle()), 1_000_000, reservation), {
     code: 504,
     message: 'Timeout: request did not complete within the allotted timeout',
   });

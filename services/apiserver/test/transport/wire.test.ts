@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connectApiserver } from '@kubelab/client';
-import { signRequest } from '@kubelab/pki';
+import { signCsr } from '@kubelab/pki';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
@@ -34,7 +34,7 @@ t.test('wire clients authenticate by certificate or token, and group names may c
   const authority = { certPem: caPem, keyPem: readFileSync(join(server.directory, 'ca.key'), 'utf8') };
   const usages = ['digital signature', 'client auth'];
   const validity = { nowMs: Date.now(), durationMs: 600_000, serialNumber: new Uint8Array(16).fill(9) };
-  const certPem = await signRequest(authority, pem, { usages, ...validity });
+  const certPem = await signCsr(authority, pem, { usages, ...validity });
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
   const identity = { commonName: 'ann', organizations: [] };
   const transport = connectApiserver(context, {

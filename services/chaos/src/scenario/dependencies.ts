@@ -53,9 +53,9 @@ export class StepFailure extends Error {
   override readonly name = 'StepFailure';
   /** For a failed `expect` or `wait` step: the state that was last observed. */
   readonly observedState: string;
-  constructor(message: string, saw = message) {
+  constructor(message: string, observedState = message) {
     super(message);
-    this.observedState = saw;
+    this.observedState = observedState;
   }
 }
 

@@ -177,10 +177,10 @@ async function checkWrites(
   const hasAcknowledgedWrite = context.wroteAfter(fromMs);
   // At the beginning, the period is too short to conclude that no writes succeed.
   const hasFullWindow = nowMs - context.sinceMs >= writeWindowMs;
-  const saw = `${hasAcknowledgedWrite ? 'a' : 'no'} write sent in the last ${Math.round(nowMs - fromMs)} ms was acknowledged`;
+  const writeObservation = `${hasAcknowledgedWrite ? 'a' : 'no'} write sent in the last ${Math.round(nowMs - fromMs)} ms was acknowledged`;
   return {
     holds: expectsWrites ? hasAcknowledgedWrite : !hasAcknowledgedWrite && hasFullWindow,
-    observation: saw,
+    observation: writeObservation,
   };
 }
 

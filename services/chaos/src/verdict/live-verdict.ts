@@ -337,8 +337,8 @@ export class LiveVerdict {
     const { converged } = report.controllers;
     if (hasNoFaults && isChecked && converged && isServiceHealthy && report.watch.events > 0) return 'clean';
     const runningForMs = clock.nowMs() - report.sinceMs;
-    const waitedMs = Math.min(sinceFaultMs, runningForMs);
-    return hasNoFaults && !converged && waitedMs > convergenceMaxMs ? 'undecided' : 'watching';
+    const undisturbedMs = Math.min(sinceFaultMs, runningForMs);
+    return hasNoFaults && !converged && undisturbedMs > convergenceMaxMs ? 'undecided' : 'watching';
   }
 
   /**

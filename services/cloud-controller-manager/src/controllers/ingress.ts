@@ -62,7 +62,7 @@ export function ingressController(options: IngressOptions): CloudController {
       });
       reconcileSoon();
       const reconciler = new IngressReconciler(context, options, reconcileSoon);
-      context.stopping.addEventListener('abort', () => reconciler.stop(), { once: true });
+      context.stopSignal.addEventListener('abort', () => reconciler.stop(), { once: true });
       return async (_key, callContext) => {
         await reconciler.reconcile(callContext);
         return undefined;

@@ -28,7 +28,7 @@ export const nodeController: CloudController = {
     const unsubscribe = instances?.onChange?.(() => {
       for (const { metadata } of nodes.list()) queue.add(metadata.name);
     });
-    context.stopping.addEventListener('abort', () => unsubscribe?.(), { once: true });
+    context.stopSignal.addEventListener('abort', () => unsubscribe?.(), { once: true });
     return async (name, callContext) => {
       const node = nodes.get(name);
       if (node !== undefined && instances !== undefined)

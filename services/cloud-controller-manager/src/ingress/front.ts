@@ -97,7 +97,7 @@ export class IngressProxy {
    * startup. In that case, and on an error, the proxy is stopped again.
    */
   async start(): Promise<ServerAddress | undefined> {
-    const { stopping } = this.#context;
+    const { stopSignal } = this.#context;
     this.#secrets.start();
     this.#policies.start();
     const allSynced = Promise.all(
@@ -105,10 +105,10 @@ export class IngressProxy {
     );
     try {
       // An informer that was stopped never syncs.
-      await Promise.race([allSynced, waitForAbort(stopping)]);
+      await Promise.race([allSynced, waitForAbort(stopSignal)]);
       this.#slicesByService.start();
-      const ports = stopping.aborted ? undefined : await this.#server.listen();
-      if (ports !== undefined && !stopping.aborted) return { host: this.#options.host, ...ports };
+      const ports = stopSignal.aborted ? undefined : await this.#server.listen();
+      if (ports !== undefined && !stopSignal.aborted) return { host: this.#options.host, ...ports };
     } catch (error) {
       this.stop();
       throw error;

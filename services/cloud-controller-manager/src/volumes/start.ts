@@ -35,10 +35,10 @@ export async function startVolumeControllers(
   const informerSyncs = [attachments, nodes, cloudContext.informer(storageClassKind)].map((informer) =>
     informer.whenSynced(),
   );
-  await Promise.race([Promise.all(informerSyncs), waitForAbort(cloudContext.stopping)]);
+  await Promise.race([Promise.all(informerSyncs), waitForAbort(cloudContext.stopSignal)]);
   const csi = await disks.connect({
     hasNode: (name) => nodes.get(name) !== undefined,
-    signal: cloudContext.stopping,
+    signal: cloudContext.stopSignal,
   });
   const context = { ...cloudContext, driver, csi };
   const enqueueChanges = <T extends KubeObject>(

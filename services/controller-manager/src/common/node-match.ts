@@ -15,7 +15,7 @@ export function fitsNode(pod: Pod, node: Node): boolean {
 }
 
 /** Returns the taints that have one of the given effects and no matching toleration. */
-export function untolerated(
+export function findUntoleratedTaints(
   taints: readonly Taint[] | undefined,
   tolerations: readonly Toleration[] | undefined,
   effects: readonly string[],

@@ -67,7 +67,7 @@ export interface Revisions {
   /** All revisions including `update`, oldest first. */
   readonly allRevisions: readonly ControllerRevision[];
   /** The revision of the current template. */
-  readonly update: ControllerRevision;
+  readonly updateRevision: ControllerRevision;
   readonly collisionCount: number;
 }
 
@@ -92,12 +92,12 @@ export async function syncRevisions(
     .at(-1);
   if (matchingRevision !== undefined) {
     if (matchingRevision.revision === highestNumber)
-      return { allRevisions: existingRevisions, update: matchingRevision, collisionCount };
-    const update = await client.update({ ...matchingRevision, revision: highestNumber + 1 }, callContext);
+      return { allRevisions: existingRevisions, updateRevision: matchingRevision, collisionCount };
+    const updateRevision = await client.update({ ...matchingRevision, revision: highestNumber + 1 }, callContext);
     const otherRevisions = existingRevisions.filter(
-      (revision) => revision.metadata.uid !== update.metadata.uid,
+      (revision) => revision.metadata.uid !== updateRevision.metadata.uid,
     );
-    return { allRevisions: [...otherRevisions, update], update, collisionCount };
+    return { allRevisions: [...otherRevisions, updateRevision], updateRevision, collisionCount };
   }
   for (;;) {
     const createdRevision = await createRevision(
@@ -106,7 +106,7 @@ export async function syncRevisions(
       callContext,
     );
     if (createdRevision !== undefined)
-      return { allRevisions: [...existingRevisions, createdRevision], update: createdRevision, collisionCount };
+      return { allRevisions: [...existingRevisions, createdRevision], updateRevision: createdRevision, collisionCount };
     collisionCount += 1;
   }
 }

@@ -156,16 +156,16 @@ function Navigation() {
 /** A one-line summary of the cluster's health. Screen readers announce its changes. */
 function Health() {
   const summary = useComputed(() => {
-    if (socketState.value === 'closed') return { tone: 'bad', words: 'Connection lost' };
+    if (socketState.value === 'closed') return { tone: 'bad', text: 'Connection lost' };
     const allComponents = components.value;
-    if (allComponents.length === 0) return { tone: 'plain', words: 'Connecting' };
+    if (allComponents.length === 0) return { tone: 'plain', text: 'Connecting' };
     const unreadyComponents = allComponents.filter(({ ready }) => !ready);
     if (unreadyComponents.length === 0)
-      return { tone: 'good', words: `${allComponents.length} components ready` };
+      return { tone: 'good', text: `${allComponents.length} components ready` };
     const unreadyNames = unreadyComponents.map(({ name }) => name);
     return {
       tone: 'bad',
-      words:
+      text:
         unreadyNames.length > 2
           ? `${unreadyNames.length} components not ready`
           : `${unreadyNames.join(', ')} not ready`,
@@ -174,7 +174,7 @@ function Health() {
   return (
     <p class={`health health-${summary.value.tone}`} role="status" aria-live="polite">
       <span class="dot" aria-hidden="true" />
-      {summary.value.words}
+      {summary.value.text}
     </p>
   );
 }

@@ -34,7 +34,7 @@ export function openServerSocket(path: string, protocols: readonly string[] = []
   ]);
 }
 
-export function storeSession(sessionToken: string): void {
+export function storeSessionToken(sessionToken: string): void {
   localStorage.setItem(storageKey, sessionToken);
 }
 

@@ -10,7 +10,7 @@ import { preloadView } from './lazy.js';
 import { reloadAfterFailedLoad } from './reload-on-failure.js';
 import { route } from './router.js';
 import { loadSession } from './session.js';
-import { startTab } from './tab/start.js';
+import { startBrowserCluster } from './tab/start.js';
 import { startTheme } from './theme.js';
 import { findView } from './views.js';
 
@@ -18,7 +18,7 @@ reloadAfterFailedLoad();
 // `kubelab site` adds this element to a static build, in which the cluster runs inside the browser tab.
 const buildHash = document.querySelector<HTMLMetaElement>('meta[name=kubelab-tab]')?.content;
 // Load the session and the first view in parallel.
-void (buildHash === undefined ? loadSession() : startTab(buildHash).then(loadSession));
+void (buildHash === undefined ? loadSession() : startBrowserCluster(buildHash).then(loadSession));
 preloadView(findView(route.value.path));
 startTheme();
 const root = document.getElementById('app');

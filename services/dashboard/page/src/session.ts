@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import { ApiError, requestJson } from './api.js';
-import { authorizationHeader, clearSessionToken, storeSession } from './credentials.js';
+import { authorizationHeader, clearSessionToken, storeSessionToken } from './credentials.js';
 
 export interface Session {
   readonly user: string;
@@ -45,7 +45,7 @@ async function signInByLink(): Promise<string> {
       method: 'POST',
       body: { token },
     });
-    storeSession(login.session);
+    storeSessionToken(login.session);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     errorMessage = error.message;

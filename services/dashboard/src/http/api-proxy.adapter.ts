@@ -84,7 +84,7 @@ export interface ApiProxy {
   close(): void;
 }
 
-interface Target {
+interface UpstreamAttempt {
   readonly path: string;
   /** The Impersonate-* headers with the user's identity. */
   readonly impersonation: OutgoingHttpHeaders;
@@ -101,7 +101,7 @@ interface Target {
  */
 const acceptParameter = 'kubelab.accept';
 
-function extractAcceptParameter(path: string): Pick<Target, 'path' | 'accept'> {
+function extractAcceptParameter(path: string): Pick<UpstreamAttempt, 'path' | 'accept'> {
   const url = new URL(path, 'https://apiserver');
   const accept = url.searchParams.get(acceptParameter);
   if (accept === null) return { path };
@@ -190,7 +190,7 @@ class UpstreamPool {
       if (isSameAddress(address, socketAddress)) socket.destroy();
   }
 
-  forward(request: IncomingMessage, response: ServerResponse, target: Target, body: Buffer): void {
+  forward(request: IncomingMessage, response: ServerResponse, target: UpstreamAttempt, body: Buffer): void {
     const { log } = this.#options;
     const upstream = this.#createRequest(request, target);
     const dial = watchDial(upstream);
@@ -225,7 +225,7 @@ class UpstreamPool {
   }
 
   /** Forwards an upgrade request, then pipes the two sockets together. */
-  forwardUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer, target: Target): void {
+  forwardUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer, target: UpstreamAttempt): void {
     const upstream = this.#createRequest(request, target, request.headers.upgrade ?? '');
     watchDial(upstream);
     upstream.on('upgrade', (response, upstreamSocket, upstreamHead) => {
@@ -253,7 +253,7 @@ class UpstreamPool {
 
   #createRequest(
     request: IncomingMessage,
-    { path, impersonation, address, accept }: Target,
+    { path, impersonation, address, accept }: UpstreamAttempt,
     upgrade?: string,
   ): ClientRequest {
     const { tls } = this.#options;
@@ -281,7 +281,7 @@ class UpstreamPool {
     );
   }
 
-  #nextAttempt(target: Target): Target {
+  #nextAttempt(target: UpstreamAttempt): UpstreamAttempt {
     return { ...target, address: this.#nextAddress(target.address), attempt: target.attempt + 1 };
   }
 

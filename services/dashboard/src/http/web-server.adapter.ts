@@ -143,8 +143,8 @@ function authenticate(
     return { secure, url, cookieName, certificate: true, user, sessionToken: undefined };
   }
   const sessionToken = bearer ?? readCookie(request, cookieName);
-  const visitor = sessionToken === undefined ? undefined : sessions.verifySession(sessionToken);
-  return { secure, url, cookieName, certificate: false, user: visitor, sessionToken };
+  const sessionUser = sessionToken === undefined ? undefined : sessions.verifySession(sessionToken);
+  return { secure, url, cookieName, certificate: false, user: sessionUser, sessionToken };
 }
 
 function checkOrigin(

@@ -85,19 +85,19 @@ function normalizeDomain(text: string): string | undefined {
 }
 
 function clusterIpTargets(
-  serviceLabels: Service,
+  service: Service,
   requestedPort: PortName | undefined,
   labels: readonly string[],
 ): Target[] {
-  return (serviceLabels.spec?.ports ?? [])
+  return (service.spec?.ports ?? [])
     .filter((port) => matchesPort(port, requestedPort))
-    .flatMap(({ port }) => clusterIpsOf(serviceLabels).map((address) => ({ labels, address, port })));
+    .flatMap(({ port }) => clusterIpsOf(service).map((address) => ({ labels, address, port })));
 }
 
 function sliceTargets(
   { endpoints = [], ports = [] }: EndpointSlice,
   filter: { readonly host: string | undefined; readonly port: PortName | undefined },
-  service: readonly string[],
+  serviceNameLabels: readonly string[],
 ): Target[] {
   // An invalid port becomes undefined, so it gets no SRV record. The API accepts any number as the port of a
   // slice, but a record has 16 bits for it.
@@ -112,7 +112,7 @@ function sliceTargets(
       if (address === undefined) return [];
       const host = hostOf(endpoint, address);
       if (filter.host !== undefined && filter.host !== host) return [];
-      return portNumbers.map((port) => ({ labels: [host, ...service], address, port }));
+      return portNumbers.map((port) => ({ labels: [host, ...serviceNameLabels], address, port }));
     }),
   );
 }

@@ -127,7 +127,7 @@ async function requireFirstStart(
     ? config.remoteRestore === true
     : config.waitForMembers === true && !(await hasFiles(world, `${config.dataDirectory}/snapshots`));
   if (shouldWait) await beforeWaiting();
-  if (!isJoining) await requireNeverStarted(context, config, { record, waits: shouldWait });
+  if (!isJoining) await requireNeverStarted(context, config, { record, shouldWait: shouldWait });
   else if (shouldWait) await waitUntilAdded(context, config);
 }
 
@@ -141,7 +141,7 @@ const otherMembers = ({ name, initialCluster }: GuardedConfig) =>
 async function requireNeverStarted(
   context: WireContext,
   config: GuardedConfig,
-  { record, waits: shouldWait }: { readonly record: MemberRecord | undefined; readonly waits: boolean },
+  { record, shouldWait: shouldWait }: { readonly record: MemberRecord | undefined; readonly shouldWait: boolean },
 ): Promise<void> {
   const { name, tls } = config;
   const { id, clusterId } = record ?? createMemberRecord(config);

@@ -13,7 +13,7 @@ const encoder = new TextEncoder();
  * An etcd snapshot file loaded into memory, so that its keys can be read, edited and written to a new
  * snapshot.
  */
-export class SavedKeys {
+export class EditableSnapshot {
   /** The revision of the snapshot. */
   readonly revision: number;
   readonly #world: World;
@@ -26,7 +26,7 @@ export class SavedKeys {
   }
 
   /** Rejects with BoltError if the file is damaged. */
-  static async load(world: World, file: SnapshotSource): Promise<SavedKeys> {
+  static async load(world: World, file: SnapshotSource): Promise<EditableSnapshot> {
     const options: LoadOptions = {
       skipHashCheck: false,
       clusterId: noMember,
@@ -37,7 +37,7 @@ export class SavedKeys {
       const { state } = await loadState(file, options);
       // Clear the old members' alarms. A new member raises the alarm again if the cause remains.
       state.alarms.deactivate(noMember, 'none');
-      return new SavedKeys(world, state);
+      return new EditableSnapshot(world, state);
     } catch (error) {
       if (!(error instanceof BytesError || error instanceof RangeError)) throw error;
       throw new BoltError(`${file.path} is damaged: ${error.message}`);

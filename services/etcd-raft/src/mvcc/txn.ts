@@ -31,7 +31,7 @@ const sortOrders = ['none', 'ascend', 'descend'];
  * otherwise an error with etcd's text (rpctypes/error.go).
  */
 export function validateTxn(request: TxnRequest): StoreError | undefined {
-  return validateLevel(request, txnLimits.operationsMax) ?? checkDuplicateKeys(request);
+  return validateNestingLevel(request, txnLimits.operationsMax) ?? checkDuplicateKeys(request);
 }
 
 export function validateRange(request: RangeRequest): StoreError | undefined {
@@ -46,7 +46,7 @@ export function validateRange(request: RangeRequest): StoreError | undefined {
  * Like etcd's checkTxnRequest, the limit of 128 operations applies to the longest
  * path through nested transactions.
  */
-function validateLevel(request: TxnRequest, operationsMax: number): StoreError | undefined {
+function validateNestingLevel(request: TxnRequest, operationsMax: number): StoreError | undefined {
   const { compare, success, failure } = request;
   const operationCount = Math.max(compare.length, success.length, failure.length);
   if (operationCount > operationsMax) return storeError('tooManyOperations');
@@ -68,7 +68,7 @@ function validateOperation(operation: Operation, operationsLeft: number): StoreE
     case 'range':
       return validateRange(operation);
     case 'txn':
-      return validateLevel(operation, operationsLeft);
+      return validateNestingLevel(operation, operationsLeft);
     default:
       return operation satisfies never;
   }

@@ -85,19 +85,19 @@ export function coversKey(filter: WatchFilter, name: KeyName): boolean {
 
 /**
  * Converts versions to responses of up to about `responseBytesMax`. A revision is only split if fragments are
- * allowed. `versions` holds all matching changes up to revision `through`, which becomes the revision in the
+ * allowed. `versions` holds all matching changes up to revision `throughRevision`, which becomes the revision in the
  * last response's header.
  */
 export function* toResponses(
   versions: readonly Version[],
   options: {
-    readonly through: number;
+    readonly throughRevision: number;
     readonly fragment: boolean;
     readonly toEvent: (version: Version) => StoreEvent;
     readonly header: (revision: number) => ResponseHeader;
   },
 ): Generator<PositionedResponse, void, undefined> {
-  const { through, fragment, toEvent, header } = options;
+  const { throughRevision, fragment, toEvent, header } = options;
   let events: StoreEvent[] = [];
   let responseBytes = 0;
   let [start] = versions;
@@ -122,5 +122,5 @@ export function* toResponses(
     responseBytes += eventSize;
     lastRevision = version.main;
   }
-  if (start !== undefined) yield { response: { header: header(through), events, fragment: false }, start };
+  if (start !== undefined) yield { response: { header: header(throughRevision), events, fragment: false }, start };
 }

@@ -190,9 +190,9 @@ export class WatchHub {
       group.pendingVersions.push(version);
     };
     this.#source.visit(this.#publishedRevision + 1, (version) => {
-      const take = createCollector(version);
-      for (const group of this.#groupsByKey.get(version.name) ?? []) take(group);
-      this.#groupsByRange.visit(version.name, take);
+      const addToGroup = createCollector(version);
+      for (const group of this.#groupsByKey.get(version.name) ?? []) addToGroup(group);
+      this.#groupsByRange.visit(version.name, addToGroup);
       return true;
     });
     return affectedGroups;
@@ -210,9 +210,9 @@ export class WatchHub {
       }
   }
 
-  #buildResponses(filter: WatchFilter, versions: readonly Version[], through: number) {
+  #buildResponses(filter: WatchFilter, versions: readonly Version[], throughRevision: number) {
     return toResponses(versions, {
-      through,
+      throughRevision,
       fragment: filter.fragment,
       header: this.#buildHeader,
       toEvent: (version) => this.#source.toEvent(version, filter.prevKv),

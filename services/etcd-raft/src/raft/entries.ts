@@ -96,7 +96,7 @@ export function decodeEntries(bytes: Uint8Array, count: number): Entry[] {
   return entries;
 }
 
-export function sizeOf(entries: readonly Entry[]): number {
+export function totalDataBytes(entries: readonly Entry[]): number {
   let bytes = 0;
   for (const entry of entries) bytes += entry.data.byteLength;
   return bytes;

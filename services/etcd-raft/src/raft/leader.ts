@@ -9,7 +9,7 @@ import {
   membersOf,
 } from './configuration.js';
 import type { RaftCore } from './core.js';
-import { makeEntries, sizeOf } from './entries.js';
+import { makeEntries, totalDataBytes } from './entries.js';
 import { Progress } from './progress.js';
 import { Quorum } from './quorum.js';
 import { ReadBarriers } from './reads.js';
@@ -193,7 +193,7 @@ export class Leader {
     const first = log.lastIndex + 1;
     const entries = makeEntries(first, term, data, type);
     log.append(entries);
-    this.#uncommittedBytes += sizeOf(entries);
+    this.#uncommittedBytes += totalDataBytes(entries);
     return first;
   }
 
@@ -284,7 +284,7 @@ export class Leader {
     });
     this.#core.send(to, { type: 'appendEntries', prevIndex, prevTerm, entries, commit: log.commit });
     progress.sentCommit = log.commit;
-    progress.sent(prevIndex + entries.length, entries.length, sizeOf(entries));
+    progress.recordSentAppend(prevIndex + entries.length, entries.length, totalDataBytes(entries));
     return true;
   }
 
@@ -315,7 +315,7 @@ export class Leader {
     if (log.termAt(index) !== term) return;
     this.#uncommittedBytes = Math.max(
       0,
-      this.#uncommittedBytes - sizeOf(log.entriesBetween(log.commit + 1, index)),
+      this.#uncommittedBytes - totalDataBytes(log.entriesBetween(log.commit + 1, index)),
     );
     log.commit = index;
     this.releaseReads();
@@ -337,7 +337,7 @@ export class Leader {
   #broadcastHeartbeat(): void {
     const { log, settings } = this.#core;
     this.#heartbeatElapsed = 0;
-    if (this.#wantsReplies()) {
+    if (this.#needsHeartbeatReplies()) {
       this.#roundElapsed = 0;
       this.#reads.beginRound(settings.leaseMs > 0 ? settings.nowMs() : 0);
     }
@@ -353,7 +353,7 @@ export class Leader {
    * (a read, a lease, a follower that lacks entries), and at least twice per election timeout for
    * check-quorum.
    */
-  #wantsReplies(): boolean {
+  #needsHeartbeatReplies(): boolean {
     const { log, settings, electionTicks, heartbeatTicks } = this.#core;
     if (this.#reads.round === 0 || this.#reads.size > 0 || settings.leaseMs > 0) return true;
     if (this.#roundElapsed + heartbeatTicks > electionTicks / 2) return true;
@@ -388,9 +388,9 @@ export class Leader {
   /* ------------------------------------------------------------ reads (dissertation, 6.4) */
 
   requestRead(context: number, from: MemberId): boolean {
-    const taken = this.#reads.add(context, from);
+    const isAccepted = this.#reads.add(context, from);
     this.releaseReads();
-    return taken;
+    return isAccepted;
   }
 
   releaseReads(): void {

@@ -1,4 +1,4 @@
-import { sizeOf } from './entries.js';
+import { totalDataBytes } from './entries.js';
 import { type Compress, dataBytesOf, type LogEntry, packEntries, unpackEntry } from './packed-entries.js';
 import type { Entry } from './types.js';
 
@@ -33,7 +33,7 @@ export class RaftLog {
   constructor(snapshot: LogBase, entries: readonly Entry[], commit: number, applied = snapshot.index) {
     this.#snapshot = { index: snapshot.index, term: snapshot.term };
     this.#entries = [...entries];
-    this.#bytes = sizeOf(entries);
+    this.#bytes = totalDataBytes(entries);
     this.applied = applied;
     this.stable = this.lastIndex;
     this.commit = Math.min(Math.max(commit, applied), this.lastIndex);
@@ -118,7 +118,7 @@ export class RaftLog {
 
   append(entries: readonly Entry[]): void {
     for (const entry of entries) this.#entries.push(entry);
-    this.#bytes += sizeOf(entries);
+    this.#bytes += totalDataBytes(entries);
   }
 
   toJSON(): unknown {

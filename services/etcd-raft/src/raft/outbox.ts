@@ -5,7 +5,7 @@ import type { RaftMessage, ReadState } from './types.js';
  * Messages that confirm durable state. They are sent only after the corresponding write to
  * disk.
  */
-const typesAfterPersist: ReadonlySet<RaftMessage['type']> = new Set([
+const typesSentAfterPersist: ReadonlySet<RaftMessage['type']> = new Set([
   'requestVote',
   'requestVoteReply',
   'appendReply',
@@ -47,7 +47,7 @@ export class Outbox {
    */
   send(message: RaftMessage, isTermDurable: boolean): void {
     const mustPersistFirst =
-      typesAfterPersist.has(message.type) || (message.type === 'heartbeatReply' && !isTermDurable);
+      typesSentAfterPersist.has(message.type) || (message.type === 'heartbeatReply' && !isTermDurable);
     (mustPersistFirst ? this.#messagesAfterPersist : this.#messages).push(message);
   }
 

@@ -73,7 +73,7 @@ export class Progress {
     }
   }
 
-  sent(lastIndex: number, entryCount: number, bytes: number): void {
+  recordSentAppend(lastIndex: number, entryCount: number, bytes: number): void {
     if (this.state === 'probe') {
       this.#isProbeSent = true;
       return;

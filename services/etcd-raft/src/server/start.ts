@@ -49,7 +49,7 @@ export interface ReplicatedState {
 export interface EtcdRaftConfig
   extends ComponentConfig,
     NewClusterOptions,
-    Partial<Pick<RaftNodeOptions, keyof typeof timingDefaults>>,
+    Partial<Pick<RaftNodeOptions, keyof typeof raftDefaults>>,
     Pick<RaftNodeOptions, 'observe'> {
   readonly dataDirectory: string;
   /**
@@ -81,7 +81,7 @@ export interface EtcdRaftConfig
  * Election timeout and heartbeat are etcd's defaults. Snapshots are more frequent than
  * in etcd, whose state is on disk.
  */
-const timingDefaults = {
+const raftDefaults = {
   electionTimeoutMs: 1_000,
   heartbeatIntervalMs: 100,
   snapshotEntries: 10_000,
@@ -127,7 +127,7 @@ export async function startMember(
   const electsOnDisconnect = config.electOnDisconnect !== false && timingsOf(world).detectsProcessExit;
   const { node, receiver, raft, clock } = await startRaftNode(world, {
     onDiskFailure,
-    ...timingOptions(config),
+    ...raftOptions(config),
     id: record.id,
     bootstrap: bootstrapOf(record),
     dataDirectory: config.dataDirectory,
@@ -280,7 +280,7 @@ function connectToPeers(
     transport.setPeers(peersOf(members));
     peerClients.setPeers(peersOf(members));
   };
-  const unknownMembers = new UnknownMemberResolver(context, tls, (members) => {
+  const unknownMemberResolver = new UnknownMemberResolver(context, tls, (members) => {
     updatePeers([
       ...currentMembers(),
       ...members.filter(({ id }) => !currentMembers().some((member) => member.id === id)),
@@ -291,7 +291,7 @@ function connectToPeers(
   const transport = createRaftTransport(context, {
     id: record.id,
     tls,
-    onUnknownMember: (member) => unknownMembers.lookUp(member, peerAddresses()),
+    onUnknownMember: (member) => unknownMemberResolver.lookUp(member, peerAddresses()),
   });
   updatePeers(currentMembers());
   state.onMembersChanged(() => updatePeers(currentMembers()));
@@ -391,7 +391,7 @@ function serverOptions(config: EtcdRaftConfig) {
   return {
     clientUrls: [urlOf(config.advertiseClient ?? clientAddress(config))],
     hasher: config.hasher ?? createPasswordHasher(),
-    electionTimeoutMs: timingOptions(config).electionTimeoutMs,
+    electionTimeoutMs: raftOptions(config).electionTimeoutMs,
     quotaBackendBytes: config.quotaBackendBytes ?? 0,
     maxRequestBytes: config.maxRequestBytes ?? serverDefaults.maxRequestBytes,
     autoCompaction: config.autoCompaction ?? { mode: 'off' as const },
@@ -400,14 +400,14 @@ function serverOptions(config: EtcdRaftConfig) {
   };
 }
 
-function timingOptions(config: EtcdRaftConfig): Pick<RaftNodeOptions, keyof typeof timingDefaults> {
+function raftOptions(config: EtcdRaftConfig): Pick<RaftNodeOptions, keyof typeof raftDefaults> {
   return {
-    electionTimeoutMs: config.electionTimeoutMs ?? timingDefaults.electionTimeoutMs,
-    heartbeatIntervalMs: config.heartbeatIntervalMs ?? timingDefaults.heartbeatIntervalMs,
-    snapshotEntries: config.snapshotEntries ?? timingDefaults.snapshotEntries,
-    snapshotKeepEntries: config.snapshotKeepEntries ?? timingDefaults.snapshotKeepEntries,
-    logBytesMax: config.logBytesMax ?? timingDefaults.logBytesMax,
-    leaseReads: config.leaseReads ?? timingDefaults.leaseReads,
-    learnerReadyEntries: config.learnerReadyEntries ?? timingDefaults.learnerReadyEntries,
+    electionTimeoutMs: config.electionTimeoutMs ?? raftDefaults.electionTimeoutMs,
+    heartbeatIntervalMs: config.heartbeatIntervalMs ?? raftDefaults.heartbeatIntervalMs,
+    snapshotEntries: config.snapshotEntries ?? raftDefaults.snapshotEntries,
+    snapshotKeepEntries: config.snapshotKeepEntries ?? raftDefaults.snapshotKeepEntries,
+    logBytesMax: config.logBytesMax ?? raftDefaults.logBytesMax,
+    leaseReads: config.leaseReads ?? raftDefaults.leaseReads,
+    learnerReadyEntries: config.learnerReadyEntries ?? raftDefaults.learnerReadyEntries,
   };
 }

@@ -47,7 +47,7 @@ export class ExpiryQueue<T> {
    * Returns at most `countMax` items that are due. Items that are then neither removed nor set again are
    * returned once more after `retryMs`.
    */
-  take(nowMs: number, countMax: number, retryMs: number): readonly T[] {
+  takeDue(nowMs: number, countMax: number, retryMs: number): readonly T[] {
     const dueItems: Item<T>[] = [];
     for (;;) {
       const earliestItem = this.#heap.peek();

@@ -210,12 +210,12 @@ export class Lessor {
    * `revokeRetryMs` if it still exists.
    */
   takeExpired(nowMs: number): readonly LeaseId[] {
-    return this.#deadlines.take(nowMs, leaseLimits.revokesMax, leaseLimits.revokeRetryMs);
+    return this.#deadlines.takeDue(nowMs, leaseLimits.revokesMax, leaseLimits.revokeRetryMs);
   }
 
   /** Returns the remaining times of long leases that need a checkpoint. */
   takeCheckpoints(nowMs: number): readonly LeaseCheckpoint[] {
-    const dueIds = this.#checkpointQueue.take(
+    const dueIds = this.#checkpointQueue.takeDue(
       nowMs,
       leaseLimits.checkpointsMax,
       leaseLimits.checkpointIntervalMs,

@@ -148,7 +148,7 @@ export class Wal {
     if (lastSegment === undefined) segments.push(activeSegment.segment);
     const wal = new Wal({ disk, directory, segments, file: activeSegment.file, position, size }, hardState);
     // The segment is new, or the process crashed before it wrote the segment's first record.
-    if (position === 0) await wal.#writeSegmentHead();
+    if (position === 0) await wal.#writeFirstRecord();
     return { wal, contents: { hardState, snapshot, entries } };
   }
 
@@ -215,14 +215,14 @@ export class Wal {
     this.#position = 0;
     this.#fileSize = 0;
     this.#segments.push({ ...segment, lastIndex: previousSegment?.lastIndex ?? 0 });
-    await this.#writeSegmentHead();
+    await this.#writeFirstRecord();
   }
 
   /**
    * Each segment starts with the version of the format and the hard state, so that older segments are
    * needed for their entries only.
    */
-  #writeSegmentHead(): Promise<void> {
+  #writeFirstRecord(): Promise<void> {
     return this.#write({ hardState: this.#hardState, entries: [] }, true);
   }
 }

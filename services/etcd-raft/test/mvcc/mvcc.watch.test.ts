@@ -82,7 +82,7 @@ type WatchStep =
   | { readonly reader: number; readonly capacity: number }
   | { readonly turns: number };
 
-const watchStep: fc.Arbitrary<WatchStep> = fc.oneof(
+const watchStepArbitrary: fc.Arbitrary<WatchStep> = fc.oneof(
   { weight: 10, arbitrary: fc.record({ store: stepArbitrary }) },
   {
     weight: 3,
@@ -146,7 +146,7 @@ function applyStoreStep(store: MvccStore, model: Model, action: Step, index: num
 }
 
 t.test('each watch gets its events once and in order, however its reader pauses and resumes', async (t) => {
-  const property = fc.asyncProperty(fc.array(watchStep, { minLength: 20, maxLength: 80 }), async (steps) => {
+  const property = fc.asyncProperty(fc.array(watchStepArbitrary, { minLength: 20, maxLength: 80 }), async (steps) => {
     const { store, dispose } = memoryBackend.open();
     const model = new Model();
     const watches: TestWatch[] = [];

@@ -36,7 +36,7 @@ function folderOf(cluster: EtcdCluster, name: string): MemberFolder {
   return new MemberFolder(world, { name, directory: '/data', log: silentTelemetry(world, 'cli', name).log });
 }
 
-async function stageEverywhere(cluster: EtcdCluster, id: string): Promise<void> {
+async function stageSnapshotOnAllMembers(cluster: EtcdCluster, id: string): Promise<void> {
   for (const name of memberNames)
     await folderOf(cluster, name).stage(id, appendHash((await cluster.leader().snapshot(testCaller())).chunks));
 }
@@ -107,9 +107,9 @@ t.test('with --remote-restore a member that lost its data accepts restore calls 
     await startWithData(cluster);
     await loseDisk(cluster, 'a');
     const telemetry = silentTelemetry(cluster.simulation.world('a'), 'etcd-raft', 'a');
-    const steps = t.capture(telemetry.tracer, 'recordStep');
+    const recordedEvents = t.capture(telemetry.tracer, 'recordStep');
     await t.rejects(cluster.start('a', memberNames, { telemetry }), /a stands by as lost/);
-    t.match(steps.args(), [
+    t.match(recordedEvents.args(), [
       [{ kind: 'component.failed', title: 'a lost its data', remedy: 'kubelab replace a' }],
     ]);
     const world = cluster.simulation.world('cli');
@@ -141,7 +141,7 @@ t.test('a fenced member does not start, and only the latest restore can install 
   const cluster = new EtcdCluster(5);
   await cluster.run(async () => {
     await startWithData(cluster);
-    await stageEverywhere(cluster, 'first');
+    await stageSnapshotOnAllMembers(cluster, 'first');
     await folderOf(cluster, 'a').fence('first');
     cluster.crash('a');
     await t.rejects(cluster.start('a', memberNames), /a restore of a has not finished/);
@@ -159,7 +159,7 @@ async function violationsAfterRestore(revision: number): Promise<string[]> {
   const cluster = new EtcdCluster(6, { waitForMembers: true });
   return cluster.run(async () => {
     await startWithData(cluster);
-    await stageEverywhere(cluster, 'x');
+    await stageSnapshotOnAllMembers(cluster, 'x');
     const client = cluster.connectClient('apiserver');
     const watch = client.watch({ key: bytes('lost'), startRevision: 1 });
     const watchError = (async () => {

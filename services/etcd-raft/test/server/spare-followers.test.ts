@@ -2,7 +2,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { makeEntries } from '../../src/raft/entries.js';
 import type { RaftMessage } from '../../src/raft/types.js';
-import { SpareFollowers } from '../../src/server/replication/spare-followers.js';
+import { SpareFollowerBatcher } from '../../src/server/replication/spare-followers.js';
 
 const appendMessage = (to: string, index: number, bytes = 10): RaftMessage => ({
   from: 'a',
@@ -37,7 +37,7 @@ function setUp() {
         : `${message.type}${message.type === 'heartbeat' ? ` ${message.round}` : ''}`;
     sentMessages.push(`${message.to}: ${description} at ${Math.round(simulation.nowMs)}`);
   };
-  const batcher = new SpareFollowers(simulation.world('a'), { send }, (member) => member === 'c');
+  const batcher = new SpareFollowerBatcher(simulation.world('a'), { send }, (member) => member === 'c');
   const collectSentUntil = async (untilMs: number) => {
     await simulation.run({ untilMs });
     return sentMessages.splice(0);

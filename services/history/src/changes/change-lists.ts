@@ -6,7 +6,7 @@ import { WireError } from '@kubelab/wire';
 import type { Query } from '../recorder.js';
 import { readNumber, readPeriod, readString } from '../request-fields.js';
 import type { Gaps } from '../storage/gaps.js';
-import { type ChangeLog, type ChangeSearch, tags } from './change-log.js';
+import { type ChangeLog, type ChangeSearch, changeTags } from './change-log.js';
 import { formatPosition, readLimit, readPosition, readRevision, readStrings } from './fields.js';
 import { LatestItems } from './latest.js';
 import { createAccessCheck } from './permissions.js';
@@ -34,7 +34,7 @@ export async function listChanges(changeLog: ChangeLog, gaps: Gaps, query: Query
 }
 
 export async function listRollouts(changeLog: ChangeLog, query: Query): Promise<RolloutList> {
-  const search = { tags: [tags.rollout] };
+  const search = { tags: [changeTags.rollout] };
   const { changes } = await findLatestChanges(changeLog, query, search, ({ isRollout }) => isRollout === true);
   return {
     rollouts: changes.map(({ timeMs, kind, namespace, name, revision }) => ({
@@ -122,10 +122,10 @@ async function* matchingChanges(
   const excludedResources = readStrings(fields, 'without', excludedResourcesMax);
   const isVisible = await createAccessCheck(reader, objectFilter);
   const requiredTags = [
-    tags.change,
-    name ? tags.name(name) : [],
-    resource ? tags.resource(resource) : [],
-    namespace ? tags.namespace(namespace) : [],
+    changeTags.change,
+    name ? changeTags.name(name) : [],
+    resource ? changeTags.resource(resource) : [],
+    namespace ? changeTags.namespace(namespace) : [],
   ].flat();
   // `byPeople` leaves out the writes of components and service accounts.
   const filter = { requiredTags, byPeople: fields.byPeople === true, ...readPeriod(fields) };

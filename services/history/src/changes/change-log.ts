@@ -6,13 +6,13 @@ import {
   linesOf,
   type Search,
   splitLines,
-  type TaggedHead,
+  type TaggedBlockHeader,
   type TaggedLog,
   tagHashes,
 } from './tagged-log.js';
 
 /** The header of a stored block of changes. Searches use it to skip blocks. */
-export interface ChangeBlockHeader extends TaggedHead {
+export interface ChangeBlockHeader extends TaggedBlockHeader {
   /** The lowest and the highest revision in the block. */
   readonly revisions: readonly [number, number];
   /**
@@ -36,7 +36,7 @@ export interface StoredChange {
 }
 
 /** The tags by which blocks of changes are indexed. The strings are part of the on-disk format. */
-export const tags = {
+export const changeTags = {
   /** Marks every change that is not merely a heartbeat, such as a Node's periodic status update. */
   change: 'change',
   rollout: 'rollout',
@@ -139,14 +139,14 @@ export function involvedObjectOf({ object }: ChangeRecord): Readonly<Record<stri
 
 function tagsOf(record: StoredChange): string[] {
   const { change } = record;
-  if (change.heartbeats !== undefined) return [tags.name(change.name)];
+  if (change.heartbeats !== undefined) return [changeTags.name(change.name)];
   const { uid, name } = isEvent(change) ? involvedObjectOf(parseFullRecord(record)) : {};
   return [
-    tags.change,
-    tags.name(change.name),
-    tags.namespace(change.namespace),
-    tags.resource(change.resource),
-    ...(change.isRollout ? [tags.rollout] : []),
-    ...[uid, name].flatMap((value) => (typeof value === 'string' ? [tags.involvedObject(value)] : [])),
+    changeTags.change,
+    changeTags.name(change.name),
+    changeTags.namespace(change.namespace),
+    changeTags.resource(change.resource),
+    ...(change.isRollout ? [changeTags.rollout] : []),
+    ...[uid, name].flatMap((value) => (typeof value === 'string' ? [changeTags.involvedObject(value)] : [])),
   ];
 }

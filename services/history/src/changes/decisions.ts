@@ -1,6 +1,6 @@
 import type { LaneSink, Recorder, RecorderContext } from '../recorder.js';
 import { readString } from '../request-fields.js';
-import { linesOf, splitLines, type TaggedHead, TaggedLog, tagHashes } from './tagged-log.js';
+import { linesOf, splitLines, type TaggedBlockHeader, TaggedLog, tagHashes } from './tagged-log.js';
 
 /** The fraction of the history service's disk budget for scheduling decisions. */
 const diskShare = 0.005;
@@ -21,7 +21,7 @@ const parsePlacement = (line: string): Placement => JSON.parse(line);
  * the RPC returns `{ decision }`, or `{}` if none is stored.
  */
 export async function recordDecisions({ world, folder }: RecorderContext): Promise<Recorder> {
-  const log = new TaggedLog(world, await folder.openLog<TaggedHead>('decisions', diskShare));
+  const log = new TaggedLog(world, await folder.openLog<TaggedBlockHeader>('decisions', diskShare));
   // This sink stores the batches of the `decisions` lane (record stream). It tags each batch with its pod
   // uids, so that searches can skip other batches.
   const decisions: LaneSink = {

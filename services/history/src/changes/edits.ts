@@ -4,7 +4,7 @@ import { WireError } from '@kubelab/wire';
 import { toEdits } from '../diagnosis/edits.js';
 import type { Query } from '../recorder.js';
 import { readString } from '../request-fields.js';
-import { type ChangeLog, parseFullRecord, tags } from './change-log.js';
+import { type ChangeLog, parseFullRecord, changeTags } from './change-log.js';
 import { LatestItems } from './latest.js';
 import { createAccessCheck } from './permissions.js';
 
@@ -45,10 +45,10 @@ export async function findEdits(
 ): Promise<Edit[]> {
   const { group, resource, namespace, name } = scope;
   const newestRecords = new LatestItems<ChangeRecord>(recordsMax);
-  const tag = name === undefined ? tags.resource(resource) : tags.name(name);
+  const tag = name === undefined ? changeTags.resource(resource) : changeTags.name(name);
   // Search cluster-scoped objects by a single tag, because Node heartbeat records are tagged only with the
   // Node's name.
-  const requiredTags = namespace === '' ? [tag] : [tag, tags.resource(resource), tags.namespace(namespace)];
+  const requiredTags = namespace === '' ? [tag] : [tag, changeTags.resource(resource), changeTags.namespace(namespace)];
   for await (const storedChange of log.search({
     requiredTags,
     cutoffMs: () => newestRecords.cutoffMs,

@@ -1,7 +1,7 @@
 import type { EventList } from '@kubelab/history/changes';
 import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
-import { type ChangeLog, involvedObjectOf, isEvent, parseFullRecord, tags } from './change-log.js';
+import { type ChangeLog, involvedObjectOf, isEvent, parseFullRecord, changeTags } from './change-log.js';
 import { readLimit } from './fields.js';
 import { LatestItems } from './latest.js';
 import { createAccessCheck } from './permissions.js';
@@ -22,7 +22,7 @@ export async function listEvents(log: ChangeLog, { fields, reader, signal }: Que
   const newestEvents = new LatestItems<EventList['events'][number]>(readLimit(fields, eventsMax));
   const isVisible = await createAccessCheck(reader, { group: '', resource: 'events', namespace });
   const uidOrName = objectFilter.uid ?? objectFilter.name;
-  const tag = uidOrName === undefined ? tags.resource('events') : tags.involvedObject(uidOrName);
+  const tag = uidOrName === undefined ? changeTags.resource('events') : changeTags.involvedObject(uidOrName);
   const cutoffMs = () => newestEvents.cutoffMs;
   for await (const storedChange of log.search({ ...readPeriod(fields), tags: [tag], cutoffMs, signal })) {
     const { change, line } = storedChange;

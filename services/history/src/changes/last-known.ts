@@ -6,8 +6,8 @@ import { limits, WireError } from '@kubelab/wire';
 import { waitForAbort } from '@kubelab/world';
 import type { Recorder, RecorderContext, Source } from '../recorder.js';
 import { readString } from '../request-fields.js';
-import { type ChangeLog, parseFullRecord, tags } from './change-log.js';
-import { decodeObjects, type Snapshot, Snapshots, withoutFieldSets } from './snapshots.js';
+import { type ChangeLog, parseFullRecord, changeTags } from './change-log.js';
+import { decodeObjects, type Snapshot, Snapshots, withoutFieldsV1 } from './snapshots.js';
 
 const responseBytesMax = 6 * 2 ** 20;
 /**
@@ -81,9 +81,9 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
   };
 }
 
-type Version = Pick<Change, 'revision' | 'timeMs'>;
+type WriteStamp = Pick<Change, 'revision' | 'timeMs'>;
 
-function isNewer(version: Version, other: Version | undefined): boolean {
+function isNewer(version: WriteStamp, other: WriteStamp | undefined): boolean {
   if (other === undefined) return true;
   const differenceMs = version.timeMs - other.timeMs;
   return Math.abs(differenceMs) > revisionOrderWindowMs
@@ -97,7 +97,7 @@ async function replayChanges(
   { group, resource, namespace }: LastKnownQuery,
   signal: AbortSignal,
 ): Promise<KubeObject[]> {
-  const versions = new Map<string, Version>();
+  const versions = new Map<string, WriteStamp>();
   const objects = new Map<string, KubeObject>();
   let bytes = 0;
   const addObject = (object: KubeObject) => {
@@ -106,7 +106,7 @@ async function replayChanges(
     if (bytes > responseBytesMax)
       throw new WireError('resourceExhausted', `the list of ${resource} is too large for one response`);
   };
-  const requiredTags = [tags.resource(resource), ...(namespace ? [tags.namespace(namespace)] : [])];
+  const requiredTags = [changeTags.resource(resource), ...(namespace ? [changeTags.namespace(namespace)] : [])];
   const search = { requiredTags, after: snapshot?.position, afterRevision: snapshot?.revision, signal };
   for await (const storedChange of changes.search(search)) {
     const { change } = storedChange;
@@ -118,7 +118,7 @@ async function replayChanges(
     const object = change.type === 'deleted' ? undefined : parseFullRecord(storedChange).object;
     if (!isKubeObject(object)) continue;
     addObject(
-      withoutFieldSets({
+      withoutFieldsV1({
         ...object,
         metadata: { ...object.metadata, resourceVersion: `${change.revision}` },
       }),

@@ -4,8 +4,8 @@ import { type ChangeBlockHeader, ChangeLog } from './change-log.js';
 import { listEdits } from './edits.js';
 import { listEvents } from './events.js';
 import { getObjectAtRevision, listObjectRevisions } from './object-history.js';
-import { type SpanHead, SpanLog } from './span-log.js';
-import { type TaggedHead, TaggedLog } from './tagged-log.js';
+import { type SpanBlockHeader, SpanLog } from './span-log.js';
+import { type TaggedBlockHeader, TaggedLog } from './tagged-log.js';
 import { listSpans, listTraces } from './traces.js';
 
 // Each log's fraction of the history service's disk budget. Routine spans belong to traces that only read,
@@ -24,12 +24,12 @@ export async function recordChanges({
   folder,
   gaps,
 }: RecorderContext): Promise<Recorder & { readonly changes: ChangeLog }> {
-  const openLog = async <Head extends TaggedHead>(name: string, diskShare: number) =>
+  const openLog = async <Head extends TaggedBlockHeader>(name: string, diskShare: number) =>
     new TaggedLog(world, await folder.openLog<Head>(name, diskShare));
   const changes = new ChangeLog(await openLog<ChangeBlockHeader>('changes', changesDiskShare));
   const spans = new SpanLog({
-    notable: await openLog<SpanHead>('spans', notableSpansDiskShare),
-    routine: await openLog<SpanHead>('routine-spans', routineSpansDiskShare),
+    notable: await openLog<SpanBlockHeader>('spans', notableSpansDiskShare),
+    routine: await openLog<SpanBlockHeader>('routine-spans', routineSpansDiskShare),
   });
   return {
     changes,

@@ -37,7 +37,7 @@ export function* decodeObjects({ pages }: Snapshot): Generator<KubeObject> {
 }
 
 /** Removes `fieldsV1` from each managedFields entry, which often halves an object's size. */
-export function withoutFieldSets(object: KubeObject): KubeObject {
+export function withoutFieldsV1(object: KubeObject): KubeObject {
   const managedFields = object.metadata.managedFields?.map(({ fieldsV1: _, ...entry }) => entry);
   return managedFields ? { ...object, metadata: { ...object.metadata, managedFields } } : object;
 }
@@ -126,7 +126,7 @@ export class Snapshots {
     for (;;) {
       const { apiVersion, metadata, items } = await this.#fetchPage(kind, continueToken);
       const lines = items.map((item) =>
-        withoutCredentials(kind, JSON.stringify(withoutFieldSets({ ...item, apiVersion, kind: kind.kind }))),
+        withoutCredentials(kind, JSON.stringify(withoutFieldsV1({ ...item, apiVersion, kind: kind.kind }))),
       );
       // The copy releases zlib's larger buffer.
       const page = new Uint8Array(deflateRawSync(lines.join('\n')));

@@ -5,7 +5,7 @@ import type { TraceSummary } from '@kubelab/history/changes';
 import type { SpanRecord } from '@kubelab/telemetry';
 import type { Batch, LaneSink } from '../recorder.js';
 import type { Cursor } from '../storage/block.js';
-import { splitLines, type TaggedHead, type TaggedLog, tagHashes } from './tagged-log.js';
+import { splitLines, type TaggedBlockHeader, type TaggedLog, tagHashes } from './tagged-log.js';
 import { summarizeTraces } from './trace-summary.js';
 
 /** The number of traces that are remembered as notable. */
@@ -13,7 +13,7 @@ const notableTracesMax = 4_096;
 /** The size of the latest spans that are remembered in case their trace turns out to be notable. */
 const undecidedBytesMax = 128 * 1024;
 
-export interface SpanHead extends TaggedHead {
+export interface SpanBlockHeader extends TaggedBlockHeader {
   readonly traces: readonly TraceSummary[];
 }
 
@@ -28,12 +28,12 @@ interface SpanLine {
  * a span may be in both logs.
  */
 export class SpanLog implements LaneSink {
-  readonly notable: TaggedLog<SpanHead>;
-  readonly routine: TaggedLog<SpanHead>;
+  readonly notable: TaggedLog<SpanBlockHeader>;
+  readonly routine: TaggedLog<SpanBlockHeader>;
   readonly #notableIds = new Set<string>();
   #undecidedLines: readonly SpanLine[] = [];
 
-  constructor(logs: Readonly<Record<'notable' | 'routine', TaggedLog<SpanHead>>>) {
+  constructor(logs: Readonly<Record<'notable' | 'routine', TaggedLog<SpanBlockHeader>>>) {
     this.notable = logs.notable;
     this.routine = logs.routine;
   }
@@ -98,10 +98,10 @@ function trimToByteLimit(lines: readonly SpanLine[]): readonly SpanLine[] {
   return lines.slice(lastDroppedIndex + 1);
 }
 
-async function appendBlock(log: TaggedLog<SpanHead>, lines: readonly SpanLine[], cursor: Cursor | undefined) {
+async function appendBlock(log: TaggedLog<SpanBlockHeader>, lines: readonly SpanLine[], cursor: Cursor | undefined) {
   if (lines.length === 0) return;
   const traces = summarizeTraces(lines.map(({ span }) => span));
-  const head: SpanHead = {
+  const head: SpanBlockHeader = {
     fromMs: Math.min(...traces.map(({ startMs }) => startMs)),
     toMs: Math.max(...traces.map(({ lastMs }) => lastMs)),
     cursor,

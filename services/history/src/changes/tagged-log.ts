@@ -7,7 +7,7 @@ import { hashTag, TagFilter } from './tag-filter.js';
 /** A search lets other work run after this long. */
 const yieldAfterMs = 10;
 
-export interface TaggedHead extends BlockHead {
+export interface TaggedBlockHeader extends BlockHead {
   /** The hashes of the block's tags: search terms such as the object names or trace ids in its lines. */
   readonly tags: readonly number[];
 }
@@ -33,7 +33,7 @@ export interface Search extends Period {
  * A searchable, append-only log of text lines, stored as compressed blocks in segment files. Tags let a
  * search skip most blocks, and most segments without reading them.
  */
-export class TaggedLog<Head extends TaggedHead = TaggedHead> {
+export class TaggedLog<Head extends TaggedBlockHeader = TaggedBlockHeader> {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #log: SegmentLog<Head>;
   /**
@@ -83,7 +83,7 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
     const { clock, timers } = this.#world;
     const anyOfHashes = search.tags && new Set(tagHashes(search.tags));
     const requiredHashes = tagHashes(search.requiredTags ?? []);
-    const matchesTags = ({ tags }: TaggedHead) =>
+    const matchesTags = ({ tags }: TaggedBlockHeader) =>
       (!anyOfHashes || tags.some((tag) => anyOfHashes.has(tag))) &&
       requiredHashes.every((tag) => tags.includes(tag));
     const isInPeriod = ({ fromMs, toMs }: BlockHead) =>

@@ -8,7 +8,7 @@ import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
 import { readLimit, readStrings } from './fields.js';
 import { LatestItems } from './latest.js';
-import type { SpanHead, SpanLog } from './span-log.js';
+import type { SpanBlockHeader, SpanLog } from './span-log.js';
 import { linesOf, type TaggedLog } from './tagged-log.js';
 import { addSummary, createTraceFilter } from './trace-summary.js';
 
@@ -38,7 +38,7 @@ export async function listTraces(log: SpanLog, query: Query): Promise<TraceList>
  * Returns the matching traces that began in the queried period. Older traces may be omitted once more than
  * `limit` have been found.
  */
-async function findSummaries(log: TaggedLog<SpanHead>, { fields, signal }: Query, limit: number) {
+async function findSummaries(log: TaggedLog<SpanBlockHeader>, { fields, signal }: Query, limit: number) {
   const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(fields);
   const matchesSearch = createTraceFilter(readString(fields, 'search') ?? '', fields.failed === true);
   const matchesQuery = (trace: TraceSummary) =>

@@ -8,7 +8,7 @@ import type { Evidence, ObjectChange, Ref } from './contract.js';
 import { getObject } from './findings.js';
 import { referenceEditSuspect } from './missing.js';
 import { isNotScaleDown } from './placement.js';
-import { selects } from './workload-state.js';
+import { serviceSelects } from './workload-state.js';
 
 const admissionRuleSuspect = (kind: string, namespace: string, name: string | undefined, fields: RegExp): Suspect => ({
   kind,
@@ -18,7 +18,7 @@ const admissionRuleSuspect = (kind: string, namespace: string, name: string | un
   creation: 'counts',
   matchesEdit: (_before, after) => after !== undefined,
 });
-const sizeSuspect = (workload: Ref): Suspect => ({
+const resourcesOrReplicasSuspect = (workload: Ref): Suspect => ({
   ...workload,
   fields: /\.resources\.|^spec.(replicas|parallelism)/,
   matchesField: isNotScaleDown,
@@ -61,11 +61,11 @@ const admissionErrors: readonly (readonly [RegExp, (workload: Ref, name: string)
   [/admission webhook "([^"]+)"/, (workload, name) => [...webhookSuspects(name), templateSuspect(workload)]],
   [
     /(?:exceeded|failed) quota: ([^,:]+)/,
-    (workload, name) => [admissionRuleSuspect('ResourceQuota', workload.namespace, name, /^spec/), sizeSuspect(workload)],
+    (workload, name) => [admissionRuleSuspect('ResourceQuota', workload.namespace, name, /^spec/), resourcesOrReplicasSuspect(workload)],
   ],
   [
     / per (?:Container|Pod) is /,
-    (workload) => [admissionRuleSuspect('LimitRange', workload.namespace, undefined, /\.(max|min)/), sizeSuspect(workload)],
+    (workload) => [admissionRuleSuspect('LimitRange', workload.namespace, undefined, /\.(max|min)/), resourcesOrReplicasSuspect(workload)],
   ],
   [
     /violates PodSecurity/,
@@ -126,7 +126,7 @@ async function blameUnreachableWebhook(evidence: Evidence, webhookName: string):
   const changes = await findSuspectedChanges(
     evidence,
     { ...laterEditFilter, kind: 'Service', name: serviceRef.name },
-    { ...laterEditFilter, kind: 'Deployment', matchesEdit: (before) => selects(service, before) },
+    { ...laterEditFilter, kind: 'Deployment', matchesEdit: (before) => serviceSelects(service, before) },
   );
   return [configChange, ...changes.slice(-1)];
 }

@@ -12,7 +12,7 @@ import {
   markExpected,
   prependSymptom,
   refOf,
-  timeOf,
+  parseTimestampMs,
 } from './findings.js';
 import { checkListening } from './listening.js';
 import { diagnoseConfigError } from './missing.js';
@@ -55,12 +55,12 @@ export async function diagnoseContainer(context: ContainerDiagnosisInput): Promi
   const blocksPod =
     container.restartPolicy !== 'Always' &&
     pod.spec?.initContainers?.some(({ name }) => name === container.name);
-  if (blocksPod && running !== undefined) return diagnoseInit(context, timeOf(running.startedAt));
+  if (blocksPod && running !== undefined) return diagnoseInit(context, parseTimestampMs(running.startedAt));
   if (status.ready) return undefined;
   const hasFailed =
     terminated !== undefined && terminated.exitCode !== 0 && pod.spec?.restartPolicy === 'Never';
   if (hasFailed || /CrashLoop|RunContainer|Hook/.test(reason)) return diagnoseTermination(context);
-  if (running !== undefined) return diagnoseProbe(context, timeOf(running.startedAt));
+  if (running !== undefined) return diagnoseProbe(context, parseTimestampMs(running.startedAt));
   return terminated && { ...(await diagnoseTermination(context)), state: 'waiting' };
 }
 
@@ -108,9 +108,9 @@ async function diagnoseTermination(context: ContainerDiagnosisInput): Promise<Fi
   const { exitCode, reason, message, startedAt, finishedAt } =
     status.state?.terminated ?? status.lastState?.terminated ?? {};
   const ref = refOf(pod);
-  const sinceMs = timeOf(startedAt);
+  const sinceMs = parseTimestampMs(startedAt);
   // finishedAt is rounded down to seconds.
-  const logQuery = { container: container.name, sinceMs, untilMs: timeOf(finishedAt) + 1_000 };
+  const logQuery = { container: container.name, sinceMs, untilMs: parseTimestampMs(finishedAt) + 1_000 };
   const logLine = sinceMs > 0 && logQuery.untilMs > 0 ? await evidence.lastLogLine(pod, logQuery) : undefined;
   const output = logLine === undefined ? '' : await evidence.redactOutput(pod, logLine);
   const failureFinding = async (text: string, ...suspects: Suspect[]): Promise<Finding> => ({
@@ -145,7 +145,7 @@ async function diagnoseTermination(context: ContainerDiagnosisInput): Promise<Fi
     };
   }
   const warning = await findProbeWarning(context, /^(Liveness|Startup)/);
-  if (warning !== undefined && timeOf(warning.lastTimestamp) >= sinceMs) {
+  if (warning !== undefined && parseTimestampMs(warning.lastTimestamp) >= sinceMs) {
     const graceMs = (pod.spec?.terminationGracePeriodSeconds ?? 30) * 1_000;
     const suspect = inferredSuspect(
       `livenessProbe|startupProbe|ports|${programFieldsPattern}`,
@@ -188,7 +188,7 @@ async function diagnoseProbe(context: ContainerDiagnosisInput, startedAtMs: numb
   const warning = await findProbeWarning(context, isStarting ? /^Startup/ : /^Readiness/);
   const { initialDelaySeconds = 0, periodSeconds = 10 } = container.readinessProbe ?? {};
   const firstPeriodMs = (initialDelaySeconds + periodSeconds) * 1_000;
-  const readinessChangedAtMs = timeOf(conditionOf(pod, 'ContainersReady')?.lastTransitionTime);
+  const readinessChangedAtMs = parseTimestampMs(conditionOf(pod, 'ContainersReady')?.lastTransitionTime);
   // Both times are rounded down to seconds.
   const isFirstStart = status.restartCount === 0 && !(readinessChangedAtMs > startedAtMs + 1_000);
   if (warning === undefined) {
@@ -259,10 +259,10 @@ function recentConfigSuspects({ pod, container, status }: ContainerDiagnosisInpu
   // Each restart can make the pod ready for a moment, so a crash loop may have started long before the Ready
   // condition's last transition.
   const failingSinceMs =
-    timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) - status.restartCount * backOffMsMax;
-  const windowStartMs = Math.max(failingSinceMs, timeOf(pod.metadata.creationTimestamp)) - configWindowMs;
+    parseTimestampMs(conditionOf(pod, 'Ready')?.lastTransitionTime) - status.restartCount * backOffMsMax;
+  const windowStartMs = Math.max(failingSinceMs, parseTimestampMs(pod.metadata.creationTimestamp)) - configWindowMs;
   // Also include every change since a running container started, because the container may still use the old
   // values.
-  const sinceMs = Math.min(windowStartMs, timeOf(status.state?.running?.startedAt) || windowStartMs);
+  const sinceMs = Math.min(windowStartMs, parseTimestampMs(status.state?.running?.startedAt) || windowStartMs);
   return configEditSuspects(pod, container).map((suspect) => ({ ...suspect, sinceMs }));
 }

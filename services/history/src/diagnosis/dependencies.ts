@@ -4,11 +4,11 @@ import { systemServices } from '@kubelab/telemetry/connections';
 import { findSuspectedChanges } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { countReadyEndpoints } from './endpoints.js';
-import { conditionOf, createFinding, refOf, timeOf } from './findings.js';
+import { conditionOf, createFinding, refOf, parseTimestampMs } from './findings.js';
 import { kubectlArgsOf, formatRef } from './formatting.js';
 import { getSocketSample, timingToleranceMs } from './observed-traffic.js';
 import { diagnosePolicyDenial } from './policies.js';
-import { isKind, selects } from './workload-state.js';
+import { isKind, serviceSelects } from './workload-state.js';
 
 const dependenciesMax = 10;
 /** A deleted Service is suspected if a pod that names it becomes unready within this time. */
@@ -50,7 +50,7 @@ export async function diagnoseDependencies(
   ]);
   for (const key of [...serviceKeys].slice(0, dependenciesMax)) {
     const service = (await evidence.list('Service')).find((candidate) => keyOf(candidate) === key);
-    if (service === undefined || selects(service, pod)) continue;
+    if (service === undefined || serviceSelects(service, pod)) continue;
     const cause =
       (await diagnosePolicyDenial(evidence, pod, service)) ?? (await diagnoseNoEndpoints(evidence, pod, service));
     if (cause !== undefined) return cause;
@@ -73,7 +73,7 @@ async function diagnoseDeletedService(
 ): Promise<Finding | undefined> {
   const { namespace } = refOf(pod);
   const existingKeys = new Set((await evidence.list('Service', namespace)).map(keyOf));
-  const failingSinceMs = timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime);
+  const failingSinceMs = parseTimestampMs(conditionOf(pod, 'Ready')?.lastTransitionTime);
   const [deletion] = await findSuspectedChanges(evidence, {
     kind: 'Service',
     namespace,
@@ -81,7 +81,7 @@ async function diagnoseDeletedService(
       after === undefined &&
       isKind('Service', before) &&
       !existingKeys.has(keyOf(before)) &&
-      !selects(before, pod) &&
+      !serviceSelects(before, pod) &&
       matchesHost(before, pod, hosts),
     sinceMs: failingSinceMs - deletionWindowMs,
     untilMs: failingSinceMs + timingToleranceMs,
@@ -131,7 +131,7 @@ async function diagnoseNoEndpoints(
     ...(await evidence.list('StatefulSet', ref.namespace)),
   ];
   const zeroReplicaWorkloads = workloads.filter(
-    (workload) => selects(service, workload) && workload.spec?.replicas === 0,
+    (workload) => serviceSelects(service, workload) && workload.spec?.replicas === 0,
   );
   const changes = await findSuspectedChanges(
     evidence,

@@ -1,6 +1,6 @@
 import { deepEqual, isKubeObject, type KubeObject } from '@kubelab/api';
 import type { ChangeRecord, Edit } from '@kubelab/history/changes';
-import { timeOf } from './findings.js';
+import { parseTimestampMs } from './findings.js';
 import { isKind, isReady, isRolloutComplete, isWorkload, podCountsOf } from './workload-state.js';
 
 /**
@@ -51,6 +51,6 @@ function isHealthy(object: KubeObject | undefined): boolean {
   if (object === undefined) return false;
   if (isKind('Pod', object)) return isReady(object);
   if (isKind('CronJob', object))
-    return timeOf(object.status?.lastSuccessfulTime) >= timeOf(object.status?.lastScheduleTime);
+    return parseTimestampMs(object.status?.lastSuccessfulTime) >= parseTimestampMs(object.status?.lastScheduleTime);
   return isWorkload(object) && isRolloutComplete(object) && podCountsOf(object).wanted > 0;
 }

@@ -128,6 +128,6 @@ export function conditionOf(
  * Parses a timestamp to milliseconds. Returns NaN for a missing timestamp, so that every comparison with it
  * is false.
  */
-export function timeOf(timestamp: string | null | undefined): number {
+export function parseTimestampMs(timestamp: string | null | undefined): number {
   return Date.parse(timestamp ?? '');
 }

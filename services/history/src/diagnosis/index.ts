@@ -46,5 +46,5 @@ export {
 } from './observed-traffic.js';
 export { diagnosePolicyDenial } from './policies.js';
 export { hasOldValue } from './program-failure.js';
-export { withStrandedClients } from './stranded-clients.js';
-export { controllerOf, findSpecOwner, isKind, selects } from './workload-state.js';
+export { escalateIfServiceInUse } from './stranded-clients.js';
+export { controllerOf, findSpecOwner, isKind, serviceSelects } from './workload-state.js';

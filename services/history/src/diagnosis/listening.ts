@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import type { ListeningSocket } from '@kubelab/history/sockets';
 import { fallbackPortOffset } from '@kubelab/world/helpers';
 import type { Evidence } from './contract.js';
-import { conditionOf, timeOf } from './findings.js';
+import { conditionOf, parseTimestampMs } from './findings.js';
 import { getSocketSample } from './observed-traffic.js';
 
 const shownAddressesMax = 4;
@@ -35,7 +35,7 @@ export async function checkListening(
     return { state: 'listening' };
   // Ignore a sample from before the pod's last readiness change, because the pod may have opened the port
   // since. The extra second allows for the rounded timestamp.
-  if (sample.timeMs < timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) + 1_000)
+  if (sample.timeMs < parseTimestampMs(conditionOf(pod, 'Ready')?.lastTransitionTime) + 1_000)
     return { state: 'unknown' };
   // An incomplete sample may have missed the socket. On the host network, any process of the node may serve
   // the port.

@@ -1,9 +1,9 @@
 import { isKubeObject, type Service } from '@kubelab/api';
 import type { Evidence, Finding, ObjectChange } from './contract.js';
-import { conditionOf, createFinding, getObject, prependSymptom, refOf, timeOf } from './findings.js';
+import { conditionOf, createFinding, getObject, prependSymptom, refOf, parseTimestampMs } from './findings.js';
 import { diagnoseNotReadyNode } from './node.js';
 import { diagnosePod } from './pod.js';
-import { controllerOf, isKind, selects } from './workload-state.js';
+import { controllerOf, isKind, serviceSelects } from './workload-state.js';
 
 /**
  * For a Service without pods, explains what happened to its last pod: it failed, was evicted, or lost a
@@ -16,8 +16,8 @@ export async function diagnoseLostPod(
 ): Promise<Finding | undefined> {
   const { namespace } = refOf(service);
   const remainingPods = (await evidence.list('Pod', namespace))
-    .filter((pod) => selects(service, pod))
-    .map((pod) => ({ pod, lostAtMs: timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) || 0 }))
+    .filter((pod) => serviceSelects(service, pod))
+    .map((pod) => ({ pod, lostAtMs: parseTimestampMs(conditionOf(pod, 'Ready')?.lastTransitionTime) || 0 }))
     .sort((a, b) => b.lostAtMs - a.lostAtMs);
   for (const { pod, lostAtMs } of remainingPods) {
     const podFinding = await diagnosePod(evidence, pod);
@@ -30,7 +30,7 @@ export async function diagnoseLostPod(
   }
   if (removal !== undefined && removal.kind !== 'Pod') return undefined;
   const edit = (await evidence.edits({ kind: 'Pod', namespace })).findLast(
-    ({ before }) => isKubeObject(before) && selects(service, before),
+    ({ before }) => isKubeObject(before) && serviceSelects(service, before),
   );
   const pod = edit?.before;
   if (edit === undefined || !isKubeObject(pod) || !isKind('Pod', pod)) return undefined;
@@ -52,7 +52,7 @@ export async function diagnoseLostPod(
   }
   if (isBarePod) return undefined;
   // Operators such as Patroni move a label like role=primary from pod to pod.
-  const isRelabeled = isKubeObject(edit.after) && !selects(service, edit.after);
+  const isRelabeled = isKubeObject(edit.after) && !serviceSelects(service, edit.after);
   const text = isRelabeled ? `was relabeled by ${edit.change.user}` : 'was deleted';
   return createFinding('waiting', ref, `${text}, and no other pod has the Service's labels yet`);
 }

@@ -1,7 +1,7 @@
 // Time limits within which a diagnosis treats a starting or terminating pod as normal, not stuck.
 
 import type { KubeObject, Pod } from '@kubelab/api';
-import { timeOf } from './findings.js';
+import { parseTimestampMs } from './findings.js';
 
 /**
  * The time allowed for a startup phase that has no timeout in Kubernetes: scheduling, volumes and images
@@ -12,10 +12,10 @@ export const startupGraceMs = 30_000;
 const removalGraceMs = 5_000;
 
 export function isRecentlyCreated({ metadata }: KubeObject, nowMs: number): boolean {
-  return nowMs - timeOf(metadata.creationTimestamp) <= startupGraceMs;
+  return nowMs - parseTimestampMs(metadata.creationTimestamp) <= startupGraceMs;
 }
 
 /** `deletionTimestamp` is the end of the grace period. */
 export function isTerminatingOnTime({ metadata }: Pod, nowMs: number): boolean {
-  return nowMs <= timeOf(metadata.deletionTimestamp) + removalGraceMs;
+  return nowMs <= parseTimestampMs(metadata.deletionTimestamp) + removalGraceMs;
 }

@@ -15,7 +15,7 @@ import { systemServices } from '@kubelab/telemetry/connections';
 import { becameTrue, findSuspectedChanges, type Suspect } from './blame.js';
 import type { Evidence, Finding, Traffic } from './contract.js';
 import { serviceKeyOf } from './endpoints.js';
-import { createFinding, refOf, timeOf } from './findings.js';
+import { createFinding, refOf, parseTimestampMs } from './findings.js';
 import { acceptsConnections, keepsFailing, timingToleranceMs, trafficAgeMaxMs } from './observed-traffic.js';
 import { targetPortOf } from './ports.js';
 import { isKind } from './workload-state.js';
@@ -139,7 +139,7 @@ async function diagnoseDeniedClients(
   // pods that already existed.
   const changedAtMs = changes.at(-1)?.timeMs ?? 0;
   const predatesChange = ({ metadata }: Pod) =>
-    timeOf(metadata.creationTimestamp) + timingToleranceMs < changedAtMs;
+    parseTimestampMs(metadata.creationTimestamp) + timingToleranceMs < changedAtMs;
   const blocksExistingClients = clients.length === 0 ? predatesChange(pod) : clients.some(predatesChange);
   if (!blocksExistingClients && acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs: 0 }))
     return undefined;

@@ -7,7 +7,7 @@ import { keyOf } from '@kubelab/client';
 import { findSuspectedChanges, markCircumstantial, type Suspect } from './blame.js';
 import { configEditSuspects } from './config-edit-suspects.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
-import { conditionOf, createFinding, prependSymptom, refOf, timeOf } from './findings.js';
+import { conditionOf, createFinding, prependSymptom, refOf, parseTimestampMs } from './findings.js';
 import { checkListening } from './listening.js';
 import {
   acceptsConnections,
@@ -31,7 +31,7 @@ const listenGraceMs = 10_000;
 const programFields = /\]\.(image$|command|args|env)/;
 
 /** The input for diagnosing a Service. */
-export interface ServiceCase {
+export interface ServiceDiagnosisInput {
   readonly evidence: Evidence;
   readonly service: Service;
   /** The ready pods. */
@@ -43,7 +43,7 @@ export interface ServiceCase {
  * The input for diagnosing one Service port. `traffic` covers only this port, and `pod` is a representative
  * of the ready pods.
  */
-interface PortDiagnosisInput extends ServiceCase {
+interface PortDiagnosisInput extends ServiceDiagnosisInput {
   readonly port: ServicePort;
   readonly pod: Pod;
   /**
@@ -53,7 +53,7 @@ interface PortDiagnosisInput extends ServiceCase {
   readonly refusedSinceMs: number | undefined;
 }
 
-const readySinceMs = (pod: Pod) => timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime);
+const readySinceMs = (pod: Pod) => parseTimestampMs(conditionOf(pod, 'Ready')?.lastTransitionTime);
 
 const declaredPorts = ({ spec }: Pod) =>
   [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].flatMap(({ ports = [] }) => ports);
@@ -101,17 +101,17 @@ function delayedEditSuspect(service: Service, pod: Pod, sinceMs: number): Suspec
  * listening sockets, and then by their declared container ports.
  */
 export async function diagnoseTargetPort(
-  serviceCase: ServiceCase,
+  serviceInput: ServiceDiagnosisInput,
   port: ServicePort,
 ): Promise<Finding | undefined> {
-  const { evidence, service, pods } = serviceCase;
+  const { evidence, service, pods } = serviceInput;
   const [pod] = pods;
   if (pod === undefined) return undefined;
-  const traffic = trafficOfPort(serviceCase.traffic, port);
+  const traffic = trafficOfPort(serviceInput.traffic, port);
   const { failures, succeededMs = 0 } = traffic;
   const isRefused = failures !== undefined && failures.count > failures.denied;
   const portInput = {
-    ...serviceCase,
+    ...serviceInput,
     traffic,
     port,
     pod,

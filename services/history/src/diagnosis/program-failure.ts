@@ -2,7 +2,7 @@ import type { Container, ContainerStatus, Pod } from '@kubelab/api';
 import { findSuspectedChanges, markCircumstantial, mentionsChange } from './blame.js';
 import type { Evidence, FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 import { diagnoseDependencies } from './dependencies.js';
-import { appendProbableCause, createFinding, refOf, timeOf } from './findings.js';
+import { appendProbableCause, createFinding, refOf, parseTimestampMs } from './findings.js';
 import { kubectlArgsOf, formatRef } from './formatting.js';
 import { findSpecOwner } from './workload-state.js';
 
@@ -124,7 +124,7 @@ export function hasOldValue({ metadata, spec, status }: Pod, change: ObjectChang
       const runningState = status?.containerStatuses?.find((candidate) => candidate.name === name)?.state
         ?.running;
       // startedAt is rounded down to seconds.
-      return timeOf(runningState?.startedAt) + 1_000 <= change.timeMs;
+      return parseTimestampMs(runningState?.startedAt) + 1_000 <= change.timeMs;
     })
   );
 }

@@ -6,7 +6,7 @@ import { createFinding, markExpected, mostSevere, refOf } from './findings.js';
 import { diagnoseLostPod } from './lost-pods.js';
 import { diagnoseUnreadyPods } from './pod.js';
 import { diagnoseWorkload } from './workload.js';
-import { controllerOf, isWorkload, podLabelsOf, selects, workloadKinds } from './workload-state.js';
+import { controllerOf, isWorkload, podLabelsOf, serviceSelects, workloadKinds } from './workload-state.js';
 
 /**
  * Explains why a Service has no ready pod. The first finding is the direct cause. Any others are separate
@@ -19,7 +19,7 @@ export async function diagnoseNoReadyPods(evidence: Evidence, service: Service):
   const pods = (await evidence.list('Pod', ref.namespace)).filter(
     (pod) => !isFinished(pod) && !pod.metadata.deletionTimestamp,
   );
-  const isSelected = (object: KubeObject | undefined) => selects(service, object);
+  const isSelected = (object: KubeObject | undefined) => serviceSelects(service, object);
   const backendFinding =
     mostSevere(
       await Promise.all(workloads.filter(isSelected).map((workload) => diagnoseWorkload(evidence, workload))),
@@ -57,12 +57,12 @@ async function diagnoseUnmatchedSelector(
   let previousTarget: KubeObject | undefined;
   // Matches every edit. As a side effect, it records the object that an earlier selector matched.
   const matchesEdit: Suspect['matchesEdit'] = (before) => {
-    previousTarget ??= candidates.find((candidate) => selects(before, candidate));
+    previousTarget ??= candidates.find((candidate) => serviceSelects(before, candidate));
     return true;
   };
   const [selectorChange] = await findSuspectedChanges(evidence, { ...ref, fields: /^spec.selector/, matchesEdit });
   const becameUnselected = becameTrue(
-    (object) => !selects(service, object) || Boolean(object?.metadata.deletionTimestamp),
+    (object) => !serviceSelects(service, object) || Boolean(object?.metadata.deletionTimestamp),
   );
   // These search filters match the edits that deleted or relabeled a selected workload or bare pod.
   const removalSuspects = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Pod'].map(
@@ -96,7 +96,7 @@ async function diagnoseUnmatchedSelector(
     (candidate) =>
       !controllerOf(candidate) &&
       selectorEntries.every(([key]) => key in podLabelsOf(candidate)) &&
-      !services.some((otherService) => selects(otherService, candidate)),
+      !services.some((otherService) => serviceSelects(otherService, candidate)),
   );
   const likelyTarget = similarObject ?? (unexposedObjects.length === 1 ? unexposedObjects[0] : undefined);
   const hint =

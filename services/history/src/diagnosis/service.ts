@@ -17,9 +17,9 @@ import {
   trafficOfPort,
 } from './observed-traffic.js';
 import { diagnosePolicies } from './policies.js';
-import { diagnoseClosedPort, diagnoseTargetPort, type ServiceCase } from './ports.js';
+import { diagnoseClosedPort, diagnoseTargetPort, type ServiceDiagnosisInput } from './ports.js';
 import { diagnoseNoReadyPods } from './selection.js';
-import { controllerOf, isKind, isReady, selects } from './workload-state.js';
+import { controllerOf, isKind, isReady, serviceSelects } from './workload-state.js';
 
 /**
  * Diagnoses a Service. Returns one finding for each problem, or a single `works` finding. The state
@@ -51,37 +51,37 @@ export async function diagnoseService(
     return [withNoPodSymptom(createFinding(changes.length > 0 ? 'broken' : 'off', ref, text, changes))];
   }
   const pods = (await evidence.list('Pod', ref.namespace)).filter(
-    (pod) => selects(service, pod) && !isFinished(pod),
+    (pod) => serviceSelects(service, pod) && !isFinished(pod),
   );
   const traffic = await getRelevantTraffic(evidence, fullService, usedPort);
-  const serviceCase = {
+  const serviceInput = {
     evidence,
     service,
     pods: pods.filter(isReady),
     traffic: readyEndpointCount === 0 ? {} : traffic,
   };
-  const portFindings = await Promise.all(ports.map((port) => diagnoseTargetPort(serviceCase, port)));
+  const portFindings = await Promise.all(ports.map((port) => diagnoseTargetPort(serviceInput, port)));
   const policyFinding = await diagnosePolicies(evidence, service, pods, traffic);
   if (readyEndpointCount === 0) {
     const wrongPort = portFindings.find((portFinding) => portFinding?.state === 'broken');
     const causes = wrongPort ? [wrongPort] : await diagnoseNoReadyPods(evidence, service);
     return [
       ...causes.map(withNoPodSymptom),
-      ...(policyFinding ? [await withConnectionSymptom(serviceCase, policyFinding)] : []),
+      ...(policyFinding ? [await withConnectionSymptom(serviceInput, policyFinding)] : []),
     ];
   }
   const findings: Finding[] = [];
   const closedPortFinding = usedPort ? undefined : await diagnoseClosedPort(evidence, service, traffic);
   for (const cause of [policyFinding, closedPortFinding]) {
-    if (cause !== undefined) findings.push(await withConnectionSymptom(serviceCase, cause));
+    if (cause !== undefined) findings.push(await withConnectionSymptom(serviceInput, cause));
   }
-  const localPolicyFinding = await diagnoseTrafficPolicy(serviceCase);
+  const localPolicyFinding = await diagnoseTrafficPolicy(serviceInput);
   if (localPolicyFinding !== undefined)
-    return [...findings, await withConnectionSymptom(serviceCase, localPolicyFinding)];
+    return [...findings, await withConnectionSymptom(serviceInput, localPolicyFinding)];
   for (const [index, { port, protocol = 'TCP' }] of ports.entries()) {
     const cause = portFindings[index];
     if (cause === undefined) continue;
-    if (fullService.spec?.ports?.length === 1) findings.push(await withConnectionSymptom(serviceCase, cause));
+    if (fullService.spec?.ports?.length === 1) findings.push(await withConnectionSymptom(serviceInput, cause));
     else
       findings.push(
         prependSymptom(
@@ -93,16 +93,16 @@ export async function diagnoseService(
   }
   if (findings.length > 0) return findings;
   const { count = 0, denied = 0, toMs = 0 } = traffic.failures ?? {};
-  if (serviceCase.pods.length === 0 && keepsFailing(traffic) && count > denied) {
+  if (serviceInput.pods.length === 0 && keepsFailing(traffic) && count > denied) {
     const isStale = evidence.nowMs - toMs > trafficAgeMaxMs;
     const cause = createFinding(
       isStale ? 'doubtful' : 'broken',
       ref,
       'has ready endpoints that did not accept connections',
-      await findEndpointPortEdit(serviceCase),
+      await findEndpointPortEdit(serviceInput),
     );
     if (!isStale || (traffic.succeededMs ?? 0) < toMs)
-      return [await withConnectionSymptom(serviceCase, { ...cause, symptom: 'unexplained' })];
+      return [await withConnectionSymptom(serviceInput, { ...cause, symptom: 'unexplained' })];
   }
   return [createFinding('works', ref, `has ${pluralize(readyEndpointCount, 'ready endpoint')}`)];
 }
@@ -111,7 +111,7 @@ export async function diagnoseService(
  * For a Service without a selector, returns the edits that changed an endpoint's port at the time when
  * connections began to fail.
  */
-async function findEndpointPortEdit({ evidence, service, traffic }: ServiceCase): Promise<ObjectChange[]> {
+async function findEndpointPortEdit({ evidence, service, traffic }: ServiceDiagnosisInput): Promise<ObjectChange[]> {
   const { namespace, name } = refOf(service);
   const fromMs = traffic.failures?.fromMs ?? 0;
   const portEditFilter: Omit<Suspect, 'kind'> = {
@@ -167,7 +167,7 @@ async function getRelevantTraffic(
  * partly failing, not as unreachable.
  */
 async function withConnectionSymptom(
-  { evidence, service, pods, traffic }: ServiceCase,
+  { evidence, service, pods, traffic }: ServiceDiagnosisInput,
   cause: Finding,
 ): Promise<Finding> {
   const sinceMs = Math.max(cause.changes.at(-1)?.timeMs ?? 0, traffic.failures?.fromMs ?? 0);
@@ -186,7 +186,7 @@ async function diagnoseTrafficPolicy({
   evidence,
   service,
   traffic,
-}: ServiceCase): Promise<Finding | undefined> {
+}: ServiceDiagnosisInput): Promise<Finding | undefined> {
   const field = (['internalTrafficPolicy', 'externalTrafficPolicy'] as const).find(
     (name) => service.spec?.[name] === 'Local',
   );

@@ -3,15 +3,15 @@ import { keyOf } from '@kubelab/client';
 import type { Evidence, Finding } from './contract.js';
 import type { Target } from './diagnose.js';
 import { countReadyEndpoints } from './endpoints.js';
-import { getObject, markExpected, prependSymptom, refOf, timeOf } from './findings.js';
+import { getObject, markExpected, prependSymptom, refOf, parseTimestampMs } from './findings.js';
 import { trafficAgeMaxMs } from './observed-traffic.js';
-import { selects } from './workload-state.js';
+import { serviceSelects } from './workload-state.js';
 
 /**
  * Turns an expected finding, such as "is scaled to 0", into a problem if a recently used Service selects the
  * target and now has no ready endpoints. `pods` are the target's pods.
  */
-export async function withStrandedClients(
+export async function escalateIfServiceInUse(
   evidence: Evidence,
   diagnosis: Finding,
   { target, pods }: { readonly target: Target; readonly pods: readonly Pod[] },
@@ -21,10 +21,10 @@ export async function withStrandedClients(
   const slices = await evidence.list('EndpointSlice', target.namespace);
   const sinceMs = Math.min(
     diagnosis.changes.at(-1)?.timeMs ?? evidence.nowMs,
-    ...pods.map(({ metadata }) => timeOf(metadata.creationTimestamp)),
+    ...pods.map(({ metadata }) => parseTimestampMs(metadata.creationTimestamp)),
   );
   for (const service of await evidence.list('Service', target.namespace)) {
-    if (!selects(service, object) || countReadyEndpoints(keyOf(service), slices) > 0) continue;
+    if (!serviceSelects(service, object) || countReadyEndpoints(keyOf(service), slices) > 0) continue;
     // These are the times of the last successful and the last failed connection.
     const { succeededMs = 0, failedMs = 0 } = await evidence.traffic(keyOf(service));
     if (Math.max(succeededMs, failedMs) > sinceMs - trafficAgeMaxMs) {

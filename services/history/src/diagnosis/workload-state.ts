@@ -115,7 +115,7 @@ function templateOf(object: KubeObject | undefined): PodTemplateSpec | undefined
 export const podLabelsOf = (object: KubeObject | undefined) => templateOf(object)?.metadata?.labels ?? {};
 
 /** Whether a Service selects a pod, or the pods of a workload. */
-export function selects(service: KubeObject | undefined, object: KubeObject | undefined): boolean {
+export function serviceSelects(service: KubeObject | undefined, object: KubeObject | undefined): boolean {
   const matchLabels = (isKind('Service', service) && service.spec?.selector) || {};
   return Object.keys(matchLabels).length > 0 && matchesSelector({ matchLabels }, podLabelsOf(object));
 }

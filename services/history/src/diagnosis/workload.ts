@@ -9,7 +9,7 @@ import {
   markExpected,
   prependSymptom,
   refOf,
-  timeOf,
+  parseTimestampMs,
 } from './findings.js';
 import { diagnoseUpdateStrategy, withStuckPodAdvice } from './held-rollout.js';
 import { isRecentlyCreated } from './on-time.js';
@@ -136,11 +136,11 @@ async function diagnoseEvictions(evidence: Evidence, pods: readonly Pod[]): Prom
   const evictedPods = pods.filter(
     (pod) =>
       pod.status?.reason === 'Evicted' &&
-      evidence.nowMs - timeOf(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) < evictionWindowMs,
+      evidence.nowMs - parseTimestampMs(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) < evictionWindowMs,
   );
-  const lastCreatedAtMs = Math.max(...evictedPods.map(({ metadata }) => timeOf(metadata.creationTimestamp)));
+  const lastCreatedAtMs = Math.max(...evictedPods.map(({ metadata }) => parseTimestampMs(metadata.creationTimestamp)));
   const isRepeated = evictedPods.some(
-    (pod) => timeOf(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) <= lastCreatedAtMs,
+    (pod) => parseTimestampMs(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) <= lastCreatedAtMs,
   );
   const diagnosis = await diagnoseUnreadyPods(evidence, evictedPods);
   return diagnosis && (isRepeated && evictedPods.length > 1 ? diagnosis : { ...diagnosis, state: 'waiting' });
@@ -154,7 +154,7 @@ function awaitsTerminatingPods({ links }: Finding, pods: readonly Pod[], nowMs: 
   const lacksResources = /exceeded quota|Insufficient|Too many|free ports|anti-affinity/.test(
     links.at(-1)?.text ?? '',
   );
-  return lacksResources && pods.some(({ metadata }) => timeOf(metadata.deletionTimestamp) > nowMs);
+  return lacksResources && pods.some(({ metadata }) => parseTimestampMs(metadata.deletionTimestamp) > nowMs);
 }
 
 export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Promise<Finding> {
@@ -165,10 +165,10 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
     );
   const jobs = (await evidence.list('Job', ref.namespace))
     .filter(isOwnedBy([cronJob]))
-    .sort((a, b) => timeOf(b.metadata.creationTimestamp) - timeOf(a.metadata.creationTimestamp));
+    .sort((a, b) => parseTimestampMs(b.metadata.creationTimestamp) - parseTimestampMs(a.metadata.creationTimestamp));
   const [job] = jobs;
   const { message, lastTimestamp } = (await latestWarning(evidence, cronJob, /^FailedCreate$/)) ?? {};
-  if (message !== undefined && !(timeOf(job?.metadata.creationTimestamp) >= timeOf(lastTimestamp)))
+  if (message !== undefined && !(parseTimestampMs(job?.metadata.creationTimestamp) >= parseTimestampMs(lastTimestamp)))
     return createFinding(
       'broken',
       ref,
@@ -182,8 +182,8 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
   const lastFinishedJob = jobs.find((candidateJob) => hasCondition(candidateJob, 'Complete') || hasCondition(candidateJob, 'Failed'));
   // With successfulJobsHistoryLimit 0, only the status remembers a later success.
   const hasSucceeded =
-    timeOf(cronJob.status?.lastSuccessfulTime) >
-    timeOf(lastFinishedJob && conditionOf(lastFinishedJob, 'Failed')?.lastTransitionTime);
+    parseTimestampMs(cronJob.status?.lastSuccessfulTime) >
+    parseTimestampMs(lastFinishedJob && conditionOf(lastFinishedJob, 'Failed')?.lastTransitionTime);
   if (lastFinishedJob !== undefined && hasCondition(lastFinishedJob, 'Failed')) {
     if (!hasSucceeded)
       return prependSymptom(

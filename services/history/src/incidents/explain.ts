@@ -3,7 +3,7 @@
 
 import type { Availability } from '@kubelab/history/availability';
 import { type Measurements, measureAvailability } from './availability/measure.js';
-import { clipStates, spansIn, type TargetStates, toTimeline } from './availability/states.js';
+import { clipStates, spansWithState, type TargetStates, toTimeline } from './availability/states.js';
 import { type Assessment, assess } from './inference/assessment.js';
 import { closingTimeMs, originOf } from './inference/episodes.js';
 import type { IncidentGraph, Incidents } from './inference/graph.js';
@@ -126,7 +126,7 @@ export function availabilityIn(
     api: {
       noWrites: intervalsInPeriod(model.api.writes),
       noReads: intervalsInPeriod(model.api.reads),
-      unmeasured: intervalsInPeriod([expiredSpan, ...spansIn(api, 'not-observed')]),
+      unmeasured: intervalsInPeriod([expiredSpan, ...spansWithState(api, 'not-observed')]),
     },
     timelines: [api, ...gateways, ...services.flatMap(({ ports }) => ports)].map(timelineOf),
   };

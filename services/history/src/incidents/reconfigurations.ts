@@ -29,9 +29,9 @@ export async function recordReconfigurations(
     if (!componentNames.has(name)) await recordStep(name, createRemovedStep(name));
   for (const name of componentNames)
     if (!previousNames.includes(name)) await recordStep(name, { ...createAddedStep(name), inferred: true });
-  const serialize = createSerialQueue();
+  const enqueueWrite = createSerialQueue();
   const save = () =>
-    serialize(() => folder.tryWrite(() => disk.writeFileAtomic(path, [...componentNames].join('\n'))));
+    enqueueWrite(() => folder.tryWrite(() => disk.writeFileAtomic(path, [...componentNames].join('\n'))));
   await save();
   return async (name, change) => {
     if (componentNames.has(name) === (change === 'added')) return;

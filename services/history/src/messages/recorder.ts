@@ -1,6 +1,6 @@
 import type { StoredMessages } from '@kubelab/history/messages';
 import { type MessageRecord, matchesComponent, matchesKind } from '@kubelab/telemetry';
-import { linesOf, splitLines, type TaggedHead, TaggedLog } from '../changes/tagged-log.js';
+import { linesOf, splitLines, type TaggedBlockHeader, TaggedLog } from '../changes/tagged-log.js';
 import type { LaneSink, Query, Recorder, RecorderContext } from '../recorder.js';
 import { readString } from '../request-fields.js';
 
@@ -14,7 +14,7 @@ const lastMessagesShare = 0.003;
 const electionsBytesMax = 4 * 2 ** 20;
 const lastMessagesBytesMax = 2 ** 20;
 
-interface MessagesHead extends TaggedHead {
+interface MessagesHead extends TaggedBlockHeader {
   /** The message kinds in the block. Lets a search by kind skip the block without decompressing it. */
   readonly kinds: readonly string[];
 }

@@ -72,11 +72,11 @@ export async function recordServices(
     lastLogLine: async () => undefined,
   };
   const collectEvidence = () => gatherEvidence(client, recordedEvidence, tracer.nowMs());
-  const watch = new OutageWatch({ ...context, endpoints, traffic, collectEvidence, store: storeRecord });
-  const handlerState: HandlerState = { endpoints, traffic, watch };
+  const outageWatch = new OutageWatch({ ...context, endpoints, traffic, collectEvidence, store: storeRecord });
+  const handlerState: HandlerState = { endpoints, traffic, outageWatch };
   for await (const { body } of endpointsLog.blocks())
     for (const record of parseLines<EndpointRecord | BackendRecord | OutageRecord>(body))
-      if ('target' in record) watch.load(record);
+      if ('target' in record) outageWatch.load(record);
       else if ('pods' in record) backends.load(record);
       else endpoints.load(record);
   const connections = new ConnectionSeries(

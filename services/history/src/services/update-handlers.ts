@@ -35,7 +35,7 @@ export const watchedKinds = [
 export interface HandlerState {
   readonly endpoints: EndpointSeries;
   readonly traffic: RecentTraffic;
-  readonly watch: OutageWatch;
+  readonly outageWatch: OutageWatch;
 }
 
 /**
@@ -54,18 +54,18 @@ function requestCheck(
     watch.scheduleCheck(target, timeMs);
 }
 
-export function handleObjectUpdate({ endpoints, traffic, watch }: HandlerState, update: ObjectUpdate): void {
+export function handleObjectUpdate({ endpoints, traffic, outageWatch }: HandlerState, update: ObjectUpdate): void {
   const { object, timeMs, isDeleted, isFromList } = update;
   const hadPods = (service: string) => endpoints.historyOf(service).some(({ ready }) => ready > 0);
   const kind = workloadKinds.find((known) => known === object.kind);
   if (object.kind === 'Service') {
     const service = keyOf(object);
-    if (!isFromList) watch.checkIngressesSoon(timeMs, service);
+    if (!isFromList) outageWatch.checkIngressesSoon(timeMs, service);
     endpoints.updateService(service, timeMs, isDeleted);
     if (isDeleted) traffic.delete(service);
     else if (!isFromList) traffic.reset(service, timeMs);
     requestCheck(
-      watch,
+      outageWatch,
       service,
       timeMs,
       hadPods(service) && (!isFromList || endpoints.historyOf(service).at(-1)?.ready === 0),
@@ -74,7 +74,7 @@ export function handleObjectUpdate({ endpoints, traffic, watch }: HandlerState, 
     for (const service of endpoints.services()) {
       if (traffic.get(service).failures?.denied) traffic.reset(service, timeMs);
       requestCheck(
-        watch,
+        outageWatch,
         service,
         timeMs,
         service.startsWith(`${object.metadata.namespace}/`) && hadPods(service),
@@ -84,37 +84,37 @@ export function handleObjectUpdate({ endpoints, traffic, watch }: HandlerState, 
     const backends = isDeleted
       ? []
       : backendsOf(object).map(({ name }) => `${object.metadata.namespace}/${name}`);
-    watch.updateIngress({ ...refOf(object), kind: 'Ingress' }, backends, timeMs);
-  } else if (object.kind === 'IngressClass') watch.checkIngressesSoon(timeMs);
+    outageWatch.updateIngress({ ...refOf(object), kind: 'Ingress' }, backends, timeMs);
+  } else if (object.kind === 'IngressClass') outageWatch.checkIngressesSoon(timeMs);
   else if (isKind('EndpointSlice', object)) endpoints.updateSlice(object, timeMs, isDeleted);
-  else if (kind !== undefined && isWorkload(object)) watch.updateWorkload(object, kind, timeMs, isDeleted);
+  else if (kind !== undefined && isWorkload(object)) outageWatch.updateWorkload(object, kind, timeMs, isDeleted);
 }
 
 export function handleEndpointChange(
-  { endpoints, traffic, watch }: HandlerState,
+  { endpoints, traffic, outageWatch }: HandlerState,
   { service, timeMs, ready }: EndpointRecord,
 ): void {
   const previousReadyCount = endpoints.historyOf(service).at(-2)?.ready ?? 0;
   if (ready > 0) traffic.reset(service, timeMs);
-  requestCheck(watch, service, timeMs, ready === 0 && previousReadyCount > 0);
+  requestCheck(outageWatch, service, timeMs, ready === 0 && previousReadyCount > 0);
 }
 
 export function handleDeniedDnsQueries(
-  { watch }: HandlerState,
+  { outageWatch }: HandlerState,
   failedConnections: readonly FailedConnection[],
   timeMs: number,
 ): void {
   for (const pod of deniedDnsClients(failedConnections)) {
     const [namespace = '', name = ''] = pod.split('/');
-    watch.scheduleCheck({ kind: 'Pod', namespace, name }, timeMs);
+    outageWatch.scheduleCheck({ kind: 'Pod', namespace, name }, timeMs);
   }
 }
 
-export function handleConnections({ traffic, watch }: HandlerState, record: ConnectionRecord): void {
+export function handleConnections({ traffic, outageWatch }: HandlerState, record: ConnectionRecord): void {
   const wasFailing = keepsFailing(traffic.get(record.service));
   traffic.add(record);
-  if (record.succeeded > 0) watch.onConnectionSucceeded(record.service, record.toMs);
+  if (record.succeeded > 0) outageWatch.onConnectionSucceeded(record.service, record.toMs);
   if (keepsFailing(traffic.get(record.service)) === wasFailing) return;
-  requestCheck(watch, record.service, record.toMs, !wasFailing);
-  watch.checkIngressesSoon(record.toMs, record.service);
+  requestCheck(outageWatch, record.service, record.toMs, !wasFailing);
+  outageWatch.checkIngressesSoon(record.toMs, record.service);
 }

@@ -66,7 +66,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   #nextNumber = 1;
   #openedAtMs = 0;
   /** Serializes changes of the folder. */
-  readonly #serialize = createSerialQueue();
+  readonly #enqueue = createSerialQueue();
 
   private constructor(world: Pick<World, 'disk' | 'clock'>, directory: string, limits: LogLimits) {
     this.#world = world;
@@ -95,7 +95,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
    * DiskError.
    */
   append(head: Head, body: Uint8Array): Promise<void> {
-    return this.#serialize(async () => {
+    return this.#enqueue(async () => {
       const { bytesMax } = this.#limits;
       const isFull = (this.#segments.at(-1)?.bytes ?? 0) >= Math.min(segmentBytesMax, bytesMax / segmentsMin);
       if (isFull) await this.#seal();
@@ -117,7 +117,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
 
   /** Returns the blocks of a segment from the position `start` on, or none if it has been removed. */
   read(segment: Readonly<Segment>, start = 0, isWanted?: BlockFilter): Promise<Block<Head>[]> {
-    return this.#serialize(async () => {
+    return this.#enqueue(async () => {
       if (!this.#segments.includes(segment) || start >= segment.bytes) return [];
       const file = await this.#world.disk.open(this.#pathOf(segment));
       const data = await file.read(start, segment.bytes - start).finally(() => file.close());
@@ -147,7 +147,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
 
   /** Syncs the open segment to disk and removes expired segments. Call it periodically. */
   runMaintenance(): Promise<void> {
-    return this.#serialize(async () => {
+    return this.#enqueue(async () => {
       const ageMs = this.#world.clock.nowMs() - this.#openedAtMs;
       if (ageMs > segmentAgeMaxMs) await this.#seal();
       await this.#openFile?.sync();
@@ -156,7 +156,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   }
 
   close(): Promise<void> {
-    return this.#serialize(async () => {
+    return this.#enqueue(async () => {
       const file = this.#openFile;
       await file?.sync().finally(() => file.close());
     });

@@ -104,10 +104,10 @@ function keyOf(by: PodGrouping, entry: Entry): string {
   return `${row[1]} ${by === 'pod' ? row[0] : workloadOf(entry)}`;
 }
 
-function rankingValueOf(top: MetricName, { row, columns, samples }: Entry): number {
+function rankingValueOf(top: MetricName, { row, columns, sampleCount }: Entry): number {
   const value = row[columns.find(({ metric }) => metric === top)?.valueIndex ?? -1];
   if (typeof value !== 'number') return 0;
-  return usageMetrics[top].merge === 'sum' ? value : value * samples;
+  return usageMetrics[top].merge === 'sum' ? value : value * sampleCount;
 }
 
 function pickLargest(totals: ReadonlyMap<string, number>, count: number): [string, number][] {

@@ -46,7 +46,7 @@ export interface Entry {
   readonly columns: readonly { readonly metric: MetricName; readonly valueIndex: number }[];
   readonly firstMs: number;
   readonly lastMs: number;
-  readonly samples: number;
+  readonly sampleCount: number;
 }
 
 const singleSampleSpan: Span = [0, 0, 1];
@@ -59,9 +59,9 @@ export function* entriesOf({ timeMs, node, figures, rows, spans }: Table): Gener
     isMetric(metric) ? [{ metric, valueIndex: firstValueIndex + index }] : [],
   );
   for (const [index, row] of rows.entries()) {
-    const [first, last, samples] = spans?.[index] ?? singleSampleSpan;
+    const [first, last, sampleCount] = spans?.[index] ?? singleSampleSpan;
     const firstMs = timeMs + first * sampleStepMs;
-    yield { row, node, columns, firstMs, lastMs: timeMs + last * sampleStepMs, samples };
+    yield { row, node, columns, firstMs, lastMs: timeMs + last * sampleStepMs, sampleCount };
   }
 }
 

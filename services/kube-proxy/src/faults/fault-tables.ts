@@ -110,9 +110,9 @@ function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly s
   const podCidr = podCidrs.find((cidr) => cidr.includes(':') === (version === 6));
   if (podCidr === undefined) return [];
   // A fault that blocks connections is a partition.
-  if (fault.segment.blocks !== 'connections') return lossAndResetRules(fault, family, podCidr);
+  if (fault.effects.blocks !== 'connections') return lossAndResetRules(fault, family, podCidr);
   const [forward, reverse] = directionMatches(fault, family);
-  const blockedMatches = fault.segment.oneWay
+  const blockedMatches = fault.effects.oneWay
     ? [
         `${forward} meta l4proto != tcp`,
         `${forward} meta l4proto tcp ct direction original`,
@@ -141,7 +141,7 @@ function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly s
  * loss rate applies once.
  */
 function lossAndResetRules(fault: ActivePodFault, family: Family, podCidr: string): string[] {
-  const { lossRate, reset } = fault.segment;
+  const { lossRate, reset } = fault.effects;
   const lossThreshold = Math.ceil(lossRate * lossScale);
   const samplingMatch = lossThreshold < lossScale ? `numgen random mod ${lossScale} < ${lossThreshold} ` : '';
   const verdicts = [
@@ -151,7 +151,7 @@ function lossAndResetRules(fault: ActivePodFault, family: Family, podCidr: strin
   const [forward, reverse] = directionMatches(fault, family);
   // A packet between two pods that both sides of the fault select matches in both directions, so return after
   // the first match.
-  return (fault.segment.oneWay ? [forward] : [forward, reverse]).flatMap((match) =>
+  return (fault.effects.oneWay ? [forward] : [forward, reverse]).flatMap((match) =>
     [...verdicts, 'return'].map((verdict) => `${family.ip} saddr ${podCidr} ${match} ${verdict}`),
   );
 }
@@ -160,7 +160,7 @@ function lossAndResetRules(fault: ActivePodFault, family: Family, podCidr: strin
 function delayRules(fault: ActivePodFault): string[] {
   return families.flatMap((family) =>
     directionMatches(fault, family)
-      .slice(0, fault.segment.oneWay ? 1 : 2)
+      .slice(0, fault.effects.oneWay ? 1 : 2)
       .map((match) => `${family.ip} daddr @attached${family.version} ${match} goto delay`),
   );
 }

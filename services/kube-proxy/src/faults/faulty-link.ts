@@ -50,7 +50,7 @@ export class FaultyLink implements Link {
     const faults = this.#matchFaults(direction);
     if (this.#lastClientWaitMs > 0 || faults.some(({ isBlocking }) => isBlocking))
       return Number.POSITIVE_INFINITY;
-    return faults.reduce((sum, { segment }) => sum + segment.delayMs, 0);
+    return faults.reduce((sum, { effects }) => sum + effects.delayMs, 0);
   }
 
   isUnaffected(direction: TrafficDirection): boolean {
@@ -74,14 +74,14 @@ export class FaultyLink implements Link {
 
   shouldReset(direction: TrafficDirection): boolean {
     const faults = this.#matchFaults(direction);
-    return faults.some(({ segment }) => segment.reset) && !faults.some(({ isBlocking }) => isBlocking);
+    return faults.some(({ effects }) => effects.reset) && !faults.some(({ isBlocking }) => isBlocking);
   }
 
   forwardDatagram(direction: TrafficDirection, bytes: number, send: () => void): boolean {
     const { world, delayQueue } = this.#dependencies;
     const faults = this.#matchFaults(direction);
     if (faults.some(({ isBlocking }) => isBlocking)) return false;
-    if (faults.some(({ segment: { lossRate } }) => lossRate > 0 && world.random.next() < lossRate))
+    if (faults.some(({ effects: { lossRate } }) => lossRate > 0 && world.random.next() < lossRate))
       return true;
     if (faults.length === 0) send();
     else delayQueue.add(faults, this.#transferOf(direction, bytes), send);
@@ -122,7 +122,7 @@ export class FaultyLink implements Link {
     if (protocol !== 'TCP' || !fault.isBlocking) return fault.affects(this.#pathOf(direction));
     // A blocked TCP connection stops in both directions.
     if (fault.affects(this.#pathOf('toBackend'))) return true;
-    return fault.segment.blocks === 'packets' && fault.affects(this.#pathOf('toClient'));
+    return fault.effects.blocks === 'packets' && fault.affects(this.#pathOf('toClient'));
   }
 
   #pathOf(direction: TrafficDirection): Path {

@@ -42,7 +42,7 @@ export class PacketDelayQueue {
     const extraMs = fault.shaper.packetDelayMs(this.#world, transfer);
     // Drop the packet if the queue of the fault's bandwidth limit is full.
     if (extraMs === undefined) return;
-    const timer = this.#world.timers.setTimeout(() => this.#send(packet), fault.segment.delayMs + extraMs);
+    const timer = this.#world.timers.setTimeout(() => this.#send(packet), fault.effects.delayMs + extraMs);
     const packet: DelayedPacket = { fault, bytes, send, timer };
     this.#waitingPackets.add(packet);
     this.#waitingBytes += bytes;

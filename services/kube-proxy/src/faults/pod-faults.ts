@@ -279,7 +279,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       direction: 'send',
       from: client.address,
       to: backend.host,
-      kind: `${protocol.toLowerCase()} ${activeFault.segment.reset ? 'reset' : verb} by a fault`,
+      kind: `${protocol.toLowerCase()} ${activeFault.effects.reset ? 'reset' : verb} by a fault`,
       // The chaos service may split a fault `f3` into the partitions `f3_0` and `f3_1`. Record the original
       // ID.
       key: activeFault.id.replace(/_\d+$/, ''),

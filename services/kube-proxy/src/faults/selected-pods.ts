@@ -94,7 +94,7 @@ export class SelectedPods {
 export class ActivePodFault {
   readonly id: string;
   /** The fault's effect on traffic: blocking, delay, jitter, loss, bandwidth limit and resets. */
-  readonly segment: LinkSegment;
+  readonly effects: LinkSegment;
   readonly from: SelectedPods;
   readonly to: SelectedPods;
   /** True if the kubelets drop this fault's packets, so only proxied connections are left to kube-proxy. */
@@ -106,26 +106,26 @@ export class ActivePodFault {
 
   constructor({ id, fault, ends }: DesiredFault<PodNetworkFault>) {
     this.id = id;
-    this.segment = linkSegmentOf(fault);
+    this.effects = linkSegmentOf(fault);
     // `ends`, if set, fixes each side to specific pod UIDs or address ranges.
     this.from = new SelectedPods(fault.from, 'fault.from', ends?.from);
     this.to = new SelectedPods(fault.to, 'fault.to', ends?.to);
     this.isProxyOnly = this.to.ranges !== undefined;
-    this.shaper = new Shaper(this.segment);
+    this.shaper = new Shaper(this.effects);
   }
 
   get isBlocking(): boolean {
-    return this.segment.blocks !== 'nothing';
+    return this.effects.blocks !== 'nothing';
   }
 
   /** Whether the kernel has to drop or reject packets. */
   get filtersPackets(): boolean {
-    return this.isBlocking || this.segment.lossRate > 0 || this.segment.reset;
+    return this.isBlocking || this.effects.lossRate > 0 || this.effects.reset;
   }
 
   /** Whether packets have to be delayed by kube-proxy's packet relay. */
   get delaysPackets(): boolean {
-    const { delayMs, jitterMs, bandwidthBytesPerSecond } = this.segment;
+    const { delayMs, jitterMs, bandwidthBytesPerSecond } = this.effects;
     return !this.isBlocking && (delayMs + jitterMs > 0 || Number.isFinite(bandwidthBytesPerSecond));
   }
 
@@ -135,6 +135,6 @@ export class ActivePodFault {
     // Traffic within an isolated node does not cross the partition.
     if (this.from.ranges !== undefined && this.from.has(source) && this.from.has(target)) return false;
     if (this.from.has(source) && this.to.has(target)) return true;
-    return !this.segment.oneWay && this.to.has(source) && this.from.has(target);
+    return !this.effects.oneWay && this.to.has(source) && this.from.has(target);
   }
 }

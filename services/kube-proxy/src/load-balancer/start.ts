@@ -101,15 +101,15 @@ function createListenerController(
   return {
     name: 'listeners',
     workers: 1,
-    start: ({ world, log, client, informer, stopping }, queue) => {
+    start: ({ world, log, client, informer, stopSignal }, queue) => {
       const scheduleSync = () => queue.addAfter('all', syncDelayMs);
       const services = informer<Service>(serviceKind);
       const slices = informer<EndpointSlice>(endpointSliceKind);
       for (const source of [services, slices])
         source.addHandlers({ changed: scheduleSync, deleted: scheduleSync });
       const allNodes = new ClusterNodes({ world, log, client, onChange: scheduleSync });
-      stopping.addEventListener('abort', () => allNodes.stop(), { once: true });
-      stopping.addEventListener('abort', onChange(nodeNames, scheduleSync), { once: true });
+      stopSignal.addEventListener('abort', () => allNodes.stop(), { once: true });
+      stopSignal.addEventListener('abort', onChange(nodeNames, scheduleSync), { once: true });
       scheduleSync();
       return async () => {
         const nodes = allNodes.list();

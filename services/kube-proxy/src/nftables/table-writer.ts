@@ -22,7 +22,7 @@ export class TableWriter {
   #appliedTable: NftTable | undefined;
   #isKnownAbsent = false;
   /** Another process has removed the table, perhaps while it was being changed. */
-  #wasRemoved = false;
+  #wasRemovedExternally = false;
 
   /** `tableName` is the address family and the name, such as `ip kube-proxy`. */
   constructor(world: World, tableName: string, watcher?: RemovalWatcher) {
@@ -55,15 +55,15 @@ export class TableWriter {
   }
 
   async #update(desiredTable: NftTable): Promise<void> {
-    if (this.#wasRemoved) this.#appliedTable = undefined;
-    this.#wasRemoved = false;
+    if (this.#wasRemovedExternally) this.#appliedTable = undefined;
+    this.#wasRemovedExternally = false;
     const { apply, cleanUp } = diffTables(this.#tableName, this.#appliedTable, desiredTable);
     if (apply !== '') await this.#runNft(apply);
     this.#isKnownAbsent = false;
     if (cleanUp !== '') await this.#runNft(cleanUp);
     this.#appliedTable = desiredTable;
     this.#watcher?.watch?.watch(this.#tableName, () => {
-      this.#wasRemoved = true;
+      this.#wasRemovedExternally = true;
       this.#watcher?.onRemoved();
     });
   }

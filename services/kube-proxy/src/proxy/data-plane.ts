@@ -35,7 +35,7 @@ export interface DataPlaneOptions {
 }
 
 /** The part of `DataPlane` that kube-proxy depends on, so that a simulation can replace the real sockets. */
-export type ServicePlane = Pick<DataPlane, 'reportsSharedProblems' | 'apply' | 'stop'> &
+export type ServiceDataPlane = Pick<DataPlane, 'reportsSharedProblems' | 'apply' | 'stop'> &
   Partial<Pick<DataPlane, 'hostsInUse' | 'onFaultsChanged'>>;
 
 /** The userspace data plane of a node: its TCP proxy, UDP proxy and health check servers. */

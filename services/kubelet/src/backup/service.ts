@@ -28,8 +28,8 @@ export function volumeBackupService(roots: VolumeRoots): WireService {
   };
   // Restore steps run one at a time, because a step of an interrupted restore may still be running when the
   // next restore begins.
-  const serialize = createSerialQueue();
-  const withVolumeLocked: typeof withVolume = (head, work) => serialize(() => withVolume(head, work));
+  const enqueue = createSerialQueue();
+  const withVolumeLocked: typeof withVolume = (head, work) => enqueue(() => withVolume(head, work));
   const createStepHandler =
     (step: 'unstage' | 'install' | 'provide') =>
     async ({ head }: Message): Promise<Message> => {

@@ -324,11 +324,11 @@ export class VolumeManager implements CsiVolumes {
   }
 }
 
-function assertLifecycleModeSupported({ driver, mode }: CsiSource, settings: CSIDriverSpec | undefined): void {
-  const modes = settings?.volumeLifecycleModes ?? ['Persistent'];
+function assertLifecycleModeSupported({ driver, mode }: CsiSource, driverSpec: CSIDriverSpec | undefined): void {
+  const modes = driverSpec?.volumeLifecycleModes ?? ['Persistent'];
   if (modes.includes(mode)) return;
   const cause =
-    settings === undefined
+    driverSpec === undefined
       ? 'no CSIDriver object'
       : `only supports [${modes.map((name) => `"${name}"`).join(' ')}]`;
   throw new ConfigError(

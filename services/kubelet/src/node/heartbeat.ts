@@ -38,7 +38,7 @@ export interface HeartbeatOptions {
   readonly machine: Machine;
   readonly capacity: Readonly<Record<string, string>>;
   /** The labels and taints are applied only when the Node is created. */
-  readonly traits?: NodeOverrides | undefined;
+  readonly nodeOverrides?: NodeOverrides | undefined;
   /** The node reports pressure when a resource falls below its threshold. */
   readonly thresholds: readonly Threshold[];
   readonly runtimeInfo: Omit<OpenedRuntime, 'runtime'>;
@@ -130,8 +130,8 @@ export class Heartbeat {
   }
 
   async #getOrCreateNode(callContext?: CallContext): Promise<Node> {
-    const { client, nodeName, podCidrs, machine, traits } = this.#options;
-    const taints = traits?.taints.length ? { taints: [...traits.taints] } : {};
+    const { client, nodeName, podCidrs, machine, nodeOverrides } = this.#options;
+    const taints = nodeOverrides?.taints.length ? { taints: [...nodeOverrides.taints] } : {};
     const nodes = client.for<Node>(nodeKind);
     try {
       return await nodes.get(undefined, nodeName, callContext);
@@ -143,7 +143,7 @@ export class Heartbeat {
       kind: 'Node',
       metadata: {
         name: nodeName,
-        labels: { ...nodeLabels(nodeName, machine), ...traits?.labels },
+        labels: { ...nodeLabels(nodeName, machine), ...nodeOverrides?.labels },
         annotations: { [controllerAttachesAnnotation]: 'true' },
       },
       spec: { podCIDR: podCidrs[0] ?? '', podCIDRs: [...podCidrs], ...taints },

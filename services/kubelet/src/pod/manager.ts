@@ -252,7 +252,7 @@ export class PodManager {
     this.#tokens.forget(uid);
     this.#options.certificates?.forget(uid);
     this.#allocations.release(uid);
-    this.#podStates.get(uid)?.slowWrite?.abortController.abort();
+    this.#podStates.get(uid)?.backgroundWrite?.abortController.abort();
     this.#podStates.delete(uid);
   }
 

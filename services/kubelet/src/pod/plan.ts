@@ -41,8 +41,8 @@ export function planPod(
   const { initContainers = [], containers = [], ephemeralContainers = [] } = pod.spec ?? {};
   const runsOf = ({ name }: Container) => views.get(name)?.runs ?? [];
   // Leave out the containers that have not started since the last RestartAllContainers action.
-  const viewsInRound = new Map([...views].filter(([, { isOutdated }]) => !isOutdated));
-  const planGroup = (group: readonly Container[], validViews: typeof views = viewsInRound) =>
+  const currentViews = new Map([...views].filter(([, { isOutdated }]) => !isOutdated));
+  const planGroup = (group: readonly Container[], validViews: typeof views = currentViews) =>
     group.flatMap((container) =>
       validViews.has(container.name)
         ? planContainer(pod, container, runsOf(container))
@@ -51,11 +51,11 @@ export function planPod(
   // Ephemeral containers may be added at any time, and no other container waits for them (KEP-277).
   const ephemeralActions = planGroup(ephemeralContainers);
   const isComplete = containers.every((container) =>
-    isFinished(pod, container, viewsInRound.get(container.name)?.runs[0]),
+    isFinished(pod, container, currentViews.get(container.name)?.runs[0]),
   );
   // A new sandbox runs all init containers again, unless no regular container will start in it.
   const skipsReinit = isComplete || pod.spec?.restartPolicy === 'Never';
-  const initViews = skipsReinit ? viewsInRound : withoutEarlierSandboxes(viewsInRound, sandboxAttempt);
+  const initViews = skipsReinit ? currentViews : withoutEarlierSandboxes(currentViews, sandboxAttempt);
   const nextInitContainer = unfinishedInitContainer(pod, initViews);
   if (nextInitContainer !== undefined) {
     const earlierInitContainers = initContainers.slice(0, initContainers.indexOf(nextInitContainer));

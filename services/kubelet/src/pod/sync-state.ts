@@ -17,7 +17,7 @@ export interface PodSyncState extends PodTrace {
   readonly terminationMessages: Map<string, string>;
   sources?: LastKnownSources;
   /** A status write that the pod's worker no longer waits for. */
-  slowWrite?: StatusWrite | undefined;
+  backgroundWrite?: StatusWrite | undefined;
   /** The last status that the kubelet wrote, as JSON. */
   writtenStatus?: string;
   /** The pod's resourceVersion after the kubelet's last status write, whose content is `writtenStatus`. */
@@ -91,13 +91,13 @@ export interface ContainerSyncState {
   actuatedPodResources?: ResourceRequirements;
   resizeError?: string | undefined;
   /** The id of the last run that failed a probe. */
-  unhealthyRun?: string;
+  unhealthyRunId?: string;
   /** The time of the last exit that the back-off has considered. */
   lastExitMs?: number;
   /** The id of the last run that crashed. */
   crashedRunId?: string;
   /** The time of the call that started the latest run, by the tracer's clock. */
-  startMs?: number | undefined;
+  startedAtMs?: number | undefined;
   /** The current run was started after a crash. */
   hasCrashLoop?: boolean;
   /** The back-off that delays the next start. */

@@ -6,10 +6,10 @@ export class ProbeCounter {
   #consecutiveCount = 0;
   #lastResult: boolean | undefined;
   /** Whether the probe is passing. Undefined until a threshold is first reached. */
-  verdict: boolean | undefined;
+  isPassing: boolean | undefined;
 
   constructor(probe: Probe, verdict?: boolean) {
-    this.verdict = verdict;
+    this.isPassing = verdict;
     this.#probe = probe;
   }
 
@@ -17,6 +17,6 @@ export class ProbeCounter {
     this.#consecutiveCount = this.#lastResult === succeeded ? this.#consecutiveCount + 1 : 1;
     this.#lastResult = succeeded;
     const threshold = succeeded ? (this.#probe.successThreshold ?? 1) : (this.#probe.failureThreshold ?? 3);
-    if (this.#consecutiveCount >= threshold) this.verdict = succeeded;
+    if (this.#consecutiveCount >= threshold) this.isPassing = succeeded;
   }
 }

@@ -84,13 +84,13 @@ export function runProbes(dependencies: ProberDependencies, target: HookTarget, 
   const { container } = target;
   const nowMs = dependencies.world.clock.monotonicMs();
   const hasStartedUp =
-    container.startupProbe === undefined || run.probeStates.get('startup')?.counter.verdict === true;
+    container.startupProbe === undefined || run.probeStates.get('startup')?.counter.isPassing === true;
   let waitMs = Number.POSITIVE_INFINITY;
   for (const [kind, probe] of probesOf(container)) {
     const state = run.probeStates.get(kind) ?? createProbeState(dependencies, kind, probe, nowMs);
     run.probeStates.set(kind, state);
-    if (kind === 'startup' ? state.counter.verdict === true : !hasStartedUp) continue;
-    if (kind !== 'readiness' && state.counter.verdict === false) return { failed: kind, probe };
+    if (kind === 'startup' ? state.counter.isPassing === true : !hasStartedUp) continue;
+    if (kind !== 'readiness' && state.counter.isPassing === false) return { failed: kind, probe };
     if (!state.isRunning && state.nextAttemptAtMs <= nowMs) {
       state.isRunning = true;
       dependencies.lastAttemptTimesMs.set(kind, nowMs);
@@ -149,7 +149,7 @@ async function probeUntilListening(
   for (let waitMs = retryMinMs; ; waitMs *= retryGrowth) {
     const result = await probeOnce(world, runtime, probe, target, probeClient);
     if (!timingsOf(world).repeatsRefusedProbes) return result;
-    const hasNoVerdict = state.counter.verdict === undefined;
+    const hasNoVerdict = state.counter.isPassing === undefined;
     if (result.refused !== true || !hasNoVerdict || world.clock.monotonicMs() + waitMs >= state.nextAttemptAtMs)
       return result;
     await world.timers.sleep(waitMs);
@@ -163,16 +163,16 @@ async function runProbeAttempt(
   target: HookTarget,
   state: ProbeState,
 ): Promise<void> {
-  const span = state.counter.verdict === true ? undefined : dependencies.span?.();
+  const span = state.counter.isPassing === true ? undefined : dependencies.span?.();
   const startedAtMs = dependencies.world.clock.monotonicMs();
   const result = await probeUntilListening(dependencies, probe, target, state);
   if (result.ok) state.lastPassedAtMs = startedAtMs;
   state.isRunning = false;
-  const previousVerdict = state.counter.verdict;
+  const previousVerdict = state.counter.isPassing;
   state.counter.record(result.ok);
   const capitalizedKind = `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`;
   if (!result.ok) dependencies.onFailure(`${capitalizedKind} probe failed: ${result.output}`);
-  if (state.counter.verdict === previousVerdict) return;
+  if (state.counter.isPassing === previousVerdict) return;
   span?.rename(`probe ${kind}`);
   span?.set('k8s.container.ready', result.ok);
   span?.end(result.ok ? undefined : result.output);

@@ -63,7 +63,7 @@ const noOpFields = [
 const specWithContainer = (overrides: Partial<Container>): Partial<PodSpec> => ({
   containers: [{ name: 'main', image: 'busybox', command: ['true'], ...overrides }],
 });
-const withVolume = (source: object): Partial<PodSpec> => ({
+const specWithVolume = (source: object): Partial<PodSpec> => ({
   volumes: [{ name: 'v', ...source }],
   ...specWithContainer({ volumeMounts: [{ name: 'v', mountPath: '/v' }] }),
 });
@@ -115,13 +115,13 @@ const rejectedFields: Readonly<Record<string, readonly [Partial<PodSpec>, string
     'block devices',
   ],
   ...Object.fromEntries(
-    unsupportedVolumes.map((name) => [`Volume.${name}`, [withVolume({ [name]: {} }), `supported: ${name}`]]),
+    unsupportedVolumes.map((name) => [`Volume.${name}`, [specWithVolume({ [name]: {} }), `supported: ${name}`]]),
   ),
 };
 
 /** Unsupported values of otherwise supported fields. */
 const rejectedValues: readonly (readonly [Partial<PodSpec>, string])[] = [
-  [withVolume({ emptyDir: { medium: 'HugePages' } }), 'HugePages'],
+  [specWithVolume({ emptyDir: { medium: 'HugePages' } }), 'HugePages'],
 ];
 
 const unenforcedValues: typeof rejectedValues = [

@@ -207,7 +207,7 @@ export class TestPod {
     return this.node.api.pod(this.name);
   }
 
-  status(container = 'main'): PodContainerStatus | undefined {
+  containerStatus(container = 'main'): PodContainerStatus | undefined {
     const { containerStatuses = [], initContainerStatuses = [] } = this.apiObject?.status ?? {};
     return [...containerStatuses, ...initContainerStatuses].find(({ name }) => name === container);
   }
@@ -251,7 +251,7 @@ export class TestPod {
   }
 
   async untilTerminated(container = 'main') {
-    return this.until('terminated', () => this.status(container)?.state?.terminated);
+    return this.until('terminated', () => this.containerStatus(container)?.state?.terminated);
   }
 
   /** Waits until the container's log contains `text`, and returns the log. */

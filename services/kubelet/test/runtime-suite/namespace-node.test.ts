@@ -117,7 +117,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       containers: [{ name: 'main', image: 'lab/tool:9' }],
     });
     await unknownTagPod.until('reported a missing image', () =>
-      unknownTagPod.status()?.state?.waiting?.message?.includes('not found'),
+      unknownTagPod.containerStatus()?.state?.waiting?.message?.includes('not found'),
     );
     await node.deletePods();
   });
@@ -314,7 +314,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       await runningPod.untilReady();
       await exitingPod.untilReady();
       const containersBefore = await node.kubelet.runtime.ListContainers('uid-lives');
-      const startedAt = runningPod.status()?.state?.running?.startedAt;
+      const startedAt = runningPod.containerStatus()?.state?.running?.startedAt;
       await node.kubelet.stop();
       await world.disk.writeFileAtomic(`${node.directory}/node/pods/uid-ends/volumes/data/end`, '');
       while (!existsSync(`${node.directory}/node/pods/uid-ends/containers/main_0/exit`))
@@ -326,8 +326,8 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
         containersBefore,
         'the container was not restarted',
       );
-      t.equal(runningPod.status()?.restartCount, 0);
-      t.equal(runningPod.status()?.state?.running?.startedAt, startedAt);
+      t.equal(runningPod.containerStatus()?.restartCount, 0);
+      t.equal(runningPod.containerStatus()?.state?.running?.startedAt, startedAt);
       t.equal(await runningPod.exec('echo', 'reachable'), 'reachable\n');
     },
   );
@@ -378,7 +378,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
           pauseProcess,
         'SIGKILL',
       );
-      await pod.until('another run', () => (pod.status()?.restartCount ?? 0) >= 1 && pod.status()?.ready);
+      await pod.until('another run', () => (pod.containerStatus()?.restartCount ?? 0) >= 1 && pod.containerStatus()?.ready);
       t.not(await pod.containerId(), id);
       t.equal(pod.apiObject?.status?.podIP, ip);
       t.match(await pod.exec('ip', '-4', '-o', 'addr', 'show', 'eth0'), new RegExp(String(ip)));
@@ -418,7 +418,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     await pod.untilReady();
     await node.restart((await findOciRuntimes(world))[0]?.name);
     t.equal(await pod.exec('echo', 'reachable'), 'reachable\n');
-    t.equal(pod.status()?.restartCount, 0);
+    t.equal(pod.containerStatus()?.restartCount, 0);
   });
 
   await t.test('a pod from an older kubelab without OCI bundles is restarted immediately', async (t) => {
@@ -431,7 +431,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     // Removes the files that an older kubelab did not write.
     for (const name of ['pause.plan', 'containers/main_0/config.json']) rmSync(`${folder}/${name}`);
     await node.restart();
-    await pod.until('another run', () => pod.status()?.restartCount === 1 && pod.status()?.ready);
+    await pod.until('another run', () => pod.containerStatus()?.restartCount === 1 && pod.containerStatus()?.ready);
     for (const process of oldProcesses) t.ok(process && !(await world.processes.isAlive(process)));
     t.notOk(pod.events().some((event) => event.startsWith('BackOff')));
     t.equal(await pod.exec('echo', 'reachable'), 'reachable\n');

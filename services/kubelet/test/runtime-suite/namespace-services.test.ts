@@ -29,7 +29,7 @@ import {
 import { runScript } from './run-script.js';
 
 /** The timeout for requests that should get no response. */
-const shortWait: Partial<ProbeRequest> = { waitMs: 400 };
+const shortTimeout: Partial<ProbeRequest> = { waitMs: 400 };
 const telemetry = silentTelemetry(world, 'kube-proxy', 'test');
 const serviceCidr = '10.95.0.0/16';
 const udp: Partial<ProbeRequest> = { protocol: 'UDP' };
@@ -163,7 +163,7 @@ async function testSharedMachine(t: Test): Promise<void> {
   await t.test('rules that another program removes are restored', async (t) => {
     await applyServices([makeService('web', { clusterIP: ipv4.clusterIp })], { web: [ipA] });
     await runScript(machine.world, 'nft flush ruleset');
-    const requestService = () => b.request(joinHostPort(ipv4.clusterIp, 80), shortWait);
+    const requestService = () => b.request(joinHostPort(ipv4.clusterIp, 80), shortTimeout);
     const expected = `${ipA} ${ipB}`;
     for (let attempt = 0; attempt < 200 && (await requestService()) !== expected; attempt += 1)
       await world.timers.sleep(100);
@@ -244,9 +244,9 @@ async function testFamily(t: Test, sharedMachine: SharedMachine, addresses: Fami
     });
     await applyServices([localService], { web: [ipC] });
     t.equal(await c.request(serviceAddress), `${ipC} ${fromIpv4('10.94.2.1')}`);
-    t.equal(await b.request(serviceAddress, shortWait), 'no answer');
+    t.equal(await b.request(serviceAddress, shortTimeout), 'no answer');
     t.equal(await outside.request(nodePort2), `${ipC} ${addresses.outsideClientIp}`);
-    t.equal(await outside.request(nodePort1, shortWait), 'no answer');
+    t.equal(await outside.request(nodePort1, shortTimeout), 'no answer');
     t.equal(await b.request(nodePort1), `${ipC} ${fromIpv4(ipB)}`, 'pods of the node reach all endpoints');
   });
 
@@ -286,7 +286,7 @@ async function testFamily(t: Test, sharedMachine: SharedMachine, addresses: Fami
       await outside.request(joinHostPort(addresses.externalIp, 80)),
       `${ipA} ${addresses.outsideClientIp}`,
     );
-    t.equal(await outside.request(joinHostPort(addresses.loadBalancerIp, 80), shortWait), 'no answer');
+    t.equal(await outside.request(joinHostPort(addresses.loadBalancerIp, 80), shortTimeout), 'no answer');
     t.equal(await b.request(joinHostPort(addresses.loadBalancerIp, 80)), `${ipA} ${fromIpv4(ipB)}`);
   });
 
@@ -321,8 +321,8 @@ async function testFamily(t: Test, sharedMachine: SharedMachine, addresses: Fami
     const { apply: commands } = diffTables(table, undefined, desiredTable);
     await runScript(machine.world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
     t.equal(await c.request(serviceAddress), `${ipA} ${fromIpv4(ipC)}`);
-    t.equal(await b.request(serviceAddress, shortWait), 'no answer');
-    t.equal(await outside.request(nodePort1, shortWait), 'no answer');
+    t.equal(await b.request(serviceAddress, shortTimeout), 'no answer');
+    t.equal(await outside.request(nodePort1, shortTimeout), 'no answer');
     t.match(await machine.request(serviceAddress), ipA, 'the node reaches its pods');
   });
 }
@@ -379,7 +379,7 @@ async function testTwoMachines(t: Test): Promise<void> {
   await apply('Local', [ipA, ipC]);
   t.equal(await expectResponses({ from: outside, to: '203.0.113.1:30080' }, [`${ipA} 203.0.113.2`]), 'all');
   await apply('Local', [ipC]);
-  t.equal(await outside.request('203.0.113.1:30080', shortWait), 'no answer');
+  t.equal(await outside.request('203.0.113.1:30080', shortTimeout), 'no answer');
   await apply('Cluster', [ipC]);
   await testConnectionsFromNode(t, nodeA);
 }
@@ -416,7 +416,7 @@ async function testConnectionsFromNode(t: Test, host: Host): Promise<void> {
   };
   t.equal(await host.request('10.95.0.1:80'), `${ipC} 198.18.0.1`);
   await allowOnlyFrom('198.18.0.2/32');
-  t.equal(await host.request('10.95.0.1:80', shortWait), 'no answer', 'a policy isolates the pod');
+  t.equal(await host.request('10.95.0.1:80', shortTimeout), 'no answer', 'a policy isolates the pod');
   await allowOnlyFrom('198.18.0.1/32');
   t.equal(await host.request('10.95.0.1:80'), `${ipC} 198.18.0.1`, "a policy allows the node's address");
 }

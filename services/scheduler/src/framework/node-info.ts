@@ -32,7 +32,7 @@ export class NodeInfo {
   requestedMilliCpu = 0;
   requestedMemoryBytes = 0;
   requestedEphemeralBytes = 0;
-  scalars: Map<string, number> | undefined;
+  requestedScalars: Map<string, number> | undefined;
   /** Total CPU requests for scoring, with defaults for containers that request nothing. */
   scoredMilliCpu = 0;
   scoredMemoryBytes = 0;
@@ -112,7 +112,7 @@ export class NodeInfo {
     copy.requestedMilliCpu = this.requestedMilliCpu;
     copy.requestedMemoryBytes = this.requestedMemoryBytes;
     copy.requestedEphemeralBytes = this.requestedEphemeralBytes;
-    copy.scalars = this.scalars === undefined ? undefined : new Map(this.scalars);
+    copy.requestedScalars = this.requestedScalars === undefined ? undefined : new Map(this.requestedScalars);
     copy.scoredMilliCpu = this.scoredMilliCpu;
     copy.scoredMemoryBytes = this.scoredMemoryBytes;
     copy.affinityPodCount = this.affinityPodCount;
@@ -141,9 +141,9 @@ export class NodeInfo {
     this.scoredMilliCpu += sign * scoredRequests.milliCpu;
     this.scoredMemoryBytes += sign * scoredRequests.memoryBytes;
     if (requests.scalars !== undefined) {
-      this.scalars ??= new Map();
+      this.requestedScalars ??= new Map();
       for (const [name, value] of requests.scalars)
-        this.scalars.set(name, (this.scalars.get(name) ?? 0) + sign * value);
+        this.requestedScalars.set(name, (this.requestedScalars.get(name) ?? 0) + sign * value);
     }
     const { required, requiredAnti, preferred, preferredAnti } = affinities;
     if (required.length + requiredAnti.length + preferred.length + preferredAnti.length > 0)

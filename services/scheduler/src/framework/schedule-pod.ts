@@ -47,7 +47,7 @@ export interface CycleContext {
    * The node index at which the search starts. Each cycle advances the index, so that the next cycle
    * continues where the search stopped.
    */
-  readonly start: { index: number };
+  readonly searchCursor: { index: number };
   /** Only computes the decision, without preemption. */
   readonly dryRun?: boolean;
 }
@@ -239,7 +239,7 @@ class NodeSearch {
   }
 
   #findFeasibleNodes(): NodeInfo[] {
-    const { snapshot, profile, start } = this.#context;
+    const { snapshot, profile, searchCursor } = this.#context;
     const allowedNodes = this.#allowedNodes;
     const nodes =
       allowedNodes === undefined
@@ -253,7 +253,7 @@ class NodeSearch {
         ? 1
         : feasibleNodesToFind(nodes.length, profile.percentageOfNodesToScore);
     const feasible: NodeInfo[] = [];
-    const startIndex = nodes.length === 0 ? 0 : start.index % nodes.length;
+    const startIndex = nodes.length === 0 ? 0 : searchCursor.index % nodes.length;
     let checkedCount = 0;
     while (checkedCount < nodes.length && feasible.length < targetCount) {
       const node = nodes[(startIndex + checkedCount) % nodes.length];
@@ -267,7 +267,7 @@ class NodeSearch {
       } else this.rejectedNodes.push({ node: node.name, status });
     }
     if (allowedNodes === undefined && nodes.length > 0)
-      start.index = (startIndex + checkedCount) % nodes.length;
+      searchCursor.index = (startIndex + checkedCount) % nodes.length;
     return feasible;
   }
 

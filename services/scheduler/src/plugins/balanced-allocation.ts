@@ -1,16 +1,16 @@
 import { requestsNothing } from '../framework/amounts.js';
 import type { Plugin } from '../framework/contract.js';
-import { defaultResources, type ResourceWeight, resourceUsages, type Share } from './resource-shares.js';
+import { defaultResources, type ResourceWeight, resourceUsages, type ResourceUsage } from './resource-shares.js';
 
 /**
  * Returns 100 × (1 − the standard deviation of the resources' utilization), so equal utilization scores 100.
  * Each entry has a node's capacity and total requests for one resource.
  */
-function balanceScore(shares: readonly Share[]): number {
+function balanceScore(usages: readonly ResourceUsage[]): number {
   let count = 0;
   let sum = 0;
   let sumOfSquares = 0;
-  for (const { capacity, requested } of shares) {
+  for (const { capacity, requested } of usages) {
     if (capacity === 0) continue;
     const fraction = Math.min(1, requested / capacity);
     count += 1;

@@ -2,7 +2,7 @@ import type { Plugin } from '../framework/contract.js';
 
 const mebibyte = 1024 * 1024;
 /** The total image size at or below which a node scores 0. Both thresholds are those of kube-scheduler. */
-const thresholdMin = 23 * mebibyte;
+const thresholdBytesMin = 23 * mebibyte;
 /** A node scores 100 when the total size reaches this many bytes per image of the pod. */
 const thresholdMaxPerImage = 1_000 * mebibyte;
 
@@ -33,14 +33,14 @@ export function imageLocality(): Plugin {
         .map((image) => ({ image, spread: snapshot.countNodesWithImage(image) / nodeCount }))
         .filter(({ spread }) => spread > 0);
       if (presentImages.length === 0) return undefined;
-      const thresholdMax = thresholdMaxPerImage * imageNames.length;
+      const thresholdBytesMax = thresholdMaxPerImage * imageNames.length;
       return {
         score: (node) => {
           let weightedBytes = 0;
           for (const { image, spread } of presentImages)
             weightedBytes += Math.trunc((node.imageSizes.get(image) ?? 0) * spread);
-          const clampedBytes = Math.min(thresholdMax, Math.max(thresholdMin, weightedBytes));
-          return Math.trunc((100 * (clampedBytes - thresholdMin)) / (thresholdMax - thresholdMin));
+          const clampedBytes = Math.min(thresholdBytesMax, Math.max(thresholdBytesMin, weightedBytes));
+          return Math.trunc((100 * (clampedBytes - thresholdBytesMin)) / (thresholdBytesMax - thresholdBytesMin));
         },
       };
     },

@@ -15,7 +15,7 @@ export const defaultResources: readonly ResourceWeight[] = [
 /**
  * The utilization of one resource on a node if the pod were placed there. Used by the resource score plugins.
  */
-export interface Share {
+export interface ResourceUsage {
   capacity: number;
   requested: number;
   weight: number;
@@ -25,17 +25,17 @@ export interface Share {
  * `resourceUsages` reuses these result objects on every call, so that scoring does not allocate memory.
  * Callers must use them immediately.
  */
-const sharePool: Share[] = [];
-const shareListsByLength = new Map<number, Share[]>();
+const usagePool: ResourceUsage[] = [];
+const usageListsByLength = new Map<number, ResourceUsage[]>();
 
-function pooledUsages(length: number): Share[] {
-  let shares = shareListsByLength.get(length);
-  if (shares === undefined) {
-    while (sharePool.length < length) sharePool.push({ capacity: 0, requested: 0, weight: 0 });
-    shares = sharePool.slice(0, length);
-    shareListsByLength.set(length, shares);
+function pooledUsages(length: number): ResourceUsage[] {
+  let usages = usageListsByLength.get(length);
+  if (usages === undefined) {
+    while (usagePool.length < length) usagePool.push({ capacity: 0, requested: 0, weight: 0 });
+    usages = usagePool.slice(0, length);
+    usageListsByLength.set(length, usages);
   }
-  return shares;
+  return usages;
 }
 
 /**
@@ -48,30 +48,30 @@ export function resourceUsages(
   node: NodeInfo,
   resources: readonly ResourceWeight[],
   mode: 'withDefaults' | 'asRequested',
-): readonly Share[] {
-  const shares = pooledUsages(resources.length);
+): readonly ResourceUsage[] {
+  const usages = pooledUsages(resources.length);
   const podRequests = mode === 'withDefaults' ? info.scoredRequests : info.requests;
   for (let index = 0; index < resources.length; index += 1) {
     const resource = resources[index];
-    const share = shares[index];
-    if (resource === undefined || share === undefined) continue;
-    share.weight = resource.weight;
+    const usage = usages[index];
+    if (resource === undefined || usage === undefined) continue;
+    usage.weight = resource.weight;
     if (resource.name === 'cpu') {
-      share.capacity = node.allocatableMilliCpu;
-      share.requested =
+      usage.capacity = node.allocatableMilliCpu;
+      usage.requested =
         (mode === 'withDefaults' ? node.scoredMilliCpu : node.requestedMilliCpu) + podRequests.milliCpu;
     } else if (resource.name === 'memory') {
-      share.capacity = node.allocatableMemoryBytes;
-      share.requested =
+      usage.capacity = node.allocatableMemoryBytes;
+      usage.requested =
         (mode === 'withDefaults' ? node.scoredMemoryBytes : node.requestedMemoryBytes) + podRequests.memoryBytes;
     } else if (resource.name === 'ephemeral-storage') {
-      share.capacity = node.allocatable.ephemeralBytes;
-      share.requested = node.requestedEphemeralBytes + podRequests.ephemeralBytes;
+      usage.capacity = node.allocatable.ephemeralBytes;
+      usage.requested = node.requestedEphemeralBytes + podRequests.ephemeralBytes;
     } else {
       const podRequest = amountOf(podRequests, resource.name);
-      share.capacity = podRequest === 0 ? 0 : amountOf(node.allocatable, resource.name);
-      share.requested = (node.scalars?.get(resource.name) ?? 0) + podRequest;
+      usage.capacity = podRequest === 0 ? 0 : amountOf(node.allocatable, resource.name);
+      usage.requested = (node.requestedScalars?.get(resource.name) ?? 0) + podRequest;
     }
   }
-  return shares;
+  return usages;
 }

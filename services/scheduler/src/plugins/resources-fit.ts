@@ -95,7 +95,7 @@ function checkResources(
   for (const [resource, amount] of requests.scalars ?? []) {
     if (amount === 0 || isIgnored(resource)) continue;
     const capacity = allocatable.scalars?.get(resource) ?? 0;
-    if (amount > capacity - (node.scalars?.get(resource) ?? 0)) addShortage(resource, amount, capacity);
+    if (amount > capacity - (node.requestedScalars?.get(resource) ?? 0)) addShortage(resource, amount, capacity);
   }
   return reasons.length === 0 ? undefined : rejectionStatus(reasons, isUnresolvable);
 }
@@ -112,7 +112,7 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
     (ignoredGroups.size > 0 && ignoredGroups.has(resource.split('/', 1)[0] ?? ''));
   const strategy = args.scoringStrategy ?? { type: 'LeastAllocated' };
   const scoredResources = strategy.resources ?? defaultResources;
-  const scoreShares = createScorer(strategy);
+  const scoreUsages = createScorer(strategy);
   return {
     name,
     preFilter: ({ requests }): PreFilterResult => {
@@ -120,7 +120,7 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
       return { filter: { filter: (node) => checkResources(requests, node, isIgnored) } };
     },
     preScore: (info) => ({
-      score: (node) => scoreShares(resourceUsages(info, node, scoredResources, 'withDefaults')),
+      score: (node) => scoreUsages(resourceUsages(info, node, scoredResources, 'withDefaults')),
     }),
     queueingHints: [
       { eventKinds: ['AssignedPod/Delete'] },
@@ -170,15 +170,15 @@ function freesRequestedResource({ requests }: PodInfo, before: PodInfo, after: P
   );
 }
 
-type Shares = ReturnType<typeof resourceUsages>;
+type ResourceUsages = ReturnType<typeof resourceUsages>;
 
-function createScorer({ type, shape }: ScoringStrategy): (shares: Shares) => number {
+function createScorer({ type, shape }: ScoringStrategy): (usages: ResourceUsages) => number {
   if (type === 'RequestedToCapacityRatio') return createRatioScorer(shape ?? []);
   const prefersLeastAllocated = type === 'LeastAllocated';
-  return (shares) => {
+  return (usages) => {
     let sum = 0;
     let totalWeight = 0;
-    for (const { capacity, requested, weight } of shares) {
+    for (const { capacity, requested, weight } of usages) {
       if (capacity === 0) continue;
       const used = Math.min(requested, capacity);
       const scoredAmount = prefersLeastAllocated ? capacity - used : used;
@@ -190,7 +190,7 @@ function createScorer({ type, shape }: ScoringStrategy): (shares: Shares) => num
 }
 
 /** Interpolates linearly between the points of the shape. Scores of 0..10 become 0..100. */
-export function shapeFunction(shape: Shape): (utilization: number) => number {
+export function createScoreCurve(shape: Shape): (utilization: number) => number {
   const points = shape.map(({ utilization, score }) => ({ utilization, score: score * 10 }));
   const lastScore = points.at(-1)?.score ?? 0;
   return (utilization: number): number => {
@@ -205,12 +205,12 @@ export function shapeFunction(shape: Shape): (utilization: number) => number {
   };
 }
 
-function createRatioScorer(shape: Shape): (shares: Shares) => number {
-  const scoreAt = shapeFunction(shape);
-  return (shares) => {
+function createRatioScorer(shape: Shape): (usages: ResourceUsages) => number {
+  const scoreAt = createScoreCurve(shape);
+  return (usages) => {
     let sum = 0;
     let totalWeight = 0;
-    for (const { capacity, requested, weight } of shares) {
+    for (const { capacity, requested, weight } of usages) {
       if (capacity === 0) continue;
       const utilization = requested > capacity ? 100 : Math.trunc((requested * 100) / capacity);
       const score = scoreAt(utilization);

@@ -9,7 +9,7 @@ import {
 import type { Handle, NodeFilter, Plugin } from '../framework/contract.js';
 import type { PodInfo } from '../framework/pod-info.js';
 import { errorStatus, type Status, unresolvable } from '../framework/status.js';
-import { type Shape, shapeFunction } from './resources-fit.js';
+import { type Shape, createScoreCurve } from './resources-fit.js';
 import {
   canProvision,
   claimKey,
@@ -64,7 +64,7 @@ interface BindingPlan {
  */
 export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
   const binder = new VolumeBinder(handle, (args.bindTimeoutSeconds ?? 600) * 1_000);
-  const scoreAt = shapeFunction(args.shape ?? defaultShape);
+  const scoreAt = createScoreCurve(args.shape ?? defaultShape);
   const preScore: Plugin['preScore'] = (info) => {
     const claims = info.claimKeys.length === 0 ? [] : resolvePvcsOrError(info.pod, handle.listers);
     if (typeof claims === 'string' || claims.every(isBound)) return undefined;

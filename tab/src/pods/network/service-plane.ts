@@ -4,7 +4,7 @@ import {
   type DataPlaneOptions,
   type DesiredListener,
   type Link,
-  type ServicePlane,
+  type ServiceDataPlane,
 } from '@kubelab/kube-proxy';
 import { ConnectionCounter } from '@kubelab/telemetry/connections';
 import { ConnectError, keyOf, neverRespond, type Server, type Target } from './contract.js';
@@ -28,7 +28,7 @@ interface Listener {
  * Forwards Service connections on the simulated network, in place of kube-proxy's socket-based data plane.
  * The real kube-proxy code supplies the rules, policies and faults.
  */
-export class SimulatedDataPlane implements ServicePlane {
+export class SimulatedDataPlane implements ServiceDataPlane {
   readonly reportsSharedProblems = true;
   readonly #options: DataPlaneOptions;
   readonly #counter: ConnectionCounter;

@@ -21,7 +21,7 @@ import { CpuMeter } from './cpu-meter.js';
 import { Freezer } from './freezer.js';
 
 export const killedExitCode = 137;
-const startErrorCode = 128;
+const startErrorExitCode = 128;
 const messageLengthMax = 4_096;
 const replayedLinesMax = 200;
 const idleCores = 0.001;
@@ -48,7 +48,7 @@ export class Container implements ContainerControl {
   readonly #stdin: Pipe | Tty;
   readonly #attachedOutputs = new Set<OutputPipes>();
   /** The environment, streams and abort signal that every process in this container inherits. */
-  readonly #task: Task;
+  readonly #baseTask: Task;
   readonly #cpuMeter: CpuMeter;
   #memoryBytes = 0;
   #lastSample: { readonly atMs: number; readonly cpuNanoSeconds: number } | undefined;
@@ -83,7 +83,7 @@ export class Container implements ContainerControl {
     };
     this.#stdin = config.tty ? new Tty() : new Pipe();
     if (!config.stdin && !config.tty) this.#stdin.end();
-    this.#task = {
+    this.#baseTask = {
       system: createContainerSystem({ ...dependencies, node: { ...node, world: this.freezer.world } }, this),
       env: containerEnv(dependencies),
       stdin: this.#stdin,
@@ -105,7 +105,7 @@ export class Container implements ContainerControl {
     this.status = { ...this.status, state: 'CONTAINER_RUNNING', startedAtMs: node.world.clock.nowMs() };
     const message = this.#notFoundMessage(command);
     if (message !== undefined) {
-      this.exit(startErrorCode, { reason: 'StartError', message });
+      this.exit(startErrorExitCode, { reason: 'StartError', message });
       throw new RuntimeError(message);
     }
     this.allocate(image.memoryBytes);
@@ -129,7 +129,7 @@ export class Container implements ContainerControl {
     details: Partial<Pick<ContainerStatus, 'reason' | 'message' | 'interrupted'>> = {},
   ): void {
     if (!this.isRunning) return;
-    const { files, world } = this.#task.system;
+    const { files, world } = this.#baseTask.system;
     const terminationMessage =
       files.read(this.#dependencies.config.annotations[terminationPathAnnotation] ?? '') ?? '';
     this.status = {
@@ -186,7 +186,7 @@ export class Container implements ContainerControl {
    */
   sampleStats() {
     const { id, podSandboxId, startedAtMs } = this.status;
-    const { world, tasks } = this.#task.system;
+    const { world, tasks } = this.#baseTask.system;
     const { name, cpuNanoCores, memoryBytes } = this.usage();
     const previousSample = this.#lastSample ?? { atMs: startedAtMs, cpuNanoSeconds: 0 };
     const atMs = world.clock.nowMs();
@@ -283,7 +283,7 @@ export class Container implements ContainerControl {
     streams: Partial<Task>,
     abortController: AbortController,
   ): Promise<number> {
-    return runKillable({ ...this.#task, ...streams }, abortController, killedExitCode, (task) =>
+    return runKillable({ ...this.#baseTask, ...streams }, abortController, killedExitCode, (task) =>
       runInterruptible(task, (child) => runProgram(child, command)),
     ).catch(exitCodeOf);
   }
@@ -295,7 +295,7 @@ export class Container implements ContainerControl {
   }
 
   #notFoundMessage([name = '']: readonly string[]): string | undefined {
-    if (findProgram(this.#task, name) !== undefined) return undefined;
+    if (findProgram(this.#baseTask, name) !== undefined) return undefined;
     return `exec: "${name}": executable file not found in $PATH of the simulated image`;
   }
 

@@ -18,7 +18,7 @@ import {
   runKillable,
   runProgram,
   sleep,
-  terminatedCode,
+  sigtermExitCode,
   waitForever,
 } from '../system/task.js';
 import { Tty } from '../system/tty.js';
@@ -139,7 +139,7 @@ const seq: Program = (task, args) => {
 const timeout: Program = (task, [time, ...command]) => {
   const abortController = new AbortController();
   const timer = task.system.world.timers.setTimeout(() => abortController.abort(), parseDurationMs(time));
-  return runKillable(task, abortController, terminatedCode, (child) => runProgram(child, command)).finally(
+  return runKillable(task, abortController, sigtermExitCode, (child) => runProgram(child, command)).finally(
     () => timer.cancel(),
   );
 };

@@ -1,7 +1,7 @@
 import type { Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
-import { exitCodeIfKilled, runKillable, terminatedCode } from '../system/task.js';
+import { exitCodeIfKilled, runKillable, sigtermExitCode } from '../system/task.js';
 
 const jobsMax = 64;
 const firstPid = 1_000;
@@ -42,8 +42,8 @@ export class Jobs {
       throw new ProgramError(`can't fork: ${jobsMax} jobs are running`, 2);
     const signal = this.#lifetime ?? task.signal;
     const killController = new AbortController();
-    const exited = runKillable({ ...task, signal, stdin: Pipe.of('') }, killController, terminatedCode, work)
-      .catch(exitCodeIfKilled(signal, terminatedCode))
+    const exited = runKillable({ ...task, signal, stdin: Pipe.of('') }, killController, sigtermExitCode, work)
+      .catch(exitCodeIfKilled(signal, sigtermExitCode))
       .finally(() => {
         this.runningJobs = this.runningJobs.filter((other) => other !== job);
       });

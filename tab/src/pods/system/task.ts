@@ -15,7 +15,7 @@ const tasksMax = 64;
 const startDelayMs = 1;
 export const notFoundExitCode = 127;
 export const sigintExitCode = 130;
-export const terminatedCode = 143;
+export const sigtermExitCode = 143;
 
 /** Finds a program by its name or by a path such as `/bin/sh`. Any other file runs as a script. */
 export function findProgram(task: Task, name: string): Program | undefined {

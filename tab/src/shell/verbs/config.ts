@@ -4,7 +4,7 @@ import { isKubeObject } from '@kubelab/api';
 import { KubectlError, type Session as KubectlSession, outputFlag, yamlOutput } from '@kubelab/kubectl';
 import { columns } from '@kubelab/terminal';
 import { Kubeconfig, type Section } from '../kubeconfig.js';
-import type { TabVerb } from '../session.js';
+import type { BrowserKubectlVerb } from '../session.js';
 
 const sections: readonly Section[] = ['cluster', 'context', 'user'];
 
@@ -14,7 +14,7 @@ const defineReadVerb = (
   usage: string,
   flags: string[],
   work: (config: Kubeconfig, kubectl: KubectlSession) => string | undefined,
-): TabVerb => ({
+): BrowserKubectlVerb => ({
   name: `config ${name}`,
   usage,
   flags,
@@ -96,7 +96,7 @@ const getContexts = defineReadVerb(
   },
 );
 
-export const configVerbs: readonly TabVerb[] = [
+export const configVerbs: readonly BrowserKubectlVerb[] = [
   view,
   defineReadVerb('current-context', '', [], ({ currentContext }) => {
     if (currentContext === '') throw new KubectlError('current-context is not set');

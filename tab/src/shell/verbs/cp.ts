@@ -3,7 +3,7 @@ import type { Task } from '../../pods/system/contract.js';
 import { enforceLengthLimit } from '../../pods/system/errors.js';
 import { Pipe } from '../../pods/system/pipe.js';
 import { runProgram } from '../../pods/system/task.js';
-import type { TabVerb } from '../session.js';
+import type { BrowserKubectlVerb } from '../session.js';
 
 /**
  * Returns the path of `[[NAMESPACE/]POD:]PATH`, and a function that runs a command in that pod, or locally.
@@ -31,7 +31,7 @@ function parseLocation({ args, namespace: currentNamespace }: KubectlSession, ta
  * `kubectl cp` for the browser terminal. Like the real command, it uses `exec`, but it copies one file at a
  * time instead of using tar.
  */
-export const cp: TabVerb = {
+export const cp: BrowserKubectlVerb = {
   name: 'cp',
   usage: '(PATH [NAMESPACE/]POD:PATH | [NAMESPACE/]POD:PATH PATH)',
   flags: ['-c, --container=NAME'],

@@ -6,7 +6,7 @@ import { ApiError, isObject, type Pod, podKind, type Service, serviceKind } from
 import { KubectlError, type Session as KubectlSession, resolvePods } from '@kubelab/kubectl';
 import { ConnectError, type HttpRequest, type HttpResponse } from '../../pods/network/contract.js';
 import { enforceLengthLimit } from '../../pods/system/errors.js';
-import type { Session, TabVerb } from '../session.js';
+import type { Session, BrowserKubectlVerb } from '../session.js';
 
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
 const proxyPathPattern =
@@ -74,7 +74,7 @@ async function sendRequest(
 
 const isExpectedError = (error: unknown) => error instanceof ApiError || error instanceof KubectlError;
 
-export const portForward: TabVerb = {
+export const portForward: BrowserKubectlVerb = {
   name: 'port-forward',
   usage: '(POD | TYPE/NAME) [LOCAL_PORT:]PORT...',
   flags: ['--address=ADDRESS'],
@@ -129,7 +129,7 @@ export const portForward: TabVerb = {
   },
 };
 
-export const proxy: TabVerb = {
+export const proxy: BrowserKubectlVerb = {
   name: 'proxy',
   usage: '[--port=8001]',
   flags: ['-p, --port=NUMBER'],

@@ -1,11 +1,11 @@
 import { KubectlError } from '@kubelab/kubectl';
 import { runProgram } from '../../pods/system/task.js';
-import type { TabVerb } from '../session.js';
+import type { BrowserKubectlVerb } from '../session.js';
 import { configVerbs } from './config.js';
 import { cp } from './cp.js';
 import { portForward, proxy } from './forwarding.js';
 
-const completion: TabVerb = {
+const completion: BrowserKubectlVerb = {
   name: 'completion',
   usage: 'SHELL',
   flags: [],
@@ -13,7 +13,7 @@ const completion: TabVerb = {
     kubectl.print('# Tab completion is built into this terminal, so no script is needed.'),
 };
 
-const dump: TabVerb = {
+const dump: BrowserKubectlVerb = {
   name: 'cluster-info dump',
   usage: '',
   flags: ['-A, --all-namespaces'],
@@ -32,4 +32,4 @@ const dump: TabVerb = {
 };
 
 /** The kubectl subcommands that have a separate implementation for the browser terminal. */
-export const tabVerbs: readonly TabVerb[] = [portForward, proxy, cp, ...configVerbs, dump, completion];
+export const browserKubectlVerbs: readonly BrowserKubectlVerb[] = [portForward, proxy, cp, ...configVerbs, dump, completion];

@@ -32,7 +32,7 @@ export class ClientLog {
   /**
    * The number of operations with an unknown outcome and without `write=`. Each may have written any value.
    */
-  unnamedWrites = 0;
+  unnamedWriteCount = 0;
   /**
    * The values that the client most recently read back from the application. Each acknowledged write resets
    * this field.
@@ -116,7 +116,7 @@ export class ClientLog {
     const writtenValue = fieldOf('write=');
     if (outcome !== 'ok') {
       if (writtenValue !== undefined) this.unacknowledgedValues[outcome].add(writtenValue);
-      else if (outcome === 'unknown') this.unnamedWrites += 1;
+      else if (outcome === 'unknown') this.unnamedWriteCount += 1;
       return;
     }
     // A misspelled write= would otherwise turn off the check for lost writes.

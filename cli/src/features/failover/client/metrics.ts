@@ -6,7 +6,7 @@ import type { Bucket, ClientMetrics, Period } from '../contract.js';
 import type { ClientLog, Operation } from './log.js';
 
 /** A client must complete an operation every second. It has stalled after this time without a success. */
-export const stallMs = 1_500;
+export const stallThresholdMs = 1_500;
 /** A client is healthy once it has had neither an error nor a stall for this long. */
 export const healthyAfterMs = 3_000;
 const bucketsMax = 300;
@@ -33,7 +33,7 @@ export function findGaps(operations: readonly Operation[], endMs: number): Gap[]
         toMs,
         isOpen,
         firstErrorAtMs,
-        isDisturbed: firstErrorAtMs !== undefined || toMs - fromMs > stallMs,
+        isDisturbed: firstErrorAtMs !== undefined || toMs - fromMs > stallThresholdMs,
       });
   };
   for (const { outcome, timeMs } of operations) {
@@ -53,7 +53,7 @@ export function isHealthy(operations: readonly Operation[], { fromMs, toMs }: Pe
   let nextAtMs = toMs;
   for (let index = operations.length - 1; index >= 0; index -= 1) {
     const operation = operations[index];
-    if (operation?.outcome !== 'ok' || operation.timeMs < fromMs || nextAtMs - operation.timeMs > stallMs)
+    if (operation?.outcome !== 'ok' || operation.timeMs < fromMs || nextAtMs - operation.timeMs > stallThresholdMs)
       return false;
     if (latestAtMs - operation.timeMs >= healthyAfterMs) return true;
     nextAtMs = operation.timeMs;
@@ -92,13 +92,13 @@ export function computeClientMetrics(
 
 /**
  * Returns the longest recovery time. A disturbance is attributed to the latest fault that started before the
- * disturbance ended or had lasted for `stallMs`.
+ * disturbance ended or had lasted for `stallThresholdMs`.
  */
 function computeRecoveryMs(gaps: readonly Gap[], faults: readonly Period[]): number | null {
   let longestMs = 0;
   for (const gap of gaps.filter(({ isDisturbed }) => isDisturbed)) {
     if (gap.isOpen) return null;
-    const noticedAtMs = Math.min(gap.toMs, gap.fromMs + stallMs);
+    const noticedAtMs = Math.min(gap.toMs, gap.fromMs + stallThresholdMs);
     const cause = faults.findLast(({ fromMs }) => fromMs <= noticedAtMs) ?? gap;
     longestMs = Math.max(longestMs, gap.toMs - cause.fromMs);
   }
@@ -119,7 +119,7 @@ type ReadMetrics = Pick<
  * because it may come from a primary whose data is discarded later.
  */
 function compareReadWithWrites(log: ClientLog, healedAtMs: number): ReadMetrics {
-  const { acknowledgedValues, unacknowledgedValues, unnamedWrites, readBack } = log;
+  const { acknowledgedValues, unacknowledgedValues, unnamedWriteCount, readBack } = log;
   if (acknowledgedValues.size === 0 || readBack === undefined || readBack.startedAtMs < healedAtMs)
     return {
       lostWrites: null,
@@ -138,7 +138,7 @@ function compareReadWithWrites(log: ClientLog, healedAtMs: number): ReadMetrics 
     lostValues: missingValues.slice(0, examplesMax),
     duplicateValues: readBack.duplicateCount,
     refusedValues,
-    unwrittenValues: Math.max(0, unexpectedValues.length - refusedValues - unnamedWrites),
+    unwrittenValues: Math.max(0, unexpectedValues.length - refusedValues - unnamedWriteCount),
   };
 }
 

@@ -8,7 +8,7 @@ import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 
 /** The component kinds that have a strict setting. */
-const strictKinds = [
+const kindsWithStrictMode = [
   'etcd-raft',
   'apiserver',
   'scheduler',
@@ -22,7 +22,7 @@ const strictKinds = [
 type Component = Pick<ComponentStatus, 'name' | 'kind' | 'state' | 'strict' | 'proxyMode'>;
 
 const selectWithStrictMode = (components: readonly Component[]): Component[] =>
-  components.filter(({ kind }) => strictKinds.includes(kind));
+  components.filter(({ kind }) => kindsWithStrictMode.includes(kind));
 
 /**
  * Throws UsageError with `restartCommand` if a component is not strict. Returns a message if some component

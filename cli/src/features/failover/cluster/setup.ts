@@ -77,7 +77,7 @@ export class ClusterSetup {
       throw new UsageError(
         `cannot check that the cluster is strict: ${problem}. For details, run: ${kubelabCommand} status`,
       );
-    if (test.isStrict && !this.#options.isTemporary) await this.#warnOfOldPods();
+    if (test.isStrict && !this.#options.isTemporary) await this.#warnOfShortTolerations();
     const command = this.#options.command.replace(' --timings kubelab', '');
     const advice = `For Kubernetes' behaviour and the strict rules, run: ${command} --strict`;
     return [describeDifferences(components, cluster), ...(test.isStrict ? [] : [advice])];
@@ -115,7 +115,7 @@ export class ClusterSetup {
     });
   }
 
-  async #warnOfOldPods(): Promise<void> {
+  async #warnOfShortTolerations(): Promise<void> {
     const { api, test, warn } = this.#session;
     await retryWhileUnavailable(this.#session, async () => {
       const { items } = await api.for<Pod>(podKind).list({ namespace: test.namespace });

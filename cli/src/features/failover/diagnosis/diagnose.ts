@@ -128,13 +128,13 @@ function resolveConflicts(row: Row, findings: readonly Finding[]): Finding[] {
   });
 }
 
-function fallbackFinding({ result, symptoms, services, why, gaps: missingEvidenceNotes, overload }: Row): Finding {
+function fallbackFinding({ result, symptoms, services, why: whyResults, gaps: missingEvidenceNotes, overload }: Row): Finding {
   // A test case violates the rule 'decided' if it could neither pass nor prove a weakness.
   const undecidedTexts = result.violations.filter(({ rule }) => rule === 'decided').map(({ text }) => text);
   const isUndecided = result.failures.every((text) => undecidedTexts.includes(text));
   const impact = result.incidents.flatMap(({ effect }) => effect?.impact ?? []);
   const contextSentences = [
-    ...(why[0]?.sentences ??
+    ...(whyResults[0]?.sentences ??
       impact
         .filter((line) => services.some(({ key }) => line.includes(` ${key.replace(/^default\//, '')} `)))
         .slice(0, 1)),

@@ -83,7 +83,7 @@ export function findKnownRequest(
   return httpGet && { httpGet };
 }
 
-export function setReadinessProbe(row: Row, workload: WorkloadRecord, handler: Probe | undefined): Change[] {
+export function readinessProbeChanges(row: Row, workload: WorkloadRecord, handler: Probe | undefined): Change[] {
   if (handler === undefined) return [];
   const { container } = findServingContainer(row, workload);
   const timing = { periodSeconds: 3, timeoutSeconds: 2 + slowestRequestSeconds(row) };
@@ -99,7 +99,7 @@ export function suggestRequestProbe(row: Row, workload: WorkloadRecord): Remedy 
   const handler = findKnownRequest(row, workload, 'caller');
   const advice = 'Use a startup or readiness probe that succeeds only when the server can handle requests.';
   if (handler === undefined || dependenciesOf(row, workload).length === 0)
-    return { advice, changes: setReadinessProbe(row, workload, handler) };
+    return { advice, changes: readinessProbeChanges(row, workload, handler) };
   const { container } = findServingContainer(row, workload);
   // A new startup probe allows five minutes.
   const timing = container.startupProbe ? {} : { periodSeconds: 2, failureThreshold: 150 };
@@ -116,7 +116,7 @@ export function suggestReadinessProbe(row: Row, workload: WorkloadRecord): Remed
   const handler = findKnownRequest(row, workload, 'probe') ?? (port ? { tcpSocket: { port } } : undefined);
   return {
     advice: 'Add a readiness probe that needs a response from the server, preferably from a health endpoint.',
-    changes: setReadinessProbe(row, workload, handler),
+    changes: readinessProbeChanges(row, workload, handler),
   };
 }
 
@@ -124,7 +124,7 @@ export function suggestReadinessProbe(row: Row, workload: WorkloadRecord): Remed
  * Returns a patch that adds a topology spread constraint, and removes placement rules that would contradict
  * it.
  */
-export function spreadReplicas(workload: WorkloadRecord, topologyKey: string): Change[] {
+export function topologySpreadChanges(workload: WorkloadRecord, topologyKey: string): Change[] {
   const { kind, selector, labels, spec } = workload;
   // The replicas of a Deployment share their volumes, which may attach to only one node.
   if (kind === 'DaemonSet' || (kind === 'Deployment' && hasPersistentVolume(workload))) return [];
@@ -165,6 +165,6 @@ export function suggestSecondReplica(row: Row, workload: WorkloadRecord): Remedy
   if (workload.kind === 'DaemonSet') return { advice: 'Let the DaemonSet run on more nodes.', changes: [] };
   return {
     advice: 'Run two replicas on different nodes, unless the server keeps state in memory.',
-    changes: [specChange(workload, { replicas: 2 }), ...spreadReplicas(workload, hostnameKey)],
+    changes: [specChange(workload, { replicas: 2 }), ...topologySpreadChanges(workload, hostnameKey)],
   };
 }

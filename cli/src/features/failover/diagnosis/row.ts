@@ -1,7 +1,7 @@
 /** The input (`Row`) and output (`Finding`) of the rules that diagnose why a failover test case failed. */
 
 import { ClientLog } from '../client/log.js';
-import { findGaps, healthyAfterMs, stallMs } from '../client/metrics.js';
+import { findGaps, healthyAfterMs, stallThresholdMs } from '../client/metrics.js';
 import type { CaseResult, FaultPeriod, Period, RuleName } from '../contract.js';
 import type { Evidence } from '../evidence/contract.js';
 import { isUnplannedFailure } from '../rules/judge.js';
@@ -63,7 +63,7 @@ function attemptsOf({ operations }: ClientLog, endMs: number): Attempt[] {
     return { fromMs, toMs: timeMs, result: outcome === 'ok' ? 'ok' : classifyError(message), message };
   });
   const stalls = findGaps(operations, endMs)
-    .filter(({ fromMs, toMs, firstErrorAtMs }) => firstErrorAtMs === undefined && toMs - fromMs > stallMs)
+    .filter(({ fromMs, toMs, firstErrorAtMs }) => firstErrorAtMs === undefined && toMs - fromMs > stallThresholdMs)
     .map(({ fromMs, toMs }): Attempt => ({ fromMs, toMs, result: 'stall', message: '' }));
   return [...finishedAttempts, ...stalls].sort((a, b) => a.fromMs - b.fromMs);
 }

@@ -24,7 +24,7 @@ export function renderEvidenceFiles(evidence: Evidence): Map<string, string> {
   return new Map([...files].map(([name, lines]) => [name, `${lines.join('\n')}\n`]));
 }
 
-function formatPodTable({ pods, nodes, why, gaps: missingEvidenceNotes }: Evidence): string[] {
+function formatPodTable({ pods, nodes, why: diagnosedProblems, gaps: missingEvidenceNotes }: Evidence): string[] {
   const rows = pods.map(({ key, node, address, changes, removedMs }) => {
     const lastChange = removedMs === undefined ? changes.at(-1) : undefined;
     const zone = nodes.find((change) => change.node === node)?.zone;
@@ -38,7 +38,7 @@ function formatPodTable({ pods, nodes, why, gaps: missingEvidenceNotes }: Eviden
   });
   return [
     ...columns([['POD', 'NODE', 'ZONE', 'IP', 'LAST STATE'], ...rows]),
-    ...why.flatMap(({ sentences }) => ['', ...sentences]),
+    ...diagnosedProblems.flatMap(({ sentences }) => ['', ...sentences]),
     ...missingEvidenceNotes.flatMap((note) => ['', note]),
   ];
 }

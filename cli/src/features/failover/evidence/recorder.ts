@@ -11,7 +11,7 @@ import {
   podKind,
 } from '@kubelab/api';
 import { Informer } from '@kubelab/client';
-import { type SocketsResponse, socketSampleMs } from '@kubelab/history/sockets';
+import { type SocketsResponse, socketSampleIntervalMs } from '@kubelab/history/sockets';
 import { UsageError } from '@kubelab/terminal';
 import { type HistoryClient, withHistory } from '../../../cluster/history-client.js';
 import { isReady } from '../readiness.js';
@@ -144,7 +144,7 @@ export class Recorder {
           const sockets = this.pods.get(pod.uid)?.sockets;
           if (sockets) this.#appendIfChanged(sockets, toSocketChange(pod), sockets.at(-1), changesPerPodMax);
         }
-        await host.world.timers.sleep(socketSampleMs / 2, signal);
+        await host.world.timers.sleep(socketSampleIntervalMs / 2, signal);
       }
     };
     try {

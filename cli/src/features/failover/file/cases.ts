@@ -4,7 +4,7 @@
 import { ApiError, parseLabelSelector, type YamlMap } from '@kubelab/api';
 import { errorAt, type ObjectName, type ScenarioFile, type Step } from '@kubelab/chaos-engine/scenario';
 import { lastsUntilHealed } from '../../faults/engine.js';
-import { stallMs } from '../client/metrics.js';
+import { stallThresholdMs } from '../client/metrics.js';
 import {
   type FailoverTest,
   type Limits,
@@ -119,7 +119,7 @@ export function buildStepsCase(root: YamlMap, file: ScenarioFile, test: TestSett
         'this fault would be healed at once; give it a duration, or add a sleep or wait after it',
       );
     const briefChange = steps.find(
-      (step, index) => isRevertedByCleanup(step) && minimumLifetimeMs(step, steps.slice(index + 1)) < stallMs,
+      (step, index) => isRevertedByCleanup(step) && minimumLifetimeMs(step, steps.slice(index + 1)) < stallThresholdMs,
     );
     if (briefChange !== undefined)
       throw errorAt(

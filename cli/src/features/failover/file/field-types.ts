@@ -70,7 +70,7 @@ export function withDefault<T>(
 }
 
 /** A value that another parser checks. */
-export function unparsed(schema: Schema = {}): Field<YamlNode | undefined> {
+export function unparsedField(schema: Schema = {}): Field<YamlNode | undefined> {
   return { schema, read: fieldOf };
 }
 

@@ -32,7 +32,7 @@ import {
   text,
   textList,
   textOrList,
-  unparsed,
+  unparsedField,
   withDefault,
 } from './field-types.js';
 import { requestFields } from './http-request.js';
@@ -106,7 +106,7 @@ export const clientFields = {
     ...customClientFields,
   },
   job: {
-    job: unparsed({ type: ['string', 'object'], description: 'A Job or its file. Its pod is the client.' }),
+    job: unparsedField({ type: ['string', 'object'], description: 'A Job or its file. Its pod is the client.' }),
     ...customClientFields,
   },
 };
@@ -118,7 +118,7 @@ export const clientFormat = section({
 });
 
 /** The parser of `kubelab up --config` checks the unparsed fields. */
-const nodeFormat = section(fromKeys(['zone', 'cpu', 'memory', 'labels', 'taints'], unparsed()));
+const nodeFormat = section(fromKeys(['zone', 'cpu', 'memory', 'labels', 'taints'], unparsedField()));
 export const clusterFormat = section({
   ...fromKeys(
     [
@@ -128,9 +128,9 @@ export const clusterFormat = section({
       ...scalableKinds.map(({ configField }) => configField),
       ...optionFields,
     ],
-    unparsed(),
+    unparsedField(),
   ),
-  nodes: unparsed({ type: ['integer', 'array'], items: nodeFormat.schema('A node.') }),
+  nodes: unparsedField({ type: ['integer', 'array'], items: nodeFormat.schema('A node.') }),
   runtime: oneOf(['namespace']),
   timings: oneOf(timingsNames),
   proxyMode: oneOf(proxyModes),
@@ -147,7 +147,7 @@ export const storageFormat = section({
 });
 
 export const imageFormat = section({
-  file: unparsed({ type: 'string', description: 'Its path.' }),
+  file: unparsedField({ type: 'string', description: 'Its path.' }),
   name: text('The name to give it.'),
 });
 

@@ -118,7 +118,7 @@ export function comparisonTable({ cases, fixes }: TestReport): string[][] {
   return rows.length === 0 ? [] : [['With patches', ...visibleCells(resultTableHeadings)], ...rows];
 }
 
-export function trialSummary({ cases, fixes }: TestReport): string[] {
+export function patchRerunSummary({ cases, fixes }: TestReport): string[] {
   if (fixes === undefined || fixes.patches.length === 0) return [];
   if (fixes.error !== undefined) return [`The test of the patches did not finish: ${fixes.error}`];
   if (fixes.reruns.length === 0)

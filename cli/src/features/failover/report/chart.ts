@@ -10,7 +10,7 @@ const plot = { left: 60, width: 1_020, top: 22, bottom: 222 };
 /** In SVG units: `base` is the y coordinate from which the panel's bars rise. */
 const operationsPanel = { base: 122, height: 96 };
 const latencyPanel = { base: plot.bottom, height: 66 };
-const tickSeconds = [1, 2, 5, 10, 30, 60, 300, 1_800];
+const tickIntervalsSeconds = [1, 2, 5, 10, 30, 60, 300, 1_800];
 const ticksMax = 12;
 
 type TimeScale = (timeMs: number) => number;
@@ -131,7 +131,7 @@ function drawFrame(
 
 function drawTimeAxis({ fromMs, toMs }: Period, originMs: number, timeToX: TimeScale): Markup[] {
   const stepMs =
-    1_000 * (tickSeconds.find((seconds) => seconds * 1_000 * ticksMax >= toMs - fromMs) ?? 3_600);
+    1_000 * (tickIntervalsSeconds.find((seconds) => seconds * 1_000 * ticksMax >= toMs - fromMs) ?? 3_600);
   const ticks: Markup[] = [];
   for (let ms = Math.ceil((fromMs - originMs) / stepMs) * stepMs; originMs + ms <= toMs; ms += stepMs) {
     ticks.push(

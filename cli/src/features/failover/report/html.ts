@@ -10,7 +10,7 @@ import {
   type Explanation,
   explainCauses,
   strictWarnings,
-  trialSummary,
+  patchRerunSummary,
 } from './causes.js';
 import { chartMarkup } from './chart.js';
 import { resultTableCells, detailsOf, formatTotals, resultTableHeadings, legend } from './summary.js';
@@ -122,7 +122,7 @@ function fixesMarkup(report: TestReport): Markup | undefined {
     { class: 'story-card case' },
     element('h2', {}, 'Patches'),
     rows.length === 0 ? undefined : element('table', {}, ...rows),
-    ...renderParagraphs(trialSummary(report)),
+    ...renderParagraphs(patchRerunSummary(report)),
     ...patches.map((patch) => renderCollapsible(patch.file, element('pre', {}, patchText(patch)))),
   );
 }

@@ -1,7 +1,7 @@
 /** Renders a failover test report as a CI job summary, in GitHub Flavored Markdown. */
 import type { Patch, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
-import { comparisonTable, explainCauses, strictWarnings, trialSummary } from './causes.js';
+import { comparisonTable, explainCauses, strictWarnings, patchRerunSummary } from './causes.js';
 import { resultTableCells, formatTotals, resultTableHeadings } from './summary.js';
 
 export function markdownReport(report: TestReport): string {
@@ -19,7 +19,7 @@ export function markdownReport(report: TestReport): string {
         .map(([label, text]) => `- **${label}:** ${escapeMarkdown(text)}`)
         .join('\n'),
     ]),
-    ...trialSummary(report).map((text) => `### Patches\n\n${escapeMarkdown(text)}`),
+    ...patchRerunSummary(report).map((text) => `### Patches\n\n${escapeMarkdown(text)}`),
     renderTable(comparisonTable(report)),
     renderCollapsible('Patch files', (fixes?.patches ?? []).map(renderPatch).join('\n\n')),
     renderCollapsible(

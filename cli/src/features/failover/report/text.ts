@@ -1,7 +1,7 @@
 import { columns, styled, type Terminal } from '@kubelab/terminal';
 import type { CaseResult, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
-import { comparisonTable, type Explanation, explainCauses, strictWarnings, trialSummary } from './causes.js';
+import { comparisonTable, type Explanation, explainCauses, strictWarnings, patchRerunSummary } from './causes.js';
 import { resultTableCells, detailsOf, formatTotals, resultTableHeadings } from './summary.js';
 
 const widthMax = 110;
@@ -29,7 +29,7 @@ export function reportLines(
     tableLines(terminal, comparisonTable(report)),
     [
       styled(terminal, verdict === 'passed' ? 'green' : 'red', `${title}: ${formatTotals(report)}`),
-      ...trialSummary(report),
+      ...patchRerunSummary(report),
       ...(failedCase !== undefined && cases.length > 1 ? [`To rerun one row: ${failedCase.rerun}`] : []),
     ],
   ];

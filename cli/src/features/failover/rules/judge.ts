@@ -7,7 +7,7 @@
 import { humanDuration } from '@kubelab/chaos';
 import { describeUnmetLimits, effectiveLimits } from '../client/limits.js';
 import type { Operation } from '../client/log.js';
-import { findGaps, type Gap, healthyAfterMs, stallMs } from '../client/metrics.js';
+import { findGaps, type Gap, healthyAfterMs, stallThresholdMs } from '../client/metrics.js';
 import type { ClientMetrics, Expectations, FaultKind, FaultPeriod, Period, Violation } from '../contract.js';
 
 /** Kubernetes checks every 5 s for nodes that have sent no heartbeat for 50 s. */
@@ -103,7 +103,7 @@ function checkRecovers(
   recording: CaseRecording,
 ): Violation | undefined {
   const countsErrors = isUnplannedFailure(fault) || recording.limits.errorRate === undefined;
-  const lastGap = gapsDuringFault.findLast((gap) => countsErrors || durationMsOf(gap) > stallMs);
+  const lastGap = gapsDuringFault.findLast((gap) => countsErrors || durationMsOf(gap) > stallThresholdMs);
   return lastGap && recoveryViolation(fault, lastGap, recording);
 }
 
@@ -113,7 +113,7 @@ function checkStaysUp(
 ): Violation | undefined {
   const deadlineMs = fault.toMs + Math.max(interruptionMsMax, limits.outage ?? 0);
   const gap = [...gapsAfterHealing.filter(({ toMs }) => toMs > deadlineMs), ...lateGaps].findLast(
-    (item) => limits.errorRate === undefined || durationMsOf(item) > stallMs,
+    (item) => limits.errorRate === undefined || durationMsOf(item) > stallThresholdMs,
   );
   if (gap === undefined) return undefined;
   const delay = humanDuration(gap.toMs - fault.toMs);
@@ -142,7 +142,7 @@ function recoveryViolation(
   // healthy time down.
   const requiredHealthyMs = Math.max(healthyAfterMs, Math.min(recoveredAfterMs, (healedMs - fromMs) / 5));
   if (healedMs - disturbedUntilMs >= requiredHealthyMs) return undefined;
-  if (disturbedUntilMs > deadlineMs - stallMs) return lateViolation;
+  if (disturbedUntilMs > deadlineMs - stallThresholdMs) return lateViolation;
   return {
     rule: 'decided',
     text: `the fault was healed after ${humanDuration(healedMs - fromMs)}, before the client had recovered; hold it for ${humanDuration(deadlineMs + recoveredAfterMs - fromMs)}`,
@@ -219,11 +219,11 @@ function mergeOverlapping(faults: readonly FaultPeriod[]): FaultPeriod[] {
 
 /**
  * An unplanned failure is never merged into an earlier planned operation or API outage, because that would
- * excuse the earlier errors. A crash has no duration, so it is treated as lasting `stallMs`.
+ * excuse the earlier errors. A crash has no duration, so it is treated as lasting `stallThresholdMs`.
  */
 function shouldMerge(previous: FaultPeriod, next: FaultPeriod): boolean {
   if (!isUnplannedFailure(previous) && isUnplannedFailure(next)) return false;
-  return next.fromMs <= (previous.healedMs ?? previous.toMs + stallMs);
+  return next.fromMs <= (previous.healedMs ?? previous.toMs + stallThresholdMs);
 }
 
 function durationMsOf({ fromMs, toMs }: Period): number {
@@ -232,7 +232,7 @@ function durationMsOf({ fromMs, toMs }: Period): number {
 
 /** A gap starts with the last success, but the client is disturbed only from its first error or its stall. */
 function onsetOf({ fromMs, toMs, firstErrorAtMs = toMs }: Gap): number {
-  return Math.min(firstErrorAtMs, fromMs + stallMs);
+  return Math.min(firstErrorAtMs, fromMs + stallThresholdMs);
 }
 
 function countErrors(operations: readonly Operation[], { fromMs, toMs }: Period): number {

@@ -144,12 +144,12 @@ export class CaseRun {
     // Violating the rule 'decided' marks the case as inconclusive.
     if (unhealthyReason !== undefined)
       throw new RuleFailure('decided', `not healthy before the fault: ${unhealthyReason}`);
-    await this.#startEvidenceFeed(client, victim);
+    await this.#startObservationFeed(client, victim);
     this.#faultPhase = new FaultPhase(this.#session, this.#case, client, this.#findings);
     await this.#faultPhase.run();
   }
 
-  async #startEvidenceFeed({ log }: RunningClient, victim: Pod | undefined): Promise<void> {
+  async #startObservationFeed({ log }: RunningClient, victim: Pod | undefined): Promise<void> {
     const session = this.#session;
     const { workload, client } = session.test;
     if (!client?.printsOperations) return;

@@ -2,7 +2,7 @@ import { type CacheSettings, ImageStore, type OpenCache } from '@kubelab/registr
 import { imageStorePath } from '@kubelab/supervisor/cluster';
 import { messageOf } from '@kubelab/world/helpers';
 import { openImageCache } from '../../images/image-cache.adapter.js';
-import { copySelfTests, type SelfTestRecord, selfTestRecordOf } from '../../machine/containers.js';
+import { copySelfTests, type SelfTestCacheFile, selfTestCacheFileOf } from '../../machine/containers.js';
 import type { Session } from '../session.js';
 
 interface Options extends Pick<Session, 'host' | 'dataDirectory' | 'progress'> {
@@ -30,7 +30,7 @@ export class ClusterCache {
       await new ImageStore(host.world, imageStorePath(dataDirectory)).bindCache(this.#cache.binding);
       await copySelfTests(host, {
         from: this.#cachedSelfTestRecord(this.#cache),
-        to: selfTestRecordOf(dataDirectory),
+        to: selfTestCacheFileOf(dataDirectory),
       });
     } catch (error) {
       this.#warn(`${messageOf(error)}; set KUBELAB_IMAGE_CACHE to another directory, or to 'off'`);
@@ -40,7 +40,7 @@ export class ClusterCache {
   async saveSelfTests(): Promise<void> {
     if (this.#cache === undefined) return;
     const { host, dataDirectory } = this.#options;
-    const records = { from: selfTestRecordOf(dataDirectory), to: this.#cachedSelfTestRecord(this.#cache) };
+    const records = { from: selfTestCacheFileOf(dataDirectory), to: this.#cachedSelfTestRecord(this.#cache) };
     await copySelfTests(host, records).catch((error) => this.#warn(messageOf(error)));
   }
 
@@ -50,7 +50,7 @@ export class ClusterCache {
     if (warning) this.#warn(warning);
   }
 
-  #cachedSelfTestRecord({ binding }: OpenCache): SelfTestRecord {
+  #cachedSelfTestRecord({ binding }: OpenCache): SelfTestCacheFile {
     return { path: `${binding.root}/self-tests.json`, directory: this.#options.parent };
   }
 

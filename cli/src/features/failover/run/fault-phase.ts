@@ -63,9 +63,9 @@ export class FaultPhase {
     const { name } = suiteCase;
     const { operations } = this.#client.log;
     const targets = new Targets(session, suiteCase);
-    const sparedNode = faultKinds[name] === 'node' ? this.#client.pod.spec?.nodeName : undefined;
+    const clientNodeToAvoid = faultKinds[name] === 'node' ? this.#client.pod.spec?.nodeName : undefined;
     const rolloutsMin = name === 'rolling-restart' && session.test.isStrict ? rolloutCount(operations) : 0;
-    let victim = await targets.chooseNext(sparedNode);
+    let victim = await targets.chooseNext(clientNodeToAvoid);
     while (victim !== undefined) {
       this.hasRecovered = false;
       const period = await runSuiteFault({ ...suiteCase, session, findings, operations, victim });
@@ -86,7 +86,7 @@ export class FaultPhase {
       // A stateful replica may still be catching up after it becomes Ready, so wait before the next fault.
       if (isUnplannedFailure(period) && isStateful(victim)) await this.#observeStability();
       if (this.#hasFailed()) return;
-      victim = await targets.chooseNext(sparedNode);
+      victim = await targets.chooseNext(clientNodeToAvoid);
     }
     if (victim !== undefined && isStateful(victim)) this.#noteUnknownLeader(suiteCase);
   }

@@ -5,7 +5,7 @@ import type { Pod } from '@kubelab/api';
 import type { FaultRecord } from '@kubelab/chaos';
 import type { Step } from '@kubelab/chaos-engine/scenario';
 import { lastsUntilHealed } from '../../faults/engine.js';
-import { type Gap, healthyAfterMs, stallMs } from '../client/metrics.js';
+import { type Gap, healthyAfterMs, stallThresholdMs } from '../client/metrics.js';
 import {
   type CaseResult,
   type ClientMetrics,
@@ -139,7 +139,7 @@ export function findStepFaultDefect(
   if (fault.kind !== 'podLink' && pods.filter(isClient).some(isHit))
     return `${text}: the fault hit the client itself`;
   // Lower the minimum if the scenario asks for a short duration.
-  const minimumMs = Math.min(stallMs, (fault.durationMs ?? Number.POSITIVE_INFINITY) / 2);
+  const minimumMs = Math.min(stallThresholdMs, (fault.durationMs ?? Number.POSITIVE_INFINITY) / 2);
   return needsHealing(record) && lastedMs < minimumMs
     ? `${text}: the fault was healed at once; add a sleep after it`
     : undefined;
@@ -197,12 +197,12 @@ export function healingNotes(
       const halfHoldMs = (toMs - fromMs) / 2;
       // A gap starts with the last success, which precedes the healing even if the healing caused the gap.
       const onsetMs = (gap: Gap): number =>
-        Math.min(gap.firstErrorAtMs ?? gap.toMs, gap.fromMs + Math.min(stallMs, halfHoldMs));
+        Math.min(gap.firstErrorAtMs ?? gap.toMs, gap.fromMs + Math.min(stallThresholdMs, halfHoldMs));
       const gapBeforeHealing = disturbances.findLast((gap) => onsetMs(gap) < toMs);
       if (
         gapBeforeHealing !== undefined &&
         !gapBeforeHealing.isOpen &&
-        gapBeforeHealing.toMs > toMs - stallMs
+        gapBeforeHealing.toMs > toMs - stallThresholdMs
       )
         return 'The client recovered only after the fault was healed. A longer fault may give a worse result.';
       const gapAfterHealing = disturbances.find((gap) => onsetMs(gap) >= toMs);

@@ -28,7 +28,7 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
   const { engine, api, host, test, signal } = session;
   const { clock, timers } = host.world;
   const { items: pods } = await api.for<Pod>(podKind).list();
-  const minMs = Math.max(round.durationMs, test.isStrict ? await strictHoldMs(round) : 0);
+  const minMs = Math.max(round.durationMs, test.isStrict ? await strictDurationMsMin(round) : 0);
   const endsAtVerdict = test.isStrict && period.kind !== 'api';
   const recoveryBudgetMs = recoveryDeadlineMs(period, round) - period.fromMs;
   // Always set a duration, so that the fault expires even if this command is killed.
@@ -63,7 +63,7 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
   }
 }
 
-async function strictHoldMs({ session, period }: Round): Promise<number> {
+async function strictDurationMsMin({ session, period }: Round): Promise<number> {
   const leases = await session.api.for<Lease>(leaseKind).list({ namespace: session.test.namespace });
   return delayedEffectsMs(period.kind, await listApplicationPods(session), leases.items);
 }

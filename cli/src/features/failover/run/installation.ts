@@ -35,7 +35,7 @@ export class Installation {
   readonly #createdObjects: ObjectRef[] = [];
   /** The original manifests of the ResourceQuotas that were raised to make room for the probe pod. */
   readonly #raisedQuotas = new Map<ObjectRef, KubeObject>();
-  readonly #skippedTitles = new Set<string>();
+  readonly #skippedObjectNames = new Set<string>();
 
   constructor(session: Session) {
     this.#session = session;
@@ -60,16 +60,16 @@ export class Installation {
         if (quota !== undefined) this.#raisedQuotas.set(quota, object);
       }
       progress('applied the manifests');
-      if (this.#skippedTitles.size > 0)
+      if (this.#skippedObjectNames.size > 0)
         warn(
-          `These objects were skipped, because the cluster lacks their CRDs: ${[...this.#skippedTitles].join(', ')}.`,
+          `These objects were skipped, because the cluster lacks their CRDs: ${[...this.#skippedObjectNames].join(', ')}.`,
         );
       await this.images.pullForClient();
       // Like `helm install` without `--wait`, run post-install hooks before the workloads are ready, because
       // such a hook may be what makes the workloads ready.
-      await this.#runHooks(phases.postInstall, async () => (await this.#workloadObstacle()) === undefined);
+      await this.#runHooks(phases.postInstall, async () => (await this.#describeUnreadyWorkload()) === undefined);
       await awaitSetup(session, this.images, async () => {
-        const workloadProblem = await this.#workloadObstacle();
+        const workloadProblem = await this.#describeUnreadyWorkload();
         const jobProblem = await jobs.findObstacle({ areWorkloadsReady: workloadProblem === undefined });
         return [workloadProblem, jobProblem].filter(Boolean).join('; ') || undefined;
       });
@@ -104,7 +104,7 @@ export class Installation {
     });
   }
 
-  #workloadObstacle(): Promise<string | undefined> {
+  #describeUnreadyWorkload(): Promise<string | undefined> {
     const { test } = this.#session;
     const objects = test.objects.filter(({ kind }) => kind !== 'Job');
     return applicationObstacle({ ...this.#session, test: { ...test, objects } });
@@ -178,7 +178,7 @@ export class Installation {
     const { api } = this.#session;
     const target = await this.#resolveTarget(manifest);
     if (target === undefined) {
-      this.#skippedTitles.add(titleOf(manifest));
+      this.#skippedObjectNames.add(titleOf(manifest));
       return;
     }
     // Objects of an earlier installation may still be terminating. Wait until they are gone, because an

@@ -2,7 +2,7 @@ import { withApiClient } from '@kubelab/supervisor/api-client';
 import { redactText } from '@kubelab/telemetry/redaction';
 import { UsageError } from '@kubelab/terminal';
 import { clusterOf, requireRunning } from '../../../cluster/running-cluster.js';
-import { withEngine } from '../../faults/engine.js';
+import { withChaosEngine } from '../../faults/engine.js';
 import { ClusterSetup } from '../cluster/setup.js';
 import type { CaseResult, Fixes, TestCase, TestReport } from '../contract.js';
 import { EvidenceArchive } from '../evidence/archive.js';
@@ -49,7 +49,7 @@ export class TestRun {
       const cluster = await clusterOf(host, dataDirectory);
       await requireRunning(host.world, cluster);
       await withApiClient(host.createWireContext('kubelab'), cluster, (api) =>
-        withEngine(host, dataDirectory, {}, (engine) =>
+        withChaosEngine(host, dataDirectory, {}, (engine) =>
           this.#runWithSetup({
             ...this.#options,
             dataDirectory,

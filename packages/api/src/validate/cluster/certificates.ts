@@ -10,14 +10,14 @@ const permanentConditionTypes = [...decisionTypes, 'Failed'];
 
 export const signingRequestValidator: Validator<CertificateSigningRequest> = {
   nameFormat: validatePathSegment,
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(request) {
     const spec = request.at('spec');
     if (parsePemBlocks(spec.at('request').text)[0]?.type !== 'CERTIFICATE REQUEST')
       spec.at('request').invalid('PEM block type must be CERTIFICATE REQUEST');
     const [usages, seenUsages] = [spec.requireField('usages')?.items() ?? [], new Set()];
     for (const usage of usages) usage.checkEnum();
-    for (const usage of usages) usage.unique(seenUsages);
+    for (const usage of usages) usage.checkUnique(seenUsages);
     if (spec.fields.signerName === 'kubernetes.io/legacy-unknown')
       spec.at('signerName').invalid('the legacy signerName is not allowed via this API version');
     spec.requireField('signerName')?.check(checkSigner);
@@ -95,7 +95,7 @@ function checkRequestConditions(
       decisionTypes.some((other) => other !== type.text && seenTypes.has(other))
     )
       type.invalid('Approved and Denied conditions are mutually exclusive');
-    type.unique(seenTypes);
+    type.checkUnique(seenTypes);
   }
   for (const type of permanentConditionTypes)
     if (conditionsOfType(request.value, type).length < conditionsOfType(old, type).length)

@@ -15,7 +15,7 @@ const systemPriorities = new Map([
 ]);
 
 export const priorityClassValidator: Validator<PriorityClass> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(priorityClass, old) {
     const [name, value] = [priorityClass.at('metadata').at('name'), priorityClass.at('value')];
     if (old !== undefined) {
@@ -50,7 +50,7 @@ export const runtimeClassValidator: Validator<RuntimeClass> = {
     // Kubernetes repeats `tolerations` in the path of these errors.
     tolerations.withErrorPath(tolerations, '.tolerations').items().forEach(checkToleration);
     for (const toleration of tolerations.items())
-      toleration.unique(seenTolerations, canonicalKey({ ...toleration.value, tolerationSeconds: undefined }));
+      toleration.checkUnique(seenTolerations, canonicalKey({ ...toleration.value, tolerationSeconds: undefined }));
     if (old !== undefined) runtimeClass.at('handler').immutable(old.handler);
   },
 };

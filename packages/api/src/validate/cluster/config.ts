@@ -11,7 +11,7 @@ const dataBytesMax = 2 ** 20;
 const immutableText = 'field is immutable when `immutable` is set';
 
 export const configMapValidator: Validator<ConfigMap> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(configMap, old) {
     const { data, binaryData } = configMap.fields;
     if (old?.immutable) checkImmutableFields(configMap, old, ['immutable', 'data', 'binaryData']);
@@ -28,7 +28,7 @@ export const configMapValidator: Validator<ConfigMap> = {
 };
 
 export const secretValidator: Validator<Secret> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(secret, old) {
     if (old !== undefined) secret.at('type').immutable(old.type);
     if (old?.immutable) checkImmutableFields(secret, old, ['immutable', 'data']);

@@ -24,7 +24,7 @@ export const coreEventValidator: Validator<Event> = {
 
 /** Events in events.k8s.io have stricter rules: an update may only change the series (KEP-383). */
 export const eventValidator: Validator<Event> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(event, old) {
     checkEvent(event, 'reportingController');
     const series = event.ifSet('series');

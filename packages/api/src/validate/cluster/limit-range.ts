@@ -9,14 +9,14 @@ import { canOvercommit, containerResourceFormat, resourceNameFormat } from '../r
 const resourceListFields = ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'] as const;
 
 export const limitRangeValidator: Validator<LimitRange> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(limitRange) {
     const seenTypes = new Set();
     for (const item of limitRange.at('spec').itemsAt('limits')) {
       const type = item.at('type');
       if (type.checkFormat(validateQualifiedName) && !/\/|^(Container|PersistentVolumeClaim|Pod)$/.test(type.text))
         type.invalid('must be a standard limit type or fully qualified');
-      type.unique(seenTypes);
+      type.checkUnique(seenTypes);
       if (type.text !== 'Pod') checkItem(item);
       else {
         for (const listName of ['default', 'defaultRequest'] as const)

@@ -9,7 +9,7 @@ export function trueConditionTypes({ status }: Partial<StorageVersionMigration>)
 }
 
 export const migrationValidator: Validator<StorageVersionMigration> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(migration, old) {
     const target = migration.at('spec').at('resource');
     target.requireField('resource', 'resource is required')?.checkFormat(validateDnsSubdomain);

@@ -5,7 +5,7 @@ import { validateQualifiedFinalizer } from '../metadata.js';
 
 export const namespaceValidator: Validator<Namespace> = {
   nameFormat: validateDnsLabel,
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(namespace) {
     const finalizers = namespace.at('spec').at('finalizers');
     for (const name of finalizers.items().map((item) => item.withErrorPath(finalizers))) {

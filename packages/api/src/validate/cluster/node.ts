@@ -9,7 +9,7 @@ import { taintEffects, taintValueFormat } from '../pod/scheduling.js';
 import { checkAmount } from '../resources.js';
 
 export const nodeValidator: Validator<Node> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(node, old) {
     const spec = node.at('spec');
     // Kubernetes reports taint errors under `metadata`, although taints are in the spec.
@@ -29,7 +29,7 @@ export const nodeValidator: Validator<Node> = {
     checkNodeResources(node.at('status'));
     const seenAddresses = new Set();
     for (const address of node.at('status').itemsAt('addresses'))
-      address.unique(seenAddresses, `${address.fields.type} ${address.fields.address}`);
+      address.checkUnique(seenAddresses, `${address.fields.type} ${address.fields.address}`);
   },
 };
 

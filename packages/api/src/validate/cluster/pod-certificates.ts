@@ -36,7 +36,7 @@ function bundleNameFormat(signer = ''): Format {
 }
 
 export const trustBundleValidator: Validator<ClusterTrustBundle> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   nameFormatOf: (bundle) => bundleNameFormat(bundle.fields.spec?.signerName),
   check(bundle, old) {
     const spec = bundle.at('spec');
@@ -84,7 +84,7 @@ function checkUserAnnotations(annotations: FieldCursor<StringMap>): void {
 }
 
 export const podCertificateValidator: Validator<PodCertificateRequest> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(request, old) {
     const spec = request.at('spec');
     if (old !== undefined) return spec.immutable(old.spec);

@@ -25,7 +25,7 @@ const mustBeExistsMessage =
   'ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort or ResourceQuotaScopeCrossNamespacePodAffinity';
 
 export const quotaValidator: Validator<ResourceQuota> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(quota, old) {
     const spec = quota.at('spec');
     checkQuotaAmounts(spec.at('hard'));

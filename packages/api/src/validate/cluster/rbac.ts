@@ -8,7 +8,7 @@ const rbacGroup = 'rbac.authorization.k8s.io';
 /** Validates both ClusterRoles and Roles. A Role has the same fields, except for aggregationRule. */
 export const roleValidator: Validator<ClusterRole> = {
   nameFormat: validatePathSegment,
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(role) {
     for (const rule of role.itemsAt('rules')) {
       const { apiGroups, resources, resourceNames } = rule.fields;
@@ -34,7 +34,7 @@ export const roleValidator: Validator<ClusterRole> = {
 
 export const roleBindingValidator: Validator<RoleBinding> = {
   nameFormat: validatePathSegment,
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(binding, old) {
     const isNamespaced = binding.fields.kind === 'RoleBinding';
     const roleRef = binding.at('roleRef');

@@ -34,7 +34,7 @@ const unknownRequestText =
   "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'";
 
 export const resourceClaimValidator: Validator<ResourceResourceClaim> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(claim, old) {
     checkDeviceClaim(claim.at('spec').at('devices'));
     if (old !== undefined) claim.at('spec').immutable(old.spec);
@@ -63,7 +63,7 @@ export const resourceClaimValidator: Validator<ResourceResourceClaim> = {
 };
 
 export const claimTemplateValidator: Validator<ResourceClaimTemplate> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(template, old) {
     const spec = template.at('spec');
 

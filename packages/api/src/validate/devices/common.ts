@@ -34,7 +34,7 @@ export function checkList<T>(
   for (const item of items) check(item);
   // A list with too many items is reported as "Too long", not as "Too many".
   list.maxBytes(itemsMax, list.length);
-  if (uniqueBy !== undefined) for (const item of items) uniqueBy(item).unique(seenKeys);
+  if (uniqueBy !== undefined) for (const item of items) uniqueBy(item).checkUnique(seenKeys);
 }
 
 /** CEL expressions are not compiled here. The apiserver does that after the object has passed validation. */

@@ -33,7 +33,7 @@ const semverPattern = new RegExp(
 );
 
 export const deviceClassValidator: Validator<DeviceClass> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(deviceClass) {
     checkList(deviceClass.at('spec').at('selectors'), checkDeviceSelector);
     checkList(deviceClass.at('spec').at('config'), checkConfiguration);
@@ -49,7 +49,7 @@ export const deviceClassValidator: Validator<DeviceClass> = {
 };
 
 export const resourceSliceValidator: Validator<ResourceSlice> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(slice, old) {
     const spec = slice.at('spec');
     const pool = spec.at('pool');
@@ -68,7 +68,7 @@ export const resourceSliceValidator: Validator<ResourceSlice> = {
 };
 
 export const taintRuleValidator: Validator<DeviceTaintRule> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(rule) {
     const selector = rule.at('spec').at('deviceSelector');
     selector.ifSet('driver')?.check(checkDriverName);

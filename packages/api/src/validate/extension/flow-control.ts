@@ -36,7 +36,7 @@ const subjectFields = [
 const hashBits = 60;
 
 export const flowSchemaValidator: Validator<FlowSchema> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(schema) {
     const spec = schema.at('spec');
     const precedence = spec.at('matchingPrecedence');
@@ -68,7 +68,7 @@ export const flowSchemaValidator: Validator<FlowSchema> = {
 function checkFlowStatus(status: FieldCursor<FlowSchemaStatus>): void {
   const seenTypes = new Set();
   for (const condition of status.itemsAt('conditions')) {
-    condition.at('type').unique(seenTypes);
+    condition.at('type').checkUnique(seenTypes);
     condition.requireField('type');
   }
 }
@@ -137,7 +137,7 @@ function checkUrlRule(rule: FieldCursor<NonResourcePolicyRule>): void {
 }
 
 export const priorityLevelValidator: Validator<PriorityLevelConfiguration> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(level) {
     const spec = level.at('spec');
     const type = spec.at('type');

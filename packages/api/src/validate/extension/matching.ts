@@ -10,7 +10,7 @@ export function checkRule(rule: FieldCursor<NamedRuleWithOperations>): void {
   const seenNames = new Set();
   for (const name of rule.itemsAt('resourceNames')) {
     name.checkFormat(validatePathSegment);
-    name.unique(seenNames);
+    name.checkUnique(seenNames);
   }
   rule.requireField('operations');
   checkWildcard(rule.at('operations'), 'operations');
@@ -59,6 +59,6 @@ export function checkMatchConditions(conditions: FieldCursor<MatchCondition[]>):
     requireExpression(condition.at('expression'));
     const name = condition.requireField('name');
     name?.checkFormat(validateQualifiedName);
-    name?.unique(seenNames);
+    name?.checkUnique(seenNames);
   }
 }

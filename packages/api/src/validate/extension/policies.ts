@@ -120,7 +120,7 @@ function checkAuditAnnotations(annotations: FieldCursor<AuditAnnotation[]>, poli
     if (policyName) key.withValue(`${policyName}/${key.text}`).checkFormat(validateQualifiedName);
     else key.invalid('requires metadata.name be non-empty');
     requireExpression(annotation.at('valueExpression'), 'valueExpression is not specified');
-    key.unique(seenKeys);
+    key.checkUnique(seenKeys);
   }
 }
 
@@ -137,7 +137,7 @@ export const validatingBindingValidator: Validator<ValidatingAdmissionPolicyBind
     const seenActions = new Set();
     for (const action of actions?.items() ?? []) {
       action.checkEnum();
-      action.unique(seenActions);
+      action.checkUnique(seenActions);
     }
     const reason =
       'repeating the same validation failure information in the API response and headers serves no purpose';

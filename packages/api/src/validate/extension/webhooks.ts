@@ -18,7 +18,7 @@ export const webhooksValidator: Validator<MutatingWebhookConfiguration> = {
       webhook
         .requireField('admissionReviewVersions', 'must specify one of v1, v1beta1')
         ?.check(checkReviewVersions);
-      if (webhook.fields.name) webhook.at('name').unique(seenNames);
+      if (webhook.fields.name) webhook.at('name').checkUnique(seenNames);
     }
   },
 };

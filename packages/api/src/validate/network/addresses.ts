@@ -16,13 +16,13 @@ const validateLegacyIp: Format = (text) => (isIP(standardIp(text)) === 0 ? [inva
 export const validateLegacyCidr: Format = (text) =>
   parseCidr(canonicalCidr(text)) === undefined ? [invalidCidrMessage] : [];
 
-const unambiguousIp: Format = (text) => {
+const validateUnambiguousIp: Format = (text) => {
   if (validateLegacyIp(text).length > 0) return [invalidIpMessage];
   if (isIP(text) === 0) return ['must not have leading 0s'];
   return isIP(text) === isIP(standardIp(text)) ? [] : ['must not be an IPv4-mapped IPv6 address'];
 };
 
-const unambiguousCidr: Format = (text) => {
+const validateUnambiguousCidr: Format = (text) => {
   if (validateLegacyCidr(text).length > 0) return [invalidCidrMessage];
   const cidr = parseCidr(text);
   if (cidr === undefined || /\/0\d/.test(text)) return ['must not have leading 0s in IP or prefix length'];
@@ -33,18 +33,18 @@ const unambiguousCidr: Format = (text) => {
     : ['must not have bits set beyond the prefix length'];
 };
 
-export const strictIp: Format = (text) =>
-  [...unambiguousIp(text), ...nonCanonicalMessages(text, standardIp(text))].slice(0, 1);
-export const strictCidr: Format = (text) =>
-  [...unambiguousCidr(text), ...nonCanonicalMessages(text, canonicalCidr(text))].slice(0, 1);
+export const validateCanonicalIp: Format = (text) =>
+  [...validateUnambiguousIp(text), ...nonCanonicalMessages(text, standardIp(text))].slice(0, 1);
+export const validateCanonicalCidr: Format = (text) =>
+  [...validateUnambiguousCidr(text), ...nonCanonicalMessages(text, canonicalCidr(text))].slice(0, 1);
 
 /** Checks a legacy IP field, and returns whether it is valid. */
 export function checkIp(address: FieldCursor<string>): boolean {
-  return address.checkFormat(isEnforced(address, 'StrictIPCIDRValidation') ? unambiguousIp : validateLegacyIp);
+  return address.checkFormat(isEnforced(address, 'StrictIPCIDRValidation') ? validateUnambiguousIp : validateLegacyIp);
 }
 
 export function checkCidr(range: FieldCursor<string>): boolean {
-  return range.checkFormat(isEnforced(range, 'StrictIPCIDRValidation') ? unambiguousCidr : validateLegacyCidr);
+  return range.checkFormat(isEnforced(range, 'StrictIPCIDRValidation') ? validateUnambiguousCidr : validateLegacyCidr);
 }
 
 export function serviceNameFormat(cluster: Versioned): Format {

@@ -10,7 +10,7 @@ import {
   validateQualifiedName,
   withJoinedErrors,
 } from '../formats.js';
-import { checkIp, checkPort, validateEndpointIp, protocols, strictIp } from './addresses.js';
+import { checkIp, checkPort, validateEndpointIp, protocols, validateCanonicalIp } from './addresses.js';
 import { ipFamilyOf } from './service-addresses.js';
 
 const sliceEndpointsMax = 1000;
@@ -19,7 +19,7 @@ const slicePortsMax = 20_000;
 const hintsMax = 8;
 
 export const endpointsValidator: Validator<Endpoints> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check: (endpoints) => endpoints.itemsAt('subsets').forEach(checkSubset),
 };
 
@@ -42,7 +42,7 @@ function checkSubset(subset: FieldCursor<EndpointSubset>): void {
 }
 
 export const endpointSliceValidator: Validator<EndpointSlice> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(slice, old) {
     const [addressType, endpoints, ports] = [
       slice.at('addressType'),
@@ -56,7 +56,7 @@ export const endpointSliceValidator: Validator<EndpointSlice> = {
     const seenNames = new Set();
     for (const port of ports.maxItems(slicePortsMax) ? ports.items() : []) {
       if (port.fields.name) port.at('name').checkFormat(validateDnsLabel);
-      port.at('name').unique(seenNames);
+      port.at('name').checkUnique(seenNames);
       port.at('protocol').checkEnum(protocols);
       port.ifSet('appProtocol')?.checkFormat(validateQualifiedName);
     }
@@ -70,7 +70,7 @@ function checkEndpoint(endpoint: FieldCursor<Endpoint>, addressType: string): vo
     if (addressType === 'FQDN') checkFqdn(address.withValue(address.text.replace(/\.$/, '')));
     else if (
       (addressType === 'IPv4' || addressType === 'IPv6') &&
-      (addressType === 'IPv4' ? checkIp(address) : address.checkFormat(strictIp))
+      (addressType === 'IPv4' ? checkIp(address) : address.checkFormat(validateCanonicalIp))
     ) {
       if (ipFamilyOf(address.text) !== addressType)
         address.withErrorPath(endpoint, '.addresses').invalid(`must be an ${addressType} address`);
@@ -99,7 +99,7 @@ function checkHints(hints: FieldCursor<ForZone[]>, format: Format): void {
   if (!hints.maxItems(hintsMax)) return;
   const seenNames = new Set();
   for (const hint of hints.items()) {
-    hint.at('name').unique(seenNames);
+    hint.at('name').checkUnique(seenNames);
     hint.at('name').checkFormat(format);
   }
 }

@@ -7,14 +7,14 @@ import type {
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, type Format, validatePathSegment, wildcardDomain } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, type Format, validatePathSegment, validateWildcardDomain } from '../formats.js';
 import { checkDomainPath } from '../names.js';
 import { checkPort, validateNotAnIp, serviceNameFormat } from './addresses.js';
 import { checkLoadBalancerIngress } from './service.js';
 
 export const ingressClassKey = 'kubernetes.io/ingress.class';
 
-const hostFormat: Format = (host) => (host.includes('*') ? wildcardDomain(host) : validateDnsSubdomain(host));
+const hostFormat: Format = (host) => (host.includes('*') ? validateWildcardDomain(host) : validateDnsSubdomain(host));
 
 /** Exact and Prefix paths must not contain empty or relative segments. */
 const cleanPathFormat: Format = (path) => [
@@ -25,7 +25,7 @@ const cleanPathFormat: Format = (path) => [
 ];
 
 export const ingressValidator: Validator<Ingress> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(ingress, old) {
     const spec = ingress.at('spec');
     const { rules, defaultBackend, ingressClassName } = spec.fields;
@@ -88,7 +88,7 @@ function checkTypedReference(reference: FieldCursor<TypedLocalObjectReference>):
 }
 
 export const ingressClassValidator: Validator<IngressClass> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(ingressClass, old) {
     const controller = ingressClass.at('spec').at('controller');
     if (old !== undefined) controller.immutable(old.spec?.controller);

@@ -6,7 +6,7 @@ import { checkSelector } from '../selectors.js';
 import { checkCidr, checkPort } from './addresses.js';
 
 export const networkPolicyValidator: Validator<NetworkPolicy> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(policy) {
     const spec = policy.at('spec');
     checkSelector(spec.at('podSelector'));

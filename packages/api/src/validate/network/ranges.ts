@@ -1,11 +1,11 @@
 import type { IPAddress, ServiceCIDR } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import { validateDnsSubdomain, validatePathSegment } from '../formats.js';
-import { isDualStack, validateLegacyCidr, strictCidr, strictIp } from './addresses.js';
+import { isDualStack, validateLegacyCidr, validateCanonicalCidr, validateCanonicalIp } from './addresses.js';
 
 export const ipAddressValidator: Validator<IPAddress> = {
-  nameFormat: strictIp,
-  strictFinalizers: true,
+  nameFormat: validateCanonicalIp,
+  requiresQualifiedFinalizers: true,
   check(address, old) {
     const parentRef = address.at('spec').requireField('parentRef');
     parentRef?.ifSet('group')?.checkFormat(validateDnsSubdomain);
@@ -17,14 +17,14 @@ export const ipAddressValidator: Validator<IPAddress> = {
 };
 
 export const serviceCidrValidator: Validator<ServiceCIDR> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(serviceCidr, old) {
     const spec = serviceCidr.at('spec');
     const [cidrs, oldCidrs] = [spec.at('cidrs'), old?.spec?.cidrs ?? []];
     spec.requireField('cidrs', 'at least one CIDR required');
     if (cidrs.length > 2) cidrs.invalid('may only hold up to 2 values', spec.printedValue);
     else {
-      for (const cidr of cidrs.items()) cidr.checkFormat(strictCidr);
+      for (const cidr of cidrs.items()) cidr.checkFormat(validateCanonicalCidr);
       if (
         cidrs.value?.filter((cidr) => validateLegacyCidr(cidr).length === 0).length === 2 &&
         !isDualStack(cidrs.value ?? [])

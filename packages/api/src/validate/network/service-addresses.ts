@@ -40,7 +40,7 @@ export function checkFamilies(spec: FieldCursor<ServiceSpec>): void {
     clusterIps.invalid('first value must match `clusterIP`');
   for (const family of spec.itemsAt('ipFamilies')) {
     family.checkEnum(['IPv4', 'IPv6']);
-    family.unique(seenFamilies);
+    family.checkUnique(seenFamilies);
   }
   spec.ifSet('ipFamilyPolicy')?.checkEnum(['PreferDualStack', 'RequireDualStack', 'SingleStack']);
   const isHeadless = addresses[0] === 'None';

@@ -25,7 +25,7 @@ const needsHealthCheckNodePort = ({ type, externalTrafficPolicy }: ServiceSpec) 
 
 export const serviceValidator: Validator<Service> = {
   nameFormatOf: serviceNameFormat,
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(service, old) {
     const [spec, annotations] = [service.at('spec'), service.at('metadata').at('annotations')];
     if (old !== undefined) checkServiceChanges(spec, old.spec ?? {});
@@ -98,7 +98,7 @@ function checkServicePorts(ports: FieldCursor<ServicePort[]>): void {
   for (const port of ports.items()) {
     const name = ports.length > 1 ? port.requireField('name') : port.ifSet('name');
     name?.checkFormat(validateDnsLabel);
-    name?.unique(seenNames);
+    name?.checkUnique(seenNames);
     checkPort(port.at('port'));
     port.requireField('protocol')?.checkEnum(protocols);
     checkPort(port.at('targetPort'));
@@ -112,10 +112,10 @@ function checkPortNumbers(spec: FieldCursor<ServiceSpec>): void {
   if (spec.fields.type === 'ClusterIP')
     for (const port of ports) port.ifSet('nodePort')?.forbidden("may not be used when `type` is 'ClusterIP'");
   for (const port of ports)
-    port.ifSet('nodePort')?.unique(seenNodePorts, `${port.fields.nodePort}/${port.fields.protocol}`);
+    port.ifSet('nodePort')?.checkUnique(seenNodePorts, `${port.fields.nodePort}/${port.fields.protocol}`);
   for (const item of ports) {
     const { port, protocol } = item.fields;
-    item.withValue({ port, protocol }).unique(seenPorts, `${port}/${protocol}`);
+    item.withValue({ port, protocol }).checkUnique(seenPorts, `${port}/${protocol}`);
   }
 }
 

@@ -51,13 +51,13 @@ export function checkContainers(spec: FieldCursor<PodSpec>, volumes: Volumes): v
   const containers = spec.requireField('containers')?.items() ?? [];
   for (const container of containers) {
     checkContainer(container, pod);
-    container.at('name').unique(seenNames);
+    container.at('name').checkUnique(seenNames);
     checkHooksAndProbes(container, graceSeconds);
   }
   checkHostPorts(containers);
   for (const container of spec.itemsAt('initContainers')) {
     checkContainer(container, pod);
-    container.at('name').unique(seenNames);
+    container.at('name').checkUnique(seenNames);
     // Init containers run one after the other, so they may use the same ports.
     checkHostPorts([container.withErrorPath(spec, '.initContainers[0]')]);
     if (container.fields.restartPolicy === 'Always') checkHooksAndProbes(container, graceSeconds);
@@ -78,8 +78,8 @@ function checkEphemeralContainers(
   const seenNames = new Set(targetableNames);
   for (const container of list.items()) {
     checkContainer(container, pod);
-    container.at('image').checkFormat(trimmedImage);
-    container.at('name').unique(seenNames);
+    container.at('image').checkFormat(validateTrimmedImage);
+    container.at('name').checkUnique(seenNames);
     const target = container.ifSet('targetContainerName');
     if (target !== undefined && !targetableNames.has(target.text)) target.notFound();
     for (const name of forbiddenInEphemeral)
@@ -92,7 +92,7 @@ function checkEphemeralContainers(
   }
 }
 
-export const trimmedImage: Format = (image) =>
+export const validateTrimmedImage: Format = (image) =>
   image === image.trim() ? [] : ['must not have leading or trailing whitespace'];
 
 function checkContainer(container: FieldCursor<Container>, pod: PodContext): void {
@@ -117,7 +117,7 @@ function checkContainerPorts(ports: FieldCursor<ContainerPort[]>): void {
   const seenNames = new Set();
   for (const port of ports.items()) {
     const [name, containerPort] = [port.ifSet('name'), port.at('containerPort')];
-    if (name?.checkFormat(validatePortName)) name.unique(seenNames);
+    if (name?.checkFormat(validatePortName)) name.checkUnique(seenNames);
     if (containerPort.number === 0) containerPort.required();
     else checkPort(containerPort);
     port.ifSet('hostPort')?.check(checkPort);
@@ -130,7 +130,7 @@ function checkHostPorts(containers: readonly FieldCursor<Container>[]): void {
   for (const container of containers)
     for (const port of container.itemsAt('ports')) {
       const { hostPort, hostIP = '', protocol } = port.fields;
-      port.ifSet('hostPort')?.withValue(`${protocol}/${hostIP}/${hostPort}`).unique(seenHostPorts);
+      port.ifSet('hostPort')?.withValue(`${protocol}/${hostIP}/${hostPort}`).checkUnique(seenHostPorts);
     }
 }
 
@@ -147,7 +147,7 @@ export function checkUsedClaims(claims: FieldCursor<ResourceClaim[]>, podClaims:
     if (seenReferences.has(name) || (isRepeated && request === undefined)) claim.duplicate(name);
     else {
       claim.ifSet('request')?.checkFormat(validateDnsLabel);
-      claim.withValue(request === undefined ? name : `${name}/${request}`).unique(seenReferences);
+      claim.withValue(request === undefined ? name : `${name}/${request}`).checkUnique(seenReferences);
     }
     if (podClaims.has(name)) continue;
     const claimList =
@@ -160,7 +160,7 @@ export function checkUsedClaims(claims: FieldCursor<ResourceClaim[]>, podClaims:
 function checkResizePolicies(policies: FieldCursor<ContainerResizePolicy[]>, { spec }: PodContext): void {
   const seenResources = new Set();
   for (const policy of policies.items()) {
-    policy.at('resourceName').withErrorPath(policy).unique(seenResources);
+    policy.at('resourceName').withErrorPath(policy).checkUnique(seenResources);
     const resource = policy.at('resourceName').withErrorPath(policies);
     const restartPolicy = policy.at('restartPolicy').withErrorPath(policies);
     if (resource.text === '') resource.required();

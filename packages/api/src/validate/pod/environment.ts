@@ -16,7 +16,7 @@ import {
   validateDnsSubdomain,
   type Format,
   validateQualifiedName,
-  withoutBacksteps,
+  validateNoBacksteps,
 } from '../formats.js';
 import type { Volumes } from './mounts.js';
 
@@ -105,7 +105,7 @@ function checkVariableSource(variable: FieldCursor<EnvVar>): void {
 function checkFileReference(reference: FieldCursor<FileKeySelector>): void {
   reference.requireField('key')?.checkFormat(validateEnvVarName);
   reference.requireField('volumeName')?.checkFormat(validateDnsLabel);
-  reference.requireField('path')?.checkFormat(withoutBacksteps);
+  reference.requireField('path')?.checkFormat(validateNoBacksteps);
 }
 
 /** The file that a `fileKeyRef` names must be in an emptyDir volume (KEP-3721). */

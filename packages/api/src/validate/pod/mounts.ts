@@ -1,6 +1,6 @@
 import type { Container, Volume, VolumeMount } from '../../generated/types.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { validateDescendingPath, withoutBacksteps } from '../formats.js';
+import { validateDescendingPath, validateNoBacksteps } from '../formats.js';
 
 /** The valid volumes of a pod, by name. */
 export type Volumes = ReadonlyMap<string, Volume>;
@@ -59,7 +59,7 @@ export function checkBlockDevices(container: FieldCursor<Container>, volumes: Vo
       name.invalid('can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode');
     if (path.text === '') path.required();
     if (wasSeenBefore(seenPaths, path.text)) path.invalid('must be unique');
-    if (withoutBacksteps(path.text).length > 0) path.invalid("can not contain backsteps ('..')");
+    if (validateNoBacksteps(path.text).length > 0) path.invalid("can not contain backsteps ('..')");
     if (mountPathByName.has(name.text)) name.invalid('must not already exist in volumeMounts');
     if (mountPaths.has(path.text)) path.invalid('must not already exist as a path in volumeMounts');
   }

@@ -11,12 +11,12 @@ import {
   mirrorPodAnnotation,
 } from './annotations.js';
 import { checkEphemeralChanges, checkResize, checkSpecChanges } from './changes.js';
-import { trimmedImage } from './containers.js';
+import { validateTrimmedImage } from './containers.js';
 import { checkPodSpec, checkPodTemplate } from './spec.js';
 import { checkPodStatus } from './status.js';
 
 export const podValidator: Validator<Pod> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(pod, old) {
     const [metadata, spec] = [pod.at('metadata'), pod.at('spec')];
     checkPodAnnotations(metadata, spec);
@@ -84,10 +84,10 @@ function checkActualPodSpec(pod: FieldCursor<Pod>): void {
           .ifSet('serviceAccountToken')
           ?.forbidden('must not be specified when serviceAccountName is not set');
   for (const list of ['containers', 'initContainers'] as const)
-    for (const container of spec.itemsAt(list)) container.at('image').checkFormat(trimmedImage);
+    for (const container of spec.itemsAt(list)) container.at('image').checkFormat(validateTrimmedImage);
 }
 
 export const podTemplateValidator: Validator<PodTemplate> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check: (podTemplate) => checkPodTemplate(podTemplate.at('template')),
 };

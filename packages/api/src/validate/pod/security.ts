@@ -43,7 +43,7 @@ function checkSysctls(sysctls: FieldCursor<Sysctl[]>, { hostNetwork, hostIPC }: 
   for (const sysctl of sysctls.items()) {
     const name = sysctl.requireField('name');
     if (name === undefined) continue;
-    if (name.text.length <= 253 && sysctlRegex.test(name.text)) name.unique(seenNames);
+    if (name.text.length <= 253 && sysctlRegex.test(name.text)) name.checkUnique(seenNames);
     else name.invalid(`must have at most 253 characters and match regex ${sysctlPattern}`);
     if (hostNetwork && /^net[./]/.test(name.text))
       name.invalid("may not be specified when 'hostNetwork' is true");

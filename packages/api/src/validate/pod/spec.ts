@@ -9,7 +9,7 @@ import { getField } from '../../json/json.js';
 import { containerResources, isPodLevelResource } from '../../shared/quota.js';
 import { compareQuantities } from '../../values/quantity.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, validateQualifiedName, searchDomain } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, validateQualifiedName, validateSearchDomain } from '../formats.js';
 import { checkLabels, checkLabelsAndAnnotations } from '../metadata.js';
 import { checkIp } from '../network/addresses.js';
 import { checkOverhead, checkResourceRequirements, isHugePage, resourceNameFormat } from '../resources.js';
@@ -73,7 +73,7 @@ export function checkPodSpec(spec: FieldCursor<PodSpec>, podName?: string): void
 function checkPodClaims(claims: FieldCursor<PodResourceClaim[]>): void {
   const seenNames = new Set();
   for (const claim of claims.items()) {
-    if (claim.requireField('name')?.unique(seenNames)) claim.at('name').checkFormat(validateDnsLabel);
+    if (claim.requireField('name')?.checkUnique(seenNames)) claim.at('name').checkFormat(validateDnsLabel);
     const [claimName, templateName] = [
       claim.ifSet('resourceClaimName'),
       claim.ifSet('resourceClaimTemplateName'),
@@ -145,7 +145,7 @@ function checkDns(spec: FieldCursor<PodSpec>): void {
   if ((searches.value ?? []).join(' ').length > 2048)
     searches.invalid('must not have more than 2048 characters (including spaces) in the search list');
   for (const search of searches.items())
-    if (search.text !== '.') search.withValue(search.text.replace(/\.$/, '')).checkFormat(searchDomain);
+    if (search.text !== '.') search.withValue(search.text.replace(/\.$/, '')).checkFormat(validateSearchDomain);
   for (const option of config.itemsAt('options'))
     if (!option.fields.name) option.required('must not be empty');
 }
@@ -155,7 +155,7 @@ function checkSchedulingGates(gates: FieldCursor<PodSchedulingGate[]>): void {
   for (const gate of gates.items()) {
     const name = gate.at('name').withErrorPath(gate);
     name.checkFormat(validateQualifiedName);
-    name.unique(seenNames);
+    name.checkUnique(seenNames);
   }
 }
 

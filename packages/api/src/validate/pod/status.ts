@@ -6,7 +6,7 @@ import { validateDnsSubdomain, validateQualifiedName } from '../formats.js';
 import { checkIp, isDualStack } from '../network/addresses.js';
 import { checkUserOrGroupId } from './security.js';
 
-const statusLists = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const;
+const containerStatusFields = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const;
 
 /**
  * Validates an update of a pod's status. A `FieldCursor` is a value with its field path, and its methods report
@@ -29,7 +29,7 @@ export function checkPodStatus(status: FieldCursor<PodStatus>, old: Pod): void {
   // Here `immutable` only checks that the two values are equal.
   status.itemsAt('hostIPs')[0]?.at('ip').immutable(status.at('hostIP').text, 'must be equal to `hostIP`');
   status.ifSet('hostIPs')?.check(checkPodAddresses);
-  for (const list of statusLists)
+  for (const list of containerStatusFields)
     for (const container of status.itemsAt(list)) {
       const user = container.ifSet('user')?.ifSet('linux');
       if (user !== undefined)
@@ -69,7 +69,7 @@ function checkClaimStatuses(claims: FieldCursor<PodResourceClaimStatus[]>, { spe
   for (const claim of claims.items()) {
     const name = claim.at('name');
     if (!claimNames.has(name.text)) name.invalid('must match the name of an entry in `spec.resourceClaims`');
-    name.unique(seenNames);
+    name.checkUnique(seenNames);
     claim.ifSet('resourceClaimName')?.withErrorPath(name).checkFormat(validateDnsSubdomain);
   }
 }

@@ -22,7 +22,7 @@ const resizeStates = [
 ];
 
 export const pvcValidator: Validator<PersistentVolumeClaim> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(claim, old) {
     checkClaimSpec(claim.at('spec'));
     if (old !== undefined) checkClaimChanges(claim, old);
@@ -106,11 +106,11 @@ function checkClaimChanges(claim: FieldCursor<PersistentVolumeClaim>, old: Persi
   oldSpec.volumeName ??= newSpec.volumeName;
   const annotation = claim.at('metadata').at('annotations').at(classAnnotation);
   const oldAnnotation = old.metadata.annotations?.[classAnnotation];
-  const setsClass =
+  const maySetStorageClass =
     oldSpec.storageClassName === undefined &&
     newSpec.storageClassName === (oldAnnotation ?? newSpec.storageClassName);
-  if (setsClass) oldSpec.storageClassName = newSpec.storageClassName;
-  if (!setsClass || annotation.value !== undefined)
+  if (maySetStorageClass) oldSpec.storageClassName = newSpec.storageClassName;
+  if (!maySetStorageClass || annotation.value !== undefined)
     annotation
       .withValue(annotation.text)
       .withErrorPath(`metadata.annotations.${classAnnotation}`)

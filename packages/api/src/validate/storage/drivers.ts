@@ -25,7 +25,7 @@ const parametersBytesMax = 256 * 1024;
 const parametersMax = 512;
 
 export const storageClassValidator: Validator<StorageClass> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(storageClass, old) {
     storageClass.requireField('provisioner')?.check(checkProvisioner);
     checkParameters(storageClass.at('parameters'));
@@ -40,7 +40,7 @@ export const storageClassValidator: Validator<StorageClass> = {
 };
 
 export const attributesClassValidator: Validator<VolumeAttributesClass> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(attributesClass, old) {
     attributesClass.requireField('driverName')?.check(checkProvisioner);
     attributesClass
@@ -76,9 +76,9 @@ function checkTopologies(terms: FieldCursor<TopologySelectorTerm[]>): void {
     const [expressions, seenKeys] = [term.at('matchLabelExpressions'), new Set()];
     for (const expression of expressions.items()) {
       const seenValues = new Set();
-      for (const value of expression.requireField('values')?.items() ?? []) value.unique(seenValues);
+      for (const value of expression.requireField('values')?.items() ?? []) value.checkUnique(seenValues);
       expression.at('key').checkFormat(validateQualifiedName);
-      expression.at('key').unique(seenKeys);
+      expression.at('key').checkUnique(seenKeys);
     }
     // Terms that differ only in the order of their keys or values are duplicates.
     const sortedExpressions = (expressions.value ?? [])
@@ -90,7 +90,7 @@ function checkTopologies(terms: FieldCursor<TopologySelectorTerm[]>): void {
 }
 
 export const driverValidator: Validator<CSIDriver> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(driver, old) {
     const spec = driver.at('spec');
     spec.ifSet('fsGroupPolicy')?.checkEnum();
@@ -99,7 +99,7 @@ export const driverValidator: Validator<CSIDriver> = {
       ?.atLeast(10, 'must be greater than or equal to 10 seconds');
     const seenAudiences = new Set();
     for (const request of spec.itemsAt('tokenRequests'))
-      if (request.at('audience').unique(seenAudiences))
+      if (request.at('audience').checkUnique(seenAudiences))
         request.ifSet('expirationSeconds')?.check(checkTokenLifetime);
     const modes = spec.at('volumeLifecycleModes');
     for (const mode of modes.items()) mode.withErrorPath(modes).checkEnum(['Persistent', 'Ephemeral']);
@@ -111,7 +111,7 @@ export const driverValidator: Validator<CSIDriver> = {
 };
 
 export const csiNodeValidator: Validator<CSINode> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(node, old) {
     const [drivers, seenNames] = [node.at('spec').at('drivers'), new Set()];
     for (const driver of drivers.items()) {
@@ -119,11 +119,11 @@ export const csiNodeValidator: Validator<CSINode> = {
       if ((driver.requireField('nodeID')?.text ?? '').length > 256)
         driver.at('nodeID').invalid('must be 256 characters or less');
       driver.at('allocatable').nonNegative('count');
-      driver.at('name').unique(seenNames);
+      driver.at('name').checkUnique(seenNames);
       const seenKeys = new Set();
       for (const key of driver.itemsAt('topologyKeys').map((item) => item.withErrorPath(driver))) {
         if (key.text === '') key.required();
-        key.unique(seenKeys);
+        key.checkUnique(seenKeys);
         key.checkFormat(validateQualifiedName);
       }
     }
@@ -145,7 +145,7 @@ export const csiNodeValidator: Validator<CSINode> = {
 };
 
 export const capacityValidator: Validator<CSIStorageCapacity> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(capacity, old) {
     checkSelector(capacity.at('nodeTopology'));
     capacity.at('storageClassName').checkFormat(validateDnsSubdomain);
@@ -157,7 +157,7 @@ export const capacityValidator: Validator<CSIStorageCapacity> = {
 };
 
 export const attachmentValidator: Validator<VolumeAttachment> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(attachment, old) {
     const spec = attachment.at('spec');
     const source = spec.at('source');

@@ -1,6 +1,6 @@
 import type { ISCSIVolumeSource, Volume } from '../../generated/types.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, type Format, withoutBacksteps } from '../formats.js';
+import { validateDnsLabel, type Format, validateNoBacksteps } from '../formats.js';
 
 /** A check for each member of a union of volume sources. */
 export type SourceChecks<T> = {
@@ -59,7 +59,7 @@ const azureDiskUriFormats = {
 export const sharedSourceChecks = {
   hostPath: (source) => {
     if (source.requireField('path') === undefined) return;
-    source.at('path').checkFormat(withoutBacksteps);
+    source.at('path').checkFormat(validateNoBacksteps);
     // Without arguments, `checkEnum` checks the value against the field's enum values.
     source.ifSet('type')?.checkEnum();
   },

@@ -5,7 +5,7 @@ import { deepClone, deepEqual } from '../../json/json.js';
 import { betaLabels } from '../../values/beta-labels.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, withoutBacksteps } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, validateNoBacksteps } from '../formats.js';
 import type { StringMap } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { positiveAmount } from '../resources.js';
@@ -63,7 +63,7 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
   azureDisk: sharedSourceChecks.azureDisk,
   scaleIO: requireFields('gateway', 'system', 'volumeName'),
   local: (source, spec) => {
-    source.requireField('path')?.checkFormat(withoutBacksteps);
+    source.requireField('path')?.checkFormat(validateNoBacksteps);
     spec.requireField('nodeAffinity', 'Local volume requires node affinity');
   },
   storageos: (source) => {
@@ -83,7 +83,7 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
 const checkExactlyOneSource = createSourceUnionCheck(sourceChecks);
 
 export const volumeValidator: Validator<PersistentVolume> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(volume, old) {
     const spec = volume.at('spec');
     spec.requireField('accessModes')?.check(checkAccessModes);

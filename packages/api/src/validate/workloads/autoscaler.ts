@@ -14,7 +14,7 @@ import { groupVersionFormat } from '../names.js';
 import { containerResourceFormat, nonNegativeAmount } from '../resources.js';
 
 export const autoscalerValidator: Validator<HorizontalPodAutoscaler> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(autoscaler) {
     const spec = autoscaler.at('spec');
     const { minReplicas = 1, metrics = [] } = spec.fields;

@@ -46,7 +46,7 @@ function checkExitCodes(
   codeList.maxItems(255);
   for (const code of codeList.items()) {
     if (code.value === 0 && operator === 'In') code.invalid('must not be 0 for the In operator');
-    code.unique(seenCodes);
+    code.checkUnique(seenCodes);
   }
   if (values.some((value, at) => value < (values[at - 1] ?? value))) codeList.invalid('must be ordered');
 }

@@ -20,7 +20,7 @@ export function checkJobStatus(job: FieldCursor<Job>, old: Job): void {
   const [uncountedPods, seenUids] = [status.at('uncountedTerminatedPods'), new Set()];
   for (const uid of [...uncountedPods.itemsAt('succeeded'), ...uncountedPods.itemsAt('failed')])
     if (uid.text === '') uid.invalid('must not be empty');
-    else uid.unique(seenUids);
+    else uid.checkUnique(seenUids);
   checkTerminalConditions(status);
   const isFinished = hasCondition(status.value, 'Complete') || hasCondition(status.value, 'Failed');
   if (isFinished) {

@@ -30,7 +30,7 @@ const largeJobFailuresMax = 10_000;
 const cronJobNameMax = 52;
 
 export const jobValidator: Validator<Job> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(job, old) {
     const [spec, name] = [job.at('spec'), job.at('metadata').at('name')];
     const { manualSelector, selector, completionMode, completions = 0 } = spec.fields;
@@ -187,7 +187,7 @@ function immutablePart(template: FieldCursor<PodTemplateSpec>): object {
 }
 
 export const cronJobValidator: Validator<CronJob> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(cronJob) {
     const [spec, name] = [cronJob.at('spec'), cronJob.at('metadata').at('name')];
     spec.requireField('schedule')?.checkFormat(cronScheduleFormat);

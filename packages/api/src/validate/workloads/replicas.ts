@@ -25,7 +25,7 @@ import {
 } from './common.js';
 
 export const deploymentValidator: Validator<Deployment> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(deployment, old) {
     const spec = deployment.at('spec');
     spec.nonNegative('replicas');
@@ -82,7 +82,7 @@ function checkStrategy(strategy: FieldCursor<DeploymentStrategy>): void {
 }
 
 export const replicaSetValidator: Validator<ReplicaSet> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(replicaSet, old) {
     const spec = replicaSet.at('spec');
     spec.nonNegative('replicas', 'minReadySeconds');
@@ -93,7 +93,7 @@ export const replicaSetValidator: Validator<ReplicaSet> = {
 };
 
 export const replicationControllerValidator: Validator<ReplicationController> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(controller) {
     const spec = controller.at('spec');
     spec.nonNegative('minReadySeconds');

@@ -29,7 +29,7 @@ import {
 } from './common.js';
 
 export const daemonSetValidator: Validator<DaemonSet> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(daemonSet, old) {
     const spec = daemonSet.at('spec');
     const [selector, template] = [spec.at('selector'), spec.at('template')];
@@ -79,7 +79,7 @@ const immutableFieldsMessage =
 
 export const statefulSetValidator: Validator<StatefulSet> = {
   nameFormat: validateDnsLabel,
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(statefulSet, old) {
     const spec = statefulSet.at('spec');
     const policy = spec.at('podManagementPolicy');
@@ -148,7 +148,7 @@ function checkStatefulTemplate(spec: FieldCursor<StatefulSetSpec>): void {
 }
 
 export const revisionValidator: Validator<ControllerRevision> = {
-  strictFinalizers: true,
+  requiresQualifiedFinalizers: true,
   check(revision, old) {
     revision.nonNegative('revision');
     if (old !== undefined) revision.at('data').immutable(old.data);

@@ -156,8 +156,8 @@ function operationErrors(resources: MatchResources | undefined, parentField: str
 
 /** For each patchType: the required field, the forbidden field, and the result type of the expression. */
 const patchFields = {
-  ApplyConfiguration: { requiredField: 'applyConfiguration', forbiddenField: 'jsonPatch', wanted: 'Object' },
-  JSONPatch: { requiredField: 'jsonPatch', forbiddenField: 'applyConfiguration', wanted: 'list(JSONPatch)' },
+  ApplyConfiguration: { requiredField: 'applyConfiguration', forbiddenField: 'jsonPatch', resultType: 'Object' },
+  JSONPatch: { requiredField: 'jsonPatch', forbiddenField: 'applyConfiguration', resultType: 'list(JSONPatch)' },
 } as const;
 
 function mutationErrors(
@@ -170,7 +170,7 @@ function mutationErrors(
   const {
     requiredField,
     forbiddenField,
-    wanted: resultType,
+    resultType: resultType,
   } = patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
   const { expression = '' } = mutation[requiredField] ?? {};
   const field = `${parentField}.${requiredField}`;

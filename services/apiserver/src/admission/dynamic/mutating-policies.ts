@@ -54,7 +54,7 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
   return {
     name: 'MutatingAdmissionPolicy',
     configuredBy: mutatingPolicyBindingKind,
-    seesRequests: true,
+    seesOriginalRequest: true,
     admit: async (attributes) => {
       // `again` is true in the second round of admission, which a plugin requests by returning 'again'.
       const { kind, object, again } = attributes;

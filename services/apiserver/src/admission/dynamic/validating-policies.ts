@@ -58,7 +58,7 @@ export function validatingPolicies(dependencies: PluginDependencies): AdmissionP
   return {
     name: 'ValidatingAdmissionPolicy',
     configuredBy: admissionPolicyBindingKind,
-    seesRequests: true,
+    seesOriginalRequest: true,
     validate: async (attributes) => {
       if (attributes.kind.group === admissionPolicyKind.group) {
         if (attributes.operation === 'DELETE') return;

@@ -161,7 +161,7 @@ class Webhooks {
     { name }: Webhook,
     pendingResponse: Promise<ReviewResponse | undefined>,
   ): Promise<ReviewResponse | undefined> {
-    const { clock, webhook } = this.#observer;
+    const { clock, recordWebhookCall } = this.#observer;
     const type = this.#configurationKind === mutatingWebhookKind ? 'admit' : 'validating';
     const startedAtMs = clock.monotonicMs();
     let rejected = 'true';
@@ -170,7 +170,7 @@ class Webhooks {
       rejected = String(response?.allowed === false);
       return response;
     } finally {
-      webhook({ name, type, operation, rejected }, (clock.monotonicMs() - startedAtMs) / 1000);
+      recordWebhookCall({ name, type, operation, rejected }, (clock.monotonicMs() - startedAtMs) / 1000);
     }
   }
 
@@ -221,7 +221,7 @@ export function validatingWebhooks(dependencies: PluginDependencies): AdmissionP
   return {
     name: 'ValidatingAdmissionWebhook',
     configuredBy: validatingWebhookKind,
-    seesRequests: true,
+    seesOriginalRequest: true,
     validate: callInParallel,
     connect: callInParallel,
   };
@@ -250,7 +250,7 @@ export function mutatingWebhooks(dependencies: PluginDependencies): AdmissionPlu
   return {
     name: 'MutatingAdmissionWebhook',
     configuredBy: mutatingWebhookKind,
-    seesRequests: true,
+    seesOriginalRequest: true,
     admit: async (attributes) => {
       const { object, kind, bodyKind, again } = attributes;
       const previousSnapshots = snapshotsByObject.get(object) ?? new Map<Webhook, string>();

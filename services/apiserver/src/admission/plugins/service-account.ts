@@ -50,11 +50,11 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
   const checkEphemeralContainers = async (timers: Timers, pod: Pod) => {
     if (!pod.spec?.serviceAccountName) return;
     const account = await getAccount(timers, pod);
-    const [why] = enforcesMountableSecrets(account)
+    const [violation] = enforcesMountableSecrets(account)
       ? unlistedEnvSecrets('ephemeral container', pod.spec.ephemeralContainers, account)
       : [];
     // Kubernetes returns status 500 for this error.
-    if (why !== undefined) throw apiError('', why);
+    if (violation !== undefined) throw apiError('', violation);
   };
   return {
     name: 'ServiceAccount',
@@ -67,8 +67,8 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
       spec.serviceAccountName ||= defaultAccount;
       spec.serviceAccount = spec.serviceAccountName;
       const account = await getAccount(scope.world.timers, object);
-      const [why] = enforcesMountableSecrets(account) ? unlistedSecrets(spec, account) : [];
-      if (why !== undefined) throw forbiddenError(object, why);
+      const [violation] = enforcesMountableSecrets(account) ? unlistedSecrets(spec, account) : [];
+      if (violation !== undefined) throw forbiddenError(object, violation);
       if ((spec.imagePullSecrets ?? []).length === 0 && (account.imagePullSecrets ?? []).length > 0)
         spec.imagePullSecrets = account.imagePullSecrets?.map((secret) => ({ ...secret }));
       mountToken(spec, account, scope.world.random);

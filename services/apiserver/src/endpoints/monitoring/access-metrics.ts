@@ -90,7 +90,7 @@ function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionOb
     clock,
     pluginRecorder: (labels) => pluginDurations.observer(labels),
     phaseRecorder: (labels) => phaseDurations.observer(labels),
-    webhook: (labels, seconds) => webhookDurations.observe(labels, seconds),
+    recordWebhookCall: (labels, seconds) => webhookDurations.observe(labels, seconds),
     recordPolicyFailure: (labels, seconds) => {
       checkCounter.add(labels);
       checkDurations.observe(labels, seconds);

@@ -132,7 +132,7 @@ export class ApiMetrics {
     }
   }
 
-  watchEvents({ group, version, kind }: KindInfo): { value: number } {
+  watchEventCounterFor({ group, version, kind }: KindInfo): { value: number } {
     return this.#watchEventCounter.series({ group, version, kind });
   }
 }

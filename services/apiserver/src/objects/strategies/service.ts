@@ -249,8 +249,8 @@ export class ServiceAllocator {
   }
 
   async #isInAnyRange(address: string): Promise<boolean> {
-    const serves = (range: ServiceRange) => range.isAssignable(address);
-    return this.#ranges.some(serves) || (await this.#readExtraRanges()).some(serves);
+    const containsAddress = (range: ServiceRange) => range.isAssignable(address);
+    return this.#ranges.some(containsAddress) || (await this.#readExtraRanges()).some(containsAddress);
   }
 
   /**

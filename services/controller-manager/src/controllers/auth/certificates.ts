@@ -6,7 +6,7 @@ import {
   type KubeObject,
 } from '@kubelab/api';
 import { type CallContext, keyOf } from '@kubelab/client';
-import { type CertificateKeyPair, type RequestedCertificate, parseCsr, signRequest } from '@kubelab/pki';
+import { type CertificateKeyPair, type RequestedCertificate, parseCsr, signCsr } from '@kubelab/pki';
 import { readPemFile, type World } from '@kubelab/world';
 import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
@@ -213,7 +213,7 @@ export const certificateSigner: Controller = {
       const requestedDurationMs = expirationSeconds === undefined ? durationMaxMs : expirationSeconds * 1000;
       const durationMs = Math.min(durationMaxMs, Math.max(durationMinMs, requestedDurationMs));
       const options = { usages, nowMs, durationMs, serialNumber: world.random.bytes(16) };
-      const pem = await signRequest(signer, pemOf(request), options);
+      const pem = await signCsr(signer, pemOf(request), options);
       const certificate = Buffer.from(pem).toString('base64');
       await ignoringNotFound(
         client.updateStatus({ ...request, status: { ...request.status, certificate } }, callContext),

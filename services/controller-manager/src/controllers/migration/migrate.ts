@@ -7,7 +7,7 @@ import {
   kindsOf,
   qualifiedResource,
   type StorageVersionMigration,
-  viewKinds,
+  convertedKinds,
 } from '@kubelab/api';
 import { type CallContext, isConflict, isNotFound, keyOf } from '@kubelab/client';
 import { discoverAggregatedKinds } from '../../aggregated-kinds.js';
@@ -21,12 +21,12 @@ import { migrationKind } from '../../kinds.js';
 const resourceWaitMsMax = 60_000;
 const retryMs = 2_000;
 
-interface Stage {
+interface MigrationPhase {
   readonly type: 'Running' | 'Succeeded' | 'Failed';
   readonly message: string;
 }
 
-const runningPhase: Stage = { type: 'Running', message: 'The migration is running' };
+const runningPhase: MigrationPhase = { type: 'Running', message: 'The migration is running' };
 
 /**
  * Runs a StorageVersionMigration: rewrites all objects of a resource, so that they are stored in the current
@@ -47,7 +47,7 @@ export async function migrate(
   // as another kind.
   const knownKinds = [
     ...kindsOf(world),
-    ...viewKinds,
+    ...convertedKinds,
     ...(await discoverAggregatedKinds(context, callContext)).kinds,
   ];
   const kind = definition
@@ -80,15 +80,15 @@ export async function migrate(
 }
 
 async function rewriteObjects(
-  { client, stopping }: ControllerContext,
+  { client, stopSignal }: ControllerContext,
   kind: KindInfo,
   objects: readonly KubeObject[],
   callContext: CallContext,
-): Promise<Stage> {
+): Promise<MigrationPhase> {
   for (const object of objects) {
     const patch = { metadata: { resourceVersion: object.metadata.resourceVersion } };
     try {
-      await client.for(kind).patch(object.metadata, 'merge', patch, { ...callContext, signal: stopping });
+      await client.for(kind).patch(object.metadata, 'merge', patch, { ...callContext, signal: stopSignal });
     } catch (error) {
       // Another client has written or deleted the object since the list, which migrates it too.
       if (isConflict(error) || isNotFound(error)) continue;
@@ -102,7 +102,7 @@ async function rewriteObjects(
 function updateMigrationStatus(
   { client, world }: ControllerContext,
   migration: StorageVersionMigration,
-  { type, message }: Stage,
+  { type, message }: MigrationPhase,
   callContext: CallContext,
 ): Promise<StorageVersionMigration> {
   const nowMs = world.clock.nowMs();
@@ -123,7 +123,7 @@ function updateMigrationStatus(
 async function updateCrdStatus(
   { client, world }: ControllerContext,
   { metadata: initialMetadata }: CustomResourceDefinition,
-  { type, message }: Stage,
+  { type, message }: MigrationPhase,
   callContext: CallContext,
 ): Promise<void> {
   const crdClient = client.for<CustomResourceDefinition>(crdKind);

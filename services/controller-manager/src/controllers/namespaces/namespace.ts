@@ -79,10 +79,10 @@ async function reconcile(
   let deletedCount = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
   while (deletedCount > 0 && isEmpty(remainingContent))
     deletedCount = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
-  const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
+  const sinceDeletionMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
   // The keys are `RESOURCE.GROUP`, and the group of pods is empty.
   const contentToReport = remainingContent.countsByKind.has('pods.')
-    ? contentWhilePodsRemain(name, hasOverduePods(context, name, remainingContent, waitedMs))
+    ? contentWhilePodsRemain(name, hasOverduePods(context, name, remainingContent, sinceDeletionMs))
     : remainingContent;
   const latestNamespace = await writeConditions(
     context,
@@ -95,7 +95,7 @@ async function reconcile(
   // An unavailable API may have objects in the namespace.
   if (!isEmpty(remainingContent) || discovery.unavailableApis.length > 0) {
     // Back off, so that namespaces that are stuck do not occupy all workers.
-    return { requeueAfterMs: Math.min(requeueMaxMs, Math.max(requeueMinMs, waitedMs / 10)) };
+    return { requeueAfterMs: Math.min(requeueMaxMs, Math.max(requeueMinMs, sinceDeletionMs / 10)) };
   }
   const finalizers = (namespace.spec?.finalizers ?? []).filter((entry) => entry !== finalizer);
   const body = { ...latestNamespace, spec: { ...namespace.spec, finalizers } };
@@ -113,13 +113,13 @@ function hasOverduePods(
   context: ControllerContext,
   namespace: string,
   remainingContent: NamespaceContent,
-  waitedMs: number,
+  sinceDeletionMs: number,
 ): boolean {
   if (remainingContent.countsByFinalizer.size > 0) return false;
   const pods = context.informer<Pod>(podKind).inNamespace(namespace);
   return (
     pods.length > 0 &&
-    pods.every(({ spec }) => (spec?.terminationGracePeriodSeconds ?? 0) * 1_000 <= waitedMs)
+    pods.every(({ spec }) => (spec?.terminationGracePeriodSeconds ?? 0) * 1_000 <= sinceDeletionMs)
   );
 }
 

@@ -13,7 +13,7 @@ const twoRenewalsMs = 20_000;
  * The maximum number of kubelets whose process is watched. Beyond the limit, a failure is detected only by
  * missing heartbeats. Hollow (simulated) nodes share one kubelet.
  */
-const watchesMax = 256;
+const watchedKubeletsMax = 256;
 
 export interface NodeTimeouts {
   /** The longest time without a heartbeat. */
@@ -165,7 +165,7 @@ export class NodeHeartbeats {
     const kubeletAddress = `${host}:${port}`;
     if (this.#addressesByNode.get(name) !== kubeletAddress) this.#unwatchKubelet(name);
     const watchedKubelet = this.#kubeletsByAddress.get(kubeletAddress);
-    const canWatch = host !== '' && port > 0 && port <= 65_535 && this.#kubeletsByAddress.size < watchesMax;
+    const canWatch = host !== '' && port > 0 && port <= 65_535 && this.#kubeletsByAddress.size < watchedKubeletsMax;
     if (watchedKubelet === undefined && !canWatch) return undefined;
     const onExit = () => {
       const kubelet = this.#kubeletsByAddress.get(kubeletAddress);

@@ -35,7 +35,7 @@ export const nodeLifecycleController: Controller = {
     const incidents = new NodeIncidentRecorder(context.tracer, timeouts);
     const onKubeletExit = (node: string) => incidents.recordKubeletExit(node);
     const heartbeats = new NodeHeartbeats(context, { timeouts, checkIntervalMs: checkIntervalMs, onKubeletExit });
-    context.stopping.addEventListener('abort', () => heartbeats.stop(), { once: true });
+    context.stopSignal.addEventListener('abort', () => heartbeats.stop(), { once: true });
     const rateLimiter = new EvictionRateLimiter(context.world);
     const podsByNode = context.informer<Pod>(podKind).addIndex((pod) => [pod.spec?.nodeName ?? '']);
     context.informer<Node>(nodeKind).addHandlers({

@@ -26,7 +26,7 @@ import { getScale, type ScaleTarget } from './scale-target.js';
 const syncEveryMs = 15_000;
 type Autoscaler = HorizontalPodAutoscaler;
 type Spec = NonNullable<Autoscaler['spec']>;
-type Selectors = Map<string, Requirement[]>;
+type SelectorsByAutoscaler = Map<string, Requirement[]>;
 
 interface DesiredScale {
   readonly replicas: number;
@@ -43,7 +43,7 @@ export const autoscalerController: Controller = {
   workers: 2,
   start: (context, queue) => {
     const histories = new Map<string, ScalingHistory>();
-    const selectors: Selectors = new Map();
+    const selectors: SelectorsByAutoscaler = new Map();
     // Registers the informers that reconciliations read later, so that they are synced first.
     context.informer<Pod>(podKind);
     context.informer(crdKind);
@@ -99,7 +99,7 @@ class Reconciliation {
    * `selectors` has the pod selectors of all autoscalers, by key. This call adds the selector of this
    * autoscaler's target, so that overlapping autoscalers can be detected.
    */
-  async run(spec: Spec, selectors: Selectors): Promise<void> {
+  async run(spec: Spec, selectors: SelectorsByAutoscaler): Promise<void> {
     const target = await this.#readTarget(spec);
     if (target !== undefined) {
       this.#status.currentReplicas = target.replicas;
@@ -171,7 +171,7 @@ class Reconciliation {
   async #decideByMetrics(
     spec: Spec,
     target: ScaleTarget,
-    selectors: Selectors,
+    selectors: SelectorsByAutoscaler,
   ): Promise<DesiredScale | undefined> {
     const pods = this.#selectPods(target, selectors);
     const highestProposal =
@@ -208,7 +208,7 @@ class Reconciliation {
   }
 
   /** Returns an error message if the target has no selector, or selects pods of another autoscaler. */
-  #selectPods({ selector, scale }: ScaleTarget, selectors: Selectors): Pod[] | string {
+  #selectPods({ selector, scale }: ScaleTarget, selectors: SelectorsByAutoscaler): Pod[] | string {
     if (selector === undefined) {
       this.#recordEvent('Warning', 'SelectorRequired', 'selector is required');
       this.#setCondition(

@@ -191,10 +191,10 @@ async function sumOwnerScales(
     if (!hasScale(kind)) return `${groupResourceOf(kind)} does not implement the scale subresource`;
     const replicaSet =
       kind === replicaSetKind ? context.informer(kind).get(`${namespace}/${owner.name}`) : undefined;
-    const setOwner = replicaSet && controllerOf(replicaSet);
+    const replicaSetOwner = replicaSet && controllerOf(replicaSet);
     // Use the Deployment instead of its ReplicaSet, because a Deployment has several ReplicaSets during a
     // rollout.
-    const topOwner = setOwner?.kind === 'Deployment' ? setOwner : owner;
+    const topOwner = replicaSetOwner?.kind === 'Deployment' ? replicaSetOwner : owner;
     const ownerScale = await ignoringNotFound(getScale(context, { namespace, ...topOwner }, callContext));
     if (ownerScale?.scale.metadata.uid !== topOwner.uid)
       return `found no controllers for pod "${pod.metadata.name}"`;

@@ -53,14 +53,14 @@ export function watchServices(context: ControllerContext, queue: WorkQueue): voi
 }
 
 function affectsEndpoints(pod: Pod, old: Pod): boolean {
-  const relevantFieldsOf = (version: Pod) => [
-    version.metadata.labels,
-    version.metadata.deletionTimestamp,
-    version.status?.podIP,
-    version.status?.podIPs,
-    isReady(version),
-    version.status?.phase,
-    version.spec?.nodeName,
+  const relevantFieldsOf = (podSnapshot: Pod) => [
+    podSnapshot.metadata.labels,
+    podSnapshot.metadata.deletionTimestamp,
+    podSnapshot.status?.podIP,
+    podSnapshot.status?.podIPs,
+    isReady(podSnapshot),
+    podSnapshot.status?.phase,
+    podSnapshot.spec?.nodeName,
   ];
   return !deepEqual(relevantFieldsOf(pod), relevantFieldsOf(old));
 }

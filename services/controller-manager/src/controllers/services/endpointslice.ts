@@ -130,11 +130,11 @@ function withoutOrphanedPods(
     pod.spec?.nodeName !== undefined &&
     nodes.get(pod.spec.nodeName) === undefined &&
     serviceFamilies(service).some((family) => isBackend(pod, family));
-  const title = `Service ${keyOf(service)}`;
+  const serviceDescription = `Service ${keyOf(service)}`;
   const errors = pods
     .filter(isOrphaned)
     .map(
-      ({ metadata, spec }) => `skipping Pod ${metadata.name} for ${title}: Node ${spec?.nodeName} Not Found`,
+      ({ metadata, spec }) => `skipping Pod ${metadata.name} for ${serviceDescription}: Node ${spec?.nodeName} Not Found`,
     );
   if (errors.length === 0) return pods;
   recordUpdateFailure(context, service, errors);

@@ -60,7 +60,7 @@ export class SliceWriter {
    */
   readonly #lastWrites = new Map<
     string,
-    { version: number; untilMs: number; trace?: CallContext['trace'] }
+    { version: number; timeoutAtMs: number; trace?: CallContext['trace'] }
   >();
   /** The highest resourceVersion of an EndpointSlice that the informer has reported. */
   #cacheVersion = 0;
@@ -98,7 +98,7 @@ export class SliceWriter {
   requeueIfCacheStale(key: string, { trace }: CallContext): boolean {
     const lastWrite = this.#lastWrites.get(key);
     if (lastWrite === undefined) return false;
-    const remainingMs = lastWrite.untilMs - this.#context.world.clock.monotonicMs();
+    const remainingMs = lastWrite.timeoutAtMs - this.#context.world.clock.monotonicMs();
     if (lastWrite.version <= this.#cacheVersion || remainingMs <= 0) {
       this.#lastWrites.delete(key);
       return false;
@@ -198,8 +198,8 @@ export class SliceWriter {
     const { metadata } = await (oldSlice === undefined
       ? client.create(slice, callContext)
       : client.update(slice, callContext));
-    const untilMs = this.#context.world.clock.monotonicMs() + watchTimeoutMs;
-    this.#lastWrites.set(key, { version: Number(metadata.resourceVersion), untilMs });
+    const timeoutAtMs = this.#context.world.clock.monotonicMs() + watchTimeoutMs;
+    this.#lastWrites.set(key, { version: Number(metadata.resourceVersion), timeoutAtMs });
     recordChanges(oldSlice?.endpoints ?? [], slice.endpoints ?? []);
   }
 }

@@ -67,7 +67,7 @@ export function mayDetach(volumeAttachmentName: string, node: Node | undefined, 
  * Returns Kubernetes' Event message for a pod whose volume is attached to another node. Pods in other
  * namespaces are counted, but not named.
  */
-export function formatMultiAttachError(volume: string, pod: Pod, podsUsingVolume: readonly Pod[]): string {
+export function formatMultiAttachError(volumeName: string, pod: Pod, podsUsingVolume: readonly Pod[]): string {
   const sameNamespacePods = podsUsingVolume.filter(
     ({ metadata }) => metadata.namespace === pod.metadata.namespace,
   );
@@ -82,5 +82,5 @@ export function formatMultiAttachError(volume: string, pod: Pod, podsUsingVolume
     parts.length === 0
       ? "exclusively attached to one node and can't be attached to another"
       : `used by ${parts.join(' and ')}`;
-  return `Multi-Attach error for volume "${volume}" Volume is already ${reason}`;
+  return `Multi-Attach error for volume "${volumeName}" Volume is already ${reason}`;
 }

@@ -61,7 +61,7 @@ export const attachDetachController: Controller = {
  */
 interface NodeState {
   /** Since when no pod has needed each attachment, by attachment name. */
-  readonly unwantedSinceMs: Map<string, number>;
+  readonly unneededSinceMs: Map<string, number>;
   /** The warning Events that were recorded and still apply, as `POD-UID MESSAGE`. Prevents duplicates. */
   readonly warnings: Set<string>;
 }
@@ -138,10 +138,10 @@ class AttachDetach {
     const unneededNames = liveAttachments
       .map(({ metadata }) => metadata.name)
       .filter((name) => !desiredVolumes.has(name));
-    const unwantedSinceMs = new Map(
-      unneededNames.map((name) => [name, previousState?.unwantedSinceMs.get(name) ?? nowMs]),
+    const unneededSinceMs = new Map(
+      unneededNames.map((name) => [name, previousState?.unneededSinceMs.get(name) ?? nowMs]),
     );
-    const state = { unwantedSinceMs, warnings: previousState?.warnings ?? new Set<string>() };
+    const state = { unneededSinceMs, warnings: previousState?.warnings ?? new Set<string>() };
     if (desiredVolumes.size + attachments.length === 0) this.#nodeStates.delete(nodeName);
     else this.#nodeStates.set(nodeName, state);
     // Before a detach, ask the apiserver: the informer may not yet know that the kubelet uses the volume.
@@ -150,7 +150,7 @@ class AttachDetach {
         ? this.#context.informer<Node>(nodeKind).get(nodeName)
         : await ignoringNotFound(client.for<Node>(nodeKind).get(undefined, nodeName, callContext));
     const toDetach = liveAttachments.filter(({ metadata: { name } }) => {
-      const sinceMs = unwantedSinceMs.get(name);
+      const sinceMs = unneededSinceMs.get(name);
       return sinceMs !== undefined && mayDetach(name, node, nowMs - sinceMs);
     });
     const completedAttachments = liveAttachments.filter(
@@ -162,7 +162,7 @@ class AttachDetach {
       const options = { preconditions: { uid: metadata.uid } };
       await ignoringNotFound(client.for(volumeAttachmentKind).delete(metadata, options, callContext));
     }
-    const requeueDelaysMs = [...unwantedSinceMs.values()].map((sinceMs) => sinceMs + unmountWaitMs - nowMs);
+    const requeueDelaysMs = [...unneededSinceMs.values()].map((sinceMs) => sinceMs + unmountWaitMs - nowMs);
     if (usesControllerAttach(node))
       requeueDelaysMs.push(...(await this.#attachAll(nodeName, desiredVolumes, state, callContext)));
     const requeueAfterMs = Math.min(...requeueDelaysMs.filter((ms) => ms > 0));

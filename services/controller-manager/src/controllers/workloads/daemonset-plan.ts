@@ -3,7 +3,7 @@
 
 import type { DaemonSet, DaemonSetStatus, Node, Pod, Toleration } from '@kubelab/api';
 import { byAge } from '../../common/age.js';
-import { fitsNode, untolerated } from '../../common/node-match.js';
+import { fitsNode, findUntoleratedTaints } from '../../common/node-match.js';
 import { resolvePercent } from '../../common/percent.js';
 import { revisionHashLabel } from '../../common/revisions.js';
 import { availability, isActive, isFinished, isReady, isTerminating } from '../../pods.js';
@@ -55,7 +55,7 @@ export function pinToNode(pod: Pod, nodeName: string): Pod {
 function nodeEligibility(pod: Pod, node: Node): { shouldRun: boolean; mayStay: boolean } {
   if (!fitsNode(pod, node)) return { shouldRun: false, mayStay: false };
   const tolerations = withDaemonTolerations(pod);
-  const untoleratedTaints = untolerated(node.spec?.taints, tolerations, ['NoExecute', 'NoSchedule']);
+  const untoleratedTaints = findUntoleratedTaints(node.spec?.taints, tolerations, ['NoExecute', 'NoSchedule']);
   return {
     shouldRun: untoleratedTaints.length === 0,
     mayStay: untoleratedTaints.every((taint) => taint.effect !== 'NoExecute'),
@@ -86,14 +86,14 @@ export interface DaemonPlan {
   readonly podsToDelete: readonly Pod[];
 }
 
-/** `template` is a pod of the current revision, with its labels. */
+/** `templatePod` is a pod of the current revision, with its labels. */
 export function buildDaemonSetState(
   set: DaemonSet,
-  template: Pod,
+  templatePod: Pod,
   cluster: { readonly nodes: readonly Node[]; readonly pods: readonly Pod[] },
   nowMs: number,
 ): DaemonSetState {
-  const { labels = {} } = template.metadata;
+  const { labels = {} } = templatePod.metadata;
   const isUpdated = ({ metadata }: Pod) =>
     [revisionHashLabel, generationLabel].some(
       (key) => labels[key] !== undefined && metadata.labels?.[key] === labels[key],
@@ -115,7 +115,7 @@ export function buildDaemonSetState(
     const { name } = node.metadata;
     const pods = podsByNode.get(name)?.sort(comparePods) ?? [];
     podsByNode.delete(name);
-    const { shouldRun, mayStay } = nodeEligibility(template, node);
+    const { shouldRun, mayStay } = nodeEligibility(templatePod, node);
     if (shouldRun || pods.length > 0) nodes.push({ name, shouldRun, mayStay, pods });
   }
   const podsForMissingNodes = [...podsByNode.values()]

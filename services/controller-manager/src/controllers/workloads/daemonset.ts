@@ -102,8 +102,8 @@ class DaemonSetReconciler {
       },
       callContext,
     );
-    const { allRevisions, update, collisionCount } = await syncRevisions(context, set, daemonSetKind, callContext);
-    const template = buildTemplatePod(set, hashOf(update));
+    const { allRevisions, updateRevision, collisionCount } = await syncRevisions(context, set, daemonSetKind, callContext);
+    const template = buildTemplatePod(set, hashOf(updateRevision));
     const nodes = context.informer<Node>(nodeKind).list();
     const nowMs = context.world.clock.nowMs();
     const state = buildDaemonSetState(set, template, { nodes, pods }, nowMs);
@@ -120,7 +120,7 @@ class DaemonSetReconciler {
       await context.client.for<DaemonSet>(daemonSetKind).updateStatus({ ...set, status }, callContext);
     const usedHashes = new Set(pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]));
     const unusedRevisions = allRevisions.filter(
-      (revision) => revision !== update && !usedHashes.has(hashOf(revision)),
+      (revision) => revision !== updateRevision && !usedHashes.has(hashOf(revision)),
     );
     // The current template's revision does not count towards revisionHistoryLimit.
     await truncateHistory(context, set, { unusedRevisions, revisionCount: allRevisions.length - 1 }, callContext);

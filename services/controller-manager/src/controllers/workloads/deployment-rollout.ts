@@ -12,14 +12,14 @@ export interface ScaleStep {
   readonly replicas: number;
 }
 
-const sizeOf = (set: ReplicaSet): number => set.spec?.replicas ?? 0;
-const totalSizeOf = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, set) => sum + sizeOf(set), 0);
+const replicasOf = (set: ReplicaSet): number => set.spec?.replicas ?? 0;
+const totalReplicasOf = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, set) => sum + replicasOf(set), 0);
 /**
  * A ReplicaSet's available pods, capped at `spec.replicas`, because the status of a ReplicaSet that has just
  * shrunk still counts the removed pods.
  */
 const availableCountOf = (set: ReplicaSet): number =>
-  Math.min(sizeOf(set), set.status?.availableReplicas ?? 0);
+  Math.min(replicasOf(set), set.status?.availableReplicas ?? 0);
 
 /** Plans the next steps of a Deployment's rollout. Each step gives a ReplicaSet a new replica count. Pure. */
 export function planRollout(
@@ -28,12 +28,12 @@ export function planRollout(
   oldSets: readonly ReplicaSet[],
   oldPodsExist: boolean,
 ): ScaleStep[] {
-  const activeSets = oldSets.filter((set) => sizeOf(set) > 0).sort(byAge);
+  const activeSets = oldSets.filter((set) => replicasOf(set) > 0).sort(byAge);
   if (deployment.spec?.strategy?.type === 'Recreate' && (oldPodsExist || activeSets.length > 0))
     return activeSets.map((set) => ({ set, replicas: 0 }));
   if (currentSet === undefined) return [];
-  const replicas = computeNextSize(deployment, sizeOf(currentSet), oldSets);
-  return replicas === sizeOf(currentSet)
+  const replicas = computeNextSize(deployment, replicasOf(currentSet), oldSets);
+  return replicas === replicasOf(currentSet)
     ? scaleDown(deployment, currentSet, activeSets)
     : [{ set: currentSet, replicas }];
 }
@@ -47,7 +47,7 @@ export function computeNextSize(
   const desiredReplicas = deployment.spec?.replicas ?? 1;
   return Math.min(
     desiredReplicas,
-    Math.max(size, desiredReplicas + maxSurgeOf(deployment) - totalSizeOf(oldSets)),
+    Math.max(size, desiredReplicas + maxSurgeOf(deployment) - totalReplicasOf(oldSets)),
   );
 }
 
@@ -70,20 +70,20 @@ function scaleDown(
       const reduction = Math.min(removableCountOf(set), remainingBudget);
       if (reduction <= 0 || set.spec === undefined) return set;
       remainingBudget -= reduction;
-      const replicas = sizeOf(set) - reduction;
+      const replicas = replicasOf(set) - reduction;
       steps.push({ set, replicas });
       return { ...set, spec: { ...set.spec, replicas } };
     });
   };
   const trimmedSets = shrink(
     oldSets,
-    totalSizeOf(oldSets) + availableCountOf(currentSet) - minAvailable,
-    (set) => sizeOf(set) - availableCountOf(set),
+    totalReplicasOf(oldSets) + availableCountOf(currentSet) - minAvailable,
+    (set) => replicasOf(set) - availableCountOf(set),
   );
   shrink(
     trimmedSets,
     oldSets.reduce((sum, set) => sum + availableCountOf(set), availableCountOf(currentSet)) - minAvailable,
-    sizeOf,
+    replicasOf,
   );
   return steps;
 }
@@ -93,7 +93,7 @@ export function isScaling(deployment: Deployment, sets: readonly ReplicaSet[]): 
   const desiredText = String(deployment.spec?.replicas ?? 1);
   return sets.some(
     (set) =>
-      sizeOf(set) > 0 &&
+      replicasOf(set) > 0 &&
       (set.metadata.annotations?.[desiredReplicasAnnotation] ?? desiredText) !== desiredText,
   );
 }
@@ -109,10 +109,10 @@ export function scaleProportionally(
   currentSet: ReplicaSet | undefined,
 ): ScaleStep[] {
   const desiredReplicas = deployment.spec?.replicas ?? 1;
-  const activeSets = sets.filter((set) => sizeOf(set) > 0);
+  const activeSets = sets.filter((set) => replicasOf(set) > 0);
   if (activeSets.length <= 1) {
     const set = activeSets[0] ?? currentSet ?? [...sets].sort(byAge).at(-1);
-    if (set === undefined || (sizeOf(set) === desiredReplicas && !isScaling(deployment, activeSets)))
+    if (set === undefined || (replicasOf(set) === desiredReplicas && !isScaling(deployment, activeSets)))
       return [];
     return [{ set, replicas: desiredReplicas }];
   }
@@ -122,15 +122,15 @@ export function scaleProportionally(
       .map((set) => ({ set, replicas: 0 }));
   if (deployment.spec?.strategy?.type === 'Recreate') return [];
   const allowedTotal = desiredReplicas > 0 ? desiredReplicas + maxSurgeOf(deployment) : 0;
-  const totalDelta = allowedTotal - totalSizeOf(activeSets);
+  const totalDelta = allowedTotal - totalReplicasOf(activeSets);
   // When growing, prefer larger, then newer sets. When shrinking, prefer larger, then older ones.
   const tieBreaker = totalDelta > 0 ? (a: ReplicaSet, b: ReplicaSet) => byAge(b, a) : byAge;
-  const sortedSets = [...activeSets].sort((a, b) => sizeOf(b) - sizeOf(a) || tieBreaker(a, b));
+  const sortedSets = [...activeSets].sort((a, b) => replicasOf(b) - replicasOf(a) || tieBreaker(a, b));
   let assignedDelta = 0;
   const steps = sortedSets.map((set) => {
     const share = totalDelta === assignedDelta ? 0 : computeShare(deployment, set, totalDelta, assignedDelta);
     assignedDelta += share;
-    return { set, replicas: sizeOf(set) + share };
+    return { set, replicas: replicasOf(set) + share };
   });
   return steps.map(({ set, replicas }, index) => ({
     set,
@@ -148,7 +148,7 @@ function isSaturated(deployment: Deployment, currentSet: ReplicaSet): boolean {
     currentSet.metadata.annotations?.[desiredReplicasAnnotation] ?? Number.NaN,
   );
   return (
-    sizeOf(currentSet) === desiredReplicas &&
+    replicasOf(currentSet) === desiredReplicas &&
     annotatedReplicas === desiredReplicas &&
     availableCountOf(currentSet) === desiredReplicas
   );
@@ -169,10 +169,10 @@ function computeShare(
     Number(set.metadata.annotations?.[maxReplicasAnnotation] ?? 0) || (deployment.status?.replicas ?? 0);
   const share =
     desiredReplicas === 0
-      ? -sizeOf(set)
+      ? -replicasOf(set)
       : previousMax === 0
         ? 0
-        : Math.round((sizeOf(set) * (desiredReplicas + maxSurgeOf(deployment))) / previousMax) - sizeOf(set);
+        : Math.round((replicasOf(set) * (desiredReplicas + maxSurgeOf(deployment))) / previousMax) - replicasOf(set);
   const remainingDelta = totalDelta - assignedDelta;
   return totalDelta > 0 ? Math.min(share, remainingDelta) : Math.max(share, remainingDelta);
 }

@@ -101,16 +101,16 @@ async function reconcile(
     await writeStatus(context, set, pods, set.status ?? {}, callContext);
     return undefined;
   }
-  const { allRevisions, update, collisionCount } = await syncRevisions(context, set, statefulSetKind, callContext);
-  const currentRevision = allRevisions.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update;
-  const revisionNames = { currentRevision: currentRevision.metadata.name, updateRevision: update.metadata.name };
+  const { allRevisions, updateRevision, collisionCount } = await syncRevisions(context, set, statefulSetKind, callContext);
+  const currentRevision = allRevisions.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? updateRevision;
+  const revisionNames = { currentRevision: currentRevision.metadata.name, updateRevision: updateRevision.metadata.name };
   const layout = assignSlots(set, pods);
   const nowMs = context.world.clock.nowMs();
   let failure: unknown;
   try {
     await repairPodsAndClaims(context, set, layout, nowMs, callContext);
     const steps = planStatefulSet(set, layout, { update: revisionNames.updateRevision }, nowMs);
-    await applySteps(dependencies, { key, set, pods, currentRevision, update }, steps, callContext);
+    await applySteps(dependencies, { key, set, pods, currentRevision, updateRevision }, steps, callContext);
   } catch (error) {
     expectations.forget(key);
     failure = error;
@@ -155,12 +155,12 @@ async function applySteps(
     readonly set: StatefulSet;
     readonly pods: readonly Pod[];
     readonly currentRevision: ControllerRevision;
-    readonly update: ControllerRevision;
+    readonly updateRevision: ControllerRevision;
   },
   plannedSteps: readonly Step[],
   callContext: CallContext,
 ): Promise<void> {
-  const { key, set, pods, currentRevision, update } = state;
+  const { key, set, pods, currentRevision, updateRevision } = state;
   const informer = context.informer<Pod>(podKind);
   // Skip pods that have changed since they were read. If a pod is already deleted, no event would confirm its
   // deletion.
@@ -179,7 +179,7 @@ async function applySteps(
       continue;
     }
     const { ordinal } = step;
-    const revision = needsCurrentRevision(set, ordinal, currentReplicas) ? currentRevision : update;
+    const revision = needsCurrentRevision(set, ordinal, currentReplicas) ? currentRevision : updateRevision;
     const template = templateOf(revision) ?? set.spec?.template;
     const pod = buildStatefulPod(set, ordinal, { name: revision.metadata.name, template });
     await createStatefulPod(context, set, { pod, ordinal }, callContext);

@@ -20,11 +20,11 @@ export default function FirstSteps() {
   const { title = '', blocks = [], stage = {} } = sections[page] ?? {};
   useIllustration(stage, String(page));
   const isLastPage = page === sections.length - 1;
-  const turnPageBy = (offset: number) => () => goToGuidePage(link('/start', String(page + offset)));
+  const createPageTurnHandler = (offset: number) => () => goToGuidePage(link('/start', String(page + offset)));
   const footer = (
     <Pager
-      onBack={page === 0 ? undefined : turnPageBy(-1)}
-      onNext={isLastPage ? () => navigate('#/course') : turnPageBy(1)}
+      onBack={page === 0 ? undefined : createPageTurnHandler(-1)}
+      onNext={isLastPage ? () => navigate('#/course') : createPageTurnHandler(1)}
       nextLabel={isLastPage ? 'The course' : 'Next'}
     >
       <PageIndicator page={page + 1} pageCount={sections.length} />

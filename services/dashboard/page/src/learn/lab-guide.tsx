@@ -87,12 +87,12 @@ function RunningLab({ run }: { readonly run: LabRun }) {
     void submitLabPrediction(prediction.trim());
     setPrediction('');
   };
-  const turnPageBy = (offset: number) =>
+  const createPageTurnHandler = (offset: number) =>
     slides[page + offset] === undefined ? undefined : () => (labSlideIndex.value += offset);
   const footer = (
     <Pager
-      onBack={turnPageBy(-1)}
-      onNext={awaitsPrediction ? submitPrediction : turnPageBy(1)}
+      onBack={createPageTurnHandler(-1)}
+      onNext={awaitsPrediction ? submitPrediction : createPageTurnHandler(1)}
       nextLabel={awaitsPrediction ? 'Continue' : 'Next'}
     >
       <button type="button" class="button button-quiet" onClick={stopLab}>

@@ -24,11 +24,11 @@ runningLab.subscribe((lab) => {
 /** The index of the slide that is shown. */
 export const labSlideIndex = signal(0);
 
-const storedPage = storedList(sessionStorage, 'kubelab-lab-page');
+const storedSlideIndex = storedList(sessionStorage, 'kubelab-lab-page');
 /** After a reload: the slide to restore once enough of the lab's events have been replayed. Otherwise 0. */
 let slideToRestore = 0;
 labSlideIndex.subscribe((slideIndex) => {
-  if (labRun.value !== undefined) storedPage.value = [String(slideIndex)];
+  if (labRun.value !== undefined) storedSlideIndex.value = [String(slideIndex)];
 });
 
 let endStream = () => {};
@@ -118,7 +118,7 @@ export async function rejoinLab(name: string, options: { readonly stepwise: bool
   const { labs } = await callComponent<{ labs: LabSummary[] }>('chaos-0', 'lab.list');
   const lab = labs.find((candidate) => candidate.name === name);
   if (lab === undefined) return;
-  const slideIndex = Number(storedPage.value[0]);
+  const slideIndex = Number(storedSlideIndex.value[0]);
   startLab(lab, options);
   slideToRestore = slideIndex;
 }

@@ -3,7 +3,7 @@ import { quorumAt } from '../model/quorum.js';
 import { nowMs } from '../objects/clock.js';
 import { browserCluster } from '../tab/tab.js';
 import { Banner } from '../ui/banner.js';
-import { socketState, statesAtMs } from './live.js';
+import { socketState, statesReceivedAtMs } from './live.js';
 import { memberStates, raftChangeCount, raftHistory, raftNowMs } from './raft/history.js';
 
 /** Component states older than this count as stale. The server normally sends them every second. */
@@ -11,9 +11,9 @@ const staleAfterMs = 10_000;
 
 /** A banner above every view that warns when etcd has lost quorum or the dashboard's data is stale. */
 export function ClusterBanner() {
-  const ageMs = nowMs.value - (statesAtMs ?? nowMs.value);
+  const ageMs = nowMs.value - (statesReceivedAtMs ?? nowMs.value);
   const isClosed = socketState.value === 'closed';
-  if (browserCluster.value === undefined && statesAtMs !== undefined && (isClosed || ageMs > staleAfterMs))
+  if (browserCluster.value === undefined && statesReceivedAtMs !== undefined && (isClosed || ageMs > staleAfterMs))
     return (
       <Banner
         tone="warn"

@@ -53,7 +53,7 @@ const reconnectMs = 1_000;
 export const socketState = signal<'connecting' | 'open' | 'closed'>('connecting');
 export const components = signal<readonly ComponentState[]>([]);
 /** When the latest states arrived. */
-export let statesAtMs: number | undefined;
+export let statesReceivedAtMs: number | undefined;
 
 type FlowListener = (flows: readonly Flow[]) => void;
 type RaftListener = (report: NonNullable<Frame['raft']>) => void;
@@ -133,7 +133,7 @@ function handleFrame(frame: Frame): void {
   if (frame.hello !== undefined && browserCluster.peek() === undefined)
     setClusterClock({ nowMs: frame.hello.nowMs, speed: 1 });
   if (frame.states !== undefined) {
-    statesAtMs = clusterNowMs();
+    statesReceivedAtMs = clusterNowMs();
     components.value = frame.states;
   }
   if (frame.connections !== undefined) addConnections(frame.connections);

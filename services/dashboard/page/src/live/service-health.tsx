@@ -2,7 +2,7 @@ import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { clusterNowMs } from '../cluster-clock.js';
 import { computeServiceReadiness } from '../model/empty-services.js';
-import { useSlices } from '../objects/cluster-feeds.js';
+import { useEndpointSlices } from '../objects/cluster-feeds.js';
 import { updateActivity } from './activity-feed.js';
 
 /** `NAMESPACE/NAME` of the Services that select pods, and have no ready endpoint. */
@@ -13,14 +13,14 @@ export const servicesWithoutEndpoints = signal<readonly string[]>([]);
  * the activity feed.
  */
 export function ServiceHealth() {
-  const sliceFeed = useSlices();
+  const endpointSliceFeed = useEndpointSlices();
   useEffect(() => {
-    const hasEndpointsByService = computeServiceReadiness(sliceFeed?.items.toSortedArray() ?? []);
+    const hasEndpointsByService = computeServiceReadiness(endpointSliceFeed?.items.toSortedArray() ?? []);
     servicesWithoutEndpoints.value = [...hasEndpointsByService.keys()].filter(
       (service) => !hasEndpointsByService.get(service),
     );
     updateActivity((activity) => activity.recordServices(hasEndpointsByService, clusterNowMs()));
-  }, [sliceFeed?.version.value]);
+  }, [endpointSliceFeed?.version.value]);
   const { length: downCount } = servicesWithoutEndpoints.value;
   return downCount === 0 ? null : (
     <a class="health health-bad" href="#/" title={servicesWithoutEndpoints.value.join(', ')}>

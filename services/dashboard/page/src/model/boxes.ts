@@ -26,7 +26,7 @@ export const cardHeight = 40;
 export const margin = 12;
 export const gap = 14;
 /** The width of a card in the side columns, enough for `cloud-controller-manager-0`. */
-export const sideWidth = 208;
+export const sideCardWidth = 208;
 
 export function bottomOf(boxes: readonly Box[]): number {
   return Math.max(0, ...boxes.map(({ y, height }) => y + height));

@@ -33,7 +33,7 @@ const markRadius = 11;
  * A box that a connection passes through. `entrance` is the external clients or the load balancer. The kind
  * 'head' is the header card of a Service or Ingress.
  */
-type Stop =
+type Waypoint =
   | { readonly kind: 'entrance'; readonly box: Box }
   | { readonly kind: 'proxy'; readonly box: Box; readonly machine: Machine }
   | { readonly kind: 'head'; readonly box: PlacedHeader }
@@ -43,20 +43,20 @@ type Stop =
 export function connectionRoutes(connection: Connection, chart: Chart): ConnectionRoute[] {
   const { hops, service } = connection;
   const serviceHeader = findHeaderWaypoint(chart, 'service', service);
-  const { visitors, cardsByName } = chart.layout;
-  const stops = [
-    findPodWaypoint(chart, hops[0].clientPod) ?? (visitors && ({ kind: 'entrance', box: visitors } as const)),
+  const { externalClientsBox, cardsByName } = chart.layout;
+  const waypoints = [
+    findPodWaypoint(chart, hops[0].clientPod) ?? (externalClientsBox && ({ kind: 'entrance', box: externalClientsBox } as const)),
   ];
   const routes: ConnectionRoute[] = [];
   const isBroken = hasFailed(connection) || resultOf(connection) === 'stalled';
-  const addRoute = (end: Stop | undefined, isFailed: boolean) => {
-    const visibleStops = [...stops, end].filter((stop) => stop !== undefined);
-    const legs = visibleStops.map((stop, index) =>
-      detourAround(chart.downMachines, cornersBetween(visibleStops[index - 1], stop, chart)),
+  const addRoute = (end: Waypoint | undefined, isFailed: boolean) => {
+    const visibleWaypoints = [...waypoints, end].filter((waypoint) => waypoint !== undefined);
+    const legs = visibleWaypoints.map((waypoint, index) =>
+      detourAround(chart.downMachines, cornersBetween(visibleWaypoints[index - 1], waypoint, chart)),
     );
     const corners = legs.flat();
     const arrowheads = legs.map(arrowheadOf).join('');
-    const lastWaypoint = visibleStops.at(-1);
+    const lastWaypoint = visibleWaypoints.at(-1);
     if (lastWaypoint && corners.length > 1)
       routes.push({
         route: roundCorners(corners),
@@ -68,48 +68,48 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
   for (const hop of hops) {
     const hopWaypoint =
       hop.role === 'ingress' ? findHeaderWaypoint(chart, 'ingress', hop.ingress) : findCardWaypoint(chart, hop.by);
-    stops.push(hopWaypoint);
-    if (!hasNextHop(hop) && (hop.role === 'ingress' || !cardsByName.has(hop.by))) stops.push(serviceHeader);
+    waypoints.push(hopWaypoint);
+    if (!hasNextHop(hop) && (hop.role === 'ingress' || !cardsByName.has(hop.by))) waypoints.push(serviceHeader);
     for (const attempt of hop.attempts) {
       const isLastAttempt = hop === lastHop(connection) && attempt === hop.attempts.at(-1);
       const isFailed = attempt.result !== 'connected' || (isLastAttempt && isBroken);
       const end = findBackendWaypoint(chart, hop, attempt);
       // If the pod is no longer drawn, a failed attempt ends at the Service's card, and a successful attempt
       // gets no line.
-      if (isFailed) addRoute(end ?? (stops.includes(serviceHeader) ? undefined : serviceHeader), true);
+      if (isFailed) addRoute(end ?? (waypoints.includes(serviceHeader) ? undefined : serviceHeader), true);
       else if (isLastAttempt && (end !== undefined || (serviceHeader && attempt.node === undefined)))
         addRoute(end ?? serviceHeader, false);
     }
-    if (hop.attempts.length === 0 && hasFailed(hop)) addRoute(stops.includes(serviceHeader) ? undefined : serviceHeader, true);
+    if (hop.attempts.length === 0 && hasFailed(hop)) addRoute(waypoints.includes(serviceHeader) ? undefined : serviceHeader, true);
   }
   return routes;
 }
 
 /** Places the failure marker next to its card, where it covers no text and no card covers it. */
-function placeFailureMark(stop: Stop): Point {
-  const { x, y, width, height } = stop.box;
-  if (stop.kind === 'proxy') return { x: railXOf(stop.machine), y: y + height + markRadius };
-  return stop.kind === 'pod' ? { x: x - 4, y: y + 2 } : { x: x + width + markRadius, y: y + height / 2 };
+function placeFailureMark(waypoint: Waypoint): Point {
+  const { x, y, width, height } = waypoint.box;
+  if (waypoint.kind === 'proxy') return { x: railXOf(waypoint.machine), y: y + height + markRadius };
+  return waypoint.kind === 'pod' ? { x: x - 4, y: y + 2 } : { x: x + width + markRadius, y: y + height / 2 };
 }
 
-function findPodWaypoint({ pods }: Chart, key = ''): Stop | undefined {
+function findPodWaypoint({ pods }: Chart, key = ''): Waypoint | undefined {
   const box = pods.get(key);
   return box && { kind: 'pod', box };
 }
 
-function findHeaderWaypoint({ headers }: Chart, kind: string, key = ''): Stop | undefined {
+function findHeaderWaypoint({ headers }: Chart, kind: string, key = ''): Waypoint | undefined {
   const box = headers.find(({ header }) => header.kind === kind && header.key === key);
   return box && { kind: 'head', box };
 }
 
-function findCardWaypoint({ layout }: Chart, name: string): Stop | undefined {
+function findCardWaypoint({ layout }: Chart, name: string): Waypoint | undefined {
   const box = layout.cardsByName.get(name);
   if (box?.zone !== 'machine') return undefined;
   const machine = layout.machines.findLast(({ x, y }) => x < box.x && y < box.y);
   return machine === undefined ? { kind: 'entrance', box } : { kind: 'proxy', box, machine };
 }
 
-function findBackendWaypoint(chart: Chart, { role, service }: Hop, { name }: Attempt): Stop | undefined {
+function findBackendWaypoint(chart: Chart, { role, service }: Hop, { name }: Attempt): Waypoint | undefined {
   if (role === 'load-balancer') return findCardWaypoint(chart, name.replace('node-', 'kube-proxy-'));
   return findPodWaypoint(chart, `${service.split('/')[0]}/${name}`);
 }
@@ -145,11 +145,11 @@ function detourAround(machines: readonly Machine[], corners: readonly Point[]): 
 }
 
 /** Returns the corners from one waypoint to the next. */
-function cornersBetween(from: Stop | undefined, to: Stop, chart: Chart): Point[] {
+function cornersBetween(from: Waypoint | undefined, to: Waypoint, chart: Chart): Point[] {
   if (from === undefined || from === to) return [];
   const [start, end] = [middleOf(from.box), middleOf(to.box)];
   // The gutter is the column to the left of the machines.
-  const isInGutter = ({ kind }: Stop) => kind === 'entrance' || kind === 'head';
+  const isInGutter = ({ kind }: Waypoint) => kind === 'entrance' || kind === 'head';
   if (isInGutter(from) && isInGutter(to)) {
     const isStraightLine = to.kind === 'entrance' || (from.kind === 'entrance' && to.box === chart.headers[0]);
     if (isStraightLine) return [start, { x: end.x, y: to.kind === 'head' ? to.box.y : bottomOf([to.box]) }];
@@ -165,14 +165,14 @@ function cornersBetween(from: Stop | undefined, to: Stop, chart: Chart): Point[]
 }
 
 /** Returns the corners from a waypoint to the vertical line on which the connection continues. */
-function exitCorners(stop: Stop, gutterX: number): Point[] {
-  const middle = middleOf(stop.box);
-  if (stop.kind === 'proxy') return [{ x: railXOf(stop.machine), y: middle.y }];
-  if (stop.kind !== 'pod') return [middle, { x: gutterX, y: middle.y }];
-  const { machine } = stop.box;
-  if (stop.box.x === machine.x + railWidth)
+function exitCorners(waypoint: Waypoint, gutterX: number): Point[] {
+  const middle = middleOf(waypoint.box);
+  if (waypoint.kind === 'proxy') return [{ x: railXOf(waypoint.machine), y: middle.y }];
+  if (waypoint.kind !== 'pod') return [middle, { x: gutterX, y: middle.y }];
+  const { machine } = waypoint.box;
+  if (waypoint.box.x === machine.x + railWidth)
     return [middle.x, machine.x - gap / 2].map((x) => ({ x, y: middle.y + 6 }));
-  const [x, y] = [stop.box.x + stop.box.width / 4, bottomOf([stop.box]) + 2];
+  const [x, y] = [waypoint.box.x + waypoint.box.width / 4, bottomOf([waypoint.box]) + 2];
   return [
     { x, y: middle.y },
     { x, y },
@@ -185,11 +185,11 @@ function exitCorners(stop: Stop, gutterX: number): Point[] {
  * line through `origin`.
  */
 function entryCorners(
-  stop: Stop,
+  waypoint: Waypoint,
   origin: Point,
-  { from, gutterX }: { from: Stop; gutterX: number },
+  { from, gutterX }: { from: Waypoint; gutterX: number },
 ): Point[] {
-  const { box } = stop;
+  const { box } = waypoint;
   const middle = middleOf(box);
   const leftEdge = { x: box.x, y: middle.y };
   const verticalSegment = (x: number, fromY: number, toY: number) => [
@@ -197,24 +197,24 @@ function entryCorners(
     { x, y: toY },
   ];
   const isAdjacent = (machine: Machine) => Math.abs(machine.x - origin.x) < railWidth;
-  switch (stop.kind) {
+  switch (waypoint.kind) {
     case 'entrance':
       return [middle];
     case 'proxy':
-      if (isAdjacent(stop.machine)) return [leftEdge];
+      if (isAdjacent(waypoint.machine)) return [leftEdge];
       return [
-        ...verticalSegment(stop.machine.x - gap / 2, laneAboveMachine(stop.machine), middle.y),
+        ...verticalSegment(waypoint.machine.x - gap / 2, laneAboveMachine(waypoint.machine), middle.y),
         leftEdge,
       ];
     case 'head': {
       const y = from.kind === 'pod' ? middle.y + 8 : middle.y;
       return [
-        ...verticalSegment(gutterX + 4, stop.box.band.y + laneHeight / 2, y),
+        ...verticalSegment(gutterX + 4, waypoint.box.band.y + laneHeight / 2, y),
         { x: box.x + box.width, y },
       ];
     }
     case 'pod': {
-      const { band, machine } = stop.box;
+      const { band, machine } = waypoint.box;
       if (isAdjacent(machine) && box.x === machine.x + railWidth) return [leftEdge];
       const laneY = band.y + laneHeight / 2;
       const isDirect = isAdjacent(machine) || laneY === laneAbovePod(box);

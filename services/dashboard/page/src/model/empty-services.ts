@@ -5,7 +5,7 @@ export interface SliceState {
   readonly key: string;
   /** `NAMESPACE/NAME` */
   readonly service: string;
-  readonly serves: boolean;
+  readonly hasReadyEndpoint: boolean;
 }
 
 export function toSliceState({ metadata, endpoints, ports }: EndpointSlice): SliceState {
@@ -15,14 +15,14 @@ export function toSliceState({ metadata, endpoints, ports }: EndpointSlice): Sli
   return {
     key: `${namespace}/${name}`,
     service: `${namespace}/${labels['kubernetes.io/service-name']}`,
-    serves: hasPort && (endpoints ?? []).some(({ conditions }) => conditions?.ready !== false),
+    hasReadyEndpoint: hasPort && (endpoints ?? []).some(({ conditions }) => conditions?.ready !== false),
   };
 }
 
 /** Returns for each Service whether it has a ready endpoint. */
 export function computeServiceReadiness(slices: readonly SliceState[]): Map<string, boolean> {
   const readinessByService = new Map<string, boolean>();
-  for (const { service, serves } of slices)
-    readinessByService.set(service, serves || readinessByService.get(service) === true);
+  for (const { service, hasReadyEndpoint } of slices)
+    readinessByService.set(service, hasReadyEndpoint || readinessByService.get(service) === true);
   return readinessByService;
 }

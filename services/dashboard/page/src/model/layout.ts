@@ -1,5 +1,5 @@
 import { type Appearance, hostNodeOf, parseInstanceName } from '@kubelab/topology';
-import { bottomOf, cardHeight, gap, margin, type PlacedCard, type Size, sideWidth } from './boxes.js';
+import { bottomOf, cardHeight, gap, margin, type PlacedCard, type Size, sideCardWidth } from './boxes.js';
 import {
   channelHeight,
   isColocated,
@@ -166,7 +166,7 @@ function computeLayout(parts: VisibleParts, availableSpace: Size): Layout {
   const { width } = availableSpace;
   const isWide = parts.sideCardCount === 0 || width >= wideWidthMin(parts);
   const centreWidth =
-    width - 2 * (isWide && parts.sideCardCount > 0 ? margin + sideWidth + linkChannelWidth : margin);
+    width - 2 * (isWide && parts.sideCardCount > 0 ? margin + sideCardWidth + linkChannelWidth : margin);
   const etcdCards = placeEtcdMembers(parts.namesInZone('store'), width / 2, centreWidth);
   const etcdBottom = etcdCards.length === 0 ? -margin : bottomOf(etcdCards);
   const sideLayout = placeSideColumns(parts, width, margin - 4, isWide);
@@ -284,11 +284,11 @@ function centreWidthMin({ namesInZone }: VisibleParts): number {
 }
 
 function wideWidthMin(parts: VisibleParts): number {
-  return parts.sideCardCount === 0 ? 0 : centreWidthMin(parts) + 2 * (margin + sideWidth + linkChannelWidth);
+  return parts.sideCardCount === 0 ? 0 : centreWidthMin(parts) + 2 * (margin + sideCardWidth + linkChannelWidth);
 }
 
 function widthMin(parts: VisibleParts, machines: number): number {
-  const columnsWidth = parts.sideCardCount === 0 ? 0 : 2 * sideWidth + columnGap;
+  const columnsWidth = parts.sideCardCount === 0 ? 0 : 2 * sideCardWidth + columnGap;
   return Math.max(machinesWidth(parts, machines), Math.max(columnsWidth, centreWidthMin(parts)) + 2 * margin);
 }
 
@@ -334,7 +334,7 @@ function staggerInTwoRows(row: readonly PlacedCard[], distance: number): PlacedC
 function placeSideColumns({ namesInZone }: VisibleParts, width: number, top: number, isWide: boolean) {
   const places: PlacedCard[] = [];
   const captions: Caption[] = [];
-  const cardWidth = isWide ? sideWidth : Math.min(sideWidth + 40, (width - columnGap) / 2 - margin);
+  const cardWidth = isWide ? sideCardWidth : Math.min(sideCardWidth + 40, (width - columnGap) / 2 - margin);
   const inset = isWide ? margin : (width - columnGap) / 2 - cardWidth;
   sideColumns.forEach((groups, column) => {
     const x = column === 0 ? inset : width - inset - cardWidth;

@@ -7,7 +7,7 @@ import {
   margin,
   type PlacedCard,
   type Size,
-  sideWidth,
+  sideCardWidth,
 } from './boxes.js';
 
 /**
@@ -64,7 +64,7 @@ export interface MachineLayout {
   readonly machines: readonly Machine[];
   readonly bands: readonly Band[];
   /** The card of the clients outside of the cluster. */
-  readonly visitors: Box | undefined;
+  readonly externalClientsBox: Box | undefined;
 }
 
 /** The invisible box that holds all pods when the nodes are hidden. */
@@ -133,7 +133,7 @@ export function layOutMachines(contents: MachineContents, top: number, available
       ? 0
       : (availableSize.height - margin - top) / tierCount - channelHeight;
   const entranceBox = { x: left, y: top + channelHeight + padding, width: headerWidth, height: cardHeight };
-  const visitors = hasExternalClients
+  const externalClientsBox = hasExternalClients
     ? { ...entranceBox, y: entranceBox.y + (loadBalancerName ? cardHeight + gap : 0) }
     : undefined;
   const cardsByName: PlacedCard[] = loadBalancerName
@@ -144,7 +144,7 @@ export function layOutMachines(contents: MachineContents, top: number, available
     const tierNodes = allMachines.slice(tier * perTier, (tier + 1) * perTier);
     const y = (tier === 0 ? top : bottomOf(machines)) + channelHeight;
     const cardsHeight = bottomOf(tierNodes.flatMap(({ cards }) => cards)) + 4;
-    const belowClientsY = visitors === undefined ? 0 : bottomOf([visitors]) + (areNodesHidden ? 24 : 6);
+    const belowClientsY = externalClientsBox === undefined ? 0 : bottomOf([externalClientsBox]) + (areNodesHidden ? 24 : 6);
     const bandsY = Math.max(areNodesHidden ? y : y + cardsHeight + titleHeight, belowClientsY);
     const bandLayouts = layOutBands(contents, {
       names: tierNodes.map(({ name }) => name),
@@ -152,7 +152,7 @@ export function layOutMachines(contents: MachineContents, top: number, available
       y: bandsY,
       tier,
     });
-    const bandBottoms = bandLayouts.map((shape) => shape.y + shape.height + (areNodesHidden ? 0 : padding));
+    const bandBottoms = bandLayouts.map((bandLayout) => bandLayout.y + bandLayout.height + (areNodesHidden ? 0 : padding));
     const height =
       Math.max(
         bandBottoms.at(-1) ?? bandsY + (rows ? emptyHeight : 0),
@@ -165,9 +165,9 @@ export function layOutMachines(contents: MachineContents, top: number, available
     });
     const bandWidth = gutterWidthOf(contents) + tierNodes.length * (width + gap) - gap - 4;
     machines.push(...boxes);
-    for (const shape of bandLayouts) bands.push({ x: left, width: bandWidth, machines: boxes, ...shape });
+    for (const bandLayout of bandLayouts) bands.push({ x: left, width: bandWidth, machines: boxes, ...bandLayout });
   }
-  return { cardsByName, machines, bands, visitors };
+  return { cardsByName, machines, bands, externalClientsBox };
 }
 
 function layOutColumns(contents: MachineContents, availableWidth: number) {
@@ -198,14 +198,14 @@ function layOutBands(
   { names, width, y, tier }: { names: readonly string[]; width: number; y: number; tier: number },
 ) {
   let nextY = y;
-  return rows.flatMap((shape, rowIndex) => {
-    const pods = Math.max(...names.map((name) => shape.podsPerMachine[name] ?? 0));
-    if (pods === 0 && (tier > 0 || shape.headerCount === 0)) return [];
-    const { look: podVariant, pod: podSize } = choosePodStyle(shape, { pods, width, isLarge: hasLargePods });
+  return rows.flatMap((rowSize, rowIndex) => {
+    const pods = Math.max(...names.map((name) => rowSize.podsPerMachine[name] ?? 0));
+    if (pods === 0 && (tier > 0 || rowSize.headerCount === 0)) return [];
+    const { look: podVariant, pod: podSize } = choosePodStyle(rowSize, { pods, width, isLarge: hasLargePods });
     const lineCount = Math.ceil(pods / podsPerLine(podSize, width));
     const podsHeight =
       spaceAbove(podSize) + (lineCount - 1) * podSpacingOf(podSize).height + podSize.height + (hasLargePods ? 8 : 4);
-    const band = { rowIndex, podVariant, podSize, y: nextY, height: Math.max(shape.headerCount * cardHeight, podsHeight) };
+    const band = { rowIndex, podVariant, podSize, y: nextY, height: Math.max(rowSize.headerCount * cardHeight, podsHeight) };
     nextY += band.height + bandGap;
     return band;
   });
@@ -270,7 +270,7 @@ export function isColocated(name: string): boolean {
 function placeCards(names: readonly string[], boxWidth: number): PlacedCard[] {
   const innerWidth = boxWidth - 2 * padding;
   const [nodeComponents, colocatedComponents] = [names.filter((name) => !isColocated(name)).sort(), names.filter(isColocated)];
-  const colocatedWidth = colocatedComponents.length * (sideWidth + gap);
+  const colocatedWidth = colocatedComponents.length * (sideCardWidth + gap);
   const fitsInOneRow = innerWidth - colocatedWidth + gap >= nodeComponents.length * (cardWidthMin + gap);
   const componentWidth =
     (innerWidth - (fitsInOneRow ? colocatedWidth : 0) + gap) / Math.max(1, nodeComponents.length) - gap;
@@ -284,7 +284,7 @@ function placeCards(names: readonly string[], boxWidth: number): PlacedCard[] {
       return { ...card, x: padding + gap, y, width: innerWidth - gap, railX: boxWidth / 2 + extraProxyWidth };
     }
     const width = isColocated(name)
-      ? sideWidth
+      ? sideCardWidth
       : componentWidth + (name === nodeComponents[0] ? extraProxyWidth : -extraProxyWidth);
     const placedCard = { ...card, x, y: padding, width, railX: x + width / 2 };
     x += width + gap;

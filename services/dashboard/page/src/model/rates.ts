@@ -10,7 +10,7 @@ export interface LinkRate {
 }
 
 /** The traffic of one link in one second. */
-interface Slot {
+interface Bucket {
   messages: number;
   bytes: number;
 }
@@ -24,30 +24,30 @@ export function linkKey(end: string, otherEnd: string): string {
  * window of `windowSeconds`.
  */
 export class LinkRateTracker {
-  readonly #slotsByLink = new Map<string, Slot[]>();
+  readonly #bucketsByLink = new Map<string, Bucket[]>();
   #currentSecond = 0;
 
   add(from: string, to: string, messages: number, bytes: number, nowMs: number): void {
     this.#advance(nowMs);
     const key = linkKey(from, to);
-    const slots = this.#slotsByLink.get(key) ?? emptyBuckets();
-    const slot = slots[this.#currentSecond % slots.length];
-    if (slot === undefined) return;
-    slot.messages += messages;
-    slot.bytes += bytes;
-    this.#slotsByLink.set(key, slots);
+    const buckets = this.#bucketsByLink.get(key) ?? emptyBuckets();
+    const bucket = buckets[this.#currentSecond % buckets.length];
+    if (bucket === undefined) return;
+    bucket.messages += messages;
+    bucket.bytes += bytes;
+    this.#bucketsByLink.set(key, buckets);
   }
 
   /** Returns the links, busiest first. Links that were used earlier stay in the list. */
   list(nowMs: number): LinkRate[] {
     this.#advance(nowMs);
-    return [...this.#slotsByLink]
-      .map(([key, slots]) => {
+    return [...this.#bucketsByLink]
+      .map(([key, buckets]) => {
         const [a = '', b = ''] = key.split('|');
         // Leave out the current second, because it is not complete.
-        const completeBuckets = slots.filter((_slot, index) => index !== this.#currentSecond % slots.length);
-        const averageOf = (pick: (slot: Slot) => number) =>
-          completeBuckets.reduce((total, slot) => total + pick(slot), 0) / windowSeconds;
+        const completeBuckets = buckets.filter((_bucket, index) => index !== this.#currentSecond % buckets.length);
+        const averageOf = (pick: (bucket: Bucket) => number) =>
+          completeBuckets.reduce((total, bucket) => total + pick(bucket), 0) / windowSeconds;
         return {
           key,
           a,
@@ -61,14 +61,14 @@ export class LinkRateTracker {
 
   #advance(nowMs: number): void {
     const second = Math.floor(nowMs / 1_000);
-    const slotsToClear = Math.min(second - this.#currentSecond, windowSeconds + 1);
-    for (let step = 1; step <= slotsToClear; step += 1)
-      for (const slots of this.#slotsByLink.values())
-        slots[(second - slotsToClear + step) % slots.length] = { messages: 0, bytes: 0 };
+    const bucketsToClear = Math.min(second - this.#currentSecond, windowSeconds + 1);
+    for (let step = 1; step <= bucketsToClear; step += 1)
+      for (const buckets of this.#bucketsByLink.values())
+        buckets[(second - bucketsToClear + step) % buckets.length] = { messages: 0, bytes: 0 };
     this.#currentSecond = second;
   }
 }
 
-function emptyBuckets(): Slot[] {
+function emptyBuckets(): Bucket[] {
   return Array.from({ length: windowSeconds + 1 }, () => ({ messages: 0, bytes: 0 }));
 }

@@ -16,8 +16,8 @@ export interface TraceRow {
 }
 
 /** A span in the simplified tree that `essentialSpans` returns. */
-export interface TimelineNode extends TraceNode {
-  readonly children: readonly TimelineNode[];
+export interface SimplifiedNode extends TraceNode {
+  readonly children: readonly SimplifiedNode[];
   /** The etcd member that received a write. Stored here because the Raft spans are removed. */
   readonly etcdMember?: string;
 }
@@ -26,7 +26,7 @@ export interface TimelineNode extends TraceNode {
  * Keeps the spans that lead from cause to effect. Removes Raft, admission and Event spans, and watch and
  * reconcile spans that caused nothing.
  */
-export function essentialSpans(nodes: readonly TraceNode[]): TimelineNode[] {
+export function essentialSpans(nodes: readonly TraceNode[]): SimplifiedNode[] {
   return nodes.flatMap(({ span, children }) => {
     if (span.name.startsWith('raft ') || span.name.startsWith('admission ')) return [];
     const essentialChildren = essentialSpans(children);
@@ -39,7 +39,7 @@ export function essentialSpans(nodes: readonly TraceNode[]): TimelineNode[] {
 }
 
 /** Returns the deepest chain of spans, plus the internal leaf spans along that chain. */
-export function mainPath(nodes: readonly TimelineNode[]): TimelineNode[] {
+export function mainPath(nodes: readonly SimplifiedNode[]): SimplifiedNode[] {
   const depths = nodes.map(depthOf);
   const deepestNode = nodes[depths.indexOf(Math.max(...depths))];
   return nodes.flatMap((node) => {
@@ -79,12 +79,12 @@ export interface SequenceArrow {
  * Returns the messages of a sequence diagram. There is an arrow wherever a span and its cause belong to
  * different components. A leaf span within one component becomes an arrow from that component to itself.
  */
-export function buildSequence(nodes: readonly TimelineNode[]): {
+export function buildSequence(nodes: readonly SimplifiedNode[]): {
   readonly lanes: string[];
   readonly arrows: SequenceArrow[];
 } {
   const arrows: SequenceArrow[] = [];
-  const visit = (node: TimelineNode, from: string, causeSpanId: string) => {
+  const visit = (node: SimplifiedNode, from: string, causeSpanId: string) => {
     const { span, children, etcdMember } = node;
     // A write goes to the store, which then notifies the watchers.
     const to = etcdMember ?? span.instance;

@@ -19,8 +19,8 @@ import { ApiError, list } from '../api.js';
 import { type SliceState, toSliceState } from '../model/empty-services.js';
 import { poll } from './clock.js';
 import type { Feed, FeedOptions } from './feed.js';
-import { type NodeInfo, toNodeCard } from './model/nodes.js';
-import { type ResourceAmounts, type PodInfo, toPodCell } from './model/pods.js';
+import { type NodeInfo, toNodeInfo } from './model/nodes.js';
+import { type ResourceAmounts, type PodInfo, toPodInfo } from './model/pods.js';
 import type { Column, RawRow } from './model/table.js';
 import {
   daemonSetWorkload,
@@ -68,7 +68,7 @@ export function usePods(namespace: string): Feed<PodInfo> | undefined {
   return useFeed(path, () => ({
     path,
     includeObject: 'Object' as const,
-    toItem: (row, columns) => toPodCell(objectOf<Pod>(row), statusOf(row, columns)),
+    toItem: (row, columns) => toPodInfo(objectOf<Pod>(row), statusOf(row, columns)),
   }));
 }
 
@@ -76,12 +76,12 @@ export function useNodes(): Feed<NodeInfo> | undefined {
   return useFeed('nodes', () => ({
     path: '/api/v1/nodes',
     includeObject: 'Object' as const,
-    toItem: (row, columns) => toNodeCard(objectOf<Node>(row), statusOf(row, columns)),
+    toItem: (row, columns) => toNodeInfo(objectOf<Node>(row), statusOf(row, columns)),
   }));
 }
 
 /** Follows the EndpointSlices of all Services that select pods. */
-export function useSlices(): Feed<SliceState> | undefined {
+export function useEndpointSlices(): Feed<SliceState> | undefined {
   return useFeed('slices', () => ({
     path: '/apis/discovery.k8s.io/v1/endpointslices',
     labelSelector: 'endpointslice.kubernetes.io/managed-by=endpointslice-controller.k8s.io',

@@ -198,7 +198,7 @@ function areSame(left: readonly PodInfo[], right: readonly PodInfo[]): boolean {
 }
 
 /** Shows the colour and the number of pods for each simplified pod state (`tone`). */
-export function ToneLegend({ pods }: { readonly pods: readonly PodInfo[] }) {
+export function PodStateLegend({ pods }: { readonly pods: readonly PodInfo[] }) {
   const counts = new Map<PodTone, number>();
   for (const { tone } of pods) counts.set(tone, (counts.get(tone) ?? 0) + 1);
   return (

@@ -96,7 +96,7 @@ export interface OpenStream {
  * The calls that the worker serves. They reject with a message for the user. Reads work during a pause.
  * Commands and writes are accepted, but proceed only as the cluster's time passes.
  */
-export interface TabCalls {
+export interface BrowserClusterCalls {
   pause(): Promise<void>;
   resume(): Promise<void>;
   setSpeed(speed: number): Promise<void>;

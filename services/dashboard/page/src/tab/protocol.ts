@@ -1,4 +1,4 @@
-import type { RecordedUserAction, Phase, ShellEvent, TabCalls, TimeState } from './contract.js';
+import type { RecordedUserAction, Phase, ShellEvent, BrowserClusterCalls, TimeState } from './contract.js';
 
 export type * from './contract.js';
 export { Transcript } from './transcript.js';
@@ -39,7 +39,7 @@ export type InitialState =
   /** `moment` is an encoded run, as in a shared link. */
   | { readonly moment: string; readonly paused: boolean; readonly speed: number };
 
-export interface WorkerCalls extends TabCalls {
+export interface WorkerCalls extends BrowserClusterCalls {
   /** Encodes the run up to `atMs`, or up to now by default. */
   moment(atMs?: number): Promise<string>;
   /** The cluster's clock is paused while the tab is hidden. */

@@ -20,23 +20,23 @@ let transcript = new Transcript();
  * Starts the in-browser cluster in a Web Worker, and resolves when the cluster is ready. `buildHash` is the
  * hash in the names of the static website's asset files.
  */
-export function startTab(buildHash: string): Promise<void> {
+export function startBrowserCluster(buildHash: string): Promise<void> {
   // After a page reload, `handover` names the running workers to reconnect to.
   const { initialState, handover } = chooseInitialState();
   // A `WebsiteAssets` contains the labs, exercises and manifests that the worker needs before it can start.
   const sitePromise = loadSite(buildHash).catch((error: unknown) =>
     markFailed(`The labs could not be loaded: ${String(error)}`),
   );
-  const withSite = (send: (loadedSite: WebsiteAssets) => void) =>
+  const whenSiteLoaded = (send: (loadedSite: WebsiteAssets) => void) =>
     void sitePromise.then((loadedSite) => loadedSite && send(loadedSite));
-  const transport = new WorkerTransport((message) => withSite(() => workers.active.post(message)));
+  const transport = new WorkerTransport((message) => whenSiteLoaded(() => workers.active.post(message)));
   const listener = (message: FromWorker) => {
     handleWorkerMessage(transport, message);
     if (message.type !== 'time' || phase.peek().type !== 'ready') return;
     // Keep spare workers paused at likely rewind targets, so that a rewind is fast.
     // A `moment` is a string that encodes the run so far, so that another worker can replay it.
     const spareTimesMs = spareWorkerTimes(inputs.peek(), message.time.elapsedMs);
-    withSite((loadedSite) => workers.positionSpares(loadedSite, message.moment, spareTimesMs));
+    whenSiteLoaded((loadedSite) => workers.positionSpares(loadedSite, message.moment, spareTimesMs));
   };
   const workers: Workers = new Workers(`assets/worker-${buildHash}.js`, listener, handover);
   // Errors are ignored: the call fails only if the cluster has failed or is rewound, and `phase` reports
@@ -44,7 +44,7 @@ export function startTab(buildHash: string): Promise<void> {
   const reportVisibility = () =>
     void Promise.allSettled([transport.remoteMethod('setHidden')(document.hidden)]);
   const startCluster = (initialState: InitialState) =>
-    withSite((loadedSite) =>
+    whenSiteLoaded((loadedSite) =>
       workers.active.post({ type: 'begin', site: loadedSite, beginning: initialState }),
     );
   const rewind = async (toMs: number) => {

@@ -1,8 +1,8 @@
 import { type ReadonlySignal, signal } from '@preact/signals';
-import type { RecordedUserAction, Phase, ShellEvent, TabCalls, TimeState } from './contract.js';
+import type { RecordedUserAction, Phase, ShellEvent, BrowserClusterCalls, TimeState } from './contract.js';
 
 /** The dashboard's handle on a simulated cluster that runs inside this browser tab. */
-export interface BrowserCluster extends TabCalls {
+export interface BrowserCluster extends BrowserClusterCalls {
   readonly phase: ReadonlySignal<Phase>;
   /** Updated at least once a second. Calls such as pause() resolve only after this signal reflects them. */
   readonly time: ReadonlySignal<TimeState>;

@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import { components } from '../live/live.js';
-import { useCapture } from '../live/messages/capture.js';
+import { useMessageCapture } from '../live/messages/capture.js';
 import { MessageDialog, type MessageRef } from '../live/messages/message-dialog.js';
 import { nextMessage } from '../live/next-message.js';
 import { raftChangeCount, raftHistory } from '../live/raft/history.js';
@@ -44,7 +44,7 @@ export function MessageFilters() {
  * deliver or drop it, and lists earlier messages.
  */
 export function MessagesPane() {
-  useCapture();
+  useMessageCapture();
   const message = nextMessage.value;
   return (
     <div class="stepper" aria-busy={isStepping.value}>

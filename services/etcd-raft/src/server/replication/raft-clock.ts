@@ -5,7 +5,7 @@ import type { Raft } from '../../raft/raft.js';
 /** A wake-up that is delayed by less than this does not count as late. */
 const lateThresholdMs = 50;
 /** After a late wake-up, a follower extends its election timeout by the delay multiplied by this factor. */
-const timeoutFactor = 2;
+const extensionFactor = 2;
 /**
  * A follower waits at most this many additional election timeouts for a leader that has stopped responding.
  */
@@ -137,7 +137,7 @@ export class RaftClock {
     if (nowMs < this.#extendedUntilMs) return true;
     const remainingMs = extraTimeoutsMax * this.#options.electionTimeoutMs - this.#extraWaitMs;
     if (this.#recentWakeDelayMs < lateThresholdMs || remainingMs <= 0) return false;
-    const extensionMs = Math.min(remainingMs, timeoutFactor * this.#recentWakeDelayMs);
+    const extensionMs = Math.min(remainingMs, extensionFactor * this.#recentWakeDelayMs);
     this.#extraWaitMs += extensionMs;
     this.#extendedUntilMs = nowMs + extensionMs;
     return true;

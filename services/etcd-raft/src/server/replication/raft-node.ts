@@ -28,7 +28,7 @@ import { createCommitTimer, createFsyncRecorder } from './raft-metrics.js';
 import { RaftSpans } from './raft-spans.js';
 import { type Bootstrap, type RecoveredState, recover } from './recovery.js';
 import { type CompactionOptions, Snapshots } from './snapshots.js';
-import { SpareFollowers } from './spare-followers.js';
+import { SpareFollowerBatcher } from './spare-followers.js';
 import { toTicks } from './ticks.js';
 
 /** This member gives up leadership if its disk has not responded for this many election timeouts. */
@@ -130,7 +130,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   /** Sends the core's messages to `#followerBatcher`. May delay messages that only report a commit index. */
   readonly #commitNotifier: CommitNotifier;
   /** Sends messages to the transport. May delay those to followers that are not needed for a majority. */
-  readonly #followerBatcher: SpareFollowers;
+  readonly #followerBatcher: SpareFollowerBatcher;
   readonly #recordFsync: (tookMs: number) => void;
   readonly #statusListeners = new Set<(status: RaftStatus) => void>();
   #timeouts: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number };
@@ -176,7 +176,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       nameOf,
       electionTimeoutMs,
     });
-    this.#followerBatcher = new SpareFollowers(world, options.transport, (member) =>
+    this.#followerBatcher = new SpareFollowerBatcher(world, options.transport, (member) =>
       this.#raft.canCommitWithout(member),
     );
     this.#commitNotifier = new CommitNotifier(world, this.#followerBatcher);
@@ -189,7 +189,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       transport: options.transport,
       log,
       options,
-      withDisk: (work) => this.#disk.runExclusive(work).finally(() => this.#scheduleRun()),
+      withDiskLock: (work) => this.#disk.runExclusive(work).finally(() => this.#scheduleRun()),
       catchUpClock: () => this.#clock.catchUp(),
       wakeRaftLoop: () => this.#scheduleRun(),
       onDiskFailure: (error) => this.#onDiskFailure(error),

@@ -29,7 +29,7 @@ interface Dependencies {
   readonly log: Logger;
   readonly options: CompactionOptions;
   /** Runs `work` with the disk lock, so that the Raft loop does not write to the WAL meanwhile. */
-  readonly withDisk: <T>(work: () => Promise<T>) => Promise<T>;
+  readonly withDiskLock: <T>(work: () => Promise<T>) => Promise<T>;
   /** Delivers the elapsed ticks to Raft. Must be called before Raft handles a leader's message. */
   readonly catchUpClock: () => void;
   /** Wakes the Raft loop, because Raft may have new work. */
@@ -238,9 +238,9 @@ export class Snapshots {
    * between, a restart finds either the old or the new state.
    */
   async #install(file: SnapshotFile): Promise<void> {
-    const { raft, wal, store, stateMachine, log, withDisk } = this.#dependencies;
+    const { raft, wal, store, stateMachine, log, withDiskLock } = this.#dependencies;
     const { metadata } = file;
-    await withDisk(async () => {
+    await withDiskLock(async () => {
       if (metadata.index <= raft.log.commit) return;
       raft.beginRestore();
       await resetLogToSnapshot(wal, raft.hardState, metadata);

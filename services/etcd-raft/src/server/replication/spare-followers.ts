@@ -1,6 +1,6 @@
 import type { MemberId } from '@kubelab/store';
 import type { Timer, World } from '@kubelab/world';
-import { sizeOf } from '../../raft/entries.js';
+import { totalDataBytes } from '../../raft/entries.js';
 import type { RaftMessage } from '../../raft/types.js';
 import type { RaftTransport } from '../peers/raft-transport.js';
 
@@ -22,7 +22,7 @@ type DelayableMessage = RaftMessage & { readonly type: 'appendEntries' | 'heartb
  * fsyncs, and they stay close enough to replace a follower that fails. This is safe, because Raft tolerates
  * delayed messages and lost heartbeats.
  */
-export class SpareFollowers {
+export class SpareFollowerBatcher {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #transport: Pick<RaftTransport, 'send'>;
   readonly #isSpare: (member: MemberId) => boolean;
@@ -78,7 +78,7 @@ export class SpareFollowers {
 function canDelay(message: RaftMessage): message is DelayableMessage {
   if (message.type === 'heartbeat') return true;
   return (
-    message.type === 'appendEntries' && message.entries.length > 0 && sizeOf(message.entries) <= delayableBytesMax
+    message.type === 'appendEntries' && message.entries.length > 0 && totalDataBytes(message.entries) <= delayableBytesMax
   );
 }
 
@@ -101,7 +101,7 @@ function coalesce(batch: DelayableMessage[], message: DelayableMessage): void {
     message.type === 'appendEntries' &&
     lastMessage.term === message.term &&
     lastMessage.prevIndex + lastMessage.entries.length === message.prevIndex &&
-    sizeOf(lastMessage.entries) <= delayableBytesMax;
+    totalDataBytes(lastMessage.entries) <= delayableBytesMax;
   if (!canMerge) {
     batch.push(message);
     return;

@@ -51,7 +51,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
         throw storeError('peerUrlExists');
       if (isLearner && list.filter((member) => member.isLearner).length >= learnersMax)
         throw storeError('tooManyLearners');
-      if (!isLearner) checkEnoughVotersStarted(list, { voterCount: 1, startedCount: 0 });
+      if (!isLearner) checkEnoughVotersStarted(list, { voterDelta: 1, startedDelta: 0 });
       const id = addedMemberId(dependencies.clusterId, peerUrls, dependencies.world.random.id(nonceLength));
       const memberInfo = { id, name: '', peerUrls };
       const addition = { type: isLearner ? 'addLearner' : 'addVoter', id } as const;
@@ -63,9 +63,9 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
       await authorize(caller);
       const member = requireMember(dependencies, id);
       // The change in the number of started members. A member has no name until it first starts.
-      const startedCount = member.name === '' ? 0 : -1;
-      if (!member.isLearner && startedCount < 0)
-        checkEnoughVotersStarted(members.list, { voterCount: -1, startedCount });
+      const startedDelta = member.name === '' ? 0 : -1;
+      if (!member.isLearner && startedDelta < 0)
+        checkEnoughVotersStarted(members.list, { voterDelta: -1, startedDelta });
       return applyChanges([{ type: 'remove', id }]);
     },
     memberUpdate: async ({ id, peerUrls }, caller) => {
@@ -107,13 +107,13 @@ function checkUrls(urls: readonly string[]): void {
  */
 function checkEnoughVotersStarted(
   members: readonly Member[],
-  change: { readonly voterCount: number; readonly startedCount: number },
+  change: { readonly voterDelta: number; readonly startedDelta: number },
 ): void {
   const currentVoters = members.filter((member) => !member.isLearner);
-  const startedCount = currentVoters.filter((member) => member.name !== '').length + change.startedCount;
-  const voterCount = currentVoters.length + change.voterCount;
+  const startedCount = currentVoters.filter((member) => member.name !== '').length + change.startedDelta;
+  const voterCount = currentVoters.length + change.voterDelta;
   // A cluster of one member may always add a second, which cannot have started yet.
-  if (currentVoters.length === 1 && change.voterCount > 0 && startedCount === 1) return;
+  if (currentVoters.length === 1 && change.voterDelta > 0 && startedCount === 1) return;
   if (startedCount >= Math.floor(voterCount / 2) + 1) return;
   throw storeError('notEnoughStarted');
 }

@@ -21,7 +21,7 @@ export function failingProbesIn(events: readonly Event[]): Multimap<string, Span
 }
 
 /** Returns the periods in which no ready endpoint of a Service is known to have passed its probe. */
-export function unprobedPeriodsOf(
+export function allProbesFailingPeriodsOf(
   { backends = [] }: ServiceAvailability,
   failingSpansByPod: Multimap<string, Span>,
 ): Span[] {

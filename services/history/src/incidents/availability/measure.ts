@@ -4,10 +4,10 @@ import { is } from '../model/events.js';
 import { membershipsOf } from '../model/membership.js';
 import { Multimap } from '../model/multimap.js';
 import { failedPeriod, mergeSamples } from '../model/samples.js';
-import { forever, intersectSpans, type Span, widenSpan, without } from '../model/spans.js';
+import { forever, intersectSpans, type Span, widenSpan, subtractSpans } from '../model/spans.js';
 import { type BackendHealth, backendHealthOf, podDisturbancesIn } from './backends.js';
 import { type BlindSpot, blindSpotsIn } from './blind-spots.js';
-import { failingProbesIn, unprobedPeriodsOf } from './failing-probes.js';
+import { failingProbesIn, allProbesFailingPeriodsOf } from './failing-probes.js';
 import { type ProxyOutage, proxyOutagesIn } from './node-proxies.js';
 import { nodeRestartsIn, podRestartsOf } from './pod-restarts.js';
 import { type StateObservation, statesFrom, type TargetStates } from './states.js';
@@ -52,7 +52,7 @@ export function measureAvailability(model: ClusterModel): Measurements {
     }),
     services: services.map((service) => {
       const health = backendHealthOf(service, [...disturbances, ...podRestartsOf(service, restarts, nowMs)]);
-      const unprobed = unprobedPeriodsOf(service, failingProbes);
+      const unprobed = allProbesFailingPeriodsOf(service, failingProbes);
       const samples = [...service.connections, ...(service.observations ?? [])];
       const portNames = [...new Set(samples.flatMap(({ port }) => port || []))];
       // A sample without a port name may concern any port.
@@ -118,12 +118,12 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
     {
       state: 'up',
       method: 'etcd-requests',
-      spans: without(apiserverPeriods, [...unobservedSpans, ...api.writes]),
+      spans: subtractSpans(apiserverPeriods, [...unobservedSpans, ...api.writes]),
     },
     {
       state: 'down',
       method: 'etcd-requests',
-      spans: without(api.writes, [...noServerSpans, ...connectionOutages]),
+      spans: subtractSpans(api.writes, [...noServerSpans, ...connectionOutages]),
     },
     { state: 'down', method: 'components', spans: intersectSpans([api.writes, noServerSpans]) },
     { state: 'down', method: 'connections', spans: connectionOutages },
@@ -138,7 +138,7 @@ function sampleObservations(
   const failuresIn = (counts: readonly ConnectionCount[]) =>
     mergeSamples(counts.filter(({ failed }) => failed > 0).map(failedPeriod), nowMs);
   // The kernel accepts connections for a frozen pod. Only a client can tell whether such a pod responds.
-  const uncertainSpans = [...without([...unobservedSpans, ...disturbed], failuresIn(samples)), ...stopped];
+  const uncertainSpans = [...subtractSpans([...unobservedSpans, ...disturbed], failuresIn(samples)), ...stopped];
   const samplesByMethod = Multimap.of(samples, ({ method }) => [method ?? ('connections' as const)]);
   return [...samplesByMethod].flatMap(([method, methodSamples]): StateObservation[] => {
     const failures = failuresIn(methodSamples);
@@ -155,7 +155,7 @@ function sampleObservations(
       {
         state: 'up',
         method,
-        spans: without(
+        spans: subtractSpans(
           successSpans,
           method === 'client' ? totalOutages : [...totalOutages, ...uncertainSpans, ...unprovenSpans],
         ),

@@ -2,7 +2,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { is } from '../model/events.js';
 import { type Disturbance, downtimeOf, type Failure } from '../model/failures.js';
 import { isComponentKind } from '../model/names.js';
-import { covers, overlap, widenSpan, without } from '../model/spans.js';
+import { covers, overlap, widenSpan, subtractSpans } from '../model/spans.js';
 import { timingErrorMs } from '../model/tolerances.js';
 import type { PodDisturbance } from './backends.js';
 
@@ -34,7 +34,7 @@ export function proxyOutagesIn(model: ClusterModel, disturbances: readonly PodDi
       // When a whole node fails, its components go down and recover at slightly different times. Ignore these
       // short differences.
       const lengthMinMs = nodeFailures.length === 0 ? 0 : timingErrorMs;
-      return without([downtime], nodeFailures)
+      return subtractSpans([downtime], nodeFailures)
         .filter(({ fromMs, toMs }) => Math.min(toMs, model.evidence.nowMs) - fromMs >= lengthMinMs)
         .map((span) => ({ ...span, node, onset: downtime.onset }));
     });

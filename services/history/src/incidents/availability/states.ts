@@ -71,7 +71,7 @@ function mergeAdjacent(spans: readonly StateSpan[]): StateSpan[] {
   return result;
 }
 
-export function spansIn({ spans }: TargetStates, wantedState: StateSpan['state']): StateSpan[] {
+export function spansWithState({ spans }: TargetStates, wantedState: StateSpan['state']): StateSpan[] {
   return spans.filter(({ state }) => state === wantedState);
 }
 

@@ -160,10 +160,10 @@ export function attributeApiOutages(
     }
   }
   for (const request of api.slowRequests) {
-    const stalled = graphs.find((graph) =>
+    const stallingIncident = graphs.find((graph) =>
       impactOf(graph).writes.some((span) => covers(widenSpan(span, inFlightMs, 0), request.fromMs)),
     );
-    impactOf(stalled ?? findCausingIncident({ ...request, earliestMs: request.fromMs })).slow.push(request);
+    impactOf(stallingIncident ?? findCausingIncident({ ...request, earliestMs: request.fromMs })).slow.push(request);
   }
   return impactOf;
 }

@@ -3,7 +3,7 @@ import type { BlindSpot } from '../availability/blind-spots.js';
 import { isOnServicePath, type MeasuredService, type Measurements } from '../availability/measure.js';
 import type { ProxyOutage } from '../availability/node-proxies.js';
 import { pointsIn, type ReadyEndpointCounts, readyEndpointCountsIn } from '../availability/readiness.js';
-import { clipStates, spansIn, type TargetStates } from '../availability/states.js';
+import { clipStates, spansWithState, type TargetStates } from '../availability/states.js';
 import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
 import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
@@ -88,7 +88,7 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
   const clusterCrashes = model.events.filter((event) => is(event, 'cluster.ended'));
   return [...progressByGraph].map(([graph, progress]) => {
     // A condition is a problem that one event opens and a later event closes.
-    const symptoms = graph.conditions
+    const appFailures = graph.conditions
       .filter(({ type }) => type === 'appFailing')
       .map(({ openedBy, closedBy }) => ({
         onset: openedBy,
@@ -102,8 +102,8 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
       services: serviceImpacts.list(graph).toSorted((a, b) => b.failed - a.failed),
       totalFailures: model.totalFailures.filter(({ onset }) => ownerOf(onset) === graph),
       proxyOutages: measurements.proxyOutages.filter(({ onset }) => ownerOf(onset) === graph),
-      failedChecks: symptoms.filter(({ onset }) => isComponentKind(onset.instance, 'chaos')),
-      symptoms: symptoms.filter(({ onset }) => !isComponentKind(onset.instance, 'chaos')),
+      failedChecks: appFailures.filter(({ onset }) => isComponentKind(onset.instance, 'chaos')),
+      symptoms: appFailures.filter(({ onset }) => !isComponentKind(onset.instance, 'chaos')),
     };
     for (const { switchover } of impact.services) {
       if (switchover !== undefined)
@@ -242,7 +242,7 @@ function clipServiceMeasurements(measuredService: MeasuredService, period: Span)
     readiness: readyEndpointCountsIn(measuredService, period),
     nodes: [...new Set(pointsIn(backends, period).flatMap(({ nodes }) => nodes))],
     hasTraffic: samples.some((sample) => overlap(sample, period)),
-    outages: mergeSpans(ports.flatMap((port) => spansIn(port, 'down'))).filter((span) =>
+    outages: mergeSpans(ports.flatMap((port) => spansWithState(port, 'down'))).filter((span) =>
       overlap(span, period),
     ),
     retried: connections.reduce(

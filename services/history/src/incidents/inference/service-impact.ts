@@ -6,7 +6,7 @@ import { createEvent, type Event, is, isAbout } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
 import { failedPeriod, mergeSamples } from '../model/samples.js';
-import { covers, forever, mergeSpans, type Span, widenSpan, without } from '../model/spans.js';
+import { covers, forever, mergeSpans, type Span, widenSpan, subtractSpans } from '../model/spans.js';
 import { detectionMs, inFlightMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 import { type Progress, threatensTraffic } from './progress.js';
@@ -183,7 +183,7 @@ function computeImpact(
     noPod,
     failing,
     down,
-    possiblyDown: without(unprobedLeadIns, down),
+    possiblyDown: subtractSpans(unprobedLeadIns, down),
     failures,
     failed: failures.filter(isConnection).reduce((sum, { failed }) => sum + failed, 0),
     succeeded: failing

@@ -3,7 +3,7 @@ import type { Evidence } from './evidence.js';
 import { downtimeOf, type Failure } from './failures.js';
 import { collectPerMembership, membershipsOf } from './membership.js';
 import { failedPeriod } from './samples.js';
-import { covers, forever, intersectSpans, mergeSpans, overlap, type Span, without } from './spans.js';
+import { covers, forever, intersectSpans, mergeSpans, overlap, type Span, subtractSpans } from './spans.js';
 import { sampleGapMs } from './tolerances.js';
 
 /**
@@ -59,7 +59,7 @@ export function apiOutagesIn(
   const endpointOutages = collectPerMembership(membershipsOf('endpoint', events, components), (names) =>
     intersectSpans(names.map((name) => downtimesOf(name))),
   );
-  const refusedSpans = without(
+  const refusedSpans = subtractSpans(
     mergeSpans(apiConnections.filter(({ failed }) => failed > 0).map(failedPeriod), sampleGapMs),
     mergeSpans(
       apiConnections.filter(({ failed }) => failed === 0),

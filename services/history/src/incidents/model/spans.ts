@@ -63,7 +63,7 @@ export function clipSpans<Part extends Span>(spans: readonly Part[], period: Spa
 }
 
 /** Returns the parts of the spans that no hole covers. */
-export function without(spans: readonly Span[], holes: readonly Span[]): Span[] {
+export function subtractSpans(spans: readonly Span[], holes: readonly Span[]): Span[] {
   const sortedHoles = mergeSpans(holes);
   const gaps = [...sortedHoles, { fromMs: forever }].map(({ fromMs }, index) => ({
     fromMs: sortedHoles[index - 1]?.toMs ?? 0,

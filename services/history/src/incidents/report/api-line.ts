@@ -1,5 +1,5 @@
 import { formatTimeSpan } from '@kubelab/history/incident-text';
-import { spansIn } from '../availability/states.js';
+import { spansWithState } from '../availability/states.js';
 import type { ApiImpact } from '../inference/api-impact.js';
 import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
@@ -21,12 +21,12 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
   if (api.writes.length > 0) return describeOutage(assessment, model);
   const serverStalls = serverStallText(assessment, model);
   if (serverStalls !== undefined) return { subject, severity: 'degraded', text: serverStalls };
-  const downSpans = mergeSpans(spansIn(observed.api, 'down'));
+  const downSpans = mergeSpans(spansWithState(observed.api, 'down'));
   if (downSpans.length > 0) {
     const text = markUnattributed(`API writes stalled for ${durationText(downSpans, nowMs)}`);
     return { subject, severity: 'unattributed', lengthMs: totalDurationMs(downSpans, nowMs), text };
   }
-  if (spansIn(observed.api, 'not-observed').length > 0) {
+  if (spansWithState(observed.api, 'not-observed').length > 0) {
     return { subject, severity: 'unknown', text: 'The impact on API clients is unknown' };
   }
   const failedServers = graph

@@ -1,6 +1,6 @@
 import type { IncidentImpact } from '@kubelab/history/availability';
 import type { Incident } from '@kubelab/history/incidents';
-import { spansIn, type TargetStates, toTimeline } from '../availability/states.js';
+import { spansWithState, type TargetStates, toTimeline } from '../availability/states.js';
 import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
 import type { ClusterModel } from '../model/cluster-model.js';
@@ -72,7 +72,7 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<IncidentImp
   const priorityOf = (port: TargetStates) =>
     affectedServices.has(port.target)
       ? 4
-      : 2 * Math.sign(spansIn(port, 'down').length) + Math.sign(spansIn(port, 'up').length);
+      : 2 * Math.sign(spansWithState(port, 'down').length) + Math.sign(spansWithState(port, 'up').length);
   const ports = observed.services
     .flatMap((service) => service.ports)
     .sort((a, b) => priorityOf(b) - priorityOf(a));
@@ -80,7 +80,7 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<IncidentImp
     ...describeImpact(assessment, model),
     noWrites: limitIntervals(api.writes),
     noReads: limitIntervals(api.reads),
-    unmeasured: limitIntervals(spansIn(observed.api, 'not-observed')),
+    unmeasured: limitIntervals(spansWithState(observed.api, 'not-observed')),
     servers: notableServerStalls(assessment, model)
       .slice(0, intervalsMax)
       .map((span) => ({ server: span.server, ...intervalOf(span) })),

@@ -3,7 +3,7 @@
 import { pluralize, formatTimeSpan } from '@kubelab/history/incident-text';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { ReadyEndpointCounts } from '../availability/readiness.js';
-import { spansIn, type TargetStates } from '../availability/states.js';
+import { spansWithState, type TargetStates } from '../availability/states.js';
 import type { Assessment, ObservedService } from '../inference/assessment.js';
 import type { ServiceImpact } from '../inference/service-impact.js';
 import { isAbout } from '../model/events.js';
@@ -92,7 +92,7 @@ function findingsText({ noPod, failures, failed, succeeded }: ServiceImpact): st
 
 function describeOutage(impact: ServiceImpact, nowMs: number): ImpactLine {
   const { measured, down } = impact;
-  const ports = measured.ports.filter((port) => intersectSpans([spansIn(port, 'down'), down]).length > 0);
+  const ports = measured.ports.filter((port) => intersectSpans([spansWithState(port, 'down'), down]).length > 0);
   const portNames = ports.length < measured.ports.length ? ports.flatMap(({ port }) => port ?? []) : [];
   const subject = `${servicesText([measured.service])}${portNames.length > 0 ? ` (port ${listText(portNames)})` : ''}`;
   const findings = findingsText(impact);
@@ -121,7 +121,7 @@ function describeUnattributed(
   { graph }: Assessment,
   nowMs: number,
 ): ImpactLine[] {
-  const down = ports.flatMap((port) => spansIn(port, 'down'));
+  const down = ports.flatMap((port) => spansWithState(port, 'down'));
   const methods = new Set(down.flatMap(({ evidence }) => evidence));
   if (methods.size === 1 && methods.has('components')) return [];
   const hasNoEndpoints = methods.has('endpoints');
@@ -175,8 +175,8 @@ function isKnownUp(
   nowMs: number,
 ): boolean {
   const isUp = (port: TargetStates) =>
-    spansIn(port, 'up').length > 0 &&
-    spansIn(port, 'not-observed').every((span) => totalDurationMs([span], nowMs) <= sampleGapMs);
+    spansWithState(port, 'up').length > 0 &&
+    spansWithState(port, 'not-observed').every((span) => totalDurationMs([span], nowMs) <= sampleGapMs);
   const hasBlindSpot = observed.blindSpots.some(({ hides }) => hides !== 'api');
   const isReported = graph.eventsAbout(service).some((event) => isAbout(event, 'app'));
   // A scenario sees failures that are not measured here, such as HTTP errors.

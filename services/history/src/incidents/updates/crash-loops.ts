@@ -42,7 +42,7 @@ export function shortenCrashLoops(evidence: Evidence, context: Context): Evidenc
   const omissions: Omission[] = [];
   for (const [index, originalIncident] of trackedIncidents.entries()) {
     const trialIncident = trialIncidents[index];
-    if (trialIncident === undefined || statusOf(trialIncident) !== statusOf(originalIncident))
+    if (trialIncident === undefined || fingerprintOf(trialIncident) !== fingerprintOf(originalIncident))
       return unchangedEvidence;
     const { omission } = trialIncident.assessment.graph;
     const removedCount = originalIncident.incident.stepCount - trialIncident.incident.stepCount;
@@ -62,7 +62,7 @@ export function shortenCrashLoops(evidence: Evidence, context: Context): Evidenc
 /**
  * Serializes the fields that shortening must not change. `marks[0]` identifies the incident's first failure.
  */
-function statusOf({ marks, incident: { title, state, startMs, lastMs, open } }: TrackedIncident): string {
+function fingerprintOf({ marks, incident: { title, state, startMs, lastMs, open } }: TrackedIncident): string {
   return JSON.stringify([marks[0], title, state, startMs, lastMs, open.toSorted()]);
 }
 

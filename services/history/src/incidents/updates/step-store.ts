@@ -23,7 +23,7 @@ export class StepStore {
    * Serializes reads and appends, so that a record that is appended during a read is neither lost nor
    * duplicated.
    */
-  readonly #serialize = createSerialQueue();
+  readonly #enqueue = createSerialQueue();
 
   constructor(log: SegmentLog, folder: DataFolder) {
     this.#log = log;
@@ -35,7 +35,7 @@ export class StepStore {
    * DiskError if the write fails.
    */
   append(cursor: Cursor, records: readonly StepRecord[], body: Uint8Array): Promise<void> {
-    return this.#serialize(() => this.#write(cursor, records, body));
+    return this.#enqueue(() => this.#write(cursor, records, body));
   }
 
   /**
@@ -44,7 +44,7 @@ export class StepStore {
    */
   appendLocal(...newSteps: readonly StepRecord[]): Promise<void> {
     this.#unsavedSteps.push(...newSteps.slice(0, unsavedStepsMax - this.#unsavedSteps.length));
-    return this.#serialize(async () => {
+    return this.#enqueue(async () => {
       const records = [...this.#unsavedSteps];
       if (records.length === 0) return;
       const body = Buffer.from(records.map((record) => `${JSON.stringify(record)}\n`).join(''));
@@ -59,7 +59,7 @@ export class StepStore {
    */
   read(sinceMs: number, { cache }: { readonly cache: boolean }): Promise<StepRecord[]> {
     const isInPeriod = ({ timeMs }: StepRecord) => timeMs >= sinceMs;
-    return this.#serialize(async () => {
+    return this.#enqueue(async () => {
       const cached =
         this.#cache !== undefined && this.#cache.sinceMs <= sinceMs ? this.#cache.records : undefined;
       const records = (cached ?? (await this.#load(sinceMs))).filter(isInPeriod);

@@ -42,7 +42,7 @@ export class ContainerSteps {
     probe: Probe,
   ): void {
     const { failureThreshold = 3, periodSeconds = 10 } = probe;
-    containerState.unhealthyRun = run.id;
+    containerState.unhealthyRunId = run.id;
     const subject = podSubject(pod);
     const isCrashLoop = containerState.hasCrashLoop === true;
     // A step's `wait` names the setting that caused a delay, its value here, and its default in Kubernetes.
@@ -90,7 +90,7 @@ export class ContainerSteps {
       subject,
       text: `finds that container ${container.name} of pod ${keyOf(pod)} exited with code ${run.exitCode}${reason}`,
       causes: exitCauses(context, run, isFinal),
-      timeMs: Math.max(tracer.nowMs() - msSinceExit, containerState.startMs ?? 0),
+      timeMs: Math.max(tracer.nowMs() - msSinceExit, containerState.startedAtMs ?? 0),
       group: incidentGroupOf(pod),
       isJobAttempt: isJobPod(pod) || undefined,
       endsHere: isFinal ? true : undefined,
@@ -122,7 +122,7 @@ export class ContainerSteps {
       text: `${verb} container ${container.name} of pod ${keyOf(pod)}${previousRun === undefined ? '' : ' again'}`,
       causes: [previousRun === undefined ? { kind: 'pod.bound', subject } : restartCause],
       wait: backOffMs === undefined ? undefined : describeBackOffWait(backOffMs),
-      timeMs: containerState.startMs,
+      timeMs: containerState.startedAtMs,
       trace: podState.trace,
     });
   }
@@ -177,7 +177,7 @@ function probeLastPassedAtMs(
 ): number | undefined {
   const passTimesMs = [...containers.values()].flatMap(({ probeRun }) => {
     const { counter, lastPassedAtMs = [] } = probeRun?.probeStates.get('readiness') ?? {};
-    return counter?.verdict === false ? lastPassedAtMs : [];
+    return counter?.isPassing === false ? lastPassedAtMs : [];
   });
   return passTimesMs.length === 0
     ? undefined
@@ -190,7 +190,7 @@ function exitCauses(
   isFinal: boolean,
 ): StepCause[] {
   const subject = podSubject(pod);
-  if (containerState.unhealthyRun === run.id) return [{ kind: 'container.unhealthy', subject }];
+  if (containerState.unhealthyRunId === run.id) return [{ kind: 'container.unhealthy', subject }];
   if (containerState.hasCrashLoop === true)
     return [{ kind: 'container.restarted', subject, withinMs: crashLoopWindowMs }];
   // Link the failed pods of one Job into one chain of causes.

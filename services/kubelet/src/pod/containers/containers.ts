@@ -81,11 +81,11 @@ type ContainerAction = Exclude<PodAction, { readonly do: 'complete' }>;
  */
 export class ContainerManager {
   readonly #dependencies: ContainerManagerDependencies;
-  readonly #steps: ContainerSteps;
+  readonly #incidentSteps: ContainerSteps;
 
   constructor(dependencies: ContainerManagerDependencies) {
     this.#dependencies = dependencies;
-    this.#steps = new ContainerSteps(dependencies.tracer, dependencies.world.clock);
+    this.#incidentSteps = new ContainerSteps(dependencies.tracer, dependencies.world.clock);
   }
 
   /** Performs one of the actions that planPod() has chosen. Returns the delay until the next check. */
@@ -104,13 +104,13 @@ export class ContainerManager {
         return Number.POSITIVE_INFINITY;
       case 'finish':
         if (preparedPod.pod.spec?.containers.includes(container))
-          this.#steps.recordExit(context, action.run, { isFinal: true });
+          this.#incidentSteps.recordExit(context, action.run, { isFinal: true });
         containerState.waiting = undefined;
         return Number.POSITIVE_INFINITY;
       case 'check':
         return this.#checkRunning(context, action.run);
       case 'start': {
-        if (action.after !== undefined) this.#steps.recordExit(context, action.after, { isFinal: false });
+        if (action.after !== undefined) this.#incidentSteps.recordExit(context, action.after, { isFinal: false });
         const waitMs = action.after === undefined ? 0 : this.#applyBackOff(context, action.after);
         return waitMs > 0 ? waitMs : this.#startContainer(context, action.attempt, action.after);
       }
@@ -138,7 +138,7 @@ export class ContainerManager {
     // Kubernetes kills and restarts an unhealthy container in a single sync, so it measures the back-off from
     // the previous exit. Strict mode does the same.
     const exitedAtMs =
-      world.isStrict && containerState.unhealthyRun === run.id ? containerState.lastExitMs : run.finishedAtMs;
+      world.isStrict && containerState.unhealthyRunId === run.id ? containerState.lastExitMs : run.finishedAtMs;
     containerState.lastExitMs = run.finishedAtMs;
     if (run.interrupted === true || exitedAtMs === undefined) return 0;
     const remainingMs = backoff.remainingMs(key, exitedAtMs, world.clock.nowMs());
@@ -169,13 +169,13 @@ export class ContainerManager {
     const { pod, container, containerState, podState, sandbox } = context;
     containerState.actuated ??= actuatedFromStatus(pod, container);
     containerState.actuatedPodResources ??= pod.status?.resources ?? pod.spec?.resources ?? {};
-    const step = chooseResizeStepInPod(pod, container, {
+    const resizeAction = chooseResizeStepInPod(pod, container, {
       container: containerState.actuated,
       pod: containerState.actuatedPodResources,
     });
     containerState.resizeError = undefined;
-    if (step === 'none') return true;
-    if (step === 'restart') {
+    if (resizeAction === 'none') return true;
+    if (resizeAction === 'restart') {
       this.#recordEvent(context, 'Normal', 'Killing', `Container ${container.name} resize requires restart`);
       await reporter.report(pod, podState, sandbox);
       await stopper.stop(pod, run, sandbox, graceMsOf(pod));
@@ -213,7 +213,7 @@ export class ContainerManager {
     );
     if (pullRetryMs !== undefined) return pullRetryMs;
     const span = this.#startSpan('container start', context);
-    containerState.startMs = undefined;
+    containerState.startedAtMs = undefined;
     containerState.probeRun = undefined;
     try {
       const config = await this.#buildConfig(context, attempt);
@@ -230,12 +230,12 @@ export class ContainerManager {
           notEnforcedReason,
           `Container ${container.name} runs without ${unenforcedFeatures.join(', ')}`,
         );
-      containerState.startMs = this.#dependencies.tracer?.nowMs();
+      containerState.startedAtMs = this.#dependencies.tracer?.nowMs();
       await pendingOperations.run(() => runtime.StartContainer(id));
       containerState.actuated = container.resources ?? {};
       containerState.actuatedPodResources = pod.spec?.resources ?? {};
       span?.end();
-      this.#steps.recordStart(context, previousRun, 'starts');
+      this.#incidentSteps.recordStart(context, previousRun, 'starts');
       recordEvent('Normal', 'Started', `Started container ${container.name}`);
       containerState.waiting = undefined;
       return (await this.#runPostStartHook(context, id)) ?? (await this.#startProbes(context, id));
@@ -243,7 +243,7 @@ export class ContainerManager {
       if (!(error instanceof ConfigError) && !(error instanceof RuntimeError)) throw error;
       span?.end(error);
       const reason = error instanceof ConfigError ? 'CreateContainerConfigError' : error.reason;
-      if (reason === 'RunContainerError') this.#steps.recordStart(context, previousRun, 'tries to start');
+      if (reason === 'RunContainerError') this.#incidentSteps.recordStart(context, previousRun, 'tries to start');
       const isFinalFailure =
         reason === 'RunContainerError' && !shouldRestart(pod, container, { exitCode: startErrorExitCode });
       containerState.waiting = isFinalFailure ? undefined : { reason, message: error.message };
@@ -373,9 +373,9 @@ export class ContainerManager {
       containerState.probeRun,
     );
     if (outcome.failed === undefined) return outcome.waitMs;
-    const why = `Container ${container.name} failed ${outcome.failed} probe, will be restarted`;
-    this.#recordEvent(context, 'Normal', 'Killing', why);
-    this.#steps.recordUnhealthy(context, run, outcome.failed, outcome.probe);
+    const killMessage = `Container ${container.name} failed ${outcome.failed} probe, will be restarted`;
+    this.#recordEvent(context, 'Normal', 'Killing', killMessage);
+    this.#incidentSteps.recordUnhealthy(context, run, outcome.failed, outcome.probe);
     // A probe may have its own grace period (KEP-2238), which applies when the pod is not being deleted.
     const probeGraceSeconds = outcome.probe.terminationGracePeriodSeconds;
     const graceMs = probeGraceSeconds === undefined ? graceMsOf(pod) : probeGraceSeconds * 1000;

@@ -132,7 +132,7 @@ export class PodCertificates implements CertificateSource {
   async #createRequest(
     pod: Pod,
     source: PodCertificateProjection,
-    stub: string,
+    stubRequest: string,
   ): Promise<PodCertificateRequest> {
     const { client } = this.#dependencies;
     const { name, namespace, uid = '' } = pod.metadata;
@@ -156,7 +156,7 @@ export class PodCertificates implements CertificateSource {
         nodeName,
         nodeUID: node.metadata.uid ?? '',
         maxExpirationSeconds,
-        stubPKCS10Request: stub,
+        stubPKCS10Request: stubRequest,
         unverifiedUserAnnotations: userAnnotations,
       },
     });

@@ -49,7 +49,7 @@ export class StatusReporter {
 
   /** Resolves when the API has the current status. */
   async report(pod: Pod, podState: PodSyncState, sandbox: PodSandbox | undefined): Promise<void> {
-    await podState.slowWrite?.done;
+    await podState.backgroundWrite?.done;
     await (await this.#startWrite(pod, podState, sandbox))?.done;
   }
 
@@ -59,7 +59,7 @@ export class StatusReporter {
    * retried.
    */
   async reportWithoutBlocking(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): Promise<number> {
-    const wasWriting = podState.slowWrite !== undefined;
+    const wasWriting = podState.backgroundWrite !== undefined;
     const write = await this.#startWrite(pod, podState, sandbox);
     if (write === undefined) return wasWriting ? apiWaitMs : Number.POSITIVE_INFINITY;
     if (await completesInTime(this.#dependencies.world.timers, write.done)) return Number.POSITIVE_INFINITY;
@@ -73,9 +73,9 @@ export class StatusReporter {
         );
       })
       .finally(() => {
-        podState.slowWrite = undefined;
+        podState.backgroundWrite = undefined;
       });
-    podState.slowWrite = { ...write, done };
+    podState.backgroundWrite = { ...write, done };
     return apiWaitMs;
   }
 
@@ -106,10 +106,10 @@ export class StatusReporter {
     const conditionsWithoutTimes = status.conditions?.map(({ lastTransitionTime: _time, ...rest }) => rest);
     const statusJson = JSON.stringify({ ...status, conditions: conditionsWithoutTimes });
     const nowMs = world.clock.monotonicMs();
-    const { slowWrite } = podState;
-    if (slowWrite !== undefined) {
-      if (slowWrite.statusJson !== statusJson && nowMs - slowWrite.startedAtMs >= cancelOutdatedWriteAfterMs)
-        slowWrite.abortController.abort();
+    const { backgroundWrite } = podState;
+    if (backgroundWrite !== undefined) {
+      if (backgroundWrite.statusJson !== statusJson && nowMs - backgroundWrite.startedAtMs >= cancelOutdatedWriteAfterMs)
+        backgroundWrite.abortController.abort();
       return undefined;
     }
     // The mirror Pod of a static pod was recreated and has no status yet.
@@ -181,7 +181,7 @@ function buildContainerView(
   const probePasses = (kind: ProbeKind, probe: object | undefined) =>
     probe === undefined ||
     (containerState?.probeRun?.id === runs[0]?.id &&
-      containerState?.probeRun?.probeStates.get(kind)?.counter.verdict === true);
+      containerState?.probeRun?.probeStates.get(kind)?.counter.isPassing === true);
   const isRunning = runs[0]?.state === 'CONTAINER_RUNNING';
   const started = isRunning && probePasses('startup', container.startupProbe);
   const needsResize =

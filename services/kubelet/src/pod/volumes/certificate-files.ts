@@ -38,12 +38,12 @@ export async function readTrustAnchors(
 
 /** Returns the files of a pod's key and certificate (KEP-4317). */
 export async function buildCredentialFiles(
-  slot: string,
+  sourceId: string,
   source: PodCertificateProjection,
   { pod, sources, fail }: Context,
 ): Promise<(readonly [path: string, text: string])[]> {
   if (sources.certificates === undefined) throw fail('a simulated node makes no keys for a podCertificate');
-  const credential = await sources.certificates.get(pod, slot, source);
+  const credential = await sources.certificates.get(pod, sourceId, source);
   if (typeof credential === 'string') throw fail(credential);
   const { credentialBundlePath = '', keyPath = '', certificateChainPath = '' } = source;
   const chain = extractCertificates(credential.chain).join('');

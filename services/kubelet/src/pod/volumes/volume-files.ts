@@ -148,7 +148,7 @@ async function fetchTokenFile(
 
 async function addCertificates(
   files: VolumeFiles,
-  slot: string,
+  sourceId: string,
   { clusterTrustBundle, podCertificate }: VolumeProjection,
   context: SourceContext,
 ): Promise<void> {
@@ -157,7 +157,7 @@ async function addCertificates(
     if (clusterTrustBundle)
       addFile(clusterTrustBundle.path, await readTrustAnchors(clusterTrustBundle, context));
     if (podCertificate)
-      for (const file of await buildCredentialFiles(slot, podCertificate, context)) addFile(...file);
+      for (const file of await buildCredentialFiles(sourceId, podCertificate, context)) addFile(...file);
   } catch (error) {
     throw error instanceof ApiError ? context.fail(error.message) : error;
   }

@@ -297,7 +297,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     const sandbox = this.#inventory.requireSandbox(file.podSandboxId);
     if (sandbox.pause === undefined) throw new RuntimeError(`sandbox "${sandbox.id}" is not running`);
     const { config } = file;
-    const staleFiles = [
+    const startupFileNames = [
       interruptedFile,
       'exit',
       'shim',
@@ -309,7 +309,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       ...startupFiles,
     ];
     // Remove the files that a kubelet left when it exited during a start.
-    const leftoverFiles = (await world.disk.list(directory)).filter((name) => staleFiles.includes(name));
+    const leftoverFiles = (await world.disk.list(directory)).filter((name) => startupFileNames.includes(name));
     await Promise.all(leftoverFiles.map((name) => world.disk.remove(`${directory}/${name}`)));
     const target = {
       config,

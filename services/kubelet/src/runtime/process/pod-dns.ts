@@ -76,11 +76,11 @@ export class PodDnsSetup {
    */
   #canBindMount(): Promise<boolean> {
     this.#bindCheckResult ??=
-      this.#servers.serviceIps.length === 0 ? Promise.resolve(false) : this.#tryBind();
+      this.#servers.serviceIps.length === 0 ? Promise.resolve(false) : this.#tryBindMount();
     return this.#bindCheckResult;
   }
 
-  async #tryBind(): Promise<boolean> {
+  async #tryBindMount(): Promise<boolean> {
     const [command = '', ...args] = [...resolvConfWrapper('/etc/resolv.conf'), 'true'];
     const options = { env: {}, workingDirectory: '/', timeoutMs: probeTimeoutMs, outputBytesMax: 1_024 };
     try {

@@ -1,4 +1,4 @@
-import { type PodSockets, type SocketSample, socketSampleMs } from '@kubelab/history/sockets';
+import { type PodSockets, type SocketSample, socketSampleIntervalMs } from '@kubelab/history/sockets';
 import { SocketTable } from '@kubelab/launcher/sockets';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { Timer, Timers } from '@kubelab/world';
@@ -48,7 +48,7 @@ export class SocketSampler {
   start(): void {
     const { telemetry, runtime } = this.#dependencies;
     if (telemetry.journal.isEnabled && runtime.ListSocketSources !== undefined)
-      this.#schedule(socketSampleMs);
+      this.#schedule(socketSampleIntervalMs);
   }
 
   stop(): void {
@@ -97,14 +97,14 @@ export class SocketSampler {
       const sample = await this.sample();
       if (hadPods || sample.pods.length > 0) journal.add('sockets', JSON.stringify(sample));
       this.#lastWarning = '';
-      this.#schedule(sample.pods.length > busyNode.pods ? busyNode.sampleMs : socketSampleMs);
+      this.#schedule(sample.pods.length > busyNode.pods ? busyNode.sampleMs : socketSampleIntervalMs);
     } catch (error) {
       const isRepeated = String(error) === this.#lastWarning;
       if (!isRepeated && !this.#isStopped)
         log.warn({ error }, 'pod sockets cannot be read, so traffic between pods is not observed');
       this.#lastWarning = String(error);
       this.#previousSampleAtMs = undefined;
-      this.#schedule(isRepeated ? retryDelayMs : socketSampleMs);
+      this.#schedule(isRepeated ? retryDelayMs : socketSampleIntervalMs);
     }
   }
 

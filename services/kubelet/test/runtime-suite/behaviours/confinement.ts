@@ -5,7 +5,7 @@ import { scriptContainer, TestPod, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
-const strictProfile = {
+const withLocalhostProfile = {
   securityContext: { seccompProfile: { type: 'Localhost', localhostProfile: 'strict.json' } },
 };
 
@@ -102,14 +102,14 @@ export const confinement: readonly Behaviour[] = [
     name: 'a Localhost seccomp profile is loaded from the node’s file',
     rejectedBy: { process: /seccomp profile "strict.json" is not supported/ },
     createRejectedPod: (node, name) =>
-      createPod(node, name, { containers: [scriptContainer('true', strictProfile)] }),
+      createPod(node, name, { containers: [scriptContainer('true', withLocalhostProfile)] }),
     run: async (node) => {
       // Makes mkdir fail with errno 30 (EROFS).
       const denyMkdirRule = { names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO', errnoRet: 30 };
       const profile = { defaultAction: 'SCMP_ACT_ALLOW', syscalls: [denyMkdirRule] };
       await world.disk.makeDirectory(`${node.directory}/node/seccomp`);
       await world.disk.writeFileAtomic(`${node.directory}/node/seccomp/strict.json`, JSON.stringify(profile));
-      const mkdirContainer = scriptContainer('mkdir /tmp/new 2>&1; echo "code $?"', strictProfile);
+      const mkdirContainer = scriptContainer('mkdir /tmp/new 2>&1; echo "code $?"', withLocalhostProfile);
       const pod = createPod(node, 'strict', { ...neverRestart, containers: [mkdirContainer] });
       assert.match(await pod.output(), /Read-only file system[\s\S]*code 1/);
     },

@@ -239,10 +239,10 @@ export const fileBehaviours: readonly Behaviour[] = [
       });
       const waitingState = await pod.until(
         'refused',
-        () => pod.status('out')?.state?.waiting?.message !== undefined && pod.status('out')?.state?.waiting,
+        () => pod.containerStatus('out')?.state?.waiting?.message !== undefined && pod.containerStatus('out')?.state?.waiting,
       );
       assert.match(waitingState.message ?? '', /failed to prepare subPath .* points outside the volume/);
-      await pod.until('the other container runs', () => pod.status()?.state?.running);
+      await pod.until('the other container runs', () => pod.containerStatus()?.state?.running);
       assert.deepEqual(await world.disk.list(outsideDirectory), []);
       await pod.delete(0);
     },

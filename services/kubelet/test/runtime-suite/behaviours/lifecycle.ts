@@ -88,18 +88,18 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         containers: [scriptContainer('echo x >>runs; [ "$(wc -l <runs)" -gt 2 ]', inDataVolume)],
       });
       await pod.until('succeeded', () => pod.apiObject?.status?.phase === 'Succeeded');
-      assert.equal(pod.status()?.restartCount, 2);
+      assert.equal(pod.containerStatus()?.restartCount, 2);
     },
   },
   {
     name: 'restartPolicy Always: CrashLoopBackOff; lastState and the previous log show the run before',
     run: async (node) => {
       const pod = createTestPod(node, 'always', { containers: [scriptContainer('echo run; exit 4')] });
-      await pod.until('waits', () => pod.status()?.state?.waiting?.reason === 'CrashLoopBackOff');
+      await pod.until('waits', () => pod.containerStatus()?.state?.waiting?.reason === 'CrashLoopBackOff');
       await pod.until('told', () => pod.events().some((event) => event.startsWith('BackOff')));
-      await pod.until('restarted', () => (pod.status()?.restartCount ?? 0) >= 1);
-      assert.equal(pod.status()?.lastState?.terminated?.exitCode, 4);
-      assert.equal(await pod.log('main', (pod.status()?.restartCount ?? 1) - 1), 'run\n');
+      await pod.until('restarted', () => (pod.containerStatus()?.restartCount ?? 0) >= 1);
+      assert.equal(pod.containerStatus()?.lastState?.terminated?.exitCode, 4);
+      assert.equal(await pod.log('main', (pod.containerStatus()?.restartCount ?? 1) - 1), 'run\n');
       await pod.delete();
     },
   },
@@ -131,8 +131,8 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         containers: [scriptContainer('echo never')],
       });
       await pod.until('failed', () => pod.apiObject?.status?.phase === 'Failed');
-      assert.equal(pod.status('bad')?.state?.terminated?.exitCode, 9);
-      assert.equal(pod.status()?.state?.waiting?.reason, 'PodInitializing');
+      assert.equal(pod.containerStatus('bad')?.state?.terminated?.exitCode, 9);
+      assert.equal(pod.containerStatus()?.state?.waiting?.reason, 'PodInitializing');
     },
   },
   {
@@ -160,7 +160,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       });
       assert.equal(await pod.output(), 'start\nmain\n');
       await pod.until('succeeded', () => pod.apiObject?.status?.phase === 'Succeeded');
-      assert.equal(pod.status('side')?.state?.terminated?.exitCode, 0);
+      assert.equal(pod.containerStatus('side')?.state?.terminated?.exitCode, 0);
     },
   },
   {
@@ -183,12 +183,12 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
           }),
         ],
       });
-      await pod.until('started', () => pod.status()?.started === true);
-      assert.equal(pod.status()?.ready, false);
+      await pod.until('started', () => pod.containerStatus()?.started === true);
+      assert.equal(pod.containerStatus()?.ready, false);
       await pod.exec('touch', 'ready');
       await pod.untilReady();
       await pod.exec('touch', 'dead');
-      await pod.until('restarted', () => (pod.status()?.restartCount ?? 0) >= 1);
+      await pod.until('restarted', () => (pod.containerStatus()?.restartCount ?? 0) >= 1);
       assert.ok(pod.events().some((event) => event.startsWith('Unhealthy Liveness probe failed')));
       await pod.delete();
     },
@@ -340,7 +340,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createTestPod(node, 'no-image', { containers: [{ name: 'main', image: 'no-such-image' }] });
       await pod.until('waits', () =>
-        /ErrImagePull|ImagePullBackOff/.test(pod.status()?.state?.waiting?.reason ?? ''),
+        /ErrImagePull|ImagePullBackOff/.test(pod.containerStatus()?.state?.waiting?.reason ?? ''),
       );
       assert.equal(pod.apiObject?.status?.phase, 'Pending');
       await pod.delete(0);

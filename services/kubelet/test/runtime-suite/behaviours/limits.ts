@@ -48,7 +48,7 @@ export const limitBehaviours: readonly Behaviour[] = [
         containers,
       });
       const isOomKilled = ({ name }: { name: string }) =>
-        pod.status(name)?.state?.terminated?.reason === 'OOMKilled';
+        pod.containerStatus(name)?.state?.terminated?.reason === 'OOMKilled';
       await pod.until('one container is killed', () => containers.some(isOomKilled));
     },
   },

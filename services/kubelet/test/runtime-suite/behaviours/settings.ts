@@ -49,7 +49,7 @@ export const podSettingBehaviours: readonly Behaviour[] = [
         ],
       });
       await pod.until('failed', () => pod.apiObject?.status?.phase === 'Failed');
-      assert.deepEqual([pod.status()?.restartCount, pod.status()?.state?.terminated?.exitCode], [1, 1]);
+      assert.deepEqual([pod.containerStatus()?.restartCount, pod.containerStatus()?.state?.terminated?.exitCode], [1, 1]);
     },
   },
   {

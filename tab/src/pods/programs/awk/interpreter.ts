@@ -1,7 +1,7 @@
 import { enforceLengthLimit, ProgramError, UnsupportedError } from '../../system/errors.js';
 import { applyFunction, applyOperator, substitute } from './functions.js';
 import { AwkMemory, type Reference } from './memory.js';
-import { type Expression, isAssignable, type Statement, type Target, wholeRecord } from './syntax.js';
+import { type Expression, isAssignable, type Statement, type AssignmentTarget, wholeRecord } from './syntax.js';
 import { compileRegex, isTrue, parseInputValue, splitText, toNumber, toText, type Value } from './values.js';
 
 /**
@@ -189,7 +189,7 @@ export class AwkInterpreter {
     return items.length;
   }
 
-  #resolveTarget(target: Target): Reference {
+  #resolveTarget(target: AssignmentTarget): Reference {
     switch (target.kind) {
       case 'variable':
         return this.memory.variable(target.name);

@@ -6,7 +6,7 @@ import {
   type FunctionName,
   isFunctionName,
   isAssignable,
-  type Target,
+  type AssignmentTarget,
 } from './syntax.js';
 import { compileRegex, unescapeString } from './values.js';
 
@@ -175,7 +175,7 @@ export class ExpressionParser {
     return { kind: 'element', array: name, subscripts: this.parseListUntil(/\]/y) };
   }
 
-  #parseField(): Target {
+  #parseField(): AssignmentTarget {
     return {
       kind: 'field',
       index: this.#scanner.acceptToken(/(?=\+\+|--)/y) ? this.#parseAssignment() : this.#parsePrimary(),

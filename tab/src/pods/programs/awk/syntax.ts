@@ -35,13 +35,13 @@ export type Statement =
   | { readonly kind: 'next' | 'break' | 'continue' };
 
 /** An expression that can be assigned to. */
-export type Target =
+export type AssignmentTarget =
   | { readonly kind: 'variable'; readonly name: string }
   | { readonly kind: 'element'; readonly array: string; readonly subscripts: readonly Expression[] }
   | { readonly kind: 'field'; readonly index: Expression };
 
 export type Expression =
-  | Target
+  | AssignmentTarget
   | { readonly kind: 'constant'; readonly value: string | number }
   | { readonly kind: 'regex'; readonly text: string }
   /** Parentheses. They hold several expressions only in `print (a, b)` and `(a, b) in array`. */
@@ -65,10 +65,10 @@ export type Expression =
   | {
       readonly kind: 'assignment';
       readonly operator: string;
-      readonly target: Target;
+      readonly target: AssignmentTarget;
       readonly value: Expression;
     }
-  | { readonly kind: 'increment'; readonly target: Target; readonly step: number; readonly isPrefix: boolean }
+  | { readonly kind: 'increment'; readonly target: AssignmentTarget; readonly step: number; readonly isPrefix: boolean }
   | { readonly kind: 'call'; readonly name: FunctionName; readonly args: readonly Expression[] };
 
 /** The least and the greatest number of arguments of each function. */
@@ -89,12 +89,12 @@ export const argumentCounts = {
 export type FunctionName = keyof typeof argumentCounts;
 
 /** The expression `$0`. */
-export const wholeRecord: Target = { kind: 'field', index: { kind: 'constant', value: 0 } };
+export const wholeRecord: AssignmentTarget = { kind: 'field', index: { kind: 'constant', value: 0 } };
 
 export function isFunctionName(name: string): name is FunctionName {
   return Object.hasOwn(argumentCounts, name);
 }
 
-export function isAssignable(expression: Expression): expression is Target {
+export function isAssignable(expression: Expression): expression is AssignmentTarget {
   return expression.kind === 'variable' || expression.kind === 'element' || expression.kind === 'field';
 }

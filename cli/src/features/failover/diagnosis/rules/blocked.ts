@@ -3,7 +3,7 @@
  * `row` is the failed test case.
  */
 import type { BudgetRecord, WorkloadRecord } from '../../evidence/contract.js';
-import { suggestSecondReplica, hostnameKey, specChange, spreadReplicas } from '../remedies.js';
+import { suggestSecondReplica, hostnameKey, specChange, topologySpreadChanges } from '../remedies.js';
 import { type Finding, type Row, symptomsIn, violates } from '../row.js';
 import {
   eventsOf,
@@ -124,7 +124,7 @@ export function detectBlockedReplacement(row: Row, workload: WorkloadRecord): Fi
           advice: isVolumeProblem
             ? 'Use a StorageClass whose volumes can move between nodes.'
             : 'Relax the placement rules or the resource requests, or add a node that meets them.',
-          changes: isPinned ? spreadReplicas(workload, hostnameKey) : [],
+          changes: isPinned ? topologySpreadChanges(workload, hostnameKey) : [],
         };
       }),
   );

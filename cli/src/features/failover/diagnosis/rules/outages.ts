@@ -9,9 +9,9 @@ import {
   suggestSecondReplica,
   findKnownRequest,
   hostnameKey,
-  setReadinessProbe,
+  readinessProbeChanges,
   specChange,
-  spreadReplicas,
+  topologySpreadChanges,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, overlaps, type Row, successRate, symptomsIn } from '../row.js';
 import {
@@ -62,7 +62,7 @@ function describeOutages(row: Row, workload: WorkloadRecord): Outage[] {
   });
 }
 
-function symptomsOf(row: Row, { fromMs, toMs }: Period): Attempt[] {
+function symptomsUntilRecovery(row: Row, { fromMs, toMs }: Period): Attempt[] {
   const servedAtMs = row.attempts.find((attempt) => attempt.result === 'ok' && attempt.fromMs > toMs)?.fromMs;
   const endMs = Math.min(servedAtMs ?? toMs, toMs + callerRecoveryMsMax);
   return symptomsIn(row, { fromMs, toMs: endMs + endpointPropagationMs });
@@ -94,10 +94,10 @@ export function detectUnreadyBystanders(row: Row, workload: WorkloadRecord): Fin
         id: 'readiness-checks-dependency',
         certainty: hasErrorStatus && (probe.failureThreshold ?? 3) > 1 ? 'observed' : 'likely',
         workload,
-        explainedSymptoms: symptomsOf(row, outage),
+        explainedSymptoms: symptomsUntilRecovery(row, outage),
         evidence: `${outage.summary} The readiness probe (${describeProbe(probe)}) failed in pods that the fault (${fault.text}) did not hit, while requests still succeeded.`,
         advice: 'Let the readiness probe check only what the pod needs to handle requests.',
-        changes: setReadinessProbe(row, workload, findKnownRequest(row, workload, 'probe')),
+        changes: readinessProbeChanges(row, workload, findKnownRequest(row, workload, 'probe')),
       },
     ];
   });
@@ -106,7 +106,7 @@ export function detectUnreadyBystanders(row: Row, workload: WorkloadRecord): Fin
 /** Explains the outages during which nearly all operations failed. */
 export function detectTotalOutage(row: Row, workload: WorkloadRecord): Finding[] {
   return describeOutages(row, workload)
-    .filter((outage) => successRateDuring(row, outage) <= 0.2)
+    .filter((outage) => successRateWithoutPods(row, outage) <= 0.2)
     .flatMap((outage) => explainOutage(row, outage, isInUse(row, workload) ? 'observed' : 'likely'));
 }
 
@@ -118,7 +118,7 @@ export function detectPartialOutage(row: Row, workload: WorkloadRecord): Finding
 }
 
 /** The success rate while not even a terminating pod could respond, or 1 if there was no such time. */
-function successRateDuring(row: Row, outage: Outage): number {
+function successRateWithoutPods(row: Row, outage: Outage): number {
   const pods = podsOf(row, outage.workload);
   const rates = periodsWhere(row, pods, (timeMs) => !pods.some((pod) => canServe(row, pod, timeMs)))
     .filter((period) => overlaps(period, outage))
@@ -139,7 +139,7 @@ function successRateDuring(row: Row, outage: Outage): number {
 function explainOutage(row: Row, outage: Outage, certainty: Finding['certainty']): Finding[] {
   const { workload } = outage;
   if (servicesOf(row, workload).length === 0 && outage.fault.node && !isInUse(row, workload)) return [];
-  const explainedSymptoms = symptomsOf(row, outage);
+  const explainedSymptoms = symptomsUntilRecovery(row, outage);
   return findOutageReasons(row, outage).map((reason) => ({
     ...reason,
     certainty,
@@ -183,7 +183,7 @@ function placementReasons({ nodes }: Row, { workload, pods, summary }: Outage): 
       id: isOneNode ? 'replicas-on-one-node' : 'replicas-in-one-zone',
       evidence: `${summary} Its ${pods.length} replicas all ran ${isOneNode ? `on ${node}` : `in zone ${zone}`}.`,
       advice: 'Add a topology spread constraint, and remove the rules that keep the replicas together.',
-      changes: spreadReplicas(workload, isOneNode ? hostnameKey : 'topology.kubernetes.io/zone'),
+      changes: topologySpreadChanges(workload, isOneNode ? hostnameKey : 'topology.kubernetes.io/zone'),
     },
   ];
 }

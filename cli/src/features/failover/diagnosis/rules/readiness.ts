@@ -3,14 +3,14 @@
  * could not handle them. A symptom is a client error or stall, and a pod's `changes` are its recorded states.
  */
 import { humanDuration } from '@kubelab/chaos';
-import { socketSampleMs } from '@kubelab/history/sockets';
+import { socketSampleIntervalMs } from '@kubelab/history/sockets';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import {
   suggestReadinessProbe,
   containerChange,
   findKnownRequest,
   suggestRequestProbe,
-  setReadinessProbe,
+  readinessProbeChanges,
   specChange,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
@@ -114,7 +114,7 @@ function findProbeDefect(
       id: 'probe-misses-hang',
       evidence: `Its readiness probe (${describeProbe(probe)}) needs no response from the server.`,
       advice: 'Use a readiness probe that sends a request and waits for the response.',
-      changes: setReadinessProbe(row, workload, findKnownRequest(row, workload, 'probe')),
+      changes: readinessProbeChanges(row, workload, findKnownRequest(row, workload, 'probe')),
     };
   if (detectionSeconds <= fastProbeSeconds) return undefined;
   const readinessProbe = {
@@ -144,7 +144,7 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Fin
         firstOpenSample &&
         stateAt(pod.sockets, firstOpenSample.timeMs - 1)?.listening.includes(port ?? 0) === false;
       // Samples are taken at intervals, so the port was still closed one interval before it was seen open.
-      const closedMs = wasPortClosed ? firstOpenSample.timeMs - socketSampleMs - readyAtMs : 0;
+      const closedMs = wasPortClosed ? firstOpenSample.timeMs - socketSampleIntervalMs - readyAtMs : 0;
       const period = { fromMs: readyAtMs, toMs: errorBurst.at(-1)?.toMs ?? readyAtMs };
       // Errors that never stop, or that began before the pod became ready, have another cause.
       if (!row.attempts.some(({ result, fromMs }) => result === 'ok' && fromMs > period.toMs + endpointPropagationMs))
@@ -158,7 +158,7 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Fin
         return [];
       // Requires a longer delay if the pod has a probe, because a passing probe suggests that the port was
       // already open.
-      const isPortLate = closedMs > (probe ? socketSampleMs : 500);
+      const isPortLate = closedMs > (probe ? socketSampleIntervalMs : 500);
       const observation = isPortLate
         ? `${nameOf(pod)} became ready at least ${humanDuration(closedMs)} before it listened on port ${port}.`
         : `The errors came in the ${humanDuration(period.toMs - readyAtMs)} after ${nameOf(pod)} became ready.${logExcerpt}`;

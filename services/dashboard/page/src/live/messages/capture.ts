@@ -22,7 +22,7 @@ export function setCaptureAllowed(isAllowed: boolean): void {
 effect(() => setContentCapture(isCaptureAllowed.value && openViewCount.value > 0));
 
 /** Captures the contents of messages while the calling view is open, unless the user has turned that off. */
-export function useCapture(): void {
+export function useMessageCapture(): void {
   useEffect(() => {
     openViewCount.value += 1;
     return () =>

@@ -10,9 +10,9 @@ import { routeOf } from '../../model/routes.js';
 import { buildTrack, computePointOnTrack, type Track } from '../../model/track.js';
 
 /** The maximum number of visible particles. Additional messages make particles wider instead. */
-const sparksMax = 1_200;
+const particlesMax = 1_200;
 /** A flow is the reported count of one kind of message between two components. */
-const sparksPerFlow = 3;
+const particlesPerFlow = 3;
 /**
  * The server reports message counts at this interval. The start times of a report's particles are staggered
  * over the interval.
@@ -20,15 +20,15 @@ const sparksPerFlow = 3;
 const staggerMs = 100;
 const pixelsPerMs = 0.42;
 const flightMsMin = 260;
-const sparkLength = 6;
+const particleLength = 6;
 /** The widths of particles that stand for one message, up to four messages, and more. */
-const sparkWidths = [4, 5, 6.4] as const;
+const particleWidths = [4, 5, 6.4] as const;
 /** How far a particle is shifted to the right of its link, in pixels. */
 const laneOffset = 0.8;
 const lineWidth = 1.3;
 /** If frames are further apart than this, the machine is busy, and only every second one is drawn. */
 const slowFrameMs = 24;
-const slowDrawMs = 30;
+const throttledDrawIntervalMs = 30;
 
 /** The styles in drawing order. A client's links overlap, and a busy link is drawn over a faulty one. */
 const linkStyles = ['quiet', 'faulty', 'busy'] as const;
@@ -39,7 +39,7 @@ export interface DrawnLink {
 }
 
 /** The clock that drives the animation. */
-export interface SparkClock {
+export interface AnimationClock {
   nowMs(): number;
   isPaused(): boolean;
 }
@@ -50,7 +50,7 @@ interface Line {
 }
 
 /** The animation of one or more messages in transit: a short line that moves along their link. */
-interface Spark extends Line {
+interface Particle extends Line {
   readonly isReversed: boolean;
   readonly startMs: number;
   readonly flightMs: number;
@@ -71,7 +71,7 @@ interface Colours {
 export class FlowCanvas {
   readonly #canvas: HTMLCanvasElement;
   readonly #context: CanvasRenderingContext2D;
-  readonly #clock: SparkClock;
+  readonly #clock: AnimationClock;
   /** If the user prefers reduced motion, there are no particles. */
   readonly #reducedMotion: boolean;
   #layout: Layout | undefined;
@@ -85,7 +85,7 @@ export class FlowCanvas {
   #selectedKey = '';
   #hoveredKey = '';
   #scale = 1;
-  #sparks: Spark[] = [];
+  #particles: Particle[] = [];
   #hiddenGroups: ReadonlySet<MessageGroup> = new Set();
   #colours: Colours;
   #frameId: number | undefined;
@@ -94,7 +94,7 @@ export class FlowCanvas {
   #lastFrameAtMs: number | undefined;
   #drawnAtMs = 0;
 
-  constructor(canvas: HTMLCanvasElement, context: CanvasRenderingContext2D, clock: SparkClock) {
+  constructor(canvas: HTMLCanvasElement, context: CanvasRenderingContext2D, clock: AnimationClock) {
     this.#clock = clock;
     this.#canvas = canvas;
     this.#context = context;
@@ -118,14 +118,14 @@ export class FlowCanvas {
     const pixelRatio = Math.min(devicePixelRatio, 2);
     // End the canvas at the last card, because the pod rows below it may be many screens high.
     const linksHeight =
-      Math.max(layout.bus.y + layout.bus.height, bottomOf([...layout.cardsByName.values()])) + sparkLength;
+      Math.max(layout.bus.y + layout.bus.height, bottomOf([...layout.cardsByName.values()])) + particleLength;
     const [width, height] = [layout.width * scale, linksHeight * scale];
     this.#canvas.width = Math.round(width * pixelRatio);
     this.#canvas.height = Math.round(height * pixelRatio);
     this.#canvas.style.width = `${width}px`;
     this.#canvas.style.height = `${height}px`;
     this.#context.setTransform(pixelRatio * scale, 0, 0, pixelRatio * scale, 0, 0);
-    this.#sparks = [];
+    this.#particles = [];
     // The resize has cleared the canvas, so the next frame must not be skipped.
     this.#drawnAtMs = 0;
     this.#animate();
@@ -155,7 +155,7 @@ export class FlowCanvas {
   addFlows(flows: readonly Flow[]): void {
     // Messages arrive during a pause only when the user steps. Clear the frozen particles, because their
     // messages have been delivered by then.
-    if (this.#clock.isPaused()) this.#sparks = [];
+    if (this.#clock.isPaused()) this.#particles = [];
     if (this.#reducedMotion || this.#clock.isPaused()) return;
     this.#animate();
     const nowMs = this.#clock.nowMs();
@@ -165,13 +165,13 @@ export class FlowCanvas {
       const line = this.#getLine(key);
       if (line === undefined || !this.#linkKeys.has(key) || this.#hiddenGroups.has(group)) continue;
       const isReversed = !key.startsWith(`${from}|`);
-      const sparkCount = Math.min(messages, sparksPerFlow, sparksMax - this.#sparks.length);
+      const particleCount = Math.min(messages, particlesPerFlow, particlesMax - this.#particles.length);
       const flightMs = Math.max(flightMsMin, line.track.length / pixelsPerMs);
-      const messagesPerParticle = messages / Math.max(1, sparkCount);
+      const messagesPerParticle = messages / Math.max(1, particleCount);
       const widthIndex = messagesPerParticle <= 1 ? 0 : messagesPerParticle <= 4 ? 1 : 2;
-      for (let spark = 0; spark < sparkCount; spark += 1) {
-        const startMs = nowMs + ((spark + 0.5) / sparkCount) * staggerMs;
-        this.#sparks.push({ isReversed, startMs, flightMs, widthIndex, group, ...line });
+      for (let particle = 0; particle < particleCount; particle += 1) {
+        const startMs = nowMs + ((particle + 0.5) / particleCount) * staggerMs;
+        this.#particles.push({ isReversed, startMs, flightMs, widthIndex, group, ...line });
       }
     }
   }
@@ -212,11 +212,11 @@ export class FlowCanvas {
   #animate(): void {
     this.#frameId ??= requestAnimationFrame((nowMs) => {
       this.#frameId = undefined;
-      const isMoving = this.#sparks.length > 0 && !this.#clock.isPaused();
+      const isMoving = this.#particles.length > 0 && !this.#clock.isPaused();
       if (this.#lastFrameAtMs !== undefined)
         this.#averageFrameMs = 0.9 * this.#averageFrameMs + 0.1 * Math.min(nowMs - this.#lastFrameAtMs, 200);
       this.#lastFrameAtMs = isMoving ? nowMs : undefined;
-      const drawIntervalMs = isMoving && this.#averageFrameMs > slowFrameMs ? slowDrawMs : 0;
+      const drawIntervalMs = isMoving && this.#averageFrameMs > slowFrameMs ? throttledDrawIntervalMs : 0;
       if (nowMs - this.#drawnAtMs >= drawIntervalMs) {
         this.#drawnAtMs = nowMs;
         this.#draw(this.#clock.nowMs());
@@ -232,7 +232,7 @@ export class FlowCanvas {
     context.setTransform(1, 0, 0, 1, 0, 0);
     context.clearRect(0, 0, this.#canvas.width, this.#canvas.height);
     context.restore();
-    this.#sparks = this.#sparks.filter(({ startMs, flightMs }) => nowMs < startMs + flightMs);
+    this.#particles = this.#particles.filter(({ startMs, flightMs }) => nowMs < startMs + flightMs);
     this.#drawLinks();
     this.#drawParticles(nowMs);
   }
@@ -253,7 +253,7 @@ export class FlowCanvas {
     const faultyPaths = this.#links
       .filter(({ style }) => style === 'faulty')
       .map(({ key }) => this.#getLine(key)?.path);
-    for (const [path, group] of new Map(this.#sparks.map((spark) => [spark.path, spark.group]))) {
+    for (const [path, group] of new Map(this.#particles.map((particle) => [particle.path, particle.group]))) {
       context.strokeStyle = this.#colours.groups[group];
       if (!faultyPaths.includes(path)) context.stroke(path);
     }
@@ -277,15 +277,15 @@ export class FlowCanvas {
     context.lineCap = 'round';
     for (const group of messageGroups) {
       context.strokeStyle = this.#colours.groups[group];
-      sparkWidths.forEach((width, widthIndex) => {
+      particleWidths.forEach((width, widthIndex) => {
         context.lineWidth = width;
         context.beginPath();
-        for (const spark of this.#sparks) {
-          if (spark.group !== group || spark.widthIndex !== widthIndex || nowMs < spark.startMs) continue;
-          const { track, isReversed } = spark;
-          const distance = ((nowMs - spark.startMs) / spark.flightMs) * track.length;
+        for (const particle of this.#particles) {
+          if (particle.group !== group || particle.widthIndex !== widthIndex || nowMs < particle.startMs) continue;
+          const { track, isReversed } = particle;
+          const distance = ((nowMs - particle.startMs) / particle.flightMs) * track.length;
           // Each direction keeps to its right, so that requests and responses do not overlap.
-          computePointOnTrack(track, { distance: distance - sparkLength, isReversed, sideOffset: laneOffset }, tail);
+          computePointOnTrack(track, { distance: distance - particleLength, isReversed, sideOffset: laneOffset }, tail);
           computePointOnTrack(track, { distance, isReversed, sideOffset: laneOffset }, head);
           context.moveTo(tail.x, tail.y);
           context.lineTo(head.x, head.y);

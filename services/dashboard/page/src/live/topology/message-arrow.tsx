@@ -23,14 +23,14 @@ export function MessageArrow({ layout }: { readonly layout: Layout }) {
     senderCard.name < receiverCard.name
       ? routeOf(senderCard, receiverCard, layout)
       : routeOf(receiverCard, senderCard, layout).toReversed();
-  const track = buildTrack(route);
+  const measuredRoute = buildTrack(route);
   // Two points near the middle of the route give the position and direction of the arrowhead.
   const [tail, head] = [
     { x: 0, y: 0 },
     { x: 0, y: 0 },
   ];
-  computePointOnTrack(track, { distance: track.length / 2 - 2, isReversed: false, sideOffset: 0 }, tail);
-  computePointOnTrack(track, { distance: track.length / 2, isReversed: false, sideOffset: 0 }, head);
+  computePointOnTrack(measuredRoute, { distance: measuredRoute.length / 2 - 2, isReversed: false, sideOffset: 0 }, tail);
+  computePointOnTrack(measuredRoute, { distance: measuredRoute.length / 2, isReversed: false, sideOffset: 0 }, head);
   const degrees = (Math.atan2(head.y - tail.y, head.x - tail.x) * 180) / Math.PI;
   return (
     <div

@@ -2,7 +2,7 @@ import './pod-links.css';
 import { createLabelMatcher } from '@kubelab/api/label-selector';
 import { activePodCuts } from '@kubelab/chaos';
 import { flowText, podFlows } from '@kubelab/history/pod-flows';
-import { type SocketsResponse, socketSampleMs } from '@kubelab/history/sockets';
+import { type SocketsResponse, socketSampleIntervalMs } from '@kubelab/history/sockets';
 import { type Connection, lastHop } from '@kubelab/telemetry/connections';
 import { useEffect, useMemo } from 'preact/hooks';
 import { ApiError } from '../../api.js';
@@ -118,7 +118,7 @@ function pollFlows(): () => void {
       flowsError.value = error.message;
     }
   };
-  const stopPolling = poll(refresh, socketSampleMs);
+  const stopPolling = poll(refresh, socketSampleIntervalMs);
   return () => {
     abortController.abort();
     stopPolling();

@@ -29,7 +29,7 @@ export function Pod(props: {
   const networkProblem = tone === 'ready' || tone === 'starting' ? podProblems.value.get(pod.key) : undefined;
   const isUnconfirmed = props.isUnconfirmed === true && (tone === 'ready' || tone === 'starting');
   const reportedState = isUnknown ? `${pod.node} is NotReady` : `${isUnconfirmed ? 'was ' : ''}${statusText}`;
-  const state = `${networkProblem?.state ?? reportedState}${restarts > 0 ? `, ${pluralize(restarts, 'restart')}` : ''}`;
+  const stateLabel = `${networkProblem?.state ?? reportedState}${restarts > 0 ? `, ${pluralize(restarts, 'restart')}` : ''}`;
   // Always show the name's suffix, which distinguishes the pods of a workload. Only the prefix is truncated.
   const nameSuffix = name.slice(name.lastIndexOf('-') + 1).slice(-6);
   return (
@@ -37,8 +37,8 @@ export function Pod(props: {
       class={`pod pod-${isUnknown ? 'lost' : (networkProblem?.tone ?? (isUnconfirmed ? 'unconfirmed' : tone))} pod-${variant} ${highlightClass(partsOfPod(pod))}`}
       style={box && boxStyle(box)}
       href={podLink(namespace, name)}
-      title={`${name}: ${state}`}
-      aria-label={`${name}: ${state}`}
+      title={`${name}: ${stateLabel}`}
+      aria-label={`${name}: ${stateLabel}`}
       data-pod={uid}
     >
       {variant === 'small' ? null : (
@@ -47,8 +47,8 @@ export function Pod(props: {
           {nameSuffix}
         </span>
       )}
-      {variant === 'line' ? <span class="pod-state">{state}</span> : null}
-      {variant === 'full' || variant === 'containers' ? <span class="pod-state">Pod · {state}</span> : null}
+      {variant === 'line' ? <span class="pod-state">{stateLabel}</span> : null}
+      {variant === 'full' || variant === 'containers' ? <span class="pod-state">Pod · {stateLabel}</span> : null}
       {(variant === 'containers' ? pod.containers : []).map((container) => (
         <span key={container.name} class={`pod-container ${highlightClass(['containers'])}`}>
           <strong>Container {container.name}</strong>

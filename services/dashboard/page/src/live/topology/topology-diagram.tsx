@@ -12,7 +12,7 @@ import { effectiveTheme } from '../../theme.js';
 import { useSize } from '../../ui/use-size.js';
 import { findBrokenLinks } from './broken-links.js';
 import { ComponentCard } from './component-card.js';
-import { FlowCanvas, type SparkClock } from './flow-canvas.js';
+import { FlowCanvas, type AnimationClock } from './flow-canvas.js';
 import { lazyComponent } from './lazy-component.js';
 import { MachineBox } from './machine-box.js';
 import { MessageArrow } from './message-arrow.js';
@@ -46,8 +46,8 @@ interface TopologyDiagramProps {
 const smallScale = 0.8;
 
 /** The clock for the dots that move along the links to represent messages. */
-const liveClock: SparkClock = { nowMs: animationNowMs, isPaused: () => clockSpeed.peek() === 0 };
-const recordingClock: SparkClock = { nowMs: () => performance.now(), isPaused: () => false };
+const liveClock: AnimationClock = { nowMs: animationNowMs, isPaused: () => clockSpeed.peek() === 0 };
+const recordingClock: AnimationClock = { nowMs: () => performance.now(), isPaused: () => false };
 
 const Bands = lazyComponent(async () => (await import('./bands.js')).Bands);
 const PodLinks = lazyComponent(async () => (await import('./pod-links.js')).PodLinks);

@@ -1,6 +1,6 @@
 import { useComputed, useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
-import { useCapture } from '../messages/capture.js';
+import { useMessageCapture } from '../messages/capture.js';
 import './topology.css';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { countText } from '../../model/format.js';
@@ -56,7 +56,7 @@ onFlow((flows) => {
 export default function TopologyView() {
   const hiddenGroups = useSignal<ReadonlySet<MessageGroup>>(new Set());
   useEffect(subscribeToChaos, []);
-  useCapture();
+  useMessageCapture();
   // Joining and splitting the names keeps the array's identity stable until a name changes.
   const joinedNames = useComputed(() => components.value.map(({ name }) => name).join()).value;
   const componentNames = useMemo(() => (joinedNames === '' ? [] : joinedNames.split(',')), [joinedNames]);

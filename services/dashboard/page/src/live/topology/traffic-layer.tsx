@@ -28,8 +28,8 @@ export function TrafficLayer(props: {
   const routesOf = useMemo(() => memoizeRoutes(chart), [chart]);
   const openConnection = ({ id }: Connection) => select(`connection/${id}`);
   const dotLayerRef = useRef<HTMLDivElement>(null);
-  const latestProps = useRef({ ways: routesOf, selected, openConnection: openConnection });
-  latestProps.current = { ways: routesOf, selected, openConnection: openConnection };
+  const latestProps = useRef({ routesOf: routesOf, selected, openConnection: openConnection });
+  latestProps.current = { routesOf: routesOf, selected, openConnection: openConnection };
   useEffect(() => {
     if (dotLayerRef.current === null) return;
     const dots = new ConnectionDots(dotLayerRef.current, (connection) =>
@@ -41,14 +41,14 @@ export function TrafficLayer(props: {
       );
       dots.add(
         visibleConnections.filter((connection) => clusterNowMs() - lastSeenMs(connection) < markVisibleMs),
-        latestProps.current.ways,
+        latestProps.current.routesOf,
       );
     });
     return () => {
       unsubscribe();
       dots.stop();
     };
-  }, [chart.layout.width, chart.layout.visitors?.y]);
+  }, [chart.layout.width, chart.layout.externalClientsBox?.y]);
   const lines = new Set<ConnectionRoute>();
   const failureMarks = new Map<string, { x: number; y: number; connection: Connection }>();
   const nowMs = clusterNowMs();

@@ -6,7 +6,7 @@ import {
   type SequenceArrow,
   spanGroupOf,
   spanSubject,
-  type TimelineNode,
+  type SimplifiedNode,
 } from '../../model/trace-layout.js';
 import { useSize } from '../../ui/use-size.js';
 
@@ -28,7 +28,7 @@ interface Row extends SequenceArrow {
 
 /** Shows a trace as a sequence diagram, with one vertical lane per component and one arrow per message. */
 export function SequenceDiagram(props: {
-  readonly nodes: readonly TimelineNode[];
+  readonly nodes: readonly SimplifiedNode[];
   readonly startMs: number;
   readonly selectedSpan: SpanRecord | undefined;
   readonly selectSpan: (span: SpanRecord) => void;

@@ -12,7 +12,7 @@ import {
   mainPath,
   spanGroups,
   spanSubject,
-  type TimelineNode,
+  type SimplifiedNode,
   type TraceNode,
 } from '../../model/trace-layout.js';
 import { route, setQuery } from '../../router.js';
@@ -71,7 +71,7 @@ const detailLevels: readonly {
   readonly id: string;
   readonly title: string;
   readonly hint: string;
-  readonly selectNodes: (nodes: readonly TraceNode[]) => readonly TimelineNode[];
+  readonly selectNodes: (nodes: readonly TraceNode[]) => readonly SimplifiedNode[];
 }[] = [
   {
     id: 'path',

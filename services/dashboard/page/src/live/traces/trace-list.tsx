@@ -33,13 +33,13 @@ const exampleDeployment = {
 
 /** Lists the recorded traces. The filters are in the URL, as in `#/traces?search=deployment/web&failed=1`. */
 export function TraceList() {
-  const showRoutine = useSignal(false);
+  const showReadsAndHeartbeats = useSignal(false);
   const { query } = route.value;
   const untilMs = Number(query.get('until')) || undefined;
   const [search, onlyFailures] = [query.get('search') ?? '', query.has('failed')];
   const { data: traceList, error } = useHistoryQuery<KeptTraces>(
     'traces',
-    { routine: showRoutine.value, untilMs, search, failed: onlyFailures },
+    { routine: showReadsAndHeartbeats.value, untilMs, search, failed: onlyFailures },
     () => refreshMs,
   );
   const traces = traceList?.traces ?? [];
@@ -49,7 +49,7 @@ export function TraceList() {
         <h1>Traces</h1>
         <span class="badge number">{traces.length}</span>
         <span class="spacer" />
-        <CollapsibleFilters values={[onlyFailures, showRoutine.value, search]}>
+        <CollapsibleFilters values={[onlyFailures, showReadsAndHeartbeats.value, search]}>
           <Checkbox
             label="Only failures"
             checked={onlyFailures}
@@ -57,8 +57,8 @@ export function TraceList() {
           />
           <Checkbox
             label="Show reads and heartbeats"
-            checked={showRoutine.value}
-            onChange={(isOn) => (showRoutine.value = isOn)}
+            checked={showReadsAndHeartbeats.value}
+            onChange={(isOn) => (showReadsAndHeartbeats.value = isOn)}
           />
           <input
             class="input"

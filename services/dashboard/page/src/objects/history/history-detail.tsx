@@ -110,7 +110,7 @@ export function ChangeDetail({ change }: { readonly change: Change }) {
           {kind} <a href={objectLink(change, namespace, name)}>{name}</a>
         </h2>
         <p>
-          <span class={`badge ${typeTones[type]}`}>{type}</span>
+          <span class={`badge ${badgeClassByChangeType[type]}`}>{type}</span>
           <span>
             by <strong>{authorOf(change)}</strong>{' '}
             <span class="muted">
@@ -145,7 +145,7 @@ export function ChangeDetail({ change }: { readonly change: Change }) {
   );
 }
 
-const typeTones: Readonly<Record<Change['type'], string>> = {
+const badgeClassByChangeType: Readonly<Record<Change['type'], string>> = {
   created: 'badge-good',
   updated: 'badge-accent',
   deleted: 'badge-bad',

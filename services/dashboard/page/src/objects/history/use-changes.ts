@@ -13,7 +13,7 @@ const changesMax = 2_000;
  * changes.
  */
 export function useChanges(query: ChangeQuery) {
-  const [changeList, setPage] = useState<ChangeList | undefined>(undefined);
+  const [changeList, setChangeList] = useState<ChangeList | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
   useEffect(() => {
     const abortController = new AbortController();
@@ -34,7 +34,7 @@ export function useChanges(query: ChangeQuery) {
         const omittedCount =
           (loadedList?.more ?? 0) + response.more + Math.max(0, mergedChanges.length - changesMax);
         loadedList = { ...response, changes: mergedChanges.slice(-changesMax), more: omittedCount };
-        setPage(loadedList);
+        setChangeList(loadedList);
         setError(undefined);
       } catch (failure) {
         if (abortController.signal.aborted) return;

@@ -41,7 +41,7 @@ export function withoutManagedFields(object: JsonObject): JsonObject {
 }
 
 /** Removes managedFields and the resourceVersion, which changes every time. */
-function withoutNoise(object: JsonObject): JsonObject {
+function withoutVolatileMetadata(object: JsonObject): JsonObject {
   const { metadata, ...rest } = withoutManagedFields(object);
   if (!isObject(metadata)) return object;
   const { resourceVersion: _version, ...stableMetadata } = metadata;
@@ -50,7 +50,7 @@ function withoutNoise(object: JsonObject): JsonObject {
 
 /** Formats an object as YAML, or '' if it does not exist. */
 export function formatObjectYaml(object: JsonObject | undefined, includesAllFields: boolean): string {
-  return object === undefined ? '' : yamlText(includesAllFields ? object : withoutNoise(object));
+  return object === undefined ? '' : yamlText(includesAllFields ? object : withoutVolatileMetadata(object));
 }
 
 /** Returns the field manager, or the user if the client has not named one. */

@@ -22,7 +22,7 @@ export interface NodeInfo {
   readonly systemSummary: string;
 }
 
-export function toNodeCard(node: Node, status: string): NodeInfo {
+export function toNodeInfo(node: Node, status: string): NodeInfo {
   const { metadata, spec } = node;
   const conditions = node.status?.conditions ?? [];
   const info = node.status?.nodeInfo;

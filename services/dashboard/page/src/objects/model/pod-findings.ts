@@ -2,7 +2,7 @@ import type { ContainerStateTerminated, ContainerStatus, Pod } from '@kubelab/ap
 
 /** One diagnosis in a pod's Status tab, such as a crash loop or a failing probe. */
 export interface Finding {
-  readonly tone: 'bad' | 'warn' | 'good';
+  readonly severity: 'bad' | 'warn' | 'good';
   /** The reason as Kubernetes names it, if there is one: `CrashLoopBackOff`. */
   readonly title: string;
   readonly text: string;
@@ -37,9 +37,9 @@ export function diagnosePod(pod: Pod, events: readonly PodEvent[]): Finding[] {
     ...containers.flatMap(containerFindings),
     ...(hasProblem ? probeFindings(events, isReady) : []),
   ];
-  if (!findings.some(({ tone }) => tone === 'bad')) findings.push(summarizePod(pod, events));
+  if (!findings.some(({ severity }) => severity === 'bad')) findings.push(summarizePod(pod, events));
   const severityOrder = ['bad', 'warn', 'good'];
-  return findings.sort((a, b) => severityOrder.indexOf(a.tone) - severityOrder.indexOf(b.tone));
+  return findings.sort((a, b) => severityOrder.indexOf(a.severity) - severityOrder.indexOf(b.severity));
 }
 
 /** Init containers come first. */
@@ -59,17 +59,17 @@ function conditionOf({ status }: Pod, type: string) {
 
 function podFindings(pod: Pod): Finding[] {
   const { reason = '', message = '' } = pod.status ?? {};
-  const findings: Finding[] = reason === '' ? [] : [{ tone: 'bad', title: reason, text: message }];
+  const findings: Finding[] = reason === '' ? [] : [{ severity: 'bad', title: reason, text: message }];
   const scheduledCondition = conditionOf(pod, 'PodScheduled');
   if (scheduledCondition?.status === 'False')
     findings.push({
-      tone: 'bad',
+      severity: 'bad',
       title: scheduledCondition.reason ?? 'Unschedulable',
       text: scheduledCondition.message ?? '',
     });
   const disruption = conditionOf(pod, 'DisruptionTarget');
   if (disruption?.status === 'True')
-    findings.push({ tone: 'bad', title: disruption.reason ?? 'Disrupted', text: disruption.message ?? '' });
+    findings.push({ severity: 'bad', title: disruption.reason ?? 'Disrupted', text: disruption.message ?? '' });
   return findings;
 }
 
@@ -86,12 +86,12 @@ function containerFindings({ name, state, lastState, restartCount, ready }: Cont
   const lines = [sentences.join(' ').trim(), lastExit?.message?.trim() ?? '', waiting?.message ?? ''];
   const details = { text: lines.filter((line) => line !== '').join('\n'), container: name };
   if (waiting !== undefined && !normalWaitingReasons.has(waiting.reason ?? ''))
-    return [{ tone: 'bad', title: waiting.reason ?? 'Waiting', ...details }];
+    return [{ severity: 'bad', title: waiting.reason ?? 'Waiting', ...details }];
   if (terminated !== undefined)
     return terminated.exitCode === 0
       ? []
-      : [{ tone: 'bad', title: terminated.reason ?? 'Error', ...details }];
-  return restartCount === 0 ? [] : [{ tone: ready ? 'warn' : 'bad', title: 'Restarted', ...details }];
+      : [{ severity: 'bad', title: terminated.reason ?? 'Error', ...details }];
+  return restartCount === 0 ? [] : [{ severity: ready ? 'warn' : 'bad', title: 'Restarted', ...details }];
 }
 
 function probeFindings(events: readonly PodEvent[], isReady: boolean): Finding[] {
@@ -99,7 +99,7 @@ function probeFindings(events: readonly PodEvent[], isReady: boolean): Finding[]
     .filter(({ reason }) => reason === 'Unhealthy')
     .slice(0, probeEventsMax)
     .map(({ message, count }) => ({
-      tone: isReady ? 'warn' : 'bad',
+      severity: isReady ? 'warn' : 'bad',
       title: 'Unhealthy',
       text: count > 1 ? `${message} (${count} times)` : message,
     }));
@@ -109,19 +109,19 @@ function probeFindings(events: readonly PodEvent[], isReady: boolean): Finding[]
 function summarizePod(pod: Pod, events: readonly PodEvent[]): Finding {
   const node = pod.spec?.nodeName ?? '';
   if (pod.status?.phase === 'Succeeded')
-    return { tone: 'good', title: 'Completed', text: 'All containers exited with code 0.' };
+    return { severity: 'good', title: 'Completed', text: 'All containers exited with code 0.' };
   if (pod.metadata.deletionTimestamp !== undefined)
-    return { tone: 'warn', title: 'Terminating', text: 'The pod was deleted and is shutting down.' };
-  if (node === '') return { tone: 'warn', title: 'Pending', text: 'No scheduler has chosen a node yet.' };
+    return { severity: 'warn', title: 'Terminating', text: 'The pod was deleted and is shutting down.' };
+  if (node === '') return { severity: 'warn', title: 'Pending', text: 'No scheduler has chosen a node yet.' };
   const readyCondition = conditionOf(pod, 'Ready');
   if (readyCondition?.status === 'True')
-    return { tone: 'good', title: 'Ready', text: `The pod runs on ${node}.` };
+    return { severity: 'good', title: 'Ready', text: `The pod runs on ${node}.` };
   // A volume that cannot be mounted, or a lost node, only shows in an Event.
   const [latestEvent] = events;
   if (latestEvent !== undefined && /^Failed|^NodeNotReady$/.test(latestEvent.reason))
-    return { tone: 'bad', title: latestEvent.reason, text: latestEvent.message };
+    return { severity: 'bad', title: latestEvent.reason, text: latestEvent.message };
   return {
-    tone: 'warn',
+    severity: 'warn',
     title: 'Not ready',
     text: readyCondition?.message ?? `The pod is not ready on ${node}.`,
   };

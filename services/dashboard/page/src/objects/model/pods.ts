@@ -39,7 +39,7 @@ export interface ResourceAmounts {
 
 export const zeroAmounts: ResourceAmounts = { cpu: 0, memoryBytes: 0 };
 
-export function toPodCell(pod: Pod, status: string): PodInfo {
+export function toPodInfo(pod: Pod, status: string): PodInfo {
   const { metadata, spec } = pod;
   const statuses = pod.status?.containerStatuses ?? [];
   const namespace = metadata.namespace ?? '';

@@ -28,7 +28,7 @@ export interface Workload {
   readonly paused: boolean;
   readonly images: readonly string[];
   /** Why there is no progress, or ''. */
-  readonly trouble: string;
+  readonly failureMessage: string;
   /** For StatefulSets: the revision label of updated pods. Otherwise ''. */
   readonly updateRevision: string;
   /** Pods are updated only when a user deletes them, so no progress is expected. */
@@ -76,7 +76,7 @@ function baseWorkload(
     isGenerationObserved: kind === 'Job' || (observedGeneration ?? 0) >= (metadata.generation ?? 0),
     paused: false,
     images: imagesOf(template),
-    trouble: '',
+    failureMessage: '',
     updateRevision: '',
     usesOnDeleteStrategy: false,
     partition: 0,
@@ -106,7 +106,7 @@ export function deploymentWorkload(deployment: Deployment): Workload {
       total: status?.replicas,
     }),
     paused: spec?.paused === true,
-    trouble: replicaFailure?.message ?? deadlineExceeded?.message ?? '',
+    failureMessage: replicaFailure?.message ?? deadlineExceeded?.message ?? '',
   };
 }
 
@@ -156,7 +156,7 @@ export function jobWorkload(job: Job): Workload {
     }),
     failed: status?.failed ?? 0,
     paused: spec?.suspend === true,
-    trouble: failedCondition?.message ?? failedCondition?.reason ?? '',
+    failureMessage: failedCondition?.message ?? failedCondition?.reason ?? '',
     complete:
       status?.conditions?.some(
         ({ type, status: conditionStatus }) => type === 'Complete' && conditionStatus === 'True',
@@ -176,7 +176,7 @@ export interface Progress {
 
 /** Returns the progress of a rollout, with the same checks in the same order as `kubectl rollout status`. */
 export function progressOf(workload: Workload): Progress {
-  const { kind, desired, updated, available, ready, total, isGenerationObserved, paused, trouble } = workload;
+  const { kind, desired, updated, available, ready, total, isGenerationObserved, paused, failureMessage } = workload;
   const makeProgress = (state: ProgressState, done: number, text: string): Progress => ({
     state,
     text,
@@ -184,7 +184,7 @@ export function progressOf(workload: Workload): Progress {
     total: desired,
   });
   if (kind === 'Job') return jobProgress(workload, makeProgress);
-  if (trouble !== '') return makeProgress('stalled', available, trouble);
+  if (failureMessage !== '') return makeProgress('stalled', available, failureMessage);
   if (!isGenerationObserved) return makeProgress('progressing', 0, 'The controller has not seen the change yet');
   if (paused)
     return makeProgress('paused', available, 'Paused: template changes are applied when the rollout resumes');
@@ -205,8 +205,8 @@ export function progressOf(workload: Workload): Progress {
 }
 
 /** A Job that has completed or failed never runs again, so it cannot be suspended. */
-export function canPause({ kind, complete, trouble }: Workload): boolean {
-  return kind === 'Deployment' || (kind === 'Job' && !complete && trouble === '');
+export function canPause({ kind, complete, failureMessage }: Workload): boolean {
+  return kind === 'Deployment' || (kind === 'Job' && !complete && failureMessage === '');
 }
 
 function oldPodsText(count: number): string {
@@ -214,11 +214,11 @@ function oldPodsText(count: number): string {
 }
 
 function jobProgress(
-  { complete, trouble, desired, available, total, failed, paused }: Workload,
+  { complete, failureMessage, desired, available, total, failed, paused }: Workload,
   makeProgress: (state: ProgressState, done: number, text: string) => Progress,
 ): Progress {
   if (complete) return makeProgress('complete', desired, `${pluralize(available, 'pod')} succeeded`);
-  if (trouble !== '') return makeProgress('stalled', available, trouble);
+  if (failureMessage !== '') return makeProgress('stalled', available, failureMessage);
   if (paused) return makeProgress('paused', available, 'Suspended');
   const failuresText = failed === 0 ? '' : `, ${failed} failed`;
   return makeProgress(

@@ -7,7 +7,7 @@ import { podLink } from '../links.js';
 import { describeService, endpointRows } from '../model/endpoints.js';
 
 const rowsMax = 200;
-const toneByState = { ready: 'good', 'not ready': 'bad', 'no port': 'bad', terminating: 'warn' };
+const badgeStyleByState = { ready: 'good', 'not ready': 'bad', 'no port': 'bad', terminating: 'warn' };
 
 /** The endpoints of a Service, with their state and their share of the latest connections. */
 export function EndpointsTab({ namespace, name }: { readonly namespace: string; readonly name: string }) {
@@ -62,7 +62,7 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
               ) : (
                 <span>{endpointName}</span>
               )}
-              <span class={`badge badge-${toneByState[state]}`}>{state}</span>
+              <span class={`badge badge-${badgeStyleByState[state]}`}>{state}</span>
               <span class="muted">
                 {address}
                 {node === undefined ? '' : ` on ${node}`}

@@ -30,8 +30,8 @@ export function PodStatusTab({ object }: { readonly object: JsonObject }) {
   return (
     <div class="pod-status">
       <ul class="pod-findings" aria-label="Reasons">
-        {findings.map(({ tone, title, text }) => (
-          <li class={`pod-finding-${tone}`} key={`${title} ${text}`}>
+        {findings.map(({ severity, title, text }) => (
+          <li class={`pod-finding-${severity}`} key={`${title} ${text}`}>
             <strong>{title}</strong> {text}
           </li>
         ))}

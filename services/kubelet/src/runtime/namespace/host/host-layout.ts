@@ -107,7 +107,7 @@ async function tryOverlay(world: World, launcher: Launcher, scratch: string): Pr
   const layers = { lower: 'lower', upper: 'upper', work: 'work' };
   await world.disk.remove(scratch);
   await world.disk.makeDirectory(scratch);
-  const isSupported = await launcher.tryStage(scratch, [
+  const isSupported = await launcher.tryMountSteps(scratch, [
     ...['root', ...Object.values(layers)].map((at) => ({ type: 'folder' as const, at })),
     { type: 'overlay', at: 'root', ...layers, options, name: 'overlay', allowsDevices: false },
   ]);

@@ -50,7 +50,7 @@ export class Launcher {
   }
 
   /** Runs these mount steps in `directory` as a trial, and returns whether they succeeded. */
-  async tryStage(directory: string, steps: readonly StageStep[]): Promise<boolean> {
+  async tryMountSteps(directory: string, steps: readonly StageStep[]): Promise<boolean> {
     const [command, ...args] = await this.prepareCommand(
       `${directory}/plan`,
       stagePlan(this.architecture, { steps }, directory),

@@ -27,7 +27,7 @@ const sharedLayerBytesMin = 1024 * 1024;
 const cachedTreesPerImage = 2;
 
 /** The content of `unpacked/ID/image.json`. */
-interface UnpackedFile extends UnpackBudget {
+interface TreeRecord extends UnpackBudget {
   /**
    * The OCI image layout from which the image can be unpacked again. Absent: the
    * image is from the image store.
@@ -56,7 +56,7 @@ export interface UnpackOptions {
   readonly waitForBlob?: ((layer: Layer) => Promise<void>) | undefined;
 }
 
-interface UnpackedOptions {
+interface UnpackedImagesOptions {
   readonly store: ImageStore;
   readonly toolsDirectory: string;
   /** The name of this node, if the other users of the store do not see its data directory. */
@@ -80,13 +80,13 @@ export class UnpackedImages {
   readonly #world: World;
   readonly #store: ImageStore;
   readonly #toolsDirectory: string;
-  readonly #userSuffix: string;
+  readonly #nodeSuffix: string;
 
-  constructor(world: World, options: UnpackedOptions) {
+  constructor(world: World, options: UnpackedImagesOptions) {
     this.#world = world;
     this.#store = options.store;
     this.#toolsDirectory = options.toolsDirectory;
-    this.#userSuffix = options.separateNode === undefined ? '' : `@${options.separateNode}`;
+    this.#nodeSuffix = options.separateNode === undefined ? '' : `@${options.separateNode}`;
   }
 
   get #directory(): string {
@@ -141,7 +141,7 @@ export class UnpackedImages {
   /** Creates the folder of a tree, unless another node has already created it or `fill` returns undefined. */
   #createTree(
     folder: string,
-    fill: (stagingFolder: string) => Promise<UnpackedFile | undefined>,
+    fill: (stagingFolder: string) => Promise<TreeRecord | undefined>,
   ): Promise<void> {
     const { disk } = this.#world;
     const partial = `${folder}.new`;
@@ -170,13 +170,13 @@ export class UnpackedImages {
       readonly lowerTreeFolder: string | undefined;
       readonly layers: readonly Layer[];
     },
-  ): Promise<UnpackedFile> {
+  ): Promise<TreeRecord> {
     const { lowerTreeFolder, layers, layout, waitForBlob } = source;
     const root = `${stagingFolder}/rootfs`;
     const lowerTreeSize =
       lowerTreeFolder === undefined
         ? undefined
-        : await readRecord<UnpackedFile>(this.#world, `${lowerTreeFolder}/image.json`);
+        : await readRecord<TreeRecord>(this.#world, `${lowerTreeFolder}/image.json`);
     const { entries = 0, bytes = 0 } = lowerTreeSize ?? {};
     const budget = { entries: imageEntriesMax - entries, bytes: imageBytesMax - bytes };
     if (lowerTreeFolder !== undefined)
@@ -200,7 +200,7 @@ export class UnpackedImages {
   async markInUse(root: string, containerDirectory: string): Promise<void> {
     const folder = root.slice(0, root.lastIndexOf('/'));
     const name =
-      createHash('sha256').update(containerDirectory).digest('hex').slice(0, 32) + this.#userSuffix;
+      createHash('sha256').update(containerDirectory).digest('hex').slice(0, 32) + this.#nodeSuffix;
     const path = `${folder}/users/${name}`;
     // Compare the content, because after a power cut the file may exist but be empty.
     if ((await readText(this.#world, path)) === containerDirectory) return;
@@ -223,7 +223,7 @@ export class UnpackedImages {
     const usersFolder = `${folder}/users`;
     let isUsed = false;
     for (const name of (await disk.exists(usersFolder)) ? await disk.list(usersFolder) : []) {
-      const isFromThisNode = name.replace(/^[^@]*/, '') === this.#userSuffix;
+      const isFromThisNode = name.replace(/^[^@]*/, '') === this.#nodeSuffix;
       const containerFolder = await readText(this.#world, `${usersFolder}/${name}`);
       if (!isFromThisNode || (containerFolder !== undefined && (await disk.exists(containerFolder))))
         isUsed = true;
@@ -254,7 +254,7 @@ export class UnpackedImages {
       // the lock.
       if (id.endsWith('.new')) await this.#store.withLock(lockNameOf(folder), () => disk.remove(folder));
       if (id.includes('.') || neededIds.has(id)) continue;
-      const { layout } = (await readRecord<UnpackedFile>(this.#world, `${folder}/image.json`)) ?? {};
+      const { layout } = (await readRecord<TreeRecord>(this.#world, `${folder}/image.json`)) ?? {};
       if (!includesLayouts && layout !== undefined && (await disk.exists(layout))) continue;
       const isRemoved = await this.#store.withLock(lockNameOf(folder), async () => {
         if (await this.#isUsed(folder)) return false;

@@ -2,7 +2,7 @@
 # Keeps packets for pods, Services and load balancers inside a cluster of containers. It runs in a node's network namespace,
 # before any component starts. Idempotent. Without NET_ADMIN it fails, unless another container has done the work.
 set -eu
-# The ranges are those of supervisor/src/cluster/container-deployment.ts. Nodes that join with kubeadm have the upper
+# The ranges are those of supervisor/src/cluster/container-layout.ts. Nodes that join with kubeadm have the upper
 # half of the pods' range.
 pods=10.244.0.0/16 own_pods=10.244.0.0/17 services=10.96.0.0/16 load_balancers=10.97.0.0/16
 

@@ -3,7 +3,7 @@
 // client read back.
 
 import t from 'tap';
-import { summarizeOperations } from '../src/features/failover/client/evidence.js';
+import { summarizeOperations } from '../src/features/failover/client/observation-feed.js';
 import { describeUnmetLimits, effectiveLimits } from '../src/features/failover/client/limits.js';
 import { ClientLog } from '../src/features/failover/client/log.js';
 import { buildTimeline, computeClientMetrics, isHealthy } from '../src/features/failover/client/metrics.js';

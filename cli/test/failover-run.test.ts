@@ -3,7 +3,7 @@
 
 import type { KubeObject, Pod } from '@kubelab/api';
 import t from 'tap';
-import { findService } from '../src/features/failover/client/evidence.js';
+import { findService } from '../src/features/failover/client/observation-feed.js';
 import { SetupJobs } from '../src/features/failover/run/jobs.js';
 import { Targets } from '../src/features/failover/run/targets.js';
 import {

@@ -71,7 +71,7 @@ const { crc32 } = require('node:zlib');
 
 /**
  * The cache is saved after this time, because it should include the functions that a start needs. Garbage
- * collections in an idle process (idle-collection.adapter.ts) remove them. A process that exits earlier, as
+ * collections in an idle process (idle-gc.adapter.ts) remove them. A process that exits earlier, as
  * with `--help`, saves a provisional cache. The next long-running process replaces that cache.
  */
 const saveCacheAfterMs = 10_000;

@@ -15,7 +15,7 @@ import { memberNameOf, membersMax, SimulatedEtcdCluster, type StartMember } from
 import { FaultRunner } from './faults/store-runner.js';
 import { drawFaults, initialMemberCount } from './faults/store-schedule.js';
 import { Violation } from './invariants.js';
-import { EtcdAdmin } from './operator.js';
+import { EtcdAdmin } from './etcd-admin.js';
 import type { StoreBug } from './planted/bugs.js';
 import { importWithBug } from './planted/load.adapter.js';
 import { SimulationRecorder } from './recording.js';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { createRealWorld, type World } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import type { ClusterOptions } from '../src/cluster/cluster-options.js';
-import { containerRanges } from '../src/cluster/container-deployment.js';
+import { containerRanges } from '../src/cluster/container-layout.js';
 import { blockRanges, unblockRanges } from '../src/processes/blocked-ranges.js';
 import {
   blockRangesScript,

@@ -16,7 +16,7 @@ import { addressKey } from '../src/rootless/contract.js';
 import { parseAuthority, serveEgress } from '../src/rootless/egress.adapter.js';
 import { forwardHostSocket } from '../src/rootless/gateway.adapter.js';
 import { findFreeRange, identityMappings, subordinateMappings } from '../src/rootless/id-ranges.js';
-import { pipeSockets as joinSockets } from '../src/rootless/join.adapter.js';
+import { pipeSockets as joinSockets } from '../src/rootless/pipe-sockets.adapter.js';
 import { publishedAddresses } from '../src/rootless/published-services.js';
 
 const world = createRealWorld({ host: 'rootless-test' });

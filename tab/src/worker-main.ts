@@ -1,7 +1,7 @@
 // The entry point of the Web Worker that runs the simulated cluster and serves the dashboard.
 
 import type { ToWorker } from '@kubelab/dashboard/tab';
-import { decodeReplayPoint, replayPointBefore } from './run/moment.js';
+import { decodeReplayPoint, replayPointBefore } from './run/replay-point.js';
 import { Replayer } from './run/replayer.js';
 import { DashboardServer, errorText, type PostToDashboard } from './view/dashboard-server.js';
 

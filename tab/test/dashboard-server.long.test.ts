@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
-import { decodeReplayPoint, encodeReplayPoint } from '../src/run/moment.js';
+import { decodeReplayPoint, encodeReplayPoint } from '../src/run/replay-point.js';
 import { eventually, FakeDashboard } from './fake-dashboard.js';
 import { createTestWebsite } from './support.js';
 

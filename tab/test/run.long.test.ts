@@ -4,7 +4,7 @@
 import type { PendingMessage } from '@kubelab/dashboard/tab';
 import t from 'tap';
 import { runLimits } from '../src/run/inputs.js';
-import { decodeReplayPoint, encodeReplayPoint } from '../src/run/moment.js';
+import { decodeReplayPoint, encodeReplayPoint } from '../src/run/replay-point.js';
 import { advanceTime, runShell, startSimulation } from './support.js';
 
 const simulation = await startSimulation(3);

@@ -5,7 +5,7 @@ import { readSiteFiles } from '@kubelab/cli/site';
 import type { ShellEvent, WebsiteAssets } from '@kubelab/dashboard/tab';
 import { createRealWorld } from '@kubelab/world';
 import type { Input } from '../src/run/inputs.js';
-import { encodeReplayPoint } from '../src/run/moment.js';
+import { encodeReplayPoint } from '../src/run/replay-point.js';
 import { SimulationRun } from '../src/run/run.js';
 
 export const root = fileURLToPath(new URL('../../..', import.meta.url));

@@ -6,7 +6,7 @@ export * from './contract.js';
 export * from './course-link.js';
 export * from './effect.js';
 export * from './exercise.js';
-export { faultCrd } from './fault-definition.js';
+export { faultCrd } from './fault-crd.js';
 export * from './fault-object.js';
 export * from './faults.js';
 export { FaultError, faultLimits } from './fields.js';

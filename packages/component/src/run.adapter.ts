@@ -32,7 +32,7 @@ import { debugService } from './debug-service.js';
 import { faultyWorld } from './faulty-world.js';
 import { FlagError, type FlagSpec, type Flags, helpText, parseFlags, updateFlags } from './flags.js';
 import { type HealthFiles, maintainHealthFiles } from './health-files.adapter.js';
-import { collectGarbageWhenIdle } from './idle-collection.adapter.js';
+import { collectGarbageWhenIdle } from './idle-gc.adapter.js';
 import { createGcTrigger } from './large-message-gc.js';
 import { recordCrash, withLifecycleSteps } from './lifecycle-steps.js';
 import { withMachineWatch } from './machine-watch.adapter.js';

@@ -37,8 +37,8 @@ import {
 } from './lease-codec.js';
 import { type Member, Members } from './members.js';
 import { deadlineError, deadlineMsDefault, mayRetry, retryDelayMaxMs, retryDelayMinMs } from './retry.js';
-import { storeMessageForDisplay } from './reveal.js';
-import { ResumingWatch } from './watch-client.js';
+import { storeMessageForDisplay } from './display.js';
+import { ResumingWatch } from './resuming-watch.js';
 
 /**
  * Time limit for the first attempt of a read. Each further attempt gets twice as long, so that a

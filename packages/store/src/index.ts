@@ -6,4 +6,4 @@ export { describeStoreMessage } from './describe.js';
 export { fromWireError, invalidArgument, storeError, toWireError } from './errors.js';
 export { compareKeys, inRange, isUnbounded, prefixEnd } from './keys.js';
 export * from './lease-codec.js';
-export { storeMessageForDisplay, txnForDisplay } from './reveal.js';
+export { storeMessageForDisplay, txnForDisplay } from './display.js';

@@ -1,7 +1,7 @@
 import type { Clock } from '@kubelab/world';
 import type { MessageCollector, MessageListener, MessageRecord, ReadContent } from './contract.js';
 import { RecentRecords } from './recent-records.js';
-import { isTooLong, truncateText } from './short-text.js';
+import { isTooLong, truncateText } from './truncate-text.js';
 
 export const messagesMaxDefault = 4_096;
 const bytesMax = 2 * 2 ** 20;

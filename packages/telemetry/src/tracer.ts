@@ -13,7 +13,7 @@ import type {
 import type { Journal } from './journal.js';
 import { RecentRecords } from './recent-records.js';
 import { redactText } from './redaction/credentials.js';
-import { truncateText } from './short-text.js';
+import { truncateText } from './truncate-text.js';
 import type { Step, StepRecord } from './steps.js';
 import { childTraceparent, isSampled, rootTraceparent } from './trace-context.js';
 

@@ -15,7 +15,7 @@ import {
   WireError,
   type WireStream,
 } from './contract.js';
-import { raceConnections } from './first-connection.js';
+import { raceConnections } from './race-connections.js';
 import { limits } from './limits.js';
 import { currentValueOf, onChange } from './live-value.js';
 import { MachineDownError } from './machine-down.js';

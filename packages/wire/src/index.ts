@@ -1,7 +1,7 @@
 export { ByteReader, BytesError, ByteWriter } from './bytes.js';
 export { dialWire } from './client.js';
 export * from './contract.js';
-export { FailoverRecorder } from './failover-steps.js';
+export { FailoverRecorder } from './failover-recorder.js';
 export { decodeFrames } from './frame.js';
 export { closeCodes, limits } from './limits.js';
 export { createLinks } from './links.js';

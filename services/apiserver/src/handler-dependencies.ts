@@ -6,7 +6,7 @@ import type { Auditor } from './audit/auditor.js';
 import type { Authorizer } from './auth/authorize.js';
 import type { Tokens } from './auth/tokens/index.js';
 import type { CustomResources } from './crd/custom-resources.js';
-import type { InfoEndpoints } from './endpoints/monitoring/about.js';
+import type { InfoEndpoints } from './endpoints/monitoring/info-endpoints.js';
 import type { HealthChecks } from './endpoints/monitoring/health.js';
 import type { ApiMetrics } from './endpoints/monitoring/metrics.js';
 import type { MetricsApi } from './endpoints/monitoring/metrics-api.js';

@@ -4,7 +4,7 @@ import { readFrontProxyFlags } from './aggregation/front-proxy.js';
 import { readAuditFlags } from './audit/flags.js';
 import { readCompactionInterval } from './objects/compactor.js';
 import { readNodePorts } from './objects/strategies/node-ports.js';
-import { tracedChangesPerSecondDefault } from './request/change-traces.js';
+import { tracedChangesPerSecondDefault } from './request/write-trace-sampler.js';
 import { startApiserver } from './start.js';
 import { readStoreFlags } from './store-config.js';
 import { readTokenFlags } from './token-config.js';

@@ -17,7 +17,7 @@ import {
   limitRangeStrategy,
   serviceAccountStrategy,
   storageClassStrategy,
-} from './objects/strategies/fields.js';
+} from './objects/strategies/simple-strategies.js';
 import { fixedSpecStrategy, priorityClassStrategy } from './objects/strategies/fixed-objects.js';
 import { jobStrategy } from './objects/strategies/job.js';
 import { namespaceStrategy } from './objects/strategies/namespace.js';

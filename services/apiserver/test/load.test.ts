@@ -6,7 +6,7 @@ import t from 'tap';
 import { EventQueue, queuedEventsMax } from '../src/endpoints/event-queue.js';
 import { createInProcessTransport } from '../src/index.js';
 import { readTimeoutMs, withRequestTimeout } from '../src/request/request-timeout.js';
-import { RevisionFetcher } from '../src/storage/revision-check.js';
+import { RevisionFetcher } from '../src/storage/revision-fetcher.js';
 import { admin, eventually, startReadyServer } from './harness.js';
 
 t.test('a request may set a shorter timeout, as a Go duration', async (t) => {

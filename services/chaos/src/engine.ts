@@ -26,7 +26,7 @@ import {
   resolveFault,
 } from './resolve.js';
 import { type EngineState, type FaultEntry, isActive, type StateStorage } from './state-file.js';
-import { healUntrackedFaults } from './sweep.js';
+import { healUntrackedFaults } from './untracked-faults.js';
 import { withActivity } from './traffic.js';
 
 /** How often the engine checks the components that have faults or are still being healed. */

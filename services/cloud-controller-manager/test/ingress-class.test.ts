@@ -60,7 +60,7 @@ t.test('an Ingress gets an event if port 80 cannot be bound', async (t) => {
     cluster,
     createMachineProvider({ loadBalancers: { range: '127.160.0.0/16', tryPort } }),
   );
-  await import('../src/ingress/front.js'); // Virtual time does not wait for modules to load.
+  await import('../src/ingress/proxy.js'); // Virtual time does not wait for modules to load.
   await cluster.create<Ingress>(ingressKind, {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',

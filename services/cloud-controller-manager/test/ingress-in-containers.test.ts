@@ -30,7 +30,7 @@ function startIngressController(cluster: CloudCluster, nodePorts?: IngressNodePo
 
 t.test('an existing Ingress Service gets the configured NodePorts as soon as they are free', async (t) => {
   const cluster = await CloudCluster.start(t);
-  await import('../src/ingress/front.js'); // Virtual time does not wait for modules to load.
+  await import('../src/ingress/proxy.js'); // Virtual time does not wait for modules to load.
   startIngressController(cluster);
   await cluster.create<Ingress>(ingressKind, {
     apiVersion: 'networking.k8s.io/v1',

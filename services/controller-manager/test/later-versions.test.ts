@@ -20,7 +20,7 @@ import { controllers } from '../src/controllers/index.js';
 import { kindOfCrd } from '../src/custom-kinds.js';
 import * as kinds from '../src/kinds.js';
 import { type ClusterSetup, makePodTemplate, TestCluster } from './harness.js';
-import { baseObject, ControllerFixture } from './scene.js';
+import { baseObject, ControllerFixture } from './controller-fixture.js';
 
 const workload = { selector: { matchLabels: { app: 'web' } }, template: makePodTemplate({ app: 'web' }) };
 

@@ -2,5 +2,5 @@ export { type ComponentClients, createComponentClients, isReadOnlyMethod } from 
 export { createLiveData, type LiveData } from './live/live.js';
 export { relay } from './live/relay.js';
 export type { SocketHandler } from './live/socket.adapter.js';
-export { failureResponse, handleDashboardRequest, parseCall } from './respond.js';
+export { failureResponse, handleDashboardRequest, parseCall } from './request-router.js';
 export { type DashboardConfig, type RunningDashboard, startDashboard } from './start.js';

@@ -9,7 +9,7 @@ import { loadAssets } from './http/assets.js';
 import { serveWeb } from './http/web-server.adapter.js';
 import { createLiveData } from './live/live.js';
 import { serveSocket } from './live/socket.adapter.js';
-import { handleDashboardRequest, isOperator } from './respond.js';
+import { handleDashboardRequest, isOperator } from './request-router.js';
 import { createSessions, sessionTtlMs } from './sessions.js';
 
 export interface DashboardConfig extends ComponentConfig {

@@ -1,6 +1,6 @@
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
-import { addToHistogram, periodOf } from '../page/src/logs/model/counts.js';
+import { addToHistogram, periodOf } from '../page/src/logs/model/histogram.js';
 import { LogReader } from '../page/src/logs/model/log-reader.js';
 import { formatLogLine, LogRows } from '../page/src/logs/model/rows.js';
 import {

@@ -12,7 +12,7 @@ import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
 import type { UpstreamClient } from './forward/contract.js';
-import { NetworkUpstreamClient } from './forward/exchange.adapter.js';
+import { NetworkUpstreamClient } from './forward/upstream-client.adapter.js';
 import { Forwarder } from './forward/forwarder.js';
 import { parseNameservers } from './forward/resolv-conf.js';
 import { Publisher } from './publish/publisher.js';

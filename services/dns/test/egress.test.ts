@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createRealWorld } from '@kubelab/world';
 import { decode, encode } from 'dns-packet';
 import t from 'tap';
-import { NetworkUpstreamClient } from '../src/forward/exchange.adapter.js';
+import { NetworkUpstreamClient } from '../src/forward/upstream-client.adapter.js';
 import { type Query, readQuery } from '../src/wire/query.js';
 import { startUpstream } from './upstream.js';
 

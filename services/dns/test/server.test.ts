@@ -6,7 +6,7 @@ import { type Address, createRealWorld } from '@kubelab/world';
 import { type DecodedPacket, decode, encode, RECURSION_DESIRED, type RecordType } from 'dns-packet';
 import fc from 'fast-check';
 import t from 'tap';
-import { NetworkUpstreamClient } from '../src/forward/exchange.adapter.js';
+import { NetworkUpstreamClient } from '../src/forward/upstream-client.adapter.js';
 import { Forwarder } from '../src/forward/forwarder.js';
 import { listenForQueries } from '../src/server/listener.adapter.js';
 import { Responder } from '../src/server/responder.js';

@@ -17,7 +17,7 @@ import t, { type Test } from 'tap';
 import { createAccessCheck } from '../src/changes/permissions.js';
 import type { HistoryConfig } from '../src/index.js';
 import type { Permission, Reader } from '../src/reader.js';
-import { createSimulatedHistory, tlsOf } from './simulated.js';
+import { createSimulatedHistory, tlsOf } from './simulated-history.js';
 
 const webPod = { group: '', resource: 'pods', namespace: 'default', name: 'web' };
 const revisionsOf = (changes: readonly { readonly revision: number }[]) =>

@@ -7,7 +7,7 @@ import type { LogResponse } from '@kubelab/history/logs';
 import type { HistoryStatus } from '@kubelab/history/status';
 import { NewerFormatError } from '@kubelab/world';
 import t from 'tap';
-import { createRunner, createSimulatedHistory, tlsOf } from './simulated.js';
+import { createRunner, createSimulatedHistory, tlsOf } from './simulated-history.js';
 
 const componentNames = ['scheduler-0', 'dns-0'];
 

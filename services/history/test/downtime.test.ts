@@ -6,7 +6,7 @@ import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import { failureCauseOf } from '@kubelab/telemetry';
 import t from 'tap';
 import { encodeBlock } from '../src/storage/block.js';
-import { createRunner, createSimulatedHistory } from './simulated.js';
+import { createRunner, createSimulatedHistory } from './simulated-history.js';
 
 const componentNames = ['dns-0', 'dns-1', 'scheduler-0', 'endpoint-0'];
 

@@ -6,7 +6,7 @@ import t from 'tap';
 import type { Finding, Traffic } from '../src/diagnosis/contract.js';
 import { diagnose, type Target } from '../src/diagnosis/diagnose.js';
 import { isProblem } from '../src/diagnosis/findings.js';
-import { escalateIfServiceInUse } from '../src/diagnosis/stranded-clients.js';
+import { escalateIfServiceInUse } from '../src/diagnosis/service-in-use.js';
 import { detectOutage, type OutageContext } from '../src/services/outage-rules.js';
 import { createFakeEvidence } from './diagnosis-evidence.js';
 

@@ -5,7 +5,7 @@ import { freshnessWarnings } from '@kubelab/history/freshness';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import t from 'tap';
 import { causedByFailureOf } from './evidence.js';
-import { createRunner, createSimulatedHistory } from './simulated.js';
+import { createRunner, createSimulatedHistory } from './simulated-history.js';
 
 async function setUp(ageMaxMs = 3_600_000, bytesMax = 64 * 2 ** 20) {
   const options = { dataDirectory: '/data', limits: { bytesMax, ageMaxMs } };

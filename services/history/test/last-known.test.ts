@@ -6,7 +6,7 @@ import type { LastKnownObjects } from '@kubelab/history/last-known';
 import type { WireService } from '@kubelab/wire';
 import { valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
-import { createRunner, createSimulatedHistory, tlsOf } from './simulated.js';
+import { createRunner, createSimulatedHistory, tlsOf } from './simulated-history.js';
 
 const podResource = { group: '', resource: 'pods' };
 

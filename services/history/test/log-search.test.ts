@@ -6,7 +6,7 @@ import t from 'tap';
 import type { LogGap } from '../src/logs/search.js';
 import { parseSelection } from '../src/logs/selection.js';
 import { createPodOrigin, createSimulatedStore, fakeReader, runUntilDone, textsOf } from './log-store.js';
-import { createSimulatedHistory, tlsOf } from './simulated.js';
+import { createSimulatedHistory, tlsOf } from './simulated-history.js';
 
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';
 const numberedLines = (count: number, text: string) =>

@@ -7,7 +7,7 @@ import type { HistoryStatus } from '@kubelab/history/status';
 import { failureCauseOf } from '@kubelab/telemetry';
 import { LiveValue } from '@kubelab/wire';
 import t from 'tap';
-import { createRunner, createSimulatedHistory } from './simulated.js';
+import { createRunner, createSimulatedHistory } from './simulated-history.js';
 
 const addressesOf = (...names: string[]) =>
   Object.fromEntries(names.map((host) => [host, { host, port: 6_500 }]));

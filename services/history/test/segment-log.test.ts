@@ -5,7 +5,7 @@ import { faultyWorld } from '@kubelab/component';
 import { createSimulation, DiskError } from '@kubelab/world';
 import t from 'tap';
 import { SegmentLog } from '../src/storage/segment-log.js';
-import { createRunner } from './simulated.js';
+import { createRunner } from './simulated-history.js';
 
 const hourMs = 3_600_000;
 const limits = { bytesMax: 80_000, ageMaxMs: 24 * hourMs };

@@ -6,7 +6,7 @@ import type { Permission, Reader } from '../src/reader.js';
 import { DataFolder } from '../src/storage/data-folder.js';
 import { Gaps } from '../src/storage/gaps.js';
 import { recordUsage } from '../src/usage/recorder.js';
-import { createSimulatedHistory, tlsOf } from './simulated.js';
+import { createSimulatedHistory, tlsOf } from './simulated-history.js';
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
@@ -44,7 +44,7 @@ async function openRecorder(bytesMax = 64 * 2 ** 20) {
       telemetry,
       folder,
       gaps,
-      sources: { list: () => [], each: async () => {} },
+      sources: { list: () => [], runForEach: async () => {} },
       otel: {},
       stopping: signal,
     };

@@ -1,6 +1,6 @@
 import type { Simulation } from '@kubelab/world';
 import type { SimulatedEtcdCluster } from '../cluster.js';
-import type { EtcdAdmin } from '../operator.js';
+import type { EtcdAdmin } from '../etcd-admin.js';
 import type { SimulationRecorder } from '../recording.js';
 import { partitionHost } from './host-fault.js';
 import { FaultInjector, healthySyncMsMax } from './injector.js';

@@ -23,7 +23,7 @@ export type SimulatedFault =
   | { readonly kind: 'hunt'; readonly strikes: readonly LeaderCrash[] }
   /** Flips a bit in the synced log while the member is down. `at` in [0, 1) selects the bit. */
   | { readonly kind: 'rot'; readonly at: number }
-  /** Changes of leadership and membership (operator.ts). */
+  /** Changes of leadership and membership (etcd-admin.ts). */
   | { readonly kind: 'transfer' | 'grow' | 'remove' | 'replace' };
 
 export interface LeaderCrash {

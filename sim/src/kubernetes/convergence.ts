@@ -16,7 +16,7 @@ import {
   type Service,
   type StatefulSet,
 } from '@kubelab/api';
-import type { EtcdMirror } from './history.js';
+import type { EtcdMirror } from './etcd-mirror.js';
 import { controllerUidOf, isActive, isKind, isReady, isTerminal } from './invariants.js';
 import type { Machine } from './machine.js';
 

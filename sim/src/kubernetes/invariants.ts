@@ -9,7 +9,7 @@ import {
   type StatefulSet,
 } from '@kubelab/api';
 import { Violation } from '../invariants.js';
-import type { Change, EtcdMirror } from './history.js';
+import type { Change, EtcdMirror } from './etcd-mirror.js';
 import type { Machine } from './machine.js';
 
 /**

@@ -8,7 +8,7 @@ import { importWithBug } from '../planted/load.adapter.js';
 import { SimulationRecorder } from '../recording.js';
 import type { Schedule } from '../shrink.js';
 import { convergenceProblems, leaseHolderOf } from './convergence.js';
-import { EtcdMirror } from './history.js';
+import { EtcdMirror } from './etcd-mirror.js';
 import { ClusterInvariants, checkNoDuplicatePods } from './invariants.js';
 import { type ClusterSettings, describeClusterSettings, drawClusterSettings } from './settings.js';
 import { SimulatedCluster } from './simulated-cluster.js';

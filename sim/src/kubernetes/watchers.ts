@@ -10,7 +10,7 @@ import { type Client, Informer, keyOf } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { Violation } from '../invariants.js';
-import type { EtcdMirror } from './history.js';
+import type { EtcdMirror } from './etcd-mirror.js';
 
 export const watcherHosts = ['watcher-0', 'watcher-1'] as const;
 const watchedKinds: readonly (KindInfo | undefined)[] = [

@@ -5,7 +5,7 @@ import { networkOf } from './addresses.js';
 import { clusterPaths, readCluster } from './cluster-file.js';
 import { type ClusterOptions, topologyOf } from './cluster-options.js';
 import { writePeerFiles } from './peer-files.js';
-import { processLayoutOf } from './process-deployment.js';
+import { processLayoutOf } from './process-layout.js';
 import { kubectlAddress } from './topology.js';
 
 /**

@@ -35,11 +35,11 @@ export {
   machineName,
   networkPrefixExpression,
   supervisorContainerAddress,
-} from './container-deployment.js';
+} from './container-layout.js';
 export { type IpFamilies, ipFamilyChoices } from './ip-families.js';
 export { writePeerFiles } from './peer-files.js';
 export { type Placement, placementOf, placements } from './placement.js';
-export { processLayoutOf } from './process-deployment.js';
+export { processLayoutOf } from './process-layout.js';
 export {
   addressExpression,
   addressFromHost,

@@ -11,8 +11,8 @@ import {
 import type { Address } from '@kubelab/world';
 import { local, ports } from './addresses.js';
 import { type ClusterOptions, topologyOf } from './cluster-options.js';
-import { containerAddress, supervisorContainerAddress } from './container-deployment.js';
-import { processLayoutOf } from './process-deployment.js';
+import { containerAddress, supervisorContainerAddress } from './container-layout.js';
+import { processLayoutOf } from './process-layout.js';
 import { addressFromHost, publishedPort } from './published-ports.js';
 
 export type { ComponentKind };

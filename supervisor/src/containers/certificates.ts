@@ -12,7 +12,7 @@ import {
   containerRanges,
   fixedIp,
   supervisorContainerAddress,
-} from '../cluster/container-deployment.js';
+} from '../cluster/container-layout.js';
 import { swarmAddresses } from './swarm-layout.js';
 
 /** The address that publishes a port on all interfaces. It is never added to a certificate. */

@@ -10,7 +10,7 @@
  */
 import { instancesOf, parseInstanceName, peersFileOf, type Topology } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
-import { composeLayoutOf } from '../cluster/container-deployment.js';
+import { composeLayoutOf } from '../cluster/container-layout.js';
 import { writePeerFiles } from '../cluster/peer-files.js';
 import { copyKeys, identityFiles } from './identities.js';
 import { writePrometheusTargets } from './prometheus-targets.js';

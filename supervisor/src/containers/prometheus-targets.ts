@@ -2,7 +2,7 @@ import type { Topology } from '@kubelab/topology';
 import { descriptions, type Instance, instancesOf } from '@kubelab/topology';
 import type { Address, World } from '@kubelab/world';
 import { addressText } from '../cluster/addresses.js';
-import { containerAddress } from '../cluster/container-deployment.js';
+import { containerAddress } from '../cluster/container-layout.js';
 
 /** Returns the targets of each job in deploy/monitoring/prometheus.yml. */
 export function prometheusTargets(topology: Topology): Record<string, TargetGroup[]> {

@@ -1,6 +1,6 @@
 import { type Instance, instancesOf, hostNodeOf, type Topology } from '@kubelab/topology';
 import { topologyOf } from '../cluster/cluster-options.js';
-import { machineName } from '../cluster/container-deployment.js';
+import { machineName } from '../cluster/container-layout.js';
 
 /** The number of Docker hosts ("machines") in the Swarm. */
 const machineCount = 3;

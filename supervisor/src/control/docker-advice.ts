@@ -1,5 +1,5 @@
 import { hostNodeOf, parseInstanceName } from '@kubelab/topology';
-import { machineName } from '../cluster/container-deployment.js';
+import { machineName } from '../cluster/container-layout.js';
 import type { ComponentStatus } from './contract.js';
 
 /*

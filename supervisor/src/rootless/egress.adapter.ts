@@ -8,7 +8,7 @@ import { tryPort } from '@kubelab/cloud-controller-manager';
 import { type Address, ignoreAcceptErrors } from '@kubelab/world';
 import { addressAttemptTimeoutMs } from '@kubelab/world/helpers';
 import { relayDatagrams } from './datagram-tunnel.adapter.js';
-import { pipeSockets } from './join.adapter.js';
+import { pipeSockets } from './pipe-sockets.adapter.js';
 
 /** Limit of concurrent connections. Further ones are closed. */
 const connectionsMax = 256;

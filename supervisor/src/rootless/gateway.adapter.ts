@@ -1,7 +1,7 @@
 import { connect, Server, type Socket } from 'node:net';
 import { type Address, ignoreAcceptErrors, resetSocket, type World } from '@kubelab/world';
 import type { HostSocket } from './channel.adapter.js';
-import { pipeSockets } from './join.adapter.js';
+import { pipeSockets } from './pipe-sockets.adapter.js';
 import { forwardDatagrams } from './udp-gateway.adapter.js';
 
 /** Limit of concurrent connections per port. Further ones are closed. */

@@ -1,6 +1,6 @@
 export { podsCgroupRoot, removeStaleCgroup } from './cgroups.adapter.js';
 export { bundledUnsharePath, systemPath } from './contract.js';
-export { spawnInNamespaces } from './enter.adapter.js';
+export { spawnInNamespaces } from './spawn-in-namespaces.adapter.js';
 export { currentUser, findIdMappings } from './ids.adapter.js';
 export { startOutboundNetwork } from './outbound-network.adapter.js';
 export { startRootlessCluster } from './outside.js';

@@ -2,7 +2,7 @@ import { DiskError } from '@kubelab/world';
 import type { Placement } from '../cluster/placement.js';
 import type { SupervisorHost } from '../control/host.js';
 import { systemPath } from './contract.js';
-import { removeInUserNamespace } from './enter.adapter.js';
+import { removeInUserNamespace } from './spawn-in-namespaces.adapter.js';
 
 const removeTimeoutMs = 600_000;
 

@@ -9,7 +9,7 @@ import { ConnectError, returnConnectError, type Server } from './network/contrac
 import { createDnsSockets } from './network/dns-sockets.js';
 import { PodNetwork } from './network/network.js';
 import { createProbeClient } from './network/probes.js';
-import { SimulatedDataPlane } from './network/service-plane.js';
+import { SimulatedDataPlane } from './network/simulated-data-plane.js';
 import { Machine, nodeIpOf } from './node/machine.js';
 import { MachineFaults } from './node/machine-faults.js';
 import { MachineRuntime } from './node/runtime.js';

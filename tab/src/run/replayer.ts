@@ -1,5 +1,5 @@
 import { type WebsiteAssets, Transcript } from '@kubelab/dashboard/tab';
-import type { ReplayPoint } from './moment.js';
+import type { ReplayPoint } from './replay-point.js';
 import { SimulationRun } from './run.js';
 
 /** A simulation run, with the terminal output of its commands. */

@@ -4,7 +4,7 @@ import type { Shell } from '../contract.js';
 import { createShell } from '../shell/index.js';
 import { type Input, isInput, labelOf, runLimits, TabError, type TimedInput } from './inputs.js';
 import { MessageTracker } from './messages.js';
-import { type ReplayPoint, replayPointBefore } from './moment.js';
+import { type ReplayPoint, replayPointBefore } from './replay-point.js';
 import type { Replier } from './replies.js';
 import { SimulatedUser } from './user.js';
 

@@ -1,6 +1,6 @@
 import type { WorkerCalls } from '@kubelab/dashboard/tab';
 import { type Input, TabError } from '../run/inputs.js';
-import { encodeReplayPoint } from '../run/moment.js';
+import { encodeReplayPoint } from '../run/replay-point.js';
 import type { ActiveRun } from './routes.js';
 
 /**

@@ -1,7 +1,7 @@
 import type { FromWorker, InitialState, Phase, WebsiteAssets, ToWorker } from '@kubelab/dashboard/tab';
 import { realClock, realTimers } from '@kubelab/world';
 import { runLimits, TabError } from '../run/inputs.js';
-import { decodeReplayPoint, encodeReplayPoint, type ReplayPoint } from '../run/moment.js';
+import { decodeReplayPoint, encodeReplayPoint, type ReplayPoint } from '../run/replay-point.js';
 import { Player } from '../run/player.js';
 import { Replayer, type RunWithTranscript, startRunWithTranscript } from '../run/replayer.js';
 import type { SimulationRun } from '../run/run.js';

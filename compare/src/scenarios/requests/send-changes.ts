@@ -3,7 +3,7 @@ import { type ParsedSample, parseSample, type Sample } from '@kubelab/e2e/sample
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Request, Session } from '../../contract.js';
 import { type Change, generateChanges } from './changes.js';
-import { flattenFields, summarizeResponse } from './outcome.js';
+import { flattenFields, summarizeResponse } from './response-summary.js';
 
 /** Describes how a single-field change is sent: as a dry-run create, update or status update. */
 interface Verb {

@@ -1,6 +1,6 @@
 import { inertPodFields } from '@kubelab/e2e/samples';
 import type { Scenario, Session } from '../../contract.js';
-import { summarizeResponse } from './outcome.js';
+import { summarizeResponse } from './response-summary.js';
 
 /**
  * Sends strategic merge patches as dry runs, and records the part of each result that `recordedPaths`

@@ -14,7 +14,7 @@ import {
 } from '../printing/column.js';
 import { migrationValidator, trueConditionTypes } from '../validate/cluster/migration.js';
 import { apiServiceValidator } from '../validate/extension/api-service.js';
-import { crdValidator, crdWarner } from '../validate/extension/definition-fields.js';
+import { crdValidator, crdWarner } from '../validate/extension/crd.js';
 import type { BuiltInKind } from './contract.js';
 
 /** Creates a column that only Kubernetes versions with the `DefinitionColumns` feature show. */

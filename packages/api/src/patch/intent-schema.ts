@@ -8,7 +8,7 @@ import { type Field, type FieldType, objectType } from '../schema.js';
 import { apiError } from '../status-errors.js';
 import type { Versioned } from '../version.js';
 import { itemKey, pathText } from './field-set.js';
-import { typeMismatchMessages } from './mistyped.js';
+import { typeMismatchMessages } from './type-mismatches.js';
 
 /**
  * Describes the fields of an apply that the kind does not declare, like structured-merge-diff. Returns

@@ -13,8 +13,8 @@ import {
   trackUpdate,
 } from '../../src/index.js';
 import { type FieldSet, memberPaths, pathText } from '../../src/patch/field-set.js';
-import { fieldCases } from './apply-leaf-rows.js';
-import { listCases } from './apply-list-rows.js';
+import { fieldCases } from './apply-field-cases.js';
+import { listCases } from './apply-list-cases.js';
 import {
   type ApplyCase,
   apply,

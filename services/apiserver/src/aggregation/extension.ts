@@ -5,7 +5,7 @@ import { defaultPort } from './availability.js';
 import { type ExtensionDocuments, parseExtensionDocuments } from './extension-documents.js';
 import type { ExtensionResponse, ExtensionServer } from './extension-server.adapter.js';
 import { identityHeaders } from './front-proxy.js';
-import { toDiscoveredResources } from './reported-resources.js';
+import { toDiscoveredResources } from './discovered-resources.js';
 
 const attemptsMax = 3;
 const responseTimeoutMs = 5_000;

@@ -20,7 +20,7 @@ import type { CustomDocuments } from '../openapi/documents.js';
 import type { GroupVersion } from '../request/group-version.js';
 import { type RequestScope, serverScope } from '../request/scope.js';
 import { followCache } from '../storage/follow-cache.js';
-import { CachedObjectReader } from '../storage/lookup.js';
+import { CachedObjectReader } from '../storage/cached-object-reader.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import type { WebhookDependencies } from '../webhook/post.js';
 import { webhookConverter } from './conversion.js';

@@ -12,7 +12,7 @@ import {
 import type { World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ApiObjects } from '../objects/api-objects.js';
-import { type MergeRule, mainMergeRule, statusMergeRule } from '../objects/aspects.js';
+import { type MergeRule, mainMergeRule, statusMergeRule } from '../objects/merge-rules.js';
 import type { ObjectRef } from '../objects/preconditions.js';
 import { checkNameMatchesUrl, checkNamespace } from '../objects/preconditions.js';
 import { continueTrace } from '../objects/trace-annotation.js';
@@ -37,8 +37,8 @@ import {
   parseOptionalBody,
   reply,
 } from './negotiate.js';
-import { approvalMergeRule, finalizeMergeRule } from './subresources/object-aspects.js';
-import { ephemeralContainersMergeRule, resizeMergeRule } from './subresources/pod-aspects.js';
+import { approvalMergeRule, finalizeMergeRule } from './subresources/object-merge-rules.js';
+import { ephemeralContainersMergeRule, resizeMergeRule } from './subresources/pod-merge-rules.js';
 
 const lineFeed = Buffer.from('\n');
 const deleteOptionsType = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions';

@@ -17,7 +17,7 @@ import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
 import { noTxnAdditions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
 import { isReadAsStored, simulateStorage } from '../storage/stored-form.js';
-import type { MergeRule } from './aspects.js';
+import type { MergeRule } from './merge-rules.js';
 import { canBeRemoved, isAlreadyTerminating, planDeletion } from './deletion.js';
 import { dedupeOwnerReferences } from './identity.js';
 import { withConversions } from './managed-fields-conversion.js';

@@ -14,7 +14,7 @@ import {
 import type { Admission } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
 import type { RequestScope } from '../request/scope.js';
-import type { MergeRule } from './aspects.js';
+import type { MergeRule } from './merge-rules.js';
 import {
   hasSignificantEmptyField,
   isNewGeneration,

@@ -1,6 +1,6 @@
 import { type KindInfo, type KubeObject, trackUpdate } from '@kubelab/api';
 import type { RequestScope } from '../request/scope.js';
-import { withoutIgnoredFields } from './aspects.js';
+import { withoutIgnoredFields } from './merge-rules.js';
 
 /**
  * Sets the managed fields of a new object. The client owns the fields that it sent and their defaults, but

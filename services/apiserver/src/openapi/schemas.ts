@@ -13,7 +13,7 @@ import {
   type Versioned,
   versionHasField,
 } from '@kubelab/api';
-import { anyJsonSchemaOf, namedScalars, publishedEnums } from './named-scalars.js';
+import { anyJsonSchemaOf, namedScalars, publishedEnums } from './schema-extras.js';
 
 /** OpenAPI v2 and v3 differ in the form of references and in the schemas of some scalar types. */
 export type Dialect = 'v2' | 'v3';

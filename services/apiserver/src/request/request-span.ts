@@ -2,7 +2,7 @@ import { isObject, type KindInfo } from '@kubelab/api';
 import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
 import { childTraceparent, isSampled, parseTraceparent, sampledTraceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import type { RequestHead, WriteTraceSampler } from './change-traces.js';
+import type { RequestHead, WriteTraceSampler } from './write-trace-sampler.js';
 import type { ApiCall, ApiReply } from './contract.js';
 import type { RequestInfo } from './request-info.js';
 import type { AcceptedWrite } from './scope.js';

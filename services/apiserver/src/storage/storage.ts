@@ -17,7 +17,7 @@ import { bytesOf, collectionPrefix, internalPrefix, objectKey, objectKeyText, te
 import { isUnprunedValue } from './legacy-values.js';
 import { readRangePage } from './range-page.js';
 import { kindsReadByServer } from './read-by-server.js';
-import { RevisionFetcher } from './revision-check.js';
+import { RevisionFetcher } from './revision-fetcher.js';
 import { StoreFeed } from './store-feed.js';
 import { isReadAsStored, matchesStoredValue, readBack } from './stored-form.js';
 import {

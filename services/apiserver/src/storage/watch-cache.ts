@@ -6,7 +6,7 @@ import { type CacheEvent, EventWindow } from './event-window.js';
 import { collectionPrefixText } from './keys.js';
 import { undoEvents } from './past-objects.js';
 import { PendingWrites } from './pending-writes.js';
-import { type LoadedState, loadKindState } from './read-state.js';
+import { type LoadedState, loadKindState } from './load-kind-state.js';
 import { RevisionWaiters } from './revision-waiters.js';
 import { SortedObjects } from './sorted-objects.js';
 import type { FeedListener, StoreFeed } from './store-feed.js';

@@ -13,7 +13,7 @@ import { type Address, parseRequestUrl, type TlsMaterial, type World } from '@ku
 import type { Auditor } from '../audit/auditor.js';
 import { type Credentials, userOf } from '../auth/authenticate.js';
 import type { BodyReservation } from '../request/body-memory.js';
-import type { WriteTraceSampler } from '../request/change-traces.js';
+import type { WriteTraceSampler } from '../request/write-trace-sampler.js';
 import type { ApiCall, ApiHandler, ApiReply, StreamChunk } from '../request/contract.js';
 import type { Method } from '../request/request-info.js';
 import { requestTimeoutMsMax, withRequestTimeout } from '../request/request-timeout.js';

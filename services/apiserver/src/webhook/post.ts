@@ -1,5 +1,5 @@
 import { endpointSliceKind, isCaBundle, type Service, serviceKind } from '@kubelab/api';
-import type { CachedObjectReader } from '../storage/lookup.js';
+import type { CachedObjectReader } from '../storage/cached-object-reader.js';
 import type { WebhookCaller, WebhookReply, WebhookTarget } from './webhook-caller.js';
 
 /**

@@ -6,7 +6,7 @@ import t from 'tap';
 import { anonymousUser, authenticate, bearerToken, type Credentials } from '../../src/auth/authenticate.js';
 import { defaultTokenConfig } from '../../src/auth/tokens/index.js';
 import { readStaticTokens } from '../../src/auth/tokens/static-tokens.js';
-import { WriteTraceSampler } from '../../src/request/change-traces.js';
+import { WriteTraceSampler } from '../../src/request/write-trace-sampler.js';
 import type { ApiCall } from '../../src/request/contract.js';
 import { serveHttps } from '../../src/transport/https.adapter.js';
 import { startReadyServer } from '../harness.js';

@@ -8,7 +8,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { WriteTraceSampler } from '../../src/request/change-traces.js';
+import { WriteTraceSampler } from '../../src/request/write-trace-sampler.js';
 import { createWireService } from '../../src/transport/wire.js';
 import {
   commonNameAttribute,

@@ -9,7 +9,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, keyOf } from '@kubelab/client';
 import type { CloudContext, CloudController } from '../controller.js';
-import type { IngressProxyOptions, IngressProxy } from '../ingress/front.js';
+import type { IngressProxyOptions, IngressProxy } from '../ingress/proxy.js';
 import {
   ingressClassAnnotation,
   ingressClassKind,
@@ -158,7 +158,7 @@ class IngressReconciler {
   async #startProxy(): Promise<
     { readonly proxy: IngressProxy; readonly address: ServerAddress } | undefined
   > {
-    const { IngressProxy: IngressFront } = await import('../ingress/front.js');
+    const { IngressProxy: IngressFront } = await import('../ingress/proxy.js');
     const proxy = new IngressFront(this.#context, {
       ...this.#options,
       onSecretsChanged: this.#reconcileSoon,

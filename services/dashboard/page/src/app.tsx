@@ -6,7 +6,7 @@ import { LabNotice } from './learn/lab-notice.js';
 import { guidePath, hasOnlyCustomMaterial, isGuideRoute } from './learn/open-guide.js';
 import { components, connectLiveData, socketState } from './live/live.js';
 import { ServiceHealth } from './live/service-health.js';
-import { browserCluster } from './tab/tab.js';
+import { browserCluster } from './tab/browser-cluster.js';
 import './live/activity-feed.js';
 import './live/raft/history.js';
 import { ClusterBanner } from './live/cluster-banner.js';

@@ -19,7 +19,7 @@ import {
   type TlsMaterial,
 } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
-import { failureResponse } from '../respond.js';
+import { failureResponse } from '../request-router.js';
 import type { Sessions } from '../sessions.js';
 import type { ApiProxy } from './api-proxy.adapter.js';
 import { type Asset, chooseEncoding } from './assets.js';

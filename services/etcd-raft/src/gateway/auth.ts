@@ -1,7 +1,7 @@
 import { StoreError } from '@kubelab/store';
 import { etcdServices } from '@kubelab/store/etcd';
 import type { EtcdServer } from '../etcd-server.js';
-import { type GrpcHandler, unary } from './calls.js';
+import { type GrpcHandler, unary } from './grpc-handlers.js';
 
 const { authMethods: methods } = etcdServices;
 

@@ -1,6 +1,6 @@
 import { etcdServices } from '@kubelab/store/etcd';
 import type { EtcdServer } from '../etcd-server.js';
-import { type GrpcHandler, unary } from './calls.js';
+import { type GrpcHandler, unary } from './grpc-handlers.js';
 
 const { clusterMethods: methods } = etcdServices;
 

@@ -10,7 +10,7 @@ import {
 } from '@kubelab/store';
 import { etcdServices } from '@kubelab/store/etcd';
 import type { Caller, EtcdServer, ServerWatch } from '../etcd-server.js';
-import { type GrpcHandler, serverStream, unary } from './calls.js';
+import { type GrpcHandler, serverStream, unary } from './grpc-handlers.js';
 import { runOperation } from './kv.js';
 
 /**

@@ -14,7 +14,7 @@ import type { Address, Identity, TlsMaterial, World } from '@kubelab/world';
 import type { Caller, EtcdServer, KnownLeader } from '../etcd-server.js';
 import { checkMethodAccess } from '../server/wire/access.js';
 import { extractCaller } from './caller.js';
-import type { ByteOutput, StreamGrpcHandler, UnaryGrpcHandler } from './calls.js';
+import type { ByteOutput, StreamGrpcHandler, UnaryGrpcHandler } from './grpc-handlers.js';
 import { gatewayHandlers } from './index.js';
 
 /** Additional size allowed for a message beyond the largest request, as in etcd. */

@@ -1,6 +1,6 @@
 import { etcdServices } from '@kubelab/store/etcd';
 import type { EtcdServer } from '../etcd-server.js';
-import { type GrpcHandler, unary } from './calls.js';
+import { type GrpcHandler, unary } from './grpc-handlers.js';
 
 /**
  * Serves grpc.health.v1: the status is SERVING while the member knows a leader. The method Watch is not

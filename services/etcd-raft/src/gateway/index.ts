@@ -1,6 +1,6 @@
 import type { EtcdServer } from '../etcd-server.js';
 import { authHandlers } from './auth.js';
-import type { GrpcHandler } from './calls.js';
+import type { GrpcHandler } from './grpc-handlers.js';
 import { clusterHandlers } from './cluster.js';
 import { electionHandlers, lockHandlers } from './concurrency.js';
 import { healthHandlers } from './health.js';

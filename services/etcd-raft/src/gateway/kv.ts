@@ -1,7 +1,7 @@
 import { encodeTxn, type Operation, type OperationResponse, type ResponseHeader } from '@kubelab/store';
 import { checkRange, etcdServices, fromTxnResponse, toDeleteRange, toPut, toTxn } from '@kubelab/store/etcd';
 import type { Caller, EtcdServer } from '../etcd-server.js';
-import { type GrpcHandler, unary } from './calls.js';
+import { type GrpcHandler, unary } from './grpc-handlers.js';
 
 const { kvMethods: methods } = etcdServices;
 

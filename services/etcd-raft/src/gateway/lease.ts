@@ -1,6 +1,6 @@
 import { etcdServices } from '@kubelab/store/etcd';
 import type { EtcdServer } from '../etcd-server.js';
-import { type GrpcHandler, stream, unary } from './calls.js';
+import { type GrpcHandler, stream, unary } from './grpc-handlers.js';
 
 const { leaseMethods: methods, leaseKeepAliveMethod } = etcdServices;
 

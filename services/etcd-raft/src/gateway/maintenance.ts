@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { etcdServices } from '@kubelab/store/etcd';
 import type { EtcdServer } from '../etcd-server.js';
-import { type GrpcHandler, type MessageOutput, serverStream, unary } from './calls.js';
+import { type GrpcHandler, type MessageOutput, serverStream, unary } from './grpc-handlers.js';
 
 const { maintenanceMethods: methods, snapshotMethod } = etcdServices;
 

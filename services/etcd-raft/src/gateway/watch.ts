@@ -9,7 +9,7 @@ import {
 } from '@kubelab/store/etcd';
 import { waitForAbort } from '@kubelab/world';
 import type { Caller, EtcdServer, ServerWatch } from '../etcd-server.js';
-import { type GrpcHandler, type MessageOutput, stream } from './calls.js';
+import { type GrpcHandler, type MessageOutput, stream } from './grpc-handlers.js';
 
 type WatchRequest = Message<typeof etcdMessages.watchRequest>;
 type CreateRequest = NonNullable<WatchRequest['create']>;

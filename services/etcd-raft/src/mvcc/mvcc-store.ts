@@ -15,7 +15,7 @@ import type { Backend, BackendMeta, BackendState } from './backend.js';
 import { createHashFilter, type HashedVersions, hashMeta, hashVersions } from './hash.js';
 import { KeyIndex, nameBounds, latestRevision } from './key-index.js';
 import { type RangeResult, readRange } from './range.js';
-import { ReaderTracker } from './readers.js';
+import { ReaderTracker } from './reader-tracker.js';
 import { readSnapshot, type SnapshotOptions, writeSnapshot } from './snapshot.js';
 import { Sweeper } from './sweeper.js';
 import {

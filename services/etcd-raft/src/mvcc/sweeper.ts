@@ -1,6 +1,6 @@
 import type { Backend } from './backend.js';
 import type { KeyIndex } from './key-index.js';
-import type { ReaderTracker } from './readers.js';
+import type { ReaderTracker } from './reader-tracker.js';
 import type { VersionLog } from './version-log.js';
 
 interface SweeperDependencies {

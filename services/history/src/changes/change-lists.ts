@@ -8,7 +8,7 @@ import { readNumber, readPeriod, readString } from '../request-fields.js';
 import type { Gaps } from '../storage/gaps.js';
 import { type ChangeLog, type ChangeSearch, changeTags } from './change-log.js';
 import { formatPosition, readLimit, readPosition, readRevision, readStrings } from './fields.js';
-import { LatestItems } from './latest.js';
+import { LatestItems } from './latest-items.js';
 import { createAccessCheck } from './permissions.js';
 
 const changesMax = 2_000;

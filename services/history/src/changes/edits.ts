@@ -5,7 +5,7 @@ import { toEdits } from '../diagnosis/edits.js';
 import type { Query } from '../recorder.js';
 import { readString } from '../request-fields.js';
 import { type ChangeLog, parseFullRecord, changeTags } from './change-log.js';
-import { LatestItems } from './latest.js';
+import { LatestItems } from './latest-items.js';
 import { createAccessCheck } from './permissions.js';
 
 const recordsMax = 5_000;

@@ -3,7 +3,7 @@ import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
 import { type ChangeLog, involvedObjectOf, isEvent, parseFullRecord, changeTags } from './change-log.js';
 import { readLimit } from './fields.js';
-import { LatestItems } from './latest.js';
+import { LatestItems } from './latest-items.js';
 import { createAccessCheck } from './permissions.js';
 
 const eventsMax = 1_000;

@@ -14,7 +14,7 @@ import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
 import { type ChangeLog, parseFullRecord, changeTags } from './change-log.js';
 import { readLimit, readRevision } from './fields.js';
-import { LatestItems } from './latest.js';
+import { LatestItems } from './latest-items.js';
 import { requireObjectAccess } from './permissions.js';
 
 const revisionsMax = 500;

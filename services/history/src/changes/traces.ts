@@ -7,7 +7,7 @@ import { WireError } from '@kubelab/wire';
 import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
 import { readLimit, readStrings } from './fields.js';
-import { LatestItems } from './latest.js';
+import { LatestItems } from './latest-items.js';
 import type { SpanBlockHeader, SpanLog } from './span-log.js';
 import { linesOf, type TaggedLog } from './tagged-log.js';
 import { addSummary, createTraceFilter } from './trace-summary.js';

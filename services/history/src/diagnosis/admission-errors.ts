@@ -7,7 +7,7 @@ import { findSuspectedChanges, deletionOf, type Suspect } from './blame.js';
 import type { Evidence, ObjectChange, Ref } from './contract.js';
 import { getObject } from './findings.js';
 import { referenceEditSuspect } from './missing.js';
-import { isNotScaleDown } from './placement.js';
+import { isNotScaleDown } from './scheduling.js';
 import { serviceSelects } from './workload-state.js';
 
 const admissionRuleSuspect = (kind: string, namespace: string, name: string | undefined, fields: RegExp): Suspect => ({

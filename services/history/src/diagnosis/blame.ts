@@ -3,7 +3,7 @@
 import { isKubeObject, type KubeObject } from '@kubelab/api';
 import type { Edit } from '@kubelab/history/changes';
 import type { Evidence, FieldChange, ObjectChange, Scope } from './contract.js';
-import { changedFields } from './fields.js';
+import { changedFields } from './changed-fields.js';
 
 const fieldsMax = 4;
 const changesMax = 3;

@@ -16,7 +16,7 @@ import {
 } from './findings.js';
 import { checkListening } from './listening.js';
 import { diagnoseConfigError } from './missing.js';
-import { startupGraceMs } from './on-time.js';
+import { startupGraceMs } from './time-limits.js';
 import { targetPortOf } from './ports.js';
 import { type ContainerDiagnosisInput, explainProgramFailure } from './program-failure.js';
 import { controllerOf } from './workload-state.js';

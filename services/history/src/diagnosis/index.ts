@@ -46,5 +46,5 @@ export {
 } from './observed-traffic.js';
 export { diagnosePolicyDenial } from './policies.js';
 export { hasOldValue } from './program-failure.js';
-export { escalateIfServiceInUse } from './stranded-clients.js';
+export { escalateIfServiceInUse } from './service-in-use.js';
 export { controllerOf, findSpecOwner, isKind, serviceSelects } from './workload-state.js';

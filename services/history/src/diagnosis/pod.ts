@@ -14,8 +14,8 @@ import {
 } from './findings.js';
 import { diagnoseConfigError, diagnoseMissing } from './missing.js';
 import { diagnoseNotReadyNode } from './node.js';
-import { isRecentlyCreated, isTerminatingOnTime } from './on-time.js';
-import { diagnoseScheduling } from './placement.js';
+import { isRecentlyCreated, isTerminatingOnTime } from './time-limits.js';
+import { diagnoseScheduling } from './scheduling.js';
 import { controllerOf, findSpecOwner, isReady } from './workload-state.js';
 
 /** Limit of the pods that are examined for one workload or Service. */

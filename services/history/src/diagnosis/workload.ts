@@ -11,8 +11,8 @@ import {
   refOf,
   parseTimestampMs,
 } from './findings.js';
-import { diagnoseUpdateStrategy, withStuckPodAdvice } from './held-rollout.js';
-import { isRecentlyCreated } from './on-time.js';
+import { diagnoseUpdateStrategy, withStuckPodAdvice } from './blocked-rollout.js';
+import { isRecentlyCreated } from './time-limits.js';
 import { diagnoseUnreadyPods } from './pod.js';
 import { diagnoseRejectedPods, diagnoseRejectedReplicaSet } from './rejected-creation.js';
 import {

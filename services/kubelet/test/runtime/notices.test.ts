@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import t from 'tap';
-import { StartupNotices } from '../../src/runtime/namespace/notices.js';
+import { StartupNotices } from '../../src/runtime/namespace/startup-notices.js';
 import { world } from '../cluster.js';
 
 const spawnShell = (script: string, notices: StartupNotices) =>

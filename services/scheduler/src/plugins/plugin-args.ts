@@ -4,7 +4,7 @@ import type { NodeAffinity, NodeSelectorRequirement, NodeSelectorTerm } from '@k
 import type { ConfigReader } from '../config/reader.js';
 import type { PreemptionArgs } from './default-preemption.js';
 import type { InterPodAffinityArgs } from './inter-pod-affinity.js';
-import type { ResourceWeight } from './resource-shares.js';
+import type { ResourceWeight } from './resource-usages.js';
 import type { ResourcesFitArgs, ScoringStrategy } from './resources-fit.js';
 import type { TopologySpreadArgs } from './topology-spread.js';
 import type { VolumeBindingArgs } from './volume-binding.js';

@@ -3,7 +3,7 @@ import type { Plugin, PreFilterResult } from '../framework/contract.js';
 import type { NodeInfo } from '../framework/node-info.js';
 import { createPodInfo, type PodInfo } from '../framework/pod-info.js';
 import type { Status } from '../framework/status.js';
-import { defaultResources, type ResourceWeight, resourceUsages } from './resource-shares.js';
+import { defaultResources, type ResourceWeight, resourceUsages } from './resource-usages.js';
 
 const name = 'NodeResourcesFit';
 

@@ -1,6 +1,6 @@
 import type { World } from '@kubelab/world';
 import { ConnectError, keyOf, neverRespond, type Server, type Source, type Target } from './contract.js';
-import type { SimulatedDataPlane } from './service-plane.js';
+import type { SimulatedDataPlane } from './simulated-data-plane.js';
 
 const connectLatencyMs = 1;
 

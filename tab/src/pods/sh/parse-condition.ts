@@ -1,6 +1,6 @@
 import { UnsupportedError } from '../system/errors.js';
 import { endOfWord, type WordParser } from './parse-word.js';
-import type { Source } from './source.js';
+import type { Source } from './shell-scanner.js';
 import { type Condition, type WordPart, unquotedText, type Word } from './syntax.js';
 
 /** Parses the inside of `[[ ... ]]`, including the closing brackets. */

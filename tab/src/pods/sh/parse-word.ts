@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the messages quote shell syntax
 import { UnsupportedError } from '../system/errors.js';
 import { resolveEscapes } from '../system/escapes.js';
-import { IncompleteInputError, type Source, type UnsupportedSyntax } from './source.js';
+import { IncompleteInputError, type Source, type UnsupportedSyntax } from './shell-scanner.js';
 import {
   type Command,
   joinTexts,

@@ -1,7 +1,7 @@
 import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { parseCondition } from './parse-condition.js';
 import { endOfWord, WordParser } from './parse-word.js';
-import { IncompleteInputError, Source, type UnsupportedSyntax } from './source.js';
+import { IncompleteInputError, Source, type UnsupportedSyntax } from './shell-scanner.js';
 import {
   type CaseBranch,
   type ChainLink,

@@ -1,7 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import { formatDuration } from '@kubelab/chaos';
 import { redactText } from '@kubelab/telemetry/redaction';
-import { ObservationFeed, findService } from '../client/evidence.js';
+import { ObservationFeed, findService } from '../client/observation-feed.js';
 import { describeUnmetLimits, effectiveLimits } from '../client/limits.js';
 import { buildTimeline, computeClientMetrics, findGaps, type Gap, healthyAfterMs } from '../client/metrics.js';
 import { createRedactor, excerptOf, type Redact, redactLines, truncateLine } from '../client/output.js';

@@ -10,9 +10,9 @@ import {
   reviewKinds,
 } from '@kubelab/api';
 import { fromJson } from '@kubelab/api/cel';
-import { CachedObjectReader } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/cached-object-reader.js';
 import type { PluginDependencies, ReviewedAttributes } from '../contract.js';
-import { EquivalentKinds } from './equivalents.js';
+import { EquivalentKinds } from './equivalent-kinds.js';
 import { authorizerValues, type CelVariables } from './expressions.js';
 import { matchCriteriaOf, matchRequest } from './match.js';
 import { buildAdmissionRequest } from './review.js';

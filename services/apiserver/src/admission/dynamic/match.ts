@@ -8,7 +8,7 @@ import {
   type RuleWithOperations,
 } from '@kubelab/api';
 import type { ReviewedAttributes } from '../contract.js';
-import type { EquivalentKinds } from './equivalents.js';
+import type { EquivalentKinds } from './equivalent-kinds.js';
 
 type Labels = Readonly<Record<string, string>>;
 

@@ -15,7 +15,7 @@ import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contrac
 import { mutatingPolicyBindingKind, mutatingPolicyKind } from '../kinds.js';
 import { nameForError } from '../name-for-error.js';
 import { BoundPolicies, type PolicyMatch } from './bound-policies.js';
-import { convertObject } from './equivalents.js';
+import { convertObject } from './equivalent-kinds.js';
 import { type CelVariables, ExpressionError } from './expressions.js';
 import { applyMutation } from './mutations.js';
 import { meetsConditions, type VariablesFactory, withVariables } from './policy-expressions.js';

@@ -1,6 +1,6 @@
 import { groupVersionOf, isKubeObject, jsonText, type KindInfo, type KubeObject } from '@kubelab/api';
 import type { ReviewedAttributes } from '../contract.js';
-import { convertObject } from './equivalents.js';
+import { convertObject } from './equivalent-kinds.js';
 
 /**
  * The group of AdmissionReview

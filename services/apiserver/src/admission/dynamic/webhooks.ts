@@ -16,7 +16,7 @@ import {
 import { fromJson } from '@kubelab/api/cel';
 import { messageOf } from '@kubelab/world/helpers';
 import type { Authorizer } from '../../auth/authorize.js';
-import { CachedObjectReader } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/cached-object-reader.js';
 import { decodeReview } from '../../webhook/decode.js';
 import { caBundleError, postReview, type WebhookDependencies } from '../../webhook/post.js';
 import type {
@@ -27,7 +27,7 @@ import type {
 } from '../contract.js';
 import { mutatingWebhookKind, validatingWebhookKind } from '../kinds.js';
 import { nameForError } from '../name-for-error.js';
-import { convertObject, EquivalentKinds } from './equivalents.js';
+import { convertObject, EquivalentKinds } from './equivalent-kinds.js';
 import { authorizerValues, ExpressionError, Expressions } from './expressions.js';
 import { matchRequest } from './match.js';
 import { meetsConditions } from './policy-expressions.js';

@@ -1,5 +1,5 @@
 import { compareQuantities, type PersistentVolumeClaim, type StorageClass, statusErrors } from '@kubelab/api';
-import { CachedObjectReader } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/cached-object-reader.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { persistentVolumeClaimKind, storageClassKind } from '../kinds.js';
 

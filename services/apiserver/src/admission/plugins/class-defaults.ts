@@ -1,5 +1,5 @@
 import type { Ingress, KubeObject, PersistentVolumeClaim } from '@kubelab/api';
-import { CachedObjectReader } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/cached-object-reader.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { ingressClassKind, ingressKind, persistentVolumeClaimKind, storageClassKind } from '../kinds.js';
 

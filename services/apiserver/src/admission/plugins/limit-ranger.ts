@@ -12,7 +12,7 @@ import {
   type Resources,
   statusErrors,
 } from '@kubelab/api';
-import { CachedObjectReader } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/cached-object-reader.js';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
 import { limitRangeKind, persistentVolumeClaimKind } from '../kinds.js';
 

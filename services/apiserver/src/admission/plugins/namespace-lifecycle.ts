@@ -1,5 +1,5 @@
 import { namespaceKind, statusErrors } from '@kubelab/api';
-import { CachedObjectReader } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/cached-object-reader.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { nameForError } from '../name-for-error.js';
 

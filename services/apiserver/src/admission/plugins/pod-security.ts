@@ -10,7 +10,7 @@ import {
   type RuntimeClass,
   statusErrors,
 } from '@kubelab/api';
-import { CachedObjectReader } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/cached-object-reader.js';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
 import { runtimeClassKind } from '../kinds.js';
 import type { Violation } from '../pod-security/checks.js';

@@ -1,5 +1,5 @@
 import { type Pod, type PriorityClass, podKind, statusErrors } from '@kubelab/api';
-import { CachedObjectReader } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/cached-object-reader.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { priorityClassKind } from '../kinds.js';
 import { nameForError } from '../name-for-error.js';

@@ -18,7 +18,7 @@ import {
 } from '@kubelab/api';
 import type { Compare, Operation } from '@kubelab/store';
 import { objectKey } from '../../storage/keys.js';
-import { CachedObjectReader } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/cached-object-reader.js';
 import { revisionOf } from '../../storage/storage.js';
 import { encodeStored } from '../../storage/stored-object.js';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';

@@ -10,7 +10,7 @@ import {
   statusErrors,
   type Toleration,
 } from '@kubelab/api';
-import { CachedObjectReader } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/cached-object-reader.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { runtimeClassKind } from '../kinds.js';
 import { nameForError } from '../name-for-error.js';

@@ -11,7 +11,7 @@ import {
   statusErrors,
 } from '@kubelab/api';
 import type { Timers } from '@kubelab/world';
-import { CachedObjectReader } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/cached-object-reader.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { nameForError } from '../name-for-error.js';
 import { mountToken } from './token-volume.js';

@@ -20,7 +20,7 @@ import { assertEvictsOwnPod } from '../../admission/node-restriction.js';
 import { checkDeletePreconditions, type ObjectRef } from '../../objects/preconditions.js';
 import type { ApiReply } from '../../request/contract.js';
 import type { DeleteOptions } from '../../request/delete-options.js';
-import { CachedObjectReader } from '../../storage/lookup.js';
+import { CachedObjectReader } from '../../storage/cached-object-reader.js';
 import { parseOptionalBody, reply } from '../negotiate.js';
 import { type ObjectCall, parseDeleteOptions } from '../objects.js';
 

@@ -3,7 +3,7 @@ import type { Freshness } from '@kubelab/history/incidents';
 import type { ReadonlySignal } from '@preact/signals';
 import { ageText } from '../model/format.js';
 import { nowMs } from '../objects/clock.js';
-import { browserCluster } from '../tab/tab.js';
+import { browserCluster } from '../tab/browser-cluster.js';
 import { Banner } from '../ui/banner.js';
 
 /** Data older than this counts as stale. Incidents are normally polled at least every two seconds. */

@@ -1,6 +1,6 @@
 import { splitComment } from '@kubelab/chaos';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { browserCluster } from '../tab/tab.js';
+import { browserCluster } from '../tab/browser-cluster.js';
 import { copyText } from '../ui/clipboard.js';
 import { guidePath } from './open-guide.js';
 import {

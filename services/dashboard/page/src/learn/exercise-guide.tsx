@@ -10,7 +10,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { clockSpeed } from '../cluster-clock.js';
 import { link } from '../router.js';
-import { browserCluster } from '../tab/tab.js';
+import { browserCluster } from '../tab/browser-cluster.js';
 import { Notice } from '../ui/notice.js';
 import { Command } from './command.js';
 import { formatTopicAndLevel, Paragraphs, TextWithCode } from './exercise-text.js';
@@ -26,7 +26,7 @@ import {
   whyUnavailable,
 } from './exercises.js';
 import { useIllustration } from './illustration.js';
-import { MaterialLoader } from './material.js';
+import { MaterialLoader } from './material-loader.js';
 import { guidePathSegments } from './open-guide.js';
 import { Callout, Slide } from './slide.js';
 import { guideTools } from './steps.js';

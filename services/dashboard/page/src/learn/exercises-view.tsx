@@ -5,7 +5,7 @@ import { Notice } from '../ui/notice.js';
 import { Catalog, CatalogEntries, type CatalogEntry } from './catalog.js';
 import { formatTopicAndLevel, TextWithCode } from './exercise-text.js';
 import { activeExercise, easiestFirst, followExercises, whyUnavailable } from './exercises.js';
-import { MaterialLoader } from './material.js';
+import { MaterialLoader } from './material-loader.js';
 import { isCompleted, resetProgress } from './progress.js';
 
 export default function ExercisesView() {

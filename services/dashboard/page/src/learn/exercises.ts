@@ -10,7 +10,7 @@ import {
 } from '@kubelab/chaos';
 import { signal } from '@preact/signals';
 import { callComponent, followStream, request } from '../api.js';
-import { browserCluster, onClusterRewind } from '../tab/tab.js';
+import { browserCluster, onClusterRewind } from '../tab/browser-cluster.js';
 import { markCompleted } from './progress.js';
 
 const chaosComponent = 'chaos-0';

@@ -3,10 +3,10 @@
 import { type Grantor, grantTemporarily, type LabSummary, type ScenarioEvent } from '@kubelab/chaos';
 import { computed, signal } from '@preact/signals';
 import { callComponent, followStream, request } from '../api.js';
-import { browserCluster, onClusterRewind } from '../tab/tab.js';
+import { browserCluster, onClusterRewind } from '../tab/browser-cluster.js';
 import { storedList } from '../ui/stored-list.js';
 import { announcedLab } from './lab-notice.js';
-import { requestErrorMessage } from './material.js';
+import { requestErrorMessage } from './material-loader.js';
 import { applyLabEvent, buildSlides, type LabRun } from './model/lab-slides.js';
 import { markCompleted } from './progress.js';
 

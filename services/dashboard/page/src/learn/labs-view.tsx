@@ -3,7 +3,7 @@ import { link } from '../router.js';
 import { Catalog, CatalogEntries, type CatalogEntry } from './catalog.js';
 import { TextWithCode } from './exercise-text.js';
 import { runningLab } from './lab-run.js';
-import { MaterialLoader } from './material.js';
+import { MaterialLoader } from './material-loader.js';
 import { isCompleted, resetProgress } from './progress.js';
 
 export default function LabsView() {

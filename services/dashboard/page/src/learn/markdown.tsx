@@ -4,7 +4,7 @@ import { type ComponentChildren, createContext } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import { scene } from '../live/topology/scene.js';
 import { link } from '../router.js';
-import { browserCluster } from '../tab/tab.js';
+import { browserCluster } from '../tab/browser-cluster.js';
 import { Command } from './command.js';
 import { highlightHandlers, PartName, TextWithPartNames } from './illustration.js';
 import {

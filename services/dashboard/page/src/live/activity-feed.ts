@@ -2,7 +2,7 @@ import { signal } from '@preact/signals';
 import { clusterNowMs } from '../cluster-clock.js';
 import type { ActivityEntry } from '../model/activity-entry.js';
 import { ActivityLog } from '../model/activity-log.js';
-import { onClusterRewind } from '../tab/tab.js';
+import { onClusterRewind } from '../tab/browser-cluster.js';
 import { components, onRaft } from './live.js';
 
 /**

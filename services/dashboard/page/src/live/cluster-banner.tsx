@@ -1,7 +1,7 @@
 import { ageText } from '../model/format.js';
 import { quorumAt } from '../model/quorum.js';
 import { nowMs } from '../objects/clock.js';
-import { browserCluster } from '../tab/tab.js';
+import { browserCluster } from '../tab/browser-cluster.js';
 import { Banner } from '../ui/banner.js';
 import { socketState, statesReceivedAtMs } from './live.js';
 import { memberStates, raftChangeCount, raftHistory, raftNowMs } from './raft/history.js';

@@ -5,7 +5,7 @@ import { computed, signal } from '@preact/signals';
 import { clockSpeed, clusterNowMs } from '../cluster-clock.js';
 import { LinkRateTracker } from '../model/rates.js';
 import { lastSeenMs, RecentConnections, unresolvedFailures } from '../model/recent-connections.js';
-import { onClusterRewind } from '../tab/tab.js';
+import { onClusterRewind } from '../tab/browser-cluster.js';
 
 /**
  * A reported connection counts as current traffic only if it was last seen within this time. Components also

@@ -4,7 +4,7 @@ import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import { signal } from '@preact/signals';
 import { clusterNowMs, setClusterClock } from '../cluster-clock.js';
 import { type Flow, FlowReader, type TrafficFrame } from '../model/flows.js';
-import { browserCluster, onClusterRewind } from '../tab/tab.js';
+import { browserCluster, onClusterRewind } from '../tab/browser-cluster.js';
 import { type Socket, transport } from '../transport.js';
 import { addConnections } from './connections.js';
 

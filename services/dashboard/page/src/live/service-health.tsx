@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { clusterNowMs } from '../cluster-clock.js';
-import { computeServiceReadiness } from '../model/empty-services.js';
+import { computeServiceReadiness } from '../model/service-readiness.js';
 import { useEndpointSlices } from '../objects/cluster-feeds.js';
 import { updateActivity } from './activity-feed.js';
 

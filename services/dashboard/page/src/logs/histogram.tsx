@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { countText, durationText } from '../model/format.js';
-import { histogramEndMs, type LogHistogram, periodOf } from './model/counts.js';
+import { histogramEndMs, type LogHistogram, periodOf } from './model/histogram.js';
 import { formatLogTime } from './times.js';
 
 const height = 100;

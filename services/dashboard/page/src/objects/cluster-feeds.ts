@@ -16,7 +16,7 @@ import { isObject } from '@kubelab/api/json';
 import { quantityValue } from '@kubelab/api/quantity';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { ApiError, list } from '../api.js';
-import { type SliceState, toSliceState } from '../model/empty-services.js';
+import { type SliceState, toSliceState } from '../model/service-readiness.js';
 import { poll } from './clock.js';
 import type { Feed, FeedOptions } from './feed.js';
 import { type NodeInfo, toNodeInfo } from './model/nodes.js';

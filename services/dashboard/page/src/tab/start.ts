@@ -6,7 +6,7 @@ import { replaceTransport } from '../transport.js';
 import { workersOutliveReloads } from './cluster-worker.js';
 import type { FromWorker, InitialState, RecordedUserAction, Phase, WebsiteAssets, TimeState } from './protocol.js';
 import { buildShareUrl, chooseInitialState, saveHandover, saveState, startOver } from './saved-moment.js';
-import { announceRewind, type BrowserCluster, browserCluster } from './tab.js';
+import { announceRewind, type BrowserCluster, browserCluster } from './browser-cluster.js';
 import { Transcript } from './transcript.js';
 import { WorkerTransport } from './worker-transport.js';
 import { Workers } from './workers.js';

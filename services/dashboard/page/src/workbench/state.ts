@@ -2,7 +2,7 @@
 
 import { messageOf } from '@kubelab/world/helpers';
 import { computed, signal } from '@preact/signals';
-import { type BrowserCluster, browserCluster } from '../tab/tab.js';
+import { type BrowserCluster, browserCluster } from '../tab/browser-cluster.js';
 import { storedList } from '../ui/stored-list.js';
 
 /** Returns the in-browser cluster. The workbench is loaded only when that cluster exists. */

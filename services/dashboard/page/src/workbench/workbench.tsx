@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { onClusterRewind } from '../tab/tab.js';
+import { onClusterRewind } from '../tab/browser-cluster.js';
 import '../ui/prose.css';
 import './workbench.css';
 import { registerTools } from '../learn/steps.js';

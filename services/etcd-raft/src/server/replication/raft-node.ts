@@ -17,7 +17,7 @@ import { SnapshotStore } from '../../wal/snapshot-file.js';
 import { Wal } from '../../wal/wal.js';
 import type { RaftReceiver, RaftTransport, SnapshotSink, SnapshotTransfer } from '../peers/raft-transport.js';
 import { CommitNotifier } from './commit-notifier.js';
-import { DiskLock } from './disk-access.js';
+import { DiskLock } from './disk-lock.js';
 import { ElectionSteps } from './election-steps.js';
 import { LogCompressor } from './log-compressor.js';
 import { PendingReads } from './pending-reads.js';

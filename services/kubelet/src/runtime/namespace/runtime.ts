@@ -56,7 +56,7 @@ import { copyTools } from './host/tools.js';
 import { NamespaceImages, type RegistrySettings } from './image/images.js';
 import { type PodNetwork, setUpPodNetwork } from './network/pod-network.js';
 import { connectToPodPort } from './network/port-forward.js';
-import { StartupNotices } from './notices.js';
+import { StartupNotices } from './startup-notices.js';
 import { nodeFileName, nodeResourceNames, type SandboxFile } from './records.js';
 import { findContainerProblem } from './refusals.js';
 import { killPauseProcess, pausePlanFile, startPauseProcess } from './sandbox.js';

@@ -5,7 +5,7 @@ import { linesOf } from '../../system/pipe.js';
 import { readFile, readInputs, resolvePath } from '../../system/task.js';
 import { AwkInterpreter, type Jump } from './interpreter.js';
 import { parseAwk } from './parse.js';
-import { requireSupportedName } from './source.js';
+import { requireSupportedName } from './awk-scanner.js';
 import type { Rule } from './syntax.js';
 import { parseInputValue, unescapeString } from './values.js';
 

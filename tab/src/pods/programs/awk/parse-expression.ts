@@ -1,5 +1,5 @@
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
-import type { Source } from './source.js';
+import type { Source } from './awk-scanner.js';
 import {
   argumentCounts,
   type Expression,

@@ -3,7 +3,7 @@ import { computed, signal } from '@preact/signals';
 import { ApiError, callComponent, followStream } from '../../api.js';
 import { clockSpeed } from '../../cluster-clock.js';
 import type { FaultInput } from '../../model/fault-fields.js';
-import { onClusterRewind } from '../../tab/tab.js';
+import { onClusterRewind } from '../../tab/browser-cluster.js';
 
 /**
  * The dashboard's client for the chaos service (chaos-0). Injects and heals faults, and streams fault records

@@ -1,7 +1,7 @@
 import { computed, signal } from '@preact/signals';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { RaftHistory } from '../../model/raft-history.js';
-import { onClusterRewind } from '../../tab/tab.js';
+import { onClusterRewind } from '../../tab/browser-cluster.js';
 import { components, onRaft } from '../live.js';
 
 /**

@@ -14,7 +14,7 @@ import { buildPodLinks, findPodProblems, isBroken, type PodLink } from '../../mo
 import { lastSeenMs } from '../../model/recent-connections.js';
 import { poll } from '../../objects/clock.js';
 import type { PodInfo } from '../../objects/model/pods.js';
-import { browserCluster } from '../../tab/tab.js';
+import { browserCluster } from '../../tab/browser-cluster.js';
 import { activeFaults } from '../chaos/chaos.js';
 import { connectionFailures } from '../connections.js';
 import { flowsError, observedFlows, podProblems } from './pod-traffic-state.js';

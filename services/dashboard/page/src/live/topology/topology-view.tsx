@@ -10,7 +10,7 @@ import { type LinkRate, LinkRateTracker } from '../../model/rates.js';
 import { declaredLinkKeys } from '../../model/routes.js';
 import { type Scene, showsAny } from '../../model/scene.js';
 import { route, setQuery } from '../../router.js';
-import { onClusterRewind } from '../../tab/tab.js';
+import { onClusterRewind } from '../../tab/browser-cluster.js';
 import { CollapsibleFilters } from '../../ui/collapsible-filters.js';
 import { isPhone } from '../../ui/phone.js';
 import { activeFaults, subscribeToChaos } from '../chaos/chaos.js';

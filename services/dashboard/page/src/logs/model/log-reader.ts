@@ -1,6 +1,6 @@
 import type { LogFilter, LogQuery, LogResponse } from '@kubelab/history/logs';
 import { linesMax } from '../../objects/model/log-lines.js';
-import { addToHistogram, type LogHistogram, targetBucketCount } from './counts.js';
+import { addToHistogram, type LogHistogram, targetBucketCount } from './histogram.js';
 import { LogRows } from './rows.js';
 
 const linesPerPage = 1_000;

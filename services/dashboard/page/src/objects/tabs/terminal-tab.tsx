@@ -1,6 +1,6 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { browserCluster } from '../../tab/tab.js';
+import { browserCluster } from '../../tab/browser-cluster.js';
 import { effectiveTheme } from '../../theme.js';
 import { Notice } from '../../ui/notice.js';
 import { containersOf } from './logs-tab.js';

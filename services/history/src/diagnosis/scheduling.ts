@@ -3,7 +3,7 @@ import { becameTrue, findSuspectedChanges, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { conditionOf, createFinding, markExpected, prependSymptom, refOf } from './findings.js';
 import { customTaints, diagnoseNotReadyNode } from './node.js';
-import { isRecentlyCreated } from './on-time.js';
+import { isRecentlyCreated } from './time-limits.js';
 import { isKind } from './workload-state.js';
 
 /** At most this many ineligible nodes are searched for the edit that made them ineligible. */

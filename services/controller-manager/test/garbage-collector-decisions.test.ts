@@ -4,7 +4,7 @@
 import type { KubeObject } from '@kubelab/api';
 import t from 'tap';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
-import { baseObject, deletionMetadata, type Metadata, ownedBy, ControllerFixture } from './scene.js';
+import { baseObject, deletionMetadata, type Metadata, ownedBy, ControllerFixture } from './controller-fixture.js';
 
 const makeSecret = (name: string, metadata: Metadata = {}) => baseObject('Secret', name, metadata);
 const owner = makeSecret('owner');

@@ -19,7 +19,7 @@ import {
   testStartMs,
   templateWithImage,
   workloadSpec,
-} from './scene.js';
+} from './controller-fixture.js';
 
 const annotationPrefix = 'deployment.kubernetes.io/';
 const recreateStrategy = { strategy: { type: 'Recreate' } };

@@ -16,7 +16,7 @@ import {
   revisionLabels,
   ControllerFixture,
   workloadSpec,
-} from './scene.js';
+} from './controller-fixture.js';
 
 const daemonSet = { ...baseObject('DaemonSet', 'web'), spec: workloadSpec };
 const surgeStrategy = { maxSurge: 1, maxUnavailable: 0 };

@@ -1,7 +1,7 @@
 // `WriteTraceSampler` decides which write requests get a recorded trace.
 
 import t from 'tap';
-import { type RequestHead, WriteTraceSampler } from '../../src/request/change-traces.js';
+import { type RequestHead, WriteTraceSampler } from '../../src/request/write-trace-sampler.js';
 import { admin } from '../harness.js';
 
 const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';

@@ -12,7 +12,7 @@ import {
   podKind,
   statusErrors,
 } from '@kubelab/api';
-import type { MergeRule } from '../../objects/aspects.js';
+import type { MergeRule } from '../../objects/merge-rules.js';
 
 /**
  * `kubectl debug` adds ephemeral containers to a running pod (KEP-277). They can be

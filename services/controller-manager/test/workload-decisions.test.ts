@@ -17,7 +17,7 @@ import {
   revisionLabels,
   ControllerFixture,
   workloadSpec,
-} from './scene.js';
+} from './controller-fixture.js';
 
 for (const [kind, controller, availableField] of [
   ['ReplicaSet', replicaSetController, 'availableReplicas'],

@@ -6,7 +6,7 @@ import t from 'tap';
 import type { Controller } from '../src/controller.js';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
 import { namespaceController } from '../src/controllers/namespaces/namespace.js';
-import { baseObject, deletionMetadata, ownedBy, ControllerFixture } from './scene.js';
+import { baseObject, deletionMetadata, ownedBy, ControllerFixture } from './controller-fixture.js';
 
 const makeApiService = (status: string) => ({
   ...baseObject('APIService', 'v1.a.io'),

@@ -1,7 +1,7 @@
 import { instancesOf, peerFlagsOf } from '@kubelab/topology';
 import t from 'tap';
 import { topologyOf } from '../src/cluster/cluster-options.js';
-import { composeLayoutOf } from '../src/cluster/container-deployment.js';
+import { composeLayoutOf } from '../src/cluster/container-layout.js';
 
 t.test('in docker compose, only the history service has the supervisor in its list of peer addresses', async (t) => {
   const layout = composeLayoutOf(topologyOf({ nodes: 1 }));

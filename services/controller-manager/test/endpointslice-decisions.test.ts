@@ -5,7 +5,7 @@ import { apiError } from '@kubelab/api';
 import t from 'tap';
 import { endpointSliceController } from '../src/controllers/services/endpointslice.js';
 import { type EndpointGroup, planSlices } from '../src/controllers/services/slices-plan.js';
-import { baseObject, deletionMetadata, labels, type Metadata, ownedBy, podInState, ControllerFixture } from './scene.js';
+import { baseObject, deletionMetadata, labels, type Metadata, ownedBy, podInState, ControllerFixture } from './controller-fixture.js';
 
 const service = { ...baseObject('Service', 'web'), spec: { selector: labels, ports: [{ port: 80 }] } };
 const node = baseObject('Node', 'a', { labels: { 'topology.kubernetes.io/zone': 'east' } });

@@ -3,7 +3,7 @@ import { type ApiRequest, type ApiTransport, Client, EventRecorder, Informer } f
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { IngressProxy } from '../src/ingress/front.js';
+import { IngressProxy } from '../src/ingress/proxy.js';
 
 const world = createRealWorld({ host: 'ingress-test' });
 const telemetry = silentTelemetry(world, 'cloud-controller-manager', 'test');

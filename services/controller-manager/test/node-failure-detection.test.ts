@@ -9,7 +9,7 @@ import { evictionsPerSecond } from '../src/controllers/nodes/eviction-rates.js';
 import { NodeHeartbeats, resolveNodeTimeouts } from '../src/controllers/nodes/node-heartbeats.js';
 import { nodeLifecycleController } from '../src/controllers/nodes/node-lifecycle.js';
 import { computeTaints } from '../src/controllers/nodes/node-taints.js';
-import { atSecond, baseObject, podInState, ControllerFixture } from './scene.js';
+import { atSecond, baseObject, podInState, ControllerFixture } from './controller-fixture.js';
 
 const makeTaint = (state: string, effect: string) => ({ key: `node.kubernetes.io/${state}`, effect });
 function makeNode(name: string, status = 'True', spec: Node['spec'] = {}, heartbeatAtSecond = 0): Node {

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { createIdleCollector } from '../src/idle-collection.adapter.js';
+import { createIdleCollector } from '../src/idle-gc.adapter.js';
 
 const mebibyte = 2 ** 20;
 

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { deflateRawSync } from 'node:zlib';
 import t from 'tap';
 import { runLimits } from '../src/run/inputs.js';
-import { decodeReplayPoint, encodeReplayPoint, type ReplayPoint, linkLengthMax } from '../src/run/moment.js';
+import { decodeReplayPoint, encodeReplayPoint, type ReplayPoint, linkLengthMax } from '../src/run/replay-point.js';
 
 const replayPoint: ReplayPoint = {
   version: '1.2.3',

@@ -20,7 +20,7 @@ import {
   ControllerFixture,
   testStartMs,
   workloadSpec,
-} from './scene.js';
+} from './controller-fixture.js';
 
 type Spec = Partial<NonNullable<Job['spec']>>;
 const makeJob = (spec: Spec = {}, status: Job['status'] = {}): Job => ({

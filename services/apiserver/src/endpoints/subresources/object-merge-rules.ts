@@ -2,7 +2,7 @@
 // object with the one in the request.
 
 import { isObject } from '@kubelab/api';
-import type { MergeRule } from '../../objects/aspects.js';
+import type { MergeRule } from '../../objects/merge-rules.js';
 
 /** A Namespace's /finalize changes everything but the status. */
 export const finalizeMergeRule: MergeRule = {

@@ -13,7 +13,7 @@ import {
   revisionLabels,
   ControllerFixture,
   workloadSpec,
-} from './scene.js';
+} from './controller-fixture.js';
 
 type Spec = Partial<NonNullable<StatefulSet['spec']>>;
 const owner = baseObject('StatefulSet', 'web');

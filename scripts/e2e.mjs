@@ -29,7 +29,8 @@ if (!Object.hasOwn(suiteSetups, suite)) fail(usage, 2);
 prepare();
 const testFile = `e2e/dist/${suite}/${suite}.test.js`;
 // The fault matrix is a long series of injected faults, so it needs a longer timeout.
-const runsFaultMatrix = suite === 'incidents' || (suite === 'containers' && process.env.KUBELAB_BRIEF !== '1');
+const runsFaultMatrix =
+  suite === 'incidents' || (suite === 'containers' && process.env.KUBELAB_BRIEF !== '1');
 const timeoutSeconds = runsFaultMatrix || suite === 'failover' ? 7200 : 2400;
 const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
 if (!Number.isInteger(repetitions) || repetitions < 1)

@@ -3,10 +3,10 @@ import { UsageError } from '@kubelab/terminal';
 import { Command } from 'commander';
 import {
   adaptQuotedCommands,
+  containerDataDirectory,
   hoistClusterOptions,
   isClusterName,
   namedDataDirectory,
-  containerDataDirectory,
 } from './cluster/data-directory.js';
 import { addHelpCommand } from './commands/help.js';
 import { commandGroups, hiddenCommands } from './commands/index.js';

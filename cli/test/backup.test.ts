@@ -249,8 +249,14 @@ t.test('members that join become voters, and one that leaves gets no data', asyn
     'etcd-raft-1': { phase: 'replacing', joins: true },
     'etcd-raft-2': { phase: 'leaving' },
   } as const;
-  t.strictSame(Object.keys(etcdPeerAddresses({ ...cluster, own: instanceSettings })), ['etcd-raft-0', 'etcd-raft-1']);
-  t.strictSame(withoutPendingJoins({ ...cluster, own: instanceSettings }).own, { ...instanceSettings, 'etcd-raft-1': { joins: true } });
+  t.strictSame(Object.keys(etcdPeerAddresses({ ...cluster, own: instanceSettings })), [
+    'etcd-raft-0',
+    'etcd-raft-1',
+  ]);
+  t.strictSame(withoutPendingJoins({ ...cluster, own: instanceSettings }).own, {
+    ...instanceSettings,
+    'etcd-raft-1': { joins: true },
+  });
 });
 
 /** Builds store keys from objects, which are given by their paths below /registry/. */
@@ -363,7 +369,10 @@ t.test('Nodes keep the labels and taints that the cluster configures for them', 
 t.test('the volumes of a missing node move to a node without taints', async (t) => {
   const { keys, objectAt } = makeBackupKeys(composeObjects);
   const instanceSettings = { 'node-3': { taints: ['gpu=true:NoSchedule'] } };
-  adaptToTarget(keys, restoreTargetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own: instanceSettings }, 'old'));
+  adaptToTarget(
+    keys,
+    restoreTargetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own: instanceSettings }, 'old'),
+  );
   t.strictSame(objectAt('core/persistentvolumes/pvc-1').spec.nodeAffinity, affinityTo('node-1'));
 });
 

@@ -145,7 +145,11 @@ t.test('static pods need a kubelet, and can restart etcd when it is down', async
       names.map((name) => factsOf(clusterFacts, name)),
     );
   t.match(staticPodError(makeFacts(etcdAndApiserver), 'apiserver-0'), /need a kubelet/);
-  const etcdDownFacts = makeFacts({ ...etcdAndApiserver, 'etcd-raft-0': stoppedState, 'node-1': runningState });
+  const etcdDownFacts = makeFacts({
+    ...etcdAndApiserver,
+    'etcd-raft-0': stoppedState,
+    'node-1': runningState,
+  });
   t.match(staticPodError(etcdDownFacts, 'node-1'), /not a control plane component/);
   t.match(staticPodError(etcdDownFacts, 'scheduler-0'), /not part of the cluster yet/);
   t.match(staticPodError(etcdDownFacts, 'apiserver-0'), /needs etcd/);

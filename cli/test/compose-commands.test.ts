@@ -175,7 +175,11 @@ t.test('commands prefer a running cluster (processes first), then the one starte
   t.equal(await selectedClusterType(3), 'compose', 'only the containers run');
   await t.rejects(runKubelab(hostDirectory, 'down', '--wipe'), /'docker compose down --volumes'/);
   await composeSupervisor.close(0);
-  t.strictSame([await selectedClusterType(1), await selectedClusterType(3)], ['compose', 'processes'], 'neither cluster runs');
+  t.strictSame(
+    [await selectedClusterType(1), await selectedClusterType(3)],
+    ['compose', 'processes'],
+    'neither cluster runs',
+  );
 });
 
 t.test('if no container runs, the error says how to start the containers', async (t) => {

@@ -41,7 +41,11 @@ const defaultCluster: ClusterOptions = {
   published,
 };
 
-const addChange = (kind: string, instanceSettings = {}): Change => ({ action: 'add', kind, own: instanceSettings });
+const addChange = (kind: string, instanceSettings = {}): Change => ({
+  action: 'add',
+  kind,
+  own: instanceSettings,
+});
 const removeChange = (name: string): Change => ({ action: 'remove', name, force: false });
 
 function applyChanges(cluster: ClusterOptions, ...changes: readonly Change[]): ClusterOptions {
@@ -276,7 +280,7 @@ async function mockCliContainer(t: Test, variables: object = {}) {
   const knownCluster = { cluster: (await readCluster(world, cluster.dataDirectory)) ?? cluster, tls };
   return {
     cluster,
-    paths: paths,
+    paths,
     terminal,
     openDockerSteps: () =>
       createDockerSteps({ world: { ...world, network, clock }, terminal, env }, knownCluster, paths),
@@ -285,10 +289,14 @@ async function mockCliContainer(t: Test, variables: object = {}) {
 }
 
 t.test('the steps for Docker are repeated until the wrapper has run them', async (t) => {
-  const { cluster, paths: paths, openDockerSteps, readCheckoutFile } = await mockCliContainer(t);
+  const { cluster, paths, openDockerSteps, readCheckoutFile } = await mockCliContainer(t);
   const docker = await openDockerSteps();
   await t.rejects(docker.requestChange(() => Promise.reject(new Error('refused'))));
-  t.strictSame(readdirSync(paths.hostCopyDirectory), ['pki'], 'a refused change leaves no file of pending work');
+  t.strictSame(
+    readdirSync(paths.hostCopyDirectory),
+    ['pki'],
+    'a refused change leaves no file of pending work',
+  );
 
   await writeCluster(world, applyChanges(cluster, addChange('kubelet'), removeChange('node-1')));
   for (const attempt of ['first', 'second']) {

@@ -227,11 +227,14 @@ t.test('a container paused or stopped by Docker is reported with the command to 
   await t.rejects(client.shutdown(), /'docker compose stop'/);
 });
 
-t.test('for a disconnected node, the advice is to recreate all containers that share its network', async (t) => {
-  const serviceNames = ['etcd-raft-0', 'node-1', 'kube-proxy-1', 'node-2'];
-  t.match(dockerAdvice('node-1', 'gone', serviceNames), /--force-recreate machine-1 node-1 kube-proxy-1'$/);
-  t.match(dockerAdvice('etcd-raft-0', 'gone', serviceNames), /--force-recreate etcd-raft-0'$/);
-});
+t.test(
+  'for a disconnected node, the advice is to recreate all containers that share its network',
+  async (t) => {
+    const serviceNames = ['etcd-raft-0', 'node-1', 'kube-proxy-1', 'node-2'];
+    t.match(dockerAdvice('node-1', 'gone', serviceNames), /--force-recreate machine-1 node-1 kube-proxy-1'$/);
+    t.match(dockerAdvice('etcd-raft-0', 'gone', serviceNames), /--force-recreate etcd-raft-0'$/);
+  },
+);
 
 t.test('the supervisor records its stop, and commands then say how to start it', async (t) => {
   await supervisor.close();

@@ -20,7 +20,11 @@ t.test('a request succeeds although its component sends nothing for 8 s', async 
     return message;
   };
   const sendRequest = async () => {
-    await serveWire(serverContext, { address: listen, tls, services: [{ unary: { list: respondWithDelay } }] });
+    await serveWire(serverContext, {
+      address: listen,
+      tls,
+      services: [{ unary: { list: respondWithDelay } }],
+    });
     const client = dialComponent(createContext('cli'), { name: listen.host, listen }, tls);
     const { head } = await client.request('list', message).finally(() => client.close());
     return { head, isLate: simulation.nowMs >= 8_000 };

@@ -51,7 +51,7 @@ const spreadConstraint = (key: string, overrides: object = {}) => ({
 const withNodeAffinity = (key: string, operator: string, values: readonly string[] = []) => ({
   affinity: {
     nodeAffinity: requiredRules({
-      nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values: values }] }],
+      nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values }] }],
     }),
   },
 });

@@ -11,10 +11,10 @@ import { redactLines } from '../src/features/failover/client/output.js';
 import { clientLabelKey } from '../src/features/failover/contract.js';
 import { describePodState } from '../src/features/failover/readiness.js';
 import {
+  activeDurationsMs,
   findFaultDefect,
   findStepFaultDefect,
   healingNotes,
-  activeDurationsMs,
   unnoticedMisses,
   withoutPatchValues,
 } from '../src/features/failover/run/findings.js';
@@ -79,7 +79,10 @@ t.test("a step's fault must not be healed immediately, and must not hit the test
   const timedFault = '{ fault: { kind: pause, target: pod/b, duration: 60s } }';
   // Given the end time of each step, `activeDurationsMs` returns how long each fault was active.
   t.strictSame(activeDurationsMs(await parseSteps(`${timedFault}, { heal: all }`), [2_000, 5_000]), [0]);
-  t.strictSame(activeDurationsMs(await parseSteps(`${untimedFault}, { expect: ready }`), [2_000, 2_050]), [50]);
+  t.strictSame(
+    activeDurationsMs(await parseSteps(`${untimedFault}, { expect: ready }`), [2_000, 2_050]),
+    [50],
+  );
   t.strictSame(
     activeDurationsMs(
       await parseSteps(`${untimedFault}, { sleep: 2s }, ${timedFault}, { heal: a }`),

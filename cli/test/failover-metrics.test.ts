@@ -3,10 +3,10 @@
 // client read back.
 
 import t from 'tap';
-import { summarizeOperations } from '../src/features/failover/client/observation-feed.js';
 import { describeUnmetLimits, effectiveLimits } from '../src/features/failover/client/limits.js';
 import { ClientLog } from '../src/features/failover/client/log.js';
 import { buildTimeline, computeClientMetrics, isHealthy } from '../src/features/failover/client/metrics.js';
+import { summarizeOperations } from '../src/features/failover/client/observation-feed.js';
 import { excerptOf } from '../src/features/failover/client/output.js';
 import type { TestReport } from '../src/features/failover/contract.js';
 import { htmlReport } from '../src/features/failover/report/html.js';

@@ -180,7 +180,10 @@ const verdictCases: readonly [name: string, fault: string, model: ApplicationMod
   [
     'a late outage',
     'freeze',
-    { kind: 'StatefulSet', failsWhen: ({ secondsSinceHealing }) => secondsSinceHealing > 6 && secondsSinceHealing < 9 },
+    {
+      kind: 'StatefulSet',
+      failsWhen: ({ secondsSinceHealing }) => secondsSinceHealing > 6 && secondsSinceHealing < 9,
+    },
     'FAILED stays-up',
   ],
   [
@@ -210,7 +213,9 @@ for (const [name, fault, model, outcome] of verdictCases)
   t.test(`${fault}: ${name}`, async (t) => t.equal((await runStrictCase(fault, model)).outcome, outcome));
 
 t.test('errors before Kubernetes notices a dead node are reported, but do not fail the test', async (t) => {
-  const { outcome, notes, faultDurationsSeconds } = await runStrictCase('power-off', { failsWhen: forSeconds(50) });
+  const { outcome, notes, faultDurationsSeconds } = await runStrictCase('power-off', {
+    failsWhen: forSeconds(50),
+  });
   t.strictSame([outcome, faultDurationsSeconds], ['passed', [60]]);
   t.match(notes.join(), /250 operations failed in the 50.* before Kubernetes marked node-0 NotReady/);
 });

@@ -6,17 +6,13 @@ import type { Node } from '@kubelab/api';
 import { type ClusterOptions, components } from '@kubelab/supervisor/cluster';
 import {
   blockRangesScript,
-  includeIcmpErrorsInLeaks,
   createTwoMachines,
+  includeIcmpErrorsInLeaks,
   sysctlCommandsOf,
 } from '@kubelab/supervisor/two-machines';
 import t from 'tap';
 import { chooseAdvertiseAddress, requireAdvertisable } from '../src/features/join/advertise.js';
-import {
-  composeJoinNetwork,
-  networkCommands,
-  hostJoinNetwork,
-} from '../src/features/join/join-network.js';
+import { composeJoinNetwork, hostJoinNetwork, networkCommands } from '../src/features/join/join-network.js';
 
 const cluster: ClusterOptions = {
   port: 6443,
@@ -116,7 +112,12 @@ t.test('a new node never sends packets for pod or Service IPs to its default rou
 
 t.test("a starting Compose node never forwards a new node's pod traffic out of the cluster", async (t) => {
   if (!canFilter) return void t.pass(t.name, { skip: 'needs root, iptables and nftables' });
-  const { router, firstMachine: joinedNode, secondMachine: composeNode, countLeaks } = await createTwoMachines(t);
+  const {
+    router,
+    firstMachine: joinedNode,
+    secondMachine: composeNode,
+    countLeaks,
+  } = await createTwoMachines(t);
   includeIcmpErrorsInLeaks(router);
   composeNode.run(sysctlCommandsOf('docker-compose.yml'));
   const nodes = [makeNode('10.244.2.0/24', '192.0.2.2', 'v1.34.0+kubelab')];

@@ -20,7 +20,10 @@ t.test('a program caches its compiled code for the next start', async (t) => {
   const mainPath = join(folder, 'main.cjs');
   const cachePath = `${mainPath}.cache`;
   writeFileSync(mainPath, programSource);
-  const fastLoader = readFileSync(loaderPath, 'utf8').replace('saveCacheAfterMs = 10_000', 'saveCacheAfterMs = 10');
+  const fastLoader = readFileSync(loaderPath, 'utf8').replace(
+    'saveCacheAfterMs = 10_000',
+    'saveCacheAfterMs = 10',
+  );
   // Patch the loader to print `cachedDataRejected`: `undefined` without a cache, `false` if V8 used the
   // cache, and `true` if V8 rejected it.
   const instrumentedLoader = fastLoader.replace(
@@ -76,7 +79,10 @@ t.test('files of other packages are loaded as usual', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-program-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   mkdirSync(join(folder, 'dist'));
-  const loader = readFileSync(loaderPath, 'utf8').replace('saveCacheAfterMs = 10_000', 'saveCacheAfterMs = 1');
+  const loader = readFileSync(loaderPath, 'utf8').replace(
+    'saveCacheAfterMs = 10_000',
+    'saveCacheAfterMs = 1',
+  );
   writeFileSync(join(folder, 'dist/load-program.cjs'), loader);
   writeFileSync(join(folder, 'other.cjs'), "console.log('naïve – 日本'); setTimeout(() => {}, 100);");
   const script = `require('${folder}/dist/load-program.cjs'); require('${folder}/other.cjs');`;

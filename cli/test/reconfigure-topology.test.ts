@@ -117,7 +117,9 @@ t.test('invalid additions are refused', async (t) => {
 t.test('system:masters may change the topology, but kubelab:operators (chaos-0) may not', async (t) => {
   type Reconfiguration = Parameters<typeof createReconfigureHandlers>[0];
   const reconfiguration: Partial<Reconfiguration> = { accept: async () => ['node-3'] };
-  const { 'supervisor.reshape': handleReconfigure } = createReconfigureHandlers(reconfiguration as Reconfiguration);
+  const { 'supervisor.reshape': handleReconfigure } = createReconfigureHandlers(
+    reconfiguration as Reconfiguration,
+  );
   const requestAs = async (group: string) =>
     handleReconfigure?.({ head: parseAddition('node'), payload: new Uint8Array() }, {
       peer: { organizations: [group] as readonly string[] },

@@ -64,17 +64,20 @@ t.test('the advice for several killed containers is merged into one line', async
   ]);
 });
 
-t.test("after the container that owns a node's network was recreated, one command repairs all others", async (t) => {
-  const detachedContainers = failedContainers('ended', 'node-1', 'kube-proxy-1');
-  t.strictSame(dockerCommandsFor(detachedContainers), [[`${recreateCommand} node-1 kube-proxy-1`]]);
-  t.strictSame(
-    dockerCommandsFor({
-      ...detachedContainers,
-      ...failedContainers('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2'),
-    }),
-    [[`${recreateCommand} etcd-raft-2 node-1 kube-proxy-1 machine-2 node-2 kube-proxy-2`]],
-  );
-});
+t.test(
+  "after the container that owns a node's network was recreated, one command repairs all others",
+  async (t) => {
+    const detachedContainers = failedContainers('ended', 'node-1', 'kube-proxy-1');
+    t.strictSame(dockerCommandsFor(detachedContainers), [[`${recreateCommand} node-1 kube-proxy-1`]]);
+    t.strictSame(
+      dockerCommandsFor({
+        ...detachedContainers,
+        ...failedContainers('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2'),
+      }),
+      [[`${recreateCommand} etcd-raft-2 node-1 kube-proxy-1 machine-2 node-2 kube-proxy-2`]],
+    );
+  },
+);
 
 t.test('paused containers and unfinished changes get separate lines of advice', async (t) => {
   const overrides = {

@@ -121,13 +121,21 @@ t.test('an operator may skip a state that it missed, and revisit one that a stal
   t.strictSame(findDifferences(scenario, [], { plan: { kind: 'miss', step: 1, until: 2, trigger } }), []);
   const plan: Plan = { kind: 'stale', step: 2, from: 2, side: 'before', resource: 'shops' };
   t.strictSame(findDifferences(scenario, [...scenario(), ...scenario()], { plan }), []);
-  const recreatedEntries = [configMapChange(1, objectA), configMapChange(1, objectA, {}, 'DELETED'), configMapChange(2, objectA)];
+  const recreatedEntries = [
+    configMapChange(1, objectA),
+    configMapChange(1, objectA, {}, 'DELETED'),
+    configMapChange(2, objectA),
+  ];
   t.strictSame(
-    findDifferences(() => [configMapChange(2, objectA)], recreatedEntries, { plan: { ...plan, step: 1, from: 1 } }),
+    findDifferences(() => [configMapChange(2, objectA)], recreatedEntries, {
+      plan: { ...plan, step: 1, from: 1 },
+    }),
     [],
   );
   t.strictSame(
-    findDifferences(() => [configMapChange(1, objectA)], [...scenario(), configMapChange(2, objectA)], { plan }),
+    findDifferences(() => [configMapChange(1, objectA)], [...scenario(), configMapChange(2, objectA)], {
+      plan,
+    }),
     ['a was created 2 times instead of once'],
   );
 });

@@ -23,7 +23,10 @@ t.test('a command cleans up after each termination signal', async (t) => {
     t.equal(outcomeOf(`await send('${signal}')`), `clean ${signal}`);
   const handler = "s.onInterrupt(() => say('handled'));";
   t.equal(outcomeOf(`${handler} await send('SIGQUIT'); await send('SIGINT')`), 'handled clean 130');
-  t.equal(outcomeOf(`${handler} await send('SIGHUP'); await send('SIGHUP'); s.handleOutputFailure(1)`), 'handled 0');
+  t.equal(
+    outcomeOf(`${handler} await send('SIGHUP'); await send('SIGHUP'); s.handleOutputFailure(1)`),
+    'handled 0',
+  );
   t.equal(outcomeOf(`${handler} s.handleOutputFailure(1)`), 'handled 0');
   t.equal(outcomeOf('s.handleOutputFailure(1)'), 'clean 1');
   t.equal(

@@ -63,7 +63,8 @@ export class Side {
   async run(scenario: Scenario): Promise<Transcript> {
     const { name: namespace, exclusive = false, podRange } = scenario;
     await (exclusive ? this.#removeNodes() : this.#addSharedNode());
-    const stopAllocating = podRange === undefined ? undefined : await this.#controlPlane.allocatePodCidrs(podRange);
+    const stopAllocating =
+      podRange === undefined ? undefined : await this.#controlPlane.allocatePodCidrs(podRange);
     const firstOrdinal = this.#mirror.seenCount;
     const owns = (object: KubeObject) => {
       if (this.#mirror.ordinalOf(object) < firstOrdinal) return false;
@@ -135,7 +136,9 @@ export class Side {
       const remainingObjects = this.#mirror.objects().filter(matches);
       for (let offset = 0; offset < remainingObjects.length; offset += concurrentDeletionsMax)
         await Promise.all(
-          remainingObjects.slice(offset, offset + concurrentDeletionsMax).map((object) => this.#remove(object)),
+          remainingObjects
+            .slice(offset, offset + concurrentDeletionsMax)
+            .map((object) => this.#remove(object)),
         );
       if (remainingObjects.length > 0)
         throw new Error(`${remainingObjects.map(kindAndNameOf).join(', ')} remain`);
@@ -159,7 +162,9 @@ export class Side {
 }
 
 function needsNoPurge(object: KubeObject): boolean {
-  return ['Event', 'Namespace'].includes(object.kind) || defaultNamespaceObjects.includes(kindAndNameOf(object));
+  return (
+    ['Event', 'Namespace'].includes(object.kind) || defaultNamespaceObjects.includes(kindAndNameOf(object))
+  );
 }
 
 /**

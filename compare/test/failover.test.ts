@@ -47,11 +47,14 @@ await t.test('a different pass/fail verdict is reported even if the metrics matc
   );
 });
 
-await t.test('the verdict is "failed" if requests do not recover during the fault, or a replica is unstable', async (t) => {
-  t.match(renderFirstRow(makeRun('kubelab', 'freeze', 50)), '| passed | 50 | 5 | not compared |');
-  t.match(renderFirstRow(makeRun('kubelab', 'freeze', 350)), '| failed | 350 | 35 |');
-  t.match(renderFirstRow(makeRun('kubelab', 'freeze', 50, { isStable: false })), '| failed | 50 | 5 |');
-});
+await t.test(
+  'the verdict is "failed" if requests do not recover during the fault, or a replica is unstable',
+  async (t) => {
+    t.match(renderFirstRow(makeRun('kubelab', 'freeze', 50)), '| passed | 50 | 5 | not compared |');
+    t.match(renderFirstRow(makeRun('kubelab', 'freeze', 350)), '| failed | 350 | 35 |');
+    t.match(renderFirstRow(makeRun('kubelab', 'freeze', 50, { isStable: false })), '| failed | 50 | 5 |');
+  },
+);
 
 await t.test('a row without requests is an error', async (t) => {
   t.throws(() => renderFirstRow({ ...makeRun('kubelab', 'drain', 0), logs: {} }), /has no requests/);

@@ -27,7 +27,11 @@ export function startKubectl(lab: Lab, args: readonly string[]) {
 }
 
 /** Runs kubectl for up to a minute. A manifest can be given as an object or as text (`-f -`). */
-export function kubectl(lab: Lab, args: readonly string[], input: object | string = ''): Promise<CommandResult> {
+export function kubectl(
+  lab: Lab,
+  args: readonly string[],
+  input: object | string = '',
+): Promise<CommandResult> {
   return run('kubectl', [...prepareFlags(lab), ...args], {
     env: { KUBECONFIG: lab.connection.kubeconfig },
     input: typeof input === 'string' ? input : JSON.stringify(input),

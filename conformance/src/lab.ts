@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
+  ApiResponseError,
   type CallOptions,
   type Connection,
   type HttpResult,
   patchTypes,
   pathOf,
-  ApiResponseError,
   type Resource,
 } from '@kubelab/e2e/connection';
 import type { ApiObject, ApiObjectList, Manifest } from './api-object.js';
@@ -225,7 +225,8 @@ export class Lab {
   }
 
   /**
-   * Retries `findProblem` until it returns undefined instead of a problem. A `ApiResponseError` also causes a retry.
+   * Retries `findProblem` until it returns undefined instead of a problem. A `ApiResponseError` also causes a
+   * retry.
    */
   async retryUntilNoProblem(
     findProblem: () => Promise<string | undefined>,
@@ -249,7 +250,11 @@ export class Lab {
    * Checks that a request is refused with a matching status code and message. `code` is a number or a
    * predicate.
    */
-  async expectRejected(code: unknown, messagePattern: RegExp, request: Promise<unknown>): Promise<ApiResponseError> {
+  async expectRejected(
+    code: unknown,
+    messagePattern: RegExp,
+    request: Promise<unknown>,
+  ): Promise<ApiResponseError> {
     const response = await request.then(
       (done) => ({ done }),
       (error: unknown) => error,

@@ -32,7 +32,9 @@ export function createUnscheduledPod(lab: Lab, options: PodOptions = {}): Promis
 }
 
 export function untilRunning(lab: Lab, name = 'pod'): Promise<ApiObject> {
-  return lab.untilMatches('pods', name, { status: { phase: 'Running', containerStatuses: [{ ready: true }] } });
+  return lab.untilMatches('pods', name, {
+    status: { phase: 'Running', containerStatuses: [{ ready: true }] },
+  });
 }
 
 export async function readLog(lab: Lab, name = 'pod', query = {}): Promise<string> {

@@ -80,14 +80,20 @@ export async function checkEveryVerb(lab: Lab, sample: Sample): Promise<void> {
   const watch = await lab.watch(plural, { labelSelector, resourceVersion });
   const secondObject = await createSample(lab, sample, 1);
   await watch.until({ type: 'ADDED', object: { metadata: { name: secondObject.metadata.name } } });
-  expect((await lab.listInAllNamespaces(plural, { labelSelector })).items.length, 2, 'the list over all namespaces');
+  expect(
+    (await lab.listInAllNamespaces(plural, { labelSelector })).items.length,
+    2,
+    'the list over all namespaces',
+  );
 
   const change = sample.change ?? { metadata: { annotations: { patched: 'yes' } } };
   expect(await lab.patch(plural, name, change), change, 'the patched object');
   await watch.until({ type: 'MODIFIED', object: change });
   await putAnnotation(lab, plural, name);
   if (status !== undefined)
-    await checkStatusSubresource(lab, plural, name, status, { annotations: sample.statusUpdatesMetadata ?? true });
+    await checkStatusSubresource(lab, plural, name, status, {
+      annotations: sample.statusUpdatesMetadata ?? true,
+    });
 
   await lab.remove(plural, name);
   await watch.until({ type: 'DELETED', object: { metadata: { name } } });

@@ -2,8 +2,8 @@
 
 import { isBriefRun } from '../src/brief.js';
 import {
-  checkMeasuredFaults,
   checkFaultEffects,
+  checkMeasuredFaults,
   removeServers,
   startServer,
 } from '../src/fault-contract/on-cluster.js';
@@ -12,7 +12,7 @@ import { faultNames, faultObjects } from '../src/fault-objects.js';
 import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, waitTimeoutMs } from './compose-cluster.js';
-import { untilEchoPodsReady, untilConsistencyCheckPasses } from './recovery-checks.js';
+import { untilConsistencyCheckPasses, untilEchoPodsReady } from './recovery-checks.js';
 
 /** All kinds of faults, with the expected description of each. */
 const faultCases: readonly {
@@ -135,7 +135,9 @@ const faultEffectsTest: ClusterTest = {
   run: async (t, cluster) => {
     await startServer(cluster, 'client', 'node-1');
     await Promise.all(
-      faultContract.filter((row) => !isNodeFault(row)).map((row) => checkFaultEffects(t, cluster, row, 'node-2')),
+      faultContract
+        .filter((row) => !isNodeFault(row))
+        .map((row) => checkFaultEffects(t, cluster, row, 'node-2')),
     );
     await checkMeasuredFaults(t, cluster);
     for (const row of faultContract.filter(isNodeFault)) {

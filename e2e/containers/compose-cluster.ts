@@ -7,7 +7,7 @@ import { root } from '../src/cluster.js';
 import { fetchFromCondaForge } from '../src/foreign-clients.js';
 import { createKubectl, findKubectls, type Kubectl } from '../src/kubectl.js';
 import { retryOnTimeout } from '../src/retry-on-timeout.js';
-import { mustRun, type CommandResult, requireSuccess, run, until } from '../src/run.js';
+import { type CommandResult, mustRun, requireSuccess, run, until } from '../src/run.js';
 
 export const waitTimeoutMs = 90_000;
 

@@ -151,7 +151,11 @@ t.test('starting one container leaves the other killed containers down', async (
   await cluster.compose('kill', 'etcd-raft-1', 'apiserver-1', 'scheduler-0', 'supervisor');
   await cluster.kubectl('config', 'set-context', 'mine', '--namespace=shop');
   await cluster.compose('start', 'scheduler-0');
-  t.match(await cluster.kubectl('config', 'get-contexts'), /mine +shop/, 'the set-up container keeps the kubeconfig');
+  t.match(
+    await cluster.kubectl('config', 'get-contexts'),
+    /mine +shop/,
+    'the set-up container keeps the kubeconfig',
+  );
   t.equal(
     (await cluster.compose('logs', 'set-up')).match(/certificates in/g)?.length,
     1,
@@ -170,7 +174,9 @@ t.test('`kubelab status` suggests a fix for a node that was reconnected without 
   await docker('network', 'connect', cluster.network, containerId);
   const findSuggestedCommand = async () =>
     /unexpected IP address.*: '(docker .*)'/.exec((await cluster.runKubelabScript(['status'])).stdout)?.[1];
-  const suggestedCommand = await until('status names the cause', findSuggestedCommand, { timeoutMs: waitTimeoutMs });
+  const suggestedCommand = await until('status names the cause', findSuggestedCommand, {
+    timeoutMs: waitTimeoutMs,
+  });
   await mustRun('sh', ['-c', suggestedCommand], dockerOnlyShell);
   await t.resolves(cluster.untilReady());
 });

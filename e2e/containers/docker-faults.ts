@@ -3,13 +3,13 @@
 // verdict is the result of kubelab's consistency checker. A brief run (`isBriefRun`) is the shortened suite.
 
 import { topologyOf } from '@kubelab/supervisor/cluster';
-import { descriptions, type Instance, instancesOf, hostNodeOf } from '@kubelab/topology';
+import { descriptions, hostNodeOf, type Instance, instancesOf } from '@kubelab/topology';
 import { readCredentials, sendRequest } from '../src/api-request.js';
 import { isBriefRun } from '../src/brief.js';
 import { type Load, listNames, measureOutageMs, startHttpLoad, startWriteLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
-import { untilEchoPodsReady, untilConsistencyCheckPasses } from './recovery-checks.js';
+import { untilConsistencyCheckPasses, untilEchoPodsReady } from './recovery-checks.js';
 
 /** The pause between two client requests. It is long, so that the containers get enough CPU time. */
 const loadPauseMs = 150;

@@ -6,7 +6,7 @@ import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 import { startLoad } from './docker-faults.js';
-import { untilEchoPodsReady, untilConsistencyCheckPasses } from './recovery-checks.js';
+import { untilConsistencyCheckPasses, untilEchoPodsReady } from './recovery-checks.js';
 
 /** Runs `./kubelab`, and checks that it succeeds and prints `expectedLine`. */
 async function expectKubelabOutput(
@@ -15,7 +15,11 @@ async function expectKubelabOutput(
   command: string,
   expectedLine: string,
 ): Promise<void> {
-  t.match(await cluster.runKubelabScript(command.split(' ')), { code: 0, stdout: `${expectedLine}\n` }, command);
+  t.match(
+    await cluster.runKubelabScript(command.split(' ')),
+    { code: 0, stdout: `${expectedLine}\n` },
+    command,
+  );
 }
 
 /** Returns the start time of each component's container, by Compose service name. */

@@ -1,5 +1,5 @@
 import { topologyOf } from '@kubelab/supervisor/cluster';
-import { descriptions, instancesOf, hostNodeOf } from '@kubelab/topology';
+import { descriptions, hostNodeOf, instancesOf } from '@kubelab/topology';
 import { type ComposeCluster, docker } from '../containers/compose-cluster.js';
 import { inspectAddress, untilPausable } from '../containers/docker-faults.js';
 

@@ -22,7 +22,11 @@ export function readGuideSteps(): TranscriptStep[] {
  * Throws unless the command prints what the guide shows. The command must fail if and only if the guide shows
  * an error.
  */
-export async function runGuideStep(shell: GuideShell, step: TranscriptStep, command = step.command): Promise<void> {
+export async function runGuideStep(
+  shell: GuideShell,
+  step: TranscriptStep,
+  command = step.command,
+): Promise<void> {
   const expectedCode = step.expectedLines.some((line) => errorLinePattern.test(line)) ? 1 : 0;
   const attempt = async () => {
     const { output, code } = await shell.runLine(command);

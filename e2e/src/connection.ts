@@ -138,7 +138,8 @@ export class Connection {
   }
 
   /**
-   * Returns the body, or undefined if the status is in `toleratedCodes`. Throws `ApiResponseError` for other failures.
+   * Returns the body, or undefined if the status is in `toleratedCodes`. Throws `ApiResponseError` for other
+   * failures.
    */
   async callOrThrow(
     method: string,

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { adminName, componentCertificates, ensurePki } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
 import { root } from './cluster.js';
-import { mustRun, type CommandResult, run, until } from './run.js';
+import { type CommandResult, mustRun, run, until } from './run.js';
 
 /**
  * Debian's unmodified etcdctl (etcd-client, 3.4). Environment variables set its endpoints and credentials.

@@ -3,7 +3,7 @@ import { accessSync, constants, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { mustRun, type CommandResult, run, runInBackground } from './run.js';
+import { type CommandResult, mustRun, run, runInBackground } from './run.js';
 
 /** Older versions, such as Debian 12's 1.20, lack commands that the tests use. */
 const oldestMinor = 27;

@@ -99,7 +99,9 @@ export function writeOciLayout(folder: string, images: Readonly<Record<string, M
   writeFileSync(join(folder, 'oci-layout'), JSON.stringify({ imageLayoutVersion: '1.0.0' }));
 }
 
-/** Starts a registry on 127.0.0.1 with the images of a layout from `writeOciLayout`, each as `NAME:latest`. */
+/**
+ * Starts a registry on 127.0.0.1 with the images of a layout from `writeOciLayout`, each as `NAME:latest`.
+ */
 export async function serveOciLayout(folder: string): Promise<MockRegistry> {
   const registry = await MockRegistry.start();
   const blobFolder = join(folder, 'blobs/sha256');

@@ -18,7 +18,11 @@ export interface RunOptions {
  * Runs a command until it exits and collects its output. A command that exceeds its time
  * limit is killed and gets code 124.
  */
-export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<CommandResult> {
+export function run(
+  command: string,
+  args: readonly string[],
+  options: RunOptions = {},
+): Promise<CommandResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { env: { ...process.env, ...options.env }, cwd: options.cwd });
     const output = collectOutput(child);

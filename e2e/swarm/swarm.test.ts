@@ -190,7 +190,7 @@ testStep('the commands of docs/tasks/swarm.md start a cluster on three machines'
 });
 
 testStep(
-  "the dashboard has a sign-in link, and the documented firewall rules block other machines",
+  'the dashboard has a sign-in link, and the documented firewall rules block other machines',
   async (t) => {
     const loginLink = (await firstMachine.runScript(findGuideCommands('kubelab.mjs dashboard'))).trim();
     t.match(loginLink, /^https:\/\/127.0.0.1:6498\/login\?token=/);

@@ -172,6 +172,10 @@ export async function runApplications(t: Test, session: Session): Promise<void> 
   await session.kubelab('down');
   await session.up();
   for (const { name } of databases)
-    t.equal(await query(session, name, 'table notes'), `kept by ${name}\n`, 'the data survives a cluster restart');
+    t.equal(
+      await query(session, name, 'table notes'),
+      `kept by ${name}\n`,
+      'the data survives a cluster restart',
+    );
   await assertNginx(t, session);
 }

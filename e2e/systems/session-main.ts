@@ -7,8 +7,8 @@ import { serveOciLayout } from '../src/machine-images.js';
 import { runApplications } from './applications.js';
 import { testInputsFolder } from './paths.js';
 import { Session } from './session.js';
-import { systems } from './table.js';
 import { assertBasicWorkflow, assertNothingIsLeft, assertSystem } from './system-checks.js';
+import { systems } from './table.js';
 
 const system = systems.find(({ name }) => name === process.argv[2]);
 assert.ok(system, `no system is called ${process.argv[2]}`);

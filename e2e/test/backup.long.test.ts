@@ -203,15 +203,19 @@ spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], claimRef: {namesp
   ]);
 });
 
-t.test("an etcdctl snapshot can be restored with the documented commands, or with `kubelab restore`", { timeout }, async (t) => {
-  await kubectl('create', 'configmap', 'lost');
-  t.match(await runGuideBlock(1), /restored revision 1000000\d{3} for etcd-raft-2/);
-  t.strictSame([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
-  await kubectl('create', 'configmap', 'lost');
-  await cluster.kubelab('restore', snapshotPath, '--yes');
-  t.strictSame([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
-  await cluster.down();
-});
+t.test(
+  'an etcdctl snapshot can be restored with the documented commands, or with `kubelab restore`',
+  { timeout },
+  async (t) => {
+    await kubectl('create', 'configmap', 'lost');
+    t.match(await runGuideBlock(1), /restored revision 1000000\d{3} for etcd-raft-2/);
+    t.strictSame([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
+    await kubectl('create', 'configmap', 'lost');
+    await cluster.kubelab('restore', snapshotPath, '--yes');
+    t.strictSame([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
+    await cluster.down();
+  },
+);
 
 t.test(
   'a backup can be restored into a new cluster with other addresses and fewer components',

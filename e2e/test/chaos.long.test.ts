@@ -127,22 +127,25 @@ t.test('pods', async (t) => {
   });
 });
 
-t.test('both apiservers share the --count of an API fault, and `chaos list` counts affected requests', async (t) => {
-  const conflictFaultArgs = [
-    'api',
-    'fail',
-    '--code=409',
-    '--verbs=create',
-    '--object-name=unlucky',
-    '--count=2',
-  ];
-  const { id } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...conflictFaultArgs, '-o', 'json'));
-  const createConfigMap = async () =>
-    (await cluster.kubectl().result(['create', 'configmap', 'unlucky'])).code;
-  t.strictSame([await createConfigMap(), await createConfigMap(), await createConfigMap()], [1, 1, 0]);
-  await cluster.kubelab('chaos', 'heal', id);
-  t.match(await cluster.kubelab('chaos', 'list'), /command +2 +API for all clients .* fail with 409/);
-});
+t.test(
+  'both apiservers share the --count of an API fault, and `chaos list` counts affected requests',
+  async (t) => {
+    const conflictFaultArgs = [
+      'api',
+      'fail',
+      '--code=409',
+      '--verbs=create',
+      '--object-name=unlucky',
+      '--count=2',
+    ];
+    const { id } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...conflictFaultArgs, '-o', 'json'));
+    const createConfigMap = async () =>
+      (await cluster.kubectl().result(['create', 'configmap', 'unlucky'])).code;
+    t.strictSame([await createConfigMap(), await createConfigMap(), await createConfigMap()], [1, 1, 0]);
+    await cluster.kubelab('chaos', 'heal', id);
+    t.match(await cluster.kubelab('chaos', 'list'), /command +2 +API for all clients .* fail with 409/);
+  },
+);
 
 t.test('after all faults the cluster is ready, and clients have seen only correct responses', async (t) => {
   await inspector.untilFaultFree();

@@ -27,16 +27,19 @@ t.test('`kubelab up` waits until all components are ready, and prints the addres
   t.equal(components.filter((component) => component.role === 'leader').length, 1);
 });
 
-t.test('`kubelab which` resolves "leader" or a kind to component names, and fails for an unknown name', async (t) => {
-  const { name } = await cluster.waitForRole('etcd-raft', 'leader');
-  t.equal(await cluster.kubelab('which', 'leader'), `${name}\n`);
-  t.equal(await cluster.kubelab('which', 'kubelet'), 'node-1\nnode-2\n');
-  t.match(await cluster.kubelabResult('which', 'node-7'), {
-    code: 1,
-    stdout: /^no-such-component\n$/,
-    stderr: /this cluster has no node-7/,
-  });
-});
+t.test(
+  '`kubelab which` resolves "leader" or a kind to component names, and fails for an unknown name',
+  async (t) => {
+    const { name } = await cluster.waitForRole('etcd-raft', 'leader');
+    t.equal(await cluster.kubelab('which', 'leader'), `${name}\n`);
+    t.equal(await cluster.kubelab('which', 'kubelet'), 'node-1\nnode-2\n');
+    t.match(await cluster.kubelabResult('which', 'node-7'), {
+      code: 1,
+      stdout: /^no-such-component\n$/,
+      stderr: /this cluster has no node-7/,
+    });
+  },
+);
 
 t.test('a Service distributes connections over its pods, at its ClusterIP and its NodePort', async (t) => {
   const kubectl = cluster.kubectl();

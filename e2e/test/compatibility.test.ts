@@ -93,7 +93,8 @@ t.test('removed fields, changed values and changed units are detected, and addit
 });
 
 t.test('a changed duration unit and an array item of the wrong type are detected', async (t) => {
-  const factsOf = (tookMs: readonly unknown[]) => jsonFacts([{ tookMs }], { lowerBounds: { '.tookMs[]': 100 } });
+  const factsOf = (tookMs: readonly unknown[]) =>
+    jsonFacts([{ tookMs }], { lowerBounds: { '.tookMs[]': 100 } });
   const factsLostBy = (...tookMs: unknown[]) => findLostFacts(factsOf([1_500, 0]), factsOf(tookMs));
   t.strictSame(factsLostBy(9_000), []);
   for (const rescaledDuration of [1.5, 2, 1_500_000])

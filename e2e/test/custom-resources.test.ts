@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
-import { kubectlsToTest, kubectlSkipReason } from '../src/kubectl.js';
+import { kubectlSkipReason, kubectlsToTest } from '../src/kubectl.js';
 import { until } from '../src/run.js';
 
 skipFileIf(kubectlSkipReason());

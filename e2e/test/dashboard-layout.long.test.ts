@@ -47,8 +47,8 @@ async function runInTerminal(command: string): Promise<void> {
 }
 
 /**
- * Returns the layout problems of the open view on each screen. A shortened test run (`isBriefRun`) checks only
- * one theme per view.
+ * Returns the layout problems of the open view on each screen. A shortened test run (`isBriefRun`) checks
+ * only one theme per view.
  */
 async function findLayoutProblems(name: string): Promise<string[]> {
   const problems: string[] = [];
@@ -68,33 +68,37 @@ async function findLayoutProblems(name: string): Promise<string[]> {
   return problems;
 }
 
-t.test('repeated ConfigMap changes do not push a failure out of the topology view\'s activity list', testOptions, async (t) => {
-  await page.goto(`${websiteServer.url}#/?seed=1`);
-  await clickButton('Terminal');
-  const deployCommand = (name: string, image: string) =>
-    `kubectl create deployment ${name} --image=${image} --replicas=3; kubectl expose deployment ${name} --port=80`;
-  await runInTerminal(`${deployCommand('web', 'nginx')}; kubectl rollout status deployment/web; curl web`);
-  await runInTerminal(
-    `${deployCommand('payment-gateway', 'kubelab/missing')}; kubectl create configmap tick`,
-  );
-  await clickButton('Kill the leader');
-  // `.happenings` is the list of recent activity in the topology view.
-  await page.locator('.happenings li', { hasText: 'is back after' }).waitFor();
-  await runInTerminal(
-    'for n in 1 2 3 4; do kubectl label --overwrite configmap tick n=$n; done; curl payment-gateway',
-  );
-  await page.locator('.happenings li', { hasText: 'changed ConfigMap default/tick4 times' }).waitFor();
-  t.notMatch(await page.locator('.happenings li').first().textContent(), 'ConfigMap');
-  await waitForVisible('.connections-strip');
-  // The usage charts need several samples.
-  await page.getByLabel('Speed').selectOption('60');
-  await page.getByRole('timer').filter({ hasNotText: /^0:/ }).waitFor();
-  // A paused cluster still serves reads, and the views stop changing.
-  await clickButton('Pause');
-  t.strictSame(await findLayoutProblems('terminal'), []);
-  await clickButton('Hide');
-  t.strictSame(await findLayoutProblems('topology'), []);
-});
+t.test(
+  "repeated ConfigMap changes do not push a failure out of the topology view's activity list",
+  testOptions,
+  async (t) => {
+    await page.goto(`${websiteServer.url}#/?seed=1`);
+    await clickButton('Terminal');
+    const deployCommand = (name: string, image: string) =>
+      `kubectl create deployment ${name} --image=${image} --replicas=3; kubectl expose deployment ${name} --port=80`;
+    await runInTerminal(`${deployCommand('web', 'nginx')}; kubectl rollout status deployment/web; curl web`);
+    await runInTerminal(
+      `${deployCommand('payment-gateway', 'kubelab/missing')}; kubectl create configmap tick`,
+    );
+    await clickButton('Kill the leader');
+    // `.happenings` is the list of recent activity in the topology view.
+    await page.locator('.happenings li', { hasText: 'is back after' }).waitFor();
+    await runInTerminal(
+      'for n in 1 2 3 4; do kubectl label --overwrite configmap tick n=$n; done; curl payment-gateway',
+    );
+    await page.locator('.happenings li', { hasText: 'changed ConfigMap default/tick4 times' }).waitFor();
+    t.notMatch(await page.locator('.happenings li').first().textContent(), 'ConfigMap');
+    await waitForVisible('.connections-strip');
+    // The usage charts need several samples.
+    await page.getByLabel('Speed').selectOption('60');
+    await page.getByRole('timer').filter({ hasNotText: /^0:/ }).waitFor();
+    // A paused cluster still serves reads, and the views stop changing.
+    await clickButton('Pause');
+    t.strictSame(await findLayoutProblems('terminal'), []);
+    await clickButton('Hide');
+    t.strictSame(await findLayoutProblems('topology'), []);
+  },
+);
 
 /** The path of each view, and an element that appears with its content. */
 const views = {

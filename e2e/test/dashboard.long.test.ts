@@ -105,21 +105,18 @@ t.test('the session survives reloads, works in other tabs, and is not sent to ot
   await tab.close();
 });
 
-t.test(
-  'the dashboard sends a Content Security Policy, and sandboxes proxied API responses',
-  async (t) => {
-    const cookie = await fetchSessionCookie(await createSignInLink());
-    const page = await fetch(`${origin}/`);
-    t.match(
-      page.headers.get('content-security-policy'),
-      /default-src 'none'; script-src 'self'; style-src 'self'/,
-    );
-    t.notMatch(page.headers.get('content-security-policy'), /unsafe/);
-    const apiResponse = await fetch(`${origin}/api/v1/namespaces/default`, { headers: { cookie } });
-    t.match(apiResponse.headers.get('content-security-policy'), /^sandbox/);
-    t.match(await apiResponse.json(), { kind: 'Namespace', metadata: { name: 'default' } });
-  },
-);
+t.test('the dashboard sends a Content Security Policy, and sandboxes proxied API responses', async (t) => {
+  const cookie = await fetchSessionCookie(await createSignInLink());
+  const page = await fetch(`${origin}/`);
+  t.match(
+    page.headers.get('content-security-policy'),
+    /default-src 'none'; script-src 'self'; style-src 'self'/,
+  );
+  t.notMatch(page.headers.get('content-security-policy'), /unsafe/);
+  const apiResponse = await fetch(`${origin}/api/v1/namespaces/default`, { headers: { cookie } });
+  t.match(apiResponse.headers.get('content-security-policy'), /^sandbox/);
+  t.match(await apiResponse.json(), { kind: 'Namespace', metadata: { name: 'default' } });
+});
 
 t.test('requests of the dashboard are made as the signed-in user', async (t) => {
   const cookie = await fetchSessionCookie(await createSignInLink());

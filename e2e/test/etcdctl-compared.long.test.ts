@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import t from 'tap';
 import {
   createMemberPki,
+  type EtcdProcess,
   findFreePorts,
   requireEtcd,
-  type EtcdProcess,
-  startRealEtcd,
   startMember,
+  startRealEtcd,
 } from '../src/etcd.js';
 import { run } from '../src/run.js';
 
@@ -100,7 +100,9 @@ const commandLine = (line: string): Command => ({ args: line.split(' ') });
 
 async function assertSameResults(t: Tap, commands: readonly Command[]): Promise<void> {
   for (const command of commands) {
-    const [kubelabResult, etcdResult] = await Promise.all(servers.map((server) => runCommand(server, command)));
+    const [kubelabResult, etcdResult] = await Promise.all(
+      servers.map((server) => runCommand(server, command)),
+    );
     t.strictSame(
       kubelabResult,
       etcdResult,
@@ -111,7 +113,7 @@ async function assertSameResults(t: Tap, commands: readonly Command[]): Promise<
 
 type Tap = Pick<typeof t, 'strictSame'>;
 
-t.test("put, get and del behave as in etcd", async (t) => {
+t.test('put, get and del behave as in etcd', async (t) => {
   const puts = ['a 1', 'b 2', 'c 3', 'dir/a x', 'dir/b y', 'dir/c z', 'dir0 not'].map((line) =>
     commandLine(`put ${line}`),
   );
@@ -164,7 +166,7 @@ t.test("put, get and del behave as in etcd", async (t) => {
   );
 });
 
-t.test("transactions behave as in etcd", async (t) => {
+t.test('transactions behave as in etcd', async (t) => {
   const txn = (input: string): Command => ({ args: ['txn'], input });
   const putLines = (count: number) =>
     Array.from({ length: count }, (_, index) => `put t/${index} v`).join('\n');
@@ -187,7 +189,7 @@ t.test("transactions behave as in etcd", async (t) => {
   ]);
 });
 
-t.test("lease commands behave as in etcd", async (t) => {
+t.test('lease commands behave as in etcd', async (t) => {
   await assertSameResults(t, [
     commandLine('lease grant 600'),
     commandLine('lease timetolive LEASE0'),
@@ -214,30 +216,33 @@ t.test("lease commands behave as in etcd", async (t) => {
   ]);
 });
 
-t.test('compaction, watches from compacted revisions and maintenance commands behave as in etcd', async (t) => {
-  await assertSameResults(t, [
-    commandLine('put h 1'),
-    commandLine('put h 2'),
-    commandLine('del h'),
-    commandLine('compaction 99999'),
-    commandLine('compaction 5'),
-    commandLine('compaction 5'),
-    commandLine('compaction 4'),
-    commandLine('compaction 6 --physical'),
-    commandLine('get a --rev=3'),
-    commandLine('get a --rev=6 -w json'),
-    commandLine('watch a --rev=3'),
-    commandLine('watch h --rev=2 --prefix'),
-    commandLine('alarm list'),
-    commandLine('alarm disarm'),
-    commandLine('defrag'),
-    commandLine('endpoint health'),
-    commandLine('move-leader 1234'),
-    commandLine('compaction x'),
-  ]);
-});
+t.test(
+  'compaction, watches from compacted revisions and maintenance commands behave as in etcd',
+  async (t) => {
+    await assertSameResults(t, [
+      commandLine('put h 1'),
+      commandLine('put h 2'),
+      commandLine('del h'),
+      commandLine('compaction 99999'),
+      commandLine('compaction 5'),
+      commandLine('compaction 5'),
+      commandLine('compaction 4'),
+      commandLine('compaction 6 --physical'),
+      commandLine('get a --rev=3'),
+      commandLine('get a --rev=6 -w json'),
+      commandLine('watch a --rev=3'),
+      commandLine('watch h --rev=2 --prefix'),
+      commandLine('alarm list'),
+      commandLine('alarm disarm'),
+      commandLine('defrag'),
+      commandLine('endpoint health'),
+      commandLine('move-leader 1234'),
+      commandLine('compaction x'),
+    ]);
+  },
+);
 
-t.test("member commands behave as in etcd", async (t) => {
+t.test('member commands behave as in etcd', async (t) => {
   await assertSameResults(t, [
     commandLine('member remove 1234'),
     commandLine('member promote 1234'),

@@ -5,15 +5,15 @@ import t, { type Test } from 'tap';
 import {
   createEtcdctl,
   createMemberPki,
+  type EtcdProcess,
   etcdPeerUrl,
   findFreePorts,
   type MemberOptions,
   pkiFiles,
   requireEtcd,
   restoreMember,
-  type EtcdProcess,
-  startRealEtcd,
   startMember,
+  startRealEtcd,
 } from '../src/etcd.js';
 import { run } from '../src/run.js';
 
@@ -226,25 +226,28 @@ t.test('kubelab can use a snapshot that etcd saved', async (t) => {
   await t.rejects(restoreMember(corruptOptions), /spoilt\.db is damaged/);
 });
 
-t.test('--bump-revision raises the revision and compacts the history, and a later snapshot keeps it', async (t) => {
-  // own.db is the snapshot of kubelab's store that the first test saved.
-  const bumpOptions = { ...(await memberOptions('bumped')), snapshot: tempPath('own.db') };
-  const bumpFlags = ['--bump-revision', '5000000000'];
-  for (const restoreFlags of [bumpFlags, ['--mark-compacted']])
-    await t.rejects(restoreMember({ ...bumpOptions, restoreFlags }), /give both --mark-compacted and/);
-  await restoreMember({ ...bumpOptions, restoreFlags: [...bumpFlags, '--mark-compacted'] });
-  const store = await stopAtTeardown(startMember(bumpOptions));
-  const { revision } = await readSnapshotStatus(tempPath('own.db'));
-  t.equal(await revisionOf(store), revision + 5e9);
-  t.equal(await store.etcdctl('get', 'changed', '--print-value-only'), 'second\n');
-  t.match((await store.etcdctl.result('get', 'changed', `--rev=${revision}`)).stderr, /has been compacted/);
-  await store.etcdctl('snapshot', 'save', tempPath('bumped.db'));
-  const { stdout } = await restoreMember({
-    ...(await memberOptions('bumped-again')),
-    snapshot: tempPath('bumped.db'),
-  });
-  t.match(stdout, `restored revision ${revision + 5e9} `);
-});
+t.test(
+  '--bump-revision raises the revision and compacts the history, and a later snapshot keeps it',
+  async (t) => {
+    // own.db is the snapshot of kubelab's store that the first test saved.
+    const bumpOptions = { ...(await memberOptions('bumped')), snapshot: tempPath('own.db') };
+    const bumpFlags = ['--bump-revision', '5000000000'];
+    for (const restoreFlags of [bumpFlags, ['--mark-compacted']])
+      await t.rejects(restoreMember({ ...bumpOptions, restoreFlags }), /give both --mark-compacted and/);
+    await restoreMember({ ...bumpOptions, restoreFlags: [...bumpFlags, '--mark-compacted'] });
+    const store = await stopAtTeardown(startMember(bumpOptions));
+    const { revision } = await readSnapshotStatus(tempPath('own.db'));
+    t.equal(await revisionOf(store), revision + 5e9);
+    t.equal(await store.etcdctl('get', 'changed', '--print-value-only'), 'second\n');
+    t.match((await store.etcdctl.result('get', 'changed', `--rev=${revision}`)).stderr, /has been compacted/);
+    await store.etcdctl('snapshot', 'save', tempPath('bumped.db'));
+    const { stdout } = await restoreMember({
+      ...(await memberOptions('bumped-again')),
+      snapshot: tempPath('bumped.db'),
+    });
+    t.match(stdout, `restored revision ${revision + 5e9} `);
+  },
+);
 
 t.test('a snapshot of an empty store is valid', async (t) => {
   const kubelabMember = await stopAtTeardown(startMember(await memberOptions('empty')));

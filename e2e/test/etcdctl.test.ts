@@ -120,19 +120,22 @@ t.test('watch: from a revision, by prefix, with previous values', async (t) => {
   await watch.stop();
 });
 
-t.test('an interactive session runs several watches, reports progress and rejects invalid commands', async (t) => {
-  const commands = 'watch i/\\nbogus\\nwatch i/a i/z\\nprogress\\n';
-  // Repeat the put, because it is not known when the watches have started.
-  const putLoop = 'for at in 1 2 3 4 5; do sleep 1; etcdctl put i/b now >/dev/null; done';
-  const { stdout, stderr } = await run(
-    'sh',
-    ['-c', `(printf '${commands}'; ${putLoop}; sleep 0.5) | etcdctl watch --interactive`],
-    { env: etcdctl.environment },
-  );
-  t.match(stdout, /^(progress notify: \d+\n)+(PUT\ni\/b\nnow\n)+$/);
-  t.ok(stdout.split('PUT').length <= 6, 'only the range watch reports the puts');
-  t.match(stderr, /Invalid command bogus \(only support watch\)/);
-});
+t.test(
+  'an interactive session runs several watches, reports progress and rejects invalid commands',
+  async (t) => {
+    const commands = 'watch i/\\nbogus\\nwatch i/a i/z\\nprogress\\n';
+    // Repeat the put, because it is not known when the watches have started.
+    const putLoop = 'for at in 1 2 3 4 5; do sleep 1; etcdctl put i/b now >/dev/null; done';
+    const { stdout, stderr } = await run(
+      'sh',
+      ['-c', `(printf '${commands}'; ${putLoop}; sleep 0.5) | etcdctl watch --interactive`],
+      { env: etcdctl.environment },
+    );
+    t.match(stdout, /^(progress notify: \d+\n)+(PUT\ni\/b\nnow\n)+$/);
+    t.ok(stdout.split('PUT').length <= 6, 'only the range watch reports the puts');
+    t.match(stderr, /Invalid command bogus \(only support watch\)/);
+  },
+);
 
 t.test('leases: grant, time-to-live, keep-alive, list, revoke', async (t) => {
   const grantOutput = await etcdctl('lease', 'grant', '600');
@@ -208,41 +211,44 @@ t.test('endpoint health, status, hashkv; compaction; defrag; alarms', async (t) 
   );
 });
 
-t.test('leadership can be transferred, and an unstarted member can be added, updated and removed', async (t) => {
-  t.match(await etcdctl('member', 'list'), /^[0-9a-f]{1,16}, started, etcd-raft-0, https:/m);
-  const statuses: EndpointStatus[] = await etcdctlJson('endpoint', 'status');
-  const follower = statuses.find((endpoint) => endpoint.Status.leader !== endpoint.Status.header.member_id);
-  const leader = statuses.find((endpoint) => endpoint.Status.leader === endpoint.Status.header.member_id);
-  const followerLine = (await etcdctl('member', 'list'))
-    .split('\n')
-    .find((text) => text.includes(follower?.Endpoint ?? 'nobody'));
-  const followerId = followerLine?.split(',')[0] ?? '';
-  t.match(
-    await etcdctl.forEndpoint(leader?.Endpoint ?? '')('move-leader', followerId),
-    /Leadership transferred from/,
-  );
-  const addOutput = await etcdctl(
-    'member',
-    'add',
-    'newcomer',
-    '--learner',
-    '--peer-urls=https://127.0.0.1:9',
-  );
-  const memberId = /Member\s+([0-9a-f]+) added/.exec(addOutput)?.[1] ?? '';
-  t.match(
-    (await etcdctl.result('member', 'promote', memberId)).stderr,
-    /can only promote a learner member which is in sync with leader/,
-  );
-  t.match(
-    await etcdctl('member', 'list'),
-    new RegExp(`^${memberId}, unstarted, , https://127.0.0.1:9, , true$`, 'm'),
-  );
-  t.match(
-    await etcdctl('member', 'update', memberId, '--peer-urls=https://127.0.0.1:10'),
-    /updated in cluster/,
-  );
-  t.match(await etcdctl('member', 'remove', memberId), /removed from cluster/);
-});
+t.test(
+  'leadership can be transferred, and an unstarted member can be added, updated and removed',
+  async (t) => {
+    t.match(await etcdctl('member', 'list'), /^[0-9a-f]{1,16}, started, etcd-raft-0, https:/m);
+    const statuses: EndpointStatus[] = await etcdctlJson('endpoint', 'status');
+    const follower = statuses.find((endpoint) => endpoint.Status.leader !== endpoint.Status.header.member_id);
+    const leader = statuses.find((endpoint) => endpoint.Status.leader === endpoint.Status.header.member_id);
+    const followerLine = (await etcdctl('member', 'list'))
+      .split('\n')
+      .find((text) => text.includes(follower?.Endpoint ?? 'nobody'));
+    const followerId = followerLine?.split(',')[0] ?? '';
+    t.match(
+      await etcdctl.forEndpoint(leader?.Endpoint ?? '')('move-leader', followerId),
+      /Leadership transferred from/,
+    );
+    const addOutput = await etcdctl(
+      'member',
+      'add',
+      'newcomer',
+      '--learner',
+      '--peer-urls=https://127.0.0.1:9',
+    );
+    const memberId = /Member\s+([0-9a-f]+) added/.exec(addOutput)?.[1] ?? '';
+    t.match(
+      (await etcdctl.result('member', 'promote', memberId)).stderr,
+      /can only promote a learner member which is in sync with leader/,
+    );
+    t.match(
+      await etcdctl('member', 'list'),
+      new RegExp(`^${memberId}, unstarted, , https://127.0.0.1:9, , true$`, 'm'),
+    );
+    t.match(
+      await etcdctl('member', 'update', memberId, '--peer-urls=https://127.0.0.1:10'),
+      /updated in cluster/,
+    );
+    t.match(await etcdctl('member', 'remove', memberId), /removed from cluster/);
+  },
+);
 
 t.test('a member is added as a learner, started, promoted and removed', async (t) => {
   const ports = { peer: 13_535, client: 13_536 };

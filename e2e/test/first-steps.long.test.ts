@@ -80,23 +80,27 @@ t.test('the first screen has one container, and no mention of the control plane'
   );
 });
 
-t.test('a clicked or typed command counts as done only if it gives the expected result', testOptions, async (t) => {
-  await goToNextSlide('is a pod');
-  await page.locator('.command', { hasText: 'delete' }).click();
-  await page.locator('.command', { hasText: 'exec' }).click();
-  t.match(await page.locator('.command[data-state=missed]').textContent(), 'exec', 'the pod is gone');
-  t.match(await page.locator('.slide-open').textContent(), '2 to run');
-  await goToNextSlide('Ask for three');
-  await runCommand('kubectl create deployment web --image=nginx --replicas=3');
-  await page.locator('.command[data-state=done]').waitFor();
-  await page.locator('.pod-ready[aria-label^=web-]').nth(2).waitFor();
-  await runCommand('kubectl get pods -w');
-  await page.locator('.transcript-run:last-of-type', { hasText: 'Running' }).waitFor();
-  await prompt.press('Control+c');
-  t.match(await outputOf('pods -w'), /web-\S+ +1\/1 +Running/);
-  await prompt.press('ArrowUp');
-  t.equal(await prompt.inputValue(), 'kubectl get pods -w');
-});
+t.test(
+  'a clicked or typed command counts as done only if it gives the expected result',
+  testOptions,
+  async (t) => {
+    await goToNextSlide('is a pod');
+    await page.locator('.command', { hasText: 'delete' }).click();
+    await page.locator('.command', { hasText: 'exec' }).click();
+    t.match(await page.locator('.command[data-state=missed]').textContent(), 'exec', 'the pod is gone');
+    t.match(await page.locator('.slide-open').textContent(), '2 to run');
+    await goToNextSlide('Ask for three');
+    await runCommand('kubectl create deployment web --image=nginx --replicas=3');
+    await page.locator('.command[data-state=done]').waitFor();
+    await page.locator('.pod-ready[aria-label^=web-]').nth(2).waitFor();
+    await runCommand('kubectl get pods -w');
+    await page.locator('.transcript-run:last-of-type', { hasText: 'Running' }).waitFor();
+    await prompt.press('Control+c');
+    t.match(await outputOf('pods -w'), /web-\S+ +1\/1 +Running/);
+    await prompt.press('ArrowUp');
+    t.equal(await prompt.inputValue(), 'kubectl get pods -w');
+  },
+);
 
 t.test('long output is shown from its top', testOptions, async (t) => {
   await runCommand('kubectl get deployment web -o yaml');

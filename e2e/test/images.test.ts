@@ -83,7 +83,11 @@ t.test('images from a registry', async (t) => {
   await t.test('a Deployment on two nodes fetches its image once', async (t) => {
     await apply(deploymentYaml('web', 'web:1.0'));
     await waitForRunningPods('web', 2);
-    t.equal(registry.countRequests(/GET .*blobs/), 2, 'the layer and the image configuration are each fetched once');
+    t.equal(
+      registry.countRequests(/GET .*blobs/),
+      2,
+      'the layer and the image configuration are each fetched once',
+    );
     t.match(registry.requests[0], '?ns=docker.io');
     const podsJson = await cluster.kubelab('kubectl', 'get', 'pods', '-o', 'json');
     t.match(podsJson, `"imageID": "docker.io/library/web@${digest}"`);

@@ -4,7 +4,7 @@ import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { listReadyPods, untilPodsReady, waitTimeoutMs, writeClusterIpEcho } from '../src/echo.js';
 import { embeddedCluster } from '../src/embedded-cluster.js';
-import { createKubectl, type Kubectl, kubectlsToTest, kubectlSkipReason } from '../src/kubectl.js';
+import { createKubectl, type Kubectl, kubectlSkipReason, kubectlsToTest } from '../src/kubectl.js';
 import { until } from '../src/run.js';
 
 skipFileIf(kubectlSkipReason());

@@ -90,39 +90,42 @@ function privilegedTest(name: string, body: (t: Test) => Promise<void>): void {
   });
 }
 
-privilegedTest("without IP forwarding, a cluster started by root uses a separate network namespace from then on", async (t) => {
-  const machine = await createMachine(t);
-  const { dataDirectory, runInside, kubelab, readClusterConfig } = machine;
-  const firstStart = await kubelab('up', ...upFlags);
-  t.match(firstStart.stderr, /^note: not available here: host access to pod IPs.* doctor' for details/m);
-  t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses .*\n.*net\.ipv4\.ip_forward=1/m);
-  // `placement` records whether the whole cluster runs inside separate Linux namespaces.
-  t.match(readClusterConfig(), { runtime: 'namespace', placement: 'namespaces' });
-  t.match(await runExample(machine), 'echo-');
-  t.equal(await runInside('sysctl', '-n', 'net.ipv4.ip_forward'), '0\n');
-  t.notMatch(await runInside('ip', '-o', 'link'), 'kl-');
-  // `kubelab up` runs a test container to verify the runtime, and caches the result in the folder `proof`.
-  t.strictSame(
-    readdirSync(join(dataDirectory, 'proof')).filter((name) => !name.startsWith('lock.')),
-    ['outcomes.json'],
-  );
-  const selfTestTime = () => statSync(join(dataDirectory, 'proof/outcomes.json')).mtimeMs;
-  const firstSelfTestTime = selfTestTime();
-  t.equal((await kubelab('down')).code, 0);
+privilegedTest(
+  'without IP forwarding, a cluster started by root uses a separate network namespace from then on',
+  async (t) => {
+    const machine = await createMachine(t);
+    const { dataDirectory, runInside, kubelab, readClusterConfig } = machine;
+    const firstStart = await kubelab('up', ...upFlags);
+    t.match(firstStart.stderr, /^note: not available here: host access to pod IPs.* doctor' for details/m);
+    t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses .*\n.*net\.ipv4\.ip_forward=1/m);
+    // `placement` records whether the whole cluster runs inside separate Linux namespaces.
+    t.match(readClusterConfig(), { runtime: 'namespace', placement: 'namespaces' });
+    t.match(await runExample(machine), 'echo-');
+    t.equal(await runInside('sysctl', '-n', 'net.ipv4.ip_forward'), '0\n');
+    t.notMatch(await runInside('ip', '-o', 'link'), 'kl-');
+    // `kubelab up` runs a test container to verify the runtime, and caches the result in the folder `proof`.
+    t.strictSame(
+      readdirSync(join(dataDirectory, 'proof')).filter((name) => !name.startsWith('lock.')),
+      ['outcomes.json'],
+    );
+    const selfTestTime = () => statSync(join(dataDirectory, 'proof/outcomes.json')).mtimeMs;
+    const firstSelfTestTime = selfTestTime();
+    t.equal((await kubelab('down')).code, 0);
 
-  await runInside('sysctl', '-w', 'net.ipv4.ip_forward=1');
-  t.equal((await kubelab('up', ...upFlags)).code, 0);
-  t.match(readClusterConfig(), { placement: 'namespaces' });
-  t.equal(selfTestTime(), firstSelfTestTime, 'the cached result of the test container is reused');
-  process.kill(Number(readFileSync(join(dataDirectory, 'supervisor.pid'), 'utf8')), 'SIGKILL');
-  const cgroupName = nodeResourceNames(dataDirectory).cgroup;
-  const downRemovesCgroup = async () =>
-    (await kubelab('down')).code === 0 &&
-    ['', '/memory'].every((controllerPath) => !existsSync(`/sys/fs/cgroup${controllerPath}/${cgroupName}`));
-  t.ok(await until('down removes the cgroup of the killed cluster', downRemovesCgroup, { timeoutMs }));
-});
+    await runInside('sysctl', '-w', 'net.ipv4.ip_forward=1');
+    t.equal((await kubelab('up', ...upFlags)).code, 0);
+    t.match(readClusterConfig(), { placement: 'namespaces' });
+    t.equal(selfTestTime(), firstSelfTestTime, 'the cached result of the test container is reused');
+    process.kill(Number(readFileSync(join(dataDirectory, 'supervisor.pid'), 'utf8')), 'SIGKILL');
+    const cgroupName = nodeResourceNames(dataDirectory).cgroup;
+    const downRemovesCgroup = async () =>
+      (await kubelab('down')).code === 0 &&
+      ['', '/memory'].every((controllerPath) => !existsSync(`/sys/fs/cgroup${controllerPath}/${cgroupName}`));
+    t.ok(await until('down removes the cgroup of the killed cluster', downRemovesCgroup, { timeoutMs }));
+  },
+);
 
-privilegedTest("without SYS_ADMIN, a cluster started by root runs in a user namespace", async (t) => {
+privilegedTest('without SYS_ADMIN, a cluster started by root runs in a user namespace', async (t) => {
   const machine = await createMachine(t, 'setpriv', '--bounding-set', '-sys_admin');
   const { dataDirectory, kubelab, readClusterConfig } = machine;
   t.match((await kubelab('up', ...upFlags)).stderr, /^note: not available here: host access to pod IPs/m);

@@ -10,7 +10,7 @@ import t from 'tap';
 import { curl } from '../src/http.js';
 import { createKubectl, findKubectls } from '../src/kubectl.js';
 import { packKubelab } from '../src/package.js';
-import { mustRun, type CommandResult, run, until } from '../src/run.js';
+import { type CommandResult, mustRun, run, until } from '../src/run.js';
 
 const port = 19_443;
 const nodePort = 31_943;

@@ -6,7 +6,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { curl } from '../src/http.js';
-import { type Kubectl, kubectlsToTest, kubectlSkipReason } from '../src/kubectl.js';
+import { type Kubectl, kubectlSkipReason, kubectlsToTest } from '../src/kubectl.js';
 import { until } from '../src/run.js';
 
 /**
@@ -115,7 +115,7 @@ t.test('exec: output, errors, input, exit code', async (t) => {
   }
 });
 
-t.test('exec -it: the container\'s terminal has the size of the local terminal', async (t) => {
+t.test("exec -it: the container's terminal has the size of the local terminal", async (t) => {
   for (const { name, kubectl } of listKubectls()) {
     const args = [
       'exec',

@@ -28,7 +28,9 @@ t.test('the topology and the navigation fit on a projector and on a phone, with 
       .evaluateAll((elements) =>
         elements
           .filter(
-            (element) => element.scrollWidth > element.clientWidth + 1 || element.scrollHeight > element.clientHeight + 1,
+            (element) =>
+              element.scrollWidth > element.clientWidth + 1 ||
+              element.scrollHeight > element.clientHeight + 1,
           )
           .map((part) => `${part.className}: ${part.textContent?.slice(0, 30)}`),
       );

@@ -74,7 +74,10 @@ export async function bootGuest({
   workDirectory: string;
   image: string;
 }): Promise<Guest> {
-  const [debianRoot] = await Promise.all([ensureGuestRootFilesystem(), writeFiles(join(workDirectory, 'files'), image)]);
+  const [debianRoot] = await Promise.all([
+    ensureGuestRootFilesystem(),
+    writeFiles(join(workDirectory, 'files'), image),
+  ]);
   mkdirSync(join(workDirectory, 'shared'));
   const consoleLog = join(workDirectory, 'console.log');
   const bootScript = 'exec bash "$0" "$1" "$2" >"$3" 2>&1';

@@ -3,7 +3,7 @@ import { Arguments } from './arguments.js';
 import { type KubectlContext, KubectlError } from './contract.js';
 import { toKubectlError } from './errors.js';
 import { resolveTemplate } from './printers.js';
-import { Session, commandNameOf, type Verb } from './session.js';
+import { commandNameOf, Session, type Verb } from './session.js';
 import { verbs as ownVerbs } from './verbs/index.js';
 
 export const commonFlags = [

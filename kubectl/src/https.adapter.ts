@@ -93,7 +93,11 @@ function openWebSocket(server: Server, stdio: Stdio, stream: StreamRequest): Pro
  * Forwards stdin and terminal resizes to the container. The returned function stops forwarding and restores
  * the terminal.
  */
-function startForwardingInput(socket: WebSocket, stdio: Stdio, { stdin: hasStdin, tty }: StreamRequest): () => void {
+function startForwardingInput(
+  socket: WebSocket,
+  stdio: Stdio,
+  { stdin: hasStdin, tty }: StreamRequest,
+): () => void {
   if (!hasStdin) return () => undefined;
   const { stdin, stdout } = stdio;
   const encodeFrame = (channel: number, bytes: Uint8Array) => Buffer.concat([Uint8Array.of(channel), bytes]);

@@ -4,7 +4,7 @@ export { isStatus, upgradeError } from './errors.js';
 export { createHttpsConnection, type Server } from './https.adapter.js';
 export { buildKustomization } from './kustomize/build.js';
 export { resolvePods } from './pods.js';
-export { outputFlag, type Session, commandNameOf, type Verb } from './session.js';
+export { commandNameOf, outputFlag, type Session, type Verb } from './session.js';
 export { unifiedHunks } from './unified-diff.js';
 export { createFileReader } from './user-files.js';
 export { verbs } from './verbs/index.js';

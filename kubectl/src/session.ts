@@ -13,7 +13,12 @@ import {
 } from '@kubelab/api';
 import { type ApiRequest, Client } from '@kubelab/client';
 import type { Arguments, Flag } from './arguments.js';
-import { type KubectlContext, KubectlError, UnsupportedUsageError, type ServerConnection } from './contract.js';
+import {
+  type KubectlContext,
+  KubectlError,
+  type ServerConnection,
+  UnsupportedUsageError,
+} from './contract.js';
 import { responseError, toKubectlError } from './errors.js';
 import { impersonationHeaders, withHeaders } from './impersonation.js';
 import { createObjectPrinter, type Printer, typeName } from './printers.js';
@@ -187,7 +192,9 @@ export class Session {
     const subresource = this.args.text('subresource');
     if (subresource === undefined) return objectPath(kind, namespace, name);
     if (name === undefined || !['status', 'scale', 'resize'].includes(subresource))
-      throw new UnsupportedUsageError('--subresource, except for the status, scale or resize of named objects');
+      throw new UnsupportedUsageError(
+        '--subresource, except for the status, scale or resize of named objects',
+      );
     return `${objectPath(kind, namespace, name)}/${subresource}`;
   }
 
@@ -198,7 +205,8 @@ export class Session {
       { true: 'Strict', strict: 'Strict', warn: 'Warn', false: 'Ignore', ignore: 'Ignore' },
       flagValue,
     );
-    if (mode === undefined) throw new UnsupportedUsageError(`--validate=${flagValue}; it has strict, warn and ignore`);
+    if (mode === undefined)
+      throw new UnsupportedUsageError(`--validate=${flagValue}; it has strict, warn and ignore`);
     return mode;
   }
 

@@ -116,7 +116,10 @@ function diffLists(field: Field, versions: Versions<unknown[]>): JsonObject {
     .filter((key) => !desiredByKey.has(key))
     .sort()
     .map((key) => originalByKey.get(key));
-  if (changedItems.length + removedItems.length === 0 && deepEqual([...desiredByKey.keys()], [...live.keys()]))
+  if (
+    changedItems.length + removedItems.length === 0 &&
+    deepEqual([...desiredByKey.keys()], [...live.keys()])
+  )
     return {};
   const entries =
     mergeKey === undefined

@@ -190,7 +190,11 @@ async function startControlPlane(startup: StartupState): Promise<Internals & { r
   if (options.scheduler)
     runningComponents.push(
       await startScheduler(world, {
-        ...componentConfigOf('scheduler', 'scheduler-0', credentials.inProcessIdentity('system:kube-scheduler')),
+        ...componentConfigOf(
+          'scheduler',
+          'scheduler-0',
+          credentials.inProcessIdentity('system:kube-scheduler'),
+        ),
         ...sharedConfig,
       }),
     );

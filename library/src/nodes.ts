@@ -85,8 +85,8 @@ export async function startNode(
     },
   });
   const proxyName = `kube-proxy-${index}`;
-  // The kube-proxies share the Service addresses. They connect to each other at `coordinationAddress`, to notice
-  // immediately when one of them exits.
+  // The kube-proxies share the Service addresses. They connect to each other at `coordinationAddress`, to
+  // notice immediately when one of them exits.
   const proxy = await startKubeProxy(world, {
     ...componentConfig('kube-proxy', proxyName, credentials.inProcessIdentity('system:kube-proxy')),
     ...sharedConfig,

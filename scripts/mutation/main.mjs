@@ -24,7 +24,11 @@ const { compileWithSwitches, findMutants } = await import('./mutants.mjs');
 const files = readAreaFiles('src', area.sources).filter(({ path }) => path.includes(pathFilter));
 const allMutants = files
   .flatMap(({ path, source }) =>
-    findMutants(path, source).map((mutant, position) => ({ path, rank: sampleKeyOf(path, position), ...mutant })),
+    findMutants(path, source).map((mutant, position) => ({
+      path,
+      rank: sampleKeyOf(path, position),
+      ...mutant,
+    })),
   )
   .map((mutant, id) => ({ id, ...mutant }));
 if (allMutants.length === 0) exitWithUsage(`no file with mutants matches "${pathFilter}"`);

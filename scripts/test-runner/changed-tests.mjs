@@ -4,7 +4,8 @@ import { spawnSync } from 'node:child_process';
 import { bundlesPseudoPath, workspaceOf } from './file-graph.mjs';
 
 /** A change to one of these files can break any test. */
-const globalFilePattern = /^(package(-lock)?\.json|tsconfig(\.base)?\.json|scripts\/(test-runner|prepare).*)$/;
+const globalFilePattern =
+  /^(package(-lock)?\.json|tsconfig(\.base)?\.json|scripts\/(test-runner|prepare).*)$/;
 
 /**
  * The entry files of the CI steps in .ci/run. The test steps, and steps that run on every change, are not
@@ -68,7 +69,8 @@ export function testsForChange(graph, changedPaths) {
   const shouldRunNow = (/** @type {string} */ test) =>
     !clusterDependents.has(test) ||
     changedWorkspaces.has(workspaceOf(test)) ||
-    (affectedByTopLevelWorkspaces.has(test) && !(test.startsWith('e2e/') && affectedByTopLevelWorkspaces.has(bundlesPseudoPath)));
+    (affectedByTopLevelWorkspaces.has(test) &&
+      !(test.startsWith('e2e/') && affectedByTopLevelWorkspaces.has(bundlesPseudoPath)));
   const tests = testsOf(graph).filter((test) => affectedFiles.has(test));
   const long = tests.filter(isLong);
   const near = tests.filter((test) => !isLong(test) && shouldRunNow(test));

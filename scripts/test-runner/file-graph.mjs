@@ -44,7 +44,8 @@ export class FileGraph {
     const packageExports = exportedFiles([...this.files], read);
     const knownFiles = new Set([...this.files, ...deletedFiles]);
     for (const file of this.files) {
-      if (bundledEntryPattern.test(file) || bundledDataPattern.test(file)) this.#addDependency(file, bundlesPseudoPath);
+      if (bundledEntryPattern.test(file) || bundledDataPattern.test(file))
+        this.#addDependency(file, bundlesPseudoPath);
       if (!isCode(file)) continue;
       const text = read(file);
       for (const path of [...importedPaths(file, text, packageExports), ...pathsInStrings(file, text)])

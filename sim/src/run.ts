@@ -12,10 +12,10 @@ import {
 import { type Store, StoreError } from '@kubelab/store';
 import { createSimulation, type Simulation } from '@kubelab/world';
 import { memberNameOf, membersMax, SimulatedEtcdCluster, type StartMember } from './cluster.js';
+import { EtcdAdmin } from './etcd-admin.js';
 import { FaultRunner } from './faults/store-runner.js';
 import { drawFaults, initialMemberCount } from './faults/store-schedule.js';
 import { Violation } from './invariants.js';
-import { EtcdAdmin } from './etcd-admin.js';
 import type { StoreBug } from './planted/bugs.js';
 import { importWithBug } from './planted/load.adapter.js';
 import { SimulationRecorder } from './recording.js';
@@ -108,7 +108,12 @@ class SimulationRun {
       recorder: this.#traceRecorder,
     });
     this.#admin = new EtcdAdmin(this.#simulation, this.#etcdCluster);
-    this.#faultRunner = new FaultRunner(this.#simulation, this.#etcdCluster, this.#admin, this.#traceRecorder);
+    this.#faultRunner = new FaultRunner(
+      this.#simulation,
+      this.#etcdCluster,
+      this.#admin,
+      this.#traceRecorder,
+    );
   }
 
   async run(): Promise<RunResult> {
@@ -304,21 +309,28 @@ class SimulationRun {
     };
     await this.#simulation.run({ untilMs, until: () => hasConverged() || this.#hasViolation() });
     if (this.#hasViolation()) return undefined;
-    if (laggingWatches().length === 0 && this.#etcdCluster.haveConverged()) return this.#checkAvailability(store);
+    if (laggingWatches().length === 0 && this.#etcdCluster.haveConverged())
+      return this.#checkAvailability(store);
     const [watch] = laggingWatches();
     if (watch !== undefined)
       return timeoutViolation(
         'watch',
         `${watch.options.name} came to ${watch.completeRevision}, not to ${revision},`,
       );
-    return timeoutViolation('convergence', `members did not converge (${this.#etcdCluster.describeStates()})`);
+    return timeoutViolation(
+      'convergence',
+      `members did not converge (${this.#etcdCluster.describeStates()})`,
+    );
   }
 
   /** Crashes one member permanently. The remaining members must still accept writes. */
   async #checkAvailability(store: Store): Promise<Violation | undefined> {
     const members = this.#etcdCluster.members();
     const name = members[Math.floor(this.#settings.finalCrashFraction * members.length)] ?? '';
-    if (members.some((member) => this.#etcdCluster.hasCorruptLog(member)) || !this.#etcdCluster.hasQuorumWithout(name))
+    if (
+      members.some((member) => this.#etcdCluster.hasCorruptLog(member)) ||
+      !this.#etcdCluster.hasQuorumWithout(name)
+    )
       return undefined;
     this.#etcdCluster.note(`${name} crashes for good`);
     this.#etcdCluster.crash(name);

@@ -39,7 +39,13 @@ export function drawSettings(random: Random): Settings {
   const leaseReads = random.next() < 0.5;
   const durableState = random.next() < 0.5;
   const snapshotSettings = { snapshotEntries, snapshotKeepEntries };
-  return { leaseReads, durableState, ...snapshotSettings, faultEveryMsMax, finalCrashFraction: random.next() };
+  return {
+    leaseReads,
+    durableState,
+    ...snapshotSettings,
+    faultEveryMsMax,
+    finalCrashFraction: random.next(),
+  };
 }
 
 export function describeSettings(settings: Settings): string {

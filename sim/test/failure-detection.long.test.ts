@@ -163,7 +163,8 @@ t.test('no node becomes NotReady after an etcd outage', async (t) => {
 t.test('a crashed leader is replaced immediately, a paused leader within 20 s', async (t) => {
   const firstLeader = sharedFixture.activeManager;
   sharedFixture.cluster.crash(firstLeader);
-  const hasNewLeader = () => sharedFixture.activeManager !== '' && sharedFixture.activeManager !== firstLeader;
+  const hasNewLeader = () =>
+    sharedFixture.activeManager !== '' && sharedFixture.activeManager !== firstLeader;
   const crashFailoverSeconds = await sharedFixture.secondsUntil('another instance leads', hasNewLeader);
   t.ok(crashFailoverSeconds < 1, `killed: after ${crashFailoverSeconds} s`);
   sharedFixture.cluster.restart(firstLeader);
@@ -192,6 +193,9 @@ t.test("with Kubernetes' timings, an exited process is detected as late as a hun
   upstreamTimingsFixture.cluster.crash('node-1');
   await upstreamTimingsFixture.assertNodesStayReady(t, 28);
   await t.resolves(
-    upstreamTimingsFixture.secondsUntil('node-1 is lost', async () => (await upstreamTimingsFixture.notReadyNodes()).length > 0),
+    upstreamTimingsFixture.secondsUntil(
+      'node-1 is lost',
+      async () => (await upstreamTimingsFixture.notReadyNodes()).length > 0,
+    ),
   );
 });

@@ -132,7 +132,11 @@ for (const seed of seedsToRun)
   await t.test(`seed ${seed}`, async (t) => {
     const fixture = await IncidentCluster.start(seed);
     const { cluster, simulation } = fixture;
-    t.strictSame(await fixture.fetchIncidents(), [], 'the start of a cluster and a rollout are not incidents');
+    t.strictSame(
+      await fixture.fetchIncidents(),
+      [],
+      'the start of a cluster and a rollout are not incidents',
+    );
 
     await t.test('the leader crashes', async (t) => {
       const leader = cluster.etcd.leader() ?? '';
@@ -209,7 +213,9 @@ for (const seed of seedsToRun)
       // `wait` describes the timer that delayed a step: `value` is its duration here, and `kubernetes` is the
       // upstream default.
       t.match(findStep(incident, 'pod.evicted')?.wait, { value: '30 s', kubernetes: '300 s' });
-      const traceIds = new Set(evictionStepKinds.slice(0, 6).map((kind) => findStep(incident, kind)?.traceId));
+      const traceIds = new Set(
+        evictionStepKinds.slice(0, 6).map((kind) => findStep(incident, kind)?.traceId),
+      );
       t.match([...traceIds], [/^[0-9a-f]{32}$/], 'the failover is traced');
       t.equal(traceIds.size, 1, 'the trace continues across timers');
       await runFault(t, fixture, async () => {
@@ -271,7 +277,7 @@ for (const seed of seedsToRun)
       t.equal(
         findStep(nodeIncident, 'connection.lost')?.instance,
         'node-2',
-        "the node delivers its recorded steps after the partition heals",
+        'the node delivers its recorded steps after the partition heals',
       );
       t.strictSame(mainStepKinds(managerIncident), ['component.ended', 'lease.holderLost', 'lease.acquired']);
     });

@@ -12,9 +12,9 @@ import { containerRanges } from '../src/cluster/container-layout.js';
 import { blockRanges, unblockRanges } from '../src/processes/blocked-ranges.js';
 import {
   blockRangesScript,
-  includeIcmpErrorsInLeaks,
   createNetworkNamespace,
   createTwoMachines,
+  includeIcmpErrorsInLeaks,
   readProjectFile,
   sysctlCommandsOf,
 } from './two-machines.js';

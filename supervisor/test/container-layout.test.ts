@@ -3,13 +3,16 @@ import t from 'tap';
 import { topologyOf } from '../src/cluster/cluster-options.js';
 import { composeLayoutOf } from '../src/cluster/container-layout.js';
 
-t.test('in docker compose, only the history service has the supervisor in its list of peer addresses', async (t) => {
-  const layout = composeLayoutOf(topologyOf({ nodes: 1 }));
-  const instancesWithSupervisorAddress = instancesOf(layout.topology).filter((instance) =>
-    JSON.stringify(peerFlagsOf(layout, instance)).includes('supervisor=supervisor:'),
-  );
-  t.strictSame(
-    instancesWithSupervisorAddress.map(({ name }) => name),
-    ['history-0'],
-  );
-});
+t.test(
+  'in docker compose, only the history service has the supervisor in its list of peer addresses',
+  async (t) => {
+    const layout = composeLayoutOf(topologyOf({ nodes: 1 }));
+    const instancesWithSupervisorAddress = instancesOf(layout.topology).filter((instance) =>
+      JSON.stringify(peerFlagsOf(layout, instance)).includes('supervisor=supervisor:'),
+    );
+    t.strictSame(
+      instancesWithSupervisorAddress.map(({ name }) => name),
+      ['history-0'],
+    );
+  },
+);

@@ -42,7 +42,9 @@ function startWriting(store: SimulatedStore) {
   return async () => {
     timer.cancel();
     const expectedKeys = [...acknowledgedKeys];
-    const { kvs } = await store.runUntilSettled(client.range({ key: Buffer.from('/k/'), rangeEnd: Buffer.from('/k0') }));
+    const { kvs } = await store.runUntilSettled(
+      client.range({ key: Buffer.from('/k/'), rangeEnd: Buffer.from('/k0') }),
+    );
     const storedKeys = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
     return {
       writeCount: expectedKeys.length,
@@ -110,7 +112,10 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
     await store.waitForChanges();
   }
   t.strictSame(await store.listMembers(), memberNames(1));
-  await t.rejects(store.runUntilSettled(store.reconfigurer.accept(removalOf(1))), /etcd-raft-1 is the last member/);
+  await t.rejects(
+    store.runUntilSettled(store.reconfigurer.accept(removalOf(1))),
+    /etcd-raft-1 is the last member/,
+  );
   await store.runUntilSettled(store.reconfigurer.accept(memberAddition));
   await store.waitForChanges();
   t.strictSame(await store.listMembers(), memberNames(0, 1));
@@ -133,7 +138,10 @@ t.test('without a quorum, all membership changes are refused', async (t) => {
   for (const name of memberNames(1, 2)) store.kill(name);
   await store.advanceTime(5_000);
   for (const change of [memberAddition, removalOf(1), replacementOf(1)])
-    await t.rejects(store.runUntilSettled(store.reconfigurer.accept(change)), /change only while there is a quorum/);
+    await t.rejects(
+      store.runUntilSettled(store.reconfigurer.accept(change)),
+      /change only while there is a quorum/,
+    );
 });
 
 t.test('a member that cannot start stays a learner, blocks further joins, and can be removed', async (t) => {
@@ -142,7 +150,10 @@ t.test('a member that cannot start stays a learner, blocks further joins, and ca
   await store.runUntilSettled(store.reconfigurer.accept(memberAddition));
   await store.advanceTime(10_000);
   t.strictSame(await store.listMembers(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);
-  await t.rejects(store.runUntilSettled(store.reconfigurer.accept(memberAddition)), /etcd-raft-3 is still joining/);
+  await t.rejects(
+    store.runUntilSettled(store.reconfigurer.accept(memberAddition)),
+    /etcd-raft-3 is still joining/,
+  );
   await store.runUntilSettled(store.reconfigurer.accept(removalOf(3)));
   await store.waitForChanges();
   t.strictSame(await store.listMembers(), memberNames(0, 1, 2));

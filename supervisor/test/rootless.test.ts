@@ -185,45 +185,54 @@ t.test('datagrams are forwarded, and each client gets its own responses', async 
   for (const socket of [target, ...clients]) socket.close();
 });
 
-t.test('the egress socket opens connections with CONNECT, checks host ports, and rejects other requests', async (t) => {
-  // The path of a socket is limited to 107 bytes.
-  const directory = mkdtempSync(join(tmpdir(), 'kubelab-'));
-  t.teardown(() => rmSync(directory, { recursive: true, force: true }));
-  const path = join(directory, 'egress');
-  const egress = await serveEgress(path, ['127.96.0.0/16']);
-  t.equal(statSync(path).mode & 0o777, 0o600, 'only the owner can open the socket');
-  const target = createServer({ allowHalfOpen: true }, (socket) => void socket.pipe(socket));
-  const port = await listenOnFreePort(target);
-  const sendRequest = (text: string) => {
-    const client = connect({ path, allowHalfOpen: true });
-    client.end(text);
-    return readUntilClose(client);
-  };
-  const connectResponse = await sendRequest(`CONNECT 127.0.0.1:${port} HTTP/1.1\r\nhost: x\r\n\r\nhello`);
-  t.match(connectResponse, /^HTTP\/1.1 200 .*\r\n\r\nhello$/);
-  t.match(await sendRequest(`GET http://127.0.0.1:${port}/ HTTP/1.1\r\nhost: x\r\n\r\n`), /^HTTP\/1.1 405 /);
-  t.match(await sendRequest('CONNECT 127.0.0.1 HTTP/1.1\r\nhost: x\r\n\r\n'), /^HTTP\/1.1 400 /);
-  t.match(await sendRequest('no HTTP at all\r\n\r\n'), /^HTTP\/1.1 400 /);
-  t.match(await sendRequest(`CONNECT x:1 HTTP/1.1\r\nhost: ${'x'.repeat(9_000)}\r\n\r\n`), /^HTTP\/1.1 431 /);
-  t.match(
-    await sendRequest('CONNECT 127.96.0.7:5000 HTTP/1.1\r\nhost: x\r\n\r\n'),
-    /^HTTP\/1.1 502 EHOSTUNREACH/,
-  );
-  const tryHostPort = createRemotePortCheck(path);
-  t.equal(await tryHostPort('127.0.0.1', port, 'TCP'), 'inUse');
-  t.equal(await tryHostPort('127.0.0.2', port, 'TCP'), undefined);
-  await t.rejects(tryHostPort('0.0.0.0', port, 'TCP'), /only CONNECT and GET/);
-  await new Promise((resolve) => target.close(resolve));
-  t.match(
-    await sendRequest(`CONNECT 127.0.0.1:${port} HTTP/1.1\r\nhost: x\r\n\r\n`),
-    /^HTTP\/1.1 502 ECONNREFUSED/,
-  );
-  await egress.close();
-  t.notOk(existsSync(path));
-  t.strictSame(parseAuthority('[2001:db8::1]:443'), { host: '2001:db8::1', port: 443 });
-  for (const invalidAuthority of ['x', 'x:0', 'x:65536', 'a b:1', 'x:1/path', ''])
-    t.equal(parseAuthority(invalidAuthority), undefined, invalidAuthority);
-});
+t.test(
+  'the egress socket opens connections with CONNECT, checks host ports, and rejects other requests',
+  async (t) => {
+    // The path of a socket is limited to 107 bytes.
+    const directory = mkdtempSync(join(tmpdir(), 'kubelab-'));
+    t.teardown(() => rmSync(directory, { recursive: true, force: true }));
+    const path = join(directory, 'egress');
+    const egress = await serveEgress(path, ['127.96.0.0/16']);
+    t.equal(statSync(path).mode & 0o777, 0o600, 'only the owner can open the socket');
+    const target = createServer({ allowHalfOpen: true }, (socket) => void socket.pipe(socket));
+    const port = await listenOnFreePort(target);
+    const sendRequest = (text: string) => {
+      const client = connect({ path, allowHalfOpen: true });
+      client.end(text);
+      return readUntilClose(client);
+    };
+    const connectResponse = await sendRequest(`CONNECT 127.0.0.1:${port} HTTP/1.1\r\nhost: x\r\n\r\nhello`);
+    t.match(connectResponse, /^HTTP\/1.1 200 .*\r\n\r\nhello$/);
+    t.match(
+      await sendRequest(`GET http://127.0.0.1:${port}/ HTTP/1.1\r\nhost: x\r\n\r\n`),
+      /^HTTP\/1.1 405 /,
+    );
+    t.match(await sendRequest('CONNECT 127.0.0.1 HTTP/1.1\r\nhost: x\r\n\r\n'), /^HTTP\/1.1 400 /);
+    t.match(await sendRequest('no HTTP at all\r\n\r\n'), /^HTTP\/1.1 400 /);
+    t.match(
+      await sendRequest(`CONNECT x:1 HTTP/1.1\r\nhost: ${'x'.repeat(9_000)}\r\n\r\n`),
+      /^HTTP\/1.1 431 /,
+    );
+    t.match(
+      await sendRequest('CONNECT 127.96.0.7:5000 HTTP/1.1\r\nhost: x\r\n\r\n'),
+      /^HTTP\/1.1 502 EHOSTUNREACH/,
+    );
+    const tryHostPort = createRemotePortCheck(path);
+    t.equal(await tryHostPort('127.0.0.1', port, 'TCP'), 'inUse');
+    t.equal(await tryHostPort('127.0.0.2', port, 'TCP'), undefined);
+    await t.rejects(tryHostPort('0.0.0.0', port, 'TCP'), /only CONNECT and GET/);
+    await new Promise((resolve) => target.close(resolve));
+    t.match(
+      await sendRequest(`CONNECT 127.0.0.1:${port} HTTP/1.1\r\nhost: x\r\n\r\n`),
+      /^HTTP\/1.1 502 ECONNREFUSED/,
+    );
+    await egress.close();
+    t.notOk(existsSync(path));
+    t.strictSame(parseAuthority('[2001:db8::1]:443'), { host: '2001:db8::1', port: 443 });
+    for (const invalidAuthority of ['x', 'x:0', 'x:65536', 'a b:1', 'x:1/path', ''])
+      t.equal(parseAuthority(invalidAuthority), undefined, invalidAuthority);
+  },
+);
 
 t.test('the egress socket carries datagrams, and disconnects when the target refuses them', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-'));

@@ -44,7 +44,7 @@ t.test('pods with their own namespaces have addresses outside of the loopback ne
   t.notMatch(argsOf('process'), /--runtime/);
 });
 
-t.test('components that need the host network get the egress proxy\'s socket', async (t) => {
+t.test("components that need the host network get the egress proxy's socket", async (t) => {
   const cluster = { port: defaultPort, nodes: 1, hollowNodes: 0, dataDirectory: '/data' };
   const specs = components({ ...cluster, runtime: 'namespace', egressSocket: '/data/egress' });
   t.strictSame(

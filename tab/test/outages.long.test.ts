@@ -119,14 +119,17 @@ t.test('`kubelab why` explains StatefulSets, DaemonSets, CronJobs and unbound PV
     t.match(await sh(`kubelab why ${object} -n default`), expected, object);
 });
 
-t.test('the incident report of a built-in troubleshooting exercise shows the symptom but hides the cause', async (t) => {
-  await sh('kubelab exercise start lost-greeting; sleep 8');
-  const report = await readReports('exercise');
-  t.match(report, 'is stuck in its rollout');
-  t.notMatch(report, /ConfigMap/i);
-  t.match(await sh('kubelab why deployment/web -n exercise'), /ConfigMap .* has no key/);
-  await sh('kubelab exercise end');
-});
+t.test(
+  'the incident report of a built-in troubleshooting exercise shows the symptom but hides the cause',
+  async (t) => {
+    await sh('kubelab exercise start lost-greeting; sleep 8');
+    const report = await readReports('exercise');
+    t.match(report, 'is stuck in its rollout');
+    t.notMatch(report, /ConfigMap/i);
+    t.match(await sh('kubelab why deployment/web -n exercise'), /ConfigMap .* has no key/);
+    await sh('kubelab exercise end');
+  },
+);
 
 t.test('in an exercise, only `why` reveals the cause', async (t) => {
   await sh(

@@ -1,11 +1,16 @@
-// Tests the encoding of shareable links. A link holds a `ReplayPoint`: the seed, time and user inputs from which a
-// simulated cluster is replayed.
+// Tests the encoding of shareable links. A link holds a `ReplayPoint`: the seed, time and user inputs from
+// which a simulated cluster is replayed.
 
 import { randomBytes } from 'node:crypto';
 import { deflateRawSync } from 'node:zlib';
 import t from 'tap';
 import { runLimits } from '../src/run/inputs.js';
-import { decodeReplayPoint, encodeReplayPoint, type ReplayPoint, linkLengthMax } from '../src/run/replay-point.js';
+import {
+  decodeReplayPoint,
+  encodeReplayPoint,
+  linkLengthMax,
+  type ReplayPoint,
+} from '../src/run/replay-point.js';
 
 const replayPoint: ReplayPoint = {
   version: '1.2.3',
@@ -36,7 +41,10 @@ t.test('an encoded replay point needs no escapes in a URL, and survives a round 
     ...replayPoint,
     inputs: [{ atUs: 0, input: { type: 'file', name: 'a', text } }],
   };
-  t.equal(encodeReplayPoint(decodeReplayPoint(encodeReplayPoint(largestReplayPoint))).length, encodeReplayPoint(largestReplayPoint).length);
+  t.equal(
+    encodeReplayPoint(decodeReplayPoint(encodeReplayPoint(largestReplayPoint))).length,
+    encodeReplayPoint(largestReplayPoint).length,
+  );
 });
 
 t.test('a link that was truncated anywhere is refused', async (t) => {
@@ -64,6 +72,9 @@ t.test('a link that exceeds a limit gets an error that names the limit', async (
   t.throws(() => decodeReplayPoint(makeLink(JSON.stringify(tooManyInputs))), /5000 inputs/);
   t.throws(() => decodeReplayPoint(makeLink(' '.repeat(5e6))), /512 KiB/);
   t.throws(() => decodeReplayPoint('1'.repeat(linkLengthMax + 1)), /1000000 characters/);
-  t.throws(() => decodeReplayPoint(encodeReplayPoint({ ...replayPoint, atUs: runLimits.runUsMax + 1 })), /4 hours/);
+  t.throws(
+    () => decodeReplayPoint(encodeReplayPoint({ ...replayPoint, atUs: runLimits.runUsMax + 1 })),
+    /4 hours/,
+  );
   t.throws(() => decodeReplayPoint('2~anything'), /newer version/);
 });

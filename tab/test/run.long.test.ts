@@ -8,7 +8,8 @@ import { decodeReplayPoint, encodeReplayPoint } from '../src/run/replay-point.js
 import { advanceTime, runShell, startSimulation } from './support.js';
 
 const simulation = await startSimulation(3);
-const currentLeaders = () => simulation.cluster.processes.filter((member) => member.status().role === 'leader');
+const currentLeaders = () =>
+  simulation.cluster.processes.filter((member) => member.status().role === 'leader');
 
 async function stepUntilPending(kind: string): Promise<PendingMessage> {
   for (;;) {
@@ -21,7 +22,12 @@ async function stepUntilPending(kind: string): Promise<PendingMessage> {
 t.test('an election advances message by message, and a dropped vote forces another term', async (t) => {
   await advanceTime(simulation, 3_000);
   const fault = { kind: 'pause', target: 'leader' };
-  await simulation.applyInput({ type: 'call', component: 'chaos-0', method: 'chaos.inject', head: { fault } });
+  await simulation.applyInput({
+    type: 'call',
+    component: 'chaos-0',
+    method: 'chaos.inject',
+    head: { fault },
+  });
   const vote = await stepUntilPending('RequestVoteReply');
   t.match(vote, { isDatagram: true, raft: { rejected: false } });
   t.equal(currentLeaders().length, 0);
@@ -53,7 +59,11 @@ t.test('an election advances message by message, and a dropped vote forces anoth
     'a run is not a prefix of a replay point that lacks one of its inputs',
   );
   await rewoundRun.replay(simulation.currentReplayPoint());
-  t.strictSame(rewoundRun.currentReplayPoint(), simulation.currentReplayPoint(), 'a replay without single-stepping reaches the same hash');
+  t.strictSame(
+    rewoundRun.currentReplayPoint(),
+    simulation.currentReplayPoint(),
+    'a replay without single-stepping reaches the same hash',
+  );
 });
 
 t.test('a dropped request breaks its connection, and never arrives', async (t) => {

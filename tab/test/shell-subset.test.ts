@@ -32,7 +32,7 @@ const suites: readonly Suite[] = [
 
 for (const { name, generate, reference = 'bash', isMutated = false } of suites) {
   const title = isMutated
-    ? "mutated scripts match the real program or are reported as unsupported"
+    ? 'mutated scripts match the real program or are reported as unsupported'
     : 'generated scripts give the real result';
   t.test(`${name}: ${title}`, async (t) => {
     for (let seed = 1; seed <= seedCount; seed++) {

@@ -15,7 +15,12 @@ function startCommand(line: string, edits: ((text: string) => string)[] = []) {
   const outputChunks: string[] = [];
   const write = (text: string) => void outputChunks.push(text);
   const edit = async (_name: string, text: string) => edits.shift()?.(text);
-  const exitCode = simulation.shell.run(line, { stdout: write, stderr: write, signal: interrupt.signal, edit });
+  const exitCode = simulation.shell.run(line, {
+    stdout: write,
+    stderr: write,
+    signal: interrupt.signal,
+    edit,
+  });
   return {
     interrupt,
     output: () => outputChunks.join(''),
@@ -97,7 +102,11 @@ t.test('completion offers commands, flags, objects and files', async (t) => {
     'kubelab kill sch': ['scheduler-0', 'scheduler-1'],
   };
   for (const [line, words] of Object.entries(completionsByLine))
-    t.strictSame(await runUntilSettled(simulation, simulation.shell.complete(line, simulation.cluster.user.api)), words, line);
+    t.strictSame(
+      await runUntilSettled(simulation, simulation.shell.complete(line, simulation.cluster.user.api)),
+      words,
+      line,
+    );
 });
 
 t.test("kubelab runs the user's scenario, and heals its faults after Ctrl+C", async (t) => {

@@ -45,7 +45,11 @@ t.test('a traced binding request shows its purpose, body, response and pod chang
   );
   t.match(output, /Changes to Pod default\/web-\S+, revision \d+\n.*spec.nodeName = node-\d/s);
   await advanceTime(simulation, 200);
-  t.equal(simulation.cluster.telemetryOf('apiserver-0')?.messages.isCapturing(), false, 'the capture has ended');
+  t.equal(
+    simulation.cluster.telemetryOf('apiserver-0')?.messages.isCapturing(),
+    false,
+    'the capture has ended',
+  );
   t.notMatch(
     await sh('kubelab trace --kind POST -o json'),
     /"(content|body)"/,

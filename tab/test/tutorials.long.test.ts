@@ -112,5 +112,8 @@ t.test('port-forward is authorized as the user of the kubeconfig context', async
 
 t.test('the built-in k8s.io examples are valid, and other URLs fail with a workaround', async (t) => {
   t.notMatch(await sh(`k create --dry-run=server -f ${exampleUrls()}`), /Warning/);
-  t.match(await runShell(simulation, 'k apply -f https://a.example/a.yaml'), { code: 1, output: /edit app.yaml/ });
+  t.match(await runShell(simulation, 'k apply -f https://a.example/a.yaml'), {
+    code: 1,
+    output: /edit app.yaml/,
+  });
 });

@@ -11,12 +11,12 @@ import { flagArgs } from '../flags.js';
 import { HttpClient, type HttpResult } from './http-client.js';
 import {
   controllerKinds,
+  etcdPort,
   httpsPort,
   kubelabPrograms,
   kubernetesPrograms,
   type Program,
   type Programs,
-  etcdPort,
 } from './programs.js';
 
 export interface ApiClusterOptions {

@@ -103,7 +103,11 @@ class HeapGraph {
   forEachEdge(node: number, visit: (type: string, name: string, target: number) => void): void {
     const { edges, strings, snapshot } = this.#data;
     const end = this.#edgeOffsets[node + 1] ?? 0;
-    for (let edgeOffset = this.#edgeOffsets[node] ?? end; edgeOffset < end; edgeOffset += this.#fieldsPerEdge) {
+    for (
+      let edgeOffset = this.#edgeOffsets[node] ?? end;
+      edgeOffset < end;
+      edgeOffset += this.#fieldsPerEdge
+    ) {
       const type = snapshot.meta.edge_types[0][edges[edgeOffset] ?? 0] ?? '';
       visit(
         type,

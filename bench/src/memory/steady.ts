@@ -48,7 +48,10 @@ export async function benchSteadyWork(options: Options): Promise<void> {
     await measureCluster(options, report);
     const readBytesByRetainer = (path: string) => sumBytesByRetainer(JSON.parse(readFileSync(path, 'utf8')));
     for (const pair of await snapshotPairs)
-      report.printHeapGrowth(pair, computeHeapGrowth(readBytesByRetainer(pair.middlePath), readBytesByRetainer(pair.endPath)));
+      report.printHeapGrowth(
+        pair,
+        computeHeapGrowth(readBytesByRetainer(pair.middlePath), readBytesByRetainer(pair.endPath)),
+      );
   } finally {
     abortController.abort();
     await snapshotPairs;

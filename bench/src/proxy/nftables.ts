@@ -70,7 +70,13 @@ export async function benchNftables(
     const clientPid = await startTestNetwork(directory, children);
     const measureRate = async (targetAddress: string, { path, headers }: RequestRow) => {
       const headerArgs = headers.flatMap((header) => ['-H', header]);
-      const args = ['-t1', `-c${clientCount}`, `-d${seconds}s`, ...headerArgs, `http://${targetAddress}${path}`];
+      const args = [
+        '-t1',
+        `-c${clientCount}`,
+        `-d${seconds}s`,
+        ...headerArgs,
+        `http://${targetAddress}${path}`,
+      ];
       const output = await run('nsenter', [`--net=/proc/${clientPid}/ns/net`, 'wrk', ...args]);
       const rate = Number(/Requests\/sec:\s*([\d.]+)/.exec(output)?.[1]);
       if (!(rate > 0)) throw new Error(`unexpected output of wrk:\n${output}`);

@@ -48,7 +48,13 @@ export async function startServers(root: string, directory: string): Promise<Ser
     ]),
     spawnServer(
       process.execPath,
-      await buildForwarderArgs({ root, directory, debugPort, listenPort: kubeProxyPort, targetPort: nginxPort }),
+      await buildForwarderArgs({
+        root,
+        directory,
+        debugPort,
+        listenPort: kubeProxyPort,
+        targetPort: nginxPort,
+      }),
     ),
   ] as const;
   const stop = () => {

@@ -151,7 +151,9 @@ export class KubelabCluster extends StoreCluster {
   protected memberCommand(member: number): readonly string[] {
     const name = `etcd-raft-${member}`;
     const tls = this.tlsFilesOf(name);
-    const initialCluster = members.map((other) => `etcd-raft-${other}=${this.driverEndpoint(other)}`).join(',');
+    const initialCluster = members
+      .map((other) => `etcd-raft-${other}=${this.driverEndpoint(other)}`)
+      .join(',');
     return [
       process.execPath,
       '--max-semi-space-size=8', // `kubelab up` uses 4, to save memory.

@@ -50,7 +50,11 @@ export async function benchStore(options: StoreBenchOptions): Promise<void> {
   const cacheDirectory = join(options.root, 'node_modules/.cache/kubelab-bench');
   mkdirSync(cacheDirectory, { recursive: true });
   const tlsFilesOf = await createCertificates(directory);
-  const etcd = new EtcdCluster(join(directory, 'etcd'), tlsFilesOf, buildEtcdDriver(options.root, cacheDirectory));
+  const etcd = new EtcdCluster(
+    join(directory, 'etcd'),
+    tlsFilesOf,
+    buildEtcdDriver(options.root, cacheDirectory),
+  );
   const kubelab = new KubelabCluster(join(directory, 'kubelab'), tlsFilesOf, options.root, options.backend);
   const clusters = [kubelab, etcd];
   const killClusters = () => Promise.all(clusters.map((cluster) => cluster.stop('SIGKILL')));

@@ -11,7 +11,8 @@ export const addHistoryCommand: AddCommand<ActionHost> = (program, host, getData
     .addOption(outputOption('table'))
     .addHelpText('after', examples('kubelab history', 'kubelab history -o json | jq .gaps'))
     .action(async ({ output }: { output: 'table' | 'json' }) => {
-      const { historyStatus } = host.preloadedActions ?? (await import('../actions/history/history-status.js'));
+      const { historyStatus } =
+        host.preloadedActions ?? (await import('../actions/history/history-status.js'));
       await historyStatus(host, getDataDirectory(), output);
     });
 };

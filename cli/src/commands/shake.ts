@@ -5,7 +5,7 @@ import { parsePlan } from '../features/shake/plan-text.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { addClusterFlags } from '../flags/cluster-options.js';
 import { examples, outputOption } from '../flags/help.js';
-import { collectValues, parseDurationMs, numberWithin, parseWholeNumber } from '../host/option-values.js';
+import { collectValues, numberWithin, parseDurationMs, parseWholeNumber } from '../host/option-values.js';
 
 const jobsMax = 32;
 /**

@@ -137,7 +137,11 @@ const addRecordingCommands: AddCommand = (command, host, getDataDirectory, withE
       'record component messages, Raft states, spans and faults to a file (compressed if named *.gz)',
     )
     .argument('<file>', 'file to write; holds up to 100 MiB of text')
-    .option('--duration <time>', 'how long to record, such as 60s or 5m (default: until Ctrl-C)', parseDurationMs)
+    .option(
+      '--duration <time>',
+      'how long to record, such as 60s or 5m (default: until Ctrl-C)',
+      parseDurationMs,
+    )
     .addHelpText('after', examples('kubelab trace record /tmp/failover.ndjson.gz --duration 60s'))
     .action(async (file: string, { duration: durationMs }: { duration?: number }) => {
       requireRealCluster(host);

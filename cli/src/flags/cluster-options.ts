@@ -1,7 +1,7 @@
 import { newestVersion, oldestVersion } from '@kubelab/api/version';
 import { type Command, Option } from 'commander';
 import { logLevels, nodesMax, simulatedNodesMax } from 'kubelab/options';
-import { collectValues, parseDurationMs, numberWithin } from '../host/option-values.js';
+import { collectValues, numberWithin, parseDurationMs } from '../host/option-values.js';
 import { versionOption } from './version-option.js';
 
 /** Adds a flag for each option of startCluster() except `name`: `--name` is a flag of all commands. */
@@ -42,5 +42,9 @@ export function addClusterFlags(command: Command): Command {
     )
     .option('--directory <dir>', "where to create the cluster's temporary directory")
     .option('--image-directory <dir>', 'directory with images for the nodes that --nodes creates')
-    .option('--ready-timeout <time>', 'timeout for the cluster to become ready (default: 30s)', parseDurationMs);
+    .option(
+      '--ready-timeout <time>',
+      'timeout for the cluster to become ready (default: 30s)',
+      parseDurationMs,
+    );
 }

@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { findKubernetesBinary, missingClusterPrerequisites } from '@kubelab/e2e';
-import { faultNames, type Run, type FailoverCluster, sideNames } from './contract.js';
+import { type FailoverCluster, faultNames, type Run, sideNames } from './contract.js';
 import { runFaults } from './driver.js';
 import { startKubelab } from './kubelab-side.js';
 import { startKubernetes } from './kubernetes-side.js';

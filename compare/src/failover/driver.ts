@@ -2,7 +2,7 @@ import { loadavg } from 'node:os';
 import { Connection } from '@kubelab/e2e/connection';
 import { sleep } from '@kubelab/e2e/run';
 import { Application, isReady, restartsOf } from './application.js';
-import { type FaultName, faultKinds, type Row, type Run, type FailoverCluster } from './contract.js';
+import { type FailoverCluster, type FaultName, faultKinds, type Row, type Run } from './contract.js';
 import { faultInjectors, patchNode, type TestBed } from './faults.js';
 
 /** How long to check that the replicas stay stable after they have recovered from a fault. */
@@ -19,7 +19,9 @@ export async function* runFaults(
 ): AsyncGenerator<Omit<Run, 'side'>> {
   const api = await Connection.open(cluster.kubeconfig);
   try {
-    await patchNode(api, cluster.clientNode, { taints: [{ key: 'kubelab.dev/client', effect: 'NoSchedule' }] });
+    await patchNode(api, cluster.clientNode, {
+      taints: [{ key: 'kubelab.dev/client', effect: 'NoSchedule' }],
+    });
     const applications = applicationNames.map((name) => new Application(name, api, cluster));
     await Promise.all(applications.map((application) => application.install()));
     const rows: Row[] = [];

@@ -6,7 +6,7 @@ import type { Node, Pod } from '@kubelab/api';
 import { type Connection, patchTypes } from '@kubelab/e2e/connection';
 import { sleep, until } from '@kubelab/e2e/run';
 import { type Application, isReady, pollOptions, restartsOf } from './application.js';
-import type { ActiveFault, FaultName, Round, FailoverCluster } from './contract.js';
+import type { ActiveFault, FailoverCluster, FaultName, Round } from './contract.js';
 
 /** Fixed durations make the error counts comparable for applications that do not recover. */
 const durationsMs = { freeze: 35_000, node: 70_000, api: 60_000 };

@@ -6,6 +6,7 @@ import type { Scenario } from '../contract.js';
 import { thingsPath } from '../scenarios/api/custom.js';
 import { unscheduledPodSpec } from '../scenarios/api/script.js';
 import {
+  convertThings,
   crdPath,
   crdVersion,
   createCrd,
@@ -13,7 +14,6 @@ import {
   headerOfThing,
   joinSteps,
   patchCrd,
-  convertThings,
   setStorageVersion,
   specPointer,
   webhookConversion,

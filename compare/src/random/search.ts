@@ -10,8 +10,8 @@ import { type Operation, randomOperations } from './operations.js';
 import { type RandomChoice, seededChoice } from './pick.js';
 import {
   buildScriptScenario,
-  defaultClassScript,
   crdScript,
+  defaultClassScript,
   fieldManagerScript,
   type ScriptGenerator,
   webhookScript,

@@ -7,8 +7,8 @@ import type { ApiObject } from '../api-object.js';
 import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import {
   anySchema,
-  crdManifest,
   crdGroupOf,
+  crdManifest,
   installCrd,
   objectSchema,
   untilEstablished,

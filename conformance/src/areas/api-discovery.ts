@@ -156,7 +156,9 @@ export const discoveryChecks: readonly ConformanceCheck[] = [
       await lab.retryUntilNoProblem(
         async () => {
           await lab.sleep(10_000);
-          const { code, body } = await lab.rawRequest('GET', path, { query: { limit: 1, continue: oldToken } });
+          const { code, body } = await lab.rawRequest('GET', path, {
+            query: { limit: 1, continue: oldToken },
+          });
           newToken = fieldAt(body, 'metadata.continue');
           return code === 410 ? undefined : `still ${code}`;
         },

@@ -39,7 +39,9 @@ function untilUsed(lab: Lab, amounts: Record<string, string>, name = 'quota') {
 /** Checks that a quota's usage tracks the creation and deletion of an object. */
 async function checkCounted(lab: Lab, resource: string, plural: string, hard = '5'): Promise<void> {
   await createQuota(lab, { [resource]: hard });
-  const initialQuota = await lab.untilMatches('resourcequotas', 'quota', { status: { used: { [resource]: /./ } } });
+  const initialQuota = await lab.untilMatches('resourcequotas', 'quota', {
+    status: { used: { [resource]: /./ } },
+  });
   const initialUsage = Number(valueAt(initialQuota.status, 'used', resource));
   await lab.create(plural, await sampleFor(plural).makeManifest(lab));
   await untilUsed(lab, { [resource]: String(initialUsage + 1) });
@@ -170,7 +172,10 @@ export const quotaChecks: readonly ConformanceCheck[] = [
       metadata: { name: 'quota', labels },
       spec: { hard: { pods: '1' } },
     });
-    expect((await lab.listInAllNamespaces('resourcequotas', { labelSelector: `lab=${lab.id}` })).items.length, 1);
+    expect(
+      (await lab.listInAllNamespaces('resourcequotas', { labelSelector: `lab=${lab.id}` })).items.length,
+      1,
+    );
     const change = { metadata: { labels: { step: 'two' } }, spec: { hard: { pods: '2' } } };
     expect(await lab.patch('resourcequotas', 'quota', change), change);
     await lab.removeByLabel('resourcequotas', `lab=${lab.id}`);

@@ -4,16 +4,16 @@
 import { listOf, messageOf, propertiesOf } from '@kubelab/world/helpers';
 import {
   type AdmissionRequest,
-  createConfigMap,
-  type WebhookKind,
-  installWebhooks,
   allowAndAddField,
+  createConfigMap,
+  installWebhooks,
   refuse,
   untilAdmittedWith,
   type Verdict,
+  type WebhookKind,
 } from '../admission.js';
 import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
-import { crdManifest, crdGroupOf, installCrd, objectSchema, useCrdVersion } from '../custom-resources.js';
+import { crdGroupOf, crdManifest, installCrd, objectSchema, useCrdVersion } from '../custom-resources.js';
 import { kubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';
@@ -257,7 +257,9 @@ const mutationChecks: readonly ConformanceCheck[] = [
   check('webhooks change custom resources', async (lab) => {
     await installCrd(lab, [{ name: 'v1' }]);
     const resources = [`${crdGroupOf(lab)}/v1/labs`];
-    await installWebhooks(lab, 'mutating', [{ respond: () => allowAndAddField('/hooked', 'yes'), resources }]);
+    await installWebhooks(lab, 'mutating', [
+      { respond: () => allowAndAddField('/hooked', 'yes'), resources },
+    ]);
     expect(await lab.create('labs', {}), { hooked: 'yes' });
   }),
   check('webhooks change custom resources of an older storage version', async (lab) => {
@@ -347,7 +349,11 @@ const conversionChecks: readonly ConformanceCheck[] = [
     await installCrd(lab, makeTwoVersions(), { conversion: startConversionWebhook(lab) });
     await lab.create('labs', { size: 'big' });
     useCrdVersion(lab, 'v2');
-    expect(await lab.read('labs'), { apiVersion: `${crdGroupOf(lab)}/v2`, spec: { size: 'big' }, size: absent });
+    expect(await lab.read('labs'), {
+      apiVersion: `${crdGroupOf(lab)}/v2`,
+      spec: { size: 'big' },
+      size: absent,
+    });
   }),
   check('a list of both stored versions is converted by a webhook', async (lab) => {
     const crd = await installCrd(lab, makeTwoVersions(), { conversion: startConversionWebhook(lab) });

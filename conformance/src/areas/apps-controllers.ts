@@ -275,7 +275,9 @@ async function untilOnEveryNode(lab: Lab, extraStatus: object = {}): Promise<Api
     },
   });
   const desiredPodCount = Number(fieldAt(set, 'status.desiredNumberScheduled'));
-  return lab.untilMatches('daemonsets', 'web', { status: { numberReady: desiredPodCount, updatedNumberScheduled: desiredPodCount } });
+  return lab.untilMatches('daemonsets', 'web', {
+    status: { numberReady: desiredPodCount, updatedNumberScheduled: desiredPodCount },
+  });
 }
 
 export const daemonSetChecks: readonly ConformanceCheck[] = [
@@ -307,7 +309,11 @@ export const daemonSetChecks: readonly ConformanceCheck[] = [
         { status: { phase: 'Failed', containerStatuses: null } },
         { sub: 'status' },
       );
-      await lab.untilListMatches('pods', 'app=web', (items: unknown) => !including({ metadata: { uid } })(items));
+      await lab.untilListMatches(
+        'pods',
+        'app=web',
+        (items: unknown) => !including({ metadata: { uid } })(items),
+      );
       await untilOnEveryNode(lab);
     },
     withNodes,
@@ -321,13 +327,19 @@ export const daemonSetChecks: readonly ConformanceCheck[] = [
         lab.patch('nodes', name, { metadata: { labels: { [lab.id]: value } } });
       lab.onTeardown(() => setNodeLabel(null));
       await createDaemonSet(lab, { nodeSelector: { [lab.id]: 'blue' } });
-      await lab.untilMatches('daemonsets', 'web', { status: { observedGeneration: 1, desiredNumberScheduled: 0 } });
+      await lab.untilMatches('daemonsets', 'web', {
+        status: { observedGeneration: 1, desiredNumberScheduled: 0 },
+      });
       await setNodeLabel('blue');
-      await lab.untilListMatches('pods', 'app=web', [{ spec: { nodeName: name }, status: { phase: 'Running' } }]);
+      await lab.untilListMatches('pods', 'app=web', [
+        { spec: { nodeName: name }, status: { phase: 'Running' } },
+      ]);
       await setNodeLabel('green');
       await lab.untilListMatches('pods', 'app=web', []);
       await setTemplate(lab, 'daemonsets', { nodeSelector: { [lab.id]: 'green' } });
-      await lab.untilListMatches('pods', 'app=web', [{ spec: { nodeName: name }, status: { phase: 'Running' } }]);
+      await lab.untilListMatches('pods', 'app=web', [
+        { spec: { nodeName: name }, status: { phase: 'Running' } },
+      ]);
     },
     withNodes,
   ),
@@ -340,7 +352,11 @@ export const daemonSetChecks: readonly ConformanceCheck[] = [
       await untilOnEveryNode(lab, { observedGeneration: 2 });
       const env = [{ name: 'STEP', value: 'two' }];
       const isNew = (pod: unknown) => hasEnv(pod, env);
-      await lab.untilListMatches('pods', 'app=web', (items: unknown) => Array.isArray(items) && items.every(isNew));
+      await lab.untilListMatches(
+        'pods',
+        'app=web',
+        (items: unknown) => Array.isArray(items) && items.every(isNew),
+      );
       await lab.untilListMatches('controllerrevisions', 'app=web', hasLength(2));
     },
     { needs: ['two nodes'] },

@@ -186,7 +186,9 @@ const budgetChecks: readonly ConformanceCheck[] = [
   }),
   check("a PodDisruptionBudget's status follows its pods", async (lab) => {
     await createBudget(lab, 1);
-    await lab.untilMatches('poddisruptionbudgets', 'budget', { status: { expectedPods: 0, disruptionsAllowed: 0 } });
+    await lab.untilMatches('poddisruptionbudgets', 'budget', {
+      status: { expectedPods: 0, disruptionsAllowed: 0 },
+    });
     for (const name of ['a', 'b']) await startPod(lab, { metadata: { name, labels: { app: 'pod' } } });
     await lab.untilMatches('poddisruptionbudgets', 'budget', {
       status: { expectedPods: 2, currentHealthy: 2, disruptionsAllowed: 1 },

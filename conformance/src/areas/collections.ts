@@ -1,4 +1,4 @@
-import { type ConformanceCheck, type CheckOptions, checkFactoryFor } from '../contract.js';
+import { type CheckOptions, type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import { sampleFor } from '../samples.js';
 import { checkDeleteCollection, checkEveryVerb } from '../verbs.js';
 
@@ -33,7 +33,12 @@ const everyVerbCases: readonly CheckCase[] = [
     'MutatingAdmissionPolicyBindings support all verbs',
     { sinceMinorVersion: 36 },
   ],
-  ['api-machinery', 'storageversionmigrations', 'StorageVersionMigrations support all verbs', { sinceMinorVersion: 37 }],
+  [
+    'api-machinery',
+    'storageversionmigrations',
+    'StorageVersionMigrations support all verbs',
+    { sinceMinorVersion: 37 },
+  ],
   ['apps', 'cronjobs', 'CronJobs support all verbs, and lastScheduleTime at /status'],
   ['apps', 'poddisruptionbudgets', 'PodDisruptionBudgets change from a number to a percentage'],
   ['apps', 'daemonsets', 'DaemonSets take conditions at /status'],
@@ -66,7 +71,12 @@ const everyVerbCases: readonly CheckCase[] = [
   ['storage', 'csistoragecapacities', 'CSIStorageCapacities support all verbs'],
   ['storage', 'storageclasses', 'StorageClasses support all verbs'],
   ['storage', 'volumeattachments', 'VolumeAttachments support all verbs'],
-  ['storage', 'volumeattributesclasses', 'VolumeAttributesClasses support all verbs', { sinceMinorVersion: 35 }],
+  [
+    'storage',
+    'volumeattributesclasses',
+    'VolumeAttributesClasses support all verbs',
+    { sinceMinorVersion: 35 },
+  ],
   ['storage', 'persistentvolumes', 'PersistentVolumes support all verbs'],
   ['storage', 'persistentvolumeclaims', 'PersistentVolumeClaims support all verbs'],
 ];

@@ -151,7 +151,9 @@ const endpointChecks: readonly ConformanceCheck[] = [
     const { metadata } = await startPod(lab);
     const addresses = [fieldAt(await untilRunning(lab), 'status.podIP')];
     const targetRef = { kind: 'Pod', name: 'pod', uid: metadata.uid };
-    await lab.untilListMatches('endpointslices', `${sliceLabel}=web`, [{ endpoints: [{ addresses, targetRef }] }]);
+    await lab.untilListMatches('endpointslices', `${sliceLabel}=web`, [
+      { endpoints: [{ addresses, targetRef }] },
+    ]);
     await lab.remove('services', 'web');
     await lab.untilListMatches('endpointslices', `${sliceLabel}=web`, []);
   }),
@@ -252,8 +254,12 @@ const routingChecks: readonly ConformanceCheck[] = [
     await createService(lab, { selector: { app: 'web' }, ports: namedPorts });
     await untilEndpoints(lab, (list: unknown) => Array.isArray(list) && list.length > 0);
     const getViaProxy = async (plural: string, name: string, path = '/') =>
-      (await lab.rawRequest('GET', `${lab.path(plural, name, { sub: 'proxy' }).replaceAll('%3A', ':')}${path}`))
-        .text;
+      (
+        await lab.rawRequest(
+          'GET',
+          `${lab.path(plural, name, { sub: 'proxy' }).replaceAll('%3A', ':')}${path}`,
+        )
+      ).text;
     for (const [name, port] of [
       ['web:first', 8_080],
       ['web:second', 8_081],
@@ -337,7 +343,9 @@ const clearedClusterIp = { clusterIP: '', clusterIPs: null };
 const serviceChecks: readonly ConformanceCheck[] = [
   check('Services take a load balancer and conditions at /status', async (lab) => {
     await createService(lab, { type: 'LoadBalancer' });
-    await checkStatusSubresource(lab, 'services', 'web', { loadBalancer: { ingress: [{ ip: '203.0.113.1' }] } });
+    await checkStatusSubresource(lab, 'services', 'web', {
+      loadBalancer: { ingress: [{ ip: '203.0.113.1' }] },
+    });
     const applyChange = (current: ApiObject) => ({
       ...current,
       status: { ...propertiesOf(current.status), conditions: [testCondition] },

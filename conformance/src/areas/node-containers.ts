@@ -44,43 +44,45 @@ const envSources = [
   { plural: 'secrets', ref: 'secretRef', keyRef: 'secretKeyRef', field: 'stringData', noun: 'a Secret' },
 ] as const;
 
-const envSourceChecks: readonly ConformanceCheck[] = envSources.flatMap(({ plural, ref, keyRef, field, noun }) => {
-  const createSource = (lab: Lab, data: object) =>
-    lab.create(plural, { metadata: { name: 'settings' }, [field]: data });
-  return [
-    check(`a variable comes from ${noun}`, async (lab) => {
-      await createSource(lab, { color: 'red' });
-      const env = [{ name: 'COLOR', valueFrom: { [keyRef]: { name: 'settings', key: 'color' } } }];
-      await expectEnv(lab, { env }, ['COLOR=red']);
-    }),
-    check(`all variables come from ${noun}`, async (lab) => {
-      await createSource(lab, { color: 'red', size: 'big' });
-      const { envFrom } = envFromSource(ref) as { envFrom: object[] };
-      const prefixedSource = envFromSource(ref, 'p_') as { envFrom: object[] };
-      const expectedLines = ['color=red', 'size=big', 'p_color=red', 'p_size=big'];
-      await expectEnv(lab, { envFrom: [...envFrom, ...prefixedSource.envFrom] }, expectedLines);
-    }),
-    baseCheck(
-      `a prefix of variables from ${noun} can be odd`,
-      async (lab) => {
+const envSourceChecks: readonly ConformanceCheck[] = envSources.flatMap(
+  ({ plural, ref, keyRef, field, noun }) => {
+    const createSource = (lab: Lab, data: object) =>
+      lab.create(plural, { metadata: { name: 'settings' }, [field]: data });
+    return [
+      check(`a variable comes from ${noun}`, async (lab) => {
         await createSource(lab, { color: 'red' });
-        const prefixes = ['1-', '$_-', '#$%.'];
-        const envFrom = prefixes.flatMap(
-          (prefix) => (envFromSource(ref, prefix) as { envFrom: object[] }).envFrom,
-        );
-        await expectEnv(
-          lab,
-          { envFrom },
-          prefixes.map((prefix) => `${prefix}color=red`),
-        );
-      },
-      { needs: ['nodes'], sinceMinorVersion: 34 },
-    ),
-    baseCheck(`${noun} has no empty key`, async (lab) => {
-      await lab.expectRejected(422, /./, createSource(lab, { '': 'red' }));
-    }),
-  ];
-});
+        const env = [{ name: 'COLOR', valueFrom: { [keyRef]: { name: 'settings', key: 'color' } } }];
+        await expectEnv(lab, { env }, ['COLOR=red']);
+      }),
+      check(`all variables come from ${noun}`, async (lab) => {
+        await createSource(lab, { color: 'red', size: 'big' });
+        const { envFrom } = envFromSource(ref) as { envFrom: object[] };
+        const prefixedSource = envFromSource(ref, 'p_') as { envFrom: object[] };
+        const expectedLines = ['color=red', 'size=big', 'p_color=red', 'p_size=big'];
+        await expectEnv(lab, { envFrom: [...envFrom, ...prefixedSource.envFrom] }, expectedLines);
+      }),
+      baseCheck(
+        `a prefix of variables from ${noun} can be odd`,
+        async (lab) => {
+          await createSource(lab, { color: 'red' });
+          const prefixes = ['1-', '$_-', '#$%.'];
+          const envFrom = prefixes.flatMap(
+            (prefix) => (envFromSource(ref, prefix) as { envFrom: object[] }).envFrom,
+          );
+          await expectEnv(
+            lab,
+            { envFrom },
+            prefixes.map((prefix) => `${prefix}color=red`),
+          );
+        },
+        { needs: ['nodes'], sinceMinorVersion: 34 },
+      ),
+      baseCheck(`${noun} has no empty key`, async (lab) => {
+        await lab.expectRejected(422, /./, createSource(lab, { '': 'red' }));
+      }),
+    ];
+  },
+);
 
 const resources = { requests: { cpu: '250m', memory: '32Mi' }, limits: { cpu: '1250m', memory: '64Mi' } };
 const mebibyte = 1_048_576;

@@ -247,7 +247,10 @@ const probeChecks: readonly ConformanceCheck[] = [
     await expectNoRestart(lab);
   }),
   checkOnNodes('a bad HTTP probe restarts the container', async (lab) => {
-    await startAndAwaitRestart(lab, serverWithLivenessProbe({ httpGet: { port: 8_080 } }, httpServerScript(500)));
+    await startAndAwaitRestart(
+      lab,
+      serverWithLivenessProbe({ httpGet: { port: 8_080 } }, httpServerScript(500)),
+    );
   }),
   checkOnNodes('a good TCP probe restarts nothing, whatever HTTP says', async (lab) => {
     await startPod(lab, {
@@ -260,7 +263,10 @@ const probeChecks: readonly ConformanceCheck[] = [
     await expectNoRestart(lab);
   }),
   checkOnNodes('a gRPC probe without a server restarts the container', async (lab) => {
-    await startAndAwaitRestart(lab, serverWithLivenessProbe({ grpc: { port: 2_333 } }, httpServerScript(200)));
+    await startAndAwaitRestart(
+      lab,
+      serverWithLivenessProbe({ grpc: { port: 2_333 } }, httpServerScript(200)),
+    );
   }),
   checkOnNodes('a good command as a probe restarts nothing', async (lab) => {
     const livenessProbe = { ...fastProbe, exec: { command: ['true'] } };

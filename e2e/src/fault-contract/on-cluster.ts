@@ -136,7 +136,8 @@ export async function checkFaultEffects(
       const title = `${pod}: the API shows ${row.api}`;
       // A brief run does not wait for the heartbeat timeout, which the in-browser cluster's test covers in
       // virtual time.
-      if (!isBriefRun || row.api !== 'nodeLost') await t.resolves(until(title, apiMatches, waitOptions), title);
+      if (!isBriefRun || row.api !== 'nodeLost')
+        await t.resolves(until(title, apiMatches, waitOptions), title);
       if (row.failingProbes !== undefined) {
         const probeTitle = `${pod}: only the probes ${row.failingProbes.join(', ')} fail`;
         await t.resolves(
@@ -150,14 +151,16 @@ export async function checkFaultEffects(
   t.strictSame(directView, row.expectedOutcomes, `${pod}: at the pod's address`);
   // A new connection to a Service depends on whether the endpoint has been removed yet.
   if (serviceView !== undefined)
-    t.strictSame({ ...serviceView, fresh: row.expectedOutcomes.fresh }, row.expectedOutcomes, `${pod}: through a Service`);
+    t.strictSame(
+      { ...serviceView, fresh: row.expectedOutcomes.fresh },
+      row.expectedOutcomes,
+      `${pod}: through a Service`,
+    );
 }
 
 async function probesMatch(kubectl: Kubectl, row: ContractRow): Promise<boolean> {
   const { status }: Pod = JSON.parse(await kubectl('get', 'pod', row.name, '-o', 'json'));
-  const readiness = new Map(
-    status?.containerStatuses?.map(({ name, ready: ready }) => [name, ready]),
-  );
+  const readiness = new Map(status?.containerStatuses?.map(({ name, ready }) => [name, ready]));
   return sidecarProbes.every(({ name, type }) => readiness.get(name) === !row.failingProbes?.includes(type));
 }
 

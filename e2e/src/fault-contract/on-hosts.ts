@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mustRun } from '../run.js';
 import { observeFault, peerArgs, startPeer } from './peer.js';
-import type { ContractRow, HostFailure, ConnectionOutcomes } from './table.js';
+import type { ConnectionOutcomes, ContractRow, HostFailure } from './table.js';
 
 const subnets = { client: '192.0.2', server: '198.51.100' };
 const nftRuleCommand = (rule: string) =>

@@ -3,7 +3,7 @@
 import type { Test } from 'tap';
 import { isBriefRun } from '../brief.js';
 import { testCluster, unreplicatedConfig } from '../cluster.js';
-import { checkMeasuredFaults, checkFaultEffects, startServer } from './on-cluster.js';
+import { checkFaultEffects, checkMeasuredFaults, startServer } from './on-cluster.js';
 import { type ContractRow, faultContract, isNodeFault } from './table.js';
 
 interface ClusterOptions {

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import type { ContractRow, Outcome, ConnectionOutcomes } from './table.js';
+import type { ConnectionOutcomes, ContractRow, Outcome } from './table.js';
 
 /** The arguments with which Node.js runs peer-main.ts. */
 export const peerArgs = [

@@ -59,8 +59,18 @@ export interface ContractRow {
   readonly affectsKubeProxy?: boolean;
 }
 
-const disconnectedOutcomes: ConnectionOutcomes = { fresh: 'silent', busy: 'hangs', idle: 'timeout', healed: 'works' };
-const frozenOutcomes: ConnectionOutcomes = { fresh: 'accepted', busy: 'hangs', idle: 'open', healed: 'works' };
+const disconnectedOutcomes: ConnectionOutcomes = {
+  fresh: 'silent',
+  busy: 'hangs',
+  idle: 'timeout',
+  healed: 'works',
+};
+const frozenOutcomes: ConnectionOutcomes = {
+  fresh: 'accepted',
+  busy: 'hangs',
+  idle: 'open',
+  healed: 'works',
+};
 const workingOutcomes: ConnectionOutcomes = { fresh: 'works', busy: 'works', idle: 'open', healed: 'works' };
 
 export const faultContract: readonly ContractRow[] = [

@@ -2,7 +2,7 @@
  * Generates cases that compare the built-in kubectl with the stock kubectl. For every verb of the built-in
  * kubectl, they cover each value of each flag, and each pair of flags.
  */
-import { commonFlags, commandNameOf, verbs } from '@kubelab/kubectl';
+import { commandNameOf, commonFlags, verbs } from '@kubelab/kubectl';
 import { type Case, parseCase } from './contract.js';
 
 /**

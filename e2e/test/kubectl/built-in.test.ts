@@ -127,23 +127,26 @@ t.test('a selector narrows the objects of a file', async (t) => {
   t.equal(await kubectl('get -f - --ignore-not-found -o name', twoConfigMaps), 'configmap/db');
 });
 
-t.test('apply removes keys that are null or missing in the manifest, even if another client wrote them', async (t) => {
-  const apply = (name: string, data: string) =>
-    kubectl('apply -f - -o jsonpath={.data}', configMapYaml(name, data));
-  t.equal(await apply('own', '{ a: a, b: b, c: null }'), '{"a":"a","b":"b"}');
-  await kubectl('patch cm own -p {"data":{"b":"patched","z":"z"}}');
-  t.equal(await apply('own', '{ a: null }'), '{"z":"z"}');
-  const skip = kubectlSkipReason();
-  if (skip !== undefined) return void t.pass('objects that the stock kubectl applied', { skip });
-  // The `released` case imitates earlier kubelab releases, whose built-in kubectl used server-side apply.
-  const serverSideFlags = ['--server-side', '--field-manager=kubelab-kubectl'];
-  for (const [name, flags] of Object.entries({ stock: [], released: serverSideFlags })) {
-    const { code } = await cluster
-      .kubectl()
-      .result(['apply', '-f', '-', ...flags], configMapYaml(name, '{ a: a, b: b }'));
-    t.strictSame([code, await apply(name, '{ a: a }')], [0, '{"a":"a"}'], name);
-  }
-});
+t.test(
+  'apply removes keys that are null or missing in the manifest, even if another client wrote them',
+  async (t) => {
+    const apply = (name: string, data: string) =>
+      kubectl('apply -f - -o jsonpath={.data}', configMapYaml(name, data));
+    t.equal(await apply('own', '{ a: a, b: b, c: null }'), '{"a":"a","b":"b"}');
+    await kubectl('patch cm own -p {"data":{"b":"patched","z":"z"}}');
+    t.equal(await apply('own', '{ a: null }'), '{"z":"z"}');
+    const skip = kubectlSkipReason();
+    if (skip !== undefined) return void t.pass('objects that the stock kubectl applied', { skip });
+    // The `released` case imitates earlier kubelab releases, whose built-in kubectl used server-side apply.
+    const serverSideFlags = ['--server-side', '--field-manager=kubelab-kubectl'];
+    for (const [name, flags] of Object.entries({ stock: [], released: serverSideFlags })) {
+      const { code } = await cluster
+        .kubectl()
+        .result(['apply', '-f', '-', ...flags], configMapYaml(name, '{ a: a, b: b }'));
+      t.strictSame([code, await apply(name, '{ a: a }')], [0, '{"a":"a"}'], name);
+    }
+  },
+);
 
 t.test('--sort-by orders quantities numerically, and --for accepts a quoted value', async (t) => {
   const sizedConfigMaps = ['2', '500m', '-1', '1500m', '-3']

@@ -58,7 +58,8 @@ async function loadResources(
     return parseFile(file, parseManifests).map((object) => ({ object, previousNames: [] }));
   if (file === undefined || file.path === path)
     throw new KubectlError(`unable to find ${path}, or a kustomization.yaml in it`);
-  if (visitedPaths.push(path) > kustomizationsMax) throw new UnsupportedUsageError(`more than ${kustomizationsMax} kustomizations`);
+  if (visitedPaths.push(path) > kustomizationsMax)
+    throw new UnsupportedUsageError(`more than ${kustomizationsMax} kustomizations`);
   const settings = requireKnownKeys(
     parseFile(file, (text) => parseYaml(text)),
     supportedFields,

@@ -20,7 +20,8 @@ export const apiResources: Verb = {
     if (args.positionals.length > 0)
       throw session.usageError(`unexpected arguments: [${args.positionals.join(' ')}]`);
     const outputFormat = args.text('output') ?? '';
-    if (!['', 'wide', 'name'].includes(outputFormat)) throw new UnsupportedUsageError(`--output ${outputFormat}`);
+    if (!['', 'wide', 'name'].includes(outputFormat))
+      throw new UnsupportedUsageError(`--output ${outputFormat}`);
     const sortField = args.text('sort-by');
     if (sortField && sortField !== 'name' && sortField !== 'kind')
       throw new UnsupportedUsageError(`--sort-by ${sortField}`);

@@ -69,7 +69,9 @@ export const viewLastApplied: Verb = {
     for (const target of await resolveTargets(session)) {
       const object = await readTarget(session, target);
       if (!object.metadata.annotations?.[lastAppliedAnnotation])
-        throw new UnsupportedUsageError(`${target.kind.resource}/${target.name}, which has no record of an apply`);
+        throw new UnsupportedUsageError(
+          `${target.kind.resource}/${target.name}, which has no record of an apply`,
+        );
       lastAppliedManifests.push(lastAppliedOf({ kind: target.kind, object }));
     }
     for (const manifest of lastAppliedManifests) session.print(yamlOutput(manifest));
@@ -90,7 +92,9 @@ async function applyOnServer(
   // Stock kubectl would migrate field ownership from client-side to server-side apply. The built-in kubectl
   // does not support that.
   if (live?.metadata.managedFields?.some(({ manager }) => manager === applyManager))
-    throw new UnsupportedUsageError(`--server-side for ${kind.resource}/${name}, which was applied without it`);
+    throw new UnsupportedUsageError(
+      `--server-side for ${kind.resource}/${name}, which was applied without it`,
+    );
   const appliedObject = await session
     .requestObject({
       method: 'PATCH',

@@ -88,7 +88,9 @@ async function parseRules(session: Session) {
       verbs.every((verb) => nonResourceVerbPattern.test(verb)) &&
       nonResourceURLs.every((url) => /^(\/[^*]*)?\*?$/.test(url));
     if (isValid && !args.text('resource') && !args.text('resource-name')) return [{ nonResourceURLs, verbs }];
-    throw new UnsupportedUsageError('--non-resource-url, except for paths with verbs of HTTP and without resources');
+    throw new UnsupportedUsageError(
+      '--non-resource-url, except for paths with verbs of HTTP and without resources',
+    );
   }
   for (const verb of verbs)
     if (!resourceVerbPattern.test(verb)) session.warn(`Warning: '${verb}' is not a standard resource verb`);

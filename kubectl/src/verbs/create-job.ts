@@ -42,7 +42,9 @@ export const createCronJob: Verb = {
 function buildJobSpec(session: Session, restartPolicy: string) {
   const { args } = session;
   const command = args.command.length > 0 ? args.command : undefined;
-  const containers = [{ name: session.newObjectName(), image: args.required('image'), command, resources: {} }];
+  const containers = [
+    { name: session.newObjectName(), image: args.required('image'), command, resources: {} },
+  ];
   return { template: { metadata: {}, spec: { containers, restartPolicy } } };
 }
 

@@ -35,7 +35,9 @@ export const expose: Verb = {
           throw new KubectlError(`cannot expose a ${[kind, source.kind.group].filter(Boolean).join('.')}`);
         const flagSelector = parseLabels(args.text('selector'));
         if (!flagSelector && selectorOf(source.object)?.matchExpressions?.length)
-          throw new UnsupportedUsageError('to expose an object with matchExpressions, which a Service cannot have');
+          throw new UnsupportedUsageError(
+            'to expose an object with matchExpressions, which a Service cannot have',
+          );
         const selector =
           flagSelector ?? (kind === 'Pod' ? metadata.labels : selectorOf(source.object)?.matchLabels);
         if (selector === undefined)

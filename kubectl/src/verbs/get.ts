@@ -42,7 +42,8 @@ export const get: Verb = {
   async run(session) {
     const { args, context } = session;
     if (args.isEnabled('watch-only')) {
-      if (args.text('sort-by')) throw new UnsupportedUsageError('--sort-by with --watch-only, where it has no effect');
+      if (args.text('sort-by'))
+        throw new UnsupportedUsageError('--sort-by with --watch-only, where it has no effect');
       args.add('watch', 'true');
     }
     const rawPath = args.text('raw');

@@ -88,7 +88,8 @@ function applyOverrides(pod: KubeObject, overrides: string | undefined): KubeObj
   const result = overrides === undefined ? pod : mergePatch(pod, parseYaml(overrides));
   if (!isKubeObject(result)) throw new KubectlError('Invalid JSON Patch');
   const { spec }: Pod = result;
-  if (!Array.isArray(spec?.containers)) throw new UnsupportedUsageError('--overrides that remove the containers');
+  if (!Array.isArray(spec?.containers))
+    throw new UnsupportedUsageError('--overrides that remove the containers');
   return {
     ...result,
     spec: { ...spec, containers: spec.containers.map((container) => ({ resources: {}, ...container })) },

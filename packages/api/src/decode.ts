@@ -1,6 +1,11 @@
 import type { CustomKind, KindInfo, KubeObject } from './contract.js';
 import { versionHasField } from './features.js';
-import { base64ErrorMessage, MismatchError, quantityErrorMessage, timeErrorMessage } from './go/decode-errors.js';
+import {
+  base64ErrorMessage,
+  MismatchError,
+  quantityErrorMessage,
+  timeErrorMessage,
+} from './go/decode-errors.js';
 import { deepClone, isObject, type JsonObject, setField } from './json/json.js';
 import { findKind, groupVersionOf } from './kinds.js';
 import { type Field, type FieldType, hasType, objectType, type ScalarType } from './schema.js';

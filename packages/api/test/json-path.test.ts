@@ -15,7 +15,7 @@ t.test('recursive descent (..) finds fields at any depth, and stays fast when it
 
 const sampleDocument = { a: [{ n: 1 }, { n: 'x' }, { n: 3 }], 'k.y': '<' };
 
-t.test("JSONPath templates handle slices, unions, ranges and errors as Kubernetes does", async (t) => {
+t.test('JSONPath templates handle slices, unions, ranges and errors as Kubernetes does', async (t) => {
   const evaluate = (text: string) => parseJsonPathTemplate(text)(sampleDocument);
   t.strictSame(evaluate(String.raw`{.a[::2].n}{.a[-1,0].n}{.k\.y}{['k.y']}`), [[1, 3], [3, 1], ['<'], []]);
   t.strictSame(evaluate('{range .a[:2]}{.n},{end}').flat(), [1, ',', 'x', ',']);

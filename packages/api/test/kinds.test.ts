@@ -15,7 +15,7 @@ import {
   toStored,
 } from '../src/index.js';
 import { parseResource } from '../src/kind-rows.js';
-import { kinds, reviewKinds, convertedKinds } from '../src/kinds.js';
+import { convertedKinds, kinds, reviewKinds } from '../src/kinds.js';
 import { shortType, typesWithRules } from '../src/rules/index.js';
 
 import { decodeWithDefaults } from './support.js';

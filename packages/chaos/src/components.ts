@@ -7,8 +7,8 @@ export type TargetKind = ComponentKind;
 
 export const targetKinds: readonly TargetKind[] = componentKinds;
 /** Kinds of which only one instance is active at a time. */
-export const leaderElectedKinds: readonly TargetKind[] = descriptions.flatMap(({ kind, usesLeaderElection }) =>
-  usesLeaderElection ? [kind] : [],
+export const leaderElectedKinds: readonly TargetKind[] = descriptions.flatMap(
+  ({ kind, usesLeaderElection }) => (usesLeaderElection ? [kind] : []),
 );
 
 /** Returns the kind of an instance by its name, or undefined if no component of a cluster has such a name. */

@@ -84,7 +84,10 @@ export class FieldReader {
     if (typeof value === 'string' && value.length > faultLimits.textLengthMax)
       throw new FaultError(this.pathOf(field), `must have at most ${faultLimits.textLengthMax} characters`);
     if (typeof value !== 'string' || /\p{Cc}/u.test(value) || !pattern.test(value))
-      throw new FaultError(this.pathOf(field), `must be ${expectedDescription}, not ${formatForError(value)}`);
+      throw new FaultError(
+        this.pathOf(field),
+        `must be ${expectedDescription}, not ${formatForError(value)}`,
+      );
     const result: { [name in F]?: string } = {};
     result[field] = value;
     return result;

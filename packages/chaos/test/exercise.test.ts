@@ -43,12 +43,15 @@ t.test("startExercise applies only objects in the exercise's namespaces", async 
   }
 });
 
-t.test('a backup task fails without a backup function, and set-up fails if the stream ends early', async (t) => {
-  t.match(await runTask({ do: 'backup' }), {
-    reportedResults: [{ error: /your own machine/ }],
-    failure: { message: /went down before/ },
-  });
-});
+t.test(
+  'a backup task fails without a backup function, and set-up fails if the stream ends early',
+  async (t) => {
+    t.match(await runTask({ do: 'backup' }), {
+      reportedResults: [{ error: /your own machine/ }],
+      failure: { message: /went down before/ },
+    });
+  },
+);
 
 t.test("the course's links resolve to chapters, labs, exercises and files", async (t) => {
   t.strictSame(parseCourseLink('glossary.md#pod'), { to: 'chapter', name: 'glossary', heading: 'pod' });

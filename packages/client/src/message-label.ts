@@ -1,4 +1,4 @@
-import { kinds, convertedKinds } from '@kubelab/api';
+import { convertedKinds, kinds } from '@kubelab/api';
 import type { Message } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 

@@ -18,7 +18,8 @@ t.test("a Service's endpoint changes list only pods that became ready or stopped
   // deleted pod.
   t.strictSame(
     endpointChanges({ namespace: 'shop', service: 'web' }, oldEndpoints, newEndpoints).map(
-      ({ pod, isAdded, isTerminatingOrGone }) => `${isAdded ? '+' : '-'}${pod}${isTerminatingOrGone ? ' leaves' : ''}`,
+      ({ pod, isAdded, isTerminatingOrGone }) =>
+        `${isAdded ? '+' : '-'}${pod}${isTerminatingOrGone ? ' leaves' : ''}`,
     ),
     ['-sick', '-ending leaves', '-gone leaves', '+new'],
   );

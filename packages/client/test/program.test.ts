@@ -270,7 +270,11 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
     { kind: 'lease.acquired' },
     { kind: 'lease.lost' },
   ]);
-  t.equal(host.incidentSteps.at(-1)?.kind, 'lease.acquired', 'releasing the Lease does not report lease.lost');
+  t.equal(
+    host.incidentSteps.at(-1)?.kind,
+    'lease.acquired',
+    'releasing the Lease does not report lease.lost',
+  );
 });
 
 t.test("a write continues the latest change's trace, ignoring Leases and own status writes", async (t) => {

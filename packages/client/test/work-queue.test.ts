@@ -206,43 +206,49 @@ t.test('a stopped queue accepts no keys and leaves no timers', async (t) => {
   t.equal(simulation.eventCount, 0);
 });
 
-t.test('takeCause returns the latest sampled trace that added a key, and up to 16 earlier traces', async (t) => {
-  const { queue } = setUp();
-  for (const trace of [
-    unsampledTrace(1),
-    sampledTrace(2),
-    sampledTrace(3),
-    sampledTrace(3),
-    unsampledTrace(4),
-  ])
-    queue.add('a', trace);
-  t.strictSame(queue.takeCause('a'), { trace: sampledTrace(3), earlierTraces: [sampledTrace(2)] });
-  t.equal(queue.takeCause('a'), undefined, 'a cause is returned once');
+t.test(
+  'takeCause returns the latest sampled trace that added a key, and up to 16 earlier traces',
+  async (t) => {
+    const { queue } = setUp();
+    for (const trace of [
+      unsampledTrace(1),
+      sampledTrace(2),
+      sampledTrace(3),
+      sampledTrace(3),
+      unsampledTrace(4),
+    ])
+      queue.add('a', trace);
+    t.strictSame(queue.takeCause('a'), { trace: sampledTrace(3), earlierTraces: [sampledTrace(2)] });
+    t.equal(queue.takeCause('a'), undefined, 'a cause is returned once');
 
-  const traces = Array.from({ length: 20 }, (_, index) => sampledTrace(index + 1));
-  for (const trace of traces) queue.add('b', trace);
-  t.strictSame(queue.takeCause('b'), { trace: traces.at(-1), earlierTraces: traces.slice(3, 19) });
-});
+    const traces = Array.from({ length: 20 }, (_, index) => sampledTrace(index + 1));
+    for (const trace of traces) queue.add('b', trace);
+    t.strictSame(queue.takeCause('b'), { trace: traces.at(-1), earlierTraces: traces.slice(3, 19) });
+  },
+);
 
-t.test("a reconcile's span is a child of the span that added the key, and a retry continues the trace", async (t) => {
-  const { queue, tracer, advanceTime, starts: reconcileStarts, startWorkers } = setUp();
-  const spanIds: (string | undefined)[] = [];
-  queue.add('a', sampledTrace(1));
-  queue.add('a', sampledTrace(2));
-  void startWorkers(async (_key, { trace }) => {
-    spanIds.push(parseTraceparent(trace)?.spanId);
-    if (reconcileStarts.length === 1) throw apiErrorWithCode(409, { message: 'stale' });
-    return undefined;
-  });
-  await advanceTime(100);
-  const [failedSpan, retrySpan] = tracer.spans();
-  t.strictSame(spanIds, [failedSpan?.spanId, retrySpan?.spanId]);
-  t.has(failedSpan, {
-    name: 'reconcile test',
-    attributes: { 'k8s.object': 'a' },
-    parentSpanId: parseTraceparent(sampledTrace(2))?.spanId,
-    links: [sampledTrace(1)],
-    error: 'stale',
-  });
-  t.has(retrySpan, { parentSpanId: failedSpan?.spanId, error: '' });
-});
+t.test(
+  "a reconcile's span is a child of the span that added the key, and a retry continues the trace",
+  async (t) => {
+    const { queue, tracer, advanceTime, starts: reconcileStarts, startWorkers } = setUp();
+    const spanIds: (string | undefined)[] = [];
+    queue.add('a', sampledTrace(1));
+    queue.add('a', sampledTrace(2));
+    void startWorkers(async (_key, { trace }) => {
+      spanIds.push(parseTraceparent(trace)?.spanId);
+      if (reconcileStarts.length === 1) throw apiErrorWithCode(409, { message: 'stale' });
+      return undefined;
+    });
+    await advanceTime(100);
+    const [failedSpan, retrySpan] = tracer.spans();
+    t.strictSame(spanIds, [failedSpan?.spanId, retrySpan?.spanId]);
+    t.has(failedSpan, {
+      name: 'reconcile test',
+      attributes: { 'k8s.object': 'a' },
+      parentSpanId: parseTraceparent(sampledTrace(2))?.spanId,
+      links: [sampledTrace(1)],
+      error: 'stale',
+    });
+    t.has(retrySpan, { parentSpanId: failedSpan?.spanId, error: '' });
+  },
+);

@@ -1,6 +1,6 @@
 import type { Metrics } from '@kubelab/telemetry';
 import type { WireService } from '@kubelab/wire';
-import type { Identity, HttpGetResponse } from '@kubelab/world';
+import type { HttpGetResponse, Identity } from '@kubelab/world';
 import { monitoringGroup, type RunningComponent } from './contract.js';
 
 const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8';

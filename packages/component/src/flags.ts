@@ -70,7 +70,8 @@ export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
   for (const [name, spec] of Object.entries(specs)) {
     const defaultText = spec.default ?? (spec.kind === 'boolean' ? 'false' : undefined);
     // The command line may be older than the file, so a flag that the file leaves out has its default.
-    const ignoresCommandLine = fileValues !== undefined && spec.isReloadable === true && defaultText !== undefined;
+    const ignoresCommandLine =
+      fileValues !== undefined && spec.isReloadable === true && defaultText !== undefined;
     const text =
       fileValues?.[name] ?? (ignoresCommandLine ? defaultText : (commandLineValues[name] ?? defaultText));
     if (text === undefined) throw new FlagError(`--${name} is required: ${spec.description}`);

@@ -81,7 +81,8 @@ export function createIdleCollector(
     const hasGrown =
       bytes >= Math.max(retainedUsage.bytes + growthBytesMin, retainedUsage.bytes * growthFactorMin);
     const isUrgent = hasGrown && bufferBytes - retainedUsage.bufferBytes >= bufferGrowthBytesMax;
-    const isDue = isUrgent || checksSinceCollection >= (hasGrown ? checksPerGcWhileGrowing : checksPerGcWhileStable);
+    const isDue =
+      isUrgent || checksSinceCollection >= (hasGrown ? checksPerGcWhileGrowing : checksPerGcWhileStable);
     if (!isIdle || !isDue) return;
     checksSinceCollection = 0;
     await collect();

@@ -217,23 +217,29 @@ t.test(
   },
 );
 
-t.test("after the action \"expire\", clients reject the component's certificate until it is renewed", async (t) => {
-  await startComponent();
-  await t.rejects(sendRequest(port, 'debug.process', { action: 'expire' }), { code: 'failedPrecondition' });
-  const name = expiredFilePath('tiny-0.crt').replace(/\.crt$/, '');
-  const subject = { name, commonName: 'tiny-0', organizations: [], hosts: ['localhost', '127.0.0.1'] };
-  await reissueCertificate(world, join(directory, 'pki'), subject, { expired: true });
-  await sendRequest(port, 'debug.process', { action: 'expire' });
-  const statusOrError = () =>
-    sendRequest(port, 'debug.status', {}, { deadlineMs: 500 }).catch((error: unknown) => String(error));
-  await waitUntil(async () =>
-    /x509: certificate has expired or is not yet valid/.test(String(await statusOrError())),
-  );
-  t.match(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'expired', notAfter: /^\d{4}-/ });
-  await sendRequest(port + holdPortOffset, 'debug.process', { action: 'renew' });
-  t.equal(await waitForExit(), 0);
-  await waitUntil(async () => /ECONNREFUSED/.test(String(await statusOrError())));
-});
+t.test(
+  'after the action "expire", clients reject the component\'s certificate until it is renewed',
+  async (t) => {
+    await startComponent();
+    await t.rejects(sendRequest(port, 'debug.process', { action: 'expire' }), { code: 'failedPrecondition' });
+    const name = expiredFilePath('tiny-0.crt').replace(/\.crt$/, '');
+    const subject = { name, commonName: 'tiny-0', organizations: [], hosts: ['localhost', '127.0.0.1'] };
+    await reissueCertificate(world, join(directory, 'pki'), subject, { expired: true });
+    await sendRequest(port, 'debug.process', { action: 'expire' });
+    const statusOrError = () =>
+      sendRequest(port, 'debug.status', {}, { deadlineMs: 500 }).catch((error: unknown) => String(error));
+    await waitUntil(async () =>
+      /x509: certificate has expired or is not yet valid/.test(String(await statusOrError())),
+    );
+    t.match(await sendRequest(port + holdPortOffset, 'debug.status'), {
+      held: 'expired',
+      notAfter: /^\d{4}-/,
+    });
+    await sendRequest(port + holdPortOffset, 'debug.process', { action: 'renew' });
+    t.equal(await waitForExit(), 0);
+    await waitUntil(async () => /ECONNREFUSED/.test(String(await statusOrError())));
+  },
+);
 
 t.test('restart stops a component gracefully, kill does not', async (t) => {
   await startComponent();

@@ -1,6 +1,6 @@
 import { redactText } from '@kubelab/telemetry/redaction';
 import { element, htmlOf, type Markup } from './incident-markup.js';
-import { standaloneFileStyles, incidentStyles } from './incident-styles.js';
+import { incidentStyles, standaloneFileStyles } from './incident-styles.js';
 import { headingMarkup, incidentMarkup } from './incident-view.js';
 import type { Incident } from './incidents.js';
 import { timelineRows } from './timeline.js';

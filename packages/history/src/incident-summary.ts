@@ -1,7 +1,7 @@
 // Writes the summary of an incident report from the incident's impact (`effect`) and its steps (timeline
 // entries).
 
-import { missingStepsTexts, outcomeText, formatTimeSpan } from './incident-text.js';
+import { formatTimeSpan, missingStepsTexts, outcomeText } from './incident-text.js';
 import type { Incident } from './incidents.js';
 import { timelineRows, totalTimerWaitMs } from './timeline.js';
 

@@ -1,6 +1,13 @@
 import { element, type Markup } from './incident-markup.js';
 import { type SummarySection, summaryOf } from './incident-summary.js';
-import { dateText, overlapText, pluralize, recoveryLabel, recoveryText, formatTimeSpan } from './incident-text.js';
+import {
+  dateText,
+  formatTimeSpan,
+  overlapText,
+  pluralize,
+  recoveryLabel,
+  recoveryText,
+} from './incident-text.js';
 import type { Incident } from './incidents.js';
 import { type TimelineRow, totalTimerWaitMs } from './timeline.js';
 import { axisMarkup } from './timeline-axis.js';

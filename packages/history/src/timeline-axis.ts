@@ -1,6 +1,13 @@
 import type { IncidentImpact, Interval, StateInterval } from './availability.js';
 import { classNames, element, type Markup } from './incident-markup.js';
-import { offsetText, pluralize, recoveryLabel, settingText, formatTimeSpan, waitText } from './incident-text.js';
+import {
+  formatTimeSpan,
+  offsetText,
+  pluralize,
+  recoveryLabel,
+  settingText,
+  waitText,
+} from './incident-text.js';
 import type { Incident, IncidentStep } from './incidents.js';
 import { classifyWait, componentKindOf, isFailure, type TimelineRow, type Wait } from './timeline.js';
 import { type TimeScale, timeScale } from './timeline-scale.js';

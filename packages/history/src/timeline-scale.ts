@@ -45,10 +45,13 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
     lengthOf(pause) > pauseUncutMaxMs &&
     (pause.toMs <= startMs || incident.effect?.servedMs === undefined) &&
     !waits.some(({ fromMs, toMs }) => fromMs <= pause.fromMs && toMs >= pause.toMs);
-  const proportionalPauses = pauses.filter((pause) => pause.toMs <= recoveredMs && !isUnexplainedPause(pause));
+  const proportionalPauses = pauses.filter(
+    (pause) => pause.toMs <= recoveredMs && !isUnexplainedPause(pause),
+  );
   const proportionalMs = proportionalPauses.reduce((sum, pause) => sum + lengthOf(pause), 0);
   // If there was no outage, no part of the axis needs true proportions.
-  const baseMs = proportionalMs > 0 ? proportionalMs : Math.min(pauseUncutMaxMs, (times.at(-1) ?? startMs) - startMs);
+  const baseMs =
+    proportionalMs > 0 ? proportionalMs : Math.min(pauseUncutMaxMs, (times.at(-1) ?? startMs) - startMs);
   const cutWidthMs = baseMs * cutWidthRatio;
   const cutPauses = pauses.filter(
     (pause) => !proportionalPauses.includes(pause) && lengthOf(pause) > Math.max(100, 3 * cutWidthMs),

@@ -1,12 +1,12 @@
 import { classNames, element, type Markup } from './incident-markup.js';
 import {
   collapsedStepsText,
+  formatTimeSpan,
   inferenceText,
   offsetText,
   recoveryLabel,
   recoveryText,
   settingText,
-  formatTimeSpan,
   waitText,
 } from './incident-text.js';
 import type { Incident, IncidentStep } from './incidents.js';
@@ -96,7 +96,12 @@ function renderLegend(): Markup {
   );
 }
 
-function renderStepRow({ startMs }: Incident, row: TimelineRow, laneRow: LaneRow, links: TimelineLinks): Markup {
+function renderStepRow(
+  { startMs }: Incident,
+  row: TimelineRow,
+  laneRow: LaneRow,
+  links: TimelineLinks,
+): Markup {
   const { step, wait, folded } = row;
   const causeLinks = step.causes.map((cause, index) =>
     element(

@@ -3,7 +3,7 @@
 
 import t from 'tap';
 import { renderIncidentHtml } from '../src/incident-file.js';
-import { offsetText, formatTimeSpan, waitText } from '../src/incident-text.js';
+import { formatTimeSpan, offsetText, waitText } from '../src/incident-text.js';
 import { isTimerWait, timelineRows, totalTimerWaitMs } from '../src/timeline.js';
 import { layOutLanes } from '../src/timeline-lanes.js';
 import { timeScale } from '../src/timeline-scale.js';

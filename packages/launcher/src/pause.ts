@@ -1,13 +1,13 @@
 import type { Architecture } from './executable.js';
-import { MS, CLONE_NEW, O, PR, SIG } from './linux.js';
+import { CLONE_NEW, MS, O, PR, SIG } from './linux.js';
 import { Plan } from './plan.js';
 import { setCapabilities } from './process.js';
 import {
   closeFrom,
-  makeMountsSlave,
   fork,
   hideFolder,
   killOnParentExit,
+  makeMountsSlave,
   moveDescriptor,
   open,
   pipe,

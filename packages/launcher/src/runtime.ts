@@ -1,17 +1,17 @@
 import type { Architecture } from './executable.js';
-import { MS, CLONE_NEW, O, PR } from './linux.js';
+import { CLONE_NEW, MS, O, PR } from './linux.js';
 import { monitorFiles } from './monitor-files.js';
 import { enterRootfs } from './mounts.js';
 import { Plan, type Variable } from './plan.js';
 import { execContainerProcess } from './process.js';
 import { type IdMapping, type Namespace, type Process, type Spec, UnsupportedFeatureError } from './spec.js';
-import { makeMountsSlave, fork, open, pipe, sealExecutable, writeFile } from './syscall-helpers.js';
+import { fork, makeMountsSlave, open, pipe, sealExecutable, writeFile } from './syscall-helpers.js';
 import { connectToMonitor, openTerminal } from './terminal.js';
 
 /**
- * The built-in OCI runtime. `buildRunPlan` and `buildExecPlan` build launcher plans (lists of system calls), which run
- * in the directory of the container's monitor process (the equivalent of containerd's shim). They behave like
- * `runc run --detach` and `runc exec
+ * The built-in OCI runtime. `buildRunPlan` and `buildExecPlan` build launcher plans (lists of system calls),
+ * which run in the directory of the container's monitor process (the equivalent of containerd's shim). They
+ * behave like `runc run --detach` and `runc exec
  * --detach`, with the monitorFiles as pid file, log and console socket. The plans keep no state, and leave
  * cgroups to the monitor. Both functions throw InvalidBundleError or UnsupportedFeatureError.
  */

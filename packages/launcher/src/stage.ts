@@ -1,11 +1,11 @@
 import type { Architecture } from './executable.js';
-import { AT, MS, CLONE_NEW, O, openFlags } from './linux.js';
+import { AT, CLONE_NEW, MS, O, openFlags } from './linux.js';
 import { Plan, type Variable } from './plan.js';
 import {
   createIfMissing,
-  makeMountsSlave,
   hideFolder,
   makeAllReadOnly,
+  makeMountsSlave,
   moveDescriptor,
   open,
   restrictMount,

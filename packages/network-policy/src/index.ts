@@ -8,9 +8,9 @@ export {
   hasOwnNetwork,
   includesPort,
   isFinished,
-  peerSelectsPod,
   type PodFacts,
   PolicyIndex,
+  peerSelectsPod,
 } from './policy-index.js';
 export { ingressControllerPod, type ServerPod } from './server-pods.js';
 export { verdictText } from './verdict-text.js';

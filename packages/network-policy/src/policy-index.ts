@@ -146,7 +146,9 @@ export class PolicyIndex {
    */
   matchesPeer(peer: Peer, namespace: string, party: Party): boolean {
     if (peer.kind === 'block') return this.#addressesOf(party).some((address) => isInBlock(peer, address));
-    return 'pod' in party && hasOwnNetwork(party.pod) && peerSelectsPod(peer, namespace, this.factsOf(party.pod));
+    return (
+      'pod' in party && hasOwnNetwork(party.pod) && peerSelectsPod(peer, namespace, this.factsOf(party.pod))
+    );
   }
 
   #addressesOf(party: Party): readonly IpAddress[] {

@@ -10,8 +10,8 @@ export { loadTls } from './load.js';
 export {
   csrProblem,
   csrPublicKey,
-  type RequestedCertificate,
   parseCsr,
+  type RequestedCertificate,
   signCsr,
 } from './sign-request.js';
 export { type CertificateSpec, ensurePki, reissueCertificate } from './store.js';

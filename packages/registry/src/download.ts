@@ -55,7 +55,8 @@ async function appendResponse(writer: BlobWriter, { descriptor, open, signal }: 
     }
   }
   try {
-    if (start > writer.writtenBytes) throw new RegistryError('invalid', 'the registry omitted part of the blob');
+    if (start > writer.writtenBytes)
+      throw new RegistryError('invalid', 'the registry omitted part of the blob');
     if (start < writer.writtenBytes) await writer.resumeAt(start);
     await writer.append(sizeCheckedChunks());
     if (writer.writtenBytes < size)

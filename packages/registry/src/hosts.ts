@@ -160,7 +160,11 @@ interface TomlTable {
  * Wraps a parsed TOML table, and warns about misspelled keys. `start` is the table's position in the text.
  * The TOML parser reports no line numbers, so errors find a key's line by searching from that position.
  */
-function createTable(file: HostsFile & { readonly path: string }, settings: object, start: number): TomlTable {
+function createTable(
+  file: HostsFile & { readonly path: string },
+  settings: object,
+  start: number,
+): TomlTable {
   const table: TomlTable = {
     field: (name) => propertiesOf(settings)[name],
     error: (name, problem) => {

@@ -18,8 +18,8 @@ export interface ImageListing {
 
 /**
  * The operations of `kubelab image`, on a store of this machine or through a kubelet. Methods take names as
- * users write them, and return fully qualified names. They reject with errors for which isUserFixableImageError()
- * holds.
+ * users write them, and return fully qualified names. They reject with errors for which
+ * isUserFixableImageError() holds.
  */
 export interface ImageManager {
   list(): Promise<ImageListing>;

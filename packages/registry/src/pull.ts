@@ -5,11 +5,11 @@ import { RegistryClient } from './client.js';
 import {
   type Credentials,
   type Descriptor,
-  parallelDownloadsMax,
   type ImageIndex,
   indexDepthMax,
   layersMax,
   type Manifest,
+  parallelDownloadsMax,
   RegistryError,
   type StoredImage,
 } from './contract.js';

@@ -43,14 +43,14 @@ async function setUpCache(t: Test) {
     root: join(directory, 'layers-1'),
     registry,
     layer,
-    openTestCache: openTestCache,
-    pullIntoNewStore: pullIntoNewStore,
-    layerDownloadCount: layerDownloadCount,
+    openTestCache,
+    pullIntoNewStore,
+    layerDownloadCount,
   };
 }
 
 t.test('a later pull reuses cached layers, but notices a moved tag or revoked credentials', async (t) => {
-  const { registry, layer, pullIntoNewStore: pullIntoNewStore, layerDownloadCount: layerDownloadCount } = await setUpCache(t);
+  const { registry, layer, pullIntoNewStore, layerDownloadCount } = await setUpCache(t);
   await pullIntoNewStore();
   const { digest } = registry.addImage('app', 'latest', [layer, randomBytes(10)]);
   const { image, store, warning } = await pullIntoNewStore();
@@ -62,7 +62,7 @@ t.test('a later pull reuses cached layers, but notices a moved tag or revoked cr
 });
 
 t.test('a damaged blob is reported and replaced', async (t) => {
-  const { root, layer, pullIntoNewStore: pullIntoNewStore, layerDownloadCount: layerDownloadCount } = await setUpCache(t);
+  const { root, layer, pullIntoNewStore, layerDownloadCount } = await setUpCache(t);
   await pullIntoNewStore();
   writeFileSync(`${root}/downloaded/${digestOf(layer).slice(7)}/blob`, randomBytes(layer.length));
   const { store, warning } = await pullIntoNewStore();
@@ -72,7 +72,7 @@ t.test('a damaged blob is reported and replaced', async (t) => {
 });
 
 t.test('concurrent pulls share entries, and emptying the cache does not affect their stores', async (t) => {
-  const { directory, root, layer, pullIntoNewStore: pullIntoNewStore, openTestCache: openTestCache } = await setUpCache(t);
+  const { directory, root, layer, pullIntoNewStore, openTestCache } = await setUpCache(t);
   const runs = await Promise.all([pullIntoNewStore(), pullIntoNewStore(), pullIntoNewStore()]);
   // The layer has 1,000 bytes, and the image configuration, "{}", has 2.
   t.strictSame(await cacheUsage(directory), { downloadedBytes: 1_002, unpackedBytes: 0 });
@@ -85,7 +85,7 @@ t.test('concurrent pulls share entries, and emptying the cache does not affect t
 });
 
 t.test('the least recently used entries are evicted, and a failed save is a warning', async (t) => {
-  const { root, openTestCache: openTestCache } = await setUpCache(t);
+  const { root, openTestCache } = await setUpCache(t);
   const cache = await openTestCache(250);
   const entries = cacheEntries(cache.binding);
   for (const [lastUsedSeconds, name] of ['a', 'b', 'c'].entries()) {
@@ -101,7 +101,7 @@ t.test('the least recently used entries are evicted, and a failed save is a warn
 });
 
 t.test('opening the cache removes the scratch folders of killed processes only', async (t) => {
-  const { directory, root, openTestCache: openTestCache } = await setUpCache(t);
+  const { directory, root, openTestCache } = await setUpCache(t);
   // Each process that opens the cache gets a scratch folder in `runs`. This script is killed while it saves
   // an entry.
   const script = `
@@ -120,7 +120,7 @@ t.test('opening the cache removes the scratch folders of killed processes only',
 });
 
 t.test('the cache is private, and discards unpacked layers that other users could modify', async (t) => {
-  const { folder, root, openTestCache: openTestCache } = await setUpCache(t);
+  const { folder, root, openTestCache } = await setUpCache(t);
   const cache = await openTestCache();
   await cacheEntries(cache.binding).save('unpacked/a', 1, async () => {});
   await cache.close();

@@ -25,7 +25,7 @@ function setUp(t: Test) {
   };
   const createTar = (folder: string, file: string, ...options: string[]) =>
     execFileSync('tar', [...options, '-cf', join(directory, file), '-C', join(directory, folder), '.']);
-  return { directory, store, load, write, createTar: createTar };
+  return { directory, store, load, write, createTar };
 }
 
 /**
@@ -54,7 +54,7 @@ function writeLayout(write: (path: string, data: Buffer | object) => void, folde
 }
 
 t.test('an OCI image layout loads from a folder or an archive', async (t) => {
-  const { store, load, write, createTar: createTar, directory } = setUp(t);
+  const { store, load, write, createTar, directory } = setUp(t);
   const { layer, index, amd64Digest } = writeLayout(write, 'web', 'v1');
   const [image] = await load('web');
   t.match(image, { name: 'docker.io/library/web:v1', digest: index.digest, source: 'file' });
@@ -72,7 +72,7 @@ t.test('an OCI image layout loads from a folder or an archive', async (t) => {
 });
 
 t.test('`docker save` archives load in the old format (symlinks) and the new one (blobs)', async (t) => {
-  const { store, load, write, createTar: createTar, directory } = setUp(t);
+  const { store, load, write, createTar, directory } = setUp(t);
   const [smallLayer, largeLayer] = [randomBytes(1000), randomBytes(1_500_000)];
   const config = Buffer.from(JSON.stringify({ config: { Cmd: ['x'] } }));
   write('old/config.json', config);
@@ -107,7 +107,7 @@ t.test('`docker save` archives load in the old format (symlinks) and the new one
 });
 
 t.test('files that are not images are rejected', async (t) => {
-  const { load, write, createTar: createTar } = setUp(t);
+  const { load, write, createTar } = setUp(t);
   write('text', 'plain text, and more of it than a header has. '.repeat(30));
   await t.rejects(load('text'), { code: 'invalid', message: /is not an image, or is damaged/ });
   write('folder/a', 'x');

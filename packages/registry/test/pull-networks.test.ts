@@ -109,16 +109,19 @@ t.test("an HTTPS proxy's IP address is not sent as the TLS server name", async (
   t.strictSame(serverNames, []);
 });
 
-t.test('the advice for a registry without TLS works, and does not change the _default hosts.toml', async (t) => {
-  const { registry, pull, writeHostsToml, host, directory } = await setUp(t);
-  registry.addImage('app', 'latest', [randomBytes(10)]);
-  writeHostsToml('_default', '');
-  const [, hostsTomlPath = '', advisedLine = ''] =
-    /top of (\S+): (.*)/.exec(await errorMessageOf(pull(`${host}/app`))) ?? [];
-  t.not(dirname(hostsTomlPath), join(directory, 'certs.d/_default'));
-  writeTextFile(hostsTomlPath, advisedLine);
-  await t.resolves(pull(`${host}/app`));
-});
+t.test(
+  'the advice for a registry without TLS works, and does not change the _default hosts.toml',
+  async (t) => {
+    const { registry, pull, writeHostsToml, host, directory } = await setUp(t);
+    registry.addImage('app', 'latest', [randomBytes(10)]);
+    writeHostsToml('_default', '');
+    const [, hostsTomlPath = '', advisedLine = ''] =
+      /top of (\S+): (.*)/.exec(await errorMessageOf(pull(`${host}/app`))) ?? [];
+    t.not(dirname(hostsTomlPath), join(directory, 'certs.d/_default'));
+    writeTextFile(hostsTomlPath, advisedLine);
+    await t.resolves(pull(`${host}/app`));
+  },
+);
 
 t.test('the error for an unusable proxy omits its password, and its NO_PROXY advice works', async (t) => {
   const { registry, pull, writeHostsToml, host } = await setUp(t);

@@ -27,6 +27,7 @@ import type {
   WatchRequest,
 } from './contract.js';
 import { describeStoreMessage } from './describe.js';
+import { storeMessageForDisplay } from './display.js';
 import { fromWireError, storeError } from './errors.js';
 import {
   decodeLeaseGrantResponse,
@@ -36,9 +37,8 @@ import {
   encodeLeaseId,
 } from './lease-codec.js';
 import { type Member, Members } from './members.js';
-import { deadlineError, deadlineMsDefault, mayRetry, retryDelayMaxMs, retryDelayMinMs } from './retry.js';
-import { storeMessageForDisplay } from './display.js';
 import { ResumingWatch } from './resuming-watch.js';
+import { deadlineError, deadlineMsDefault, mayRetry, retryDelayMaxMs, retryDelayMinMs } from './retry.js';
 
 /**
  * Time limit for the first attempt of a read. Each further attempt gets twice as long, so that a
@@ -77,7 +77,9 @@ class StoreClient implements Store {
   constructor(context: WireContext, options: StoreClientOptions) {
     this.#context = context;
     // Records in telemetry when the client loses a member and when it recovers.
-    this.#failoverRecorder = new FailoverRecorder(context.telemetry, 'etcd-raft', { failsOverImmediately: false });
+    this.#failoverRecorder = new FailoverRecorder(context.telemetry, 'etcd-raft', {
+      failsOverImmediately: false,
+    });
     this.#members = new Members(context.world, options.addresses, (address) =>
       dialWire(context, {
         addresses: [address],
@@ -221,7 +223,7 @@ class StoreClient implements Store {
       try {
         const response = await this.#sendRequest(member, method, message, {
           untilMs,
-          attemptTimeoutMs: attemptTimeoutMs,
+          attemptTimeoutMs,
           ...options,
         });
         if (method !== 'store.status') this.#members.recordResponse(member, response.head);
@@ -254,7 +256,10 @@ class StoreClient implements Store {
     const { clock } = this.#context.world;
     const nowMs = clock.monotonicMs();
     const remainingMs = options.untilMs - nowMs;
-    const deadlineMs = Math.max(1, options.write ? remainingMs : Math.min(remainingMs, options.attemptTimeoutMs));
+    const deadlineMs = Math.max(
+      1,
+      options.write ? remainingMs : Math.min(remainingMs, options.attemptTimeoutMs),
+    );
     const { signal, trace } = options;
     member.pendingRequests += 1;
     try {

@@ -6,9 +6,9 @@ import { createJournal } from './journal.js';
 import { LogFile, logFileMiB } from './log-file.adapter.js';
 import { createMessageCollector } from './message-collector.js';
 import { Metrics } from './metrics.js';
-import { truncateText } from './truncate-text.js';
 import { traceIdOf } from './trace-context.js';
 import { createTracer } from './tracer.js';
+import { truncateText } from './truncate-text.js';
 
 const causeDepthMax = 8;
 const journalLineLengthMax = 16 * 1024;

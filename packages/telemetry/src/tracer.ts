@@ -13,9 +13,9 @@ import type {
 import type { Journal } from './journal.js';
 import { RecentRecords } from './recent-records.js';
 import { redactText } from './redaction/credentials.js';
-import { truncateText } from './truncate-text.js';
 import type { Step, StepRecord } from './steps.js';
 import { childTraceparent, isSampled, rootTraceparent } from './trace-context.js';
+import { truncateText } from './truncate-text.js';
 
 const spansMaxDefault = 8_192;
 const spansBytesMax = 8 * 2 ** 20;

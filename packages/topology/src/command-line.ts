@@ -1,11 +1,11 @@
 // Builds the command-line flags of each component instance from its description and the cluster's layout.
 
-import type { Flags, Network, Peer, Settings, InstanceContext, Topology } from './contract.js';
+import type { Flags, InstanceContext, Network, Peer, Settings, Topology } from './contract.js';
 import { type Instance, instancesOf } from './instances.js';
 
 /**
- * A way to run a cluster: as processes, in docker compose, or in Swarm. The members are documented on `InstanceContext`
- * in contract.ts.
+ * A way to run a cluster: as processes, in docker compose, or in Swarm. The members are documented on
+ * `InstanceContext` in contract.ts.
  */
 export interface ClusterLayout {
   readonly topology: Topology;

@@ -1,12 +1,16 @@
 // Supports running a user's program, such as a custom scheduler, in place of one of kubelab's components.
 
-import type { Flags, Program, InstanceContext } from './contract.js';
+import type { Flags, InstanceContext, Program } from './contract.js';
 
 /** Returns the path at which the user's program is mounted in a container. The file keeps its name. */
 export const mountedPathOf = ({ path }: Program): string => `/program/${path.split('/').at(-1)}`;
 
 /** Returns the flags with which an instance runs the user's program, or no flags if none is configured. */
-export function programFlags({ instanceSettings: { program }, topology, dataDirectory }: InstanceContext): Flags {
+export function programFlags({
+  instanceSettings: { program },
+  topology,
+  dataDirectory,
+}: InstanceContext): Flags {
   if (program === undefined) return {};
   return {
     program: topology.containers === true ? mountedPathOf(program) : program.path,

@@ -2,9 +2,9 @@ import t from 'tap';
 import {
   dependenciesOf,
   descriptions,
+  hostNodeOf,
   instancesOf,
   localPort,
-  hostNodeOf,
   parseInstanceName,
   portOf,
   stopStageOf,

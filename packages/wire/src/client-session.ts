@@ -65,7 +65,8 @@ export class ClientSession {
       onFrame: (frame) => this.#onFrame(frame),
       onClose: (reason, wasAbrupt) => this.#onClosed(reason, wasAbrupt),
       expireDeadlines: (nowMs) => this.#expireDeadlines(nowMs),
-      contentOf: (frame) => ('method' in frame ? options.decodeContent?.(frame.method, frame.message) : undefined),
+      contentOf: (frame) =>
+        'method' in frame ? options.decodeContent?.(frame.method, frame.message) : undefined,
       silenceMaxMs: options.silenceMaxMs,
       pingAfterMs: () => this.#pingAfterMs(),
     });

@@ -15,10 +15,10 @@ import {
   WireError,
   type WireStream,
 } from './contract.js';
-import { raceConnections } from './race-connections.js';
 import { limits } from './limits.js';
 import { currentValueOf, onChange } from './live-value.js';
 import { MachineDownError } from './machine-down.js';
+import { raceConnections } from './race-connections.js';
 import { labelOf } from './session.js';
 import { StreamEndpoint } from './stream.js';
 

@@ -2,7 +2,14 @@
 // and datagrams over mutual TLS, with optional injected faults.
 
 import type { MessageCollector, MessageContent, Telemetry, Traceparent } from '@kubelab/telemetry';
-import type { Address, Identity, NetworkErrorCode, HttpGetResponse, TlsMaterial, World } from '@kubelab/world';
+import type {
+  Address,
+  HttpGetResponse,
+  Identity,
+  NetworkErrorCode,
+  TlsMaterial,
+  World,
+} from '@kubelab/world';
 import type { MaybeLive } from './live-value.js';
 
 /**

@@ -110,8 +110,7 @@ export class LinkSender {
     }
     const bytes = sizeOf(parts);
     const nowMs = this.#world.clock.monotonicMs();
-    const dueAtMs =
-      nowMs + this.#transmitMs(fault, bytes) + this.#delayMs(fault) + this.#lossDelayMs(fault);
+    const dueAtMs = nowMs + this.#transmitMs(fault, bytes) + this.#delayMs(fault) + this.#lossDelayMs(fault);
     const releaseAtMs = Math.max(predecessor?.releaseAtMs ?? 0, dueAtMs);
     // A frame that only waits for its own exchange delays no other exchange.
     const delayedFrame = {

@@ -93,7 +93,9 @@ export class ServerSession {
       expireDeadlines: (nowMs) => this.#expireDeadlines(nowMs),
       contentOf: (frame) => this.#contentOf(frame),
       pingAfterMs: () =>
-        this.hasRunningRequests || this.#streams.size > 0 ? limits.serverPingAfterMs : limits.serverIdlePingAfterMs,
+        this.hasRunningRequests || this.#streams.size > 0
+          ? limits.serverPingAfterMs
+          : limits.serverIdlePingAfterMs,
     });
   }
 

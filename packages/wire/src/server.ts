@@ -1,4 +1,4 @@
-import type { Identity, HttpGetResponse } from '@kubelab/world';
+import type { HttpGetResponse, Identity } from '@kubelab/world';
 import {
   type ServeOptions,
   type WireContext,

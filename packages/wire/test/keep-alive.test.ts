@@ -29,7 +29,8 @@ t.test('clients that start at different times align their pings, and never ping 
   for (const times of pingTimesByClient) {
     const gapsMs = times.slice(1).map((ms, at) => ms - (times[at] ?? 0));
     t.ok(
-      gapsMs.length > 10 && gapsMs.every((gap) => gap <= limits.pingAfterMs && gap > limits.pingAfterMs - 260),
+      gapsMs.length > 10 &&
+        gapsMs.every((gap) => gap <= limits.pingAfterMs && gap > limits.pingAfterMs - 260),
       `${gapsMs}`,
     );
   }

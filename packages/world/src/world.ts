@@ -119,7 +119,9 @@ export interface ListenOptions {
    * certificate too. Without this function, or if it returns undefined, the response is 426 with a hint about
    * the port's purpose. The simulated network ignores it.
    */
-  readonly serveHttpGet?: ((path: string, peer: Identity) => Promise<HttpGetResponse | undefined>) | undefined;
+  readonly serveHttpGet?:
+    | ((path: string, peer: Identity) => Promise<HttpGetResponse | undefined>)
+    | undefined;
 }
 
 /** The response to a plain HTTPS GET request, such as /metrics. */

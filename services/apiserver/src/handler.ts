@@ -187,7 +187,14 @@ async function route(
       const { tracer } = dependencies.context.telemetry;
       const openGate: WatchDependencies['openGate'] = (sink) =>
         dependencies.faults.interceptWatch(call, info, faultyRequest?.request, sink);
-      const watchDependencies = { world, storage, sentEventCounter, tracer, openGate, staleReads: faultyRequest };
+      const watchDependencies = {
+        world,
+        storage,
+        sentEventCounter,
+        tracer,
+        openGate,
+        staleReads: faultyRequest,
+      };
       return serveWatch(watchDependencies, kind, { namespace, name }, call, form);
     }
     case 'get':

@@ -75,7 +75,11 @@ export async function serveNonResource(
 }
 
 /** The paths that `kubectl get --raw /` shows. */
-function rootPaths({ health: { liveness, readiness }, infoEndpoints, context }: HandlerDependencies): string[] {
+function rootPaths({
+  health: { liveness, readiness },
+  infoEndpoints,
+  context,
+}: HandlerDependencies): string[] {
   const groupPaths = groupVersions(context.world).flatMap(({ group, version }) =>
     group === '' ? ['/api', `/api/${version}`] : ['/apis', `/apis/${group}`, `/apis/${group}/${version}`],
   );

@@ -72,7 +72,11 @@ export function createRequestState({ context, auditor }: HandlerDependencies, ca
 }
 
 /** Records the kind of a request, and reports the use of a deprecated one. */
-export function recordKind({ requestMetrics }: HandlerDependencies, state: RequestState, kind: KindInfo): void {
+export function recordKind(
+  { requestMetrics }: HandlerDependencies,
+  state: RequestState,
+  kind: KindInfo,
+): void {
   state.kind = kind;
   if (kind.deprecation === undefined) return;
   state.warnings.push(kind.deprecation);
@@ -189,7 +193,11 @@ export function finishRequest(
   const { warnings, startedAtMs, isLongRunning, audit, faultyRequest } = state;
   const { world } = dependencies.context;
   endRequestSpan(state, call, response);
-  dependencies.requestMetrics.recordRequest(state, response, (world.clock.monotonicMs() - startedAtMs) / 1000);
+  dependencies.requestMetrics.recordRequest(
+    state,
+    response,
+    (world.clock.monotonicMs() - startedAtMs) / 1000,
+  );
   const headers: Record<string, string> = {
     'audit-id': auditIdOf(call),
     'cache-control': 'no-cache, private',

@@ -17,15 +17,15 @@ import { AvailabilityMeter } from './availability/meter.js';
 import { slowRequestRecorder } from './availability/slow-requests.js';
 import { CustomResources } from './crd/custom-resources.js';
 import { type ClusterDialer, createClusterDialer, openTarget } from './endpoints/cluster-dialer.js';
-import { createInfoEndpoints } from './endpoints/monitoring/info-endpoints.js';
 import { AccessMetrics } from './endpoints/monitoring/access-metrics.js';
 import { createHealthChecks } from './endpoints/monitoring/health.js';
+import { createInfoEndpoints } from './endpoints/monitoring/info-endpoints.js';
 import { ApiMetrics, meteredStore, registerScrapeTimeMetrics } from './endpoints/monitoring/metrics.js';
 import { MetricsApi } from './endpoints/monitoring/metrics-api.js';
 import { ApiFaults } from './faults/api-faults.js';
 import type { ApiFaultControl } from './faults/contract.js';
-import { flowSchemaStatusController } from './flow/flow-schema-status.js';
 import { FlowControl } from './flow/flow-control.js';
+import { flowSchemaStatusController } from './flow/flow-schema-status.js';
 import { FlowMetrics } from './flow/metrics.js';
 import { createHandler } from './handler.js';
 import { ApiObjects } from './objects/api-objects.js';
@@ -35,8 +35,8 @@ import { policyStatusController } from './objects/policy-status.js';
 import { ipAddressRepairController } from './objects/strategies/ip-addresses.js';
 import type { NodePortPolicy } from './objects/strategies/node-ports.js';
 import { ServiceAllocator } from './objects/strategies/service.js';
-import { tracedChangesPerSecondDefault, WriteTraceSampler } from './request/write-trace-sampler.js';
 import type { ApiHandler } from './request/contract.js';
+import { tracedChangesPerSecondDefault, WriteTraceSampler } from './request/write-trace-sampler.js';
 import { ChangeJournal } from './storage/change-journal.js';
 import { objectKeyText } from './storage/keys.js';
 import { Storage } from './storage/storage.js';
@@ -167,7 +167,7 @@ function createObjectLayer(
     accessMetrics: AccessMetrics;
   },
 ) {
-  const { storage, authorizer, services, accessMetrics: accessMetrics } = dependencies;
+  const { storage, authorizer, services, accessMetrics } = dependencies;
   const webhooks = new WebhookConnections(world.timers, (address) => dial(address).then(openTarget));
   const { defaultTolerationSeconds, callWebhook = webhooks.call } = config;
   const { log } = config.telemetry;
@@ -195,7 +195,7 @@ function createObjectLayer(
     apiObjects,
     unroutedRanges,
   });
-  return { apiObjects, custom, controllers: controllers, dial, webhooks };
+  return { apiObjects, custom, controllers, dial, webhooks };
 }
 
 /** `boundAddress` returns the address of HTTPS. It is advertised if the configured port is 0. */
@@ -250,11 +250,11 @@ export async function serveApiserver(
     config.authorizationModes,
   );
   const tokens = new Tokens(world, storage, config.tokens ?? defaultTokenConfig());
-  const { controllers: controllers, ...objectLayer } = createObjectLayer(world, config, {
+  const { controllers, ...objectLayer } = createObjectLayer(world, config, {
     storage,
     authorizer,
     services,
-    accessMetrics: accessMetrics,
+    accessMetrics,
   });
   const { apiObjects, custom: customResources } = objectLayer;
   const apiServices = new ApiServices({

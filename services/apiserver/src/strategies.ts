@@ -11,13 +11,6 @@ import {
   resourceSliceStrategy,
   taintRuleStrategy,
 } from './objects/strategies/devices.js';
-import {
-  autoscalerStrategy,
-  csiDriverStrategy,
-  limitRangeStrategy,
-  serviceAccountStrategy,
-  storageClassStrategy,
-} from './objects/strategies/simple-strategies.js';
 import { fixedSpecStrategy, priorityClassStrategy } from './objects/strategies/fixed-objects.js';
 import { jobStrategy } from './objects/strategies/job.js';
 import { namespaceStrategy } from './objects/strategies/namespace.js';
@@ -27,6 +20,13 @@ import { pvcStrategy } from './objects/strategies/pvc.js';
 import { secretStrategy } from './objects/strategies/secret.js';
 import type { ServiceAllocator } from './objects/strategies/service.js';
 import { defaultIpModes } from './objects/strategies/service-type.js';
+import {
+  autoscalerStrategy,
+  csiDriverStrategy,
+  limitRangeStrategy,
+  serviceAccountStrategy,
+  storageClassStrategy,
+} from './objects/strategies/simple-strategies.js';
 import { trustBundleStrategy } from './objects/strategies/trust-bundle.js';
 import { volumeStrategy } from './objects/strategies/volume.js';
 import type { Strategy } from './objects/strategy.js';

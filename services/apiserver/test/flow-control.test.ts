@@ -109,7 +109,10 @@ t.test('priority levels share seats: they lend unused ones, and get them back', 
 
 t.test('a list needs more seats the more objects it returns', async (t) => {
   const seats = (path: string, query: Readonly<Record<string, string[]>>, objectCount: number) =>
-    estimateSeats(parseRequestInfo('GET', path, query), query, { levelSeats: 100, countObjects: () => objectCount });
+    estimateSeats(parseRequestInfo('GET', path, query), query, {
+      levelSeats: 100,
+      countObjects: () => objectCount,
+    });
   t.equal(seats('/api/v1/pods', {}, 50), 1);
   t.equal(seats('/api/v1/pods', {}, 450), 5);
   t.equal(seats('/api/v1/pods', {}, 100_000), 15);
@@ -137,11 +140,11 @@ function createLevel(type: 'Queue' | 'Reject', limit: number) {
   level.seatLimit = limit;
   const acquire = (flow: string, seats = 1, signal = new AbortController().signal) =>
     level.acquire({ schema: 's', distinguisher: () => flow, seats, signal });
-  return { simulation, level, rejectionReasons: rejectionReasons, acquire };
+  return { simulation, level, rejectionReasons, acquire };
 }
 
 t.test('a priority level without queues rejects requests above its seat limit', async (t) => {
-  const { rejectionReasons: rejectionReasons, acquire } = createLevel('Reject', 2);
+  const { rejectionReasons, acquire } = createLevel('Reject', 2);
   // `acquire` returns a release function if a seat is free, and a promise if the request is queued.
   const releaseFirst = acquire('jane');
   acquire('jane');
@@ -156,7 +159,7 @@ t.test('a priority level without queues rejects requests above its seat limit', 
 });
 
 t.test('a flow with many requests does not delay others', async (t) => {
-  const { level, rejectionReasons: rejectionReasons, acquire } = createLevel('Queue', 1);
+  const { level, rejectionReasons, acquire } = createLevel('Queue', 1);
   const releaseRunning = acquire('elephant');
   const dispatchOrder: string[] = [];
   const enqueue = (flow: string) =>
@@ -178,7 +181,7 @@ t.test('a flow with many requests does not delay others', async (t) => {
 });
 
 t.test('a request leaves the queue when it waited too long or its client has disconnected', async (t) => {
-  const { simulation, level, rejectionReasons: rejectionReasons, acquire } = createLevel('Queue', 4);
+  const { simulation, level, rejectionReasons, acquire } = createLevel('Queue', 4);
   const releaseRunning = acquire('a', 4);
   const disconnect = new AbortController();
   const cancelledRequest = Promise.resolve(acquire('b', 1, disconnect.signal));

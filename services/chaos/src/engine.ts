@@ -26,8 +26,8 @@ import {
   resolveFault,
 } from './resolve.js';
 import { type EngineState, type FaultEntry, isActive, type StateStorage } from './state-file.js';
-import { healUntrackedFaults } from './untracked-faults.js';
 import { withActivity } from './traffic.js';
+import { healUntrackedFaults } from './untracked-faults.js';
 
 /** How often the engine checks the components that have faults or are still being healed. */
 const checkIntervalMs = 500;

@@ -9,6 +9,7 @@ import {
   timestamp,
 } from '@kubelab/api';
 import {
+  describeTarget,
   FaultError,
   type FaultObjectStatus,
   type FaultRecord,
@@ -21,7 +22,6 @@ import {
   type ParsedFaultSpec,
   parseFaultSpec,
   podKey,
-  describeTarget,
 } from '@kubelab/chaos';
 import {
   type Client,

@@ -1,4 +1,4 @@
-import { kindOf, checkerAndScenarioMethods, type VerdictReport } from '@kubelab/chaos';
+import { checkerAndScenarioMethods, kindOf, type VerdictReport } from '@kubelab/chaos';
 import type { Client } from '@kubelab/client';
 import { requireOperator } from '@kubelab/component';
 import { connectStore, type Store, StoreError } from '@kubelab/store';
@@ -108,7 +108,7 @@ function reportFaults({ engine, context }: LiveDependencies, verdict: LiveVerdic
  * close them.
  */
 function openScenarioDependencies(
-  { context, tls, client, engine, calls, httpFailure, issueCertificate: issueCertificate }: LiveDependencies,
+  { context, tls, client, engine, calls, httpFailure, issueCertificate }: LiveDependencies,
   verdict: LiveVerdict,
 ): { readonly dependencies: ScenarioDependencies; close(): Promise<void> } {
   const { world } = context;

@@ -7,7 +7,11 @@ void runComponent({
   example:
     '--components etcd-raft-0=127.0.0.1:6464 --apiserver 127.0.0.1:6454 --supervisor 127.0.0.1:6495 --data-dir data',
   flags: {
-    components: { kind: 'members', isReloadable: true, description: 'all other components: NAME=HOST:PORT,...' },
+    components: {
+      kind: 'members',
+      isReloadable: true,
+      description: 'all other components: NAME=HOST:PORT,...',
+    },
     apiserver: { kind: 'addresses', isReloadable: true, description: "the apiservers' wire addresses" },
     supervisor: {
       kind: 'addresses',

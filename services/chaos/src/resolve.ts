@@ -1,6 +1,5 @@
 import {
   type Effect,
-  leaderElectedKinds,
   type Fault,
   FaultError,
   type FaultRecord,
@@ -8,6 +7,7 @@ import {
   isTrafficFault,
   kindOf,
   type LookupResults,
+  leaderElectedKinds,
   parseFault,
   podKey,
   type RequiredLookups,

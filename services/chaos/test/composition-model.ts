@@ -128,6 +128,7 @@ export const isLifecycleFact = (key: string): boolean => /process|pods|expired/.
  * Drops the facts that are zero, and the in-process facts of components that are stopped, paused or expired.
  */
 function visibleFacts(facts: Facts): Facts {
-  const isVisible = (key: string): boolean => isLifecycleFact(key) || !isUnavailable(facts, key.split(' ')[0] ?? '');
+  const isVisible = (key: string): boolean =>
+    isLifecycleFact(key) || !isUnavailable(facts, key.split(' ')[0] ?? '');
   return Object.fromEntries(Object.entries(facts).filter(([key, value]) => value !== 0 && isVisible(key)));
 }

@@ -13,8 +13,8 @@ import {
   expectedFacts,
   type FaultSample,
   faultSamples,
-  isUnavailable,
   isLifecycleFact,
+  isUnavailable,
   observeFacts,
 } from './composition-model.js';
 
@@ -176,18 +176,21 @@ async function takeRandomStep(run: ModelRun, random: Random): Promise<void> {
   cluster.savesLeft = Number.POSITIVE_INFINITY;
 }
 
-t.test('after random injections, heals and restarts, exactly the accepted faults are in effect', async (t) => {
-  for (let seed = firstSeed; seed <= lastSeed; seed += 1) {
-    const violation = await findViolation(seed, async (run) => {
-      const { random } = run.cluster.simulation.world('test');
-      for (let step = 0; step < stepsPerSeed; step += 1) {
-        await takeRandomStep(run, random);
-        await run.assertEffects();
-      }
-    });
-    t.equal(violation, undefined, `seed ${seed}`);
-  }
-});
+t.test(
+  'after random injections, heals and restarts, exactly the accepted faults are in effect',
+  async (t) => {
+    for (let seed = firstSeed; seed <= lastSeed; seed += 1) {
+      const violation = await findViolation(seed, async (run) => {
+        const { random } = run.cluster.simulation.world('test');
+        for (let step = 0; step < stepsPerSeed; step += 1) {
+          await takeRandomStep(run, random);
+          await run.assertEffects();
+        }
+      });
+      t.equal(violation, undefined, `seed ${seed}`);
+    }
+  },
+);
 
 t.test('every pair of process faults combines, and healing one leaves the other in effect', async (t) => {
   const processSamples = faultSamples.filter(({ facts }) => Object.keys(facts).every(isLifecycleFact));

@@ -305,30 +305,33 @@ t.test('a certificate fault ends when the certificate is renewed outside the eng
 const apiConflictFault = { kind: 'api', effect: 'fail', code: 409, user: 'ann' };
 const podPartition = { kind: 'podPartition', from: 'db-0', to: 'app=db' };
 
-t.test('an API fault survives restarts, extends to a new apiserver, and keeps a total hit count', async (t) => {
-  await withCluster(async (cluster) => {
-    const record = await cluster.engine.inject({ ...apiConflictFault, duration: '1m' }, fromCommand);
-    t.match(record, { state: 'active', hits: 0, targets: ['apiserver-0'] });
-    const setHitsAndReadTotal = async (name: string, hits: number) => {
-      await cluster.waitUntil(() => cluster.component(name).hits.has(record.id));
-      cluster.component(name).hits.set(record.id, hits);
-      await cluster.wait(2_000);
-      return cluster.engine.find(record.id)?.hits;
-    };
-    t.equal(await setHitsAndReadTotal('apiserver-0', 2), 2);
-    cluster.crash('apiserver-0');
-    await cluster.startComponent('apiserver-0');
-    t.equal(await setHitsAndReadTotal('apiserver-0', 3), 5, 'a restarted apiserver counts from 0');
-    cluster.crashEngine();
-    await cluster.startEngine();
-    t.equal(await setHitsAndReadTotal('apiserver-0', 4), 6, 'a restarted engine counts nothing twice');
-    await cluster.startComponent('apiserver-1');
-    cluster.setComponentNames([...componentNames, 'apiserver-1']);
-    t.equal(await setHitsAndReadTotal('apiserver-1', 1), 7);
-    await cluster.waitUntil(() => stateOf(cluster, record) === 'healed');
-    t.strictSame([...cluster.component('apiserver-0').hits, ...cluster.component('apiserver-1').hits], []);
-  });
-});
+t.test(
+  'an API fault survives restarts, extends to a new apiserver, and keeps a total hit count',
+  async (t) => {
+    await withCluster(async (cluster) => {
+      const record = await cluster.engine.inject({ ...apiConflictFault, duration: '1m' }, fromCommand);
+      t.match(record, { state: 'active', hits: 0, targets: ['apiserver-0'] });
+      const setHitsAndReadTotal = async (name: string, hits: number) => {
+        await cluster.waitUntil(() => cluster.component(name).hits.has(record.id));
+        cluster.component(name).hits.set(record.id, hits);
+        await cluster.wait(2_000);
+        return cluster.engine.find(record.id)?.hits;
+      };
+      t.equal(await setHitsAndReadTotal('apiserver-0', 2), 2);
+      cluster.crash('apiserver-0');
+      await cluster.startComponent('apiserver-0');
+      t.equal(await setHitsAndReadTotal('apiserver-0', 3), 5, 'a restarted apiserver counts from 0');
+      cluster.crashEngine();
+      await cluster.startEngine();
+      t.equal(await setHitsAndReadTotal('apiserver-0', 4), 6, 'a restarted engine counts nothing twice');
+      await cluster.startComponent('apiserver-1');
+      cluster.setComponentNames([...componentNames, 'apiserver-1']);
+      t.equal(await setHitsAndReadTotal('apiserver-1', 1), 7);
+      await cluster.waitUntil(() => stateOf(cluster, record) === 'healed');
+      t.strictSame([...cluster.component('apiserver-0').hits, ...cluster.component('apiserver-1').hits], []);
+    });
+  },
+);
 
 t.test('healing a pod partition records its final hit count, even while a kube-proxy is down', async (t) => {
   await withCluster(async (cluster) => {

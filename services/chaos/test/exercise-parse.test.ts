@@ -36,21 +36,24 @@ t.test('an exercise lists its namespaces; conditions default to the exercise nam
   );
 });
 
-t.test('an exercise states whether it runs in a browser tab, needs the CLI, or lacks components', async (t) => {
-  t.match(parseExercise(makeExerciseYaml({ tab: 'false' })).summary, {
-    runsInTab: false,
-    needsCommandLine: false,
-  });
-  t.match(parseExercise(makeExerciseYaml({ steps: '[backup]' })).summary, {
-    runsInTab: false,
-    needsCommandLine: true,
-  });
-  const steps = '[{ stop: dns }, { stop: scheduler }, { wait: node node-2 Ready }]';
-  t.strictSame(missingComponents(parseExercise(makeExerciseYaml({ steps })), ['dns-0', 'node-1']), [
-    'scheduler',
-    'node-2',
-  ]);
-});
+t.test(
+  'an exercise states whether it runs in a browser tab, needs the CLI, or lacks components',
+  async (t) => {
+    t.match(parseExercise(makeExerciseYaml({ tab: 'false' })).summary, {
+      runsInTab: false,
+      needsCommandLine: false,
+    });
+    t.match(parseExercise(makeExerciseYaml({ steps: '[backup]' })).summary, {
+      runsInTab: false,
+      needsCommandLine: true,
+    });
+    const steps = '[{ stop: dns }, { stop: scheduler }, { wait: node node-2 Ready }]';
+    t.strictSame(missingComponents(parseExercise(makeExerciseYaml({ steps })), ['dns-0', 'node-1']), [
+      'scheduler',
+      'node-2',
+    ]);
+  },
+);
 
 t.test('an error is reported with its line', async (t) => {
   const invalidCases: [Record<string, string>, RegExp][] = [

@@ -96,8 +96,20 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   };
   const { operations, leaderHistory, watchGaps, readiness, failures } = measurements;
   const recorder = new Recorder();
-  const recordResponse = (calledAtMs: number, returnedAtMs: number, revision: number, changedStore: boolean) =>
-    recorder.revisions.push({ client: 'c', description: 'x', calledAtMs, returnedAtMs, revision, changedStore });
+  const recordResponse = (
+    calledAtMs: number,
+    returnedAtMs: number,
+    revision: number,
+    changedStore: boolean,
+  ) =>
+    recorder.revisions.push({
+      client: 'c',
+      description: 'x',
+      calledAtMs,
+      returnedAtMs,
+      revision,
+      changedStore,
+    });
   // The fault begins at 1,000 ms. etcd sends no response from 1,100 to 1,900 ms, and has no leader from 1,050
   // to 1,400 ms.
   recordResponse(900, 990, 1, true);

@@ -40,7 +40,11 @@ function createProxy(host: string, apiserverResponds: boolean) {
       return informer;
     },
   };
-  return { proxy: new IngressProxy(context, { host, certificate: undefined, telemetry }), stopping: stopController, watches };
+  return {
+    proxy: new IngressProxy(context, { host, certificate: undefined, telemetry }),
+    stopping: stopController,
+    watches,
+  };
 }
 
 t.test('stopping the controllers aborts a start that waits for the apiserver', async (t) => {

@@ -1,4 +1,9 @@
-import type { ControllerDependencies, ControllerOf, ControllerRunContext, WatchProcess } from '@kubelab/client';
+import type {
+  ControllerDependencies,
+  ControllerOf,
+  ControllerRunContext,
+  WatchProcess,
+} from '@kubelab/client';
 import type { CertificateKeyPair } from '@kubelab/pki';
 import type { SigningKey } from '@kubelab/pki/tokens';
 

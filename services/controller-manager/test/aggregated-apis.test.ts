@@ -1,12 +1,12 @@
-// Tests how the namespace controller and the garbage collector handle an aggregated API. A `ControllerFixture` runs one
-// controller against fixed objects and records its writes.
+// Tests how the namespace controller and the garbage collector handle an aggregated API. A
+// `ControllerFixture` runs one controller against fixed objects and records its writes.
 
 import type { KubeObject } from '@kubelab/api';
 import t from 'tap';
 import type { Controller } from '../src/controller.js';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
 import { namespaceController } from '../src/controllers/namespaces/namespace.js';
-import { baseObject, deletionMetadata, ownedBy, ControllerFixture } from './controller-fixture.js';
+import { baseObject, ControllerFixture, deletionMetadata, ownedBy } from './controller-fixture.js';
 
 const makeApiService = (status: string) => ({
   ...baseObject('APIService', 'v1.a.io'),
@@ -43,7 +43,10 @@ t.test("namespace deletion waits for an aggregated API, then deletes that API's 
     message: 'stale GroupVersion discovery: a.io/v1',
   };
   t.match(fixture.lastWrite('status'), { status: { conditions: [failureCondition] } });
-  t.strictSame(await fixture.put(makeApiService('True')).collectWrites(600), ['DELETE widgets/a', 'PUT status']);
+  t.strictSame(await fixture.put(makeApiService('True')).collectWrites(600), [
+    'DELETE widgets/a',
+    'PUT status',
+  ]);
 });
 
 t.test('garbage collection includes an aggregated API once that API is available', async (t) => {

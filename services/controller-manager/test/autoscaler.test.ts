@@ -213,65 +213,68 @@ const makeAutoscaler = (): HorizontalPodAutoscaler => ({
   },
 });
 
-t.test('the HPA scales up under load and down afterwards, and reports both in Events and conditions', async (t) => {
-  let millicoresPerPod = 200;
-  let cluster: TestCluster | undefined;
-  const mockResponse = ({ path }: { path: string }) => {
-    if (!path.startsWith('/apis/metrics.k8s.io/')) return undefined;
-    const timestamp = new Date(cluster?.world.clock.nowMs() ?? 0).toISOString();
-    const podNames = new Set(cluster?.podHistory.map(({ metadata }) => metadata.name));
-    return {
-      items: [...podNames].map((name) => ({
-        metadata: { name },
-        timestamp,
-        window: '15s',
-        containers: [{ name: 'main', usage: { cpu: `${millicoresPerPod}m` } }],
-      })),
+t.test(
+  'the HPA scales up under load and down afterwards, and reports both in Events and conditions',
+  async (t) => {
+    let millicoresPerPod = 200;
+    let cluster: TestCluster | undefined;
+    const mockResponse = ({ path }: { path: string }) => {
+      if (!path.startsWith('/apis/metrics.k8s.io/')) return undefined;
+      const timestamp = new Date(cluster?.world.clock.nowMs() ?? 0).toISOString();
+      const podNames = new Set(cluster?.podHistory.map(({ metadata }) => metadata.name));
+      return {
+        items: [...podNames].map((name) => ({
+          metadata: { name },
+          timestamp,
+          window: '15s',
+          containers: [{ name: 'main', usage: { cpu: `${millicoresPerPod}m` } }],
+        })),
+      };
     };
-  };
-  cluster = await TestCluster.start(t, {
-    controllers: ['deployment', 'replicaset', 'horizontalpodautoscaling'],
-    podBehavior: () => ({ readyAfterMs: 500 }),
-    mockResponse,
-  });
-  const testCluster = cluster;
-  await testCluster.create(deploymentKind, makeDeployment());
-  await testCluster.advance(60_000);
-  await testCluster.create(autoscalerKind, makeAutoscaler());
-  const getReplicas = async () => (await testCluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
-  await testCluster.waitUntil(
-    'the Deployment has five replicas',
-    async () => (await getReplicas()) === 5,
-    120_000,
-  );
-  t.match(
-    (await testCluster.events('SuccessfulRescale'))[0],
-    /New size: \d; reason: cpu resource utilization \(percentage of request\) above target/,
-  );
-  const getStatus = async () =>
-    (await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
-  await testCluster.advance(20_000);
-  t.match(
-    (await getStatus())?.conditions?.find((condition) => condition.type === 'ScalingLimited'),
-    { status: 'True', reason: 'TooManyReplicas' },
-  );
-  millicoresPerPod = 5;
-  await testCluster.advance(200_000);
-  t.equal(await getReplicas(), 5, 'the stabilization window delays the scale-down');
-  await testCluster.waitUntil(
-    'the Deployment has one replica',
-    async () => (await getReplicas()) === 1,
-    400_000,
-  );
-  t.match(
-    (await getStatus())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
-    { status: 'True', reason: 'ValidMetricFound' },
-  );
-  t.match((await getStatus())?.currentMetrics, [
-    { type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: 5 } } },
-  ]);
-  t.strictSame(testCluster.errors, []);
-});
+    cluster = await TestCluster.start(t, {
+      controllers: ['deployment', 'replicaset', 'horizontalpodautoscaling'],
+      podBehavior: () => ({ readyAfterMs: 500 }),
+      mockResponse,
+    });
+    const testCluster = cluster;
+    await testCluster.create(deploymentKind, makeDeployment());
+    await testCluster.advance(60_000);
+    await testCluster.create(autoscalerKind, makeAutoscaler());
+    const getReplicas = async () => (await testCluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
+    await testCluster.waitUntil(
+      'the Deployment has five replicas',
+      async () => (await getReplicas()) === 5,
+      120_000,
+    );
+    t.match(
+      (await testCluster.events('SuccessfulRescale'))[0],
+      /New size: \d; reason: cpu resource utilization \(percentage of request\) above target/,
+    );
+    const getStatus = async () =>
+      (await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
+    await testCluster.advance(20_000);
+    t.match(
+      (await getStatus())?.conditions?.find((condition) => condition.type === 'ScalingLimited'),
+      { status: 'True', reason: 'TooManyReplicas' },
+    );
+    millicoresPerPod = 5;
+    await testCluster.advance(200_000);
+    t.equal(await getReplicas(), 5, 'the stabilization window delays the scale-down');
+    await testCluster.waitUntil(
+      'the Deployment has one replica',
+      async () => (await getReplicas()) === 1,
+      400_000,
+    );
+    t.match(
+      (await getStatus())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
+      { status: 'True', reason: 'ValidMetricFound' },
+    );
+    t.match((await getStatus())?.currentMetrics, [
+      { type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: 5 } } },
+    ]);
+    t.strictSame(testCluster.errors, []);
+  },
+);
 
 t.test('Pods, Object and External metrics are read from the custom and external metrics APIs', async (t) => {
   const queueMetric = { name: 'queue', selector: { matchLabels: { name: 'a' } } };

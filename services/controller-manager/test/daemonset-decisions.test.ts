@@ -1,5 +1,5 @@
-// Tests single decisions of the DaemonSet controller. A `ControllerFixture` runs the controller against fixed objects and
-// records its writes.
+// Tests single decisions of the DaemonSet controller. A `ControllerFixture` runs the controller against fixed
+// objects and records its writes.
 
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
@@ -8,13 +8,13 @@ import { pinToNode } from '../src/controllers/workloads/daemonset-plan.js';
 import {
   atSecond,
   baseObject,
+  ControllerFixture,
   deletionMetadata,
   type Metadata,
   makeRevisions,
   ownedBy,
   podInState,
   revisionLabels,
-  ControllerFixture,
   workloadSpec,
 } from './controller-fixture.js';
 
@@ -162,7 +162,10 @@ t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the 
   t.strictSame(await fixture.collectWrites(), expectedDeletion);
   for (const waitMs of [1_000, 2_000, 4_000]) {
     await failAgain();
-    t.strictSame([await fixture.collectWrites(waitMs - 100), await fixture.collectWrites(110)], [[], expectedDeletion]);
+    t.strictSame(
+      [await fixture.collectWrites(waitMs - 100), await fixture.collectWrites(110)],
+      [[], expectedDeletion],
+    );
   }
   await failAgain(makeDaemonPod('a-new', 'Succeeded'));
   t.strictSame(await fixture.collectWrites(), expectedDeletion);

@@ -64,7 +64,7 @@ t.test('taints and selectors restrict nodes; NoExecute evicts pods, NoSchedule d
   await cluster.patch(nodeKind, 'node-1', taintPatch('NoSchedule'));
   await cluster.patch(nodeKind, 'node-2', { spec: { unschedulable: true } });
   await cluster.create(daemonSetKind, makeDaemonSet());
-  await cluster.waitUntil("two pods are ready", async () => (await getStatus(cluster))?.numberReady === 2);
+  await cluster.waitUntil('two pods are ready', async () => (await getStatus(cluster))?.numberReady === 2);
   t.strictSame(await listPodNodes(cluster), ['node-2', 'node-3'], 'a cordoned node has its daemon');
   await cluster.patch(nodeKind, 'node-2', taintPatch('NoSchedule'));
   await cluster.waitUntil('misscheduled', async () => (await getStatus(cluster))?.numberMisscheduled === 1);

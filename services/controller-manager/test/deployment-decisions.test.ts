@@ -1,5 +1,5 @@
-// Tests single decisions of the Deployment controller. A `ControllerFixture` runs the controller against fixed objects
-// and records its writes.
+// Tests single decisions of the Deployment controller. A `ControllerFixture` runs the controller against
+// fixed objects and records its writes.
 
 import { apiError, type Deployment, type ReplicaSet } from '@kubelab/api';
 import t from 'tap';
@@ -11,13 +11,13 @@ import { computeRolloutStatus, withInitialProgress } from '../src/controllers/wo
 import {
   atSecond,
   baseObject,
+  ControllerFixture,
   deletionMetadata,
   type Metadata,
   ownedBy,
   podInState,
-  ControllerFixture,
-  testStartMs,
   templateWithImage,
+  testStartMs,
   workloadSpec,
 } from './controller-fixture.js';
 
@@ -244,7 +244,10 @@ t.test('Recreate waits for running old pods, but not for failed or unrelated pod
     podInState('Failed', 'ended', ownedBy(old)),
     podInState('Ready', 'foreign'),
   );
-  t.strictSame([await fixture.collectWrites(), await fixture.remove(terminatingPod).collectWrites()], [[], ['POST replicasets']]);
+  t.strictSame(
+    [await fixture.collectWrites(), await fixture.remove(terminatingPod).collectWrites()],
+    [[], ['POST replicasets']],
+  );
   t.hasStrict(fixture.writtenStatus, { conditions: [{ reason: 'NewReplicaSetCreated' }] });
   t.strictSame(
     await new ControllerFixture(deploymentController, makeDeployment(recreateStrategy), {
@@ -266,11 +269,16 @@ t.test('the oldest revisions are deleted, if they are known to have no pods', as
     makeReplicaSet('new', 5, 1),
   ];
   const spec = { paused: true, revisionHistoryLimit: 1 };
-  t.strictSame(await new ControllerFixture(deploymentController, makeDeployment(spec), ...sets).collectWrites(), [
-    'DELETE replicasets/empty',
-  ]);
   t.strictSame(
-    await new ControllerFixture(deploymentController, makeDeployment(spec, {}, deletionMetadata), ...sets).collectWrites(),
+    await new ControllerFixture(deploymentController, makeDeployment(spec), ...sets).collectWrites(),
+    ['DELETE replicasets/empty'],
+  );
+  t.strictSame(
+    await new ControllerFixture(
+      deploymentController,
+      makeDeployment(spec, {}, deletionMetadata),
+      ...sets,
+    ).collectWrites(),
     [],
   );
 });

@@ -139,7 +139,7 @@ t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recover
   );
   t.match(await getProgressing(cluster), { status: 'False', message: /has timed out progressing\.$/ });
   await cluster.patch(deploymentKind, 'web', imagePatch('node:1'));
-  await cluster.waitUntil("the rollback is complete", () => isRolledOut(cluster));
+  await cluster.waitUntil('the rollback is complete', () => isRolledOut(cluster));
   t.equal((await listReplicaSets(cluster)).length, 2, 'the old set is reused');
   const oldSet = (await listReplicaSets(cluster)).find((set) => set.spec?.replicas === 4);
   t.match(oldSet?.metadata.annotations, {
@@ -236,7 +236,7 @@ t.test('old sets are kept during a rollout, because an undo may need them', asyn
   await cluster.advance(20_000);
   t.equal((await listReplicaSets(cluster)).length, 3, 'the first set, and two that never become ready');
   await cluster.patch(deploymentKind, 'web', imagePatch('node:3'));
-  await cluster.waitUntil("the rollout is complete", () => isRolledOut(cluster));
+  await cluster.waitUntil('the rollout is complete', () => isRolledOut(cluster));
   await cluster.waitUntil(
     'no old set is kept',
     async () => (await listReplicaSets(cluster)).length === 1,

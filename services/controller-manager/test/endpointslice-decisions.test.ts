@@ -1,11 +1,19 @@
-// Tests single decisions of the EndpointSlice controller. A `ControllerFixture` runs the controller against fixed objects
-// and records its writes.
+// Tests single decisions of the EndpointSlice controller. A `ControllerFixture` runs the controller against
+// fixed objects and records its writes.
 
 import { apiError } from '@kubelab/api';
 import t from 'tap';
 import { endpointSliceController } from '../src/controllers/services/endpointslice.js';
 import { type EndpointGroup, planSlices } from '../src/controllers/services/slices-plan.js';
-import { baseObject, deletionMetadata, labels, type Metadata, ownedBy, podInState, ControllerFixture } from './controller-fixture.js';
+import {
+  baseObject,
+  ControllerFixture,
+  deletionMetadata,
+  labels,
+  type Metadata,
+  ownedBy,
+  podInState,
+} from './controller-fixture.js';
 
 const service = { ...baseObject('Service', 'web'), spec: { selector: labels, ports: [{ port: 80 }] } };
 const node = baseObject('Node', 'a', { labels: { 'topology.kubernetes.io/zone': 'east' } });
@@ -66,7 +74,12 @@ t.test('a slice is reused only if the Service owns it and the type of address is
     [[makeSlice('s')], 'DELETE'],
     [[makeSlice('s', { ownerReferences: undefined })], ''],
   ] as const) {
-    const writes = await new ControllerFixture(endpointSliceController, node, podInState('Ready', 'x'), ...objects).collectWrites();
+    const writes = await new ControllerFixture(
+      endpointSliceController,
+      node,
+      podInState('Ready', 'x'),
+      ...objects,
+    ).collectWrites();
     t.equal(writes.map((write) => write.split(' ')[0]).join(' '), expected);
   }
 });
@@ -131,7 +144,11 @@ t.test('each change of the ready endpoints is recorded with its likely cause', a
 
 t.test('publishNotReadyAddresses also publishes a pod without a Node', async (t) => {
   const spec = { publishNotReadyAddresses: true, ...service.spec };
-  const fixture = new ControllerFixture(endpointSliceController, { ...service, spec }, podInState('Running', 'x'));
+  const fixture = new ControllerFixture(
+    endpointSliceController,
+    { ...service, spec },
+    podInState('Running', 'x'),
+  );
   await fixture.collectWrites();
   t.hasStrict(fixture.lastWrite('POST'), { endpoints: [{ conditions: { ready: true, serving: false } }] });
 });

@@ -1,10 +1,16 @@
-// Tests single decisions of the garbage collector. A `ControllerFixture` runs the controller against fixed objects and
-// records its writes.
+// Tests single decisions of the garbage collector. A `ControllerFixture` runs the controller against fixed
+// objects and records its writes.
 
 import type { KubeObject } from '@kubelab/api';
 import t from 'tap';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
-import { baseObject, deletionMetadata, type Metadata, ownedBy, ControllerFixture } from './controller-fixture.js';
+import {
+  baseObject,
+  ControllerFixture,
+  deletionMetadata,
+  type Metadata,
+  ownedBy,
+} from './controller-fixture.js';
 
 const makeSecret = (name: string, metadata: Metadata = {}) => baseObject('Secret', name, metadata);
 const owner = makeSecret('owner');
@@ -76,7 +82,10 @@ const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string
 for (const [title, metadata, otherObjects, policy] of cases)
   t.test(title, async (t) => {
     const fixture = new ControllerFixture(garbageCollector, makeSecret('x', metadata), ...otherObjects);
-    t.strictSame([...new Set(await fixture.collectWrites())], policy === undefined ? [] : ['DELETE secrets/x']);
+    t.strictSame(
+      [...new Set(await fixture.collectWrites())],
+      policy === undefined ? [] : ['DELETE secrets/x'],
+    );
     t.equal(fixture.lastWrite('DELETE')?.propagationPolicy, policy);
   });
 
@@ -89,6 +98,8 @@ t.test('a foreground deletion deletes all dependents, but waits only for blockin
   );
   await fixture.collectWrites();
   t.strictSame(await fixture.put(foregroundDeletingOwner).collectWrites(), ['DELETE secrets/loose']);
-  t.strictSame(await fixture.put(makeSecret('slow', deletionMetadata)).collectWrites(), ['PATCH secrets/owner']);
+  t.strictSame(await fixture.put(makeSecret('slow', deletionMetadata)).collectWrites(), [
+    'PATCH secrets/owner',
+  ]);
   t.strictSame(fixture.lastWrite('PATCH')?.metadata.finalizers, ['other']);
 });

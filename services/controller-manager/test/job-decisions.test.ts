@@ -1,5 +1,5 @@
-// Tests single decisions of the Job controller. A `ControllerFixture` runs the controller against fixed objects and
-// records its writes.
+// Tests single decisions of the Job controller. A `ControllerFixture` runs the controller against fixed
+// objects and records its writes.
 
 import type { Job, Pod } from '@kubelab/api';
 import t from 'tap';
@@ -7,17 +7,21 @@ import { jobController } from '../src/controllers/jobs/job.js';
 import { countPods, trackingFinalizer } from '../src/controllers/jobs/job-accounting.js';
 import { Backoff } from '../src/controllers/jobs/job-backoff.js';
 import { decideOutcome } from '../src/controllers/jobs/job-conditions.js';
-import { completionIndexKey, indexFailureCountAnnotation, indexIgnoredCountAnnotation } from '../src/controllers/jobs/job-indexes.js';
+import {
+  completionIndexKey,
+  indexFailureCountAnnotation,
+  indexIgnoredCountAnnotation,
+} from '../src/controllers/jobs/job-indexes.js';
 import { planPods } from '../src/controllers/jobs/job-pods.js';
 import { matchFailurePolicy } from '../src/controllers/jobs/job-policy.js';
 import {
   atSecond,
   baseObject,
+  ControllerFixture,
   deletionMetadata,
   type Metadata,
   ownedBy,
   podInState,
-  ControllerFixture,
   testStartMs,
   workloadSpec,
 } from './controller-fixture.js';
@@ -190,7 +194,11 @@ t.test(
 
 t.test('each index has its own backoff, and a replacement pod inherits the failure counts', async (t) => {
   const pods = [
-    makePod('Failed', 'x', indexMetadata(0, { [indexFailureCountAnnotation]: '1', [indexIgnoredCountAnnotation]: '1' })),
+    makePod(
+      'Failed',
+      'x',
+      indexMetadata(0, { [indexFailureCountAnnotation]: '1', [indexIgnoredCountAnnotation]: '1' }),
+    ),
     makePod('Failed', 'y', indexMetadata(0)),
     makePod('Failed', 'z', indexMetadata(1)),
   ];
@@ -262,7 +270,10 @@ t.test('a job is Failed only after its last pod has terminated', async (t) => {
 
 t.test("a Job is not reconciled while the cache lacks the controller's last status update", async (t) => {
   const fixture = new ControllerFixture(jobController, makeJob(), makePod('Succeeded'));
-  t.strictSame([await fixture.collectWrites(), await fixture.remove(makePod('Succeeded')).collectWrites()], [['PATCH pods/x'], []]);
+  t.strictSame(
+    [await fixture.collectWrites(), await fixture.remove(makePod('Succeeded')).collectWrites()],
+    [['PATCH pods/x'], []],
+  );
 });
 
 t.test('the finalizer is removed from pods that no running job will count', async (t) => {
@@ -281,7 +292,11 @@ t.test('the finalizer is removed from pods that no running job will count', asyn
     makePod('Failed', 'counted', { finalizers: [] }),
     ...pods,
   );
-  t.strictSame((await fixture.collectWrites()).sort(), ['PATCH pods/earlier', 'PATCH pods/orphan', 'PATCH pods/own']);
+  t.strictSame((await fixture.collectWrites()).sort(), [
+    'PATCH pods/earlier',
+    'PATCH pods/orphan',
+    'PATCH pods/own',
+  ]);
   t.strictSame(
     ['orphan', 'own'].map((name) => fixture.lastWrite(name)?.metadata.resourceVersion !== undefined),
     [true, false],
@@ -327,5 +342,7 @@ t.test("an index's failed pod keeps its finalizer until its successor exists", a
 });
 
 t.test('a pod that appears after the deletion of its job loses its finalizer', async (t) => {
-  t.strictSame(await new ControllerFixture(jobController, makePod('Pending')).collectWrites(), ['PATCH pods/x']);
+  t.strictSame(await new ControllerFixture(jobController, makePod('Pending')).collectWrites(), [
+    'PATCH pods/x',
+  ]);
 });

@@ -210,7 +210,7 @@ t.test('successPolicy: enough successful indexes complete the job and stop the o
 t.test('suspend stops the pods without counting them, resume starts them again', async (t) => {
   const cluster = await startCluster(t, () => exitsWith(0, 5_000));
   await cluster.create(jobKind, makeJob({ parallelism: 2, completions: 2 }));
-  await cluster.waitUntil("two pods are active", async () => (await getStatus(cluster))?.active === 2);
+  await cluster.waitUntil('two pods are active', async () => (await getStatus(cluster))?.active === 2);
   const { startTime = '' } = (await getStatus(cluster)) ?? {};
   await cluster.patch(jobKind, 'work', { spec: { suspend: true } });
   await cluster.waitUntil('all pods are deleted', async () => (await cluster.listPods()).length === 0);
@@ -248,7 +248,7 @@ t.test('activeDeadlineSeconds terminates a job and its pods', async (t) => {
 t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 20_000 }));
   await cluster.create(jobKind, makeJob({ podReplacementPolicy: 'Failed' }));
-  await cluster.waitUntil("one pod is ready", async () => (await getStatus(cluster))?.ready === 1);
+  await cluster.waitUntil('one pod is ready', async () => (await getStatus(cluster))?.ready === 1);
   const [firstPod] = await cluster.listPods();
   await cluster.delete(podKind, firstPod?.metadata.name ?? '');
   await cluster.advance(10_000);
@@ -322,7 +322,7 @@ t.test('the generateName of an indexed pod ends with its index, also for a long 
   const cluster = await startCluster(t);
   const metadata = { name: 'a'.repeat(60), namespace: 'default' };
   await cluster.create(jobKind, { ...makeJob({ completionMode: 'Indexed', completions: 1 }), metadata });
-  await cluster.waitUntil("a pod is created", () => countCreatedPods(cluster) === 1);
+  await cluster.waitUntil('a pod is created', () => countCreatedPods(cluster) === 1);
   t.match(cluster.podHistory[0]?.metadata, { generateName: /^a{55}-0-$/, name: /^a{55}-0-\w{5}$/ });
 });
 

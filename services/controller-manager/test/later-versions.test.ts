@@ -19,8 +19,8 @@ import { podCertificateCleaner } from '../src/controllers/auth/certificates.js';
 import { controllers } from '../src/controllers/index.js';
 import { kindOfCrd } from '../src/custom-kinds.js';
 import * as kinds from '../src/kinds.js';
-import { type ClusterSetup, makePodTemplate, TestCluster } from './harness.js';
 import { baseObject, ControllerFixture } from './controller-fixture.js';
+import { type ClusterSetup, makePodTemplate, TestCluster } from './harness.js';
 
 const workload = { selector: { matchLabels: { app: 'web' } }, template: makePodTemplate({ app: 'web' }) };
 
@@ -160,7 +160,7 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
   t.equal((await cluster.get(toyKind, 'fresh')).metadata.resourceVersion, newObject.metadata.resourceVersion);
 });
 
-t.test('a device taint evicts the device\'s pod when the toleration expires', async (t) => {
+t.test("a device taint evicts the device's pod when the toleration expires", async (t) => {
   const { cluster, create, statusAfter } = await startCluster(t, ['device-taint-eviction']);
   const requests = [{ name: 'gpu', exactly: { deviceClassName: 'gpu' } }];
   const claim = await create(kinds.resourceClaimKind, 'gpu', { devices: { requests } });

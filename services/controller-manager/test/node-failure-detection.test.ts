@@ -1,5 +1,5 @@
-// Tests how node failures are detected and handled. A `ControllerFixture` runs the node lifecycle controller against
-// fixed objects and records its writes.
+// Tests how node failures are detected and handled. A `ControllerFixture` runs the node lifecycle controller
+// against fixed objects and records its writes.
 
 import { apiError, type Node } from '@kubelab/api';
 import type { WatchProcess } from '@kubelab/client';
@@ -9,7 +9,7 @@ import { evictionsPerSecond } from '../src/controllers/nodes/eviction-rates.js';
 import { NodeHeartbeats, resolveNodeTimeouts } from '../src/controllers/nodes/node-heartbeats.js';
 import { nodeLifecycleController } from '../src/controllers/nodes/node-lifecycle.js';
 import { computeTaints } from '../src/controllers/nodes/node-taints.js';
-import { atSecond, baseObject, podInState, ControllerFixture } from './controller-fixture.js';
+import { atSecond, baseObject, ControllerFixture, podInState } from './controller-fixture.js';
 
 const makeTaint = (state: string, effect: string) => ({ key: `node.kubernetes.io/${state}`, effect });
 function makeNode(name: string, status = 'True', spec: Node['spec'] = {}, heartbeatAtSecond = 0): Node {
@@ -31,7 +31,10 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
   const unrelatedLease = baseObject('Lease', 'a');
   fixture.writeErrors.set('PATCH pods', apiError('NotFound', 'gone'));
   await fixture.collectWrites(39_500);
-  t.strictSame(await fixture.put(unrelatedLease, makeNode('a'), makeNode('b', 'True', {}, 39)).collectWrites(5_000), []);
+  t.strictSame(
+    await fixture.put(unrelatedLease, makeNode('a'), makeNode('b', 'True', {}, 39)).collectWrites(5_000),
+    [],
+  );
   t.strictSame(await fixture.put(unrelatedLease).collectWrites(1_000), ['PATCH nodes/a']);
   t.hasStrict(fixture.writtenStatus, {
     conditions: [
@@ -68,10 +71,18 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
 t.test('at most one node is tainted NoExecute per ten seconds, and none if no node is Ready', async (t) => {
   const [noSchedule, noExecute] = [makeTaint('not-ready', 'NoSchedule'), makeTaint('not-ready', 'NoExecute')];
   const makeUnreadyNode = (name: string, taints = [noSchedule]) => makeNode(name, 'False', { taints });
-  const fixture = new ControllerFixture(nodeLifecycleController, makeUnreadyNode('a'), makeUnreadyNode('b'), makeNode('c'));
+  const fixture = new ControllerFixture(
+    nodeLifecycleController,
+    makeUnreadyNode('a'),
+    makeUnreadyNode('b'),
+    makeNode('c'),
+  );
   t.strictSame(await fixture.collectWrites(), ['PATCH nodes/a']);
   fixture.put(makeUnreadyNode('a', [noSchedule, noExecute]));
-  t.strictSame([await fixture.collectWrites(9_900), await fixture.collectWrites(200)], [[], ['PATCH nodes/b']]);
+  t.strictSame(
+    [await fixture.collectWrites(9_900), await fixture.collectWrites(200)],
+    [[], ['PATCH nodes/b']],
+  );
   await fixture.put(makeUnreadyNode('c')).collectWrites(1_000);
   t.strictSame(fixture.lastWrite('nodes/a')?.spec, { taints: [noSchedule] });
 });
@@ -195,7 +206,7 @@ t.test('a heartbeat in flight when its kubelet exited does not delay failure det
   }
 });
 
-t.test('a kubelet\'s process is watched as long as any Node reports that kubelet\'s address', async (t) => {
+t.test("a kubelet's process is watched as long as any Node reports that kubelet's address", async (t) => {
   const { state, heartbeats, checkNode } = setUpHeartbeats();
   const listWatchedPorts = () => [...state.exitCallbacksByPort.keys()];
   for (const [name, port] of Object.entries({ a: 1, b: 1, c: 2, d: 0, e: 65_536 })) checkNode(name, port);

@@ -106,9 +106,17 @@ t.test('an aggregated role has the rules of the roles that it selects, also afte
       .join();
   await cluster.waitUntil('cats', async () => (await readAggregatedResources()) === 'cats', 10_000);
   await cluster.create(clusterRoleKind, makeRole('dogs', { rules: [makeRule('dogs')] }));
-  await cluster.waitUntil("the new role's rules are added", async () => (await readAggregatedResources()) === 'cats,dogs', 10_000);
+  await cluster.waitUntil(
+    "the new role's rules are added",
+    async () => (await readAggregatedResources()) === 'cats,dogs',
+    10_000,
+  );
   await cluster.delete(clusterRoleKind, 'cats');
-  await cluster.waitUntil("the deleted role's rules are removed", async () => (await readAggregatedResources()) === 'dogs', 10_000);
+  await cluster.waitUntil(
+    "the deleted role's rules are removed",
+    async () => (await readAggregatedResources()) === 'dogs',
+    10_000,
+  );
   t.strictSame(cluster.errors, []);
 });
 

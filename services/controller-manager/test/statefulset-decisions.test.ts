@@ -1,17 +1,17 @@
-// Tests single decisions of the StatefulSet controller. A `ControllerFixture` runs the controller against fixed objects
-// and records its writes.
+// Tests single decisions of the StatefulSet controller. A `ControllerFixture` runs the controller against
+// fixed objects and records its writes.
 
 import { apiError, type StatefulSet } from '@kubelab/api';
 import t from 'tap';
 import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
 import {
   baseObject,
+  ControllerFixture,
   deletionMetadata,
   makeRevisions,
   ownedBy,
   podInState,
   revisionLabels,
-  ControllerFixture,
   workloadSpec,
 } from './controller-fixture.js';
 
@@ -36,7 +36,12 @@ function createFixture(spec: Spec, podStates: string): ControllerFixture {
     return state === '-' ? [] : podInState(state, name, metadata);
   });
   const set = { ...owner, spec: { ...workloadSpec, ...spec }, status: { currentRevision: 'old' } };
-  return new ControllerFixture(statefulSetController, set, ...makeRevisions(set, 'unused', 'old', 'new'), ...pods);
+  return new ControllerFixture(
+    statefulSetController,
+    set,
+    ...makeRevisions(set, 'unused', 'old', 'new'),
+    ...pods,
+  );
 }
 
 /**
@@ -113,7 +118,9 @@ t.test('the update becomes the current revision when all pods have it and are re
 t.test('missing pod-name and pod-index labels are restored', async (t) => {
   const fixture = createFixture({}, 'Ready');
   await fixture.collectWrites();
-  await fixture.put(podInState('Ready', 'web-0', { ...ownedBy(owner), ...revisionLabels('new') })).collectWrites();
+  await fixture
+    .put(podInState('Ready', 'web-0', { ...ownedBy(owner), ...revisionLabels('new') }))
+    .collectWrites();
   t.strictSame(fixture.lastWrite('PATCH pods/web-0')?.metadata.labels, {
     'statefulset.kubernetes.io/pod-name': 'web-0',
     'apps.kubernetes.io/pod-index': '0',

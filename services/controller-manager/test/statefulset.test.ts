@@ -101,7 +101,7 @@ t.test('a failed or deleted pod is recreated with the same name', async (t) => {
   await cluster.waitUntil('2 ready', async () => (await getStatus(cluster))?.readyReplicas === 2);
   const originalPod = await cluster.get<Pod>(podKind, 'db-0');
   await cluster.patch(podKind, 'db-0', { status: { phase: 'Failed', conditions: [] } }, 'status');
-  await cluster.waitUntil("db-0 is recreated", async () => {
+  await cluster.waitUntil('db-0 is recreated', async () => {
     const currentPod = (await cluster.listPods())[0];
     return currentPod?.metadata.uid !== originalPod.metadata.uid && currentPod?.metadata.name === 'db-0';
   });
@@ -130,7 +130,10 @@ t.test('a rolling update goes from the highest ordinal to the partition', async 
   await cluster.patch(statefulSetKind, 'db', {
     spec: { updateStrategy: { rollingUpdate: { partition: 0 } } },
   });
-  await cluster.waitUntil("all pods are updated", async () => (await getStatus(cluster))?.updatedReplicas === 3);
+  await cluster.waitUntil(
+    'all pods are updated',
+    async () => (await getStatus(cluster))?.updatedReplicas === 3,
+  );
   await cluster.waitUntil('the update is current', async () => {
     const currentStatus = await getStatus(cluster);
     return currentStatus?.currentRevision === currentStatus?.updateRevision;

@@ -8,6 +8,7 @@ import { replicaSetController } from '../src/controllers/workloads/replicaset.js
 import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
 import {
   baseObject,
+  ControllerFixture,
   deletionMetadata,
   labels,
   type Metadata,
@@ -15,7 +16,6 @@ import {
   ownedBy,
   podInState,
   revisionLabels,
-  ControllerFixture,
   workloadSpec,
 } from './controller-fixture.js';
 
@@ -42,7 +42,11 @@ for (const [kind, controller, availableField] of [
     t.strictSame(await fixture.put({ ...owner, status: fixture.writtenStatus }).collectWrites(29_000), []);
     t.strictSame(await fixture.collectWrites(1_100), ['POST pods']);
     await fixture.remove(owner).collectWrites();
-    t.strictSame(await fixture.put(owner).collectWrites(), ['POST pods'], 'a new owner with the same name does not wait');
+    t.strictSame(
+      await fixture.put(owner).collectWrites(),
+      ['POST pods'],
+      'a new owner with the same name does not wait',
+    );
   });
 
   t.test(`${kind}: refused creations and deletions are reported and retried`, async (t) => {
@@ -108,7 +112,10 @@ t.test(
         podInState('Ready', 'x', { annotations, ...ownedBy(set) }),
         ...otherPods,
       );
-      t.strictSame([await fixture.collectWrites(), await fixture.put(set).collectWrites()], [[`DELETE pods/${deletedPod}`], []]);
+      t.strictSame(
+        [await fixture.collectWrites(), await fixture.put(set).collectWrites()],
+        [[`DELETE pods/${deletedPod}`], []],
+      );
     }
   },
 );

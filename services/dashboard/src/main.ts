@@ -18,12 +18,16 @@ void runComponent({
       default: '',
     },
     apiserver: { kind: 'addresses', isReloadable: true, description: "the apiservers' HTTPS addresses" },
-    components: { kind: 'members', isReloadable: true, description: 'components to show: NAME=HOST:PORT,...' },
+    components: {
+      kind: 'members',
+      isReloadable: true,
+      description: 'components to show: NAME=HOST:PORT,...',
+    },
   },
   start: (world, config, flags) =>
     startDashboard(world, {
       ...config,
-      staticFilesDir: staticFilesDir,
+      staticFilesDir,
       secureListen: flags['secure-listen'],
       plainListen: flags['plain-listen'],
       apiservers: flags.apiserver,

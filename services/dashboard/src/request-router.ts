@@ -64,7 +64,8 @@ export async function handleDashboardRequest(
   if (path === 'components') return { components: await dependencies.liveData.freshStates() };
   if (path === 'message') return dependencies.liveData.getMessageDetails(body);
   if (path === 'traces') return listTraces({ query: queryHistory });
-  if (path.startsWith('traces/')) return collectTrace(dependencies.clients, path.slice('traces/'.length), user);
+  if (path.startsWith('traces/'))
+    return collectTrace(dependencies.clients, path.slice('traces/'.length), user);
   if (path.startsWith('history/')) {
     if (dependencies.store === undefined) throw noHistoryError();
     return handleHistory(
@@ -75,7 +76,9 @@ export async function handleDashboardRequest(
   }
   if (path !== 'call') return undefined;
   const { component, method, head } = parseCall(body);
-  const callComponent = isReadOnlyMethod(method) ? dependencies.clients.callIfReachable : dependencies.clients.call;
+  const callComponent = isReadOnlyMethod(method)
+    ? dependencies.clients.callIfReachable
+    : dependencies.clients.call;
   return { answer: await callComponent(component, method, head) };
 }
 

@@ -64,9 +64,15 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     log: telemetry.log,
     service: {
       handle: (path, body, user) =>
-        handleDashboardRequest({ world, clients, liveData, sessions, store, isTestCluster }, path, body, user),
+        handleDashboardRequest(
+          { world, clients, liveData, sessions, store, isTestCluster },
+          path,
+          body,
+          user,
+        ),
       upgrade: (url, user, client, refuse) => {
-        if (url.pathname === '/dashboard/api-health') return serveSocket(client, liveData.createHealthHandler());
+        if (url.pathname === '/dashboard/api-health')
+          return serveSocket(client, liveData.createHealthHandler());
         if (!isOperator(user)) return refuse(403);
         if (url.pathname === '/dashboard/live') return serveSocket(client, liveData.createLiveHandler());
         if (url.pathname !== '/dashboard/stream') return refuse(404);

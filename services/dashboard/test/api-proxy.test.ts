@@ -152,7 +152,7 @@ t.test('the proxy impersonates the user and groups, and rejects names invalid in
   });
   const { log } = silentTelemetry(world, 'dashboard', 'dashboard-0');
   const proxy = createApiProxy({ apiservers: [await listen(apiserver)], tls, log });
-  const currentSession = { user: user };
+  const currentSession = { user };
   const proxyServer = createServer((request, response) =>
     proxy.serve(request, response, request.url ?? '', currentSession.user),
   );

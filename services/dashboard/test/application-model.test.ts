@@ -49,7 +49,7 @@ function layOutChart(objects: Application, show?: readonly string[], frameSize =
   const rowSizes = rows.map((row) => rowSizeOf(row, machineOf, show?.includes('containers') ?? false));
   const hasExternalClients = rows.some(({ headers }) => headers.length > 0);
   const { layout, scale } = fitLayout(
-    { componentNames: componentNames, show, rows: rowSizes, hasExternalClients, hasOtherNodes: false },
+    { componentNames, show, rows: rowSizes, hasExternalClients, hasOtherNodes: false },
     frameSize,
   );
   return { scale, ...buildChart(layout, rows, machineOf) };

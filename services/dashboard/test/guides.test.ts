@@ -64,14 +64,17 @@ t.test('a name in the text links to its diagram element, if that element is show
   t.equal(findDiagramPart('store', {}), 'etcd-raft');
 });
 
-t.test('a chapter\'s command passes only if its exit code and output match the stated expectation', async (t) => {
-  t.ok(hasExpectedResult('is "Running"', { code: 0, output: 'web Running' }));
-  t.ok(hasExpectedResult('fails: "Forbidden"', { code: 1, output: 'Forbidden' }));
-  t.notOk(hasExpectedResult('is "Running"', { code: 0, output: 'web Pending' }));
-  t.notOk(hasExpectedResult('', { code: 127, output: 'not found' }));
-  t.notOk(hasExpectedResult('fails', { code: 0, output: '' }));
-  t.notOk(hasExpectedResult('fails', { output: '' }), 'the command is still running');
-});
+t.test(
+  "a chapter's command passes only if its exit code and output match the stated expectation",
+  async (t) => {
+    t.ok(hasExpectedResult('is "Running"', { code: 0, output: 'web Running' }));
+    t.ok(hasExpectedResult('fails: "Forbidden"', { code: 1, output: 'Forbidden' }));
+    t.notOk(hasExpectedResult('is "Running"', { code: 0, output: 'web Pending' }));
+    t.notOk(hasExpectedResult('', { code: 127, output: 'not found' }));
+    t.notOk(hasExpectedResult('fails', { code: 0, output: '' }));
+    t.notOk(hasExpectedResult('fails', { output: '' }), 'the command is still running');
+  },
+);
 
 t.test('spare workers wait just before the last two user actions, or near the current time', async (t) => {
   // Spare workers replay an in-browser cluster in advance, to make rewinds fast. A follow-up input does not

@@ -24,12 +24,12 @@ function createSources(t: Test, responses: Readonly<Record<string, object>>) {
     const success = [{ type: 'put', key, value: Buffer.from(JSON.stringify(object)) } as const];
     return (await store.txn({ compare: [], success, failure: [] })).header.revision;
   };
-  return { sources: { world, store, query }, store, putSecret: putSecret, requests };
+  return { sources: { world, store, query }, store, putSecret, requests };
 }
 
 t.test('an object revision is read from etcd, or from the history service after compaction', async (t) => {
   const responses = { object: {} };
-  const { sources, store, putSecret: putSecret } = createSources(t, responses);
+  const { sources, store, putSecret } = createSources(t, responses);
   const revision = await putSecret({ data: { password: 'aHVudGVy' } });
   const objectAt = (requestedRevision: unknown) =>
     handleHistory(sources, 'object', { ...secretLocation, revision: requestedRevision });
@@ -60,7 +60,7 @@ t.test('change and trace lists include their backward-compatible fields', async 
 });
 
 t.test('revisions are compared using etcd, or the history service after compaction', async (t) => {
-  const { sources, store, putSecret: putSecret } = createSources(t, { differences: { differences: [] } });
+  const { sources, store, putSecret } = createSources(t, { differences: { differences: [] } });
   const [from, to] = [await putSecret({}), await putSecret({ type: 'Opaque' })];
   t.strictSame(await handleHistory(sources, 'between', { from, to }), {
     differences: [{ ...secretLocation, type: 'updated' }],

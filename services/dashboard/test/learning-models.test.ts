@@ -123,7 +123,11 @@ t.test('the prompt completes words, and detects watches and unfinished commands'
     ['kubectl get pods -w', 'kubectl logs web -f', 'kubectl apply -f logs'].map(runsUntilInterrupted),
     [true, true, false],
   );
-  t.strictSame(['ls \\', "cat <<'EOF'\na", 'cat <<EOF\na\nEOF'].map(needsContinuationLine), [true, true, false]);
+  t.strictSame(['ls \\', "cat <<'EOF'\na", 'cat <<EOF\na\nEOF'].map(needsContinuationLine), [
+    true,
+    true,
+    false,
+  ]);
 });
 
 t.test('granted and rejected votes have different descriptions', async (t) => {

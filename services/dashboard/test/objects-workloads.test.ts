@@ -15,8 +15,8 @@ import {
   jobWorkload,
   podsByOwner,
   progressOf,
-  toReplicaSetInfo,
   statefulSetWorkload,
+  toReplicaSetInfo,
 } from '../page/src/objects/model/workloads.js';
 
 const buildPod = (

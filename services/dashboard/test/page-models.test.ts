@@ -8,7 +8,7 @@ import { buildFault, faultChoices } from '../page/src/model/fault-fields.js';
 import { messageGroupOf } from '../page/src/model/message-groups.js';
 import { Playback } from '../page/src/model/playback.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
-import { linkKey, LinkRateTracker } from '../page/src/model/rates.js';
+import { LinkRateTracker, linkKey } from '../page/src/model/rates.js';
 import {
   buildSequence,
   essentialSpans,
@@ -296,11 +296,15 @@ t.test('a recorded status lists only changed components; the others stay the sam
   const statesAt = (timeMs: number) => playback.statesAt(timeMs).map(({ name, state }) => `${name} ${state}`);
   t.strictSame(statesAt(2), ['a running', 'b running']);
   t.strictSame(statesAt(5), ['a stopped', 'b running']);
-  const rolesAt = (timeMs: number) => playback.raftHistory.membersAt(timeMs).map((member) => member.status?.role);
+  const rolesAt = (timeMs: number) =>
+    playback.raftHistory.membersAt(timeMs).map((member) => member.status?.role);
   t.strictSame(rolesAt(4), ['leader', 'follower'], 'an unlisted member keeps its role');
   t.strictSame(rolesAt(5), [undefined, 'follower'], 'a stopped member has no role');
   t.equal(playback.diagramNameOf('reader-1'), 'client');
-  const leaderStatus = (name: string, state: string) => ({ ...buildRecordedStatus(name, state), role: 'leader' });
+  const leaderStatus = (name: string, state: string) => ({
+    ...buildRecordedStatus(name, state),
+    role: 'leader',
+  });
   const entries = [
     { t: 1, status: [leaderStatus('a', 'running')] },
     { t: 5, status: [leaderStatus('a', 'stopped'), leaderStatus('b', 'running')] },

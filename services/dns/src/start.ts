@@ -12,9 +12,9 @@ import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
 import type { UpstreamClient } from './forward/contract.js';
-import { NetworkUpstreamClient } from './forward/upstream-client.adapter.js';
 import { Forwarder } from './forward/forwarder.js';
 import { parseNameservers } from './forward/resolv-conf.js';
+import { NetworkUpstreamClient } from './forward/upstream-client.adapter.js';
 import { Publisher } from './publish/publisher.js';
 import { listenForQueries } from './server/listener.adapter.js';
 import { Responder } from './server/responder.js';
@@ -70,7 +70,8 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
     objects: () => (isSynced() ? objects : undefined),
     forwarder: new Forwarder({
       clock: world.clock,
-      upstreamClient: config.sockets?.exchange ?? new NetworkUpstreamClient(world, { egressSocket: config.egressSocket }),
+      upstreamClient:
+        config.sockets?.exchange ?? new NetworkUpstreamClient(world, { egressSocket: config.egressSocket }),
       getServers: () => readUpstreams(world, config),
     }),
     messages: telemetry.messages,

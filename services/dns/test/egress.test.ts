@@ -52,6 +52,10 @@ t.test('with an egress socket, upstream queries go through that socket', async (
     `127.0.0.1:${upstream.address.port} UDP`,
     `127.0.0.1:${upstream.address.port} TCP`,
   ]);
-  const refusedQuery = upstreamClient.query({ host: '192.0.2.1', port: 53 }, buildQuery('example.com'), 'udp');
+  const refusedQuery = upstreamClient.query(
+    { host: '192.0.2.1', port: 53 },
+    buildQuery('example.com'),
+    'udp',
+  );
   await t.rejects(refusedQuery, /refused 192\.0\.2\.1: HTTP\/1\.1 502/);
 });

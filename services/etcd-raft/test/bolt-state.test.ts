@@ -249,27 +249,30 @@ t.test('incomplete or corrupted snapshot data is rejected', async (t) => {
   await t.rejects(loadState(readOnlyFile(Buffer.alloc(0)), loadOptions), /no hash at its end/);
 });
 
-t.test('a restore invalidates earlier tokens, and reports users with upstream etcd\'s bcrypt hashes', async (t) => {
-  const state = newState();
-  state.auth.apply({ type: 'userAdd', user: 'root', passwordHash: '$2a$10$abcdefghijklmnopqrstuv' });
-  state.auth.apply({ type: 'userGrantRole', user: 'root', role: 'root' });
-  state.auth.apply({ type: 'enable', tokenKey: Buffer.alloc(32, 1) });
-  const snapshotFile = readOnlyFile(
-    appendHash(await concatChunks((await saveState(state, nextTurn)).chunks)),
-  );
-  const loadResult = await loadState(snapshotFile, loadOptions);
-  const secondLoad = await loadState(snapshotFile, loadOptions);
-  const otherClusterLoad = await loadState(snapshotFile, {
-    ...loadOptions,
-    clusterId: '2'.padStart(16, '0'),
-  });
-  t.strictSame(loadResult.usersNeedingPassword, ['root']);
-  t.equal(loadResult.state.auth.enabled, true);
-  t.strictSame(
-    loadResult.state.auth.tokenKey,
-    secondLoad.state.auth.tokenKey,
-    'each member has the same key',
-  );
-  t.notSame(loadResult.state.auth.tokenKey, state.auth.tokenKey);
-  t.notSame(loadResult.state.auth.tokenKey, otherClusterLoad.state.auth.tokenKey);
-});
+t.test(
+  "a restore invalidates earlier tokens, and reports users with upstream etcd's bcrypt hashes",
+  async (t) => {
+    const state = newState();
+    state.auth.apply({ type: 'userAdd', user: 'root', passwordHash: '$2a$10$abcdefghijklmnopqrstuv' });
+    state.auth.apply({ type: 'userGrantRole', user: 'root', role: 'root' });
+    state.auth.apply({ type: 'enable', tokenKey: Buffer.alloc(32, 1) });
+    const snapshotFile = readOnlyFile(
+      appendHash(await concatChunks((await saveState(state, nextTurn)).chunks)),
+    );
+    const loadResult = await loadState(snapshotFile, loadOptions);
+    const secondLoad = await loadState(snapshotFile, loadOptions);
+    const otherClusterLoad = await loadState(snapshotFile, {
+      ...loadOptions,
+      clusterId: '2'.padStart(16, '0'),
+    });
+    t.strictSame(loadResult.usersNeedingPassword, ['root']);
+    t.equal(loadResult.state.auth.enabled, true);
+    t.strictSame(
+      loadResult.state.auth.tokenKey,
+      secondLoad.state.auth.tokenKey,
+      'each member has the same key',
+    );
+    t.notSame(loadResult.state.auth.tokenKey, state.auth.tokenKey);
+    t.notSame(loadResult.state.auth.tokenKey, otherClusterLoad.state.auth.tokenKey);
+  },
+);

@@ -2,7 +2,7 @@ import { operatorsGroup } from '@kubelab/component';
 import { type RaftMemberStatus, silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { testCaller, EtcdCluster, put, txnOf } from './server/etcd-cluster.js';
+import { EtcdCluster, put, testCaller, txnOf } from './server/etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const electionTimeoutMs = 1_000;

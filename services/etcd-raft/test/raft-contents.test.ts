@@ -20,9 +20,12 @@ t.test('displayed entries hide credentials, compared values and non-Kubernetes v
   t.strictSame(displayedContentOf({ type: 'auth', operation: { type: 'enable', tokenKey: secret } }), {
     command: 'auth',
   });
-  t.strictSame(displayedContentOf({ type: 'auth', operation: { type: 'userAdd', user: 'a', passwordHash: 'planted' } }), {
-    command: 'auth',
-  });
+  t.strictSame(
+    displayedContentOf({ type: 'auth', operation: { type: 'userAdd', user: 'a', passwordHash: 'planted' } }),
+    {
+      command: 'auth',
+    },
+  );
   const key = Buffer.from('/own');
   const request = encodeTxn({
     compare: [{ key, result: 'equal', target: 'value', bytes: secret }],

@@ -7,23 +7,26 @@ import { entriesWithTerms, makeEntry } from './raft-group.js';
 
 const emptyBase = { index: 0, term: 0 };
 
-t.test('a conflict removes the rest of the log, and a late message removes nothing (Raft, figure 2)', async (t) => {
-  // `firstNew` is the index of the first new entry, and `stable` is the last index that is on disk.
-  for (const [receivedTerms, expected] of [
-    [[1, 1], { terms: '1,1,2', firstNew: 4, stable: 3, bytes: 6 }],
-    [[1, 1, 2, 2], { terms: '1,1,2,2', firstNew: 4, stable: 3, bytes: 8 }],
-    [[1, 1, 3], { terms: '1,1,3', firstNew: 3, stable: 2, bytes: 6 }],
-    [[1, 3], { terms: '1,3', firstNew: 2, stable: 1, bytes: 4 }],
-  ] as const) {
-    const log = new RaftLog(emptyBase, entriesWithTerms(1, 1, 2), 1);
-    const firstNew = log.merge(entriesWithTerms(...receivedTerms));
-    const terms = log
-      .entriesBetween(1, log.lastIndex)
-      .map(({ term }) => term)
-      .join();
-    t.strictSame({ terms, firstNew, stable: log.stable, bytes: log.bytes }, expected);
-  }
-});
+t.test(
+  'a conflict removes the rest of the log, and a late message removes nothing (Raft, figure 2)',
+  async (t) => {
+    // `firstNew` is the index of the first new entry, and `stable` is the last index that is on disk.
+    for (const [receivedTerms, expected] of [
+      [[1, 1], { terms: '1,1,2', firstNew: 4, stable: 3, bytes: 6 }],
+      [[1, 1, 2, 2], { terms: '1,1,2,2', firstNew: 4, stable: 3, bytes: 8 }],
+      [[1, 1, 3], { terms: '1,1,3', firstNew: 3, stable: 2, bytes: 6 }],
+      [[1, 3], { terms: '1,3', firstNew: 2, stable: 1, bytes: 4 }],
+    ] as const) {
+      const log = new RaftLog(emptyBase, entriesWithTerms(1, 1, 2), 1);
+      const firstNew = log.merge(entriesWithTerms(...receivedTerms));
+      const terms = log
+        .entriesBetween(1, log.lastIndex)
+        .map(({ term }) => term)
+        .join();
+      t.strictSame({ terms, firstNew, stable: log.stable, bytes: log.bytes }, expected);
+    }
+  },
+);
 
 t.test('a log refuses gaps, and the loss of committed or unapplied entries', async (t) => {
   t.throws(() => new RaftLog(emptyBase, [makeEntry(2, 1, '')], 0), /invariant/);

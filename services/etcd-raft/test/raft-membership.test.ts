@@ -25,8 +25,14 @@ const configurationOf = (raft: Raft) => {
 
 t.test('a change of one voter applies directly; a larger one needs a joint configuration', async (t) => {
   const currentConfig = configWithVoters('a', 'b', 'c');
-  t.strictSame(applyMembershipChanges(currentConfig, [{ type: 'addVoter', id: 'd' }]), configWithVoters('a', 'b', 'c', 'd'));
-  t.strictSame(applyMembershipChanges(currentConfig, [{ type: 'remove', id: 'c' }]), configWithVoters('a', 'b'));
+  t.strictSame(
+    applyMembershipChanges(currentConfig, [{ type: 'addVoter', id: 'd' }]),
+    configWithVoters('a', 'b', 'c', 'd'),
+  );
+  t.strictSame(
+    applyMembershipChanges(currentConfig, [{ type: 'remove', id: 'c' }]),
+    configWithVoters('a', 'b'),
+  );
   t.strictSame(
     applyMembershipChanges(currentConfig, [
       { type: 'remove', id: 'c' },
@@ -54,7 +60,11 @@ t.test('invalid changes are refused', async (t) => {
       { type: 'remove', id: 'x' },
     ],
   ] as const)
-    t.throws(() => applyMembershipChanges(currentConfig, changes), InvalidMembershipChangeError, JSON.stringify(changes));
+    t.throws(
+      () => applyMembershipChanges(currentConfig, changes),
+      InvalidMembershipChangeError,
+      JSON.stringify(changes),
+    );
 });
 
 t.test('in a joint configuration, decisions need both majorities', async (t) => {

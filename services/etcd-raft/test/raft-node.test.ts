@@ -83,7 +83,7 @@ class Group {
     const { node, receiver } = await startRaftNode(world, {
       id,
       dataDirectory: '/data',
-      stateMachine: stateMachine,
+      stateMachine,
       transport,
       telemetry: context.telemetry,
       bootstrap: initialVoters.length > 0 ? { configuration, context: Buffer.from('begin') } : undefined,
@@ -199,10 +199,13 @@ t.test('all members apply the same entries in the same order, also after a resta
   await group.run(async () => {
     for (const id of initialVoterIds) await group.start(id, initialVoterIds);
     await group.waitUntil(
-      () => group.hasLeader() && initialVoterIds.every((id) => group.getMember(id).stateMachine.appliedEntries.length === 40),
+      () =>
+        group.hasLeader() &&
+        initialVoterIds.every((id) => group.getMember(id).stateMachine.appliedEntries.length === 40),
     );
   });
-  for (const id of initialVoterIds) t.strictSame(group.getMember(id).stateMachine.appliedEntries, appliedEntries);
+  for (const id of initialVoterIds)
+    t.strictSame(group.getMember(id).stateMachine.appliedEntries, appliedEntries);
 });
 
 t.test('a new member gets a snapshot, catches up, is promoted, and replaces another', async (t) => {
@@ -289,7 +292,10 @@ t.test('an interrupted snapshot transfer resumes where it stopped', async (t) =>
     }
     await group.waitUntil(() => group.getMember(laggingId).stateMachine.appliedEntries.length === 60);
   }, 300_000);
-  t.strictSame(group.getMember(laggingId).stateMachine.appliedEntries, group.leader().stateMachine.appliedEntries);
+  t.strictSame(
+    group.getMember(laggingId).stateMachine.appliedEntries,
+    group.leader().stateMachine.appliedEntries,
+  );
 });
 
 t.test('snapshots of a large state are written in proportion to new data', async (t) => {

@@ -71,11 +71,14 @@ t.test('during a snapshot, only a new acknowledgement resumes replication', asyn
   t.equal(formatState(progress), 'replicate match=20 next=21 inflight=0');
 });
 
-t.test('a follower is responsive from its first acknowledgement until it misses a quorum check', async (t) => {
-  t.notOk(new Progress(1, true).isResponsive);
-  const progress = createProgress(0);
-  for (const expected of [true, true, false]) {
-    t.equal(progress.isResponsive, expected);
-    progress.resetActivity();
-  }
-});
+t.test(
+  'a follower is responsive from its first acknowledgement until it misses a quorum check',
+  async (t) => {
+    t.notOk(new Progress(1, true).isResponsive);
+    const progress = createProgress(0);
+    for (const expected of [true, true, false]) {
+      t.equal(progress.isResponsive, expected);
+      progress.resetActivity();
+    }
+  },
+);

@@ -11,7 +11,11 @@ void runComponent({
   about: 'Stores the incidents, logs, object changes, traces and resource usage of a cluster.',
   example: '--components etcd-raft-0=127.0.0.1:6464 --apiserver 127.0.0.1:6454 --data-dir data',
   flags: {
-    components: { kind: 'members', isReloadable: true, description: 'all other components: NAME=HOST:PORT,...' },
+    components: {
+      kind: 'members',
+      isReloadable: true,
+      description: 'all other components: NAME=HOST:PORT,...',
+    },
     apiserver: {
       kind: 'addresses',
       isReloadable: true,

@@ -42,7 +42,9 @@ function createChange(revision: number, args: string, readyReplicas?: number): C
 async function findBlamedFields(...records: ChangeRecord[]): Promise<string[]> {
   const nowMs = 600_000;
   const evidence = createFakeEvidence([], { nowMs, edits: async () => toEdits(records, nowMs) });
-  return (await findSuspectedChanges(evidence, { ...webDeployment, fields: /args/ })).flatMap(formatFieldChanges);
+  return (await findSuspectedChanges(evidence, { ...webDeployment, fields: /args/ })).flatMap(
+    formatFieldChanges,
+  );
 }
 
 t.test('an edit is blamed only if no pod was ready since, and no revision is missing', async (t) => {

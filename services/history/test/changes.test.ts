@@ -110,24 +110,27 @@ historyTest('an object keeps its history after deletion, recreation and a restar
   await t.rejects(queryHistory('object', webPod), { code: 'invalidArgument' });
 });
 
-historyTest("a search finds a change whether it was stored alone or in a batch with other changes", async (fixture) => {
-  const { t, apiserverA, recordChange, waitForCollection, queryHistory } = fixture;
-  const writes = [{ user: 'system:scheduler' }, { user: 'alice', namespace: 'shop' }];
-  for (const [index, write] of writes.entries()) recordChange(apiserverA, index + 1, write);
-  for (const [index, write] of writes.entries()) {
+historyTest(
+  'a search finds a change whether it was stored alone or in a batch with other changes',
+  async (fixture) => {
+    const { t, apiserverA, recordChange, waitForCollection, queryHistory } = fixture;
+    const writes = [{ user: 'system:scheduler' }, { user: 'alice', namespace: 'shop' }];
+    for (const [index, write] of writes.entries()) recordChange(apiserverA, index + 1, write);
+    for (const [index, write] of writes.entries()) {
+      await waitForCollection();
+      recordChange(apiserverA, index + 3, write);
+    }
     await waitForCollection();
-    recordChange(apiserverA, index + 3, write);
-  }
-  await waitForCollection();
-  const shopFields = { group: '', resource: 'pods', namespace: 'shop' };
-  for (const query of [{ byPeople: true }, shopFields, { ...shopFields, name: 'web' }])
-    t.strictSame(revisionsOf((await queryHistory<ChangeList>('changes', query)).changes), [2, 4]);
-  t.strictSame(
-    revisionsOf((await queryHistory<EditList>('edits', shopFields)).edits.map(({ change }) => change)),
-    [2, 4],
-  );
-  t.strictSame(await queryHistory('edits', { ...shopFields, resource: 'services' }), { edits: [] });
-});
+    const shopFields = { group: '', resource: 'pods', namespace: 'shop' };
+    for (const query of [{ byPeople: true }, shopFields, { ...shopFields, name: 'web' }])
+      t.strictSame(revisionsOf((await queryHistory<ChangeList>('changes', query)).changes), [2, 4]);
+    t.strictSame(
+      revisionsOf((await queryHistory<EditList>('edits', shopFields)).edits.map(({ change }) => change)),
+      [2, 4],
+    );
+    t.strictSame(await queryHistory('edits', { ...shopFields, resource: 'services' }), { edits: [] });
+  },
+);
 
 historyTest(
   'heartbeats are merged, and do not count as changes',
@@ -185,7 +188,7 @@ historyTest('changes are filtered, paged by time and followed, also if they arri
 });
 
 historyTest(
-  "a response with large objects is truncated to the newest revisions",
+  'a response with large objects is truncated to the newest revisions',
   async ({ t, apiserverA, recordChange, waitForCollection, queryHistory }) => {
     for (let revision = 1; revision <= 6; revision += 1) {
       recordChange(apiserverA, revision, { object: { text: 'x'.repeat(2 ** 20) } });
@@ -221,7 +224,7 @@ historyTest(
 );
 
 historyTest(
-  "routine traces, such as Lease renewals, do not evict other traces",
+  'routine traces, such as Lease renewals, do not evict other traces',
   async ({ t, apiserverA, apiserverB, waitForCollection, queryHistory, restart }) => {
     const traceRequest = (path: string, trace: string) => {
       const span = apiserverA.tracer.startWithContext(`PUT ${path}`, 'server', trace, undefined);

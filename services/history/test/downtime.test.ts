@@ -39,7 +39,7 @@ async function setUp() {
     compose,
     run,
     advanceSeconds,
-    startComponent: startComponent,
+    startComponent,
     history,
     fromMs,
     restartAndListIncidents,
@@ -48,13 +48,7 @@ async function setUp() {
 }
 
 await t.test('history-0 determines when it went down, and what else stopped meanwhile', async (t) => {
-  const {
-    simulation,
-    advanceSeconds,
-    startComponent: startComponent,
-    fromMs,
-    restartAndListIncidents,
-  } = await setUp();
+  const { simulation, advanceSeconds, startComponent, fromMs, restartAndListIncidents } = await setUp();
   simulation.crash('history-0');
   await advanceSeconds(10);
   simulation.crash('dns-1');
@@ -77,7 +71,7 @@ for (const stopCause of ['a kill of everything', 'a restart of Docker', 'down'])
       compose,
       run,
       advanceSeconds,
-      startComponent: startComponent,
+      startComponent,
       history,
       restartAndListIncidents,
       queryHistory,

@@ -66,18 +66,21 @@ t.test('a failure during a CPU overload becomes a separate incident', async (t) 
   }
 });
 
-t.test('resolveLastIncident prefers a failure to an overload or symptom that follows shortly after', async (t) => {
-  const fault = [
-    createStep(0, 'apiserver-0', 'component.ended'),
-    createStep(5, 'apiserver-0', 'component.ready'),
-  ];
-  const lastIncidentOrigin = (laterSteps: StepRecord[]) =>
-    resolveLastIncident(incidentReports([...fault, ...laterSteps]).map((report, id) => ({ id, ...report })))
-      ?.origin;
-  t.equal(lastIncidentOrigin(overloadSteps(20)), 'failure');
-  t.equal(lastIncidentOrigin(overloadSteps(20).slice(1)), 'failure');
-  t.equal(lastIncidentOrigin(overloadSteps(100)), 'overload');
-});
+t.test(
+  'resolveLastIncident prefers a failure to an overload or symptom that follows shortly after',
+  async (t) => {
+    const fault = [
+      createStep(0, 'apiserver-0', 'component.ended'),
+      createStep(5, 'apiserver-0', 'component.ready'),
+    ];
+    const lastIncidentOrigin = (laterSteps: StepRecord[]) =>
+      resolveLastIncident(incidentReports([...fault, ...laterSteps]).map((report, id) => ({ id, ...report })))
+        ?.origin;
+    t.equal(lastIncidentOrigin(overloadSteps(20)), 'failure');
+    t.equal(lastIncidentOrigin(overloadSteps(20).slice(1)), 'failure');
+    t.equal(lastIncidentOrigin(overloadSteps(100)), 'overload');
+  },
+);
 
 t.test('a component that is killed again before it is ready has one incident', async (t) => {
   const kills = [0, 10, 90].flatMap((second) => [

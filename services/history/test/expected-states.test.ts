@@ -90,7 +90,11 @@ t.test('a starting workload is not a problem until a pod restarts or stays unrea
     ['a failing readiness probe later', [createUnreadyPod('a', 50), readiness], true],
     ['a long startup probe', [createUnreadyPod('a', 200, { container }), startup], false],
     ['a restart', [createUnreadyPod('a', 5, { container, status: { restartCount: 1 } }), startup], true],
-    ["one new pod, and one that has been unready for too long", [createUnreadyPod('a', 5), createUnreadyPod('b', 100)], true],
+    [
+      'one new pod, and one that has been unready for too long',
+      [createUnreadyPod('a', 5), createUnreadyPod('b', 100)],
+      true,
+    ],
     ['no pod for a long time', [], true],
   ] as const) {
     t.equal(isProblem(await findingOf('StatefulSet', [statefulSet, ...objects])), expected, title);

@@ -101,7 +101,7 @@ t.test('inference rules are shown only in the report with all steps', async (t) 
   t.notMatch(renderIncidentHtml(incident, { all: false }), 'closes-condition');
 });
 
-t.test('a fault in a pod\'s network is mentioned, and its impact is unknown', async (t) => {
+t.test("a fault in a pod's network is mentioned, and its impact is unknown", async (t) => {
   const services = [createService('db', [1], { connections: createTraffic(-5, 40) })];
   t.match(firstReport(faultSteps({ pods: ['default/db-1'] }), services).impact, [
     'but the fault disrupted the network of the pod; the impact on clients is unknown.',

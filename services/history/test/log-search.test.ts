@@ -173,46 +173,49 @@ t.test('the histogram counts all matching lines, whatever the limit is', async (
   t.strictSame(response.histogram, { fromMs: startMs + 100, bucketMs: 100, counts: [4, 2, 2] });
 });
 
-t.test('lines, histogram and dropped-line reports include only pods whose logs the user may read', async (t) => {
-  const { writeLines, queryHistory, gaps, run, startMs } = await createSimulatedStore();
-  const { position } = await queryHistory();
-  const origins = [
-    createPodOrigin('mine'),
-    createPodOrigin('theirs'),
-    createPodOrigin('any', { namespace: 'team' }),
-  ];
-  for (const origin of origins) {
-    await writeLines(origin, 1, [origin.pod]);
-    const gapFields = { source: origin.pod, lane: 'logs', count: 7, timeMs: startMs };
-    const gap: LogGap = { origin: { node: 'node-1', ...origin }, ...gapFields };
-    await run(gaps.add(gap));
-  }
-  for (const lane of ['logs', 'spans'])
-    await run(gaps.add({ source: 'node-1', lane, count: 1, timeMs: startMs }));
-  const reader = fakeReader(
-    ({ verb, resource, subresource, namespace, name }) =>
-      `${verb} ${resource}/${subresource}` === 'get pods/log' &&
-      (namespace === 'team' || (namespace === 'default' && name === 'mine')),
-  );
-  const response = await queryHistory({ buckets: 1, sinceMs: startMs }, reader);
-  t.strictSame(textsOf(response), ['mine', 'any']);
-  t.strictSame(response.histogram?.counts, [2]);
-  t.strictSame(
-    response.gaps,
-    ['mine', 'any'].map((source) => ({ source, lane: 'logs', count: 7, timeMs: startMs })),
-  );
-  t.strictSame(textsOf(await queryHistory({ after: position }, reader)), ['mine', 'any']);
-  t.strictSame(textsOf(await queryHistory({ namespace: 'default', pod: 'mine' }, reader)), ['mine']);
-  await t.rejects(queryHistory({ namespace: 'default', pod: 'theirs' }, reader), {
-    code: 'permissionDenied',
-  });
-  await t.rejects(queryHistory({ namespace: 'default' }, reader), { code: 'permissionDenied' });
-  t.match((await queryHistory({ component: 'kubelet' })).gaps, {
-    0: { source: 'node-1', lane: 'logs' },
-    length: 1,
-  });
-  t.match((await queryHistory({ namespace: 'team' })).gaps, { 0: { source: 'any' }, length: 1 });
-});
+t.test(
+  'lines, histogram and dropped-line reports include only pods whose logs the user may read',
+  async (t) => {
+    const { writeLines, queryHistory, gaps, run, startMs } = await createSimulatedStore();
+    const { position } = await queryHistory();
+    const origins = [
+      createPodOrigin('mine'),
+      createPodOrigin('theirs'),
+      createPodOrigin('any', { namespace: 'team' }),
+    ];
+    for (const origin of origins) {
+      await writeLines(origin, 1, [origin.pod]);
+      const gapFields = { source: origin.pod, lane: 'logs', count: 7, timeMs: startMs };
+      const gap: LogGap = { origin: { node: 'node-1', ...origin }, ...gapFields };
+      await run(gaps.add(gap));
+    }
+    for (const lane of ['logs', 'spans'])
+      await run(gaps.add({ source: 'node-1', lane, count: 1, timeMs: startMs }));
+    const reader = fakeReader(
+      ({ verb, resource, subresource, namespace, name }) =>
+        `${verb} ${resource}/${subresource}` === 'get pods/log' &&
+        (namespace === 'team' || (namespace === 'default' && name === 'mine')),
+    );
+    const response = await queryHistory({ buckets: 1, sinceMs: startMs }, reader);
+    t.strictSame(textsOf(response), ['mine', 'any']);
+    t.strictSame(response.histogram?.counts, [2]);
+    t.strictSame(
+      response.gaps,
+      ['mine', 'any'].map((source) => ({ source, lane: 'logs', count: 7, timeMs: startMs })),
+    );
+    t.strictSame(textsOf(await queryHistory({ after: position }, reader)), ['mine', 'any']);
+    t.strictSame(textsOf(await queryHistory({ namespace: 'default', pod: 'mine' }, reader)), ['mine']);
+    await t.rejects(queryHistory({ namespace: 'default', pod: 'theirs' }, reader), {
+      code: 'permissionDenied',
+    });
+    await t.rejects(queryHistory({ namespace: 'default' }, reader), { code: 'permissionDenied' });
+    t.match((await queryHistory({ component: 'kubelet' })).gaps, {
+      0: { source: 'node-1', lane: 'logs' },
+      length: 1,
+    });
+    t.match((await queryHistory({ namespace: 'team' })).gaps, { 0: { source: 'any' }, length: 1 });
+  },
+);
 
 t.test('a log flood evicts no lines of quiet or busy pods, nor its own earlier lines', async (t) => {
   const { writeLines, queryHistory, store } = await createSimulatedStore();

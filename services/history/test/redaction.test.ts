@@ -5,8 +5,8 @@ import { Client } from '@kubelab/client';
 import type { Change } from '@kubelab/history/changes';
 import { redactOutput, redactText, withoutCredentials, withoutSecrets } from '@kubelab/telemetry/redaction';
 import t from 'tap';
-import { gatherEvidence, noRecordedEvidence } from '../src/diagnosis/evidence.js';
 import { changedFields } from '../src/diagnosis/changed-fields.js';
+import { gatherEvidence, noRecordedEvidence } from '../src/diagnosis/evidence.js';
 
 const secretValue = 'Zebra4';
 const longSecretValue = `${secretValue} "x"/&horse-battery-staple`;

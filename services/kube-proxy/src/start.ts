@@ -83,7 +83,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const faults = new PodFaults({ ...config, ...dataPlaneHooks, world, nodes, createPodInformer, watch });
   const clientIdentifier = createClientNames(world, config, {
     nodes,
-    createPodInformer: createPodInformer,
+    createPodInformer,
     localPodAt: (ip) => pods.podAt(ip),
   });
   const dataPlane = openDataPlane(world, config, {
@@ -176,14 +176,19 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
 function createClientNames(
   world: World,
   { loadBalancerIps = [], network, nodeName, createSimulatedDataPlane }: KubeProxyConfig,
-  dependencies: { nodes: Informer<Node>; createPodInformer: () => Informer<Pod>; localPodAt: NodePods['podAt'] },
+  dependencies: {
+    nodes: Informer<Node>;
+    createPodInformer: () => Informer<Pod>;
+    localPodAt: NodePods['podAt'];
+  },
 ): ClientNames {
   return new ClientNames({
     world,
     loadBalancerIps,
     localPodAt: dependencies.localPodAt,
     createPodInformer: network === 'loopback' ? dependencies.createPodInformer : undefined,
-    podsAreProcesses: () => createSimulatedDataPlane === undefined && !hasPodNetworks(dependencies.nodes.get(nodeName)),
+    podsAreProcesses: () =>
+      createSimulatedDataPlane === undefined && !hasPodNetworks(dependencies.nodes.get(nodeName)),
   });
 }
 
@@ -196,7 +201,11 @@ interface DataPlaneDependencies {
   readonly events: EventRecorder;
 }
 
-function openDataPlane(world: World, config: KubeProxyConfig, dependencies: DataPlaneDependencies): ServiceDataPlane {
+function openDataPlane(
+  world: World,
+  config: KubeProxyConfig,
+  dependencies: DataPlaneDependencies,
+): ServiceDataPlane {
   const { telemetry, coordinationAddress } = config;
   const deniedPorts = new DeniedPorts({
     log: telemetry.log,

@@ -91,7 +91,10 @@ t.test('a node with both IP families serves NodePorts at addresses of both', asy
   const { tcp, internalIps } = nodeHosts({ network: 'loopback', nodeIp: '10.64.1.1', nodeIpv6: 'fd00:1::1' });
   const clusterIPs = ['10.96.0.9', 'fd00:96::9'];
   t.strictSame(
-    routesOf([createService({ clusterIPs })], onBothNodes, { nodePortHosts: tcp, unsharedHosts: internalIps }),
+    routesOf([createService({ clusterIPs })], onBothNodes, {
+      nodePortHosts: tcp,
+      unsharedHosts: internalIps,
+    }),
     [
       '10.96.0.9:80 1.1 1.2',
       '[fd00:96::9]:80 fd00::1',

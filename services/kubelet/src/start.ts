@@ -216,7 +216,11 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     thresholds,
     runtimeInfo,
   };
-  const heartbeat = new Heartbeat({ ...nodeOptions, capacity: allocatable, nodeOverrides: config.nodeOverrides });
+  const heartbeat = new Heartbeat({
+    ...nodeOptions,
+    capacity: allocatable,
+    nodeOverrides: config.nodeOverrides,
+  });
   const networkReconcilers = createNetworkReconcilers(commonOptions, config, podNetwork);
   const shutdownPeriods = config.shutdown ?? noGracefulShutdown;
   const shutdown = createNodeShutdown({ world, log, runtime, pods: podSyncLoop, heartbeat, shutdownPeriods });

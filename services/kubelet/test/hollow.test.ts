@@ -385,7 +385,7 @@ t.test('a node cleans up a pod whose same-named replacement is on another node o
   }
 });
 
-t.test('a restarted hollow kubelet keeps its pods\' IPs, start times and restart counts', async (t) => {
+t.test("a restarted hollow kubelet keeps its pods' IPs, start times and restart counts", async (t) => {
   const originalCluster = startHollowCluster(2);
   originalCluster.addPod('web');
   originalCluster.addPod('ends', { annotations: { 'hollow.kubelab.dev/run-duration': '60s' } });

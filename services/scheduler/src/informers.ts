@@ -2,6 +2,7 @@ import {
   type CSIDriver,
   type CSINode,
   type CSIStorageCapacity,
+  convertedKinds,
   type DeviceClass,
   type DeviceTaintRule,
   hasFeature,
@@ -27,7 +28,6 @@ import {
   type StorageClass,
   serviceKind,
   type VolumeAttachment,
-  convertedKinds,
 } from '@kubelab/api';
 import { type Client, Informer } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';

@@ -229,7 +229,10 @@ export class Scheduler {
 
   /** Records that preEnqueue rejected a pod. */
   #recordGated(info: PodInfo, status: Status): void {
-    const metadata = this.#decisionMetadata({ info, attempts: 0 }, this.#dependencies.world.clock.monotonicMs());
+    const metadata = this.#decisionMetadata(
+      { info, attempts: 0 },
+      this.#dependencies.world.clock.monotonicMs(),
+    );
     this.#decisionLog.add(describeGatedPod(metadata, status));
   }
 

@@ -75,7 +75,7 @@ export class StatusWriter {
   async #runWriter(): Promise<void> {
     this.#activeWriters += 1;
     for (let [next] = this.#pendingWrites; next !== undefined; [next] = this.#pendingWrites) {
-      const [key, { pod, failure: failure }] = next;
+      const [key, { pod, failure }] = next;
       this.#pendingWrites.delete(key);
       const write = Promise.resolve(this.#inFlightWrites.get(key)).then(() =>
         this.#writeFailure(pod, failure),

@@ -138,7 +138,8 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
 
 t.test('a snapshot caches the counts of the 256 most recently used queries', async (t) => {
   const snapshot = new Snapshot();
-  const countsOfQuery = (index: number) => snapshot.countByDomain({ ...podsByZoneQuery, key: `query-${index}` });
+  const countsOfQuery = (index: number) =>
+    snapshot.countByDomain({ ...podsByZoneQuery, key: `query-${index}` });
   const [firstCounts, secondCounts] = Array.from({ length: 256 }, (_, index) => countsOfQuery(index));
   t.equal(countsOfQuery(0), firstCounts);
   // The 257th query evicts query 1, which is the least recently used.
@@ -202,7 +203,9 @@ t.test(
     for (const name of ['x', 'y']) cache.putPod(makePodInfo(name, { boundTo: 'a', ...antiAffinity }), 'a');
     snapshot.update(cache);
     const antiAffinityDomains = () =>
-      [...snapshot.affinityTerms.byKind.requiredAnti.values()].map(({ podCountByDomain }) => [...podCountByDomain]);
+      [...snapshot.affinityTerms.byKind.requiredAnti.values()].map(({ podCountByDomain }) => [
+        ...podCountByDomain,
+      ]);
     t.strictSame(antiAffinityDomains(), [[['a', 2]]]);
     cache.putNode(node('a', { labels: { [zoneLabel]: 'b' } }));
     snapshot.update(cache);

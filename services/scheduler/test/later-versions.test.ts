@@ -4,7 +4,7 @@ import { type DeviceToleration, declaredFeaturesOf, newestVersion } from '@kubel
 import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
 import { nodeEvents } from '../src/queue/cluster-event.js';
-import { createCluster, listerOf, makePod, node, chosenNodeOrMessage } from './support.js';
+import { chosenNodeOrMessage, createCluster, listerOf, makePod, node } from './support.js';
 import { makePv, makePvc, metadataFor, pinnedToNode, storageClasses } from './volume-objects.js';
 
 const nodes = [node('a'), node('b')];
@@ -21,7 +21,10 @@ t.test('a pod with a RestartAllContainers rule needs a node that declares the fe
     chosenNodeOrMessage(createCluster({ nodes }).schedule(incomingPod)),
     "2 node(s) didn't match Pod's required features",
   );
-  t.equal(chosenNodeOrMessage(createCluster({ nodes: [node('a'), upgradedNode] }).schedule(incomingPod)), 'b');
+  t.equal(
+    chosenNodeOrMessage(createCluster({ nodes: [node('a'), upgradedNode] }).schedule(incomingPod)),
+    'b',
+  );
   t.has(nodeEvents(node('b'), upgradedNode), [{ kind: 'Node/UpdateDeclaredFeatures' }]);
 });
 
@@ -60,7 +63,9 @@ t.test('the node with the most storage is preferred, from 1.37 on', async (t) =>
   const listers = { claims: listerOf([makePvc('data')]), volumes, storageClasses };
   t.equal(chosenNodeOrMessage(createCluster({ nodes, listers }).schedule(podWithPvc)), 'a');
   t.equal(
-    chosenNodeOrMessage(createCluster({ nodes, listers, kubernetesVersion: newestVersion }).schedule(podWithPvc)),
+    chosenNodeOrMessage(
+      createCluster({ nodes, listers, kubernetesVersion: newestVersion }).schedule(podWithPvc),
+    ),
     'b',
   );
 });

@@ -3,7 +3,7 @@
 
 import type { Node, Pod, Toleration } from '@kubelab/api';
 import t from 'tap';
-import { createCluster, makeContainer, makePod, node, chosenNodeOrMessage, withRequests } from './support.js';
+import { chosenNodeOrMessage, createCluster, makeContainer, makePod, node, withRequests } from './support.js';
 
 interface FilterCase {
   readonly title: string;

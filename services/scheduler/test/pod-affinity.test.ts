@@ -5,11 +5,11 @@ import type { Namespace, Pod, PodAffinityTerm } from '@kubelab/api';
 import t from 'tap';
 import {
   type ClusterOptions,
+  chosenNodeOrMessage,
   createCluster,
   listerOf,
   makePod,
   node,
-  chosenNodeOrMessage,
   scoresOf,
   zoneLabel,
 } from './support.js';

@@ -201,7 +201,10 @@ const cases: readonly Case[] = [
     title: 'a pod is preempted to free its host port',
     nodes: [nodeA],
     pods: [
-      makePod('x', { boundTo: 'a', containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }] }),
+      makePod('x', {
+        boundTo: 'a',
+        containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }],
+      }),
     ],
     preemptor: makePod('high', {
       priority: 1,

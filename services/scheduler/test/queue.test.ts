@@ -40,7 +40,10 @@ function setUp(extraPlugins: readonly Plugin[] = []) {
   return { queue, addPod, rejectNext, advanceTo, gatedKeys };
 }
 
-const podDeleted: ClusterEvent = { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { boundTo: 'a' }) } };
+const podDeleted: ClusterEvent = {
+  kind: 'AssignedPod/Delete',
+  pod: { before: makePod('x', { boundTo: 'a' }) },
+};
 const nodeAdded = (...args: Parameters<typeof node>): ClusterEvent => ({
   kind: 'Node/Add',
   node: { after: node(...args) },
@@ -343,7 +346,10 @@ const hintCases: readonly {
   {
     plugin: 'InterPodAffinity',
     pendingPod: webPod(),
-    event: { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { boundTo: 'a', ...webAntiAffinity }) } },
+    event: {
+      kind: 'AssignedPod/Delete',
+      pod: { before: makePod('x', { boundTo: 'a', ...webAntiAffinity }) },
+    },
     title: 'a pod with anti-affinity to the waiting pod is deleted',
     requeues: true,
   },

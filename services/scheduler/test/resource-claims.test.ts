@@ -5,7 +5,14 @@ import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { schedulePod } from '../src/framework/schedule-pod.js';
 import { HintTable } from '../src/queue/hint-table.js';
-import { createCluster, joinedFeasibleNodeNames, listerOf, makePod, node, chosenNodeOrMessage } from './support.js';
+import {
+  chosenNodeOrMessage,
+  createCluster,
+  joinedFeasibleNodeNames,
+  listerOf,
+  makePod,
+  node,
+} from './support.js';
 import { metadataFor, pinnedToNode } from './volume-objects.js';
 
 const baseObject = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
@@ -22,7 +29,11 @@ const makeClaim = (
 });
 const allocatedOn = (name: string, ...consumerPods: string[]) => ({
   allocation: { nodeSelector: pinnedToNode(name).nodeAffinity.required },
-  reservedFor: consumerPods.map((podName) => ({ resource: 'pods', name: podName, uid: `uid-default-${podName}` })),
+  reservedFor: consumerPods.map((podName) => ({
+    resource: 'pods',
+    name: podName,
+    uid: `uid-default-${podName}`,
+  })),
 });
 const podWithClaims = (...names: string[]) =>
   makePod('p', { resourceClaims: names.map((name) => ({ name, resourceClaimName: name })) });

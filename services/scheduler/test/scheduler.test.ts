@@ -58,7 +58,16 @@ async function setUp(
       ({ type }) => type === 'PodScheduled',
     );
   const putPod = (added: Pod) => api.put('pods', added);
-  return { api, scheduler, advance: advanceTime, nodeOf, scheduledCondition, putPod, metrics, journalEntries };
+  return {
+    api,
+    scheduler,
+    advance: advanceTime,
+    nodeOf,
+    scheduledCondition,
+    putPod,
+    metrics,
+    journalEntries,
+  };
 }
 
 t.test('pods are spread over nodes, with an event for each', async (t) => {

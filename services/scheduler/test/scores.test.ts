@@ -127,7 +127,7 @@ const cases: readonly Case[] = [
     config: configWithStrategy('{ type: MostAllocated, resources: [{ name: example.com/gpu, weight: 1 }] }'),
   },
   {
-    title: "balance: equal CPU and memory utilization",
+    title: 'balance: equal CPU and memory utilization',
     plugin: balancePlugin,
     incomingPod: makePod('p', withRequests('2', '4Gi')),
     nodes: twoNodes,
@@ -135,7 +135,7 @@ const cases: readonly Case[] = [
   },
   // CPU is 75% used and memory 25%. The standard deviation is 0.25, so the score is 75.
   {
-    title: "balance: unequal CPU and memory utilization",
+    title: 'balance: unequal CPU and memory utilization',
     plugin: balancePlugin,
     incomingPod: makePod('p', withRequests('3', '2Gi')),
     nodes: twoNodes,

@@ -61,7 +61,11 @@ t.test("default constraints count the pods that match the pod's Services and its
     };
     const incomingPod = makePod('p', { labels: { ...appLabel, ...tierLabel } });
     incomingPod.metadata.ownerReferences = [{ apiVersion, kind, name: 'web', uid: 'u', controller: true }];
-    t.equal(joinedFeasibleNodeNames(createCluster({ nodes, pods, config, listers }), incomingPod), expected, kind);
+    t.equal(
+      joinedFeasibleNodeNames(createCluster({ nodes, pods, config, listers }), incomingPod),
+      expected,
+      kind,
+    );
   }
 });
 

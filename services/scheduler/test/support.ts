@@ -201,7 +201,14 @@ export function createCluster(clusterOptions: ClusterOptions): TestCluster {
     preemptions,
     schedule: (incomingPod, options = {}) => {
       snapshot.update(cache);
-      const context = { profile, snapshot, nominations: nominator, random: handle.random, searchCursor, ...options };
+      const context = {
+        profile,
+        snapshot,
+        nominations: nominator,
+        random: handle.random,
+        searchCursor,
+        ...options,
+      };
       return schedulePod(context, createPodInfo(incomingPod));
     },
   };

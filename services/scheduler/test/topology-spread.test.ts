@@ -4,12 +4,12 @@ import type { Pod, ReplicaSet, Service, TopologySpreadConstraint } from '@kubela
 import t from 'tap';
 import {
   type ClusterOptions,
+  chosenNodeOrMessage,
   createCluster,
   hostnameLabel,
   listerOf,
   makePod,
   node,
-  chosenNodeOrMessage,
   scoresOf,
   zoneLabel,
 } from './support.js';

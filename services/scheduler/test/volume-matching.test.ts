@@ -4,7 +4,15 @@
 
 import type { CSIStorageCapacity, PersistentVolume, Volume } from '@kubelab/api';
 import t from 'tap';
-import { createCluster, joinedFeasibleNodeNames, listerOf, makePod, node, chosenNodeOrMessage, zoneLabel } from './support.js';
+import {
+  chosenNodeOrMessage,
+  createCluster,
+  joinedFeasibleNodeNames,
+  listerOf,
+  makePod,
+  node,
+  zoneLabel,
+} from './support.js';
 import {
   boundPodWithPvcs,
   boundPvc,

@@ -6,7 +6,14 @@ import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod } from '@kub
 import t from 'tap';
 import type { Handle } from '../src/framework/contract.js';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { type ClusterOptions, createCluster, listerOf, makePod, chosenNodeOrMessage, zoneLabel } from './support.js';
+import {
+  type ClusterOptions,
+  chosenNodeOrMessage,
+  createCluster,
+  listerOf,
+  makePod,
+  zoneLabel,
+} from './support.js';
 import {
   boundPodWithPvcs,
   boundPvc,
@@ -225,7 +232,10 @@ const cases: readonly Case[] = [
     }),
     nodes: nodes.slice(0, 1),
     pods: [
-      makePod('x', { boundTo: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
+      makePod('x', {
+        boundTo: 'a',
+        volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }],
+      }),
     ],
     expected: 'a',
   },
@@ -290,7 +300,10 @@ t.test('a volume that is reserved for one pod is not used for the next one', asy
   const nodeInfo = testCluster.snapshot.node('b') ?? testCluster.cache.node('b');
   if (nodeInfo === undefined) throw new Error('no node b');
   t.equal(plugin?.reserve?.(info, nodeInfo), undefined);
-  t.match(chosenNodeOrMessage(testCluster.schedule(podWithPvcs('y'))), /didn't find available persistent volumes/);
+  t.match(
+    chosenNodeOrMessage(testCluster.schedule(podWithPvcs('y'))),
+    /didn't find available persistent volumes/,
+  );
   plugin?.unreserve?.(info, 'b');
   t.equal(chosenNodeOrMessage(testCluster.schedule(podWithPvcs('y'))), 'b');
 });

@@ -89,7 +89,9 @@ export class IncidentCluster {
     await incidentCluster.runUntilSettled(
       incidentCluster.#client.for<KubeObject>(deploymentKind).create(makeDeployment('web', 6, {})),
     );
-    await incidentCluster.runUntilSettled(incidentCluster.#client.for<KubeObject>(serviceKind).create(service));
+    await incidentCluster.runUntilSettled(
+      incidentCluster.#client.for<KubeObject>(serviceKind).create(service),
+    );
     await incidentCluster.runUntil(() => incidentCluster.#pods.list().filter(isReady).length === 6);
     await incidentCluster.advanceSeconds(30);
     return incidentCluster;

@@ -54,8 +54,12 @@ export class IncidentTrial {
     await incidentCluster.runUntil(() => incidentCluster.cluster.isReady());
     await incidentCluster.advanceSeconds(2);
     for (const name of ['web', ...patchedServices]) {
-      await incidentCluster.runUntilSettled(client.for<KubeObject>(deploymentKind).create(makePinnedDeployment(name)));
-      await incidentCluster.runUntilSettled(client.for<KubeObject>(serviceKind).create(makeService(name, 'ClusterIP')));
+      await incidentCluster.runUntilSettled(
+        client.for<KubeObject>(deploymentKind).create(makePinnedDeployment(name)),
+      );
+      await incidentCluster.runUntilSettled(
+        client.for<KubeObject>(serviceKind).create(makeService(name, 'ClusterIP')),
+      );
     }
     await incidentCluster.advanceSeconds(8);
     const machines = [...incidentCluster.cluster.machines.values()];
@@ -77,7 +81,8 @@ export class IncidentTrial {
     await incidentCluster.advanceSeconds(1);
     for (const plannedFault of schedule) {
       // Raise the write rate shortly before each fault, so that the start of an outage is measured precisely.
-      const warmUpMs = faults.length === 0 ? fullRateDurationMs : Math.min(fullRateDurationMs, plannedFault.gapMs);
+      const warmUpMs =
+        faults.length === 0 ? fullRateDurationMs : Math.min(fullRateDurationMs, plannedFault.gapMs);
       await incidentCluster.advanceSeconds(Math.max(0, plannedFault.gapMs - warmUpMs) / 1_000);
       this.#writer.fullRateUntilMs = incidentCluster.nowMs + fullRateDurationMs;
       await incidentCluster.advanceSeconds(warmUpMs / 1_000);
@@ -86,7 +91,12 @@ export class IncidentTrial {
         faults.every(({ victim, toMs }) => victim !== name || toMs < incidentCluster.nowMs - 3_000);
       const fallbackVictims = plannedFault.action === 'change' ? [] : incidentCluster.cluster.etcd.members();
       const victim = [...this.#candidateVictims(plannedFault), ...fallbackVictims].find(isUnaffected) ?? '';
-      const fault = { ...plannedFault, victim, fromMs: incidentCluster.nowMs, toMs: Number.POSITIVE_INFINITY };
+      const fault = {
+        ...plannedFault,
+        victim,
+        fromMs: incidentCluster.nowMs,
+        toMs: Number.POSITIVE_INFINITY,
+      };
       faults.push(fault);
       repairs.push(this.#injectAndRepair(fault));
     }
@@ -130,7 +140,9 @@ export class IncidentTrial {
 
   async #hasRecovered(startMs: number): Promise<boolean> {
     const { incidentCluster } = this;
-    const hasLeaders = ['scheduler', 'controller-manager'].every((kind) => incidentCluster.leaderOf(kind) !== '');
+    const hasLeaders = ['scheduler', 'controller-manager'].every(
+      (kind) => incidentCluster.leaderOf(kind) !== '',
+    );
     if (
       !hasLeaders ||
       !incidentCluster.cluster.isReady() ||
@@ -158,7 +170,10 @@ export class IncidentTrial {
       role === 'port' ? { ports: [{ port: 80, targetPort }] } : { selector: { app } };
     const [inject, repair] = {
       kill: [() => incidentCluster.crash(victim, role === 'node'), () => incidentCluster.restart(victim)],
-      pause: [() => incidentCluster.simulation.pause(victim), () => incidentCluster.simulation.resume(victim)],
+      pause: [
+        () => incidentCluster.simulation.pause(victim),
+        () => incidentCluster.simulation.resume(victim),
+      ],
       isolate: [() => incidentCluster.isolate(victim), () => incidentCluster.rejoin(victim)],
       change: [
         () => this.#breakService(fault, specPatch('wrong', 81)),

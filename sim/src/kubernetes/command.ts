@@ -75,7 +75,9 @@ async function runAndReport(
   const { print } = output;
   const result = await runClusterSeed({ seed, plantedBug: bug, minutes, withLogs: logs });
   const reportedRun =
-    result.violation === undefined || !shouldShrink ? result : await shrinkFailure(command, result, bug, output);
+    result.violation === undefined || !shouldShrink
+      ? result
+      : await shrinkFailure(command, result, bug, output);
   const { record } = command;
   const { schedule } = reportedRun;
   if (record !== undefined) await runClusterSeed({ seed, plantedBug: bug, minutes, schedule, record });

@@ -26,7 +26,10 @@ const serviceLabel = 'kubernetes.io/service-name';
  * Lists every difference between the desired and the actual state of a simulated cluster. An empty list means
  * that the controllers have converged.
  */
-export function convergenceProblems(etcdMirror: EtcdMirror, machines: ReadonlyMap<string, Machine>): string[] {
+export function convergenceProblems(
+  etcdMirror: EtcdMirror,
+  machines: ReadonlyMap<string, Machine>,
+): string[] {
   return [
     ...checkDeployments(etcdMirror),
     ...checkStatefulSets(etcdMirror),
@@ -226,7 +229,9 @@ function checkQuotas(etcdMirror: EtcdMirror): string[] {
 function checkOrphanedEndpoints(etcdMirror: EtcdMirror): string[] {
   const namespacedName = ({ metadata }: KubeObject) => `${metadata.namespace}/${metadata.name}`;
   const services = new Set(etcdMirror.list('Service').map(namespacedName));
-  const orphans = etcdMirror.list('Endpoints').filter((endpoints) => !services.has(namespacedName(endpoints)));
+  const orphans = etcdMirror
+    .list('Endpoints')
+    .filter((endpoints) => !services.has(namespacedName(endpoints)));
   return orphans.map(
     (endpoints) => `Endpoints ${namespacedName(endpoints)} remain after their Service was deleted`,
   );

@@ -167,7 +167,10 @@ class ClusterRun {
     void this.#etcdMirror.watchStore(observer.world, observer.store);
     if (!(await this.#runUntil(readyTimeoutMs, () => cluster.isReady())))
       return this.#failTimedOut('ready', readyTimeoutMs, [`not ready: ${cluster.describeUnready()}`]);
-    const user = new SimulatedUser({ ...cluster.adminClient('person'), note: (line) => this.#addToTimeline(line) });
+    const user = new SimulatedUser({
+      ...cluster.adminClient('person'),
+      note: (line) => this.#addToTimeline(line),
+    });
     this.#watchers = watcherHosts.map(
       (host) => new Watcher(cluster.adminClient(host), (violation) => this.#fail(violation)),
     );

@@ -21,7 +21,8 @@ export const addressText = ({ host, port }: Address): string => `${host}:${port}
 
 /** Returns the local addresses of the API endpoint, the supervisor and the dashboard. */
 export function ports(port: number) {
-  const addressOf = (kind: string, name: string) => local(port + portOf(descriptionOf(kind), name).hostPortOffset);
+  const addressOf = (kind: string, name: string) =>
+    local(port + portOf(descriptionOf(kind), name).hostPortOffset);
   return {
     endpoint: addressOf('endpoint', 'api'),
     supervisor: local(port + supervisorPortOffset),

@@ -1,7 +1,7 @@
 import {
   type ClusterLayout,
-  type Instance,
   hostNodeOf,
+  type Instance,
   portOf,
   type Settings,
   type Topology,
@@ -73,7 +73,8 @@ export function containerLayoutOf(
   topology: Topology,
   { containerIp, nodeIp, settings }: Orchestrator,
 ): ClusterLayout {
-  const containerPort = (instance: Instance, port: string) => portOf(instance.description, port).containerPort;
+  const containerPort = (instance: Instance, port: string) =>
+    portOf(instance.description, port).containerPort;
   return {
     topology,
     network: { ...containerRanges, mode: 'interface', nodeIp, dnsListen: () => '0.0.0.0:10053' },
@@ -94,10 +95,7 @@ export const networkPrefixExpression = `\${KUBELAB_NET:-172.30.64}`;
  * Returns the layout of a Docker Compose cluster. Callers that only need the components' addresses can omit
  * the user's `settings`.
  */
-export function composeLayoutOf(
-  topology: Topology,
-  settings: Orchestrator['settings'] = {},
-): ClusterLayout {
+export function composeLayoutOf(topology: Topology, settings: Orchestrator['settings'] = {}): ClusterLayout {
   const containerLayout = containerLayoutOf(topology, {
     containerIp: (instance) => fixedIp(networkPrefixExpression, instance),
     nodeIp: (node) => machineIp(networkPrefixExpression, node),

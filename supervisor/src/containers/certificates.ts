@@ -74,7 +74,11 @@ async function issueValidAndExpired(world: World, pki: string, requests: readonl
 }
 
 function composeCertificateRequests(cluster: ClusterOptions, net: string): CertificateSpec[] {
-  const addresses = { net, hasDynamicAddresses: false, address: cluster.published?.address ?? wildcardAddress };
+  const addresses = {
+    net,
+    hasDynamicAddresses: false,
+    address: cluster.published?.address ?? wildcardAddress,
+  };
   return containerCertificateRequests(topologyOf(cluster), addresses);
 }
 

@@ -142,7 +142,8 @@ class ContainerControl {
   async #requestExit(action: 'kill' | 'restart' | 'stop' | 'expire', wholeNode = false): Promise<void> {
     const { clock, timers } = this.#dependencies.context.world;
     await this.#sendAction(action, wholeNode);
-    if (action === 'kill' || action === 'restart') this.#target.expectRestart({ countsAsCrash: action === 'kill' });
+    if (action === 'kill' || action === 'restart')
+      this.#target.expectRestart({ countsAsCrash: action === 'kill' });
     const untilMs = clock.monotonicMs() + exitTimeoutMs;
     while (this.#target.client.connected && clock.monotonicMs() < untilMs) await timers.sleep(pollMs / 4);
   }

@@ -1,4 +1,4 @@
-import { type Instance, instancesOf, hostNodeOf, type Topology } from '@kubelab/topology';
+import { hostNodeOf, type Instance, instancesOf, type Topology } from '@kubelab/topology';
 import { topologyOf } from '../cluster/cluster-options.js';
 import { machineName } from '../cluster/container-layout.js';
 

@@ -55,8 +55,8 @@ export class WatchedContainer {
   }
 
   /**
-   * Call this before terminating the process. If `countsAsCrash` is true, the restart is added to `restarts`, as for
-   * a kill.
+   * Call this before terminating the process. If `countsAsCrash` is true, the restart is added to `restarts`,
+   * as for a kill.
    */
   expectRestart({ countsAsCrash }: { readonly countsAsCrash: boolean }): void {
     this.#expectedRestart = { atMs: this.#context.world.clock.monotonicMs(), countsAsCrash };
@@ -67,7 +67,8 @@ export class WatchedContainer {
     const status = await queryComponentStatus(this.#context.world, this.spec, this.client);
     const { startTime } = status;
     if (startTime !== undefined && startTime !== this.#startTime) {
-      if (this.#startTime !== undefined && this.#expectedRestart?.countsAsCrash !== false) this.#restarts += 1;
+      if (this.#startTime !== undefined && this.#expectedRestart?.countsAsCrash !== false)
+        this.#restarts += 1;
       this.#startTime = startTime;
       this.#expectedRestart = undefined;
     }

@@ -3,7 +3,12 @@
 
 import { WireError } from '@kubelab/wire';
 import { components } from '../cluster/topology.js';
-import { connectMembers, type MemberAddress, type MembershipClient, type EtcdMemberStatus } from './members.js';
+import {
+  connectMembers,
+  type EtcdMemberStatus,
+  type MemberAddress,
+  type MembershipClient,
+} from './members.js';
 import type { Step, StepDependencies } from './step.js';
 
 /** Returns the reason why a member must not leave now, or undefined if the others keep a quorum. */

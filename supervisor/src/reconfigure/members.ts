@@ -62,7 +62,7 @@ export function connectMembers(
     // A deposed leader may still report itself as leader, so the highest term wins. The term is 0 for
     // non-leaders.
     leaderConnection = statuses
-      .filter(({ leaderTerm: leaderTerm }) => leaderTerm > 0)
+      .filter(({ leaderTerm }) => leaderTerm > 0)
       .sort((a, b) => b.leaderTerm - a.leaderTerm)[0]?.connection;
     return statuses;
   };

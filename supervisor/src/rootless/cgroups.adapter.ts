@@ -87,7 +87,7 @@ export async function assignCgroup(
  */
 async function prioritizeComponents(clusterCgroup: string): Promise<void> {
   if (isCgroupV2()) await enableControllers(`${mountPoint}${clusterCgroup}`);
-  const { file, defaultWeight: defaultWeight } = isCgroupV2()
+  const { file, defaultWeight } = isCgroupV2()
     ? { file: 'cpu.weight', defaultWeight: 100 }
     : { file: 'cpu.shares', defaultWeight: 1024 };
   for (const folder of cgroupFolders(`${clusterCgroup}/${componentsGroup}`)) {

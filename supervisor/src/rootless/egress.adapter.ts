@@ -82,7 +82,10 @@ export function parseAuthority(authority: string): Address | undefined {
   return host === undefined || port < 1 || port > 65_535 ? undefined : { host, port };
 }
 
-async function handlePortCheck({ method, url = '' }: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handlePortCheck(
+  { method, url = '' }: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
   const [, protocol, authority = ''] = /^\/try-port\/(TCP|UDP)\/(127\..*)$/.exec(url) ?? [];
   const target = parseAuthority(authority);
   const respond = (status: number, text: string) =>

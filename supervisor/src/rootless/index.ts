@@ -1,10 +1,10 @@
 export { podsCgroupRoot, removeStaleCgroup } from './cgroups.adapter.js';
 export { bundledUnsharePath, systemPath } from './contract.js';
-export { spawnInNamespaces } from './spawn-in-namespaces.adapter.js';
 export { currentUser, findIdMappings } from './ids.adapter.js';
 export { startOutboundNetwork } from './outbound-network.adapter.js';
 export { startRootlessCluster } from './outside.js';
 export { publishedAddresses } from './published-services.js';
 export { removeContainerFiles, removeImageFiles } from './remove.js';
 export { probeSystemdScope } from './scope.adapter.js';
+export { spawnInNamespaces } from './spawn-in-namespaces.adapter.js';
 export { readLastOutputLine, startInNamespaces } from './start-in-namespaces.js';

@@ -2,9 +2,9 @@ import type { Placement } from '../cluster/placement.js';
 import type { SupervisorHost } from '../control/host.js';
 import { allocatorSettings, supervisorFlags } from '../processes/process-settings.js';
 import { assignCgroup } from './cgroups.adapter.js';
-import { spawnInNamespaces } from './spawn-in-namespaces.adapter.js';
 import { currentUser, findIdMappings } from './ids.adapter.js';
 import { probeSystemdScope } from './scope.adapter.js';
+import { spawnInNamespaces } from './spawn-in-namespaces.adapter.js';
 
 export interface NamespacesOptions {
   /** Selects the Linux namespaces. With 'user-namespace', a user namespace is created too. */

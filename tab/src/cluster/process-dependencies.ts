@@ -66,11 +66,9 @@ function createDebugService(options: DebugOptions): WireService {
     stream: {
       ...simulationService.stream,
       [messageStreamMethod]: (stream, request, context) =>
-        (context.from === dashboardName ? dashboardService : simulationService).stream?.[messageStreamMethod]?.(
-          stream,
-          request,
-          context,
-        ),
+        (context.from === dashboardName ? dashboardService : simulationService).stream?.[
+          messageStreamMethod
+        ]?.(stream, request, context),
     },
   };
 }

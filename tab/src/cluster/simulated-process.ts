@@ -74,7 +74,9 @@ export class SimulatedProcess {
       pid: this.#currentRun?.pid ?? null,
       address: `${name}:${wireAddressOf(name).port}`,
       state:
-        this.state === 'running' && this.#reachableComponent === undefined ? stateWhileUnreachable : this.state,
+        this.state === 'running' && this.#reachableComponent === undefined
+          ? stateWhileUnreachable
+          : this.state,
       role: this.#reachableComponent?.role() ?? '',
       ready: this.isReady,
       restarts: this.#restarts,

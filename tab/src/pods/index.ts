@@ -111,7 +111,7 @@ export class SimulatedPods {
     return startDns(world, {
       ...config,
       dnsListen: { host: `192.168.49.${200 + config.index}`, port: 53 },
-      clusterDomain: clusterDomain,
+      clusterDomain,
       clusterIp: this.#dnsIp,
       upstreams: [{ host: userMachineIp, port: 53 }],
       sockets: createDnsSockets(this.#network),

@@ -1,4 +1,4 @@
-import { type WebsiteAssets, Transcript } from '@kubelab/dashboard/tab';
+import { Transcript, type WebsiteAssets } from '@kubelab/dashboard/tab';
 import type { ReplayPoint } from './replay-point.js';
 import { SimulationRun } from './run.js';
 
@@ -8,7 +8,10 @@ export interface RunWithTranscript {
   readonly transcript: Transcript;
 }
 
-export async function startRunWithTranscript(website: WebsiteAssets, seed: number): Promise<RunWithTranscript> {
+export async function startRunWithTranscript(
+  website: WebsiteAssets,
+  seed: number,
+): Promise<RunWithTranscript> {
   const run = new SimulationRun(website, seed);
   const transcript = new Transcript();
   run.shellListeners.add((event) => transcript.add(event));

@@ -1,4 +1,10 @@
-import type { RecordedUserAction, MessageFilter, ShellEvent, WebsiteAssets, StepResult } from '@kubelab/dashboard/tab';
+import type {
+  MessageFilter,
+  RecordedUserAction,
+  ShellEvent,
+  StepResult,
+  WebsiteAssets,
+} from '@kubelab/dashboard/tab';
 import { Cluster } from '../cluster/cluster.js';
 import type { Shell } from '../contract.js';
 import { createShell } from '../shell/index.js';
@@ -156,7 +162,10 @@ export class SimulationRun {
   }
 
   replayPointAt(timeUs: number): ReplayPoint {
-    return replayPointBefore(this.currentReplayPoint(), Math.max(this.#readyAtUs, Math.min(timeUs, this.#nowUs)));
+    return replayPointBefore(
+      this.currentReplayPoint(),
+      Math.max(this.#readyAtUs, Math.min(timeUs, this.#nowUs)),
+    );
   }
 }
 

@@ -1,7 +1,7 @@
 import { ApiError, findResourceByName, kinds } from '@kubelab/api';
 import { completionsAfter } from '@kubelab/cli/in-tab';
 import { type ApiTransport, Client } from '@kubelab/client';
-import { commonFlags, verbs as ownVerbs, commandNameOf } from '@kubelab/kubectl';
+import { commandNameOf, commonFlags, verbs as ownVerbs } from '@kubelab/kubectl';
 import { imageNames } from '../pods/images/catalogue.js';
 import type { Files } from '../pods/system/files.js';
 import { Pipe } from '../pods/system/pipe.js';

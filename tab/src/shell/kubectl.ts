@@ -122,12 +122,19 @@ async function runKubectl(
   if (kubeconfigFile !== undefined) task.env.set('KUBECONFIG', kubeconfigFile);
   const { namespace, flags } =
     verb === 'config' ? { namespace: 'default', flags: [] } : resolveContext(task, contextName);
-  const verbs = browserKubectlVerbs.map((verb): Verb => ({ ...verb, run: (run) => verb.run(run, task, session) }));
+  const verbs = browserKubectlVerbs.map(
+    (verb): Verb => ({ ...verb, run: (run) => verb.run(run, task, session) }),
+  );
   const { world, exit } = createCommandWorld(context.wire.world, task.system.files);
   const removeAbortListener = onAbort(task.signal, exit);
   const environment = {
     connectionTo: (server: string | undefined) =>
-      createServerConnection(context, { ...context.wire, world }, task, verb === 'config' ? undefined : server),
+      createServerConnection(
+        context,
+        { ...context.wire, world },
+        task,
+        verb === 'config' ? undefined : server,
+      ),
     version: context.version,
     kubelabCommand: undefined,
     namespace,

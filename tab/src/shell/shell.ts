@@ -9,12 +9,12 @@ import { Files } from '../pods/system/files.js';
 import { Pipe } from '../pods/system/pipe.js';
 import {
   exitCodeIfKilled,
-  sigintExitCode,
   notFoundExitCode,
   printLines,
   resolvePath,
   runKillable,
   runProgram,
+  sigintExitCode,
 } from '../pods/system/task.js';
 import { complete } from './complete.js';
 import { help } from './help.js';

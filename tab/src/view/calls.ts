@@ -36,7 +36,9 @@ export function createWorkerCalls({ run, player, viewer }: ActiveRun): Omit<Work
     openStreams: async () => run.user.unattachedStreams(),
     moment: (atMs) =>
       player.runExclusive(() =>
-        encodeReplayPoint(atMs === undefined ? run.currentReplayPoint() : run.replayPointAt(Math.round(atMs * 1_000))),
+        encodeReplayPoint(
+          atMs === undefined ? run.currentReplayPoint() : run.replayPointAt(Math.round(atMs * 1_000)),
+        ),
       ),
   };
 }

@@ -1,8 +1,8 @@
-import type { FromWorker, InitialState, Phase, WebsiteAssets, ToWorker } from '@kubelab/dashboard/tab';
+import type { FromWorker, InitialState, Phase, ToWorker, WebsiteAssets } from '@kubelab/dashboard/tab';
 import { realClock, realTimers } from '@kubelab/world';
 import { runLimits, TabError } from '../run/inputs.js';
-import { decodeReplayPoint, encodeReplayPoint, type ReplayPoint } from '../run/replay-point.js';
 import { Player } from '../run/player.js';
+import { decodeReplayPoint, encodeReplayPoint, type ReplayPoint } from '../run/replay-point.js';
 import { Replayer, type RunWithTranscript, startRunWithTranscript } from '../run/replayer.js';
 import type { SimulationRun } from '../run/run.js';
 import { createWorkerCalls } from './calls.js';
@@ -34,7 +34,12 @@ export class DashboardServer {
   #shouldContinueReplay = true;
   #unsubscribeFromTranscript = () => {};
 
-  constructor(website: WebsiteAssets, initialState: InitialState, post: PostToDashboard, replayer = new Replayer()) {
+  constructor(
+    website: WebsiteAssets,
+    initialState: InitialState,
+    post: PostToDashboard,
+    replayer = new Replayer(),
+  ) {
     this.#post = post;
     this.#activeRun = this.#startRun(website, initialState, replayer);
     this.#activeRun.catch((error: unknown) => this.#fail(error));

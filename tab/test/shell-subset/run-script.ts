@@ -58,7 +58,10 @@ export function runInRealShell(shell: ReferenceShell, scripts: readonly string[]
   const lines = [
     'awk() { mawk "$@"; }',
     'sed() { command sed --sandbox "$@"; }',
-    ...scripts.map((script) => `(eval ${shellQuote(script)}) </dev/null; printf '${exitCodeDelimiter}%s${exitCodeDelimiter}' $?`),
+    ...scripts.map(
+      (script) =>
+        `(eval ${shellQuote(script)}) </dev/null; printf '${exitCodeDelimiter}%s${exitCodeDelimiter}' $?`,
+    ),
   ];
   const { stdout, error } = spawnSync(shell, referenceOptions[shell], {
     input: `${lines.join('\n')}\n`,

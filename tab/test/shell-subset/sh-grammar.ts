@@ -109,7 +109,8 @@ function randomCondition(choose: Chooser): string {
     'true',
     'false',
     () => `[ ${choose.maybe('! ')}${choose.oneOf(test, text)} ]`,
-    () => `[[ ${extendedTest()}${choose.repeat(0, 2, () => ` ${choose.oneWordOf('&& ||')} ${extendedTest()}`)} ]]`,
+    () =>
+      `[[ ${extendedTest()}${choose.repeat(0, 2, () => ` ${choose.oneWordOf('&& ||')} ${extendedTest()}`)} ]]`,
     () => `((${randomArithmetic(choose, 2)}))`,
   );
 }

@@ -46,7 +46,9 @@ export function randomRegex(choose: Chooser, dialect: RegexDialect, { repeatsGro
           String.raw`. \. \* \t [ab] [^a] [a-c] [0-9] [^,:] []a] [a-] [[:alpha:]] [[:space:]] [^[:digit:]b]`,
         ),
       () =>
-        dialect === 'awk' ? choose.oneOf(' ', '[ \\t]', '\\/') : choose.oneWordOf(String.raw`\w \s \S \W a b`),
+        dialect === 'awk'
+          ? choose.oneOf(' ', '[ \\t]', '\\/')
+          : choose.oneWordOf(String.raw`\w \s \S \W a b`),
     );
   const sequence = () => choose.repeat(1, 2, () => character() + choose.maybe(repetition()));
   const group = () =>

@@ -1,4 +1,4 @@
-import { addressText, type ClusterOptions, addressFromHost, topologyOf } from '@kubelab/supervisor/cluster';
+import { addressFromHost, addressText, type ClusterOptions, topologyOf } from '@kubelab/supervisor/cluster';
 import { instancesOf } from '@kubelab/topology';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { shellPathOnHost } from '../../features/access/host-paths.js';

@@ -47,7 +47,7 @@ export async function restore(
     // A restore does not wait for the lock, because it would overwrite the result of the other command.
     else
       await withCommandLock(host, { target: known, command: 'restore', waitMs: 0 }, ({ lostSignal }) =>
-        restoreInto(host, { known, lostSignal: lostSignal }, backup, options),
+        restoreInto(host, { known, lostSignal }, backup, options),
       );
   } finally {
     await file.close();
@@ -57,14 +57,15 @@ export async function restore(
 /** Restores into an existing cluster, running or stopped. `lostSignal` aborts if the command lock is lost. */
 async function restoreInto(
   host: CommandHost,
-  { known, lostSignal: lostSignal }: { readonly known: KnownCluster; readonly lostSignal: AbortSignal | undefined },
+  { known, lostSignal }: { readonly known: KnownCluster; readonly lostSignal: AbortSignal | undefined },
   backup: Backup,
   options: RestoreOptions,
 ): Promise<void> {
   const { world, terminal } = host;
   const { cluster, tls } = known;
   const isClusterRunning = await isSupervisorRunning(world, known);
-  if (!isClusterRunning && (cluster.containers === true || cluster.byHand)) throw new NoSupervisorError(cluster);
+  if (!isClusterRunning && (cluster.containers === true || cluster.byHand))
+    throw new NoSupervisorError(cluster);
   const plan = planRestore(backup, { cluster, caPem: tls.caPem, withVolumes: options.volumes !== false });
   for (const note of plan.notes) terminal.progress(`note: ${note}`);
   const location = cluster.containers === true ? 'docker compose' : cluster.dataDirectory;

@@ -9,7 +9,7 @@ import {
 import { columns, UsageError } from '@kubelab/terminal';
 import { subnetClaimAddress } from '@kubelab/topology';
 import { DiskError } from '@kubelab/world';
-import { updateClusterFile, readByHandCluster } from '../../features/by-hand/data-directory.js';
+import { readByHandCluster, updateClusterFile } from '../../features/by-hand/data-directory.js';
 import {
   emptyCluster,
   possibleInstances,

@@ -4,10 +4,10 @@ import { styled, UsageError } from '@kubelab/terminal';
 import { type Instance, programPathOf } from '@kubelab/topology';
 import type { ClusterFacts } from '../../features/by-hand/contract.js';
 import {
-  updateClusterFile,
   logPaths,
   readLines,
   requireByHandCluster,
+  updateClusterFile,
 } from '../../features/by-hand/data-directory.js';
 import {
   buildComponentFlags,

@@ -131,7 +131,9 @@ async function chooseKubernetesVersion(
   // folder is new, and Compose files of kubelab 0.12 and earlier do not pass a version.
   if (existingCluster === undefined && (options.hasDynamicAddresses || env[versionVariable] === undefined))
     return requestedVersion;
-  const deletionHint = options.hasDynamicAddresses ? "'s volumes and folder" : " with 'docker compose down --volumes'";
+  const deletionHint = options.hasDynamicAddresses
+    ? "'s volumes and folder"
+    : " with 'docker compose down --volumes'";
   return chooseVersion(requestedVersion, existingCluster, {
     remedy: `Unset ${versionVariable}, or delete the cluster${deletionHint}`,
     printNote: (line) => terminal.print(line),

@@ -11,7 +11,12 @@ import {
   podKey,
 } from '@kubelab/chaos';
 import { columns, styled, UsageError } from '@kubelab/terminal';
-import { callChaos, type EngineOptions, lastsUntilHealed, withChaosEngine } from '../../features/faults/engine.js';
+import {
+  callChaos,
+  type EngineOptions,
+  lastsUntilHealed,
+  withChaosEngine,
+} from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 export async function chaosInject(

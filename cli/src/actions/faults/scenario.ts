@@ -1,8 +1,8 @@
 import {
+  checkerAndScenarioMethods,
   grantTemporarily,
   humanDuration,
   type LabSummary,
-  checkerAndScenarioMethods,
   type ScenarioEvent,
 } from '@kubelab/chaos';
 import { readScenarioFile } from '@kubelab/chaos-engine';
@@ -73,7 +73,8 @@ export async function runScenario(
         if ('state' in event && event.state === 'waiting') {
           progressLine.clear();
           await presenter.present(event);
-          if (!isInterrupted) await client.request(checkerAndScenarioMethods.proceed, { head: {}, payload: noBytes });
+          if (!isInterrupted)
+            await client.request(checkerAndScenarioMethods.proceed, { head: {}, payload: noBytes });
           continue;
         }
         // A `loan` event asks this command to grant chaos-0 temporary permissions, using the user's

@@ -1,4 +1,4 @@
-import { describeOutage, checkerAndScenarioMethods, type VerdictReport } from '@kubelab/chaos';
+import { checkerAndScenarioMethods, describeOutage, type VerdictReport } from '@kubelab/chaos';
 import { LiveLine, styled, type Terminal } from '@kubelab/terminal';
 import { noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { type EngineOptions, withChaosEngine } from '../../features/faults/engine.js';
@@ -28,7 +28,11 @@ export function verdict(host: CommandHost, dataDirectory: string, options: Verdi
   return withChaosEngine(host, dataDirectory, options, async (client) => {
     const { action, clients } = options;
     const method =
-      action === 'start' ? checkerAndScenarioMethods.start : action === 'stop' ? checkerAndScenarioMethods.stop : checkerAndScenarioMethods.status;
+      action === 'start'
+        ? checkerAndScenarioMethods.start
+        : action === 'stop'
+          ? checkerAndScenarioMethods.stop
+          : checkerAndScenarioMethods.status;
     const head = clients === undefined ? {} : { clients };
     let report = parseVerdictReport(
       (await client.request(method, { head, payload: noBytes }, { deadlineMs })).head,

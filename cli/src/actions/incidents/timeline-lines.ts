@@ -2,8 +2,8 @@
 
 import { summaryOf } from '@kubelab/history/incident-summary';
 import {
-  dateText,
   collapsedStepsText,
+  dateText,
   hasRelapsed,
   inferenceText,
   offsetText,

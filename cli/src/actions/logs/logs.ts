@@ -67,13 +67,19 @@ export async function printLogs(
   let position = '';
   let printedCount = 0;
   let deferredGaps: Gap[] = [];
-  for await (const { lines, gaps, older: olderPageCursor, ...page } of readStoredPages(queryLogs, filter, lineLimit)) {
+  for await (const { lines, gaps, older: olderPageCursor, ...page } of readStoredPages(
+    queryLogs,
+    filter,
+    lineLimit,
+  )) {
     // Omits gaps that are older than the first line shown by --tail. Defers gaps that are newer than this
     // page's last line.
     const beginsTail = printedCount === 0 && (olderPageCursor !== undefined || lineLimit === 0);
     const fromMs = beginsTail ? (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY) : 0;
     const toMs = lines.at(-1)?.timeMs ?? 0;
-    const unprintedGaps = [...deferredGaps, ...seenGaps.takeUnseen(gaps)].filter(({ timeMs }) => timeMs >= fromMs);
+    const unprintedGaps = [...deferredGaps, ...seenGaps.takeUnseen(gaps)].filter(
+      ({ timeMs }) => timeMs >= fromMs,
+    );
     deferredGaps = unprintedGaps.filter(({ timeMs }) => timeMs > toMs);
     await printer.print(
       mergeLinesAndGaps(

@@ -1,7 +1,7 @@
 import { on } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import type { RunInShell } from '@kubelab/chaos-engine';
-import type { FromWorker, WebsiteAssets, ToWorker } from '@kubelab/dashboard/tab';
+import type { FromWorker, ToWorker, WebsiteAssets } from '@kubelab/dashboard/tab';
 import { UsageError } from '@kubelab/terminal';
 
 /** The static website that `kubelab site` generates, which simulates a cluster in a browser tab. */

@@ -4,8 +4,8 @@ import {
   formatBodyLines,
   type ListedMessage,
   MessageArchive,
-  type OpenedMessage,
   type MessageWithBody,
+  type OpenedMessage,
 } from '@kubelab/telemetry/contents';
 import { styled, type Terminal } from '@kubelab/terminal';
 import { bytesText } from '@kubelab/world/helpers';

@@ -2,8 +2,8 @@ import {
   type Finding,
   formatAction,
   formatFieldChanges,
-  isProblem,
   formatRef,
+  isProblem,
   type ObjectChange,
   suggestRemedy,
 } from '@kubelab/history-service/diagnosis';

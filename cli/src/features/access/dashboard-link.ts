@@ -1,8 +1,8 @@
 import {
   addressesOf,
+  addressFromHost,
   addressText,
   type KnownCluster,
-  addressFromHost,
   ports,
   reachableAddress,
 } from '@kubelab/supervisor/cluster';

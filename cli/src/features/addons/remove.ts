@@ -54,7 +54,7 @@ export async function listCustomResources(
   for (const { metadata } of crds) {
     const kind = await findCustomKind(
       client,
-      ({ resource: resource, group }) => `${resource}.${group}` === metadata.name,
+      ({ resource, group }) => `${resource}.${group}` === metadata.name,
     );
     if (kind !== undefined) objects.push((await client.for(kind).list()).items);
   }

@@ -221,7 +221,9 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
   }
   if (snapshot === undefined) throw new TarError(`its second entry is not ${entryNames.snapshot}`);
   if (position !== file.sizeBytes - trailerBytes) throw new TarError('it has extra data after its entries');
-  const volumes = new Map([...volumeRanges].map(([volume, byteRange]) => [volume, () => readChunks(file, byteRange)]));
+  const volumes = new Map(
+    [...volumeRanges].map(([volume, byteRange]) => [volume, () => readChunks(file, byteRange)]),
+  );
   return { snapshot: createSnapshotSource(file, snapshot), volumes, gaps };
 }
 

@@ -67,7 +67,9 @@ export function planRestore(
   if (volumes.length > 0 && target.nodes.length === 0)
     throw new UsageError('this cluster has no node to hold the volume data; add one, or use --no-volumes');
   if (volumes.length > 0)
-    notes.push(`all pods are restarted, and the data of ${formatCount(volumes.length, 'volume')} is replaced`);
+    notes.push(
+      `all pods are restarted, and the data of ${formatCount(volumes.length, 'volume')} is replaced`,
+    );
   if (allVolumes.length > volumes.length)
     notes.push(
       `the data of ${formatCount(allVolumes.length - volumes.length, 'volume')} is not restored; existing data is left unchanged, and other volumes are empty`,

@@ -1,4 +1,4 @@
-import type { RestorableMember, EditableSnapshot } from '@kubelab/etcd-raft/backup';
+import type { EditableSnapshot, RestorableMember } from '@kubelab/etcd-raft/backup';
 import type { VolumeFolders } from '@kubelab/kubelet/backup';
 import { UsageError } from '@kubelab/terminal';
 import type { Address, World } from '@kubelab/world';

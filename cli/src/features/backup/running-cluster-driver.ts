@@ -254,7 +254,9 @@ export class RunningClusterDriver implements RestoreDriver {
   }
 
   async #fetchMemberRevision(name: string): Promise<number> {
-    return Number(valueAt(await this.#caller.tryQuery(name, 'store.status', 1_000), 'header', 'revision') ?? 0);
+    return Number(
+      valueAt(await this.#caller.tryQuery(name, 'store.status', 1_000), 'header', 'revision') ?? 0,
+    );
   }
 
   /** Waits until a component responds, and its status matches. */

@@ -8,7 +8,9 @@ import { findTutorialProgress, startCommand } from './steps.js';
 
 const isRunning = ({ pid }: ComponentFacts) => pid !== undefined;
 const logCommand = ({ name, isStaticPod }: ComponentFacts) =>
-  isStaticPod ? `kubelab kubectl logs -n kube-system ${name}-${firstNodeName}` : `kubelab by-hand log ${name}`;
+  isStaticPod
+    ? `kubelab kubectl logs -n kube-system ${name}-${firstNodeName}`
+    : `kubelab by-hand log ${name}`;
 
 /** Returns the observed state of one component. */
 export function factsOf({ components }: ClusterFacts, name: string): ComponentFacts {
@@ -105,7 +107,8 @@ export function findQuorumProblem({ components }: ClusterFacts): string | undefi
   return `etcd has no quorum: it needs ${quorumSize} of ${voters.length} members and has ${runningCount}, so nothing can be written: '${restartCommand(stoppedVoter)}'`;
 }
 
-const restartCommand = ({ name, isStaticPod }: ComponentFacts) => startCommand(isStaticPod ? firstNodeName : name);
+const restartCommand = ({ name, isStaticPod }: ComponentFacts) =>
+  startCommand(isStaticPod ? firstNodeName : name);
 
 function describeCertificateProblem(defect: string): string {
   return `${defect}: 'kubelab by-hand certificates' replaces missing and invalid files`;

@@ -78,7 +78,11 @@ export const steps: readonly Step[] = [
     nextCommand: nextStartCommand('kube-proxy-1'),
     effectIfSkipped: 'connections to Services are refused',
   },
-  { title: 'DNS', nextCommand: nextStartCommand('dns-0'), effectIfSkipped: 'pods cannot resolve Service names' },
+  {
+    title: 'DNS',
+    nextCommand: nextStartCommand('dns-0'),
+    effectIfSkipped: 'pods cannot resolve Service names',
+  },
   {
     title: 'Three members',
     nextCommand: nextMemberCommand,

@@ -121,7 +121,11 @@ export class ConsistencyCheck {
       fault.atMs + startedAtMs,
       fault.untilMs + startedAtMs,
     ]);
-    const leaseBounds = { lateToleranceMs: leaseLateToleranceMs, earlyToleranceMs: leaseEarlyToleranceMs, disturbedAtMs };
+    const leaseBounds = {
+      lateToleranceMs: leaseLateToleranceMs,
+      earlyToleranceMs: leaseEarlyToleranceMs,
+      disturbedAtMs,
+    };
     const checkResult = checkHistory(this.#recorder, leaseBounds);
     const picture = await this.#writeDiagram(checkResult.finding?.renderHtml);
     const faults = this.#injectedFaults;

@@ -10,9 +10,9 @@ import {
   type ClusterLayout,
   descriptions,
   flagsOf,
+  hostNodeOf,
   type Instance,
   instancesOf,
-  hostNodeOf,
   mountedPathOf,
   nameOf,
   programPathOf,
@@ -20,9 +20,9 @@ import {
 } from '@kubelab/topology';
 import { tuningExpressions } from '../settings/tuning.js';
 import {
-  joinGateEntrypoint,
   fieldsOnMachine,
   hostMountSecurityOptions,
+  joinGateEntrypoint,
   machineService,
   nodeSettings,
   nodesVolume,

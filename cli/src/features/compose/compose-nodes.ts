@@ -1,7 +1,12 @@
 // Generates the node-related parts of docker-compose.yml. Each node has a machine-N container, whose network
 // namespace the node's components share.
 
-import { containerRanges, machineIp, machineName, networkPrefixExpression } from '@kubelab/supervisor/cluster';
+import {
+  containerRanges,
+  machineIp,
+  machineName,
+  networkPrefixExpression,
+} from '@kubelab/supervisor/cluster';
 import type { Instance, Settings } from '@kubelab/topology';
 import type { ComposeService } from './yaml-text.js';
 

@@ -2,7 +2,7 @@
 
 import { machineName, supervisorContainerAddress } from '@kubelab/supervisor/cluster';
 import type { InstanceOptions } from '@kubelab/supervisor/containers';
-import { instanceNamesOnNode, hostNodeOf, parseInstanceName } from '@kubelab/topology';
+import { hostNodeOf, instanceNamesOnNode, parseInstanceName } from '@kubelab/topology';
 import type { PendingDockerWork } from './pending-docker-work.js';
 
 /**

@@ -40,7 +40,9 @@ export async function findDockerRemedies(
 ): Promise<string[]> {
   try {
     const { components: statuses } = await fetchClusterStatus(host, knownCluster);
-    return [...new Set(statuses.filter(isRelevant).flatMap(({ needsDocker: dockerAdvice }) => dockerAdvice ?? []))];
+    return [
+      ...new Set(statuses.filter(isRelevant).flatMap(({ needsDocker: dockerAdvice }) => dockerAdvice ?? [])),
+    ];
   } catch (error) {
     if (error instanceof UsageError) return [error.message];
     throw error;

@@ -3,8 +3,8 @@ import {
   exitStepsOf,
   findHandover,
   formatSeconds,
-  type QueryHistory,
   incidentReferenceLine,
+  type QueryHistory,
   takeoverText,
 } from '@kubelab/history/incident-handover';
 import { dateText, formatTimeSpan } from '@kubelab/history/incident-text';

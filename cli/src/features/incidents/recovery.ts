@@ -3,8 +3,8 @@ import {
   findHandover,
   findLatestIncident,
   formatSeconds,
-  type QueryHistory,
   incidentReferenceLine,
+  type QueryHistory,
   takeoverText,
 } from '@kubelab/history/incident-handover';
 import type { ComponentStatus } from '@kubelab/supervisor/control';

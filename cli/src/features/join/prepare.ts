@@ -18,7 +18,7 @@ import { instancesOf } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 import { requireHostNetwork } from './advertise.js';
-import { composeJoinNetwork, type JoinNetwork, hostJoinNetwork } from './join-network.js';
+import { composeJoinNetwork, hostJoinNetwork, type JoinNetwork } from './join-network.js';
 import { type BootstrapToken, clusterInfo, derivedObjects, editableObjects } from './objects.js';
 
 const signatureWaitMs = 10_000;

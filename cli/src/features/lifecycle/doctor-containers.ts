@@ -31,7 +31,10 @@ export function containerFindings(
   ];
 }
 
-function containerRuntimeFinding(runtime: ClusterOptions['runtime'], components: readonly ComponentStatus[]): Finding {
+function containerRuntimeFinding(
+  runtime: ClusterOptions['runtime'],
+  components: readonly ComponentStatus[],
+): Finding {
   const subject = 'containers';
   if (runtime !== 'namespace') {
     const advice = ["add KUBELAB_RUNTIME=namespace to .env, and run 'docker compose up -d' again"];

@@ -2,7 +2,7 @@
 // from the API.
 
 import { ApiError, type Service, serviceKind } from '@kubelab/api';
-import { restoringRole, dataLostRole } from '@kubelab/etcd-raft/roles';
+import { dataLostRole, restoringRole } from '@kubelab/etcd-raft/roles';
 import { withApiClient } from '@kubelab/supervisor/api-client';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import type { ComponentStatus } from '@kubelab/supervisor/control';

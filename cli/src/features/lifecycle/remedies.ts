@@ -1,4 +1,4 @@
-import { restoringRole, dataLostRole } from '@kubelab/etcd-raft/roles';
+import { dataLostRole, restoringRole } from '@kubelab/etcd-raft/roles';
 import { type ComponentStatus, mergeDockerAdvice } from '@kubelab/supervisor/control';
 
 /**
@@ -11,7 +11,16 @@ export function remediesOf(components: readonly ComponentStatus[]): string[] {
 }
 
 function remedyOf(component: ComponentStatus, components: readonly ComponentStatus[]): string | undefined {
-  const { name, kind, state, role, lastError, certificateExpired: certificateExpiredAt, needsDocker: dockerAdvice, change } = component;
+  const {
+    name,
+    kind,
+    state,
+    role,
+    lastError,
+    certificateExpired: certificateExpiredAt,
+    needsDocker: dockerAdvice,
+    change,
+  } = component;
   if (dockerAdvice !== undefined) return dockerAdvice;
   if (change !== undefined) {
     const reason = typeof change.waitsFor === 'string' ? `; waiting: ${change.waitsFor}` : '';

@@ -141,8 +141,7 @@ function nodeFindings({ conditions, cpuLimitsRequirement, terminalProblem }: Con
 }
 
 function networkFindings(facts: ContainerFacts): Finding[] {
-  const { conditions, outboundProblem, hasNatProgram, missingForIpv6, missingForMachine, placement } =
-    facts;
+  const { conditions, outboundProblem, hasNatProgram, missingForIpv6, missingForMachine, placement } = facts;
   const policyCondition = conditions.find(({ type }) => type === packetFilterCondition);
   const userNetworkingAdvice = 'install slirp4netns or pasta (Debian, Ubuntu: sudo apt install slirp4netns)';
   const nftAdvice = policyCondition?.message.includes('the kernel lacks')

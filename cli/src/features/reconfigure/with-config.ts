@@ -4,8 +4,8 @@ import {
   instanceNumbers,
   resizedInstanceNumbers,
   type TopologyOptions,
-  withKind,
   withInstanceNumbers,
+  withKind,
   withoutEtcdBootstrap,
   withoutKinds,
   withPhase,
@@ -31,7 +31,7 @@ export function withConfig<T extends TopologyOptions>(
     .reduce(withKind, cluster);
   for (const { kind } of scalableKinds) {
     const desiredInstances = config.instances[kind] ?? instanceNumbers(defaults, kind).map(() => ({}));
-    updatedCluster = withInstances(updatedCluster, kind, { desiredInstances, hasRunBefore: hasRunBefore });
+    updatedCluster = withInstances(updatedCluster, kind, { desiredInstances, hasRunBefore });
   }
   return withoutKinds(updatedCluster, config.without);
 }
@@ -45,13 +45,15 @@ function withInstances<T extends TopologyOptions>(
   kind: string,
   {
     desiredInstances,
-    hasRunBefore: hasRunBefore,
+    hasRunBefore,
   }: { readonly desiredInstances: readonly InstanceSettings[]; readonly hasRunBefore: boolean },
 ): T {
   const existingNumbers = hasRunBefore ? instanceNumbers(cluster, kind) : [];
   const numbers = resizedInstanceNumbers(cluster, kind, desiredInstances.length).sort((a, b) => a - b);
   const needsGracefulRemoval = kind === 'etcd-raft' || kind === 'kubelet';
-  const leavingNumbers = needsGracefulRemoval ? existingNumbers.filter((number) => !numbers.includes(number)) : [];
+  const leavingNumbers = needsGracefulRemoval
+    ? existingNumbers.filter((number) => !numbers.includes(number))
+    : [];
   const instanceName = (number: number) => nameOf(descriptionOf(kind), number);
   let updatedCluster = withInstanceNumbers(cluster, kind, [...numbers, ...leavingNumbers]);
   for (const number of leavingNumbers)

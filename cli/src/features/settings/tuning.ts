@@ -3,7 +3,7 @@ import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { type TimingsName, timingsNames } from '@kubelab/world';
 import { InvalidArgumentError } from 'commander';
-import { parseDurationMs, numberWithin, parseBoolean } from '../../host/option-values.js';
+import { numberWithin, parseBoolean, parseDurationMs } from '../../host/option-values.js';
 import { versionVariable } from './version-choice.js';
 
 export const endpointDelayMsMax = 60_000;

@@ -108,7 +108,8 @@ export class Injector {
 
   /** Called between a write and its response. Returns 'lose' if the response must be dropped. */
   async afterWrite(request: ObservedRequest, target: ObjectIdentity): Promise<'lose' | undefined> {
-    if (!this.#countMatchAndCheckTrigger(actionOf(request), target) || this.plan.kind === 'fail') return undefined;
+    if (!this.#countMatchAndCheckTrigger(actionOf(request), target) || this.plan.kind === 'fail')
+      return undefined;
     if (this.plan.kind === 'kill') {
       this.#beginFault('the operator is killed before it receives the response');
       await this.#dependencies.operator.kill();

@@ -293,7 +293,10 @@ class ScenarioRun {
     return new BaselineMismatchError([...(kind === 'expect' ? this.#findDifferences() : []), failure]);
   }
 
-  /** Waits until the cluster settles. Throws `BaselineMismatchError` if its state is then not the expected one. */
+  /**
+   * Waits until the cluster settles. Throws `BaselineMismatchError` if its state is then not the expected
+   * one.
+   */
   async #settle(): Promise<void> {
     const startMs = this.#nowMs();
     let comparedActivityCount: number | undefined;

@@ -154,7 +154,8 @@ class Search {
     // Wait for all workers before rethrowing an error, so that none leaves its cluster behind.
     const results = await Promise.allSettled(Array.from({ length: jobs }, () => this.#runWorker(queue)));
     for (const result of results) if (result.status === 'rejected') throw result.reason;
-    if (shouldShrink) for (const group of groupByCause([...this.#failures.values()])) await this.#shrink(group);
+    if (shouldShrink)
+      for (const group of groupByCause([...this.#failures.values()])) await this.#shrink(group);
   }
 
   async #recordBaseline(stages: readonly Stage[]): Promise<Baseline> {
@@ -170,7 +171,8 @@ class Search {
   }
 
   async #runWorker(queue: Plan[]): Promise<void> {
-    const budgetShare = () => (this.#options.shouldShrink && this.#failures.size > 0 ? 1 - shrinkingShare : 1);
+    const budgetShare = () =>
+      this.#options.shouldShrink && this.#failures.size > 0 ? 1 - shrinkingShare : 1;
     try {
       for (
         let plan = queue.shift();

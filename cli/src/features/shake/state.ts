@@ -86,7 +86,12 @@ export class State {
   }
 
   #applyChange(objectId: string, { step, type, target, object }: Change): void {
-    const group = this.#groups.get(objectId) ?? { existence: 0, creations: 0, deletions: 0, members: new Map() };
+    const group = this.#groups.get(objectId) ?? {
+      existence: 0,
+      creations: 0,
+      deletions: 0,
+      members: new Map(),
+    };
     this.#groups.set(objectId, group);
     if (step >= 0) this.changedObjectIds.add(objectId);
     if (type === 'ADDED') group.creations += 1;

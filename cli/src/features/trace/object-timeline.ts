@@ -53,11 +53,7 @@ interface Timeline extends ObjectStates {
 /** Reads the revisions of one object, and the spans that caused them, for `kubelab trace`. */
 export async function readTimeline(request: TimelineRequest): Promise<Timeline> {
   const { host } = request;
-  const { location: location, singular } = await withWaitNotice(
-    host,
-    'the kind of the object',
-    resolveObject(request),
-  );
+  const { location, singular } = await withWaitNotice(host, 'the kind of the object', resolveObject(request));
   const objectStates = await withWaitNotice(host, 'the revisions', readStates(request, location));
   if (objectStates.states.length === 0) {
     const scope = location.namespace === '' ? '' : ` in namespace ${location.namespace}`;

@@ -114,7 +114,9 @@ export function explainConnection(
 /** Merges results that differ only in the address, as those for a dual-stack endpoint usually do. */
 function deduplicate(results: readonly DestinationResult[]): DestinationResult[] {
   const keyWithoutAddress = ({ address: _, ...rest }: DestinationResult) => JSON.stringify(rest);
-  return [...new Map([...results].reverse().map((result) => [keyWithoutAddress(result), result])).values()].reverse();
+  return [
+    ...new Map([...results].reverse().map((result) => [keyWithoutAddress(result), result])).values(),
+  ].reverse();
 }
 
 function isNamed({ metadata }: KubeObject, name: string, namespace: string): boolean {

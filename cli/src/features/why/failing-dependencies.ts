@@ -3,10 +3,10 @@ import { keyOf, splitKey } from '@kubelab/client';
 import {
   diagnosePolicyDenial,
   type Finding,
+  formatRef,
   getObject,
   isProblem,
   mostSevere,
-  formatRef,
   prependSymptom,
   refOf,
   servicesNamedBy,

@@ -3,9 +3,9 @@ import { formatDuration } from '@kubelab/chaos';
 import { keyOf } from '@kubelab/client';
 import {
   type Finding,
+  formatRef,
   getSocketSample,
   hasOldValue,
-  formatRef,
   type ObjectChange,
   pluralize,
   type Traffic,
@@ -39,7 +39,7 @@ export function clusterNotes(
   // A finding's `links` are the chain of objects from the symptom to the cause.
   const mentionedNames = new Set(
     findings
-      .flatMap(({ links: links }) => links)
+      .flatMap(({ links }) => links)
       .filter(({ namespace }) => namespace === '')
       .map(({ name }) => name),
   );
@@ -59,7 +59,9 @@ export function clusterNotes(
   ];
 }
 
-export function historyNotes({ withoutHistory: historyError }: Pick<LiveEvidence, 'withoutHistory'>): string[] {
+export function historyNotes({
+  withoutHistory: historyError,
+}: Pick<LiveEvidence, 'withoutHistory'>): string[] {
   return historyError === undefined
     ? []
     : [`The history of changes and connections cannot be read: ${historyError}`];
@@ -83,7 +85,8 @@ export function trafficNotes(
 ): string[] {
   if (works && failures?.denied)
     return [`NetworkPolicies denied ${pluralize(failures.denied, 'connection')}`];
-  const hasNoLaterSuccess = lastFailureAtMs > lastSuccessAtMs && (works || nowMs - lastFailureAtMs > trafficAgeMaxMs);
+  const hasNoLaterSuccess =
+    lastFailureAtMs > lastSuccessAtMs && (works || nowMs - lastFailureAtMs > trafficAgeMaxMs);
   // The kernel refuses connections to a Service without endpoints, and such attempts are not recorded, so
   // clients may still be trying.
   return hasNoLaterSuccess

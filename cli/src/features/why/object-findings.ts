@@ -3,6 +3,7 @@ import {
   backendsOf,
   controllerOf,
   diagnose,
+  escalateIfServiceInUse,
   type Finding,
   findBackendPort,
   findSpecOwner,
@@ -15,7 +16,6 @@ import {
   type Ref,
   refOf,
   type Target,
-  escalateIfServiceInUse,
 } from '@kubelab/history-service/diagnosis';
 import { isFinished } from '@kubelab/network-policy';
 import { findKindFailure, findNodeDisruption, findPodDisruption } from './disruptions.js';

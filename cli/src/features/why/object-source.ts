@@ -117,12 +117,17 @@ function parseRead({ method, path }: ApiRequest): ReadRequest {
   return { kind, namespace: decodeURIComponent(namespace), name: decodeURIComponent(name) };
 }
 
-async function readHistory({ history, missingDataNotes }: Sources, request: ApiRequest): Promise<ApiResponse> {
+async function readHistory(
+  { history, missingDataNotes }: Sources,
+  request: ApiRequest,
+): Promise<ApiResponse> {
   const { kind, namespace, name } = parseRead(request);
   const query = { group: kind.group, resource: kind.resource, namespace };
   const recordedObjects = await history.query<LastKnownObjects<KubeObject>>('objects', query, deadlineMs);
   if (!recordedObjects.isComplete)
-    missingDataNotes.push('history-0 knows only the objects whose writes it has recorded, so others may exist');
+    missingDataNotes.push(
+      'history-0 knows only the objects whose writes it has recorded, so others may exist',
+    );
   const selector = parseFieldSelector(request.query?.fieldSelector ?? '');
   const items = recordedObjects.items.filter((item) => matchesFields(selector, item, false));
   const body = name === '' ? { metadata: {}, items } : items.find(({ metadata }) => metadata.name === name);

@@ -4,9 +4,9 @@ import {
   checkListening,
   diagnoseNameLookup,
   type Finding,
+  formatRef,
   getSocketSample,
   mostSevere,
-  formatRef,
   pluralize,
 } from '@kubelab/history-service/diagnosis';
 import { hasOwnNetwork, isFinished } from '@kubelab/network-policy';

@@ -88,7 +88,10 @@ export async function withSession<T>(
       ]);
       if (api.apiserver === undefined && historyError !== undefined)
         await requireRunning(host.world, knownCluster);
-      const { transport, lastKnown } = await openObjectSource({ context, queries, history, missingDataNotes }, api);
+      const { transport, lastKnown } = await openObjectSource(
+        { context, queries, history, missingDataNotes },
+        api,
+      );
       const client = new Client(transport);
       // Secrets are read in order to redact log lines. Do not rely on stale Secrets, because their current
       // values would go unredacted.
@@ -162,13 +165,17 @@ function lastLine(lines: readonly LogLine[]): string | undefined {
   return lastPart && joinedText.trimEnd().split('\n').at(-1);
 }
 
-function createDependencyReader(tryQuery: OptionalQuery, missingDataNotes: string[]): LiveEvidence['dependencies'] {
+function createDependencyReader(
+  tryQuery: OptionalQuery,
+  missingDataNotes: string[],
+): LiveEvidence['dependencies'] {
   const listsByNamespace = new Map<string, Promise<DependencyList | undefined>>();
   return async (namespace) => {
     if (!listsByNamespace.has(namespace))
       listsByNamespace.set(namespace, tryQuery('dependencies', { namespace }));
     const { dependencies = [], missing = [] } = (await listsByNamespace.get(namespace)) ?? {};
-    if (missing.length > 0) missingDataNotes.push(`The latest connections through ${missing.join(', ')} are unknown`);
+    if (missing.length > 0)
+      missingDataNotes.push(`The latest connections through ${missing.join(', ')} are unknown`);
     return dependencies;
   };
 }

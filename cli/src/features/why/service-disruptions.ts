@@ -12,8 +12,8 @@ import {
   prependSymptom,
   refOf,
   respondsToClients,
-  serviceSelects,
   serviceKeyOf,
+  serviceSelects,
   trafficOfPort,
 } from '@kubelab/history-service/diagnosis';
 import { addressesOf, isFinished } from '@kubelab/network-policy';

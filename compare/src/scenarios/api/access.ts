@@ -3,7 +3,7 @@
 // `quiet` omits the body of a successful response. `settle` waits until objects stop changing.
 
 import type { Scenario } from '../../contract.js';
-import { unscheduledPodSpec, runScript } from './script.js';
+import { runScript, unscheduledPodSpec } from './script.js';
 
 const rbacApi = 'rbac.authorization.k8s.io/v1';
 const authorizationPath = '/apis/authorization.k8s.io/v1';

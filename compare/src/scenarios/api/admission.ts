@@ -3,7 +3,7 @@
 // `quiet` omits the body of a successful response. `settle` waits until objects stop changing.
 
 import type { Scenario } from '../../contract.js';
-import { unscheduledPodSpec, unscheduledWorkloadSpec, runScript } from './script.js';
+import { runScript, unscheduledPodSpec, unscheduledWorkloadSpec } from './script.js';
 
 const podSecurityPrefix = 'pod-security.kubernetes.io';
 const admissionPath = '/apis/admissionregistration.k8s.io/v1';

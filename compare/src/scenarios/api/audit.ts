@@ -4,7 +4,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { bindingsPath, namespaceSelector, policiesPath, secretCreationRule } from './admission.js';
-import { unscheduledPodSpec, unscheduledWorkloadSpec, runScript } from './script.js';
+import { runScript, unscheduledPodSpec, unscheduledWorkloadSpec } from './script.js';
 
 const unreachableWebhook = `{name: a.example.com, ${namespaceSelector}, rules: [${secretCreationRule}], sideEffects: None,
             failurePolicy: Ignore, admissionReviewVersions: [v1],

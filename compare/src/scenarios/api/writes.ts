@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Scenario } from '../../contract.js';
-import { unscheduledPodSpec, unscheduledPodTemplate, unscheduledWorkloadSpec, runScript } from './script.js';
+import { runScript, unscheduledPodSpec, unscheduledPodTemplate, unscheduledWorkloadSpec } from './script.js';
 
 const scaleHeader = 'apiVersion: autoscaling/v1, kind: Scale, metadata: {name: a}';
 

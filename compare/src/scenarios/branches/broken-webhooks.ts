@@ -54,7 +54,8 @@ const httpReplies: Readonly<Record<string, Reply>> = {
   'as-text': (httpResponse, validBody) => sendResponse(httpResponse, validBody, 200, 'text/plain'),
   untyped: (httpResponse, validBody) => sendResponse(httpResponse, validBody, 200, ''),
   'no-kind': (httpResponse, { response }) => sendResponse(httpResponse, { response }),
-  'no-version': (httpResponse, validBody) => sendResponse(httpResponse, { ...validBody, apiVersion: undefined }),
+  'no-version': (httpResponse, validBody) =>
+    sendResponse(httpResponse, { ...validBody, apiVersion: undefined }),
   'other-kind': (httpResponse, validBody) => sendResponse(httpResponse, { ...validBody, kind: 'Other' }),
   'text-response': (httpResponse, validBody) => sendResponse(httpResponse, { ...validBody, response: 'a' }),
   'no-uid': replyWith({ uid: undefined }),
@@ -65,7 +66,8 @@ const httpReplies: Readonly<Record<string, Reply>> = {
 
 const admissionReplies: Readonly<Record<string, Reply>> = {
   ...httpReplies,
-  beta: (httpResponse, validBody) => sendResponse(httpResponse, { ...validBody, apiVersion: 'admission.k8s.io/v1beta1' }),
+  beta: (httpResponse, validBody) =>
+    sendResponse(httpResponse, { ...validBody, apiVersion: 'admission.k8s.io/v1beta1' }),
   'text-allowed': replyWith({ allowed: 'true' }),
   'text-warnings': replyWith({ warnings: 'a' }),
   'number-warning': replyWith({ warnings: [1] }),

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Pod } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
 import { bindingsPath, policiesPath } from '../api/admission.js';
-import { unscheduledWorkloadSpec, runScript, scriptedScenario } from '../api/script.js';
+import { runScript, scriptedScenario, unscheduledWorkloadSpec } from '../api/script.js';
 import { podYaml, pvcSpec } from './script-fragments.js';
 
 const createDaemonSet = (

@@ -52,7 +52,12 @@ function createWidgetHandler(apiVersion: string, widgets: Set<KubeObject>): Hand
     );
     if (name === undefined && method !== 'GET') return sendStatus(405, 'MethodNotAllowed');
     if (name === undefined)
-      return sendResponse(response, { apiVersion, kind: 'WidgetList', metadata: { resourceVersion: '1' }, items });
+      return sendResponse(response, {
+        apiVersion,
+        kind: 'WidgetList',
+        metadata: { resourceVersion: '1' },
+        items,
+      });
     const widget = items.find(({ metadata }) => metadata.name === name);
     if (widget === undefined) return sendStatus(404, 'NotFound');
     if (method === 'DELETE') widgets.delete(widget);

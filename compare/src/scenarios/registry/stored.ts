@@ -3,6 +3,7 @@ import { thingsPath } from '../api/custom.js';
 import { scriptedScenario } from '../api/script.js';
 import { webhookScenario } from '../usage/webhooks.js';
 import {
+  convertThings,
   crdPath,
   crdVersion,
   createCrd,
@@ -10,7 +11,6 @@ import {
   freeFormSchema,
   headerOfThing,
   patchCrd,
-  convertThings,
   setStorageVersion,
   specPointer,
   webhookConversion,

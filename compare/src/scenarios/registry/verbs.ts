@@ -4,7 +4,7 @@
 // difference.
 
 import type { Scenario } from '../../contract.js';
-import { unscheduledPodSpec, scriptedScenario } from '../api/script.js';
+import { scriptedScenario, unscheduledPodSpec } from '../api/script.js';
 import { manifestHeader } from '../usage/script-fragments.js';
 import { registerWebhook, webhookScenario } from '../usage/webhooks.js';
 import { joinSteps } from './script-fragments.js';

@@ -90,7 +90,8 @@ export function generateChanges(samples: readonly ParsedSample[]): Change[][] {
   return samples.map((parsedSample) => {
     const addedKeys = new Set<string>();
     const changes = allFields(parsedSample).flatMap((node) => {
-      if (!shouldChange(parsedSample, node) || (node.value === undefined && addedKeys.has(node.key))) return [];
+      if (!shouldChange(parsedSample, node) || (node.value === undefined && addedKeys.has(node.key)))
+        return [];
       if (node.value === undefined) addedKeys.add(node.key);
       const valuesElsewhere = presentFields.filter(({ key }) => key === node.key).map(({ value }) => value);
       const isFirstOccurrence = !seenKeys.has(node.key);

@@ -85,7 +85,12 @@ function makeStatusVerb({ object }: ParsedSample, path: string): Verb {
   };
 }
 
-async function sendWithVerb(session: Session, parsedSample: ParsedSample, changes: readonly Change[], verb: Verb) {
+async function sendWithVerb(
+  session: Session,
+  parsedSample: ParsedSample,
+  changes: readonly Change[],
+  verb: Verb,
+) {
   const { object, sample } = parsedSample;
   const title = `${verb.name} ${object.kind} ${object.metadata.name}`;
   const objectJson = JSON.stringify(object);

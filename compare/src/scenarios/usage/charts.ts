@@ -1,6 +1,12 @@
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { manifestHeader, listYaml, podTemplate, webDeploymentHeader, webSelector } from './script-fragments.js';
+import {
+  listYaml,
+  manifestHeader,
+  podTemplate,
+  webDeploymentHeader,
+  webSelector,
+} from './script-fragments.js';
 
 /**
  * A Deployment as a Helm chart produces it. Chart templates render unset values as null, as empty collections

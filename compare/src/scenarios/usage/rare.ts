@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { anySchema, crdPrefix, crdsPath, thingsPath } from '../api/custom.js';
-import { unscheduledPodSpec, scriptedScenario } from '../api/script.js';
+import { scriptedScenario, unscheduledPodSpec } from '../api/script.js';
 import { manifestHeader } from './script-fragments.js';
 import { registerWebhook, webhookScenario } from './webhooks.js';
 

@@ -1,8 +1,15 @@
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { manifestHeader, listYaml, podTemplate, webDeploymentHeader, webSelector } from './script-fragments.js';
+import {
+  listYaml,
+  manifestHeader,
+  podTemplate,
+  webDeploymentHeader,
+  webSelector,
+} from './script-fragments.js';
 
-const labelledConfigMap = (name: string) => `{${manifestHeader('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
+const labelledConfigMap = (name: string) =>
+  `{${manifestHeader('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
 const asRobot = '--as=system:serviceaccount:$NS:robot';
 
 /**

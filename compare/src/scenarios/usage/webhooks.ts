@@ -86,7 +86,9 @@ export const webhookScenarios: readonly Scenario[] = [
     'operator-validation',
     (review, session) => {
       session.record('review', review);
-      return denialsByObjectName.get(review.object?.metadata.name) ?? { allowed: true, warnings: ['deprecated'] };
+      return (
+        denialsByObjectName.get(review.object?.metadata.name) ?? { allowed: true, warnings: ['deprecated'] }
+      );
     },
     `
     ${registerWebhook('Validating', "operations: ['*'], resources: [secrets, deployments/scale, pods/eviction]")}

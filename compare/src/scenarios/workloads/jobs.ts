@@ -4,7 +4,14 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { labels, makeJob, makeJobTemplate, makePod } from './manifests.js';
-import { exitPodWithCode, setSpec, untilCondition, untilCount, untilStatus, waitForRunningPod } from './steps.js';
+import {
+  exitPodWithCode,
+  setSpec,
+  untilCondition,
+  untilCount,
+  untilStatus,
+  waitForRunningPod,
+} from './steps.js';
 
 const webJob = 'jobs/web';
 const indexedSpec = (podCount: number) => ({

@@ -4,7 +4,14 @@
 
 import type { Scenario } from '../../contract.js';
 import { labels, makePod, makeReplicaSet, makeReplicationController, makeTemplate } from './manifests.js';
-import { exitPodWithCode, setSpec, untilCondition, untilCount, untilStatus, waitForRunningPod } from './steps.js';
+import {
+  exitPodWithCode,
+  setSpec,
+  untilCondition,
+  untilCount,
+  untilStatus,
+  waitForRunningPod,
+} from './steps.js';
 
 const webReplicaSet = 'replicasets/web';
 

@@ -85,7 +85,11 @@ export const ipAddress: BuiltInKind = {
   kind: 'IPAddress',
   shortNames: ['ip'],
   validator: ipAddressValidator,
-  columns: [nameColumn, column<IPAddress>('ParentRef', formatParentRef), { ...ageColumn, omitsColumnDefinition: true }],
+  columns: [
+    nameColumn,
+    column<IPAddress>('ParentRef', formatParentRef),
+    { ...ageColumn, omitsColumnDefinition: true },
+  ],
 };
 
 export const serviceCidr: BuiltInKind = {

@@ -51,7 +51,10 @@ export const node: BuiltInKind = {
     column<Node>('External-IP', (object) => nodeAddress(object, 'ExternalIP'), wideOnly),
     column<Node>('OS-Image', (object) => object.status?.nodeInfo?.osImage || '<unknown>', wideOnly),
     column<Node>('Kernel-Version', kernelVersion, { ...wideOnly, featureGate: 'PlainKernelVersionColumn' }),
-    column<Node>('Kernel-Version', kernelAndArchitecture, { ...wideOnly, featureGate: 'NodeArchitectureColumn' }),
+    column<Node>('Kernel-Version', kernelAndArchitecture, {
+      ...wideOnly,
+      featureGate: 'NodeArchitectureColumn',
+    }),
     column<Node>(
       'Container-Runtime',
       (object) => object.status?.nodeInfo?.containerRuntimeVersion || '<unknown>',

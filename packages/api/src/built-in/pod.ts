@@ -30,7 +30,11 @@ export const pod: BuiltInKind = {
     column<Pod>('Status', statusText),
     column<Pod>('Restarts', restartsText),
     ageColumn,
-    column<Pod>('IP', (object) => object.status?.podIPs?.[0]?.ip ?? object.status?.podIP ?? noneText, wideOnly),
+    column<Pod>(
+      'IP',
+      (object) => object.status?.podIPs?.[0]?.ip ?? object.status?.podIP ?? noneText,
+      wideOnly,
+    ),
     column<Pod>('Node', (object) => object.spec?.nodeName ?? noneText, wideOnly),
     column<Pod>('Nominated Node', (object) => object.status?.nominatedNodeName ?? noneText, wideOnly),
     column<Pod>('Readiness Gates', readinessGatesText, wideOnly),

@@ -53,7 +53,11 @@ export const replicaSet: BuiltInKind = {
     column<ReplicaSet>('Current', ({ status }) => status?.replicas ?? 0, integerType),
     column<ReplicaSet>('Ready', ({ status }) => status?.readyReplicas ?? 0, integerType),
     ageColumn,
-    column<ReplicaSet>('Containers', ({ spec }) => containerFieldText(spec?.template?.spec, 'name'), wideOnly),
+    column<ReplicaSet>(
+      'Containers',
+      ({ spec }) => containerFieldText(spec?.template?.spec, 'name'),
+      wideOnly,
+    ),
     column<ReplicaSet>('Images', ({ spec }) => containerFieldText(spec?.template?.spec, 'image'), wideOnly),
     column<ReplicaSet>('Selector', ({ spec }) => selectorText(spec?.selector), wideOnly),
   ],

@@ -185,7 +185,8 @@ class Estimator {
       size: size ?? unknownSize,
       type: expr === undefined ? { kind: 'dyn', name: '', params: [] } : this.#checkedExpr.typeOf(expr),
       itemSize:
-        (schemaType === undefined ? undefined : sizeFor(this.#childType(schemaType, elementOf))) ?? unknownSize,
+        (schemaType === undefined ? undefined : sizeFor(this.#childType(schemaType, elementOf))) ??
+        unknownSize,
       literal: expr?.node === 'const' ? expr.value : undefined,
     };
   }
@@ -205,7 +206,11 @@ class Estimator {
       size: range.entries?.value,
       schemaType: this.#childType(range.schemaType, elementOf),
     };
-    const key = { cost: accessCost, size: range.entries?.key, schemaType: this.#childType(range.schemaType, keyOf) };
+    const key = {
+      cost: accessCost,
+      size: range.entries?.key,
+      schemaType: this.#childType(range.schemaType, keyOf),
+    };
     this.#locals.push([fold.variable, fold.variable2 === undefined && kind === 'list' ? value : key]);
     if (fold.variable2 !== undefined) this.#locals.push([fold.variable2, value]);
     const condition = this.estimate(fold.condition);

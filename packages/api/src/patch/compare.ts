@@ -1,8 +1,6 @@
 import { deepEqual, getField, isObject, type JsonObject } from '../json/json.js';
-import { schemalessType, type Field, type FieldType } from '../schema.js';
+import { type Field, type FieldType, schemalessType } from '../schema.js';
 import {
-  pathElementOf,
-  pathElementsOf,
   emptySet,
   type FieldSet,
   fieldSetOf,
@@ -10,6 +8,8 @@ import {
   isLeaf,
   metadataType,
   omitFields,
+  pathElementOf,
+  pathElementsOf,
   selfElement,
   untrackedFields,
   untrackedMetadata,

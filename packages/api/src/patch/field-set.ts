@@ -1,7 +1,7 @@
 import { jsonText, parseExact } from '../json/exact-json.js';
 import { internString } from '../json/intern-string.js';
 import { isObject, type JsonObject, setField } from '../json/json.js';
-import { schemalessType, type Field, type FieldType, type ObjectType, objectType } from '../schema.js';
+import { type Field, type FieldType, type ObjectType, objectType, schemalessType } from '../schema.js';
 import { isAtomicItem } from './atomic.js';
 
 /**

@@ -7,7 +7,7 @@ import { deepClone, deepEqual, isObject, type JsonObject } from '../json/json.js
 import { groupVersionOf } from '../kinds.js';
 import { normalize } from '../normalize/normalize.js';
 import { withNulls } from '../normalize/nulls.js';
-import { schemalessType, type Field, type FieldType, objectType } from '../schema.js';
+import { type Field, type FieldType, objectType, schemalessType } from '../schema.js';
 import { apiError } from '../status-errors.js';
 import { timestamp } from '../values/names-and-times.js';
 import { isAtomicItem } from './atomic.js';
@@ -15,7 +15,6 @@ import { compareObjects, isEmptyContainer } from './compare.js';
 import { type Entry, managedFieldsErrorMessage, readEntries, writeEntries } from './entries.js';
 import {
   difference,
-  pathElementOf,
   emptySet,
   type FieldSet,
   fieldsOf,
@@ -23,6 +22,7 @@ import {
   isEmpty,
   isLeaf,
   memberPaths,
+  pathElementOf,
   pathText,
   union,
 } from './field-set.js';
@@ -198,7 +198,7 @@ export function applyIntent(
   const abandonedPaths =
     writerEntry === undefined
       ? emptySet
-      : removeAbandoned(context, result, { writerEntry: writerEntry, otherEntries: otherEntries, intentFields: intentFields });
+      : removeAbandoned(context, result, { writerEntry, otherEntries, intentFields });
   if (context.manager === kubectlManager) updateLastApplied(result, sent ?? intent);
   const removed = isEmpty(abandonedPaths)
     ? emptySet
@@ -223,10 +223,14 @@ function removeAbandoned(
   context: WriteContext,
   mergedObject: KubeObject,
   {
-    writerEntry: writerEntry,
-    otherEntries: otherEntries,
-    intentFields: intentFields,
-  }: { readonly writerEntry: Entry; readonly otherEntries: readonly Entry[]; readonly intentFields: FieldSet },
+    writerEntry,
+    otherEntries,
+    intentFields,
+  }: {
+    readonly writerEntry: Entry;
+    readonly otherEntries: readonly Entry[];
+    readonly intentFields: FieldSet;
+  },
 ): FieldSet {
   const { kind } = context;
   const fieldsOwnedBy = (entries: readonly Entry[]) =>

@@ -1,6 +1,6 @@
 import { parseExact } from '../json/exact-json.js';
 import { isObject, type JsonObject, setField } from '../json/json.js';
-import { schemalessType, type Field, type FieldType, objectType } from '../schema.js';
+import { type Field, type FieldType, objectType, schemalessType } from '../schema.js';
 import { isAtomicItem } from './atomic.js';
 import { type FieldSet, type ItemCache, itemAt, memberPaths, subtree, union } from './field-set.js';
 
@@ -52,7 +52,10 @@ export function removePaths(
 function isMapEntry(type: FieldType, [element = '', ...rest]: readonly string[]): boolean {
   const field = type.is === 'object' ? objectType(type.name).get(element.slice(2)) : undefined;
   if (rest.length === 0) return field === undefined;
-  return isMapEntry(type.is === 'map' || type.is === 'list' ? type.of : (field?.type ?? schemalessType), rest);
+  return isMapEntry(
+    type.is === 'map' || type.is === 'list' ? type.of : (field?.type ?? schemalessType),
+    rest,
+  );
 }
 
 function isKeyOfOwnedItem(owned: FieldSet, path: readonly string[]): boolean {
@@ -94,7 +97,7 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
       const name = element.slice(2);
       const container = value;
       if (!isObject(container) || !Object.hasOwn(container, name)) return;
-      steps.push({ container: container, remove: () => void delete container[name] });
+      steps.push({ container, remove: () => void delete container[name] });
       field = type.is === 'object' ? objectType(type.name).get(name) : undefined;
       const containerPath = path.slice(0, depth + 1);
       if (
@@ -110,7 +113,7 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
       if (!Array.isArray(container)) return;
       const index = container.indexOf(itemAt(container, element, field, itemCache));
       if (index < 0) return;
-      steps.push({ container: container, remove: () => void container.splice(index, 1) });
+      steps.push({ container, remove: () => void container.splice(index, 1) });
       type = type.is === 'list' ? type.of : type;
       if (isAtomicItem(type) && depth < path.length - 1) return;
       value = container[index];

@@ -1,5 +1,5 @@
 import { isObject } from '../json/json.js';
-import { schemalessType, type Field, type FieldType, objectType, type ScalarType } from '../schema.js';
+import { type Field, type FieldType, objectType, type ScalarType, schemalessType } from '../schema.js';
 import { itemKey, pathText } from './field-set.js';
 import { goText } from './go-text.js';
 
@@ -11,7 +11,10 @@ const messagesMax = 100;
  * Kubernetes' structured-merge-diff library.
  */
 export function typeMismatchMessages(typeName: string, appliedObject: unknown): string[] {
-  return findTypeMismatches({ is: 'object', name: typeName }, undefined, appliedObject, '').slice(0, messagesMax);
+  return findTypeMismatches({ is: 'object', name: typeName }, undefined, appliedObject, '').slice(
+    0,
+    messagesMax,
+  );
 }
 
 function findTypeMismatches(

@@ -1,9 +1,9 @@
 import {
-  schemalessType,
   defineType,
   type Field,
   type FieldType,
   type ObjectType,
+  schemalessType,
   unregisterTypes,
 } from '../schema.js';
 import {

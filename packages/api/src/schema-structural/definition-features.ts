@@ -64,7 +64,8 @@ function childLocation(
   if (isMeta && relativePath === 'additionalProperties')
     return { path, isMeta, noDefaultsReason: 'inside additionalProperties applying to object metadata' };
   const name =
-    (isRoot || isEmbeddedResource(schema)) && /^properties\[(apiVersion|kind|metadata)\]$/.exec(relativePath)?.[1];
+    (isRoot || isEmbeddedResource(schema)) &&
+    /^properties\[(apiVersion|kind|metadata)\]$/.exec(relativePath)?.[1];
   if (!name) return { path, isMeta, noDefaultsReason };
   return { path, isMeta: true, noDefaultsReason: isRoot ? `in top-level ${name}` : noDefaultsReason };
 }

@@ -14,7 +14,11 @@ import { schemaValueErrors } from './value.js';
  * and extensions (Kubernetes' documentation, "Specifying a structural schema"). `path` is the schema's
  * position in the definition.
  */
-export function definitionSchemaErrors(schema: Schema, path: string, hasStatusSubresource = false): FieldError[] {
+export function definitionSchemaErrors(
+  schema: Schema,
+  path: string,
+  hasStatusSubresource = false,
+): FieldError[] {
   const subschemas = allSchemas(schema);
   const errors = [
     ...(hasStatusSubresource ? statusRootErrors(schema, path) : []),

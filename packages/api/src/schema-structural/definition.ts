@@ -73,7 +73,8 @@ function schemasOf(spec: Spec | undefined): Schema[] {
 function groupErrors({ group }: Spec): FieldError[] {
   if (!group) return [fieldErrors.required('spec.group')];
   const detail =
-    validateDnsSubdomain(group).join(',') || (group.includes('.') ? '' : 'should be a domain with at least one dot');
+    validateDnsSubdomain(group).join(',') ||
+    (group.includes('.') ? '' : 'should be a domain with at least one dot');
   return detail === '' ? [] : [fieldErrors.invalid('spec.group', group, detail)];
 }
 

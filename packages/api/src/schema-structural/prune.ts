@@ -38,7 +38,14 @@ function pruneValue(
   if (Array.isArray(value)) {
     const itemSchema = itemsOf(schema) ?? {};
     for (const [at, item] of value.entries())
-      pruneValue(itemSchema, item, `${path}[${at}]`, isEmbeddedResource(itemSchema), droppedPaths, keepsUnknown);
+      pruneValue(
+        itemSchema,
+        item,
+        `${path}[${at}]`,
+        isEmbeddedResource(itemSchema),
+        droppedPaths,
+        keepsUnknown,
+      );
   } else if (isObject(value)) pruneObject(schema, value, path, isResource, droppedPaths, keepsUnknown);
 }
 

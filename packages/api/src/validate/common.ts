@@ -1,7 +1,12 @@
 import type { FieldError } from '../contract.js';
 import { fieldErrors } from '../status-errors.js';
 import { FieldCursor } from './cursor.js';
-import { validateDns1035Label, validateDnsLabel, validateDnsSubdomain, validatePathSegment } from './formats.js';
+import {
+  validateDns1035Label,
+  validateDnsLabel,
+  validateDnsSubdomain,
+  validatePathSegment,
+} from './formats.js';
 import { checkAnnotations, checkLabels } from './metadata.js';
 
 /*
@@ -9,7 +14,12 @@ import { checkAnnotations, checkLabels } from './metadata.js';
  * `FieldCursor`.
  */
 
-const nameFormats = { subdomain: validateDnsSubdomain, label: validateDnsLabel, dns1035: validateDns1035Label, path: validatePathSegment };
+const nameFormats = {
+  subdomain: validateDnsSubdomain,
+  label: validateDnsLabel,
+  dns1035: validateDns1035Label,
+  path: validatePathSegment,
+};
 export type NameRule = keyof typeof nameFormats;
 
 /** Runs a check on a value that is not part of a built-in object. */

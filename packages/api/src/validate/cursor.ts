@@ -115,7 +115,9 @@ export class FieldCursor<T> {
   /** Returns the cursor of a field, or undefined if it is not set. */
   ifSet<K extends keyof T & string>(name: K): FieldCursor<FieldValue<T, K>> | undefined {
     const value: T[K] | undefined = this.value?.[name];
-    return value === undefined ? undefined : new FieldCursor<FieldValue<T, K>>(value ?? undefined, name, this);
+    return value === undefined
+      ? undefined
+      : new FieldCursor<FieldValue<T, K>>(value ?? undefined, name, this);
   }
 
   /**
@@ -136,11 +138,15 @@ export class FieldCursor<T> {
   }
 
   items(): readonly FieldCursor<Item<T>>[] {
-    return Array.isArray(this.value) ? this.value.map((item, at) => new FieldCursor(item, at, this)) : noItems;
+    return Array.isArray(this.value)
+      ? this.value.map((item, at) => new FieldCursor(item, at, this))
+      : noItems;
   }
 
   /** Returns the keys and values of a map. Both have the path of the entry. */
-  entries<V>(this: FieldCursor<Record<string, V>>): readonly (readonly [FieldCursor<string>, FieldCursor<V>])[] {
+  entries<V>(
+    this: FieldCursor<Record<string, V>>,
+  ): readonly (readonly [FieldCursor<string>, FieldCursor<V>])[] {
     if (this.value === undefined) return noItems;
     return Object.entries(this.value).map(([key, value]) => [
       new FieldCursor(key, key, this),

@@ -144,7 +144,9 @@ export const validateNoBacksteps: Format = (path) =>
 
 /** Requires a relative path without `..` segments. */
 export const validateDescendingPath: Format = (path) =>
-  path.startsWith('/') ? ['must be a relative path', ...validateNoBacksteps(path)] : validateNoBacksteps(path);
+  path.startsWith('/')
+    ? ['must be a relative path', ...validateNoBacksteps(path)]
+    : validateNoBacksteps(path);
 
 export function caseInsensitive(format: Format): Format {
   return (text) => format(text.toLowerCase());

@@ -62,7 +62,9 @@ function builtInErrors(
   const toStoredVersion = (versionedObject: KubeObject) =>
     storedAs === undefined ? versionedObject : toStored(kind, versionedObject);
   const root = FieldCursor.root(toStoredVersion(object), schema, cluster);
-  const metadata = new FieldCursor(object.metadata, metadataType, undefined, root.errors).withErrorPath('metadata');
+  const metadata = new FieldCursor(object.metadata, metadataType, undefined, root.errors).withErrorPath(
+    'metadata',
+  );
   checkMetadata(metadata, validator.nameFormatOf?.(root) ?? validator.nameFormat ?? validateDnsSubdomain);
   if (validator.requiresQualifiedFinalizers)
     for (const name of metadata.itemsAt('finalizers')) name.checkFormat(validateQualifiedFinalizer);

@@ -1,7 +1,7 @@
 import type { ObjectMeta, OwnerReference } from '../contract.js';
 import type { Condition } from '../generated/types.js';
 import type { FieldCursor } from './cursor.js';
-import { asPrefix, type Format, validateLabelValue, validateQualifiedName, regexFormat } from './formats.js';
+import { asPrefix, type Format, regexFormat, validateLabelValue, validateQualifiedName } from './formats.js';
 
 export type StringMap = Record<string, string>;
 

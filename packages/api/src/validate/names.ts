@@ -1,5 +1,5 @@
 import type { FieldCursor } from './cursor.js';
-import { caseInsensitive, validateDnsSubdomain, type Format, regexFormat } from './formats.js';
+import { caseInsensitive, type Format, regexFormat, validateDnsSubdomain } from './formats.js';
 
 const urlPathFormat = regexFormat("[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+", 'Invalid path', []);
 

@@ -1,5 +1,6 @@
 // Validates resource names and quantities, such as the requests and limits of containers. A `Format`, such as
-// `validateQualifiedName`, returns a string's error messages, so an empty result means that the string is valid.
+// `validateQualifiedName`, returns a string's error messages, so an empty result means that the string is
+// valid.
 
 import type { ResourceRequirements } from '../generated/types.js';
 import { getField } from '../json/json.js';
@@ -38,7 +39,9 @@ export function isNativeResource(name: string): boolean {
 /** Resources of device plugins, such as `example.com/gpu`. */
 function isExtendedResource(name: string): boolean {
   return (
-    !isNativeResource(name) && !name.startsWith('requests.') && validateQualifiedName(`requests.${name}`).length === 0
+    !isNativeResource(name) &&
+    !name.startsWith('requests.') &&
+    validateQualifiedName(`requests.${name}`).length === 0
   );
 }
 
@@ -104,7 +107,11 @@ export function checkResourceRequirements(
   if (hasHugePages && !hasCpuOrMemory) resources.forbidden('HugePages require cpu or memory');
 }
 
-function checkRequestAgainstLimit(resources: FieldCursor<ResourceRequirements>, name: string, request: string): void {
+function checkRequestAgainstLimit(
+  resources: FieldCursor<ResourceRequirements>,
+  name: string,
+  request: string,
+): void {
   const limit = getField(resources.fields.limits, name);
   const comparison = compareQuantities(request, limit ?? request);
   if (canOvercommit(name)) {

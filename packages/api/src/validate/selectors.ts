@@ -1,5 +1,5 @@
-// Validates label selectors and node selectors. A `FieldCursor` is a value with its field path, and its methods
-// report errors at that path.
+// Validates label selectors and node selectors. A `FieldCursor` is a value with its field path, and its
+// methods report errors at that path.
 
 import type {
   LabelSelector,
@@ -8,7 +8,7 @@ import type {
   NodeSelectorTerm,
 } from '../generated/types.js';
 import type { FieldCursor } from './cursor.js';
-import { validateDnsSubdomain, type Format, validateLabelValue, validateQualifiedName } from './formats.js';
+import { type Format, validateDnsSubdomain, validateLabelValue, validateQualifiedName } from './formats.js';
 import { checkLabels } from './metadata.js';
 
 export const invalidOperatorMessage = 'not a valid selector operator';

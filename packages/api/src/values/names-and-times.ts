@@ -75,5 +75,7 @@ export function canonicalTime(text: string, isMicro: boolean): string | undefine
   const ms = Date.parse(text);
   if (match === null || Number.isNaN(ms)) return undefined;
   const wholeSecondTimestamp = timestamp(ms);
-  return isMicro ? wholeSecondTimestamp.replace('Z', `.${(match[1] ?? '').padEnd(6, '0').slice(0, 6)}Z`) : wholeSecondTimestamp;
+  return isMicro
+    ? wholeSecondTimestamp.replace('Z', `.${(match[1] ?? '').padEnd(6, '0').slice(0, 6)}Z`)
+    : wholeSecondTimestamp;
 }

@@ -54,7 +54,10 @@ export function claimChainsOf(
  * Describes for users where a PVC's volume is attached. `isAwaited` is true if a pod on `node` still has to
  * wait for the volume.
  */
-export function describeClaimAttachment(chain: ClaimChain, node: string): { text: string; isAwaited: boolean } {
+export function describeClaimAttachment(
+  chain: ClaimChain,
+  node: string,
+): { text: string; isAwaited: boolean } {
   const { claim, volume, attachments } = chain;
   const waitingState = (text: string) => ({ text, isAwaited: true });
   if (claim === undefined) return waitingState('the claim does not exist');

@@ -28,7 +28,8 @@ export const secretWarner: Warner<Secret> = {
   *warnings({ fields: { type, data } }) {
     if (type !== 'kubernetes.io/tls') return;
     const pemTypesIn = (key: string) => parsePemBlocks(data?.[key] ?? '').map((block) => block.type);
-    const problem = missingCertificateWarning(pemTypesIn('tls.crt')) ?? missingKeyWarning(pemTypesIn('tls.key'));
+    const problem =
+      missingCertificateWarning(pemTypesIn('tls.crt')) ?? missingKeyWarning(pemTypesIn('tls.key'));
     if (problem !== undefined) yield `tls: ${problem}`;
   },
 };

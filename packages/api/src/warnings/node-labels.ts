@@ -23,6 +23,7 @@ export function* nodeTermWarnings(term: FieldCursor<NodeSelectorTerm>): Iterable
   for (const requirement of term.itemsAt('matchExpressions')) {
     yield* deprecatedLabelWarnings(requirement.at('key'));
     for (const value of requirement.itemsAt('values'))
-      for (const formatError of validateLabelValue(value.text)) yield `${value.path}: ${value.text} is invalid, ${formatError}`;
+      for (const formatError of validateLabelValue(value.text))
+        yield `${value.path}: ${value.text} is invalid, ${formatError}`;
   }
 }

@@ -47,7 +47,10 @@ function describeOverlaps(files: readonly VolumeFile[]): string[] {
   const messages: string[] = [];
   for (const [at, file] of files.entries())
     for (const earlierFile of files.slice(0, at))
-      if (messages.length < filesMax && (isSameOrParentPath(file, earlierFile) || isSameOrParentPath(earlierFile, file)))
+      if (
+        messages.length < filesMax &&
+        (isSameOrParentPath(file, earlierFile) || isSameOrParentPath(earlierFile, file))
+      )
         messages.push(`${describe(file)} with ${describe(earlierFile)}`);
   return messages;
 }

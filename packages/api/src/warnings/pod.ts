@@ -28,7 +28,8 @@ export function* podWarnings(pod: FieldCursor<PodTemplateSpec>): Iterable<string
   const { nodeSelector, affinity, topologySpreadConstraints, hostAliases, imagePullSecrets } = spec.fields;
   if (nodeSelector || affinity || topologySpreadConstraints) yield* placementWarnings(spec);
   for (const [key, versionAndAdvice] of annotations.value === undefined ? [] : obsoleteAnnotations)
-    if (annotations.ifSet(key)) yield `${annotations.at(key).path}: non-functional in ${versionAndAdvice} instead`;
+    if (annotations.ifSet(key))
+      yield `${annotations.at(key).path}: non-functional in ${versionAndAdvice} instead`;
   for (const volume of spec.itemsAt('volumes')) {
     yield* deprecatedSourceWarnings(volume);
     if (volume.fields.ephemeral)

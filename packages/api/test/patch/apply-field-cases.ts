@@ -4,9 +4,9 @@ import {
   apply,
   deploymentWith,
   forceApply,
-  withContainers,
   update,
   withContainerNames,
+  withContainers,
   withData,
   withLabels,
 } from './apply-steps.js';
@@ -280,11 +280,17 @@ export const fieldCases: readonly ApplyCase[] = [
     steps: [
       apply(
         'a',
-        withContainers({ name: 'c', env: [{ name: 'E', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }] }),
+        withContainers({
+          name: 'c',
+          env: [{ name: 'E', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }],
+        }),
       ),
       apply(
         'b',
-        withContainers({ name: 'c', env: [{ name: 'E', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } }] }),
+        withContainers({
+          name: 'c',
+          env: [{ name: 'E', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } }],
+        }),
         { conflicts: ['a .spec.containers[name="c"].env[name="E"].valueFrom.fieldRef'] },
       ),
     ],

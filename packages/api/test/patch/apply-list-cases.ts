@@ -2,9 +2,9 @@ import { deploymentKind, podKind, serviceKind } from '../../src/index.js';
 import {
   type ApplyCase,
   apply,
-  withContainers,
   update,
   withContainerNames,
+  withContainers,
   withData,
   withFinalizers,
   withPorts,
@@ -50,7 +50,10 @@ export const listCases: readonly ApplyCase[] = [
   {
     name: 'two managers can own different fields of one item',
     kind: podKind,
-    steps: [apply('one', withContainers({ name: 'a', image: 'i' })), apply('two', withContainers({ name: 'a', tty: true }))],
+    steps: [
+      apply('one', withContainers({ name: 'a', image: 'i' })),
+      apply('two', withContainers({ name: 'a', tty: true })),
+    ],
     expected: withContainers({ name: 'a', image: 'i', tty: true }),
     owners: {
       'one Apply': `${pathA} ${pathA}.image ${pathA}.name`,

@@ -70,7 +70,8 @@ const orderRows: readonly ApplyCase[] = listOrders.flatMap(([live, intent, resul
   ];
 });
 
-for (const testCase of [...fieldCases, ...listCases, ...orderRows]) t.test(testCase.name, async (t) => runCase(t, testCase));
+for (const testCase of [...fieldCases, ...listCases, ...orderRows])
+  t.test(testCase.name, async (t) => runCase(t, testCase));
 
 function runCase(t: Test, testCase: ApplyCase): void {
   const { kind = configMapKind, steps, expected, owners } = testCase;

@@ -5,10 +5,10 @@ import { FaultError } from '../fields.js';
 import { formField } from '../form.js';
 import {
   allAddresses,
+  blockControllerManagerLinks,
   componentsOnNodeNetwork,
   groupPodUidsByNode,
   hostNetworkWarnings,
-  blockControllerManagerLinks,
   proxyCutEffects,
   requireCapability,
   requireLookupResults,

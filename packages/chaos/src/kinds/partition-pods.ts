@@ -33,7 +33,9 @@ export function podCutEffects(groups: Groups, oneWay: boolean, cluster: TargetRe
       (node) => unsupportedReason(cluster, node, 'cut') === undefined,
     );
     const from = { ranges: addressRangesOf(group, cluster) };
-    const to = { ranges: oneWay && index > 0 ? [] : addressRangesOf(groups.slice(index + 1).flat(), cluster) };
+    const to = {
+      ranges: oneWay && index > 0 ? [] : addressRangesOf(groups.slice(index + 1).flat(), cluster),
+    };
     return [
       ...capableNodes.map((node): Effect => ({ kind: 'node', at: node, fault })),
       ...(from.ranges.length > 0 && to.ranges.length > 0

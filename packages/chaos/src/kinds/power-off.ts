@@ -3,9 +3,9 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { formField } from '../form.js';
 import {
   allAddresses,
+  blockControllerManagerLinks,
   componentsOnNodeNetwork,
   hostNetworkWarnings,
-  blockControllerManagerLinks,
   proxyCutEffects,
   requireCapability,
   resolveInstances,

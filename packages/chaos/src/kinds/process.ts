@@ -116,7 +116,10 @@ export const processFaultType = (kind: ProcessFault['kind']): FaultType<ProcessF
     ),
   },
   command,
-  dashboardForm: { ...formsByKind[kind], submitButtonLabel: ({ target }) => `${formsByKind[kind].title} ${target}` },
+  dashboardForm: {
+    ...formsByKind[kind],
+    submitButtonLabel: ({ target }) => `${formsByKind[kind].title} ${target}`,
+  },
 });
 
 function podEffects({ kind, target, durationMs }: ProcessFault, cluster: TargetResolver): Effect[] {

@@ -74,6 +74,6 @@ export class Recorder {
     header: ResponseHeader,
     changedStore: boolean,
   ): void {
-    this.revisions.push({ client, description: description, ...times, revision: header.revision, changedStore });
+    this.revisions.push({ client, description, ...times, revision: header.revision, changedStore });
   }
 }

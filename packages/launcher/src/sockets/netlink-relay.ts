@@ -1,5 +1,5 @@
 import type { Architecture } from '../executable.js';
-import { AT, errno, CLONE_NEW, O, PR } from '../linux.js';
+import { AT, CLONE_NEW, errno, O, PR } from '../linux.js';
 import { Plan, type Value, type Variable } from '../plan.js';
 import { open } from '../syscall-helpers.js';
 

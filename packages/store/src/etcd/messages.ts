@@ -13,8 +13,8 @@ import {
   type MessageType,
   message,
   messageList,
-  optionalBytes,
   nestedMessage,
+  optionalBytes,
   text,
   textList,
 } from '@kubelab/wire/protobuf';

@@ -9,8 +9,8 @@ export {
   type CapturedRecord,
   type ListedMessage,
   MessageArchive,
-  type OpenedMessage,
   type MessageWithBody,
+  type OpenedMessage,
 } from './archive.js';
 export { formatBodyLines } from './body-lines.js';
 export { ContentBudget } from './budget.js';

@@ -6,7 +6,7 @@
  */
 import type { Range } from './credentials.js';
 import { decodeLayers, type Escape, findEncodedBlocks, findEscapes, unknownCharacter } from './escapes.js';
-import { decodedLengthMin, pieceLength, toByteString, type SecretIndex } from './value-index.js';
+import { decodedLengthMin, pieceLength, type SecretIndex, toByteString } from './value-index.js';
 
 /** Keeps the work linear in the length of the text, however ambiguous the text is. */
 const stepsPerCharacterMax = 512;

@@ -17,7 +17,12 @@ export const dashboard = defineComponent({
   identity: { groups: [groups.operators], servesUsers: true },
   ports: {
     wire: { hostPortOffset: 57, containerPort: 6500 },
-    secure: { hostPortOffset: 55, containerPort: 8443, isExposed: true, envVariable: 'KUBELAB_DASHBOARD_PORT' },
+    secure: {
+      hostPortOffset: 55,
+      containerPort: 8443,
+      isExposed: true,
+      envVariable: 'KUBELAB_DASHBOARD_PORT',
+    },
     // HTTP, for browsers on this machine.
     plain: { hostPortOffset: 56, containerPort: 8080, envVariable: 'KUBELAB_DASHBOARD_PLAIN_PORT' },
   },

@@ -36,7 +36,10 @@ export function createDispatcher<C extends ServiceDefinition>(
 }
 
 /** Builds a typed gRPC client whose methods send their encoded requests through `transport`. */
-export function createGrpcClient<C extends ServiceDefinition>(service: C, transport: GrpcTransport): GrpcClient<C>;
+export function createGrpcClient<C extends ServiceDefinition>(
+  service: C,
+  transport: GrpcTransport,
+): GrpcClient<C>;
 export function createGrpcClient(
   service: ServiceDefinition,
   transport: GrpcTransport,

@@ -6,7 +6,10 @@ import type { GrpcTransport } from './methods.js';
 import { shortSocketPath } from './socket-path.adapter.js';
 
 /** Serves unary gRPC calls on a Unix socket, and replaces a socket that an exited process left there. */
-export async function serveGrpc(path: string, handleCall: GrpcTransport): Promise<{ close(): Promise<void> }> {
+export async function serveGrpc(
+  path: string,
+  handleCall: GrpcTransport,
+): Promise<{ close(): Promise<void> }> {
   const server = createServer();
   const sessions = new Set<ServerHttp2Session>();
   server.on('session', (session) => {

@@ -10,13 +10,13 @@ import {
   type Connection,
   type ConnectionHandlers,
   type ConnectOptions,
+  type HttpGetResponse,
   type Identity,
   type Listener,
   type ListenOptions,
   type Network,
   NetworkError,
   type NetworkErrorCode,
-  type HttpGetResponse,
   type TlsMaterial,
 } from '../world.js';
 import { serveHttpSafely } from './http-guard.adapter.js';
@@ -280,7 +280,10 @@ async function listen(options: ListenOptions): Promise<Listener> {
 
 const wrongPortText = `this port speaks WebSocket (${subprotocol}) to kubelab's components; kubectl's port is another\n`;
 
-async function serveHttpGet(options: ListenOptions, request: IncomingMessage): Promise<HttpGetResponse | undefined> {
+async function serveHttpGet(
+  options: ListenOptions,
+  request: IncomingMessage,
+): Promise<HttpGetResponse | undefined> {
   if (request.method !== 'GET') return undefined;
   const [path = ''] = (request.url ?? '').split('?', 1);
   return options.serveHttpGet?.(path, subjectOf(asTls(request.socket).getPeerX509Certificate()));

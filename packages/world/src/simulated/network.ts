@@ -180,7 +180,12 @@ class Pipe {
   readonly server: ConnectionEnd;
   readonly listenerId: symbol;
 
-  constructor(kernel: SimulationKernel, network: SimulatedNetwork, client: EndpointInfo, listener: HostListener) {
+  constructor(
+    kernel: SimulationKernel,
+    network: SimulatedNetwork,
+    client: EndpointInfo,
+    listener: HostListener,
+  ) {
     const { tls, messageBytesMax } = listener.options;
     const server = { host: listener.host, identity: tls.identity, messageBytesMax };
     this.listenerId = listener.id;

@@ -1,5 +1,5 @@
 import { type KindInfo, secretKind } from '@kubelab/api';
-import type { TxnAdditions, Storage } from '../storage/storage.js';
+import type { Storage, TxnAdditions } from '../storage/storage.js';
 import { noTxnAdditions } from '../storage/storage.js';
 import type {
   AdmissionObserver,

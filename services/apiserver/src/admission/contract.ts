@@ -4,7 +4,7 @@ import type { Authorizer } from '../auth/authorize.js';
 import type { DeleteOptions } from '../request/delete-options.js';
 import type { GroupVersion } from '../request/group-version.js';
 import type { RequestScope } from '../request/scope.js';
-import type { TxnAdditions, Storage } from '../storage/storage.js';
+import type { Storage, TxnAdditions } from '../storage/storage.js';
 import type { WebhookCaller } from '../webhook/webhook-caller.js';
 
 /** Describes a write request to the admission plugins, like Kubernetes' admission.Attributes. */
@@ -119,7 +119,9 @@ export interface AdmissionObserver {
   readonly phaseRecorder: DurationRecorderFactory<'type' | 'operation' | 'rejected'>;
   readonly recordWebhookCall: RecordMetric<'name' | 'type' | 'operation' | 'rejected'>;
   /** Counts the failed validations of policies. */
-  readonly recordPolicyFailure: RecordMetric<'policy' | 'policy_binding' | 'error_type' | 'enforcement_action'>;
+  readonly recordPolicyFailure: RecordMetric<
+    'policy' | 'policy_binding' | 'error_type' | 'enforcement_action'
+  >;
 }
 
 /** Dependencies of the plugins. */

@@ -2,10 +2,10 @@ import type { APIService } from '@kubelab/api';
 import { messageOf } from '@kubelab/world/helpers';
 import { collectBody } from '../request/body-streams.js';
 import { defaultPort } from './availability.js';
+import { toDiscoveredResources } from './discovered-resources.js';
 import { type ExtensionDocuments, parseExtensionDocuments } from './extension-documents.js';
 import type { ExtensionResponse, ExtensionServer } from './extension-server.adapter.js';
 import { identityHeaders } from './front-proxy.js';
-import { toDiscoveredResources } from './discovered-resources.js';
 
 const attemptsMax = 3;
 const responseTimeoutMs = 5_000;

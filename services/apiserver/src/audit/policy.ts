@@ -1,7 +1,13 @@
 import { parseYamlNodes, type YamlNode } from '@kubelab/api';
 import { type Disk, readUserBytes } from '@kubelab/world';
 import { parseUserFile, UserFileError } from '@kubelab/world/user-file';
-import { type AuditRule, auditApiVersion, type GroupResources, auditLevels, auditStages } from './contract.js';
+import {
+  type AuditRule,
+  auditApiVersion,
+  auditLevels,
+  auditStages,
+  type GroupResources,
+} from './contract.js';
 
 const rulesMax = 1_000;
 const commonFields = ['omitStages', 'omitManagedFields'];

@@ -19,8 +19,8 @@ import type { ApiObjects } from '../objects/api-objects.js';
 import type { CustomDocuments } from '../openapi/documents.js';
 import type { GroupVersion } from '../request/group-version.js';
 import { type RequestScope, serverScope } from '../request/scope.js';
-import { followCache } from '../storage/follow-cache.js';
 import { CachedObjectReader } from '../storage/cached-object-reader.js';
+import { followCache } from '../storage/follow-cache.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import type { WebhookDependencies } from '../webhook/post.js';
 import { webhookConverter } from './conversion.js';
@@ -309,7 +309,11 @@ export class CustomResources {
     const { name } = definition.metadata;
     const ref = { kind: crdKind, namespace: '', name };
     await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {
-      const status = computeCrdStatus(object as CustomResourceDefinition, this.#listDefinitions(), clock.nowMs());
+      const status = computeCrdStatus(
+        object as CustomResourceDefinition,
+        this.#listDefinitions(),
+        clock.nowMs(),
+      );
       const generationField = tracksGeneration ? { observedGeneration: object.metadata.generation } : {};
       const conditions = status.conditions?.map((condition) => ({ ...condition, ...generationField }));
       object.status = { ...status, conditions, ...generationField };

@@ -92,7 +92,8 @@ function toV2Schema(schema: Schema): Record<string, unknown> {
   const descriptionField = description === undefined ? {} : { description };
   if (schema.nullable === true) return descriptionField;
   if (isIntOrString(schema)) return { ...descriptionField, 'x-kubernetes-int-or-string': true };
-  if (preservesUnknownFields(schema)) return { ...descriptionField, 'x-kubernetes-preserve-unknown-fields': true };
+  if (preservesUnknownFields(schema))
+    return { ...descriptionField, 'x-kubernetes-preserve-unknown-fields': true };
   const v2Keywords = Object.fromEntries(
     Object.entries(schema).filter(([name]) => !v3OnlyKeywords.includes(name)),
   );

@@ -70,7 +70,9 @@ export class EventEncoder {
       const metadata = { ...object.metadata, resourceVersion: String(revision) };
       return this.#encode('DELETED', this.#toRequestedForm({ ...object, metadata }));
     };
-    return this.#form.representation === 'table' ? encode() : previous.encodedEvent(this.#cacheKey('DELETED'), encode);
+    return this.#form.representation === 'table'
+      ? encode()
+      : previous.encodedEvent(this.#cacheKey('DELETED'), encode);
   }
 
   encodeBookmark(revision: number, annotations?: Readonly<Record<string, string>>): Uint8Array {
@@ -121,7 +123,8 @@ export class EventEncoder {
 
   #toRequestedForm(object: StoredObject['object']): object {
     const { representation, version } = this.#form;
-    if (representation === 'object') return this.#form.type === protobufType ? object : servedForm(this.#kind, object);
+    if (representation === 'object')
+      return this.#form.type === protobufType ? object : servedForm(this.#kind, object);
     if (representation === 'partial') return partialMetadata(object, version);
     const table = tableForKind(this.#kind, [object], {
       nowMs: this.#world.clock.nowMs(),

@@ -47,7 +47,11 @@ const bytesOf = (page: readonly StoredObject[]) => page.reduce((sum, stored) => 
 
 function encodeWhole(listEncoder: ListEncoder, page: readonly StoredObject[]): Buffer {
   const encodedItems = page.flatMap((stored, at) => listEncoder.item(stored, at === 0));
-  return Buffer.concat([textEncoder.encode(listEncoder.head), ...encodedItems, textEncoder.encode(listEncoder.tail)]);
+  return Buffer.concat([
+    textEncoder.encode(listEncoder.head),
+    ...encodedItems,
+    textEncoder.encode(listEncoder.tail),
+  ]);
 }
 
 async function encodeList(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
@@ -96,7 +100,9 @@ function createListEncoder(context: ListContext, isEmpty: boolean): ListEncoder 
   }
   if (form.representation === 'partial') {
     const head = { kind: 'PartialObjectMetadataList', apiVersion: `meta.k8s.io/${form.version}`, metadata };
-    return jsonListEncoder(call, head, 'items', isEmpty, ({ object }) => partialMetadata(object, form.version));
+    return jsonListEncoder(call, head, 'items', isEmpty, ({ object }) =>
+      partialMetadata(object, form.version),
+    );
   }
   const head = {
     kind: kind.listKind,
@@ -104,7 +110,8 @@ function createListEncoder(context: ListContext, isEmpty: boolean): ListEncoder 
     metadata: kind.custom === undefined ? metadata : { continue: '', ...metadata },
   };
   if (form.type === 'application/yaml') return yamlListEncoder(kind, head, isEmpty);
-  if (wantsPretty(call)) return jsonListEncoder(call, head, 'items', isEmpty, (stored) => itemOf(kind, stored));
+  if (wantsPretty(call))
+    return jsonListEncoder(call, head, 'items', isEmpty, (stored) => itemOf(kind, stored));
   const openHeadJson = JSON.stringify(head).slice(0, -1);
   return {
     head: `${openHeadJson},"items":[`,

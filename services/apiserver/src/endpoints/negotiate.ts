@@ -66,7 +66,12 @@ export function negotiateForm(accept: string | undefined, kind?: KindInfo, hasTa
     if (g !== 'meta.k8s.io' || (v !== 'v1' && v !== 'v1beta1')) continue;
     if (as === 'Table' && type === jsonType && hasTable) return { representation: 'table', type, version: v };
     if (as === 'PartialObjectMetadata' || as === 'PartialObjectMetadataList')
-      return { representation: 'partial', type, version: v, partialOf: as.endsWith('List') ? 'list' : 'object' };
+      return {
+        representation: 'partial',
+        type,
+        version: v,
+        partialOf: as.endsWith('List') ? 'list' : 'object',
+      };
   }
   if (kind?.custom !== undefined) throw statusErrors.notAcceptable(textMediaTypes);
   const types = [...textMediaTypes, protobufType];

@@ -26,7 +26,7 @@ import { objectKeyText } from '../storage/keys.js';
 import { type LazyObject, writtenJsonLine } from '../storage/stored-json.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import { decodeBody, readPatch } from './bodies.js';
-import { listPage, encodingContext } from './list.js';
+import { encodingContext, listPage } from './list.js';
 import { listReply } from './list-body.js';
 import { readInteger, readResourceVersion } from './list-options.js';
 import {
@@ -121,7 +121,12 @@ export async function updateObject(request: ObjectCall): Promise<ApiReply> {
 export async function patchObject(request: ObjectCall): Promise<ApiReply> {
   const { scope, apiObjects } = request;
   const patch = readPatch(request);
-  const { object, created } = await apiObjects.patch(scope, objectRefOf(request), patch, mergeRuleOf(request));
+  const { object, created } = await apiObjects.patch(
+    scope,
+    objectRefOf(request),
+    patch,
+    mergeRuleOf(request),
+  );
   return objectReply(request, created ? 201 : 200, object);
 }
 
@@ -286,7 +291,8 @@ function replyInForm(request: ObjectCall, code: number, read: LazyObject): ApiRe
   if (form.representation === 'object') return kindReply(call, code, { kind, read }, form);
   const object = read.object();
   checkPartialForm(form, kind, 'object');
-  if (form.representation === 'partial') return reply(call, code, partialMetadata(object, form.version), form);
+  if (form.representation === 'partial')
+    return reply(call, code, partialMetadata(object, form.version), form);
   const includeObject = includeObjectOf(call);
   const metadata = { resourceVersion: object.metadata.resourceVersion ?? '' };
   return reply(

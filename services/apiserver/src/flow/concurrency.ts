@@ -53,12 +53,10 @@ export function rebalanceSeats(
 ): Map<string, number> {
   const bounds = [...demands].map(([name, { nominal, lower, upper, peak, smoothed }]) => {
     const minimum = Math.max(lower, Math.min(nominal, peak));
-    return { name, minimum: minimum, upper: Math.max(minimum, upper), target: Math.max(1, minimum, smoothed) };
+    return { name, minimum, upper: Math.max(minimum, upper), target: Math.max(1, minimum, smoothed) };
   });
   const seatsAt = (proportion: number) =>
-    bounds.map(({ minimum: minimum, upper, target }) =>
-      Math.min(upper, Math.max(minimum, proportion * target)),
-    );
+    bounds.map(({ minimum, upper, target }) => Math.min(upper, Math.max(minimum, proportion * target)));
   const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
   // Binary search for the largest proportion whose allocations fit into `totalSeats`.
   let [low, high] = [0, Math.max(1, totalSeats)];

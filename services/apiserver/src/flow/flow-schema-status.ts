@@ -2,7 +2,7 @@ import { deepEqual, type FlowSchema, type FlowSchemaCondition, withCondition } f
 import { flowSchemaKind, priorityLevelKind } from '../admission/kinds.js';
 import type { ApiObjects } from '../objects/api-objects.js';
 import { applyStatus } from '../objects/apply-status.js';
-import { type CacheControllerDependencies, CacheController } from '../objects/cache-controller.js';
+import { CacheController, type CacheControllerDependencies } from '../objects/cache-controller.js';
 
 /**
  * Reports in each FlowSchema whether its priority level is missing (condition `Dangling`, column MISSINGPL).

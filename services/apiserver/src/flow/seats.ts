@@ -10,7 +10,8 @@ const shareMax = 0.15;
 
 /**
  * Estimates a request's cost in seats, the concurrency unit of API Priority and Fairness. Lists take more
- * than one, depending on how many objects are read for them. `countObjects` returns the number of stored objects.
+ * than one, depending on how many objects are read for them. `countObjects` returns the number of stored
+ * objects.
  */
 export function estimateSeats(
   info: RequestInfo,

@@ -17,10 +17,10 @@ import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
 import { noTxnAdditions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
 import { isReadAsStored, simulateStorage } from '../storage/stored-form.js';
-import type { MergeRule } from './merge-rules.js';
 import { canBeRemoved, isAlreadyTerminating, planDeletion } from './deletion.js';
 import { dedupeOwnerReferences } from './identity.js';
 import { withConversions } from './managed-fields-conversion.js';
+import type { MergeRule } from './merge-rules.js';
 import { applyPlainPatch, decodePatched, type Patch } from './patches.js';
 import {
   checkDeletePreconditions,
@@ -88,12 +88,7 @@ export class ApiObjects {
     const { resourceVersion = '' } = sent.metadata;
     const isNameGenerated = sent.metadata.name === '' && (sent.metadata.generateName ?? '') !== '';
     for (let attempt = 1; ; attempt += 1) {
-      const object = await this.#preparer.prepareCreate(
-        scope,
-        { kind, namespace },
-        deepClone(sent),
-        options,
-      );
+      const object = await this.#preparer.prepareCreate(scope, { kind, namespace }, deepClone(sent), options);
       if (!scope.dryRun) checkNoResourceVersion(resourceVersion);
       else if (resourceVersion !== '') object.metadata.resourceVersion = resourceVersion;
       try {
@@ -327,7 +322,7 @@ export class ApiObjects {
       if (isAlreadyTerminating(old, options)) return { object: old, isRemoved: false };
       const operation = 'DELETE';
       await this.#admission.validate({ scope, operation, kind, subresource: '', object: old, old, options });
-      const { newObject: newObject, staysStored } = planDeletion(scope, strategy, old, options);
+      const { newObject, staysStored } = planDeletion(scope, strategy, old, options);
       if (scope.dryRun || (staysStored && deepEqual(newObject, old)))
         return { object: newObject, isRemoved: !staysStored };
       try {

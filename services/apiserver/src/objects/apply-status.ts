@@ -2,8 +2,8 @@ import { groupVersionOf, type KindInfo, type KubeObject } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import { serverScope } from '../request/scope.js';
 import type { ApiObjects } from './api-objects.js';
-import { statusMergeRule } from './merge-rules.js';
 import { ignoreNotFound } from './cache-controller.js';
+import { statusMergeRule } from './merge-rules.js';
 
 /**
  * Updates status fields of a cluster-scoped object with server-side apply, unless the object has been

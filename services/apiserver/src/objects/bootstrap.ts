@@ -30,13 +30,13 @@ import type { ApiObjects } from './api-objects.js';
 import { ApiserverEndpoints } from './apiserver-endpoints.js';
 import { applyStatus } from './apply-status.js';
 import {
-  systemPriorityClasses,
   type DesiredObjects,
   defaultServiceCidr,
   defaultStorageClass,
   flowControlObjects,
   objectsForPods,
   serviceCidrReadyStatus,
+  systemPriorityClasses,
 } from './bootstrap-objects.js';
 import { Compactor } from './compactor.js';
 import { SystemObjects } from './system-objects.js';
@@ -313,7 +313,10 @@ export class Bootstrap {
     const { apiObjects, world, serviceCidrs: cidrs } = this.#dependencies;
     await this.#systemObjects.createMissing([...flowControlObjects, ...defaultServiceCidr(cidrs)]);
     const ref = { kind: serviceCidrKind, namespace: '', name: 'kubernetes' };
-    const status = serviceCidrReadyStatus(await apiObjects.get(ref), { cidrs, now: timestamp(world.clock.nowMs()) });
+    const status = serviceCidrReadyStatus(await apiObjects.get(ref), {
+      cidrs,
+      now: timestamp(world.clock.nowMs()),
+    });
     if (status !== undefined)
       await applyStatus(this.#dependencies, 'kubernetes-service-cidr-controller', ref, status);
   }

@@ -4,7 +4,7 @@ import { typeWarnings } from '../admission/dynamic/type-warnings.js';
 import { admissionPolicyKind } from '../admission/kinds.js';
 import type { ApiObjects } from './api-objects.js';
 import { applyStatus } from './apply-status.js';
-import { type CacheControllerDependencies, CacheController } from './cache-controller.js';
+import { CacheController, type CacheControllerDependencies } from './cache-controller.js';
 
 /**
  * Type-checks the CEL expressions of each new generation of a ValidatingAdmissionPolicy, and writes the

@@ -14,7 +14,6 @@ import {
 import type { Admission } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
 import type { RequestScope } from '../request/scope.js';
-import type { MergeRule } from './merge-rules.js';
 import {
   hasSignificantEmptyField,
   isNewGeneration,
@@ -30,6 +29,7 @@ import {
   restoreIdentity,
 } from './identity.js';
 import { withOptionalConversions } from './managed-fields-conversion.js';
+import type { MergeRule } from './merge-rules.js';
 import type { ObjectRef } from './preconditions.js';
 import type { Strategy } from './strategy.js';
 import { annotateTrace } from './trace-annotation.js';

@@ -118,7 +118,11 @@ function findMember({ byNameHash }: MessageLayout, json: Buffer, key: Token): Fi
   return undefined;
 }
 
-function writeValue({ field, nestedLayout, isString, isRawJson }: FieldLayout, json: Buffer, value: Token): void {
+function writeValue(
+  { field, nestedLayout, isString, isRawJson }: FieldLayout,
+  json: Buffer,
+  value: Token,
+): void {
   const { start, end } = value;
   const sizeBefore = writer.size;
   if (isString && json[start] === quote && !value.hasEscapes) {

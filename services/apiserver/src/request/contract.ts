@@ -69,7 +69,8 @@ export interface ApiReply {
   readonly body: Uint8Array | AsyncIterable<StreamChunk>;
   /**
    * A shortcut for the reader of a streamed body. While the reader waits for the next chunk, new chunks are
-   * passed to `trySend` without any promise. The body still yields the chunks for which `trySend` returns false.
+   * passed to `trySend` without any promise. The body still yields the chunks for which `trySend` returns
+   * false.
    */
   readonly setChunkSink?: (trySend: (chunk: StreamChunk) => boolean) => void;
   /** Returns the object in the body for the audit log, or undefined if it is too large. */

@@ -2,10 +2,10 @@ import { isObject, type KindInfo } from '@kubelab/api';
 import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
 import { childTraceparent, isSampled, parseTraceparent, sampledTraceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import type { RequestHead, WriteTraceSampler } from './write-trace-sampler.js';
 import type { ApiCall, ApiReply } from './contract.js';
 import type { RequestInfo } from './request-info.js';
 import type { AcceptedWrite } from './scope.js';
+import type { RequestHead, WriteTraceSampler } from './write-trace-sampler.js';
 
 /** The dependencies for creating trace contexts for requests that arrive without one. */
 export interface TraceDependencies {
@@ -22,7 +22,10 @@ export function deriveTraceContext(
 ): Pick<ApiCall, 'trace' | 'parent'> {
   if (parseTraceparent(traceparentHeader) === undefined || traceparentHeader === undefined) {
     const trace = tracer.newRootContext();
-    return { trace: writeSampler.shouldSample(request) ? sampledTraceparent(trace) : trace, parent: undefined };
+    return {
+      trace: writeSampler.shouldSample(request) ? sampledTraceparent(trace) : trace,
+      parent: undefined,
+    };
   }
   // Unsampled traces get no span, so their context is passed on unchanged.
   return {

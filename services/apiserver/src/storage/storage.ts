@@ -318,7 +318,10 @@ export class Storage {
     const key = after === '' ? prefix : bytesOf(`${after}\0`);
     const request = { key, rangeEnd: prefixEnd(prefix), revision, limit };
     const { kvs, more, count } = await withStatusErrors(readRangePage(this.store, request));
-    const timeSlice = new TimeSlice({ yieldToEventLoop: this.createYielder(), monotonicMs: () => this.monotonicMs() });
+    const timeSlice = new TimeSlice({
+      yieldToEventLoop: this.createYielder(),
+      monotonicMs: () => this.monotonicMs(),
+    });
     const { objects, undecodable } = await decodeAll(kind, await convertValues(kind, kvs), timeSlice);
     const last = kvs.at(-1);
     return {

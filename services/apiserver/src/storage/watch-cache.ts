@@ -4,9 +4,9 @@ import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { type CacheEvent, EventWindow } from './event-window.js';
 import { collectionPrefixText } from './keys.js';
+import { type LoadedState, loadKindState } from './load-kind-state.js';
 import { undoEvents } from './past-objects.js';
 import { PendingWrites } from './pending-writes.js';
-import { type LoadedState, loadKindState } from './load-kind-state.js';
 import { RevisionWaiters } from './revision-waiters.js';
 import { SortedObjects } from './sorted-objects.js';
 import type { FeedListener, StoreFeed } from './store-feed.js';
@@ -219,7 +219,8 @@ export class WatchCache implements FeedListener {
    */
   subscribe(afterRevision: number, subscriber: Subscriber): () => void {
     this.assertRetained(afterRevision);
-    for (const event of this.#eventWindow.events) if (event.revision > afterRevision) subscriber.onEvent(event);
+    for (const event of this.#eventWindow.events)
+      if (event.revision > afterRevision) subscriber.onEvent(event);
     this.#subscribers.add(subscriber);
     return () => void this.#subscribers.delete(subscriber);
   }

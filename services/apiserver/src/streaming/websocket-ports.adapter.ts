@@ -31,7 +31,7 @@ export async function portForwardOverWebSocket(
   });
   const relays = streams.map((stream, index) => {
     const port = upgrade.ports[index] ?? 0;
-    return relayToClient(ws, { stream, port, dataChannel: 2 * index, isBase64: isBase64 });
+    return relayToClient(ws, { stream, port, dataChannel: 2 * index, isBase64 });
   });
   await Promise.all(relays);
   ws.close(1000);
@@ -42,9 +42,14 @@ async function relayToClient(
   {
     stream,
     port,
-    dataChannel: dataChannel,
-    isBase64: isBase64,
-  }: { readonly stream: WireStream; readonly port: number; readonly dataChannel: number; readonly isBase64: boolean },
+    dataChannel,
+    isBase64,
+  }: {
+    readonly stream: WireStream;
+    readonly port: number;
+    readonly dataChannel: number;
+    readonly isBase64: boolean;
+  },
 ): Promise<void> {
   const portBytes = Uint8Array.of(port & 0xff, port >> 8);
   await sendOnChannel(ws, dataChannel, portBytes, isBase64);

@@ -13,11 +13,11 @@ import { type Address, parseRequestUrl, type TlsMaterial, type World } from '@ku
 import type { Auditor } from '../audit/auditor.js';
 import { type Credentials, userOf } from '../auth/authenticate.js';
 import type { BodyReservation } from '../request/body-memory.js';
-import type { WriteTraceSampler } from '../request/write-trace-sampler.js';
 import type { ApiCall, ApiHandler, ApiReply, StreamChunk } from '../request/contract.js';
 import type { Method } from '../request/request-info.js';
 import { requestTimeoutMsMax, withRequestTimeout } from '../request/request-timeout.js';
 import type { UserInfo } from '../request/scope.js';
+import type { WriteTraceSampler } from '../request/write-trace-sampler.js';
 import { gzipStream } from './gzip.adapter.js';
 import { peerCertificate } from './peer-certificate.adapter.js';
 
@@ -129,9 +129,9 @@ export function splitTarget(target: string): Pick<ApiCall, 'path' | 'query' | 's
 }
 
 /**
- * Reads a request body. Rejects with 413 if the body is too large, 429 if the memory budget (`reservation`) is
- * exhausted, and 504 on a timeout. After a rejection, the remaining body is read and discarded, so that the
- * client receives the response.
+ * Reads a request body. Rejects with 413 if the body is too large, 429 if the memory budget (`reservation`)
+ * is exhausted, and 504 on a timeout. After a rejection, the remaining body is read and discarded, so that
+ * the client receives the response.
  */
 export async function readBody(
   { world }: { readonly world: Pick<World, 'timers'> },

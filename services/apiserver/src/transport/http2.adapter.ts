@@ -136,7 +136,8 @@ async function serve(options: HttpsOptions, stream: ServerHttp2Stream, request: 
     upgrade: undefined,
   });
   // The client gets INTERNAL_ERROR. Unlike REFUSED_STREAM, it leaves open whether the request was applied.
-  if (response.isDroppedByFault === true) return void stream.destroy(new Error('a fault has lost the answer'));
+  if (response.isDroppedByFault === true)
+    return void stream.destroy(new Error('a fault has lost the answer'));
   const onEnd = request.streams.add(abortController, response, target.query);
   await sendReply(options, stream, request, response).finally(onEnd);
   hasResponse = true;

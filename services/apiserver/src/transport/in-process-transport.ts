@@ -36,7 +36,11 @@ export function createInProcessTransport(world: World, handler: ApiHandler, user
         toApiCall(request, linkedAbortController(request.signal).signal),
       );
       if (body instanceof Uint8Array) return { code, headers, body } satisfies ApiResponse;
-      return { code, headers, body: await collectBody(body, isFiniteStream === true ? undefined : streamedBytesMax) };
+      return {
+        code,
+        headers,
+        body: await collectBody(body, isFiniteStream === true ? undefined : streamedBytesMax),
+      };
     },
     stream: async (request) => {
       const controller = linkedAbortController(request.signal);

@@ -15,7 +15,8 @@ export class OpenStreams {
    * the response ends.
    */
   add(controller: AbortController, { body, streamContent }: ApiReply, query: Query): () => void {
-    const isEndless = streamContent === 'events' || (streamContent === 'bytes' && readBoolean(query, 'follow'));
+    const isEndless =
+      streamContent === 'events' || (streamContent === 'bytes' && readBoolean(query, 'follow'));
     if (body instanceof Uint8Array || !isEndless) return () => {};
     if (this.#isStopping) controller.abort();
     this.#controllers.add(controller);

@@ -43,7 +43,8 @@ export function createWireService(
   const handler: ApiHandler = (call) =>
     call.headers.authorization === undefined ? handleAuthenticated(call) : handleWithToken(call);
   return {
-    // For recorded messages, `describe` supplies a short summary and `decodeContent` decodes the full content.
+    // For recorded messages, `describe` supplies a short summary and `decodeContent` decodes the full
+    // content.
     describe: describeApiMessage,
     decodeContent: wireMessageContent,
     unary: {

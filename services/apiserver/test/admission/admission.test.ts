@@ -39,7 +39,7 @@ t.test('admission', async (t) => {
     t.equal((await call('GET', `${priorityClassesPath}/system-node-critical`)).at('value'), 2_000_001_000);
     t.equal((await call('GET', `${defaultNamespacePath}/serviceaccounts/default`)).code, 200);
     const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';
-    await eventually("the default FlowSchemas exist", async () => {
+    await eventually('the default FlowSchemas exist', async () => {
       const { json } = await call('GET', `${flowControlPath}/flowschemas`);
       return (
         JSON.stringify(json).split('"FlowSchema"').length >= 13 || JSON.stringify(json).includes('catch-all')
@@ -171,7 +171,7 @@ t.test('admission', async (t) => {
       '403 pods "x" is forbidden: the integer value of priority (7) must not be provided in pod spec; priority admission controller computed -5 from the given PriorityClass name',
     );
     await call('DELETE', `${priorityClassesPath}/low`);
-    await eventually("admission no longer applies the deleted class", async () => {
+    await eventually('admission no longer applies the deleted class', async () => {
       const response = await call('POST', podsPath(), { body: makePod('x'), query: dryRun });
       return response.at('spec.priority') === 0;
     });
@@ -224,7 +224,7 @@ t.test('admission', async (t) => {
       metadata: { name: 'x' },
       spec: { defaultBackend: { service: { name: 's', port: { number: 80 } } } },
     };
-    await eventually("admission applies the default IngressClass", async () => {
+    await eventually('admission applies the default IngressClass', async () => {
       const response = await call('POST', `${networkingPath}/namespaces/default/ingresses`, {
         body: ingress,
         query: dryRun,

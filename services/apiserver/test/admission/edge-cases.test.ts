@@ -187,32 +187,35 @@ t.test('the selectors of access reviews are checked', async (t) => {
   t.match(await reviewAccess('fieldSelector: {rawSelector: a}'), 'fieldSelector ignored due to parse error');
 });
 
-t.test('a policy\'s author needs read access to its params, and missing params deny even with Warn', async (t) => {
-  const [rbacPath, ada] = ['/apis/rbac.authorization.k8s.io/v1', { name: 'ada', groups: [] }];
-  await create(
-    `${rbacPath}/clusterroles`,
-    "metadata: {name: a}, rules: [{apiGroups: ['*'], resources: ['*'], verbs: [create]}]",
-  );
-  await create(
-    `${rbacPath}/clusterrolebindings`,
-    'metadata: {name: a}, roleRef: {kind: ClusterRole, name: a}, subjects: [{kind: User, name: ada}]',
-  );
-  const policy = `metadata: {name: a}, spec: {paramKind: {apiVersion: v1, kind: Secret}, validations: [{expression: 'true'}],
+t.test(
+  "a policy's author needs read access to its params, and missing params deny even with Warn",
+  async (t) => {
+    const [rbacPath, ada] = ['/apis/rbac.authorization.k8s.io/v1', { name: 'ada', groups: [] }];
+    await create(
+      `${rbacPath}/clusterroles`,
+      "metadata: {name: a}, rules: [{apiGroups: ['*'], resources: ['*'], verbs: [create]}]",
+    );
+    await create(
+      `${rbacPath}/clusterrolebindings`,
+      'metadata: {name: a}, roleRef: {kind: ClusterRole, name: a}, subjects: [{kind: User, name: ada}]',
+    );
+    const policy = `metadata: {name: a}, spec: {paramKind: {apiVersion: v1, kind: Secret}, validations: [{expression: 'true'}],
     matchConstraints: {resourceRules: [{apiGroups: [''], apiVersions: [v1], resources: [configmaps], operations: [CREATE]}]}}`;
-  const binding =
-    'metadata: {name: a}, spec: {policyName: a, validationActions: [Warn], paramRef: {name: a, parameterNotFoundAction: Deny}}';
-  const [policiesPath, bindingsPath] = [
-    `${admissionApiPath}/validatingadmissionpolicies`,
-    `${admissionApiPath}/validatingadmissionpolicybindings`,
-  ];
-  await waitForResponse('must have "get" permission', () => send('POST', policiesPath, policy, ada));
-  await create(policiesPath, policy);
-  t.match(await send('POST', bindingsPath, binding, ada), 'on the object referenced by paramRef');
-  await create(bindingsPath, binding);
-  await waitForResponse('denied request: failed to configure binding', () =>
-    send('POST', `${namespacePath}/configmaps?dry`, 'metadata: {name: a}'),
-  );
-});
+    const binding =
+      'metadata: {name: a}, spec: {policyName: a, validationActions: [Warn], paramRef: {name: a, parameterNotFoundAction: Deny}}';
+    const [policiesPath, bindingsPath] = [
+      `${admissionApiPath}/validatingadmissionpolicies`,
+      `${admissionApiPath}/validatingadmissionpolicybindings`,
+    ];
+    await waitForResponse('must have "get" permission', () => send('POST', policiesPath, policy, ada));
+    await create(policiesPath, policy);
+    t.match(await send('POST', bindingsPath, binding, ada), 'on the object referenced by paramRef');
+    await create(bindingsPath, binding);
+    await waitForResponse('denied request: failed to configure binding', () =>
+      send('POST', `${namespacePath}/configmaps?dry`, 'metadata: {name: a}'),
+    );
+  },
+);
 
 t.test('a new policy may use only the parameters and variables that it declares', async (t) => {
   const rule = "{apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [secrets]}";

@@ -218,7 +218,10 @@ t.test('mutating policies apply through their bindings', async (t) => {
         spec: { policyName: name, matchResources, ...binding },
       });
     }
-  const dryRunCreate = (caseIndex: number, { collectionPath = configMapsPath, body = {} }: Partial<PolicyCase>) => {
+  const dryRunCreate = (
+    caseIndex: number,
+    { collectionPath = configMapsPath, body = {} }: Partial<PolicyCase>,
+  ) => {
     const metadata = { name: `row-${caseIndex}`, labels: { row: String(caseIndex) } };
     return call('POST', collectionPath, { body: { metadata, ...body }, query: { dryRun: 'All' } });
   };

@@ -119,9 +119,14 @@ const cases: readonly (readonly [string, string, string, unknown])[] = [
     `${conversionError}: .spec.template.spec.containers: duplicate entries for key [name="c"]`,
   ],
   ['a result that is not an object', '"text"', 'error', 'must evaluate to Object but got string'],
-  ["a result of a nested type instead of Object", 'Object.spec{}', 'error', 'must evaluate to Object but got Object.spec'],
   [
-    "an evaluation error",
+    'a result of a nested type instead of Object',
+    'Object.spec{}',
+    'error',
+    'must evaluate to Object but got Object.spec',
+  ],
+  [
+    'an evaluation error',
     'Object{spec: Object.spec{replicas: object.spec.none}}',
     'error',
     "expression 'Object{spec: Object.spec{replicas: object.spec.none}}' resulted in error: no such key: none",
@@ -198,7 +203,7 @@ const cases: readonly (readonly [string, string, string, unknown])[] = [
     'must evaluate to Object but got JSONPatch',
   ],
   [
-    "a result that exceeds the size limit",
+    'a result that exceeds the size limit',
     `Object{data: ${elevenItemList}.map(a, ${elevenItemList}.map(b, ${elevenItemList}.map(c, "${'x'.repeat(5_000)}")))}`,
     'error',
     'values with more than 5000000 parts',

@@ -98,53 +98,56 @@ t.test('a kubelet may write its own objects only', async (t) => {
     );
   });
 
-  t.test('a kubelet may create only mirror pods that its Node owns and that use no Secrets or PVCs', async (t) => {
-    const owner = { apiVersion: 'v1', kind: 'Node', name: 'node-1', uid: nodeUid, controller: true };
-    const createMirrorPod = (overrides: { owners?: object[]; mirror?: boolean; spec?: object }) =>
-      call('POST', podsPath, {
-        ...asNode1,
-        body: {
-          metadata: {
-            name: 'static',
-            ownerReferences: overrides.owners ?? [owner],
-            ...(overrides.mirror === false ? {} : { annotations: { 'kubernetes.io/config.mirror': 'x' } }),
+  t.test(
+    'a kubelet may create only mirror pods that its Node owns and that use no Secrets or PVCs',
+    async (t) => {
+      const owner = { apiVersion: 'v1', kind: 'Node', name: 'node-1', uid: nodeUid, controller: true };
+      const createMirrorPod = (overrides: { owners?: object[]; mirror?: boolean; spec?: object }) =>
+        call('POST', podsPath, {
+          ...asNode1,
+          body: {
+            metadata: {
+              name: 'static',
+              ownerReferences: overrides.owners ?? [owner],
+              ...(overrides.mirror === false ? {} : { annotations: { 'kubernetes.io/config.mirror': 'x' } }),
+            },
+            spec: { nodeName: 'node-1', containers: [{ name: 'c', image: 'nginx' }], ...overrides.spec },
           },
-          spec: { nodeName: 'node-1', containers: [{ name: 'c', image: 'nginx' }], ...overrides.spec },
-        },
-      });
-    const errorPrefix = 'node "node-1" can only create pods with';
-    const secretVolume = { name: 'v', secret: { secretName: 's' } };
-    const claimVolume = { name: 'v', persistentVolumeClaim: { claimName: 'c' } };
-    const cases: readonly (readonly [Parameters<typeof createMirrorPod>[0], string])[] = [
-      [
-        { mirror: false },
-        'pod does not have "kubernetes.io/config.mirror" annotation, node "node-1" can only create mirror pods',
-      ],
-      [{ spec: { nodeName: 'node-2' } }, `${errorPrefix} spec.nodeName set to itself`],
-      [{ owners: [] }, `${errorPrefix} an owner reference set to itself`],
-      [
-        { owners: [owner, { ...owner, uid: 'x', controller: false }] },
-        `${errorPrefix} a single owner reference set to itself`,
-      ],
-      [{ owners: [{ ...owner, name: 'node-2' }] }, `${errorPrefix} an owner reference set to itself`],
-      [
-        { owners: [{ ...owner, controller: false }] },
-        `${errorPrefix} a controller owner reference set to itself`,
-      ],
-      [
-        { owners: [{ ...owner, blockOwnerDeletion: true }] },
-        'node "node-1" must not set blockOwnerDeletion on an owner reference',
-      ],
-      [{ owners: [{ ...owner, uid: 'x' }] }, `node node-1 UID mismatch: expected x got ${nodeUid}`],
-      [{ spec: { volumes: [secretVolume] } }, 'a mirror pod may not reference secrets'],
-      [
-        { spec: { volumes: [claimVolume] } },
-        'node "node-1" can not create pods that reference persistentvolumeclaims',
-      ],
-    ];
-    for (const [overrides, reason] of cases)
-      t.equal(await messageOf(createMirrorPod(overrides)), `pods "static" is forbidden: ${reason}`);
-  });
+        });
+      const errorPrefix = 'node "node-1" can only create pods with';
+      const secretVolume = { name: 'v', secret: { secretName: 's' } };
+      const claimVolume = { name: 'v', persistentVolumeClaim: { claimName: 'c' } };
+      const cases: readonly (readonly [Parameters<typeof createMirrorPod>[0], string])[] = [
+        [
+          { mirror: false },
+          'pod does not have "kubernetes.io/config.mirror" annotation, node "node-1" can only create mirror pods',
+        ],
+        [{ spec: { nodeName: 'node-2' } }, `${errorPrefix} spec.nodeName set to itself`],
+        [{ owners: [] }, `${errorPrefix} an owner reference set to itself`],
+        [
+          { owners: [owner, { ...owner, uid: 'x', controller: false }] },
+          `${errorPrefix} a single owner reference set to itself`,
+        ],
+        [{ owners: [{ ...owner, name: 'node-2' }] }, `${errorPrefix} an owner reference set to itself`],
+        [
+          { owners: [{ ...owner, controller: false }] },
+          `${errorPrefix} a controller owner reference set to itself`,
+        ],
+        [
+          { owners: [{ ...owner, blockOwnerDeletion: true }] },
+          'node "node-1" must not set blockOwnerDeletion on an owner reference',
+        ],
+        [{ owners: [{ ...owner, uid: 'x' }] }, `node node-1 UID mismatch: expected x got ${nodeUid}`],
+        [{ spec: { volumes: [secretVolume] } }, 'a mirror pod may not reference secrets'],
+        [
+          { spec: { volumes: [claimVolume] } },
+          'node "node-1" can not create pods that reference persistentvolumeclaims',
+        ],
+      ];
+      for (const [overrides, reason] of cases)
+        t.equal(await messageOf(createMirrorPod(overrides)), `pods "static" is forbidden: ${reason}`);
+    },
+  );
 
   t.test('a kubelet may request tokens only for its own pods', async (t) => {
     const accountsPath = '/api/v1/namespaces/default/serviceaccounts';

@@ -157,11 +157,7 @@ t.test('the expressions of a policy share a cost limit', async (t) => {
     'variables of conditions': { variables, validations, matchConditions: variableReferences.slice(0, 10) },
   };
   for (const [name, spec] of Object.entries(cases)) {
-    t.strictSame(
-      evaluatePolicy(makePolicy(spec), celInputs(object)),
-      [{ reason: 'Invalid', message }],
-      name,
-    );
+    t.strictSame(evaluatePolicy(makePolicy(spec), celInputs(object)), [{ reason: 'Invalid', message }], name);
     t.strictSame(
       evaluatePolicy(makePolicy({ ...spec, failurePolicy: 'Ignore' }), celInputs(object)),
       [],

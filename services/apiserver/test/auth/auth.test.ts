@@ -285,7 +285,10 @@ t.test('authorization', async (t) => {
     await call('POST', `${podsPath}/p/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
     const readSecret = (caller: UserInfo) =>
       call('GET', '/api/v1/namespaces/default/secrets/hidden', { user: caller });
-    await eventually("the node authorizer has seen the pod", async () => (await readSecret(node)).code === 200);
+    await eventually(
+      'the node authorizer has seen the pod',
+      async () => (await readSecret(node)).code === 200,
+    );
     t.equal((await readSecret(otherNode)).code, 403);
     t.equal((await call('DELETE', `${podsPath}/p`, { user: otherNode })).code, 403);
     const nodeObject = { metadata: { name: 'node-1' } };
@@ -297,64 +300,77 @@ t.test('authorization', async (t) => {
     });
   });
 
-  t.test('impersonation headers set the user and groups, and require the impersonate permission', async (t) => {
-    const selfReviewPath = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
-    const impersonate = (headers: Record<string, string | string[]>, caller?: UserInfo) =>
-      call('POST', selfReviewPath, { headers, body: {}, ...(caller === undefined ? {} : { user: caller }) });
-    for (const [groupHeader, groups] of [
-      ['a', ['a']],
-      [
-        ['a', 'b'],
-        ['a', 'b'],
-      ],
-      ['x,system:masters', ['x,system:masters']],
-      [
-        ['cn=admins,ou=groups', 'b'],
-        ['cn=admins,ou=groups', 'b'],
-      ],
-    ] as const)
-      t.strictSame(
-        (await impersonate({ 'impersonate-user': 'ann', 'impersonate-group': [groupHeader].flat() })).at(
-          'status.userInfo',
-        ),
-        { username: 'ann', groups: [...groups, 'system:authenticated'] },
+  t.test(
+    'impersonation headers set the user and groups, and require the impersonate permission',
+    async (t) => {
+      const selfReviewPath = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
+      const impersonate = (headers: Record<string, string | string[]>, caller?: UserInfo) =>
+        call('POST', selfReviewPath, {
+          headers,
+          body: {},
+          ...(caller === undefined ? {} : { user: caller }),
+        });
+      for (const [groupHeader, groups] of [
+        ['a', ['a']],
+        [
+          ['a', 'b'],
+          ['a', 'b'],
+        ],
+        ['x,system:masters', ['x,system:masters']],
+        [
+          ['cn=admins,ou=groups', 'b'],
+          ['cn=admins,ou=groups', 'b'],
+        ],
+      ] as const)
+        t.strictSame(
+          (await impersonate({ 'impersonate-user': 'ann', 'impersonate-group': [groupHeader].flat() })).at(
+            'status.userInfo',
+          ),
+          { username: 'ann', groups: [...groups, 'system:authenticated'] },
+        );
+      const serviceAccountHeaders = { 'impersonate-user': 'system:serviceaccount:default:robot' };
+      const robotGroups = [
+        'system:serviceaccounts',
+        'system:serviceaccounts:default',
+        'system:authenticated',
+      ];
+      t.strictSame((await impersonate(serviceAccountHeaders)).at('status.userInfo.groups'), robotGroups);
+      const extraHeaders = { 'impersonate-uid': '7', 'impersonate-extra-acme.com%2Fteam': 'x' };
+      t.match((await impersonate({ 'impersonate-user': 'ann', ...extraHeaders })).at('status.userInfo'), {
+        uid: '7',
+        extra: { 'acme.com/team': ['x'] },
+      });
+      t.equal((await impersonate({ 'impersonate-group': 'a' })).code, 400);
+      const listResponse = await call('GET', '/api/v1/pods', { headers: { 'impersonate-user': 'ann' } });
+      t.equal(listResponse.code, 403, 'the permissions of the impersonated user apply');
+      const rejection = await impersonate({ 'impersonate-user': 'ann' }, makeUser('eve'));
+      t.equal(rejection.code, 403);
+      t.equal(
+        rejection.at('message'),
+        'users "ann" is forbidden: User "eve" cannot impersonate resource "users" in API group "" at the cluster scope',
       );
-    const serviceAccountHeaders = { 'impersonate-user': 'system:serviceaccount:default:robot' };
-    const robotGroups = ['system:serviceaccounts', 'system:serviceaccounts:default', 'system:authenticated'];
-    t.strictSame((await impersonate(serviceAccountHeaders)).at('status.userInfo.groups'), robotGroups);
-    const extraHeaders = { 'impersonate-uid': '7', 'impersonate-extra-acme.com%2Fteam': 'x' };
-    t.match((await impersonate({ 'impersonate-user': 'ann', ...extraHeaders })).at('status.userInfo'), {
-      uid: '7',
-      extra: { 'acme.com/team': ['x'] },
-    });
-    t.equal((await impersonate({ 'impersonate-group': 'a' })).code, 400);
-    const listResponse = await call('GET', '/api/v1/pods', { headers: { 'impersonate-user': 'ann' } });
-    t.equal(listResponse.code, 403, 'the permissions of the impersonated user apply');
-    const rejection = await impersonate({ 'impersonate-user': 'ann' }, makeUser('eve'));
-    t.equal(rejection.code, 403);
-    t.equal(
-      rejection.at('message'),
-      'users "ann" is forbidden: User "eve" cannot impersonate resource "users" in API group "" at the cluster scope',
-    );
-    const rules = [{ apiGroups: [''], resources: ['users'], resourceNames: ['ann'], verbs: ['impersonate'] }];
-    await call('POST', `${rbacPath}/clusterroles`, { body: { metadata: { name: 'as-ann' }, rules } });
-    const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'as-ann' };
-    const subjects = [{ kind: 'User', name: 'eve', apiGroup: 'rbac.authorization.k8s.io' }];
-    await call('POST', `${rbacPath}/clusterrolebindings`, {
-      body: { metadata: { name: 'eve' }, roleRef, subjects },
-    });
-    const impersonateAsEve = (headers: Record<string, string | string[]>) =>
-      impersonate(headers, makeUser('eve'));
-    await eventually(
-      'bound',
-      async () => (await impersonateAsEve({ 'impersonate-user': 'ann' })).code === 201,
-    );
-    t.equal((await impersonateAsEve({ 'impersonate-user': 'bob' })).code, 403);
-    t.equal(
-      (await impersonateAsEve({ 'impersonate-user': 'ann', 'impersonate-group': 'system:masters' })).code,
-      403,
-    );
-  });
+      const rules = [
+        { apiGroups: [''], resources: ['users'], resourceNames: ['ann'], verbs: ['impersonate'] },
+      ];
+      await call('POST', `${rbacPath}/clusterroles`, { body: { metadata: { name: 'as-ann' }, rules } });
+      const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'as-ann' };
+      const subjects = [{ kind: 'User', name: 'eve', apiGroup: 'rbac.authorization.k8s.io' }];
+      await call('POST', `${rbacPath}/clusterrolebindings`, {
+        body: { metadata: { name: 'eve' }, roleRef, subjects },
+      });
+      const impersonateAsEve = (headers: Record<string, string | string[]>) =>
+        impersonate(headers, makeUser('eve'));
+      await eventually(
+        'bound',
+        async () => (await impersonateAsEve({ 'impersonate-user': 'ann' })).code === 201,
+      );
+      t.equal((await impersonateAsEve({ 'impersonate-user': 'bob' })).code, 403);
+      t.equal(
+        (await impersonateAsEve({ 'impersonate-user': 'ann', 'impersonate-group': 'system:masters' })).code,
+        403,
+      );
+    },
+  );
 
   t.test('only v1 of SelfSubjectReview is offered, and served', async (t) => {
     const group = await call('GET', '/apis/authentication.k8s.io');
@@ -399,17 +415,31 @@ t.test('authorization', async (t) => {
   });
 });
 
-t.test('missingPermissions returns the requested permissions that the granted rules do not cover', async (t) => {
-  const makeRule = (apiGroups: string[], resources: string[], verbs: string[], resourceNames?: string[]) => ({
-    apiGroups,
-    resources,
-    verbs,
-    ...(resourceNames === undefined ? {} : { resourceNames }),
-  });
-  const grantedRules = [makeRule([''], ['pods'], ['get', 'list']), makeRule(['apps'], ['*'], ['*'], ['web'])];
-  t.strictSame(missingPermissions(grantedRules, [makeRule([''], ['pods'], ['list', 'get'])]), []);
-  t.equal(missingPermissions(grantedRules, [makeRule([''], ['pods'], ['*'])]).length, 1);
-  t.strictSame(missingPermissions(grantedRules, [makeRule(['apps'], ['deployments'], ['delete'], ['web'])]), []);
-  t.equal(missingPermissions(grantedRules, [makeRule(['apps'], ['deployments'], ['delete'])]).length, 1);
-  t.equal(missingPermissions([], [{ nonResourceURLs: ['/metrics'], verbs: ['get'] }]).length, 1);
-});
+t.test(
+  'missingPermissions returns the requested permissions that the granted rules do not cover',
+  async (t) => {
+    const makeRule = (
+      apiGroups: string[],
+      resources: string[],
+      verbs: string[],
+      resourceNames?: string[],
+    ) => ({
+      apiGroups,
+      resources,
+      verbs,
+      ...(resourceNames === undefined ? {} : { resourceNames }),
+    });
+    const grantedRules = [
+      makeRule([''], ['pods'], ['get', 'list']),
+      makeRule(['apps'], ['*'], ['*'], ['web']),
+    ];
+    t.strictSame(missingPermissions(grantedRules, [makeRule([''], ['pods'], ['list', 'get'])]), []);
+    t.equal(missingPermissions(grantedRules, [makeRule([''], ['pods'], ['*'])]).length, 1);
+    t.strictSame(
+      missingPermissions(grantedRules, [makeRule(['apps'], ['deployments'], ['delete'], ['web'])]),
+      [],
+    );
+    t.equal(missingPermissions(grantedRules, [makeRule(['apps'], ['deployments'], ['delete'])]).length, 1);
+    t.equal(missingPermissions([], [{ nonResourceURLs: ['/metrics'], verbs: ['get'] }]).length, 1);
+  },
+);

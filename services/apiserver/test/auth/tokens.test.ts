@@ -118,7 +118,11 @@ t.test('tokens of service accounts', async (t) => {
       'authentication.kubernetes.io/node-name': ['n'],
     });
     const claims = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
-    t.equal(claims.exp - claims.iat, 365 * 86_400, 'the lifetime is extended for clients that never reload it');
+    t.equal(
+      claims.exp - claims.iat,
+      365 * 86_400,
+      'the lifetime is extended for clients that never reload it',
+    );
     t.equal(claims['kubernetes.io'].warnafter - claims.iat, 3607);
     await createServiceAccount(server, 'second');
     const wrongAccountResponse = await call('POST', `${serviceAccountsPath}/second/token`, {

@@ -413,7 +413,10 @@ t.test('a server responds in protobuf', async (t) => {
     };
     t.equal((await call('POST', path, { body: definition })).code, 201);
     const customPath = '/apis/apps.example.com/v1/namespaces/default/deployments';
-    await eventually("the custom resource is served", async () => (await call('GET', customPath)).code === 200);
+    await eventually(
+      'the custom resource is served',
+      async () => (await call('GET', customPath)).code === 200,
+    );
     const object = {
       apiVersion: 'apps.example.com/v1',
       kind: 'Deployment',

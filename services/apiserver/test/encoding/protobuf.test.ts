@@ -2,6 +2,7 @@
 // files.
 
 import {
+  convertedKinds,
   evictionKind,
   type FieldType,
   groupVersionOf,
@@ -10,7 +11,6 @@ import {
   reviewKinds,
   scaleKind,
   tokenRequestKind,
-  convertedKinds,
 } from '@kubelab/api';
 import { ProtobufError } from '@kubelab/wire/protobuf';
 import t from 'tap';

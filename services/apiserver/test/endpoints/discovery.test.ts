@@ -31,29 +31,32 @@ t.test('discovery and schema', async (t) => {
     t.equal((await call('GET', '/apis', { headers: { accept } })).at('kind'), 'APIGroupDiscoveryList');
   });
 
-  t.test('the scope, kind and verbs of each resource match upstream Kubernetes\' OpenAPI document', async (t) => {
-    const discoveredResources: string[] = [];
-    for (const servedVersion of groupVersions({})) {
-      const groupVersion = groupVersionOf(servedVersion);
-      const path = servedVersion.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
-      for (const resource of asArray((await call('GET', path)).at('resources'))) {
-        const name = String(pick(resource, 'name'));
-        const scope = pick(resource, 'namespaced') === true ? 'namespaced' : 'cluster';
-        const verbs = asArray(pick(resource, 'verbs')).map(String);
-        t.strictSame(verbs, [...verbs].sort(), `${name}: in order`);
-        discoveredResources.push(
-          `${groupVersion} ${name} ${scope} ${pick(resource, 'kind')} ${verbs.join(',')}`,
-        );
+  t.test(
+    "the scope, kind and verbs of each resource match upstream Kubernetes' OpenAPI document",
+    async (t) => {
+      const discoveredResources: string[] = [];
+      for (const servedVersion of groupVersions({})) {
+        const groupVersion = groupVersionOf(servedVersion);
+        const path = servedVersion.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
+        for (const resource of asArray((await call('GET', path)).at('resources'))) {
+          const name = String(pick(resource, 'name'));
+          const scope = pick(resource, 'namespaced') === true ? 'namespaced' : 'cluster';
+          const verbs = asArray(pick(resource, 'verbs')).map(String);
+          t.strictSame(verbs, [...verbs].sort(), `${name}: in order`);
+          discoveredResources.push(
+            `${groupVersion} ${name} ${scope} ${pick(resource, 'kind')} ${verbs.join(',')}`,
+          );
+        }
       }
-    }
-    // packages/api/test/kinds.test.ts covers kinds that are newer than `publishedResources`.
-    const resourceOf = (entry: string) => /^\S+ \w+/.exec(entry)?.[0];
-    const publishedNames = new Set(publishedResources.map(resourceOf));
-    t.strictSame(
-      discoveredResources.filter((entry) => publishedNames.has(resourceOf(entry))).sort(),
-      publishedResources.toSorted(),
-    );
-  });
+      // packages/api/test/kinds.test.ts covers kinds that are newer than `publishedResources`.
+      const resourceOf = (entry: string) => /^\S+ \w+/.exec(entry)?.[0];
+      const publishedNames = new Set(publishedResources.map(resourceOf));
+      t.strictSame(
+        discoveredResources.filter((entry) => publishedNames.has(resourceOf(entry))).sort(),
+        publishedResources.toSorted(),
+      );
+    },
+  );
 
   t.test('a request with the current ETag gets 304', async (t) => {
     const cases: readonly (readonly [string, string])[] = [

@@ -1,7 +1,7 @@
 // Takes a sample of every built-in kind through create, get, update, patch, apply, list, table output, delete
 // and watch.
 
-import { crdKind, groupVersionOf, type KindInfo, kinds, objectPath, convertedKinds } from '@kubelab/api';
+import { convertedKinds, crdKind, groupVersionOf, type KindInfo, kinds, objectPath } from '@kubelab/api';
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
 import {
@@ -168,7 +168,7 @@ t.test('every kind', async (t) => {
         t.equal(code, 200, 'a deleted namespace remains until it is finalized');
       }
       if (kind === crdKind)
-        await eventually("the CRD is gone", async () => (await call('GET', path)).code === 404);
+        await eventually('the CRD is gone', async () => (await call('GET', path)).code === 404);
       if (/^(PersistentVolume|VolumeAttributesClass)/.test(kind.kind)) {
         const body = { metadata: { finalizers: null } };
         const { code } = await call('PATCH', path, { body, headers: mergePatchHeaders });

@@ -47,9 +47,21 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ['limit below 0', () => ({ limit: '-1' }), allNames],
   ['limit as large as the list', () => ({ limit: '3' }), allNames],
   ['limit is ignored at resourceVersion 0', () => ({ limit: '2', resourceVersion: '0' }), allNames],
-  ['limit at n lists exactly at n', ({ beforeC3 }) => ({ limit: '5', resourceVersion: beforeC3 }), ['c1', 'c2']],
-  ['limit, NotOlderThan', ({ beforeC3 }) => ({ limit: '5', ...versionMatch('NotOlderThan', beforeC3) }), allNames],
-  ['limit 1, NotOlderThan', ({ beforeC3 }) => ({ limit: '1', ...versionMatch('NotOlderThan', beforeC3) }), ['c1']],
+  [
+    'limit at n lists exactly at n',
+    ({ beforeC3 }) => ({ limit: '5', resourceVersion: beforeC3 }),
+    ['c1', 'c2'],
+  ],
+  [
+    'limit, NotOlderThan',
+    ({ beforeC3 }) => ({ limit: '5', ...versionMatch('NotOlderThan', beforeC3) }),
+    allNames,
+  ],
+  [
+    'limit 1, NotOlderThan',
+    ({ beforeC3 }) => ({ limit: '1', ...versionMatch('NotOlderThan', beforeC3) }),
+    ['c1'],
+  ],
   ['Exact', ({ beforeC3 }) => versionMatch('Exact', beforeC3), ['c1', 'c2']],
   ['Exact now', ({ current }) => versionMatch('Exact', current), allNames],
   ['Exact, limit', ({ beforeC3 }) => ({ limit: '1', ...versionMatch('Exact', beforeC3) }), ['c1']],
@@ -111,7 +123,7 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ['continue, limit', (revisions) => ({ continue: revisions.continue, limit: '1' }), ['c2']],
   ['continue at 0', (revisions) => ({ continue: revisions.continue, resourceVersion: '0' }), ['c2', 'c3']],
   [
-    "continue with a resourceVersion",
+    'continue with a resourceVersion',
     (revisions) => ({ continue: revisions.continue, resourceVersion: revisions.current }),
     [400, /^specifying resource version is not allowed when using continue$/],
   ],

@@ -15,26 +15,29 @@ t.test('repeated and concurrent writes', async (t) => {
       body: { apiVersion: 'v1', metadata: { name: 'a' }, ...object },
     });
 
-  await t.test('a second field manager can share the CPU limit 0.5 only in its canonical form, 500m', async (t) => {
-    const applyCpuLimit = async (manager: string, cpu: unknown) => {
-      const containers = [{ name: 'c', image: 'i', resources: { limits: { cpu } } }];
-      return (
-        await apply(manager, `${namespacePath}/podtemplates`, {
-          kind: 'PodTemplate',
-          template: { spec: { containers } },
-        })
-      ).code;
-    };
-    t.strictSame(
-      [
-        await applyCpuLimit('a', 0.5),
-        await applyCpuLimit('a', 0.5),
-        await applyCpuLimit('b', 0.5),
-        await applyCpuLimit('b', '500m'),
-      ],
-      [201, 200, 409, 200],
-    );
-  });
+  await t.test(
+    'a second field manager can share the CPU limit 0.5 only in its canonical form, 500m',
+    async (t) => {
+      const applyCpuLimit = async (manager: string, cpu: unknown) => {
+        const containers = [{ name: 'c', image: 'i', resources: { limits: { cpu } } }];
+        return (
+          await apply(manager, `${namespacePath}/podtemplates`, {
+            kind: 'PodTemplate',
+            template: { spec: { containers } },
+          })
+        ).code;
+      };
+      t.strictSame(
+        [
+          await applyCpuLimit('a', 0.5),
+          await applyCpuLimit('a', 0.5),
+          await applyCpuLimit('b', 0.5),
+          await applyCpuLimit('b', '500m'),
+        ],
+        [201, 200, 409, 200],
+      );
+    },
+  );
 
   await t.test("each apply of an empty ingress list increments a NetworkPolicy's generation", async (t) => {
     const apiVersion = 'networking.k8s.io/v1';

@@ -1,6 +1,6 @@
 // Tests discovery, OpenAPI, and behavior that is specific to individual built-in kinds.
 
-import { groupVersionOf, groupVersions, kindsOf, reviewKinds, convertedKinds } from '@kubelab/api';
+import { convertedKinds, groupVersionOf, groupVersions, kindsOf, reviewKinds } from '@kubelab/api';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { commonNameAttribute, createCsr } from '../auth/certificate-requests.js';
@@ -23,48 +23,53 @@ t.test('the API surface', async (t) => {
   t.teardown(() => server.stop());
   const { call } = server;
 
-  t.test('discovery lists all kinds, in the legacy and aggregated formats, with the preferred version first', async (t) => {
-    const legacyEntries: string[] = [];
-    const groups = asArray((await call('GET', '/apis')).at('groups'));
-    const groupNames = groups.map((group) => pick(group, 'name'));
-    t.equal(new Set(groupNames).size, groupNames.length, 'a group is listed once');
-    const autoscaling = groups.find((group) => pick(group, 'name') === 'autoscaling');
-    t.match(autoscaling, {
-      versions: [{ version: 'v2' }, { version: 'v1' }],
-      preferredVersion: { groupVersion: 'autoscaling/v2' },
-    });
-    t.match((await call('GET', '/apis/autoscaling')).at('preferredVersion.version'), 'v2');
-    for (const servedVersion of [...groupVersions({}), { group: 'metrics.k8s.io', version: 'v1beta1' }]) {
-      const groupVersion = groupVersionOf(servedVersion);
-      const path = servedVersion.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
-      for (const resource of asArray((await call('GET', path)).at('resources')))
-        legacyEntries.push(
-          `${groupVersion} ${String(pick(resource, 'name'))} ${String(pick(resource, 'kind'))}`,
-        );
-    }
-    const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
-    const aggregatedEntries: string[] = [];
-    for (const root of ['/api', '/apis']) {
-      const { json } = await call('GET', root, { headers: { accept } });
-      for (const item of asArray(pick(json, 'items')))
-        for (const versionEntry of asArray(pick(item, 'versions')))
-          for (const resource of asArray(pick(versionEntry, 'resources'))) {
-            const group = String(pick(item, 'metadata.name') ?? '');
-            const groupVersion = groupVersionOf({ group, version: String(pick(versionEntry, 'version')) });
-            const name = String(pick(resource, 'resource'));
-            aggregatedEntries.push(`${groupVersion} ${name} ${String(pick(resource, 'responseKind.kind'))}`);
-            for (const subresource of asArray(pick(resource, 'subresources')))
+  t.test(
+    'discovery lists all kinds, in the legacy and aggregated formats, with the preferred version first',
+    async (t) => {
+      const legacyEntries: string[] = [];
+      const groups = asArray((await call('GET', '/apis')).at('groups'));
+      const groupNames = groups.map((group) => pick(group, 'name'));
+      t.equal(new Set(groupNames).size, groupNames.length, 'a group is listed once');
+      const autoscaling = groups.find((group) => pick(group, 'name') === 'autoscaling');
+      t.match(autoscaling, {
+        versions: [{ version: 'v2' }, { version: 'v1' }],
+        preferredVersion: { groupVersion: 'autoscaling/v2' },
+      });
+      t.match((await call('GET', '/apis/autoscaling')).at('preferredVersion.version'), 'v2');
+      for (const servedVersion of [...groupVersions({}), { group: 'metrics.k8s.io', version: 'v1beta1' }]) {
+        const groupVersion = groupVersionOf(servedVersion);
+        const path = servedVersion.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
+        for (const resource of asArray((await call('GET', path)).at('resources')))
+          legacyEntries.push(
+            `${groupVersion} ${String(pick(resource, 'name'))} ${String(pick(resource, 'kind'))}`,
+          );
+      }
+      const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
+      const aggregatedEntries: string[] = [];
+      for (const root of ['/api', '/apis']) {
+        const { json } = await call('GET', root, { headers: { accept } });
+        for (const item of asArray(pick(json, 'items')))
+          for (const versionEntry of asArray(pick(item, 'versions')))
+            for (const resource of asArray(pick(versionEntry, 'resources'))) {
+              const group = String(pick(item, 'metadata.name') ?? '');
+              const groupVersion = groupVersionOf({ group, version: String(pick(versionEntry, 'version')) });
+              const name = String(pick(resource, 'resource'));
               aggregatedEntries.push(
-                `${groupVersion} ${name}/${String(pick(subresource, 'subresource'))} ${String(pick(subresource, 'responseKind.kind'))}`,
+                `${groupVersion} ${name} ${String(pick(resource, 'responseKind.kind'))}`,
               );
-          }
-    }
-    t.strictSame(aggregatedEntries, legacyEntries);
-    // `kindsOf({})` lists the stored kinds of the default Kubernetes version. `convertedKinds` are converted from
-    // other kinds, and `reviewKinds` are never stored.
-    for (const kind of [...kindsOf({}), ...convertedKinds, ...reviewKinds])
-      t.ok(legacyEntries.includes(`${groupVersionOf(kind)} ${kind.resource} ${kind.kind}`), kind.kind);
-  });
+              for (const subresource of asArray(pick(resource, 'subresources')))
+                aggregatedEntries.push(
+                  `${groupVersion} ${name}/${String(pick(subresource, 'subresource'))} ${String(pick(subresource, 'responseKind.kind'))}`,
+                );
+            }
+      }
+      t.strictSame(aggregatedEntries, legacyEntries);
+      // `kindsOf({})` lists the stored kinds of the default Kubernetes version. `convertedKinds` are converted
+      // from other kinds, and `reviewKinds` are never stored.
+      for (const kind of [...kindsOf({}), ...convertedKinds, ...reviewKinds])
+        t.ok(legacyEntries.includes(`${groupVersionOf(kind)} ${kind.resource} ${kind.kind}`), kind.kind);
+    },
+  );
 
   t.test('OpenAPI has every group and version, with descriptions and enums', async (t) => {
     const { json } = await call('GET', '/openapi/v3');

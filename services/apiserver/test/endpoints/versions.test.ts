@@ -125,36 +125,39 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     ]);
   });
 
-  t.test('newer versions print a node\'s architecture, and check a resize against its allocatable CPU', async (t) => {
-    const status = { allocatable: { cpu: '2' }, nodeInfo: { kernelVersion: '6.1', architecture: 'arm64' } };
-    await requestAll('PATCH', '/api/v1/nodes/n/status', codeOf, {
-      headers: mergePatchHeaders,
-      body: { status },
-    });
-    const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
-    const kernelCells = await requestAll('GET', '/api/v1/nodes', ({ at }) => at('rows.0.cells.8'), {
-      headers,
-    });
-    t.strictSame(kernelCells, ['6.1', '6.1 (arm64)', '6.1 (arm64)']);
-    const specWithCpu = (cpu: string) => ({
-      containers: [{ ...containers[0], resources: { requests: { cpu } } }],
-    });
-    await createOnAll(`${namespacePath}/pods`, 'sized', { nodeName: 'n', ...specWithCpu('1') }, codeOf);
-    const resize = (cpu: string, extractResult: (response: ApiResult) => unknown) =>
-      requestAll('PATCH', `${namespacePath}/pods/sized/resize`, extractResult, {
-        headers: { 'content-type': 'application/strategic-merge-patch+json' },
-        body: { spec: specWithCpu(cpu) },
+  t.test(
+    "newer versions print a node's architecture, and check a resize against its allocatable CPU",
+    async (t) => {
+      const status = { allocatable: { cpu: '2' }, nodeInfo: { kernelVersion: '6.1', architecture: 'arm64' } };
+      await requestAll('PATCH', '/api/v1/nodes/n/status', codeOf, {
+        headers: mergePatchHeaders,
+        body: { status },
       });
-    t.strictSame(await resize('2', codeOf), [200, 200, 200]);
-    t.strictSame(await resize('3', codeOf), [200, 403, 200]);
-    t.match(await resize('4', warningOf), ['none', 'none', 'cpu, requested: 4000, allocatable: 2000']);
-  });
+      const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
+      const kernelCells = await requestAll('GET', '/api/v1/nodes', ({ at }) => at('rows.0.cells.8'), {
+        headers,
+      });
+      t.strictSame(kernelCells, ['6.1', '6.1 (arm64)', '6.1 (arm64)']);
+      const specWithCpu = (cpu: string) => ({
+        containers: [{ ...containers[0], resources: { requests: { cpu } } }],
+      });
+      await createOnAll(`${namespacePath}/pods`, 'sized', { nodeName: 'n', ...specWithCpu('1') }, codeOf);
+      const resize = (cpu: string, extractResult: (response: ApiResult) => unknown) =>
+        requestAll('PATCH', `${namespacePath}/pods/sized/resize`, extractResult, {
+          headers: { 'content-type': 'application/strategic-merge-patch+json' },
+          body: { spec: specWithCpu(cpu) },
+        });
+      t.strictSame(await resize('2', codeOf), [200, 200, 200]);
+      t.strictSame(await resize('3', codeOf), [200, 403, 200]);
+      t.match(await resize('4', warningOf), ['none', 'none', 'cpu, requested: 4000, allocatable: 2000']);
+    },
+  );
 
   t.test('a CRD reports the generation that the server has seen', async (t) => {
     const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
     const { name = '', spec } = samples.CustomResourceDefinition ?? {};
     await createOnAll(path, name, spec, codeOf);
-    await eventually("the CRD is established on all servers", async () =>
+    await eventually('the CRD is established on all servers', async () =>
       (await requestAll('GET', path, bodyIncludes('Established'))).every(Boolean),
     );
     t.strictSame(await requestAll('GET', `${path}/${name}`, ({ at }) => at('status.observedGeneration')), [

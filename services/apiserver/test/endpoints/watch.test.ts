@@ -66,36 +66,36 @@ t.test('lists and watches', async (t) => {
     t.match(listed.text, '"name":"fresh"');
   });
 
-  t.test('a watch continues after a list without a gap, and events carry the write\'s traceparent', async (t) => {
-    const resourceVersion = await currentRevision();
-    const createResponse = await createConfigMap('w1');
-    const watch = await startWatch(server, { resourceVersion });
-    await setLabels('w1', { x: 'y' });
-    const labelledObject = await call('GET', `${configMapsPath}/w1`);
-    await call('DELETE', `${configMapsPath}/w1`);
-    await eventually('three events', () => watch.events.length >= 3);
-    t.strictSame(watch.summaries(), ['ADDED w1', 'MODIFIED w1', 'DELETED w1']);
-    t.strictSame(watch.events[1]?.object, labelledObject.json);
-    t.equal(watch.traces[0], store.keepsTraces ? createResponse.headers.traceparent : undefined);
-    watch.stop();
-    await watch.finished;
-  });
-
   t.test(
-    'a watch sends ADDED or DELETED when an object starts or stops matching its selector',
+    "a watch continues after a list without a gap, and events carry the write's traceparent",
     async (t) => {
-      await createConfigMap('s1', { tier: 'x' });
       const resourceVersion = await currentRevision();
-      const watch = await startWatch(server, { resourceVersion, labelSelector: 'tier=x' });
-      await createConfigMap('unseen');
-      await setLabels('s1', { tier: 'y' });
-      await setLabels('s1', { tier: 'x' });
-      await call('DELETE', `${configMapsPath}/s1`);
+      const createResponse = await createConfigMap('w1');
+      const watch = await startWatch(server, { resourceVersion });
+      await setLabels('w1', { x: 'y' });
+      const labelledObject = await call('GET', `${configMapsPath}/w1`);
+      await call('DELETE', `${configMapsPath}/w1`);
       await eventually('three events', () => watch.events.length >= 3);
-      t.strictSame(watch.summaries(), ['DELETED s1', 'ADDED s1', 'DELETED s1']);
+      t.strictSame(watch.summaries(), ['ADDED w1', 'MODIFIED w1', 'DELETED w1']);
+      t.strictSame(watch.events[1]?.object, labelledObject.json);
+      t.equal(watch.traces[0], store.keepsTraces ? createResponse.headers.traceparent : undefined);
       watch.stop();
+      await watch.finished;
     },
   );
+
+  t.test('a watch sends ADDED or DELETED when an object starts or stops matching its selector', async (t) => {
+    await createConfigMap('s1', { tier: 'x' });
+    const resourceVersion = await currentRevision();
+    const watch = await startWatch(server, { resourceVersion, labelSelector: 'tier=x' });
+    await createConfigMap('unseen');
+    await setLabels('s1', { tier: 'y' });
+    await setLabels('s1', { tier: 'x' });
+    await call('DELETE', `${configMapsPath}/s1`);
+    await eventually('three events', () => watch.events.length >= 3);
+    t.strictSame(watch.summaries(), ['DELETED s1', 'ADDED s1', 'DELETED s1']);
+    watch.stop();
+  });
 
   t.test('a watch as a Table sends the column definitions once', async (t) => {
     const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';

@@ -342,7 +342,7 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
   );
   await call('DELETE', `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.example.com`);
   await eventually(
-    "the APIService of the deleted CRD is removed",
+    'the APIService of the deleted CRD is removed',
     async () => (await call('GET', `${apiServicesPath}/v1.example.com`)).code === 404,
   );
 

@@ -132,7 +132,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
       headers: mergePatchHeaders,
       body: { spec: { names: { singular: 'other' } } },
     });
-    await eventually("the name conflict is reported", async () =>
+    await eventually('the name conflict is reported', async () =>
       (await call('GET', definitionPath)).text.includes('SingularConflict'),
     );
     t.equal((await call('GET', definitionPath)).at('status.acceptedNames.singular'), 'crontab');

@@ -85,7 +85,7 @@ async function startWithWebhook(test: { teardown(work: () => Promise<void>): voi
   });
   if (createResponse.code !== 201) throw new Error(createResponse.text);
   await eventually('served', async () => (await server.call('GET', v1Path)).code === 200);
-  return { server, hook, webhookBehavior: webhookBehavior, requests, call: server.call };
+  return { server, hook, webhookBehavior, requests, call: server.call };
 }
 
 const codeAndMessage = (response: ApiResult) => `${response.code} ${String(response.at('message') ?? '')}`;
@@ -161,7 +161,7 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
 });
 
 t.test('scaling takes ownership of the replicas field, even if its name differs by version', async (t) => {
-  const { call, webhookBehavior: webhookBehavior } = await startWithWebhook(t);
+  const { call, webhookBehavior } = await startWithWebhook(t);
   webhookBehavior.respond = ({ objects, desiredAPIVersion: apiVersion }) => ({
     result: { status: 'Success' },
     convertedObjects: objects.map(({ spec, ...object }) => ({
@@ -176,7 +176,9 @@ t.test('scaling takes ownership of the replicas field, even if its name differs 
   });
   const body = { spec: { versions: [scalableVersion('v1', 'size'), scalableVersion('v1beta1', 'count')] } };
   await call('PATCH', `${crdsPath}/crontabs.${group}`, { body, headers: mergePatchHeaders });
-  await eventually("the scale subresource is served", async () => (await call('GET', `/apis/${group}/v1`)).text.includes('/scale'));
+  await eventually('the scale subresource is served', async () =>
+    (await call('GET', `/apis/${group}/v1`)).text.includes('/scale'),
+  );
   const apply = () =>
     call('PATCH', `${v1Path}/a`, {
       body: { ...v1TypeMeta, metadata: { name: 'a' }, spec: { size: 1 } },
@@ -317,7 +319,7 @@ t.test('a conversion failure does not affect lists in other namespaces', async (
 });
 
 t.test('a conversion webhook cannot change metadata except labels and annotations', async (t) => {
-  const { webhookBehavior: webhookBehavior, call } = await startWithWebhook(t);
+  const { webhookBehavior, call } = await startWithWebhook(t);
   await call('POST', v1Path, {
     body: { ...v1TypeMeta, metadata: { name: 'a', labels: { is: 'old' } }, spec: { host: 'x' } },
   });
@@ -522,7 +524,10 @@ t.test('a no-op write migrates an object to the new storage version', async (t) 
   const initialVersion = await sendEmptyPatch();
   t.equal(await sendEmptyPatch(), initialVersion, 'an object in the storage version is not written');
   await patch(crdPath, { spec: { versions: makeVersions('v1beta1') } });
-  await eventually("an empty patch rewrites the object", async () => (await sendEmptyPatch()) !== initialVersion);
+  await eventually(
+    'an empty patch rewrites the object',
+    async () => (await sendEmptyPatch()) !== initialVersion,
+  );
   t.strictSame(await readStoredSpec(server, 'a'), {
     apiVersion: `${group}/v1beta1`,
     spec: { hostPort: 'x:1' },
@@ -530,7 +535,7 @@ t.test('a no-op write migrates an object to the new storage version', async (t) 
 
   await patch(`${crdPath}/status`, { status: { storedVersions: ['v1beta1'] } });
   await patch(crdPath, { spec: { versions: makeVersions('v1beta1').slice(1), conversion: null } });
-  await eventually("v1 is no longer served", async () => (await call('GET', `${v1Path}/a`)).code === 404);
+  await eventually('v1 is no longer served', async () => (await call('GET', `${v1Path}/a`)).code === 404);
   t.match((await call('GET', `${v1beta1Path}/a`)).json, {
     metadata: { generation: 1 },
     spec: { hostPort: 'x:1' },

@@ -433,7 +433,7 @@ t.test('objects are deleted before their CRD', async (t) => {
   }
 });
 
-t.test('custom kinds named Node or Namespace do not get the built-in kinds\' behavior', async (t) => {
+t.test("custom kinds named Node or Namespace do not get the built-in kinds' behavior", async (t) => {
   const [server] = await startTwoServers(t);
   const freeFormSchema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
   const schemalessVersion = {

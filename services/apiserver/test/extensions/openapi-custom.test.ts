@@ -83,11 +83,7 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
     'clients reject unlisted fields, so a root that preserves unknown fields lists no properties',
   );
   const specProperties = pick(await fetchDefinition(schemaName), 'properties.spec.properties');
-  t.strictSame(
-    pick(specProperties, 'cronSpec'),
-    { type: 'string', description: 'when' },
-    'anyOf is omitted',
-  );
+  t.strictSame(pick(specProperties, 'cronSpec'), { type: 'string', description: 'when' }, 'anyOf is omitted');
   t.strictSame(pick(specProperties, 'port'), { 'x-kubernetes-int-or-string': true });
   t.strictSame(
     pick(specProperties, 'maybe'),

@@ -1,4 +1,4 @@
-import { groupVersionOf, type KindInfo, kinds, objectPath, convertedKinds } from '@kubelab/api';
+import { convertedKinds, groupVersionOf, type KindInfo, kinds, objectPath } from '@kubelab/api';
 import fc from 'fast-check';
 import t from 'tap';
 import { startServerWithVersion } from '../harness.js';

@@ -20,7 +20,7 @@ const keyValueOf = (value: string) => ({
   lease: 0n,
 });
 
-t.test('an object built from a pending write equals the object decoded from etcd\'s value', async (t) => {
+t.test("an object built from a pending write equals the object decoded from etcd's value", async (t) => {
   const pendingWrites = new PendingWrites();
   const kv = keyValueOf(configMapJson('ü\n"resourceVersion"'));
   pendingWrites.add(key, new WrittenValue(kv.value.toString()));

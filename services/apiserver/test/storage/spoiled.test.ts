@@ -42,7 +42,11 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
   t.match(corruptResponse.at('message'), keyOf('two'));
   const page = await call('GET', configMapsPath, { query: { limit: '1', resourceVersion: '0' } });
   t.match(page.headers.warning, 'left out', 'a paged list has the warning too');
-  t.equal((await call('GET', '/api/v1/namespaces')).headers.warning, undefined, 'lists of other kinds have no warning');
+  t.equal(
+    (await call('GET', '/api/v1/namespaces')).headers.warning,
+    undefined,
+    'lists of other kinds have no warning',
+  );
 
   await putRawValue(
     store,

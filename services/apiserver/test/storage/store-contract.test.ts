@@ -222,7 +222,12 @@ t.test('the in-memory store gives the same responses as etcd', async (t) => {
     }
     const currentRevision = (await memoryStore.status()).header.revision;
     // Compact to a valid revision, an older one, the same one again, and a future one.
-    for (const revision of [currentRevision - 20, currentRevision - 30, currentRevision - 20, currentRevision + 100]) {
+    for (const revision of [
+      currentRevision - 20,
+      currentRevision - 30,
+      currentRevision - 20,
+      currentRevision + 100,
+    ]) {
       const [memoryResult, etcdResult] = await runOnBoth((store) => store.compact(revision));
       t.equal(memoryResult, etcdResult, `seed ${seed}: compaction`);
     }

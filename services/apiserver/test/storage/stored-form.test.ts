@@ -268,7 +268,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     t.strictSame(resized.at('spec.containers.0.resources.limits'), { memory: '1Gi', cpu: '1m' });
   });
 
-  t.test('a quota counts pod-level resources, which must cover the containers\' requests', async (t) => {
+  t.test("a quota counts pod-level resources, which must cover the containers' requests", async (t) => {
     const hard = { 'requests.cpu': '1' };
     await post(`${namespacePath}/resourcequotas`, { metadata: { name: 'q' }, spec: { hard } });
     await patch(`${namespacePath}/resourcequotas/q/status`, {
@@ -318,37 +318,46 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     }
   });
 
-  t.test("a Job's status must be consistent, and its counters and final state cannot be reverted", async (t) => {
-    const spec = { template, completionMode: 'Indexed', completions: 5, backoffLimitPerIndex: 1 };
-    await post(`${batchPath}/jobs`, { metadata: { name: 'j' }, spec });
-    const withConditions = (...types: string[]) => ({
-      conditions: types.map((type) => ({ type, status: 'True' })),
-    });
-    const [earlierTime, laterTime] = ['2025-01-01T00:00:00Z', '2025-01-02T00:00:00Z'];
-    const completeStatus = { ...withConditions('SuccessCriteriaMet', 'Complete'), completionTime: laterTime };
-    const steps: [status: object, answer: RegExp][] = [
-      [
-        withConditions('Complete'),
-        /completionTime is required.*SuccessCriteriaMet=true.*startTime is required/,
-      ],
-      [withConditions('Failed'), /without the FailureTarget/],
-      [{ ready: 1 }, /more ready pods than active/],
-      [{ completedIndexes: '7' }, /too large index/],
-      [{ completedIndexes: '0-3', failedIndexes: '2' }, /overlap at index: 2/],
-      [{ uncountedTerminatedPods: { succeeded: ['a'], failed: ['a'] } }, /Duplicate value/],
-      [{ startTime: earlierTime, failed: 1, active: 1 }, /^accepted$/],
-      [
-        { startTime: laterTime, failed: 0 },
-        /cannot decrease the failed counter.*startTime cannot be removed/,
-      ],
-      [completeStatus, /active>0 is invalid/],
-      [{ ...completeStatus, active: 0 }, /^accepted$/],
-      [{ completionTime: earlierTime }, /immutable/],
-      [withConditions(), /cannot disable the terminal Complete/],
-    ];
-    for (const [status, response] of steps)
-      t.match((await patch(`${batchPath}/jobs/j/status`, { status })).at('message') ?? 'accepted', response);
-  });
+  t.test(
+    "a Job's status must be consistent, and its counters and final state cannot be reverted",
+    async (t) => {
+      const spec = { template, completionMode: 'Indexed', completions: 5, backoffLimitPerIndex: 1 };
+      await post(`${batchPath}/jobs`, { metadata: { name: 'j' }, spec });
+      const withConditions = (...types: string[]) => ({
+        conditions: types.map((type) => ({ type, status: 'True' })),
+      });
+      const [earlierTime, laterTime] = ['2025-01-01T00:00:00Z', '2025-01-02T00:00:00Z'];
+      const completeStatus = {
+        ...withConditions('SuccessCriteriaMet', 'Complete'),
+        completionTime: laterTime,
+      };
+      const steps: [status: object, answer: RegExp][] = [
+        [
+          withConditions('Complete'),
+          /completionTime is required.*SuccessCriteriaMet=true.*startTime is required/,
+        ],
+        [withConditions('Failed'), /without the FailureTarget/],
+        [{ ready: 1 }, /more ready pods than active/],
+        [{ completedIndexes: '7' }, /too large index/],
+        [{ completedIndexes: '0-3', failedIndexes: '2' }, /overlap at index: 2/],
+        [{ uncountedTerminatedPods: { succeeded: ['a'], failed: ['a'] } }, /Duplicate value/],
+        [{ startTime: earlierTime, failed: 1, active: 1 }, /^accepted$/],
+        [
+          { startTime: laterTime, failed: 0 },
+          /cannot decrease the failed counter.*startTime cannot be removed/,
+        ],
+        [completeStatus, /active>0 is invalid/],
+        [{ ...completeStatus, active: 0 }, /^accepted$/],
+        [{ completionTime: earlierTime }, /immutable/],
+        [withConditions(), /cannot disable the terminal Complete/],
+      ];
+      for (const [status, response] of steps)
+        t.match(
+          (await patch(`${batchPath}/jobs/j/status`, { status })).at('message') ?? 'accepted',
+          response,
+        );
+    },
+  );
 
   t.test('`constructor` is not confused with the JavaScript prototype property', async (t) => {
     const name = 'constructor';

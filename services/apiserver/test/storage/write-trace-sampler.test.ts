@@ -20,7 +20,10 @@ t.test('user writes are traced; reads, dry runs, Leases, Events and system compo
     });
   t.ok(isTraced({}));
   t.ok(isTraced({ method: 'DELETE', user: makeUser('jane', 'system:authenticated') }));
-  t.ok(isTraced({ user: makeUser('system:serviceaccount:default:operator') }), 'a ServiceAccount counts as a user');
+  t.ok(
+    isTraced({ user: makeUser('system:serviceaccount:default:operator') }),
+    'a ServiceAccount counts as a user',
+  );
   t.ok(
     isTraced({ user: makeUser('dashboard-0'), headers: { 'impersonate-user': 'jane' } }),
     'the dashboard is traced when it impersonates a user',

@@ -171,7 +171,7 @@ t.test('HTTPS', async (t) => {
     const anonymousUploads = await Promise.all(uploadSlots.map(() => startUpload(undefined)));
     t.equal((await postBodyOfSize(bodyBytes)).code, 400, 'bodies of clients without permission are not kept');
     const authorizedUploads = await Promise.all(uploadSlots.map(() => startUpload(keyPair)));
-    await eventually("a large body is rejected with 429", async () => {
+    await eventually('a large body is rejected with 429', async () => {
       const response = await postBodyOfSize(bodyBytes);
       return response.code === 429 && response.headers['retry-after'] === '1';
     });

@@ -227,7 +227,7 @@ t.test('proxy and log subresources', async (t) => {
       t.equal((await once(ws, 'close'))[0], 4001);
       const rejectedSocket = openWebSocket(`${prefix}/moved`, ['echo']);
       const [, response] = await once(rejectedSocket, 'unexpected-response');
-      t.equal(response.statusCode, 400, 'the pod\'s server rejects the upgrade');
+      t.equal(response.statusCode, 400, "the pod's server rejects the upgrade");
       response.destroy();
     });
   }

@@ -141,43 +141,46 @@ t.test('header blocks share one compressed stream with the dictionary of SPDY/3'
   await t.rejects(new HeaderCodec().decode(toBytes('not zlib')), SpdyError);
 });
 
-t.test('exec relays each channel over its own stream, and sends the Status on the error stream', async (t) => {
-  const client = new FakeSpdyClient();
-  // This is the stream to the kubelet: `incoming` carries the kubelet's messages, and `sent` the apiserver's.
-  const { stream, incoming, sent } = fakeWireStream();
-  const requestedStreams = { stdin: true, stdout: true, stderr: true, tty: false };
-  let closeCount = 0;
-  const close = () => {
-    closeCount += 1;
-  };
-  incoming.put({ head: { channel: channels.stdout }, payload: toBytes('early ') });
-  const serverDone = relayCommandOverSpdy(world, client.transport, {
-    type: 'command',
-    requestedStreams,
-    stream,
-    close,
-  });
-  await client.openStream(1, { streamtype: 'error' }, true);
-  await client.openStream(3, { streamtype: 'stdin' });
-  t.equal(client.receivedText(5), '', 'nothing is sent before every stream is open');
-  await client.openStream(5, { streamtype: 'stdout' });
-  await client.openStream(7, { streamType: 'stderr' });
-  client.sendFrames(dataFrames(3, toBytes('hello')), finFrame(3), pingFrame(1));
-  t.match(await sent.next(), { value: { head: { channel: 0 }, payload: toBytes('hello') } });
-  t.match(await sent.next(), { value: { head: { channel: 0, end: true } } });
-  await client.waitForFrame((frame) => frame.type === 'ping' && frame.id === 1);
-  incoming.put({ head: { channel: channels.stdout }, payload: toBytes('out') });
-  incoming.put({ head: { channel: channels.stderr }, payload: toBytes('err') });
-  incoming.put({ head: { channel: channels.error }, payload: toBytes('{"status":"Success"}') });
-  incoming.end();
-  for (const id of [1, 5, 7]) await client.waitForFin(id);
-  t.equal(client.receivedText(5), 'early out');
-  t.equal(client.receivedText(7), 'err');
-  t.equal(client.receivedText(1), '{"status":"Success"}');
-  await serverDone;
-  t.ok(client.isClosed);
-  t.ok(closeCount > 0);
-});
+t.test(
+  'exec relays each channel over its own stream, and sends the Status on the error stream',
+  async (t) => {
+    const client = new FakeSpdyClient();
+    // This is the stream to the kubelet: `incoming` carries the kubelet's messages, and `sent` the apiserver's.
+    const { stream, incoming, sent } = fakeWireStream();
+    const requestedStreams = { stdin: true, stdout: true, stderr: true, tty: false };
+    let closeCount = 0;
+    const close = () => {
+      closeCount += 1;
+    };
+    incoming.put({ head: { channel: channels.stdout }, payload: toBytes('early ') });
+    const serverDone = relayCommandOverSpdy(world, client.transport, {
+      type: 'command',
+      requestedStreams,
+      stream,
+      close,
+    });
+    await client.openStream(1, { streamtype: 'error' }, true);
+    await client.openStream(3, { streamtype: 'stdin' });
+    t.equal(client.receivedText(5), '', 'nothing is sent before every stream is open');
+    await client.openStream(5, { streamtype: 'stdout' });
+    await client.openStream(7, { streamType: 'stderr' });
+    client.sendFrames(dataFrames(3, toBytes('hello')), finFrame(3), pingFrame(1));
+    t.match(await sent.next(), { value: { head: { channel: 0 }, payload: toBytes('hello') } });
+    t.match(await sent.next(), { value: { head: { channel: 0, end: true } } });
+    await client.waitForFrame((frame) => frame.type === 'ping' && frame.id === 1);
+    incoming.put({ head: { channel: channels.stdout }, payload: toBytes('out') });
+    incoming.put({ head: { channel: channels.stderr }, payload: toBytes('err') });
+    incoming.put({ head: { channel: channels.error }, payload: toBytes('{"status":"Success"}') });
+    incoming.end();
+    for (const id of [1, 5, 7]) await client.waitForFin(id);
+    t.equal(client.receivedText(5), 'early out');
+    t.equal(client.receivedText(7), 'err');
+    t.equal(client.receivedText(1), '{"status":"Success"}');
+    await serverDone;
+    t.ok(client.isClosed);
+    t.ok(closeCount > 0);
+  },
+);
 
 t.test('a lost kubelet connection is reported on the error stream', async (t) => {
   const client = new FakeSpdyClient();

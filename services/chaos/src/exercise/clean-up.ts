@@ -8,8 +8,8 @@ import {
   type Exercise,
   type ExerciseDependencies,
   exerciseFaultReason,
-  isExerciseNamespace,
   exerciseNamespaceLabel,
+  isExerciseNamespace,
 } from './exercise.js';
 import { type NodeSettings, restoreNode } from './nodes.js';
 import { processesStoppedBy } from './set-up.js';
@@ -44,7 +44,9 @@ export async function deleteNamespaces({ world, client }: ScenarioDependencies):
   const namespaceClient = withShortDeadline(client).for(namespaceKind);
   const deadlineMs = world.clock.monotonicMs() + deletionTimeoutMs;
   for (;;) {
-    const { items } = await withRetry(world, () => namespaceClient.list({ labelSelector: exerciseNamespaceLabel }));
+    const { items } = await withRetry(world, () =>
+      namespaceClient.list({ labelSelector: exerciseNamespaceLabel }),
+    );
     const remainingNamespaces = items
       .map(({ metadata }) => metadata)
       .filter(({ name }) => isExerciseNamespace(name));

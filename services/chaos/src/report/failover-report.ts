@@ -1,5 +1,10 @@
 import { describeHits, type FailoverReport, type FaultRecord, humanDuration } from '@kubelab/chaos';
-import { exitStepsOf, isTakeoverStep, incidentReferenceLine, takeoverText } from '@kubelab/history/incident-handover';
+import {
+  exitStepsOf,
+  incidentReferenceLine,
+  isTakeoverStep,
+  takeoverText,
+} from '@kubelab/history/incident-handover';
 import type { Incident } from '@kubelab/history/incidents';
 import type { FailureLog } from './failure-log.js';
 import type { GapLog } from './gap-log.js';

@@ -124,7 +124,9 @@ export interface WriteOutcomes {
 export function classifyMissingWrites({ watches, writes, revisions }: Recorder): WriteOutcomes {
   const watchesOfAllKeys = watches.filter((watch) => watch.options.coversAllKeys);
   const callTimeByRevision = new Map(
-    revisions.filter(({ changedStore }) => changedStore).map(({ revision, calledAtMs }) => [revision, calledAtMs]),
+    revisions
+      .filter(({ changedStore }) => changedStore)
+      .map(({ revision, calledAtMs }) => [revision, calledAtMs]),
   );
   const watchedEvents = new Set(
     watches.flatMap(({ events }) => events.map(({ revision, key }) => `${revision} ${key}`)),

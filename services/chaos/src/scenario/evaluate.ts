@@ -10,7 +10,7 @@ import {
 import type { FailoverReport, FaultRecord, VerdictReport } from '@kubelab/chaos';
 import type { Client } from '@kubelab/client';
 import { controllerUidOf, isReady } from '../verdict/convergence.js';
-import { checkServiceAccount, checkPolicies } from './access.js';
+import { checkPolicies, checkServiceAccount } from './access.js';
 import { formatMetricValue, satisfiesComparison } from './condition.js';
 import { formatCount } from './condition-clause.js';
 import { kindInfoOf, type ScenarioDependencies } from './dependencies.js';

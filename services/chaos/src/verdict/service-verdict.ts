@@ -194,7 +194,7 @@ export class ServiceVerdict {
   }
 
   #nextTarget(): { host: string; port: number; path: string } | undefined {
-    const { nodeAddresses, getService: getService, namespace } = this.#dependencies;
+    const { nodeAddresses, getService, namespace } = this.#dependencies;
     const hosts = nodeAddresses();
     this.#nodeIndex += 1;
     const host = hosts[this.#nodeIndex % Math.max(1, hosts.length)];

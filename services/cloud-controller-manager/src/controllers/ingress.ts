@@ -9,13 +9,13 @@ import {
 } from '@kubelab/api';
 import { type CallContext, keyOf } from '@kubelab/client';
 import type { CloudContext, CloudController } from '../controller.js';
-import type { IngressProxyOptions, IngressProxy } from '../ingress/proxy.js';
 import {
   ingressClassAnnotation,
   ingressClassKind,
   ingressControllerName,
   ingressKind,
 } from '../ingress/kinds.js';
+import type { IngressProxy, IngressProxyOptions } from '../ingress/proxy.js';
 import {
   deleteIngressService,
   displayedPortsOf,

@@ -11,7 +11,13 @@ import {
   serviceKind,
 } from '@kubelab/api';
 import { type ControllerDependencies, type ControllerRunContext, Informer } from '@kubelab/client';
-import { allowed, ingressControllerPod, PolicyFeed, type Verdict, verdictText } from '@kubelab/network-policy';
+import {
+  allowed,
+  ingressControllerPod,
+  PolicyFeed,
+  type Verdict,
+  verdictText,
+} from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
 import { waitForAbort } from '@kubelab/world';
 import { type Backend, type Route, resolveBackends } from './backends.js';

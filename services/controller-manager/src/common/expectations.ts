@@ -16,7 +16,11 @@ export class Expectations {
   >();
 
   expect(ownerKey: string, creations: number, deletions: readonly string[], nowMs: number): void {
-    this.#expectationsByOwner.set(ownerKey, { creations, deletions: new Set(deletions), recordedAtMs: nowMs });
+    this.#expectationsByOwner.set(ownerKey, {
+      creations,
+      deletions: new Set(deletions),
+      recordedAtMs: nowMs,
+    });
   }
 
   creationObserved(ownerKey: string): void {

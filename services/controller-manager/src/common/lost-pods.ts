@@ -130,7 +130,12 @@ export class LostPodTracker {
       (pod.status?.phase === 'Succeeded' || predatesLeadership) && deletionTimestamp === undefined;
     if (ownerUid === undefined || needsNoReplacement || this.#deletedByOwner.has(uid)) return;
     const lostAtMs = this.#context.world.clock.monotonicMs();
-    this.#lossesByPodUid.set(uid, { pod: { metadata: { namespace, name } }, ownerUid, lostAtMs, predatesLeadership });
+    this.#lossesByPodUid.set(uid, {
+      pod: { metadata: { namespace, name } },
+      ownerUid,
+      lostAtMs,
+      predatesLeadership,
+    });
     const [oldestUid = ''] = this.#lossesByPodUid.keys();
     if (this.#lossesByPodUid.size > trackedLossesMax) this.#lossesByPodUid.delete(oldestUid);
   }

@@ -93,7 +93,10 @@ export async function syncRevisions(
   if (matchingRevision !== undefined) {
     if (matchingRevision.revision === highestNumber)
       return { allRevisions: existingRevisions, updateRevision: matchingRevision, collisionCount };
-    const updateRevision = await client.update({ ...matchingRevision, revision: highestNumber + 1 }, callContext);
+    const updateRevision = await client.update(
+      { ...matchingRevision, revision: highestNumber + 1 },
+      callContext,
+    );
     const otherRevisions = existingRevisions.filter(
       (revision) => revision.metadata.uid !== updateRevision.metadata.uid,
     );
@@ -106,7 +109,11 @@ export async function syncRevisions(
       callContext,
     );
     if (createdRevision !== undefined)
-      return { allRevisions: [...existingRevisions, createdRevision], updateRevision: createdRevision, collisionCount };
+      return {
+        allRevisions: [...existingRevisions, createdRevision],
+        updateRevision: createdRevision,
+        collisionCount,
+      };
     collisionCount += 1;
   }
 }

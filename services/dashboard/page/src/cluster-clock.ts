@@ -25,7 +25,12 @@ let lastSync = { nowMs: Date.now(), browserMs: Date.now(), animationMs: 0, perfo
 export const clockSpeed = signal(1);
 
 export function setClusterClock({ nowMs, speed }: ClockReading): void {
-  lastSync = { nowMs, browserMs: Date.now(), animationMs: animationNowMs(), performanceNowMs: performance.now() };
+  lastSync = {
+    nowMs,
+    browserMs: Date.now(),
+    animationMs: animationNowMs(),
+    performanceNowMs: performance.now(),
+  };
   clockSpeed.value = speed;
 }
 

@@ -68,7 +68,13 @@ export class Viewers {
       onOpen: (send, close) => {
         if (this.#viewers.size >= viewersMax)
           return close(`the limit of ${viewersMax} open dashboards is reached`);
-        viewer = { send, hasNameTables: false, selectedEdge: undefined, unsentMessages: [], wantsContents: false };
+        viewer = {
+          send,
+          hasNameTables: false,
+          selectedEdge: undefined,
+          unsentMessages: [],
+          wantsContents: false,
+        };
         this.#startStreams();
         send(
           JSON.stringify({ hello: { nowMs: this.#context.world.clock.nowMs() }, states: this.#getStates() }),
@@ -149,7 +155,11 @@ export class Viewers {
 
   #bufferMessage(record: MessageRecord): void {
     for (const { selectedEdge, unsentMessages } of this.#viewers)
-      if (selectedEdge !== undefined && isOnEdge(selectedEdge, record) && unsentMessages.length < edgeMessagesMax)
+      if (
+        selectedEdge !== undefined &&
+        isOnEdge(selectedEdge, record) &&
+        unsentMessages.length < edgeMessagesMax
+      )
         unsentMessages.push(record);
   }
 
@@ -159,7 +169,9 @@ export class Viewers {
     if (connections.length > 0) this.#broadcast({ connections });
     for (const viewer of this.#viewers) {
       if (viewer.selectedEdge === undefined || viewer.unsentMessages.length === 0) continue;
-      viewer.send(JSON.stringify({ messages: { edge: viewer.selectedEdge, records: viewer.unsentMessages } }));
+      viewer.send(
+        JSON.stringify({ messages: { edge: viewer.selectedEdge, records: viewer.unsentMessages } }),
+      );
       viewer.unsentMessages = [];
     }
   }

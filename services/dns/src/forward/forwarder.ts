@@ -2,7 +2,7 @@ import type { Address, Clock } from '@kubelab/world';
 import type { Query } from '../wire/query.js';
 import type { UpstreamResponse } from '../wire/upstream-response.js';
 import { ResponseCache } from './cache.js';
-import type { UpstreamClient, Transport } from './contract.js';
+import type { Transport, UpstreamClient } from './contract.js';
 
 /** Limit of concurrent upstream queries. Further ones fail at once. */
 const inFlightMax = 1_000;

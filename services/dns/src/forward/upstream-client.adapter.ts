@@ -5,7 +5,7 @@ import { encodeFrame, FrameDecoder } from '../wire/frames.js';
 import type { Query } from '../wire/query.js';
 import { writeQuery } from '../wire/response.js';
 import { readUpstreamResponse, type UpstreamResponse } from '../wire/upstream-response.js';
-import type { UpstreamClient, Transport } from './contract.js';
+import type { Transport, UpstreamClient } from './contract.js';
 
 /** Clients' resolvers wait 5 s for a response, so two servers can be queried before they give up. */
 const timeoutMs = 2_000;

@@ -18,7 +18,7 @@ import { lostDataRemedy, UnusableDataError } from './contract.js';
 import { isFenced, MemberFolder } from './member-folder.js';
 import { restoreService } from './restore-service.js';
 import { withRetainedPort } from './retained-port.js';
-import { dataLossStep, restoringRole, dataLostRole } from './roles.js';
+import { dataLossStep, dataLostRole, restoringRole } from './roles.js';
 import { serveWithoutStore } from './stand-by.js';
 
 /**
@@ -127,7 +127,7 @@ async function requireFirstStart(
     ? config.remoteRestore === true
     : config.waitForMembers === true && !(await hasFiles(world, `${config.dataDirectory}/snapshots`));
   if (shouldWait) await beforeWaiting();
-  if (!isJoining) await requireNeverStarted(context, config, { record, shouldWait: shouldWait });
+  if (!isJoining) await requireNeverStarted(context, config, { record, shouldWait });
   else if (shouldWait) await waitUntilAdded(context, config);
 }
 
@@ -141,7 +141,7 @@ const otherMembers = ({ name, initialCluster }: GuardedConfig) =>
 async function requireNeverStarted(
   context: WireContext,
   config: GuardedConfig,
-  { record, shouldWait: shouldWait }: { readonly record: MemberRecord | undefined; readonly shouldWait: boolean },
+  { record, shouldWait }: { readonly record: MemberRecord | undefined; readonly shouldWait: boolean },
 ): Promise<void> {
   const { name, tls } = config;
   const { id, clusterId } = record ?? createMemberRecord(config);

@@ -4,8 +4,8 @@
 import { varintBytes } from '@kubelab/wire';
 import * as protobuf from '@kubelab/wire/protobuf';
 import {
-  lengthPrefixedSize,
   keyValueSize,
+  lengthPrefixedSize,
   type RevisionKey,
   revisionBytes,
   revisionSeparator,

@@ -79,7 +79,8 @@ export function* writeBolt(plan: BoltPlan): Generator<Uint8Array, void, undefine
   for (const bucket of plan.buckets) yield* encodeBucket(bucket);
   const root = rootBucketBatch(plan.buckets);
   const leaf = new Leaf(bucketFlag);
-  for (let index = 0; index < root.length; index += 1) leaf.add(root, index, root.keyBytes(index), root.valueBytes(index));
+  for (let index = 0; index < root.length; index += 1)
+    leaf.add(root, index, root.keyBytes(index), root.valueBytes(index));
   const target = Buffer.alloc(leaf.bytes);
   leaf.write(target, 0, plan.root);
   yield target;

@@ -129,7 +129,9 @@ async function acquire(
   caller: Caller,
 ): Promise<Candidate & { readonly lease: LeaseId }> {
   const hasLease = request.lease !== 0n;
-  const lease = hasLease ? request.lease : (await server.leaseGrant({ id: 0n, ttl: defaultTtlSeconds }, caller)).id;
+  const lease = hasLease
+    ? request.lease
+    : (await server.leaseGrant({ id: 0n, ttl: defaultTtlSeconds }, caller)).id;
   const prefix = prefixOf(name);
   const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
   const candidate = await createCandidate(server, { key, lease, value }, caller);

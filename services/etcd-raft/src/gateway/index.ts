@@ -1,8 +1,8 @@
 import type { EtcdServer } from '../etcd-server.js';
 import { authHandlers } from './auth.js';
-import type { GrpcHandler } from './grpc-handlers.js';
 import { clusterHandlers } from './cluster.js';
 import { electionHandlers, lockHandlers } from './concurrency.js';
+import type { GrpcHandler } from './grpc-handlers.js';
 import { healthHandlers } from './health.js';
 import { kvHandlers } from './kv.js';
 import { leaseHandlers } from './lease.js';

@@ -13,7 +13,7 @@ import type { Traceparent } from '@kubelab/telemetry';
 import type { Timers } from '@kubelab/world';
 import type { Backend, BackendMeta, BackendState } from './backend.js';
 import { createHashFilter, type HashedVersions, hashMeta, hashVersions } from './hash.js';
-import { KeyIndex, nameBounds, latestRevision } from './key-index.js';
+import { KeyIndex, latestRevision, nameBounds } from './key-index.js';
 import { type RangeResult, readRange } from './range.js';
 import { ReaderTracker } from './reader-tracker.js';
 import { readSnapshot, type SnapshotOptions, writeSnapshot } from './snapshot.js';

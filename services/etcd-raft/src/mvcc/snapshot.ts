@@ -70,7 +70,8 @@ export function* writeSnapshot(
       if (version.isCompactedAt(compactRevision)) continue;
       const bytes = recordBytes(version);
       if (usedBytes + 4 + bytes > versionsFrame.byteLength) {
-        if (usedBytes > frameHeaderBytes) yield sealFrame(frameKinds.versions, versionsFrame.subarray(0, usedBytes));
+        if (usedBytes > frameHeaderBytes)
+          yield sealFrame(frameKinds.versions, versionsFrame.subarray(0, usedBytes));
         const size = frameHeaderBytes + Math.max(chunkBytes, 4 + bytes);
         if (!reusesMemory || size !== versionsFrame.byteLength) versionsFrame = Buffer.allocUnsafeSlow(size);
         usedBytes = frameHeaderBytes;
@@ -80,7 +81,8 @@ export function* writeSnapshot(
       usedBytes += 4 + bytes;
       versionCount += 1;
     }
-  if (usedBytes > frameHeaderBytes) yield sealFrame(frameKinds.versions, versionsFrame.subarray(0, usedBytes));
+  if (usedBytes > frameHeaderBytes)
+    yield sealFrame(frameKinds.versions, versionsFrame.subarray(0, usedBytes));
   const crcBytes = Buffer.alloc(4);
   crcBytes.writeUInt32BE(crc);
   yield buildFrame(frameKinds.end, Buffer.concat([encodeDoubles(meta.length, versionCount), crcBytes]));

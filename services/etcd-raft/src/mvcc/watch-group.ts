@@ -85,8 +85,8 @@ export function coversKey(filter: WatchFilter, name: KeyName): boolean {
 
 /**
  * Converts versions to responses of up to about `responseBytesMax`. A revision is only split if fragments are
- * allowed. `versions` holds all matching changes up to revision `throughRevision`, which becomes the revision in the
- * last response's header.
+ * allowed. `versions` holds all matching changes up to revision `throughRevision`, which becomes the revision
+ * in the last response's header.
  */
 export function* toResponses(
   versions: readonly Version[],
@@ -122,5 +122,6 @@ export function* toResponses(
     responseBytes += eventSize;
     lastRevision = version.main;
   }
-  if (start !== undefined) yield { response: { header: header(throughRevision), events, fragment: false }, start };
+  if (start !== undefined)
+    yield { response: { header: header(throughRevision), events, fragment: false }, start };
 }

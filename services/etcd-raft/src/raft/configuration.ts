@@ -24,7 +24,10 @@ export function isJoint(configuration: Configuration): boolean {
  * every majority before the change overlaps with every majority after it (Raft dissertation, 4.1). Larger
  * changes go through a joint configuration (Raft paper, section 6). Throws InvalidMembershipChangeError.
  */
-export function applyMembershipChanges(current: Configuration, changes: readonly MembershipChange[]): Configuration {
+export function applyMembershipChanges(
+  current: Configuration,
+  changes: readonly MembershipChange[],
+): Configuration {
   const voters = new Set(current.voters);
   const learners = new Set(current.learners);
   const seenIds = new Set<MemberId>();

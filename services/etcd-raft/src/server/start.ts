@@ -137,7 +137,11 @@ export async function startMember(
     observe: config.observe,
     nameOf: (member) => createNameResolver(record, state, peerClients)(member),
   }).catch(async (error: unknown) => {
-    await Promise.all([transport.close(), peerClients.close(), state.store.close('etcdserver: server stopped')]);
+    await Promise.all([
+      transport.close(),
+      peerClients.close(),
+      state.store.close('etcdserver: server stopped'),
+    ]);
     throw error;
   });
   trackStatus(node);
@@ -146,7 +150,7 @@ export async function startMember(
     telemetry,
     node,
     state,
-    peerClients: peerClients,
+    peerClients,
     header,
     name: record.name,
     memberId: record.id,
@@ -160,7 +164,12 @@ export async function startMember(
     fingerprint: () => state.fingerprint(),
   });
   registerRaftMetrics(telemetry.metrics, node);
-  const debugService = raftDebugService({ node, raft, clock, nameOf: createNameResolver(record, state, peerClients) });
+  const debugService = raftDebugService({
+    node,
+    raft,
+    clock,
+    nameOf: createNameResolver(record, state, peerClients),
+  });
   /** Additional services for the member's listener. */
   const extraServices = [debugService, ...services];
   return serveMember({

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import { crc32c } from '../../src/mvcc/crc32c.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
-import { backendKinds, bytes, put, deleteOperation, txnRequest } from './mvcc-stores.js';
+import { backendKinds, bytes, deleteOperation, put, txnRequest } from './mvcc-stores.js';
 
 t.test('CRC-32C matches the RFC 3720 test vectors, and can be computed incrementally', async (t) => {
   t.equal(crc32c(new Uint8Array(32)), 0x8a9136aa);

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { type Step, stepArbitrary } from './mvcc-arbitraries.js';
-import { allKeys, backendKinds, bytes, put, deleteOperation, text, txnRequest } from './mvcc-stores.js';
+import { allKeys, backendKinds, bytes, deleteOperation, put, text, txnRequest } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 

@@ -1,7 +1,7 @@
 import { type Operation, StoreError, type TxnRequest } from '@kubelab/store';
 import t from 'tap';
 import { validateTxn } from '../../src/mvcc/txn.js';
-import { allKeys, backendKinds, bytes, put, deleteOperation, text, txnRequest } from './mvcc-stores.js';
+import { allKeys, backendKinds, bytes, deleteOperation, put, text, txnRequest } from './mvcc-stores.js';
 
 const [memoryBackend] = backendKinds;
 if (memoryBackend === undefined) throw new Error('there is no backend in memory');

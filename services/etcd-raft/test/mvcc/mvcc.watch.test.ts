@@ -6,7 +6,16 @@ import { type Interval, IntervalIndex } from '../../src/mvcc/interval-index.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { rangeArbitrary, type Step, stepArbitrary } from './mvcc-arbitraries.js';
 import { Model, type ModelEvent } from './mvcc-model.js';
-import { allKeys, backendKinds, bytes, nextTurn, put, deleteOperation, text, txnRequest } from './mvcc-stores.js';
+import {
+  allKeys,
+  backendKinds,
+  bytes,
+  deleteOperation,
+  nextTurn,
+  put,
+  text,
+  txnRequest,
+} from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -146,27 +155,30 @@ function applyStoreStep(store: MvccStore, model: Model, action: Step, index: num
 }
 
 t.test('each watch gets its events once and in order, however its reader pauses and resumes', async (t) => {
-  const property = fc.asyncProperty(fc.array(watchStepArbitrary, { minLength: 20, maxLength: 80 }), async (steps) => {
-    const { store, dispose } = memoryBackend.open();
-    const model = new Model();
-    const watches: TestWatch[] = [];
-    for (const [index, action] of steps.entries()) {
-      if ('store' in action) applyStoreStep(store, model, action.store, index + 1);
-      else if ('turns' in action) for (let i = 0; i < action.turns; i += 1) await nextTurn();
-      else if ('watch' in action)
-        watches.push(...[startWatch(store, action)].flatMap((testWatch) => testWatch ?? []));
-      else {
-        const reader = watches[action.reader]?.reader;
-        if (action.capacity < 0) reader?.resume();
-        else if (reader !== undefined) reader.capacity = action.capacity;
+  const property = fc.asyncProperty(
+    fc.array(watchStepArbitrary, { minLength: 20, maxLength: 80 }),
+    async (steps) => {
+      const { store, dispose } = memoryBackend.open();
+      const model = new Model();
+      const watches: TestWatch[] = [];
+      for (const [index, action] of steps.entries()) {
+        if ('store' in action) applyStoreStep(store, model, action.store, index + 1);
+        else if ('turns' in action) for (let i = 0; i < action.turns; i += 1) await nextTurn();
+        else if ('watch' in action)
+          watches.push(...[startWatch(store, action)].flatMap((testWatch) => testWatch ?? []));
+        else {
+          const reader = watches[action.reader]?.reader;
+          if (action.capacity < 0) reader?.resume();
+          else if (reader !== undefined) reader.capacity = action.capacity;
+        }
       }
-    }
-    store.commit(steps.length + 1);
-    for (const { reader } of watches) reader.resume();
-    await waitUntilSynced(store);
-    for (const testWatch of watches) checkWatch(testWatch, model);
-    await dispose();
-  });
+      store.commit(steps.length + 1);
+      for (const { reader } of watches) reader.resume();
+      await waitUntilSynced(store);
+      for (const testWatch of watches) checkWatch(testWatch, model);
+      await dispose();
+    },
+  );
   await t.resolves(fc.assert(property, { numRuns: 300 }));
 });
 
@@ -286,7 +298,8 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
 
 t.test('a watch from before the compacted revision is cancelled with that revision', async (t) => {
   const { store, dispose } = memoryBackend.open();
-  for (let i = 1; i <= 9; i += 1) store.txn(txnRequest(i === 5 ? deleteOperation('a') : put('a', `${i}`)), undefined);
+  for (let i = 1; i <= 9; i += 1)
+    store.txn(txnRequest(i === 5 ? deleteOperation('a') : put('a', `${i}`)), undefined);
   store.compact(6);
   store.commit(1);
   await store.waitForCompaction();

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { testCaller, EtcdCluster, put, txnOf } from './etcd-cluster.js';
+import { EtcdCluster, put, testCaller, txnOf } from './etcd-cluster.js';
 
 t.test('a member with a full disk reports a failure, and the cluster keeps accepting writes', async (t) => {
   const cluster = new EtcdCluster(1);

@@ -2,7 +2,7 @@
 // if the request succeeds.
 
 import t from 'tap';
-import { bytes, testCaller, EtcdCluster, put, readValue, rejectionMessage, txnOf } from './etcd-cluster.js';
+import { bytes, EtcdCluster, put, readValue, rejectionMessage, testCaller, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 
@@ -48,7 +48,9 @@ t.test('with authentication, users can only do what was granted, at any member',
       const wideDelete = { type: 'deleteRange', key: bytes('a'), rangeEnd: bytes('b') } as const;
       t.equal(await rejectionMessage(server.txn(txnOf(wideDelete), testCaller(token))), deniedMessage);
       const sink = { deliver: () => true, writable: async () => undefined, onCanceled: () => undefined };
-      t.throws(() => server.watch({ key: bytes('other') }, testCaller(token), sink), { message: deniedMessage });
+      t.throws(() => server.watch({ key: bytes('other') }, testCaller(token), sink), {
+        message: deniedMessage,
+      });
       server.watch({ key, rangeEnd }, testCaller(token), sink).cancel();
       t.equal(await rejectionMessage(server.auth.userList(testCaller(token))), deniedMessage);
       t.strictSame((await server.auth.userGet('alice', testCaller(token))).roles, ['app']);

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { testCaller, EtcdCluster, put, readValue, rejectionMessage, text, txnOf } from './etcd-cluster.js';
+import { EtcdCluster, put, readValue, rejectionMessage, testCaller, text, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const electionTimeoutMs = 300;
@@ -36,7 +36,10 @@ t.test("followers serve lease requests; an expired lease's keys are deleted in o
       await rejectionMessage(server.leaseGrant({ id, ttl: 4 }, testCaller())),
       'etcdserver: lease already exists',
     );
-    const { header } = await server.txn(txnOf(put('x', '1', id), put('y', '1', id), put('z', '1')), testCaller());
+    const { header } = await server.txn(
+      txnOf(put('x', '1', id), put('y', '1', id), put('z', '1')),
+      testCaller(),
+    );
     for (let renewal = 0; renewal < 3; renewal += 1) {
       await cluster.wait(3_000);
       t.equal((await server.leaseKeepAlive(id, testCaller())).ttl, 4);

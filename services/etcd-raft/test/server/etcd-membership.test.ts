@@ -3,7 +3,7 @@
 
 import t from 'tap';
 import { clientAddress } from '../../src/server/bootstrap/new-cluster.js';
-import { testCaller, EtcdCluster, put, readValue, rejectionMessage, txnOf } from './etcd-cluster.js';
+import { EtcdCluster, put, readValue, rejectionMessage, testCaller, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const peerUrlsOf = (host: string) => [`https://${host}:2380`];
@@ -76,11 +76,15 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
     t.equal(members.length, 4);
     const duplicateMessage = 'etcdserver: Peer URLs already exists';
     t.equal(
-      await rejectionMessage(follower.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: true }, testCaller())),
+      await rejectionMessage(
+        follower.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: true }, testCaller()),
+      ),
       duplicateMessage,
     );
     t.equal(
-      await rejectionMessage(follower.memberAdd({ peerUrls: peerUrlsOf('e'), isLearner: true }, testCaller())),
+      await rejectionMessage(
+        follower.memberAdd({ peerUrls: peerUrlsOf('e'), isLearner: true }, testCaller()),
+      ),
       'etcdserver: too many learner members in cluster',
     );
     t.equal(
@@ -124,7 +128,10 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
   await cluster.run(async () => {
     const server = cluster.follower();
     const unknownId = '1'.repeat(16);
-    t.equal(await rejectionMessage(server.memberRemove(unknownId, testCaller())), 'etcdserver: member not found');
+    t.equal(
+      await rejectionMessage(server.memberRemove(unknownId, testCaller())),
+      'etcdserver: member not found',
+    );
     t.equal(
       await rejectionMessage(server.memberPromote(unknownId, testCaller())),
       'etcdserver: member not found',
@@ -172,7 +179,10 @@ t.test('while a member is down, no voter is added, and only that member can be r
     t.equal(await tryAddMember('d', false), unhealthyMessage);
     t.equal(await rejectionMessage(cluster.leader().memberRemove(ids.up, testCaller())), unhealthyMessage);
     t.equal(await tryAddMember('d', true), 'it was not refused');
-    t.equal(await rejectionMessage(cluster.leader().memberRemove(ids.down, testCaller())), 'it was not refused');
+    t.equal(
+      await rejectionMessage(cluster.leader().memberRemove(ids.down, testCaller())),
+      'it was not refused',
+    );
     t.equal(await tryAddMember('e', false), 'it was not refused');
   });
 });

@@ -7,7 +7,16 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
 import type { EtcdServer, WatchSink } from '../../src/etcd-server.js';
 import { restoreSnapshot } from '../../src/server/bootstrap/restore-snapshot.js';
-import { bytes, testCaller, EtcdCluster, put, readValue, rejectionMessage, text, txnOf } from './etcd-cluster.js';
+import {
+  bytes,
+  EtcdCluster,
+  put,
+  readValue,
+  rejectionMessage,
+  testCaller,
+  text,
+  txnOf,
+} from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 
@@ -87,7 +96,9 @@ t.test('a read-only transaction adds no log entry, and sees the latest write', a
     await cluster.leader().txn(txnOf(put('k', '1')), testCaller());
     await cluster.waitUntil(hasConverged(cluster));
     const appliedIndex = cluster.members.get('a')?.state.appliedIndex;
-    const { responses } = await cluster.follower().txn(txnOf({ type: 'range', key: bytes('k') }), testCaller());
+    const { responses } = await cluster
+      .follower()
+      .txn(txnOf({ type: 'range', key: bytes('k') }), testCaller());
     t.match(responses[0], { type: 'range', count: 1 });
     t.equal(cluster.members.get('a')?.state.appliedIndex, appliedIndex);
   });
@@ -122,7 +133,9 @@ t.test('without a majority a write is refused, and certainly not executed', asyn
       await rejectionMessage(cluster.server(survivor).range({ key: bytes('k') }, testCaller())),
       'etcdserver: no leader',
     );
-    const { kvs } = await cluster.server(survivor).range({ key: bytes('k'), serializable: true }, testCaller());
+    const { kvs } = await cluster
+      .server(survivor)
+      .range({ key: bytes('k'), serializable: true }, testCaller());
     t.strictSame(kvs, []);
     t.match(await cluster.server(survivor).status(testCaller()), { errors: ['etcdserver: no leader'] });
   });
@@ -243,7 +256,9 @@ t.test('a full store refuses puts until space is freed and the alarm is cleared'
     const noSpaceMessage = 'etcdserver: mvcc: database space exceeded';
     let response = '';
     for (let i = 0; i < 100 && response !== noSpaceMessage; i += 1)
-      response = await rejectionMessage(cluster.leader().txn(txnOf(put('k', 'x'.repeat(4_000))), testCaller()));
+      response = await rejectionMessage(
+        cluster.leader().txn(txnOf(put('k', 'x'.repeat(4_000))), testCaller()),
+      );
     t.equal(response, noSpaceMessage);
     // The member id zero selects all members, and 'none' selects all alarm types.
     const { alarms } = await cluster
@@ -261,12 +276,16 @@ t.test('a full store refuses puts until space is freed and the alarm is cleared'
       );
       t.match((await cluster.server(name).status(testCaller())).errors[0], / alarm:NOSPACE /);
     }
-    const deletion = await cluster.follower().txn(txnOf({ type: 'deleteRange', key: bytes('k') }), testCaller());
+    const deletion = await cluster
+      .follower()
+      .txn(txnOf({ type: 'deleteRange', key: bytes('k') }), testCaller());
     t.match(deletion.responses, [{ type: 'deleteRange', deleted: 1 }]);
     await cluster.follower().compact({ revision: deletion.header.revision, physical: true }, testCaller());
     await cluster.wait(1_000);
     for (const name of memberNames) await cluster.server(name).defragment(testCaller());
-    await cluster.leader().alarm({ action: 'deactivate', memberId: '0'.repeat(16), alarm: 'none' }, testCaller());
+    await cluster
+      .leader()
+      .alarm({ action: 'deactivate', memberId: '0'.repeat(16), alarm: 'none' }, testCaller());
     t.equal(
       await rejectionMessage(cluster.leader().txn(txnOf(put('small', '1')), testCaller())),
       'it was not refused',
@@ -368,7 +387,7 @@ t.test('old history is compacted automatically, by age or number of revisions', 
   }
 });
 
-t.test("a store client finds the leader, and can use keys, leases and watches", async (t) => {
+t.test('a store client finds the leader, and can use keys, leases and watches', async (t) => {
   const cluster = await startCluster(11);
   await cluster.run(async () => {
     const store = cluster.connectClient('client');

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { prefixEnd } from '@kubelab/store';
 import { etcdMessages, etcdServices, grpcCodes, protobuf } from '@kubelab/store/etcd';
 import t from 'tap';
-import { bytes, testCaller, put, text, txnOf } from './etcd-cluster.js';
+import { bytes, put, testCaller, text, txnOf } from './etcd-cluster.js';
 import { type GrpcMember, startGrpcMember } from './grpc-member.js';
 
 const { electionMethods, leaseKeepAliveMethod, leaseMethods, lockMethods, observeMethod, watchMethod } =

@@ -8,7 +8,7 @@ import t from 'tap';
 import { backupMethods } from '../../src/backup/contract.js';
 import { MemberFolder } from '../../src/backup/member-folder.js';
 import { appendHash } from '../../src/bolt/with-hash.js';
-import { bytes, testCaller, EtcdCluster, put, readValue, tlsOf, txnOf } from './etcd-cluster.js';
+import { bytes, EtcdCluster, put, readValue, testCaller, tlsOf, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const members = Object.fromEntries(memberNames.map((host) => [host, { host, port: 2380 }]));
@@ -38,7 +38,10 @@ function folderOf(cluster: EtcdCluster, name: string): MemberFolder {
 
 async function stageSnapshotOnAllMembers(cluster: EtcdCluster, id: string): Promise<void> {
   for (const name of memberNames)
-    await folderOf(cluster, name).stage(id, appendHash((await cluster.leader().snapshot(testCaller())).chunks));
+    await folderOf(cluster, name).stage(
+      id,
+      appendHash((await cluster.leader().snapshot(testCaller())).chunks),
+    );
 }
 
 t.test('a snapshot that was corrupted in transit is refused before the old data is removed', async (t) => {
@@ -101,41 +104,44 @@ t.test('an initial member that starts late still joins', async (t) => {
   });
 });
 
-t.test('with --remote-restore a member that lost its data accepts restore calls from administrators only', async (t) => {
-  const cluster = new EtcdCluster(4, { remoteRestore: true, waitForMembers: true });
-  await cluster.run(async () => {
-    await startWithData(cluster);
-    await loseDisk(cluster, 'a');
-    const telemetry = silentTelemetry(cluster.simulation.world('a'), 'etcd-raft', 'a');
-    const recordedEvents = t.capture(telemetry.tracer, 'recordStep');
-    await t.rejects(cluster.start('a', memberNames, { telemetry }), /a stands by as lost/);
-    t.match(recordedEvents.args(), [
-      [{ kind: 'component.failed', title: 'a lost its data', remedy: 'kubelab replace a' }],
-    ]);
-    const world = cluster.simulation.world('cli');
-    const context = { world, telemetry: silentTelemetry(world, 'cli', 'cli'), links: createLinks() };
-    const callAs = (group: string, host: string, method: string, id = 'x') => {
-      const client = dialWire(context, {
-        addresses: [{ host, port: 2380 }],
-        tls: tlsOf('ada', group),
-        to: host,
+t.test(
+  'with --remote-restore a member that lost its data accepts restore calls from administrators only',
+  async (t) => {
+    const cluster = new EtcdCluster(4, { remoteRestore: true, waitForMembers: true });
+    await cluster.run(async () => {
+      await startWithData(cluster);
+      await loseDisk(cluster, 'a');
+      const telemetry = silentTelemetry(cluster.simulation.world('a'), 'etcd-raft', 'a');
+      const recordedEvents = t.capture(telemetry.tracer, 'recordStep');
+      await t.rejects(cluster.start('a', memberNames, { telemetry }), /a stands by as lost/);
+      t.match(recordedEvents.args(), [
+        [{ kind: 'component.failed', title: 'a lost its data', remedy: 'kubelab replace a' }],
+      ]);
+      const world = cluster.simulation.world('cli');
+      const context = { world, telemetry: silentTelemetry(world, 'cli', 'cli'), links: createLinks() };
+      const callAs = (group: string, host: string, method: string, id = 'x') => {
+        const client = dialWire(context, {
+          addresses: [{ host, port: 2380 }],
+          tls: tlsOf('ada', group),
+          to: host,
+        });
+        return client
+          .request(method, { head: { id, members, revision: 9 }, payload: noBytes })
+          .finally(() => client.close());
+      };
+      await t.rejects(callAs('kubelab:operators', 'a', backupMethods.fence), { code: 'permissionDenied' });
+      await t.rejects(callAs('system:masters', 'a', backupMethods.unstage, '../wal'), {
+        code: 'invalidArgument',
       });
-      return client
-        .request(method, { head: { id, members, revision: 9 }, payload: noBytes })
-        .finally(() => client.close());
-    };
-    await t.rejects(callAs('kubelab:operators', 'a', backupMethods.fence), { code: 'permissionDenied' });
-    await t.rejects(callAs('system:masters', 'a', backupMethods.unstage, '../wal'), {
-      code: 'invalidArgument',
+      await t.resolves(callAs('system:masters', 'a', backupMethods.fence));
+      await t.rejects(callAs('system:masters', 'b', backupMethods.install), /still uses its data/);
+      await cluster.waitUntil(() => cluster.leaderName() !== undefined);
+      const client = cluster.connectClient('apiserver');
+      t.equal((await client.range({ key: bytes('kept') })).count, 1, 'the other members keep serving');
+      await client.close();
     });
-    await t.resolves(callAs('system:masters', 'a', backupMethods.fence));
-    await t.rejects(callAs('system:masters', 'b', backupMethods.install), /still uses its data/);
-    await cluster.waitUntil(() => cluster.leaderName() !== undefined);
-    const client = cluster.connectClient('apiserver');
-    t.equal((await client.range({ key: bytes('kept') })).count, 1, 'the other members keep serving');
-    await client.close();
-  });
-});
+  },
+);
 
 t.test('a fenced member does not start, and only the latest restore can install its snapshot', async (t) => {
   const cluster = new EtcdCluster(5);

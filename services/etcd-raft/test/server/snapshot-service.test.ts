@@ -3,7 +3,7 @@ import { noBytes, type RequestContext, type WireStream } from '@kubelab/wire';
 import t from 'tap';
 import { backupMethods } from '../../src/backup/contract.js';
 import { snapshotService } from '../../src/backup/snapshot-service.js';
-import { testCaller, EtcdCluster, put, txnOf } from './etcd-cluster.js';
+import { EtcdCluster, put, testCaller, txnOf } from './etcd-cluster.js';
 
 t.test("snapshot chunks are not overwritten while they wait in the stream's send queue", async (t) => {
   const cluster = new EtcdCluster(1);

@@ -35,7 +35,12 @@ export async function listChanges(changeLog: ChangeLog, gaps: Gaps, query: Query
 
 export async function listRollouts(changeLog: ChangeLog, query: Query): Promise<RolloutList> {
   const search = { tags: [changeTags.rollout] };
-  const { changes } = await findLatestChanges(changeLog, query, search, ({ isRollout }) => isRollout === true);
+  const { changes } = await findLatestChanges(
+    changeLog,
+    query,
+    search,
+    ({ isRollout }) => isRollout === true,
+  );
   return {
     rollouts: changes.map(({ timeMs, kind, namespace, name, revision }) => ({
       timeMs,

@@ -4,7 +4,7 @@ import { WireError } from '@kubelab/wire';
 import { toEdits } from '../diagnosis/edits.js';
 import type { Query } from '../recorder.js';
 import { readString } from '../request-fields.js';
-import { type ChangeLog, parseFullRecord, changeTags } from './change-log.js';
+import { type ChangeLog, changeTags, parseFullRecord } from './change-log.js';
 import { LatestItems } from './latest-items.js';
 import { createAccessCheck } from './permissions.js';
 
@@ -48,7 +48,8 @@ export async function findEdits(
   const tag = name === undefined ? changeTags.resource(resource) : changeTags.name(name);
   // Search cluster-scoped objects by a single tag, because Node heartbeat records are tagged only with the
   // Node's name.
-  const requiredTags = namespace === '' ? [tag] : [tag, changeTags.resource(resource), changeTags.namespace(namespace)];
+  const requiredTags =
+    namespace === '' ? [tag] : [tag, changeTags.resource(resource), changeTags.namespace(namespace)];
   for await (const storedChange of log.search({
     requiredTags,
     cutoffMs: () => newestRecords.cutoffMs,

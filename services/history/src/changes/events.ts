@@ -1,7 +1,7 @@
 import type { EventList } from '@kubelab/history/changes';
 import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
-import { type ChangeLog, involvedObjectOf, isEvent, parseFullRecord, changeTags } from './change-log.js';
+import { type ChangeLog, changeTags, involvedObjectOf, isEvent, parseFullRecord } from './change-log.js';
 import { readLimit } from './fields.js';
 import { LatestItems } from './latest-items.js';
 import { createAccessCheck } from './permissions.js';

@@ -6,7 +6,7 @@ import { limits, WireError } from '@kubelab/wire';
 import { waitForAbort } from '@kubelab/world';
 import type { Recorder, RecorderContext, Source } from '../recorder.js';
 import { readString } from '../request-fields.js';
-import { type ChangeLog, parseFullRecord, changeTags } from './change-log.js';
+import { type ChangeLog, changeTags, parseFullRecord } from './change-log.js';
 import { decodeObjects, type Snapshot, Snapshots, withoutFieldsV1 } from './snapshots.js';
 
 const responseBytesMax = 6 * 2 ** 20;
@@ -106,7 +106,10 @@ async function replayChanges(
     if (bytes > responseBytesMax)
       throw new WireError('resourceExhausted', `the list of ${resource} is too large for one response`);
   };
-  const requiredTags = [changeTags.resource(resource), ...(namespace ? [changeTags.namespace(namespace)] : [])];
+  const requiredTags = [
+    changeTags.resource(resource),
+    ...(namespace ? [changeTags.namespace(namespace)] : []),
+  ];
   const search = { requiredTags, after: snapshot?.position, afterRevision: snapshot?.revision, signal };
   for await (const storedChange of changes.search(search)) {
     const { change } = storedChange;

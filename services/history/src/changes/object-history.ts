@@ -12,7 +12,7 @@ import { WireError } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
-import { type ChangeLog, parseFullRecord, changeTags } from './change-log.js';
+import { type ChangeLog, changeTags, parseFullRecord } from './change-log.js';
 import { readLimit, readRevision } from './fields.js';
 import { LatestItems } from './latest-items.js';
 import { requireObjectAccess } from './permissions.js';
@@ -60,7 +60,13 @@ async function findLatestRecords(
   const newestRecords = new LatestItems<ChangeRecord>(limit);
   const heartbeats: ChangeRecord[] = [];
   const cutoffMs = () => newestRecords.cutoffMs;
-  const search = { ...readPeriod(fields), tags: [changeTags.name(location.name)], untilRevision, cutoffMs, signal };
+  const search = {
+    ...readPeriod(fields),
+    tags: [changeTags.name(location.name)],
+    untilRevision,
+    cutoffMs,
+    signal,
+  };
   for await (const storedChange of log.search(search)) {
     const { change, line } = storedChange;
     if (!isSameObject(change, location)) continue;

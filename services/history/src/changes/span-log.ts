@@ -98,7 +98,11 @@ function trimToByteLimit(lines: readonly SpanLine[]): readonly SpanLine[] {
   return lines.slice(lastDroppedIndex + 1);
 }
 
-async function appendBlock(log: TaggedLog<SpanBlockHeader>, lines: readonly SpanLine[], cursor: Cursor | undefined) {
+async function appendBlock(
+  log: TaggedLog<SpanBlockHeader>,
+  lines: readonly SpanLine[],
+  cursor: Cursor | undefined,
+) {
   if (lines.length === 0) return;
   const traces = summarizeTraces(lines.map(({ span }) => span));
   const head: SpanBlockHeader = {

@@ -3,14 +3,19 @@
 // as a change, and `isInferred` marks a cause that the error does not name.
 
 import type { ValidatingWebhook } from '@kubelab/api';
-import { findSuspectedChanges, deletionOf, type Suspect } from './blame.js';
+import { deletionOf, findSuspectedChanges, type Suspect } from './blame.js';
 import type { Evidence, ObjectChange, Ref } from './contract.js';
 import { getObject } from './findings.js';
 import { referenceEditSuspect } from './missing.js';
 import { isNotScaleDown } from './scheduling.js';
 import { serviceSelects } from './workload-state.js';
 
-const admissionRuleSuspect = (kind: string, namespace: string, name: string | undefined, fields: RegExp): Suspect => ({
+const admissionRuleSuspect = (
+  kind: string,
+  namespace: string,
+  name: string | undefined,
+  fields: RegExp,
+): Suspect => ({
   kind,
   namespace,
   name,
@@ -61,11 +66,17 @@ const admissionErrors: readonly (readonly [RegExp, (workload: Ref, name: string)
   [/admission webhook "([^"]+)"/, (workload, name) => [...webhookSuspects(name), templateSuspect(workload)]],
   [
     /(?:exceeded|failed) quota: ([^,:]+)/,
-    (workload, name) => [admissionRuleSuspect('ResourceQuota', workload.namespace, name, /^spec/), resourcesOrReplicasSuspect(workload)],
+    (workload, name) => [
+      admissionRuleSuspect('ResourceQuota', workload.namespace, name, /^spec/),
+      resourcesOrReplicasSuspect(workload),
+    ],
   ],
   [
     / per (?:Container|Pod) is /,
-    (workload) => [admissionRuleSuspect('LimitRange', workload.namespace, undefined, /\.(max|min)/), resourcesOrReplicasSuspect(workload)],
+    (workload) => [
+      admissionRuleSuspect('LimitRange', workload.namespace, undefined, /\.(max|min)/),
+      resourcesOrReplicasSuspect(workload),
+    ],
   ],
   [
     /violates PodSecurity/,
@@ -88,8 +99,8 @@ const admissionErrors: readonly (readonly [RegExp, (workload: Ref, name: string)
 ];
 
 /**
- * Returns the changes that made the apiserver refuse the pods of `workload`. Undefined if the message is not an
- * admission error, for example a timeout.
+ * Returns the changes that made the apiserver refuse the pods of `workload`. Undefined if the message is not
+ * an admission error, for example a timeout.
  */
 export async function blameAdmissionError(
   evidence: Evidence,

@@ -2,8 +2,8 @@
 
 import { isKubeObject, type KubeObject } from '@kubelab/api';
 import type { Edit } from '@kubelab/history/changes';
-import type { Evidence, FieldChange, ObjectChange, Scope } from './contract.js';
 import { changedFields } from './changed-fields.js';
+import type { Evidence, FieldChange, ObjectChange, Scope } from './contract.js';
 
 const fieldsMax = 4;
 const changesMax = 3;
@@ -52,7 +52,10 @@ export function deletionOf(scope: Scope): Suspect {
 }
 
 /** Returns the changes that match the suspects, oldest first. */
-export async function findSuspectedChanges(evidence: Evidence, ...suspects: readonly Suspect[]): Promise<ObjectChange[]> {
+export async function findSuspectedChanges(
+  evidence: Evidence,
+  ...suspects: readonly Suspect[]
+): Promise<ObjectChange[]> {
   const changes: ObjectChange[] = [];
   const creations: ObjectChange[] = [];
   for (const suspect of suspects) {

@@ -1,6 +1,6 @@
 import type { PersistentVolumeClaim, Pod } from '@kubelab/api';
 import { claimChainsOf, claimNamesOf, describeClaimAttachment } from '@kubelab/api/pod-claims';
-import { findSuspectedChanges, deletionOf } from './blame.js';
+import { deletionOf, findSuspectedChanges } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { createFinding, getObject, latestWarning, mostSevere, prependSymptom, refOf } from './findings.js';
 import { kubectlArgsOf } from './formatting.js';
@@ -82,8 +82,8 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
 }
 
 /**
- * Returns the most severe problem with a pod's PVCs, or undefined if no PVC blocks the pod. `specOwner` is the
- * workload that defines the pod's spec, or the pod itself.
+ * Returns the most severe problem with a pod's PVCs, or undefined if no PVC blocks the pod. `specOwner` is
+ * the workload that defines the pod's spec, or the pod itself.
  */
 export async function diagnosePodClaims(
   evidence: Evidence,
@@ -103,11 +103,15 @@ export async function diagnosePodClaims(
     const ref = { kind: 'PersistentVolumeClaim', namespace, name: chain.name };
     const claimFinding = await (chain.claim
       ? diagnoseClaim(evidence, chain.claim)
-      : ((await diagnoseRejectedClaim(evidence, pod, chain.name)) ?? diagnoseMissing(evidence, ref, specOwner)));
+      : ((await diagnoseRejectedClaim(evidence, pod, chain.name)) ??
+        diagnoseMissing(evidence, ref, specOwner)));
     const { text, isAwaited } = describeClaimAttachment(chain, pod.spec?.nodeName ?? '');
     const referenceChanges =
       chain.claim && claimFinding.state === 'broken'
-        ? await findSuspectedChanges(evidence, { ...referenceEditSuspect(specOwner, chain.name), creation: 'never' })
+        ? await findSuspectedChanges(evidence, {
+            ...referenceEditSuspect(specOwner, chain.name),
+            creation: 'never',
+          })
         : [];
     if (claimFinding.state !== 'works')
       findings.push({

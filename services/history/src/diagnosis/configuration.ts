@@ -31,7 +31,8 @@ export async function findConfigChanges(evidence: Evidence, pods: readonly Pod[]
   const suspects = [...suspectsByName.values()]
     .slice(0, objectsMax)
     .map(async (suspect): Promise<Suspect> => {
-      // The creation of a ConfigMap or Secret counts as a change only if the object was deleted and recreated.
+      // The creation of a ConfigMap or Secret counts as a change only if the object was deleted and
+      // recreated.
       const isRecreated =
         /^(ConfigMap|Secret)$/.test(suspect.kind) &&
         (await evidence.edits(suspect)).some(({ change }) => change.type === 'deleted');

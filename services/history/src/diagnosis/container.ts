@@ -10,15 +10,15 @@ import {
   createFinding,
   latestWarning,
   markExpected,
+  parseTimestampMs,
   prependSymptom,
   refOf,
-  parseTimestampMs,
 } from './findings.js';
 import { checkListening } from './listening.js';
 import { diagnoseConfigError } from './missing.js';
-import { startupGraceMs } from './time-limits.js';
 import { targetPortOf } from './ports.js';
 import { type ContainerDiagnosisInput, explainProgramFailure } from './program-failure.js';
+import { startupGraceMs } from './time-limits.js';
 import { controllerOf } from './workload-state.js';
 
 /**
@@ -92,7 +92,12 @@ async function diagnoseImage(context: ContainerDiagnosisInput): Promise<Finding>
     : containerSuspect(context, 'image');
   const matchesField: Suspect['matchesField'] = (change) =>
     !/\.(image|reference)$/.test(change.field) || change.new === JSON.stringify(image);
-  return createFinding('broken', refOf(pod), text, await findSuspectedChanges(evidence, { ...suspect, matchesField }));
+  return createFinding(
+    'broken',
+    refOf(pod),
+    text,
+    await findSuspectedChanges(evidence, { ...suspect, matchesField }),
+  );
 }
 
 /**
@@ -260,9 +265,13 @@ function recentConfigSuspects({ pod, container, status }: ContainerDiagnosisInpu
   // condition's last transition.
   const failingSinceMs =
     parseTimestampMs(conditionOf(pod, 'Ready')?.lastTransitionTime) - status.restartCount * backOffMsMax;
-  const windowStartMs = Math.max(failingSinceMs, parseTimestampMs(pod.metadata.creationTimestamp)) - configWindowMs;
+  const windowStartMs =
+    Math.max(failingSinceMs, parseTimestampMs(pod.metadata.creationTimestamp)) - configWindowMs;
   // Also include every change since a running container started, because the container may still use the old
   // values.
-  const sinceMs = Math.min(windowStartMs, parseTimestampMs(status.state?.running?.startedAt) || windowStartMs);
+  const sinceMs = Math.min(
+    windowStartMs,
+    parseTimestampMs(status.state?.running?.startedAt) || windowStartMs,
+  );
   return configEditSuspects(pod, container).map((suspect) => ({ ...suspect, sinceMs }));
 }

@@ -4,7 +4,7 @@ import type { Pod, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { Evidence, FailedConnection, Finding } from './contract.js';
-import { appendProbableCause, createFinding, prependSymptom, refOf, parseTimestampMs } from './findings.js';
+import { appendProbableCause, createFinding, parseTimestampMs, prependSymptom, refOf } from './findings.js';
 import { getSocketSample, timingToleranceMs, trafficAgeMaxMs } from './observed-traffic.js';
 import { diagnosePolicyDenial } from './policies.js';
 
@@ -40,7 +40,8 @@ export async function diagnoseDeniedDns(evidence: Evidence, pod: Pod): Promise<F
   const denial = dnsService && (await diagnosePolicyDenial(evidence, pod, dnsService));
   const change = denial?.changes.at(-1);
   if (denial === undefined || change === undefined) return undefined;
-  const podPredatesChange = parseTimestampMs(pod.metadata.creationTimestamp) + timingToleranceMs < change.timeMs;
+  const podPredatesChange =
+    parseTimestampMs(pod.metadata.creationTimestamp) + timingToleranceMs < change.timeMs;
   // The policies of one manifest arrive one by one, so the first queries may be denied by accident.
   if (!podPredatesChange || deniedQuery.timeMs < change.timeMs + timingToleranceMs) return undefined;
   return { ...prependSymptom(refOf(pod), 'cannot resolve names', denial), symptom: 'deniedDns' };

@@ -4,8 +4,8 @@ import { systemServices } from '@kubelab/telemetry/connections';
 import { findSuspectedChanges } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { countReadyEndpoints } from './endpoints.js';
-import { conditionOf, createFinding, refOf, parseTimestampMs } from './findings.js';
-import { kubectlArgsOf, formatRef } from './formatting.js';
+import { conditionOf, createFinding, parseTimestampMs, refOf } from './findings.js';
+import { formatRef, kubectlArgsOf } from './formatting.js';
 import { getSocketSample, timingToleranceMs } from './observed-traffic.js';
 import { diagnosePolicyDenial } from './policies.js';
 import { isKind, serviceSelects } from './workload-state.js';
@@ -52,7 +52,8 @@ export async function diagnoseDependencies(
     const service = (await evidence.list('Service')).find((candidate) => keyOf(candidate) === key);
     if (service === undefined || serviceSelects(service, pod)) continue;
     const cause =
-      (await diagnosePolicyDenial(evidence, pod, service)) ?? (await diagnoseNoEndpoints(evidence, pod, service));
+      (await diagnosePolicyDenial(evidence, pod, service)) ??
+      (await diagnoseNoEndpoints(evidence, pod, service));
     if (cause !== undefined) return cause;
     const attempt = failedConnections.find(
       (candidate) => candidate.service === key && candidate.backend?.result !== 'denied',
@@ -87,7 +88,8 @@ async function diagnoseDeletedService(
     untilMs: failingSinceMs + timingToleranceMs,
   });
   return (
-    deletion && createFinding('broken', refOf(pod), `uses ${formatRef(deletion)}, which was deleted`, [deletion])
+    deletion &&
+    createFinding('broken', refOf(pod), `uses ${formatRef(deletion)}, which was deleted`, [deletion])
   );
 }
 

@@ -51,6 +51,8 @@ function isHealthy(object: KubeObject | undefined): boolean {
   if (object === undefined) return false;
   if (isKind('Pod', object)) return isReady(object);
   if (isKind('CronJob', object))
-    return parseTimestampMs(object.status?.lastSuccessfulTime) >= parseTimestampMs(object.status?.lastScheduleTime);
+    return (
+      parseTimestampMs(object.status?.lastSuccessfulTime) >= parseTimestampMs(object.status?.lastScheduleTime)
+    );
   return isWorkload(object) && isRolloutComplete(object) && podCountsOf(object).wanted > 0;
 }

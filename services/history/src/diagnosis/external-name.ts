@@ -1,5 +1,5 @@
 import type { Service } from '@kubelab/api';
-import { findSuspectedChanges, deletionOf } from './blame.js';
+import { deletionOf, findSuspectedChanges } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { createFinding, getObject, prependSymptom, refOf } from './findings.js';
 

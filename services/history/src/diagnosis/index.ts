@@ -29,8 +29,8 @@ export {
 export {
   formatAction,
   formatFieldChanges,
-  kubectlArgsOf,
   formatRef,
+  kubectlArgsOf,
   pluralize,
   suggestRemedy,
 } from './formatting.js';

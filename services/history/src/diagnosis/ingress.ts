@@ -38,14 +38,24 @@ async function diagnoseClass(evidence: Evidence, ingress: Ingress): Promise<Find
     ingress.spec?.ingressClassName ?? ingress.metadata.annotations?.['kubernetes.io/ingress.class'];
   // A suspect is a search filter for the recorded edits that may have caused the problem.
   const classSuspect = { ...ref, fields: /ingressClassName/ };
-  if (!name) return createFinding('broken', ref, 'has no ingress class', await findSuspectedChanges(evidence, classSuspect));
+  if (!name)
+    return createFinding(
+      'broken',
+      ref,
+      'has no ingress class',
+      await findSuspectedChanges(evidence, classSuspect),
+    );
   const classRef = { kind: 'IngressClass', namespace: '', name };
   const ingressClass = await getObject(evidence, 'IngressClass', classRef);
   if (ingressClass === undefined) return diagnoseMissing(evidence, classRef, ref);
   const { controller = '' } = ingressClass.spec ?? {};
   if (controller.startsWith('kubelab.dev/')) return undefined;
   // Some controllers never publish an address, so its absence matters only after a change of the class.
-  const [change] = await findSuspectedChanges(evidence, { ...classSuspect, creation: 'never', isInferred: true });
+  const [change] = await findSuspectedChanges(evidence, {
+    ...classSuspect,
+    creation: 'never',
+    isInferred: true,
+  });
   if (change === undefined) return undefined;
   const text = `names the controller ${controller}, which has not published an address for the Ingress`;
   return createFinding(

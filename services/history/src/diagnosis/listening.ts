@@ -57,6 +57,7 @@ function formatSockets(sockets: readonly ListeningSocket[]): string {
     return `${host}:${port}${protocol === 'TCP' ? '' : `/${protocol}`}`;
   });
   return (
-    texts.join(', ') + (sockets.length > shownAddressesMax ? ` and ${sockets.length - shownAddressesMax} more` : '')
+    texts.join(', ') +
+    (sockets.length > shownAddressesMax ? ` and ${sockets.length - shownAddressesMax} more` : '')
   );
 }

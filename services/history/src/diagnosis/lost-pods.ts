@@ -1,6 +1,13 @@
 import { isKubeObject, type Service } from '@kubelab/api';
 import type { Evidence, Finding, ObjectChange } from './contract.js';
-import { conditionOf, createFinding, getObject, prependSymptom, refOf, parseTimestampMs } from './findings.js';
+import {
+  conditionOf,
+  createFinding,
+  getObject,
+  parseTimestampMs,
+  prependSymptom,
+  refOf,
+} from './findings.js';
 import { diagnoseNotReadyNode } from './node.js';
 import { diagnosePod } from './pod.js';
 import { controllerOf, isKind, serviceSelects } from './workload-state.js';

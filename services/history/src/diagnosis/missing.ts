@@ -1,11 +1,11 @@
 import { isObject } from '@kubelab/api';
-import { becameTrue, findSuspectedChanges, deletionOf, type Suspect } from './blame.js';
+import { becameTrue, deletionOf, findSuspectedChanges, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { createFinding } from './findings.js';
 
 /**
- * Returns a suspect (a search filter) for `findSuspectedChanges` that matches the edits that made `referrer` refer to one of
- * these names.
+ * Returns a suspect (a search filter) for `findSuspectedChanges` that matches the edits that made `referrer`
+ * refer to one of these names.
  */
 export function referenceEditSuspect(referrer: Ref, ...names: readonly string[]): Suspect {
   return {
@@ -55,7 +55,11 @@ export async function diagnoseConfigError(
     matchesField: (change) => change.old === undefined || change.new === undefined,
     matchesEdit: becameTrue((object) => !(isObject(object?.data) && key in object.data)),
   };
-  const changes = await findSuspectedChanges(evidence, keyRemoval, referenceEditSuspect(referrer, key, name ?? key));
+  const changes = await findSuspectedChanges(
+    evidence,
+    keyRemoval,
+    referenceEditSuspect(referrer, key, name ?? key),
+  );
   return name === undefined
     ? createFinding('broken', referrer, `mounts the key ${key}, which its ${scope.kind} lacks`, changes)
     : createFinding('broken', { ...scope, name }, `has no key ${key}`, changes);

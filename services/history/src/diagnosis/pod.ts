@@ -14,15 +14,18 @@ import {
 } from './findings.js';
 import { diagnoseConfigError, diagnoseMissing } from './missing.js';
 import { diagnoseNotReadyNode } from './node.js';
-import { isRecentlyCreated, isTerminatingOnTime } from './time-limits.js';
 import { diagnoseScheduling } from './scheduling.js';
+import { isRecentlyCreated, isTerminatingOnTime } from './time-limits.js';
 import { controllerOf, findSpecOwner, isReady } from './workload-state.js';
 
 /** Limit of the pods that are examined for one workload or Service. */
 const podsMax = 5;
 
 /** Returns the worst finding about the newest pods that are not ready. */
-export async function diagnoseUnreadyPods(evidence: Evidence, pods: readonly Pod[]): Promise<Finding | undefined> {
+export async function diagnoseUnreadyPods(
+  evidence: Evidence,
+  pods: readonly Pod[],
+): Promise<Finding | undefined> {
   const sortKey = ({ metadata }: Pod) => (metadata.deletionTimestamp ? '' : `${metadata.creationTimestamp}`);
   const unreadyPods = pods
     .filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
@@ -71,7 +74,8 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
       : 'No controller replaces this pod. Fix the cause, then delete the pod and create it again.';
     return { ...createFinding('broken', ref, `${text}: ${status.message ?? ''}`), remedy };
   }
-  const pvcFinding = status.phase === 'Pending' ? await diagnosePodClaims(evidence, pod, specOwner) : undefined;
+  const pvcFinding =
+    status.phase === 'Pending' ? await diagnosePodClaims(evidence, pod, specOwner) : undefined;
   const isBlockedByPvc =
     spec?.nodeName || /PersistentVolumeClaims/.test(conditionOf(pod, 'PodScheduled')?.message ?? '');
   if (pvcFinding !== undefined && (pvcFinding.state === 'broken' || isBlockedByPvc))
@@ -91,7 +95,7 @@ async function diagnoseScheduledPod(evidence: Evidence, pod: Pod, specOwner: Ref
   for (const container of [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]) {
     const status = statuses.find(({ name }) => name === container.name);
     const containerDiagnosis =
-      status && (await diagnoseContainer({ evidence, pod, specOwner: specOwner, container, status }));
+      status && (await diagnoseContainer({ evidence, pod, specOwner, container, status }));
     if (containerDiagnosis !== undefined) findings.push(containerDiagnosis);
   }
   const containerFinding = mostSevere(findings);

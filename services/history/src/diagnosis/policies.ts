@@ -15,7 +15,7 @@ import { systemServices } from '@kubelab/telemetry/connections';
 import { becameTrue, findSuspectedChanges, type Suspect } from './blame.js';
 import type { Evidence, Finding, Traffic } from './contract.js';
 import { serviceKeyOf } from './endpoints.js';
-import { createFinding, refOf, parseTimestampMs } from './findings.js';
+import { createFinding, parseTimestampMs, refOf } from './findings.js';
 import { acceptsConnections, keepsFailing, timingToleranceMs, trafficAgeMaxMs } from './observed-traffic.js';
 import { targetPortOf } from './ports.js';
 import { isKind } from './workload-state.js';

@@ -7,7 +7,7 @@ import { keyOf } from '@kubelab/client';
 import { findSuspectedChanges, markCircumstantial, type Suspect } from './blame.js';
 import { configEditSuspects } from './config-edit-suspects.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
-import { conditionOf, createFinding, prependSymptom, refOf, parseTimestampMs } from './findings.js';
+import { conditionOf, createFinding, parseTimestampMs, prependSymptom, refOf } from './findings.js';
 import { checkListening } from './listening.js';
 import {
   acceptsConnections,
@@ -189,7 +189,10 @@ async function diagnoseSockets(portInput: PortDiagnosisInput): Promise<Finding |
             isInferred: isDeclared(port, pod) || state === 'none',
           },
         ]),
-    { ...(await workloadEditSuspect({ ...portInput, pod })), sinceMs: (traffic.succeededMs ?? 0) - rolloutMaxMs },
+    {
+      ...(await workloadEditSuspect({ ...portInput, pod })),
+      sinceMs: (traffic.succeededMs ?? 0) - rolloutMaxMs,
+    },
   );
   const actualValues = sockets.flatMap((socket) =>
     state === 'wrongAddress' ? [socket.address, 'localhost'] : [`${socket.port}`],
@@ -240,9 +243,12 @@ async function findConfigEdit(
     values.some((value) => containsWord(change.new, value) && !containsWord(change.old, value));
   const suspects = (pod.spec?.containers ?? []).flatMap((container) => configEditSuspects(pod, container));
   const untilMs = readySinceMs(pod) + timingToleranceMs;
-  return (await findSuspectedChanges(evidence, ...suspects.map((suspect) => ({ ...suspect, matchesField, untilMs })))).slice(
-    -1,
-  );
+  return (
+    await findSuspectedChanges(
+      evidence,
+      ...suspects.map((suspect) => ({ ...suspect, matchesField, untilMs })),
+    )
+  ).slice(-1);
 }
 
 /** Explains failed connections when the pods' listening sockets show no cause. */
@@ -312,7 +318,10 @@ async function findPortChange(portInput: PortDiagnosisInput, isUndeclared: boole
   const { succeededMs = 0 } = portInput.traffic;
   const lastWorkedAtMs = Math.min(succeededMs, refusedSinceMs ?? succeededMs);
   const serviceSuspect = portEditSuspect(portInput, lastWorkedAtMs - timingToleranceMs);
-  const workloadSuspect = { ...(await workloadEditSuspect(portInput)), sinceMs: lastWorkedAtMs - rolloutMaxMs };
+  const workloadSuspect = {
+    ...(await workloadEditSuspect(portInput)),
+    sinceMs: lastWorkedAtMs - rolloutMaxMs,
+  };
   const suspects: Suspect[] = [];
   if (isUndeclared) {
     if (refusedSinceMs !== undefined)

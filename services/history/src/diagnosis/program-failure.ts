@@ -2,8 +2,8 @@ import type { Container, ContainerStatus, Pod } from '@kubelab/api';
 import { findSuspectedChanges, markCircumstantial, mentionsChange } from './blame.js';
 import type { Evidence, FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 import { diagnoseDependencies } from './dependencies.js';
-import { appendProbableCause, createFinding, refOf, parseTimestampMs } from './findings.js';
-import { kubectlArgsOf, formatRef } from './formatting.js';
+import { appendProbableCause, createFinding, parseTimestampMs, refOf } from './findings.js';
+import { formatRef, kubectlArgsOf } from './formatting.js';
 import { findSpecOwner } from './workload-state.js';
 
 /** The input for diagnosing one container. */
@@ -57,7 +57,10 @@ async function diagnoseServiceLink(
     if (!output.includes(value)) continue;
     const ref = refOf(service);
     const variable = `${ref.name.toUpperCase().replaceAll('-', '_')}_PORT`;
-    const creation = await findSuspectedChanges(evidence, { ...ref, matchesEdit: (before) => before === undefined });
+    const creation = await findSuspectedChanges(evidence, {
+      ...ref,
+      matchesEdit: (before) => before === undefined,
+    });
     return {
       ...createFinding(
         'broken',
@@ -84,7 +87,8 @@ async function diagnoseStaleConfig(
     if (!hasOldValue(candidatePod, change)) continue;
     const owner = refOf(await findSpecOwner(evidence, candidatePod));
     // If new pods fail and old ones work, the new value is suspect. A restart would spread the outage.
-    if (candidatePod !== pod && (change.kind !== 'Secret' || formatRef(owner) === formatRef(specOwner))) continue;
+    if (candidatePod !== pod && (change.kind !== 'Secret' || formatRef(owner) === formatRef(specOwner)))
+      continue;
     const text = `started before ${formatRef(change)} changed, and still has the old value`;
     const action = /^(Deployment|StatefulSet|DaemonSet)$/.test(owner.kind)
       ? `run 'kubectl rollout restart ${kubectlArgsOf(owner)}'`

@@ -13,7 +13,8 @@ export async function stillExceedsQuota(
   const [, name, requestedAmounts = ''] =
     /exceeded quota: ([^,]+), requested: (\S+), used/.exec(message) ?? [];
   if (name === undefined) return false;
-  const { hard = {}, used = {} } = (await getObject(evidence, 'ResourceQuota', { namespace, name }))?.status ?? {};
+  const { hard = {}, used = {} } =
+    (await getObject(evidence, 'ResourceQuota', { namespace, name }))?.status ?? {};
   return requestedAmounts.split(',').some((pair) => {
     const [resource = '', amount = ''] = pair.split('=');
     const limit = hard[resource];

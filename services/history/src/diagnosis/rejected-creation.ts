@@ -4,7 +4,7 @@ import type { KubeObject, Pod } from '@kubelab/api';
 import { isFinished } from '@kubelab/network-policy';
 import { blameAdmissionError } from './admission-errors.js';
 import type { Evidence, Finding } from './contract.js';
-import { conditionOf, createFinding, latestWarning, refOf, parseTimestampMs } from './findings.js';
+import { conditionOf, createFinding, latestWarning, parseTimestampMs, refOf } from './findings.js';
 import { stillExceedsQuota } from './quota.js';
 import { controllerOf, findSpecOwner, isKind, podCountsOf, type Workload } from './workload-state.js';
 
@@ -28,8 +28,10 @@ export async function diagnoseRejectedPods(
     // a condition that shows whether pod creation still fails.
     const isOutdated = owner.kind.startsWith('Replica')
       ? condition === undefined
-      : pods.some(({ metadata }) => parseTimestampMs(metadata.creationTimestamp) >= parseTimestampMs(warning?.lastTimestamp)) &&
-        !(await stillExceedsQuota(evidence, { namespace: refOf(owner).namespace, message }));
+      : pods.some(
+          ({ metadata }) =>
+            parseTimestampMs(metadata.creationTimestamp) >= parseTimestampMs(warning?.lastTimestamp),
+        ) && !(await stillExceedsQuota(evidence, { namespace: refOf(owner).namespace, message }));
     if (isOutdated) continue;
     const diagnosis = await diagnoseRejection(evidence, owner, { objectLabel: 'pods', message });
     // A Job that has some active pods still makes progress, so it does not count as broken.

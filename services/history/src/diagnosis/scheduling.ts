@@ -70,7 +70,11 @@ export async function diagnoseScheduling(evidence: Evidence, pod: Pod, specOwner
   const workloadChanges =
     fieldPattern === ''
       ? []
-      : await findSuspectedChanges(evidence, { ...specOwner, fields: new RegExp(fieldPattern), matchesField: isNotScaleDown });
+      : await findSuspectedChanges(evidence, {
+          ...specOwner,
+          fields: new RegExp(fieldPattern),
+          matchesField: isNotScaleDown,
+        });
   if (workloadChanges.length > 0) return createFinding('broken', ref, text, workloadChanges);
   const excludedNodes = nodes.filter((node) => !isEligibleNode(node)).slice(0, nodesMax);
   const matchesEdit = becameTrue((state) => !isEligibleNode(state));

@@ -60,7 +60,11 @@ async function diagnoseUnmatchedSelector(
     previousTarget ??= candidates.find((candidate) => serviceSelects(before, candidate));
     return true;
   };
-  const [selectorChange] = await findSuspectedChanges(evidence, { ...ref, fields: /^spec.selector/, matchesEdit });
+  const [selectorChange] = await findSuspectedChanges(evidence, {
+    ...ref,
+    fields: /^spec.selector/,
+    matchesEdit,
+  });
   const becameUnselected = becameTrue(
     (object) => !serviceSelects(service, object) || Boolean(object?.metadata.deletionTimestamp),
   );

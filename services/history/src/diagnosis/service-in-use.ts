@@ -3,7 +3,7 @@ import { keyOf } from '@kubelab/client';
 import type { Evidence, Finding } from './contract.js';
 import type { Target } from './diagnose.js';
 import { countReadyEndpoints } from './endpoints.js';
-import { getObject, markExpected, prependSymptom, refOf, parseTimestampMs } from './findings.js';
+import { getObject, markExpected, parseTimestampMs, prependSymptom, refOf } from './findings.js';
 import { trafficAgeMaxMs } from './observed-traffic.js';
 import { serviceSelects } from './workload-state.js';
 

@@ -81,7 +81,8 @@ export async function diagnoseService(
   for (const [index, { port, protocol = 'TCP' }] of ports.entries()) {
     const cause = portFindings[index];
     if (cause === undefined) continue;
-    if (fullService.spec?.ports?.length === 1) findings.push(await withConnectionSymptom(serviceInput, cause));
+    if (fullService.spec?.ports?.length === 1)
+      findings.push(await withConnectionSymptom(serviceInput, cause));
     else
       findings.push(
         prependSymptom(
@@ -111,7 +112,11 @@ export async function diagnoseService(
  * For a Service without a selector, returns the edits that changed an endpoint's port at the time when
  * connections began to fail.
  */
-async function findEndpointPortEdit({ evidence, service, traffic }: ServiceDiagnosisInput): Promise<ObjectChange[]> {
+async function findEndpointPortEdit({
+  evidence,
+  service,
+  traffic,
+}: ServiceDiagnosisInput): Promise<ObjectChange[]> {
   const { namespace, name } = refOf(service);
   const fromMs = traffic.failures?.fromMs ?? 0;
   const portEditFilter: Omit<Suspect, 'kind'> = {

@@ -102,7 +102,9 @@ export async function findSpecOwner(
   const { kind: ownerKind, name = '' } = controllerOf(object) ?? {};
   const kind = [...workloadKinds, 'CronJob' as const].find((candidate) => candidate === ownerKind);
   const owner =
-    kind && depthMax > 0 && (await getObject(evidence, kind, { namespace: object.metadata.namespace ?? '', name }));
+    kind &&
+    depthMax > 0 &&
+    (await getObject(evidence, kind, { namespace: object.metadata.namespace ?? '', name }));
   return owner ? findSpecOwner(evidence, owner, depthMax - 1) : object;
 }
 

@@ -1,20 +1,20 @@
 import type { CronJob, KubeObject, Pod } from '@kubelab/api';
 import { blameAdmissionError } from './admission-errors.js';
-import { findSuspectedChanges, deletionOf } from './blame.js';
+import { deletionOf, findSuspectedChanges } from './blame.js';
+import { diagnoseUpdateStrategy, withStuckPodAdvice } from './blocked-rollout.js';
 import type { Evidence, Finding } from './contract.js';
 import {
   conditionOf,
   createFinding,
   latestWarning,
   markExpected,
+  parseTimestampMs,
   prependSymptom,
   refOf,
-  parseTimestampMs,
 } from './findings.js';
-import { diagnoseUpdateStrategy, withStuckPodAdvice } from './blocked-rollout.js';
-import { isRecentlyCreated } from './time-limits.js';
 import { diagnoseUnreadyPods } from './pod.js';
 import { diagnoseRejectedPods, diagnoseRejectedReplicaSet } from './rejected-creation.js';
+import { isRecentlyCreated } from './time-limits.js';
 import {
   controllerOf,
   isGenerationObserved,
@@ -40,12 +40,19 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   const offFinding = async (text: string, fields: RegExp) =>
     markExpected(createFinding('off', ref, text, await findSuspectedChanges(evidence, { ...ref, fields })));
   if (workload.metadata.deletionTimestamp)
-    return createFinding('off', ref, 'is being deleted', await findSuspectedChanges(evidence, deletionOf(ref)));
+    return createFinding(
+      'off',
+      ref,
+      'is being deleted',
+      await findSuspectedChanges(evidence, deletionOf(ref)),
+    );
   if (conditionOf(workload, 'Complete')?.status === 'True')
     return createFinding('works', ref, 'has completed');
   if (workload.spec?.suspend === true) return offFinding('is suspended', /^spec.suspend/);
   if (workload.spec?.replicas === 0)
-    return (await diagnoseAutoscaledToZero(evidence, workload)) ?? offFinding('is scaled to 0', /^spec.replicas/);
+    return (
+      (await diagnoseAutoscaledToZero(evidence, workload)) ?? offFinding('is scaled to 0', /^spec.replicas/)
+    );
   const controllerWaitFinding = (text: string, isOnTime = true): Finding => ({
     ...markExpected(createFinding('waiting', ref, text), isOnTime),
     waitsFor: 'controller-manager',
@@ -107,7 +114,10 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
     : diagnosis;
 }
 
-async function diagnoseAutoscaledToZero(evidence: Evidence, workload: Workload): Promise<Finding | undefined> {
+async function diagnoseAutoscaledToZero(
+  evidence: Evidence,
+  workload: Workload,
+): Promise<Finding | undefined> {
   const ref = refOf(workload);
   const autoscaler = (await evidence.list('HorizontalPodAutoscaler', ref.namespace)).find(
     ({ spec }) =>
@@ -136,9 +146,12 @@ async function diagnoseEvictions(evidence: Evidence, pods: readonly Pod[]): Prom
   const evictedPods = pods.filter(
     (pod) =>
       pod.status?.reason === 'Evicted' &&
-      evidence.nowMs - parseTimestampMs(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) < evictionWindowMs,
+      evidence.nowMs - parseTimestampMs(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) <
+        evictionWindowMs,
   );
-  const lastCreatedAtMs = Math.max(...evictedPods.map(({ metadata }) => parseTimestampMs(metadata.creationTimestamp)));
+  const lastCreatedAtMs = Math.max(
+    ...evictedPods.map(({ metadata }) => parseTimestampMs(metadata.creationTimestamp)),
+  );
   const isRepeated = evictedPods.some(
     (pod) => parseTimestampMs(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) <= lastCreatedAtMs,
   );
@@ -161,14 +174,25 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
   const ref = refOf(cronJob);
   if (cronJob.spec?.suspend === true)
     return markExpected(
-      createFinding('off', ref, 'is suspended', await findSuspectedChanges(evidence, { ...ref, fields: /^spec.suspend/ })),
+      createFinding(
+        'off',
+        ref,
+        'is suspended',
+        await findSuspectedChanges(evidence, { ...ref, fields: /^spec.suspend/ }),
+      ),
     );
   const jobs = (await evidence.list('Job', ref.namespace))
     .filter(isOwnedBy([cronJob]))
-    .sort((a, b) => parseTimestampMs(b.metadata.creationTimestamp) - parseTimestampMs(a.metadata.creationTimestamp));
+    .sort(
+      (a, b) =>
+        parseTimestampMs(b.metadata.creationTimestamp) - parseTimestampMs(a.metadata.creationTimestamp),
+    );
   const [job] = jobs;
   const { message, lastTimestamp } = (await latestWarning(evidence, cronJob, /^FailedCreate$/)) ?? {};
-  if (message !== undefined && !(parseTimestampMs(job?.metadata.creationTimestamp) >= parseTimestampMs(lastTimestamp)))
+  if (
+    message !== undefined &&
+    !(parseTimestampMs(job?.metadata.creationTimestamp) >= parseTimestampMs(lastTimestamp))
+  )
     return createFinding(
       'broken',
       ref,
@@ -178,8 +202,11 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
   if (job === undefined)
     return createFinding('works', ref, `has no Job at the moment; its schedule is ${cronJob.spec?.schedule}`);
   const cause = await diagnoseWorkload(evidence, job);
-  const hasCondition = (candidateJob: Workload, type: string) => conditionOf(candidateJob, type)?.status === 'True';
-  const lastFinishedJob = jobs.find((candidateJob) => hasCondition(candidateJob, 'Complete') || hasCondition(candidateJob, 'Failed'));
+  const hasCondition = (candidateJob: Workload, type: string) =>
+    conditionOf(candidateJob, type)?.status === 'True';
+  const lastFinishedJob = jobs.find(
+    (candidateJob) => hasCondition(candidateJob, 'Complete') || hasCondition(candidateJob, 'Failed'),
+  );
   // With successfulJobsHistoryLimit 0, only the status remembers a later success.
   const hasSucceeded =
     parseTimestampMs(cronJob.status?.lastSuccessfulTime) >

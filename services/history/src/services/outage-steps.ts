@@ -6,8 +6,8 @@ import type { CauseLink, Finding, ObjectChange, Ref } from '../diagnosis/contrac
 import {
   formatAction,
   formatFieldChanges,
-  kubectlArgsOf,
   formatRef,
+  kubectlArgsOf,
   suggestRemedy,
 } from '../diagnosis/formatting.js';
 

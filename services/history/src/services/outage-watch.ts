@@ -262,7 +262,8 @@ export class OutageWatch {
     let hasExamined = false;
     for (const suspect of dueSuspects.slice(0, checksPerRoundMax)) {
       const isLate = nowMs - suspect.dueAtMs > lateAfterMs;
-      suspect.dueAtMs = nowMs + Math.min(recheckDelayMsMax, Math.max(2 * tickMs, (nowMs - suspect.changedAtMs) / 5));
+      suspect.dueAtMs =
+        nowMs + Math.min(recheckDelayMsMax, Math.max(2 * tickMs, (nowMs - suspect.changedAtMs) / 5));
       try {
         await this.#examine(suspect, evidence, isLate);
         hasExamined = true;
@@ -333,7 +334,8 @@ export class OutageWatch {
       firstFinding.state === 'works' &&
       traffic.failures !== undefined &&
       acceptsConnections(traffic, { nowMs, sinceMs: 0 });
-    if ((!isServing && this.#updateAwaitingSuccess(suspect, firstFinding, nowMs)) || verdict !== 'fine') return;
+    if ((!isServing && this.#updateAwaitingSuccess(suspect, firstFinding, nowMs)) || verdict !== 'fine')
+      return;
     if (reportedOutage !== undefined)
       await this.#reportRecovery(suspect, reportedOutage, firstFinding, evidence);
     if (nowMs > suspect.changedAtMs + trafficRecheckMs) this.#suspects.delete(subjectOf(target));

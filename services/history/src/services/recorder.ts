@@ -72,7 +72,13 @@ export async function recordServices(
     lastLogLine: async () => undefined,
   };
   const collectEvidence = () => gatherEvidence(client, recordedEvidence, tracer.nowMs());
-  const outageWatch = new OutageWatch({ ...context, endpoints, traffic, collectEvidence, store: storeRecord });
+  const outageWatch = new OutageWatch({
+    ...context,
+    endpoints,
+    traffic,
+    collectEvidence,
+    store: storeRecord,
+  });
   const handlerState: HandlerState = { endpoints, traffic, outageWatch };
   for await (const { body } of endpointsLog.blocks())
     for (const record of parseLines<EndpointRecord | BackendRecord | OutageRecord>(body))

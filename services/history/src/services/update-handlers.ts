@@ -54,7 +54,10 @@ function requestCheck(
     watch.scheduleCheck(target, timeMs);
 }
 
-export function handleObjectUpdate({ endpoints, traffic, outageWatch }: HandlerState, update: ObjectUpdate): void {
+export function handleObjectUpdate(
+  { endpoints, traffic, outageWatch }: HandlerState,
+  update: ObjectUpdate,
+): void {
   const { object, timeMs, isDeleted, isFromList } = update;
   const hadPods = (service: string) => endpoints.historyOf(service).some(({ ready }) => ready > 0);
   const kind = workloadKinds.find((known) => known === object.kind);
@@ -87,7 +90,8 @@ export function handleObjectUpdate({ endpoints, traffic, outageWatch }: HandlerS
     outageWatch.updateIngress({ ...refOf(object), kind: 'Ingress' }, backends, timeMs);
   } else if (object.kind === 'IngressClass') outageWatch.checkIngressesSoon(timeMs);
   else if (isKind('EndpointSlice', object)) endpoints.updateSlice(object, timeMs, isDeleted);
-  else if (kind !== undefined && isWorkload(object)) outageWatch.updateWorkload(object, kind, timeMs, isDeleted);
+  else if (kind !== undefined && isWorkload(object))
+    outageWatch.updateWorkload(object, kind, timeMs, isDeleted);
 }
 
 export function handleEndpointChange(

@@ -18,7 +18,7 @@ export class MergedSamples {
   /** Each metric's accumulated value, and the number of samples that contained the metric. */
   readonly #metrics = new Map<MetricName, { value: number; sampleCount: number }>();
 
-  add({ row, columns, firstMs, lastMs, sampleCount: sampleCount }: Entry): void {
+  add({ row, columns, firstMs, lastMs, sampleCount }: Entry): void {
     this.firstMs = Math.min(this.firstMs, firstMs);
     this.lastMs = Math.max(this.lastMs, lastMs);
     this.sampleCount += sampleCount;

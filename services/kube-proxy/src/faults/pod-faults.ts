@@ -1,7 +1,7 @@
 import type { Node, Pod } from '@kubelab/api';
 import { type DesiredFault, type FaultActivity, type PodNetworkFault, podFaultMethods } from '@kubelab/chaos';
 import type { Informer } from '@kubelab/client';
-import { type FaultList, trafficFaultService, type NftablesWatch } from '@kubelab/component';
+import { type FaultList, type NftablesWatch, trafficFaultService } from '@kubelab/component';
 import { addressesOf, hasOwnNetwork, isFinished } from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { WireService } from '@kubelab/wire';

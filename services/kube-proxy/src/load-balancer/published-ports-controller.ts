@@ -1,5 +1,10 @@
 import { type Service, serviceKind } from '@kubelab/api';
-import { type ControllerDependencies, type ControllerOf, type ControllerRunContext, keyOf } from '@kubelab/client';
+import {
+  type ControllerDependencies,
+  type ControllerOf,
+  type ControllerRunContext,
+  keyOf,
+} from '@kubelab/client';
 import { publishedAnnotation, publishStatusOf } from './published-annotation.js';
 import type { PublishedPorts } from './published-ports.js';
 

@@ -2,11 +2,11 @@ import { type Cidr, formatIp, isIP, type Pod } from '@kubelab/api';
 import {
   type Direction,
   includesPort,
-  peerSelectsPod,
   type Peer,
   type PodFacts,
   type PolicyIndex,
   type Ports,
+  peerSelectsPod,
   type Rule,
 } from '@kubelab/network-policy';
 import { hashOf, type NftSet, type NftTable } from '../nftables/table.js';

@@ -54,7 +54,8 @@ export class DataPlane {
   constructor({ healthHosts, coordinationAddress, ...options }: DataPlaneOptions) {
     const { world, telemetry, spans } = options;
     this.#spans = spans;
-    this.#neighbours = coordinationAddress === undefined ? undefined : new LocalNeighbours(world, coordinationAddress);
+    this.#neighbours =
+      coordinationAddress === undefined ? undefined : new LocalNeighbours(world, coordinationAddress);
     this.#counter = new ConnectionCounter(world.timers, telemetry.journal);
     this.#stallCounter = new StallCounter(world.timers, telemetry);
     this.#stallPropagator = new StallPropagator(world.timers, telemetry.log);

@@ -210,7 +210,7 @@ class ProxyListener {
   }
 
   #bind(): void {
-    const { world, telemetry, neighbours, onDenied: onDenied } = this.#options;
+    const { world, telemetry, neighbours, onDenied } = this.#options;
     const binding: Binding = new Binding({
       world,
       neighbours,

@@ -109,7 +109,7 @@ class UdpListener {
     this.#balancer = new Balancer(options.world);
     this.#spec = spec;
     this.#options = options;
-    const { world, telemetry, neighbours, onDenied: onDenied } = options;
+    const { world, telemetry, neighbours, onDenied } = options;
     this.binding = new Binding({
       world,
       neighbours,

@@ -158,7 +158,8 @@ function serviceListeners(
     if (protocol !== 'TCP' && protocol !== 'UDP') return [];
     const name = portName(service, port);
     const endpointsOf = createEndpointLookup(slices, port);
-    const clientNodes = hasLocalTrafficPolicy(service) || slices.some(hasHints) ? input.clientNodes : undefined;
+    const clientNodes =
+      hasLocalTrafficPolicy(service) || slices.some(hasHints) ? input.clientNodes : undefined;
     return addressesOf(service, port, input).map((address): DesiredListener => {
       const { host } = address;
       const addressType = ipFamilyOf(host);
@@ -172,7 +173,7 @@ function serviceListeners(
         ...backendsAt(address, {
           spec,
           input,
-          clientNodes: clientNodes,
+          clientNodes,
           endpointsOf: (node) => endpointsOf(node, addressType),
         }),
         serving: endpointsOf(input, addressType).serving,
@@ -232,7 +233,7 @@ interface BackendsInput {
 
 function backendsAt(
   { host, kind }: ServiceAddress,
-  { spec, input, clientNodes: clientNodes, endpointsOf }: BackendsInput,
+  { spec, input, clientNodes, endpointsOf }: BackendsInput,
 ): Pick<DesiredListener, 'backends' | 'bySource' | 'preferred' | 'sourceRanges'> {
   const { cluster, local } = endpointsOf(input);
   const isShared = input.unsharedHosts !== undefined && !input.unsharedHosts.includes(host);

@@ -324,7 +324,10 @@ export class VolumeManager implements CsiVolumes {
   }
 }
 
-function assertLifecycleModeSupported({ driver, mode }: CsiSource, driverSpec: CSIDriverSpec | undefined): void {
+function assertLifecycleModeSupported(
+  { driver, mode }: CsiSource,
+  driverSpec: CSIDriverSpec | undefined,
+): void {
   const modes = driverSpec?.volumeLifecycleModes ?? ['Persistent'];
   if (modes.includes(mode)) return;
   const cause =

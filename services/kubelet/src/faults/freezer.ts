@@ -80,7 +80,9 @@ export class Freezer {
     );
     const releasedFiles = entryNames.filter((name) => isReleased(name.replace(/\.json$/, '')));
     const readProcesses = async (files: readonly string[]) => {
-      const records = files.map((name) => readRecord<FreezeRecord>(world, `${this.#recordsDirectory}/${name}`));
+      const records = files.map((name) =>
+        readRecord<FreezeRecord>(world, `${this.#recordsDirectory}/${name}`),
+      );
       return (await Promise.all(records)).flatMap((record) => record?.processes ?? []);
     };
     const stillFrozen = new Set(

@@ -58,7 +58,8 @@ export function encodeEntries(stream: LogStream, time: string, data: Uint8Array)
 
 /** Returns the offset of the space after the time of an entry. */
 function findTimeEnd(data: Uint8Array, startOffset: number): number {
-  const hasCanonicalFormat = data[startOffset + timeLength - 1] === utcSuffix && data[startOffset + timeLength] === space;
+  const hasCanonicalFormat =
+    data[startOffset + timeLength - 1] === utcSuffix && data[startOffset + timeLength] === space;
   return hasCanonicalFormat ? startOffset + timeLength : data.indexOf(space, startOffset);
 }
 

@@ -112,7 +112,12 @@ function createProbeState(
 ): ProbeState {
   const sinceLastAttemptMs = nowMs - (lastAttemptTimesMs.get(kind) ?? nowMs);
   const [firstDelayMs = 0, ...earlyDelaysMs] = firstDelaysMs(world, kind, probe, sinceLastAttemptMs);
-  return { counter: new ProbeCounter(probe), nextAttemptAtMs: nowMs + firstDelayMs, earlyDelaysMs, isRunning: false };
+  return {
+    counter: new ProbeCounter(probe),
+    nextAttemptAtMs: nowMs + firstDelayMs,
+    earlyDelaysMs,
+    isRunning: false,
+  };
 }
 
 /**
@@ -150,7 +155,11 @@ async function probeUntilListening(
     const result = await probeOnce(world, runtime, probe, target, probeClient);
     if (!timingsOf(world).repeatsRefusedProbes) return result;
     const hasNoVerdict = state.counter.isPassing === undefined;
-    if (result.refused !== true || !hasNoVerdict || world.clock.monotonicMs() + waitMs >= state.nextAttemptAtMs)
+    if (
+      result.refused !== true ||
+      !hasNoVerdict ||
+      world.clock.monotonicMs() + waitMs >= state.nextAttemptAtMs
+    )
       return result;
     await world.timers.sleep(waitMs);
   }

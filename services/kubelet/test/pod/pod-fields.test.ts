@@ -115,7 +115,10 @@ const rejectedFields: Readonly<Record<string, readonly [Partial<PodSpec>, string
     'block devices',
   ],
   ...Object.fromEntries(
-    unsupportedVolumes.map((name) => [`Volume.${name}`, [specWithVolume({ [name]: {} }), `supported: ${name}`]]),
+    unsupportedVolumes.map((name) => [
+      `Volume.${name}`,
+      [specWithVolume({ [name]: {} }), `supported: ${name}`],
+    ]),
   ),
 };
 

@@ -127,7 +127,15 @@ t.test('a deleted mirror pod is recreated without restarting the static pod', as
 });
 
 t.test('editing a manifest replaces the pod, and removing it deletes the mirror pod', async (t) => {
-  const { api, pods, staticPods, changedKeys, advance: advanceTime, writeManifest, removeManifest } = await setUp();
+  const {
+    api,
+    pods,
+    staticPods,
+    changedKeys,
+    advance: advanceTime,
+    writeManifest,
+    removeManifest,
+  } = await setUp();
   pods.start();
   await writeManifest('web.yaml', manifestWithImage('one'));
   staticPods.start();
@@ -161,7 +169,16 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
 t.test(
   'all files except dotfiles are read; an invalid file is logged once and does not affect the others',
   async (t) => {
-    const { api, pods, staticPods, changedKeys, advance: advanceTime, writeManifest, warnings, disk } = await setUp();
+    const {
+      api,
+      pods,
+      staticPods,
+      changedKeys,
+      advance: advanceTime,
+      writeManifest,
+      warnings,
+      disk,
+    } = await setUp();
     const manifestNamed = (pod: string, image = 'nginx') =>
       manifestWithImage(image).replace('name: web', `name: ${pod}`);
     void disk.makeDirectory('/manifests/folder');

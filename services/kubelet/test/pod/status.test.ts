@@ -280,11 +280,7 @@ t.test('a sidecar that exits later makes the pod unready, not uninitialized', as
 
 t.test('the status of a pod that its kubelet has terminated', async (t) => {
   const failure = { reason: 'DeadlineExceeded', message: 'too long' };
-  const result = computeStatus(
-    makePod(),
-    { c: { runs: [makeContainerRun('c', 0, 143)] } },
-    { failure: failure },
-  );
+  const result = computeStatus(makePod(), { c: { runs: [makeContainerRun('c', 0, 143)] } }, { failure });
   t.match(result, { phase: 'Failed', reason: 'DeadlineExceeded', message: 'too long' });
   t.strictSame(conditionLines(result), finishedConditions('PodFailed'));
 });

@@ -52,7 +52,7 @@ async function setUp() {
 }
 
 t.test('a token is requested once, bound to the pod, and renewed after 80% of its lifetime', async (t) => {
-  const { api, tokens, advanceSeconds: advanceSeconds } = await setUp();
+  const { api, tokens, advanceSeconds } = await setUp();
   const projection = { audience: 'vault', expirationSeconds: 1000 };
   t.equal(tokens.refreshInMs('pod-uid'), Number.POSITIVE_INFINITY, 'no token, nothing to renew');
   t.equal(await tokens.get(pod, projection), 'token-1');
@@ -94,7 +94,7 @@ t.test('a long-lived token is renewed after a day', async (t) => {
 });
 
 t.test('a token that cannot be renewed is used until it expires', async (t) => {
-  const { api, tokens, advanceSeconds: advanceSeconds } = await setUp();
+  const { api, tokens, advanceSeconds } = await setUp();
   const projection = { expirationSeconds: 1000 };
   await tokens.get(pod, projection);
   api.setUnavailable(true);

@@ -144,7 +144,9 @@ export class TestNode {
 
   /** Deletes the pods without a grace period. */
   async deletePods(): Promise<void> {
-    await Promise.all(this.pods.filter(({ apiObject }) => apiObject !== undefined).map((testPod) => testPod.delete(0)));
+    await Promise.all(
+      this.pods.filter(({ apiObject }) => apiObject !== undefined).map((testPod) => testPod.delete(0)),
+    );
   }
 
   /** Restarts the kubelet as if its process had exited. */

@@ -378,7 +378,10 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
           pauseProcess,
         'SIGKILL',
       );
-      await pod.until('another run', () => (pod.containerStatus()?.restartCount ?? 0) >= 1 && pod.containerStatus()?.ready);
+      await pod.until(
+        'another run',
+        () => (pod.containerStatus()?.restartCount ?? 0) >= 1 && pod.containerStatus()?.ready,
+      );
       t.not(await pod.containerId(), id);
       t.equal(pod.apiObject?.status?.podIP, ip);
       t.match(await pod.exec('ip', '-4', '-o', 'addr', 'show', 'eth0'), new RegExp(String(ip)));
@@ -431,7 +434,10 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     // Removes the files that an older kubelab did not write.
     for (const name of ['pause.plan', 'containers/main_0/config.json']) rmSync(`${folder}/${name}`);
     await node.restart();
-    await pod.until('another run', () => pod.containerStatus()?.restartCount === 1 && pod.containerStatus()?.ready);
+    await pod.until(
+      'another run',
+      () => pod.containerStatus()?.restartCount === 1 && pod.containerStatus()?.ready,
+    );
     for (const process of oldProcesses) t.ok(process && !(await world.processes.isAlive(process)));
     t.notOk(pod.events().some((event) => event.startsWith('BackOff')));
     t.equal(await pod.exec('echo', 'reachable'), 'reachable\n');

@@ -198,7 +198,7 @@ async function testFamily(t: Test, sharedMachine: SharedMachine, addresses: Fami
       t.equal(
         await expectResponses({ from: b, to: serviceAddress }, expectedResponses(fromIpv4(ipB)), options),
         'all',
-        "the client is a pod",
+        'the client is a pod',
       );
       t.equal(
         await expectResponses(

@@ -59,7 +59,10 @@ export const nodeFacilities: readonly Behaviour[] = [
         });
       const fqdnPod = createHostnamePod('fqdn', { setHostnameAsFQDN: true });
       const overridePod = createHostnamePod('overridden', { hostnameOverride: 'a.example' });
-      const tooLongPod = createHostnamePod('long-fqdn', { setHostnameAsFQDN: true, hostname: 'x'.repeat(40) });
+      const tooLongPod = createHostnamePod('long-fqdn', {
+        setHostnameAsFQDN: true,
+        hostname: 'x'.repeat(40),
+      });
       const name = 'fqdn.db.default.svc.cluster.local';
       assert.equal(await fqdnPod.output(), `${name}\n${name}\tfqdn\n`);
       assert.equal(await overridePod.output(), 'a.example\na.example\n');

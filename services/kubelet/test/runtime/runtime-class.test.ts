@@ -115,61 +115,64 @@ async function checkPodAccess(t: Test, runtime: ContainerRuntime): Promise<void>
   }
 }
 
-t.test('a node with the namespace runtime runs pods with the handler `process` as host processes', async (t) => {
-  const missing = await findNamespaceRuntimeProblems(world);
-  if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
-  const directory = freshDirectory();
-  const api = createApiWithClasses('process', 'namespace');
-  let kubelet = await startKubeletWithRuntime(runtimeOpener('namespace'), directory, api);
-  t.teardown(async () => {
+t.test(
+  'a node with the namespace runtime runs pods with the handler `process` as host processes',
+  async (t) => {
+    const missing = await findNamespaceRuntimeProblems(world);
+    if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
+    const directory = freshDirectory();
+    const api = createApiWithClasses('process', 'namespace');
+    let kubelet = await startKubeletWithRuntime(runtimeOpener('namespace'), directory, api);
+    t.teardown(async () => {
+      await kubelet.stop();
+      await stopAllPods(world, { dataDirectory: `${directory}/node` });
+      await world.disk.remove(directory);
+    });
+    t.strictSame(handlers, ['', 'namespace', 'runc', 'process']);
+    t.strictSame(recursiveReadOnlyHandlers, ['', 'namespace', 'runc']);
+    const podNames = ['default', 'namespace', 'process'];
+    for (const name of podNames) {
+      const spec = name === 'default' ? {} : { runtimeClassName: name };
+      const container = { readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 } };
+      api.putPod(shellPod(name, `exec '${process.execPath}' -e '${serverScript}'`, spec, container));
+    }
+    for (const name of podNames)
+      await eventually(`${name} is ready`, () => mainContainerStatus(api.pod(name))?.ready);
+
+    await checkPodAccess(t, kubelet.runtime);
+    t.equal(
+      new Set(podNames.map((name) => api.pod(name)?.status?.podIP)).size,
+      3,
+      'each pod has a distinct IP',
+    );
+
+    await kubelet.stop();
+    kubelet = await startKubeletWithRuntime(runtimeOpener('namespace'), directory, api);
+    await checkPodAccess(t, kubelet.runtime);
+    api.putPod(shellPod('later', 'exec sleep 600', { runtimeClassName: 'process' }));
+    await eventually('a later pod runs', isRunning(api, 'later'));
+    const podIps = [...podNames, 'later'].map((name) => api.pod(name)?.status?.podIP);
+    t.equal(new Set(podIps).size, 4, 'a new pod reuses no IP of either runtime');
+    t.strictSame(
+      podNames.map((name) => mainContainerStatus(api.pod(name))?.restartCount),
+      [0, 0, 0],
+      'a restarted kubelet keeps the pods of both runtimes',
+    );
+
+    const shimOf = ({ logPath }: ContainerStatus) =>
+      readRecordedProcess(world, logPath.replace(/log$/, 'shim'));
+    const shims = await Promise.all((await kubelet.runtime.ListContainers()).map(shimOf));
+    t.equal(shims.filter((shim) => shim !== undefined).length, 4);
     await kubelet.stop();
     await stopAllPods(world, { dataDirectory: `${directory}/node` });
-    await world.disk.remove(directory);
-  });
-  t.strictSame(handlers, ['', 'namespace', 'runc', 'process']);
-  t.strictSame(recursiveReadOnlyHandlers, ['', 'namespace', 'runc']);
-  const podNames = ['default', 'namespace', 'process'];
-  for (const name of podNames) {
-    const spec = name === 'default' ? {} : { runtimeClassName: name };
-    const container = { readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 } };
-    api.putPod(shellPod(name, `exec '${process.execPath}' -e '${serverScript}'`, spec, container));
-  }
-  for (const name of podNames)
-    await eventually(`${name} is ready`, () => mainContainerStatus(api.pod(name))?.ready);
-
-  await checkPodAccess(t, kubelet.runtime);
-  t.equal(
-    new Set(podNames.map((name) => api.pod(name)?.status?.podIP)).size,
-    3,
-    'each pod has a distinct IP',
-  );
-
-  await kubelet.stop();
-  kubelet = await startKubeletWithRuntime(runtimeOpener('namespace'), directory, api);
-  await checkPodAccess(t, kubelet.runtime);
-  api.putPod(shellPod('later', 'exec sleep 600', { runtimeClassName: 'process' }));
-  await eventually('a later pod runs', isRunning(api, 'later'));
-  const podIps = [...podNames, 'later'].map((name) => api.pod(name)?.status?.podIP);
-  t.equal(new Set(podIps).size, 4, 'a new pod reuses no IP of either runtime');
-  t.strictSame(
-    podNames.map((name) => mainContainerStatus(api.pod(name))?.restartCount),
-    [0, 0, 0],
-    'a restarted kubelet keeps the pods of both runtimes',
-  );
-
-  const shimOf = ({ logPath }: ContainerStatus) =>
-    readRecordedProcess(world, logPath.replace(/log$/, 'shim'));
-  const shims = await Promise.all((await kubelet.runtime.ListContainers()).map(shimOf));
-  t.equal(shims.filter((shim) => shim !== undefined).length, 4);
-  await kubelet.stop();
-  await stopAllPods(world, { dataDirectory: `${directory}/node` });
-  for (const shim of shims)
-    t.notOk(shim && (await world.processes.isAlive(shim)), 'the container has exited');
-  const hostAddresses = Object.values(networkInterfaces()).flatMap(
-    (all) => all?.map(({ address }) => address) ?? [],
-  );
-  t.notOk(
-    hostAddresses.some((address) => podIps.includes(address)),
-    'no address of a pod is left',
-  );
-});
+    for (const shim of shims)
+      t.notOk(shim && (await world.processes.isAlive(shim)), 'the container has exited');
+    const hostAddresses = Object.values(networkInterfaces()).flatMap(
+      (all) => all?.map(({ address }) => address) ?? [],
+    );
+    t.notOk(
+      hostAddresses.some((address) => podIps.includes(address)),
+      'no address of a pod is left',
+    );
+  },
+);

@@ -58,7 +58,8 @@ t.test('RuntimeDefault refuses calls that escape namespaces, unless a capability
   assert.equal(runFilter(defaultFilter, 'clone', [0x10000011n]), errnoAction + 1, 'a user namespace');
   // Address family 2 is AF_INET. AF_ALG (38) and AF_VSOCK (40) are blocked, but the adjacent numbers are not.
   assert.equal(runFilter(defaultFilter, 'socket', [2n]), allowAction);
-  for (const family of [38n, 40n]) assert.equal(runFilter(defaultFilter, 'socket', [family]), errnoAction + 1);
+  for (const family of [38n, 40n])
+    assert.equal(runFilter(defaultFilter, 'socket', [family]), errnoAction + 1);
   for (const family of [39n, 41n]) assert.equal(runFilter(defaultFilter, 'socket', [family]), allowAction);
   assert.equal(runFilter(defaultFilter, '452'), allowAction, 'fchmodat2');
   // 0xffffffff only queries the personality. 0x400000 sets READ_IMPLIES_EXEC.

@@ -76,8 +76,8 @@ export class DomainCounts {
   }
 
   /**
-   * Returns the lowest pod count of any domain. If arguments are given, `hypotheticalCount` is used in place of the actual
-   * count of the domain `value`. Returns 0 if there are no domains.
+   * Returns the lowest pod count of any domain. If arguments are given, `hypotheticalCount` is used in place
+   * of the actual count of the domain `value`. Returns 0 if there are no domains.
    */
   minPods(value?: string, hypotheticalCount?: number): number {
     this.#minima ??= this.#findMinima();

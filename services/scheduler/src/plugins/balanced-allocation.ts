@@ -1,6 +1,11 @@
 import { requestsNothing } from '../framework/amounts.js';
 import type { Plugin } from '../framework/contract.js';
-import { defaultResources, type ResourceWeight, resourceUsages, type ResourceUsage } from './resource-usages.js';
+import {
+  defaultResources,
+  type ResourceUsage,
+  type ResourceWeight,
+  resourceUsages,
+} from './resource-usages.js';
 
 /**
  * Returns 100 × (1 − the standard deviation of the resources' utilization), so equal utilization scores 100.

@@ -40,7 +40,9 @@ export function imageLocality(): Plugin {
           for (const { image, spread } of presentImages)
             weightedBytes += Math.trunc((node.imageSizes.get(image) ?? 0) * spread);
           const clampedBytes = Math.min(thresholdBytesMax, Math.max(thresholdBytesMin, weightedBytes));
-          return Math.trunc((100 * (clampedBytes - thresholdBytesMin)) / (thresholdBytesMax - thresholdBytesMin));
+          return Math.trunc(
+            (100 * (clampedBytes - thresholdBytesMin)) / (thresholdBytesMax - thresholdBytesMin),
+          );
         },
       };
     },

@@ -145,7 +145,7 @@ class AffinityFilter implements NodeFilter {
     }));
     const matchesAffinity = (otherPod: PodInfo) =>
       required.every((term) => termMatches(term, otherPod, labelsOf));
-    this.#affinity = affinityCounts.map(({ topologyKey, counts, adjustments: adjustments }) => ({
+    this.#affinity = affinityCounts.map(({ topologyKey, counts, adjustments }) => ({
       topologyKey,
       podsIn: (domain) => counts.podsIn(domain),
       adjustments,

@@ -101,7 +101,9 @@ export function parseInterPodAffinityArgs(args: Args): InterPodAffinityArgs {
   if (args === undefined) return {};
   args.allowFields(...typeMetaFields, 'hardPodAffinityWeight', 'ignorePreferredTermsOfExistingPods');
   return {
-    hardPodAffinityWeight: args.field('hardPodAffinityWeight').optional((field) => field.integerInRange(0, 100)),
+    hardPodAffinityWeight: args
+      .field('hardPodAffinityWeight')
+      .optional((field) => field.integerInRange(0, 100)),
     ignorePreferredTermsOfExistingPods: args
       .field('ignorePreferredTermsOfExistingPods')
       .optional((field) => field.boolean()),

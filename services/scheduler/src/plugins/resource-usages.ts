@@ -63,7 +63,8 @@ export function resourceUsages(
     } else if (resource.name === 'memory') {
       usage.capacity = node.allocatableMemoryBytes;
       usage.requested =
-        (mode === 'withDefaults' ? node.scoredMemoryBytes : node.requestedMemoryBytes) + podRequests.memoryBytes;
+        (mode === 'withDefaults' ? node.scoredMemoryBytes : node.requestedMemoryBytes) +
+        podRequests.memoryBytes;
     } else if (resource.name === 'ephemeral-storage') {
       usage.capacity = node.allocatable.ephemeralBytes;
       usage.requested = node.requestedEphemeralBytes + podRequests.ephemeralBytes;

@@ -71,9 +71,11 @@ function checkResources(
   isIgnored: (resource: string) => boolean,
 ): Status | undefined {
   const lacksPodSlot = node.podCount + 1 > node.podsMax;
-  const lacksCpu = requests.milliCpu > 0 && requests.milliCpu > node.allocatableMilliCpu - node.requestedMilliCpu;
+  const lacksCpu =
+    requests.milliCpu > 0 && requests.milliCpu > node.allocatableMilliCpu - node.requestedMilliCpu;
   const lacksMemory =
-    requests.memoryBytes > 0 && requests.memoryBytes > node.allocatableMemoryBytes - node.requestedMemoryBytes;
+    requests.memoryBytes > 0 &&
+    requests.memoryBytes > node.allocatableMemoryBytes - node.requestedMemoryBytes;
   const lacksDisk =
     requests.ephemeralBytes > 0 &&
     requests.ephemeralBytes > node.allocatable.ephemeralBytes - node.requestedEphemeralBytes;
@@ -95,7 +97,8 @@ function checkResources(
   for (const [resource, amount] of requests.scalars ?? []) {
     if (amount === 0 || isIgnored(resource)) continue;
     const capacity = allocatable.scalars?.get(resource) ?? 0;
-    if (amount > capacity - (node.requestedScalars?.get(resource) ?? 0)) addShortage(resource, amount, capacity);
+    if (amount > capacity - (node.requestedScalars?.get(resource) ?? 0))
+      addShortage(resource, amount, capacity);
   }
   return reasons.length === 0 ? undefined : rejectionStatus(reasons, isUnresolvable);
 }

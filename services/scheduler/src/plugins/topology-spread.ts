@@ -121,7 +121,8 @@ class SpreadFilter implements NodeFilter {
     for (const { constraint, counts, selfMatch, adjustments } of this.#hardConstraints) {
       const domain = getField(labels, constraint.topologyKey);
       if (domain === undefined) return missingLabelStatus;
-      const domainPodCount = counts.podsIn(domain) + (adjustments.size === 0 ? 0 : (adjustments.get(domain) ?? 0));
+      const domainPodCount =
+        counts.podsIn(domain) + (adjustments.size === 0 ? 0 : (adjustments.get(domain) ?? 0));
       const hasMinDomains = counts.domainCount >= constraint.minDomains;
       const minPods = hasMinDomains
         ? adjustments.size === 0

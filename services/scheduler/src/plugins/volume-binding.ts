@@ -9,16 +9,16 @@ import {
 import type { Handle, NodeFilter, Plugin } from '../framework/contract.js';
 import type { PodInfo } from '../framework/pod-info.js';
 import { errorStatus, type Status, unresolvable } from '../framework/status.js';
-import { type Shape, createScoreCurve } from './resources-fit.js';
+import { createScoreCurve, type Shape } from './resources-fit.js';
 import {
   canProvision,
   claimKey,
-  resolvePvcsOrError,
   findStorageCapacity,
   findVolume,
   hasCapacity,
   isBound,
   podPvcChangedHint,
+  resolvePvcsOrError,
   selectedNodeAnnotation,
   storageClassOf,
   volumeFitsNode,

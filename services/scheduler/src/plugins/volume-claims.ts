@@ -43,7 +43,10 @@ export function isBound(claim: PersistentVolumeClaim): boolean {
 }
 
 /** Returns the pod's PVCs, or an error message, worded as in Kubernetes, if a PVC is missing or unusable. */
-export function resolvePvcsOrError(pod: Pod, listers: Pick<Listers, 'claims'>): PersistentVolumeClaim[] | string {
+export function resolvePvcsOrError(
+  pod: Pod,
+  listers: Pick<Listers, 'claims'>,
+): PersistentVolumeClaim[] | string {
   const podClaims: PersistentVolumeClaim[] = [];
   for (const { name, ephemeral } of claimNames(pod)) {
     const claim = listers.claims.get(`${pod.metadata.namespace ?? ''}/${name}`);

@@ -1,7 +1,7 @@
 import type { PersistentVolume } from '@kubelab/api';
 import type { Handle, Plugin } from '../framework/contract.js';
 import { unresolvable } from '../framework/status.js';
-import { resolvePvcsOrError, isBound, podPvcChangedHint } from './volume-claims.js';
+import { isBound, podPvcChangedHint, resolvePvcsOrError } from './volume-claims.js';
 
 const name = 'VolumeZone';
 const zoneConflict = unresolvable(name, 'node(s) had no available volume zone');

@@ -85,7 +85,7 @@ export function describeDecision(metadata: DecisionMetadata, decision: Decision)
         scores: bestScores(decision.feasibleNodes, decision.nodeScores),
       };
     case 'unfit': {
-      const { rejectedNodes: rejectedNodes, preFilterRejection } = decision.diagnosis;
+      const { rejectedNodes, preFilterRejection } = decision.diagnosis;
       const preFilterRejections =
         preFilterRejection === undefined
           ? []

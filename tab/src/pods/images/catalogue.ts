@@ -7,7 +7,7 @@ import { commonPrograms } from '../programs/index.js';
 import type { Program } from '../system/contract.js';
 import { findProgram, runProgram } from '../system/task.js';
 import { acceptOnlyServer, mysqld, pgIsReady, postgres, redisCli, redisServer } from './databases.js';
-import { appServer, createNodeProgram, httpGetScript, echoServer, webServer } from './kubelab.js';
+import { appServer, createNodeProgram, echoServer, httpGetScript, webServer } from './kubelab.js';
 import { nginx } from './nginx.js';
 import { nginxFiles } from './nginx-config.js';
 import {

@@ -61,18 +61,22 @@ export class PodNetwork {
       : requestedTarget;
     if (this.#dropFilters.some((shouldDrop) => shouldDrop(source.ip, target))) return neverRespond();
     const nodeIp = this.#nodeIps.get(target.host);
-    const proxy = this.#availableDataPlanes(nodeIp ?? source.nodeIp).find((dataPlane) => dataPlane.serves(target));
+    const proxy = this.#availableDataPlanes(nodeIp ?? source.nodeIp).find((dataPlane) =>
+      dataPlane.serves(target),
+    );
     if (proxy !== undefined) return proxy.forward(source.ip, target, this.serverAt);
     const enforcingDataPlane = this.#dataPlanes.get(nodeIp ?? source.nodeIp ?? '');
     // Policies and link faults do not apply to connections from the pod itself or from its node.
     if (enforcingDataPlane !== undefined && source.ip !== target.host && source.ip !== nodeIp) {
       if (!enforcingDataPlane.permits(source.ip, target)) return neverRespond();
-      if (this.#isHostUp(enforcingDataPlane.host)) await enforcingDataPlane.applyLinkFaults(source.ip, target);
+      if (this.#isHostUp(enforcingDataPlane.host))
+        await enforcingDataPlane.applyLinkFaults(source.ip, target);
     }
     const server = this.serverAt(target);
     if (server !== undefined) return server;
     const hostExists =
-      nodeIp !== undefined || [...this.#dataPlanes.values()].some((dataPlane) => dataPlane.hasHost(target.host));
+      nodeIp !== undefined ||
+      [...this.#dataPlanes.values()].some((dataPlane) => dataPlane.hasHost(target.host));
     throw new ConnectError(hostExists ? 'refused' : 'unreachable', requestedTarget);
   }
 

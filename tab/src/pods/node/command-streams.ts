@@ -10,8 +10,8 @@ async function* encodeChunks(pipe: Pipe): AsyncGenerator<Uint8Array> {
 export type OutputPipes = Readonly<Record<'stdout' | 'stderr', Pipe>>;
 
 /**
- * Exposes a running command as the streams of `exec` or `attach`. `disconnectController` aborts when the client
- * disconnects.
+ * Exposes a running command as the streams of `exec` or `attach`. `disconnectController` aborts when the
+ * client disconnects.
  */
 export function createCommandStreams(
   stdin: Pick<Pipe, 'write' | 'end'>,

@@ -17,8 +17,8 @@ import {
   requireContainer,
   runKillable,
   runProgram,
-  sleep,
   sigtermExitCode,
+  sleep,
   waitForever,
 } from '../system/task.js';
 import { Tty } from '../system/tty.js';

@@ -1,7 +1,7 @@
 // Brace expansion: `a{1..3}` and `a{1,2,3}` each stand for three words. A `Word` is a list of parts, such as
 // text and variables.
 import { ProgramError, UnsupportedError } from '../system/errors.js';
-import { joinTexts, type WordPart, plainText, unquotedText, type Word } from './syntax.js';
+import { joinTexts, plainText, unquotedText, type Word, type WordPart } from './syntax.js';
 
 const argumentsMax = 10_000;
 const wordPartsMax = 1_000;

@@ -4,7 +4,13 @@ import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { compilePosix, escapeRegex, translateRegex } from '../system/regex.js';
 import { resolvePath } from '../system/task.js';
 import { matchesWildcards } from '../system/wildcards.js';
-import { type ExpansionContext, expandArithmetic, expandPattern, expandPieces, expandText } from './expand.js';
+import {
+  type ExpansionContext,
+  expandArithmetic,
+  expandPattern,
+  expandPieces,
+  expandText,
+} from './expand.js';
 import type { Condition } from './syntax.js';
 
 const integerComparisons = new Map(

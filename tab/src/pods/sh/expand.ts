@@ -5,7 +5,7 @@ import { wildcardToRegex } from '../system/wildcards.js';
 import { evaluateArithmetic } from './arithmetic.js';
 import { checkArgumentCount, expandBraces } from './braces.js';
 import { defaultSeparators, joinPieces, type Piece, piecesToPattern, splitFields } from './fields.js';
-import type { Command, Modifier, WordPart, Word } from './syntax.js';
+import type { Command, Modifier, Word, WordPart } from './syntax.js';
 import { expandTilde } from './tilde.js';
 
 /**
@@ -184,7 +184,11 @@ async function expandFallback(
   return toPieces(part, text);
 }
 
-async function trimPattern(value: string, { operator, pattern }: ModifierOf<'trim'>, shell: ExpansionContext) {
+async function trimPattern(
+  value: string,
+  { operator, pattern }: ModifierOf<'trim'>,
+  shell: ExpansionContext,
+) {
   const source = wildcardToRegex(await expandPattern(pattern, shell), operator === '#' ? '.*?' : '.*');
   const remainderGroup = operator === '%%' ? '(.*?)' : '(.*)';
   const regexSource = operator.startsWith('#') ? source + remainderGroup : remainderGroup + source;

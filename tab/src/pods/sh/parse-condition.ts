@@ -1,7 +1,7 @@
 import { UnsupportedError } from '../system/errors.js';
 import { endOfWord, type WordParser } from './parse-word.js';
 import type { Source } from './shell-scanner.js';
-import { type Condition, type WordPart, unquotedText, type Word } from './syntax.js';
+import { type Condition, unquotedText, type Word, type WordPart } from './syntax.js';
 
 /** Parses the inside of `[[ ... ]]`, including the closing brackets. */
 export function parseCondition(scanner: Source, wordParser: WordParser): Condition {
@@ -23,7 +23,8 @@ export function parseCondition(scanner: Source, wordParser: WordParser): Conditi
       return inner;
     }
     const unaryOperator = scanner.takeToken(/-[A-Za-z](?=\s)/y);
-    if (unaryOperator !== undefined) return { kind: 'unary', operator: unaryOperator, word: parseOperandWord() };
+    if (unaryOperator !== undefined)
+      return { kind: 'unary', operator: unaryOperator, word: parseOperandWord() };
     const left = parseOperandWord();
     const operator = scanner.takeToken(/(=~|[=!]?=|-[a-z]{2})(?=\s)|[<>]/y);
     if (operator === undefined) return { kind: 'unary', operator: '-n', word: left };

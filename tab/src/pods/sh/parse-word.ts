@@ -6,10 +6,10 @@ import {
   type Command,
   joinTexts,
   type Modifier,
-  type WordPart,
   quotedText,
   unquotedText,
   type Word,
+  type WordPart,
 } from './syntax.js';
 
 export const endOfWord = /$|[ \t\r\n;&|()]|[<>](?!\()/y;
@@ -72,7 +72,8 @@ export class WordParser {
     const start = scanner.position;
     for (let openParentheses = 2; openParentheses > 1; ) {
       const piece = scanner.take(/[^()]*[()]/y);
-      if (piece === undefined) throw new IncompleteInputError('syntax error: unexpected end of file (expecting "))")', 2);
+      if (piece === undefined)
+        throw new IncompleteInputError('syntax error: unexpected end of file (expecting "))")', 2);
       openParentheses += piece.endsWith('(') ? 1 : -1;
     }
     if (!scanner.accept(/\)/y))

@@ -227,7 +227,8 @@ class Parser {
       scanner.expect(')');
       branches.push({ patterns, body: this.#parseList() });
       scanner.rejectUnsupported([[/;;?&/y, ';& and ;;& in case']]);
-      if (!scanner.accept(/;;/y) && !scanner.lookingAt(keywordPattern('esac'))) throw scanner.syntaxError(';;');
+      if (!scanner.accept(/;;/y) && !scanner.lookingAt(keywordPattern('esac')))
+        throw scanner.syntaxError(';;');
     }
     return { kind: 'case', word, branches };
   }

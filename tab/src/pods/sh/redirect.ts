@@ -6,7 +6,10 @@ import { type ExpansionContext, expandFields, expandText } from './expand.js';
 import type { Redirect } from './syntax.js';
 
 /** Returns the words that the target of a redirection expands to. */
-export async function expandTarget({ operator, target }: Redirect, shell: ExpansionContext): Promise<string[]> {
+export async function expandTarget(
+  { operator, target }: Redirect,
+  shell: ExpansionContext,
+): Promise<string[]> {
   return operator.startsWith('<<') ? [await expandText(target, shell)] : expandFields([target], shell);
 }
 

@@ -58,7 +58,8 @@ export class Source extends Scanner {
   syntaxError(expected?: string): ProgramError {
     const token = this.peek(/\w{1,20}|./sy);
     const hint = expected === undefined ? '' : ` (expecting ${expected})`;
-    if (token === undefined) return new IncompleteInputError(`syntax error: unexpected end of file${hint}`, 2);
+    if (token === undefined)
+      return new IncompleteInputError(`syntax error: unexpected end of file${hint}`, 2);
     return new ProgramError(`syntax error: unexpected ${JSON.stringify(token)}${hint}`, 2);
   }
 }

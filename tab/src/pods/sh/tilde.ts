@@ -1,5 +1,5 @@
 import { UnsupportedError } from '../system/errors.js';
-import { isAssignment, type WordPart, plainText, quotedText, unquotedText, type Word } from './syntax.js';
+import { isAssignment, plainText, quotedText, unquotedText, type Word, type WordPart } from './syntax.js';
 
 /** Expands `~` at the start of a word. With `inValue`, also after `=` and `:` in an assignment. */
 export function expandTilde(word: Word, home: string, { inValue = false } = {}): Word {

@@ -6,7 +6,7 @@ import { ApiError, isObject, type Pod, podKind, type Service, serviceKind } from
 import { KubectlError, type Session as KubectlSession, resolvePods } from '@kubelab/kubectl';
 import { ConnectError, type HttpRequest, type HttpResponse } from '../../pods/network/contract.js';
 import { enforceLengthLimit } from '../../pods/system/errors.js';
-import type { Session, BrowserKubectlVerb } from '../session.js';
+import type { BrowserKubectlVerb, Session } from '../session.js';
 
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
 const proxyPathPattern =
@@ -183,6 +183,7 @@ async function proxyToApi({ connection }: KubectlSession, request: HttpRequest):
   });
   const decoder = new TextDecoder();
   let body = '';
-  for await (const { bytes } of stream) body = enforceLengthLimit(body + decoder.decode(bytes, { stream: true }));
+  for await (const { bytes } of stream)
+    body = enforceLengthLimit(body + decoder.decode(bytes, { stream: true }));
   return { status: stream.code, headers: stream.headers, body };
 }

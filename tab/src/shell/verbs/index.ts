@@ -32,4 +32,11 @@ const dump: BrowserKubectlVerb = {
 };
 
 /** The kubectl subcommands that have a separate implementation for the browser terminal. */
-export const browserKubectlVerbs: readonly BrowserKubectlVerb[] = [portForward, proxy, cp, ...configVerbs, dump, completion];
+export const browserKubectlVerbs: readonly BrowserKubectlVerb[] = [
+  portForward,
+  proxy,
+  cp,
+  ...configVerbs,
+  dump,
+  completion,
+];

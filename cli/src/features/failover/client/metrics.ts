@@ -53,7 +53,11 @@ export function isHealthy(operations: readonly Operation[], { fromMs, toMs }: Pe
   let nextAtMs = toMs;
   for (let index = operations.length - 1; index >= 0; index -= 1) {
     const operation = operations[index];
-    if (operation?.outcome !== 'ok' || operation.timeMs < fromMs || nextAtMs - operation.timeMs > stallThresholdMs)
+    if (
+      operation?.outcome !== 'ok' ||
+      operation.timeMs < fromMs ||
+      nextAtMs - operation.timeMs > stallThresholdMs
+    )
       return false;
     if (latestAtMs - operation.timeMs >= healthyAfterMs) return true;
     nextAtMs = operation.timeMs;

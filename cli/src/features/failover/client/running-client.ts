@@ -91,7 +91,9 @@ export class RunningClient {
       throw new TestFailure(`the client exited with code ${termination.exitCode} before the test was over`);
     if (defect !== undefined) throw new TestFailure(defect);
     if (!this.#spec.printsOperations)
-      return isReady(this.pod) && nowMs - sinceMs >= healthyAfterMs ? undefined : "the client's pod is not ready";
+      return isReady(this.pod) && nowMs - sinceMs >= healthyAfterMs
+        ? undefined
+        : "the client's pod is not ready";
     const lastOperation = operations.at(-1);
     if (lastOperation === undefined)
       return "the client reported nothing; it must print and flush a line such as 'kubelab ok' for each operation";

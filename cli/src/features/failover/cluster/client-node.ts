@@ -10,7 +10,10 @@ import { hostnameLabel, normalizedCopy, podTemplateOf } from './placement.js';
 
 const clientTaint = { key: clientLabelKey, value: 'true', effect: 'NoSchedule' } as const;
 
-export const clientNode = { labels: { [clientLabelKey]: 'true' }, taints: [`${clientLabelKey}=true:NoSchedule`] };
+export const clientNode = {
+  labels: { [clientLabelKey]: 'true' },
+  taints: [`${clientLabelKey}=true:NoSchedule`],
+};
 
 /**
  * Removes the client node's hostname label. Topology spread counts a tainted node as an empty domain, but
@@ -40,6 +43,9 @@ export function excludeClientNode(object: KubeObject): KubeObject {
   const { nodeAffinity } = spec.affinity;
   nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution ??= { nodeSelectorTerms: [{}] };
   for (const term of nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms ?? [])
-    term.matchExpressions = [...(term.matchExpressions ?? []), { key: clientLabelKey, operator: 'DoesNotExist' }];
+    term.matchExpressions = [
+      ...(term.matchExpressions ?? []),
+      { key: clientLabelKey, operator: 'DoesNotExist' },
+    ];
   return copy;
 }

@@ -31,7 +31,10 @@ export function buildStrictConfig(test: FailoverTest, machine: Machine): Cluster
   const requestedNodes =
     config.nodes ?? planNodes(podGroupsOf(test.objects), machine, minimumWorkerCount(test));
   const nodes = typeof requestedNodes === 'number' ? Array(requestedNodes).fill({}) : listOf(requestedNodes);
-  if (test.client === undefined || nodes.some((node) => valueAt(node, 'labels', clientLabelKey) !== undefined))
+  if (
+    test.client === undefined ||
+    nodes.some((node) => valueAt(node, 'labels', clientLabelKey) !== undefined)
+  )
     return { ...config, strict: true, nodes };
   if (nodes.length >= nodesMax)
     throw new UsageError(

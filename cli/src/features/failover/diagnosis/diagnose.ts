@@ -128,7 +128,14 @@ function resolveConflicts(row: Row, findings: readonly Finding[]): Finding[] {
   });
 }
 
-function fallbackFinding({ result, symptoms, services, why: whyResults, gaps: missingEvidenceNotes, overload }: Row): Finding {
+function fallbackFinding({
+  result,
+  symptoms,
+  services,
+  why: whyResults,
+  gaps: missingEvidenceNotes,
+  overload,
+}: Row): Finding {
   // A test case violates the rule 'decided' if it could neither pass nor prove a weakness.
   const undecidedTexts = result.violations.filter(({ rule }) => rule === 'decided').map(({ text }) => text);
   const isUndecided = result.failures.every((text) => undecidedTexts.includes(text));
@@ -164,8 +171,8 @@ function describeSymptom(row: Row, explainedSymptoms: readonly Attempt[]): strin
     return `No operation finished for ${humanDuration(longestMs)}.`;
   }
   const fault = result.faults.at(-1);
-  // For an unplanned failure, `explainedSymptoms` holds only the final errors. The text reports all errors that the
-  // client saw.
+  // For an unplanned failure, `explainedSymptoms` holds only the final errors. The text reports all errors
+  // that the client saw.
   const isPersistent =
     fault !== undefined && isUnplannedFailure(fault) && explainedSymptoms.length > row.symptoms.length / 2;
   const reportedErrors = isPersistent

@@ -83,7 +83,11 @@ export function findKnownRequest(
   return httpGet && { httpGet };
 }
 
-export function readinessProbeChanges(row: Row, workload: WorkloadRecord, handler: Probe | undefined): Change[] {
+export function readinessProbeChanges(
+  row: Row,
+  workload: WorkloadRecord,
+  handler: Probe | undefined,
+): Change[] {
   if (handler === undefined) return [];
   const { container } = findServingContainer(row, workload);
   const timing = { periodSeconds: 3, timeoutSeconds: 2 + slowestRequestSeconds(row) };

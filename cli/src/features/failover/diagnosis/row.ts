@@ -63,7 +63,9 @@ function attemptsOf({ operations }: ClientLog, endMs: number): Attempt[] {
     return { fromMs, toMs: timeMs, result: outcome === 'ok' ? 'ok' : classifyError(message), message };
   });
   const stalls = findGaps(operations, endMs)
-    .filter(({ fromMs, toMs, firstErrorAtMs }) => firstErrorAtMs === undefined && toMs - fromMs > stallThresholdMs)
+    .filter(
+      ({ fromMs, toMs, firstErrorAtMs }) => firstErrorAtMs === undefined && toMs - fromMs > stallThresholdMs,
+    )
     .map(({ fromMs, toMs }): Attempt => ({ fromMs, toMs, result: 'stall', message: '' }));
   return [...finishedAttempts, ...stalls].sort((a, b) => a.fromMs - b.fromMs);
 }

@@ -4,7 +4,7 @@
  */
 import type { Deployment, PodDisruptionBudget } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
-import { backendsOf, isProblem, formatRef, servicesNamedBy } from '@kubelab/history-service/diagnosis';
+import { backendsOf, formatRef, isProblem, servicesNamedBy } from '@kubelab/history-service/diagnosis';
 import { describeOverload } from '@kubelab/supervisor/control';
 import { printable } from '@kubelab/telemetry';
 import { redactText } from '@kubelab/telemetry/redaction';
@@ -64,7 +64,10 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
     );
     return [{ services, why: await readInNamespaces('Findings', (name) => readFindings(evidence, name)) }];
   });
-  const [liveEvidence = { services: [], why: [] }] = await readOrRecordGap('Logs and Services', logsAndServicesRead);
+  const [liveEvidence = { services: [], why: [] }] = await readOrRecordGap(
+    'Logs and Services',
+    logsAndServicesRead,
+  );
   return {
     workloads: await readInNamespaces('Workloads', (name) => readWorkloads(session, name)),
     budgets: await readInNamespaces('PodDisruptionBudgets', (name) => readBudgets(session, name)),

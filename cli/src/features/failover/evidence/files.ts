@@ -24,7 +24,12 @@ export function renderEvidenceFiles(evidence: Evidence): Map<string, string> {
   return new Map([...files].map(([name, lines]) => [name, `${lines.join('\n')}\n`]));
 }
 
-function formatPodTable({ pods, nodes, why: diagnosedProblems, gaps: missingEvidenceNotes }: Evidence): string[] {
+function formatPodTable({
+  pods,
+  nodes,
+  why: diagnosedProblems,
+  gaps: missingEvidenceNotes,
+}: Evidence): string[] {
   const rows = pods.map(({ key, node, address, changes, removedMs }) => {
     const lastChange = removedMs === undefined ? changes.at(-1) : undefined;
     const zone = nodes.find((change) => change.node === node)?.zone;

@@ -48,7 +48,9 @@ export function buildSuiteCases(root: YamlMap, test: TestSettings): SuiteCase[] 
       ...specificLimits,
     };
     const durationMsMin = Math.max(limits.outage ?? 0, limits.recovery ?? 0) + durationMarginMs;
-    const observationMs = isUnplannedFailure ? observationDurationsMs.afterFailure : observationDurationsMs.otherwise;
+    const observationMs = isUnplannedFailure
+      ? observationDurationsMs.afterFailure
+      : observationDurationsMs.otherwise;
     const settings = {
       name,
       limits,
@@ -119,7 +121,8 @@ export function buildStepsCase(root: YamlMap, file: ScenarioFile, test: TestSett
         'this fault would be healed at once; give it a duration, or add a sleep or wait after it',
       );
     const briefChange = steps.find(
-      (step, index) => isRevertedByCleanup(step) && minimumLifetimeMs(step, steps.slice(index + 1)) < stallThresholdMs,
+      (step, index) =>
+        isRevertedByCleanup(step) && minimumLifetimeMs(step, steps.slice(index + 1)) < stallThresholdMs,
     );
     if (briefChange !== undefined)
       throw errorAt(

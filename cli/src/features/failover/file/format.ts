@@ -17,12 +17,12 @@ import { timingsNames } from '@kubelab/world';
 import { optionFields } from '../../reconfigure/config-file.js';
 import { type SuiteFault, suiteFaults, volumeTypes } from '../contract.js';
 import {
+  booleanField,
   count,
   dictionary,
   duration,
   exactText,
   type Field,
-  booleanField,
   fromKeys,
   list,
   nested,
@@ -106,7 +106,10 @@ export const clientFields = {
     ...customClientFields,
   },
   job: {
-    job: unparsedField({ type: ['string', 'object'], description: 'A Job or its file. Its pod is the client.' }),
+    job: unparsedField({
+      type: ['string', 'object'],
+      description: 'A Job or its file. Its pod is the client.',
+    }),
     ...customClientFields,
   },
 };
@@ -174,7 +177,10 @@ export const suiteFormat = section({
 
 export const testFormat = section({
   title: text('The name in reports.'),
-  strict: withDefault(booleanField('Apply the strict rules, in a cluster that behaves like Kubernetes.'), false),
+  strict: withDefault(
+    booleanField('Apply the strict rules, in a cluster that behaves like Kubernetes.'),
+    false,
+  ),
   cluster: {
     schema: clusterFormat.schema('The temporary cluster, as for kubelab up --config.'),
     read: mapOf,

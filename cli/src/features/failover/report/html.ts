@@ -9,11 +9,11 @@ import {
   comparisonTable,
   type Explanation,
   explainCauses,
-  strictWarnings,
   patchRerunSummary,
+  strictWarnings,
 } from './causes.js';
 import { chartMarkup } from './chart.js';
-import { resultTableCells, detailsOf, formatTotals, resultTableHeadings, legend } from './summary.js';
+import { detailsOf, formatTotals, legend, resultTableCells, resultTableHeadings } from './summary.js';
 
 /**
  * The report's own CSS. The `story*` classes come from the incident report, whose stylesheet this page
@@ -143,7 +143,12 @@ function caseMarkup(result: CaseResult): Markup {
   return element(
     'section',
     { class: 'story-card case', id },
-    element('h2', {}, `${id}: `, element('span', { class: `verdict-${verdict}` }, resultTableCells(result).at(-1))),
+    element(
+      'h2',
+      {},
+      `${id}: `,
+      element('span', { class: `verdict-${verdict}` }, resultTableCells(result).at(-1)),
+    ),
     ...renderParagraphs(faults.map(({ text }) => text)),
     ...renderParagraphs(failures, 'verdict-failed'),
     ...renderParagraphs(causes.map(causeTitle)),

@@ -1,7 +1,7 @@
 import { element, htmlOf, type Markup } from '@kubelab/history/incident-markup';
 import type { CaseResult, TestReport } from '../contract.js';
 import { causeSections, causeTitle, strictWarnings } from './causes.js';
-import { resultTableCells, countVerdicts, detailsOf, resultTableHeadings } from './summary.js';
+import { countVerdicts, detailsOf, resultTableCells, resultTableHeadings } from './summary.js';
 
 /** XML 1.0 cannot hold these characters, not even as character references. */
 const forbiddenCharacters = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;

@@ -1,8 +1,8 @@
 /** Renders a failover test report as a CI job summary, in GitHub Flavored Markdown. */
 import type { Patch, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
-import { comparisonTable, explainCauses, strictWarnings, patchRerunSummary } from './causes.js';
-import { resultTableCells, formatTotals, resultTableHeadings } from './summary.js';
+import { comparisonTable, explainCauses, patchRerunSummary, strictWarnings } from './causes.js';
+import { formatTotals, resultTableCells, resultTableHeadings } from './summary.js';
 
 export function markdownReport(report: TestReport): string {
   const { title, cases, error, notes, fixes } = report;

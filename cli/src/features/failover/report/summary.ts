@@ -57,7 +57,9 @@ export function detailsOf({ figures: clientMetrics, replicas }: CaseResult): str
         `tested ${tested.length} of ${total} replicas of ${workload}: ${tested.join(', ') || 'none'}`,
     ),
     ...(clientMetrics?.errors ?? []).map(({ message, count }) => `${count} x ${message}`),
-    ...(clientMetrics?.lostValues.length ? [`first lost values: ${clientMetrics.lostValues.join(', ')}`] : []),
+    ...(clientMetrics?.lostValues.length
+      ? [`first lost values: ${clientMetrics.lostValues.join(', ')}`]
+      : []),
   ];
 }
 

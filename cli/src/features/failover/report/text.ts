@@ -1,8 +1,14 @@
 import { columns, styled, type Terminal } from '@kubelab/terminal';
 import type { CaseResult, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
-import { comparisonTable, type Explanation, explainCauses, strictWarnings, patchRerunSummary } from './causes.js';
-import { resultTableCells, detailsOf, formatTotals, resultTableHeadings } from './summary.js';
+import {
+  comparisonTable,
+  type Explanation,
+  explainCauses,
+  patchRerunSummary,
+  strictWarnings,
+} from './causes.js';
+import { detailsOf, formatTotals, resultTableCells, resultTableHeadings } from './summary.js';
 
 const widthMax = 110;
 const labelWidth = 11;
@@ -45,7 +51,11 @@ function tableLines(terminal: Terminal, [columnNames, ...cells]: readonly (reado
   ];
 }
 
-function explanationLines(terminal: Terminal, { title, caseIds, parts }: Explanation, number: number): string[] {
+function explanationLines(
+  terminal: Terminal,
+  { title, caseIds, parts }: Explanation,
+  number: number,
+): string[] {
   const width = Math.max(40, Math.min(terminal.columns ?? widthMax, widthMax) - labelWidth);
   const wrapPattern = new RegExp(`\\S.{0,${width - 1}}(?=\\s|$)|\\S+`, 'g');
   return [

@@ -1,9 +1,15 @@
 import type { Pod } from '@kubelab/api';
 import { formatDuration } from '@kubelab/chaos';
 import { redactText } from '@kubelab/telemetry/redaction';
-import { ObservationFeed, findService } from '../client/observation-feed.js';
 import { describeUnmetLimits, effectiveLimits } from '../client/limits.js';
-import { buildTimeline, computeClientMetrics, findGaps, type Gap, healthyAfterMs } from '../client/metrics.js';
+import {
+  buildTimeline,
+  computeClientMetrics,
+  findGaps,
+  type Gap,
+  healthyAfterMs,
+} from '../client/metrics.js';
+import { findService, ObservationFeed } from '../client/observation-feed.js';
 import { createRedactor, excerptOf, type Redact, redactLines, truncateLine } from '../client/output.js';
 import { RunningClient } from '../client/running-client.js';
 import type { CaseResult, ClientMetrics, ClientSpec, TestCase } from '../contract.js';
@@ -159,7 +165,13 @@ export class CaseRun {
       session.warn(
         "Incident reports do not use the client's operations; set client.service to the Service it calls.",
       );
-    else this.#observationFeed = new ObservationFeed(session, log.operations, service, this.#nowMs() - healthyAfterMs);
+    else
+      this.#observationFeed = new ObservationFeed(
+        session,
+        log.operations,
+        service,
+        this.#nowMs() - healthyAfterMs,
+      );
   }
 
   #measure({ log, endedAtMs = this.#nowMs() }: RunningClient, redact: Redact): void {

@@ -132,7 +132,9 @@ export class FaultPhase {
         throw this.#recoveryFailure(currentObstacle, startedAtMs);
       return currentObstacle;
     };
-    const recoveryAllowanceMs = session.test.isStrict ? (this.#case.limits.recovery ?? 0) + 2 * healthyAfterMs : 0;
+    const recoveryAllowanceMs = session.test.isStrict
+      ? (this.#case.limits.recovery ?? 0) + 2 * healthyAfterMs
+      : 0;
     const obstacle = await pollUntilClear(
       session,
       findObstacle,

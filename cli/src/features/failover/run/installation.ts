@@ -67,7 +67,10 @@ export class Installation {
       await this.images.pullForClient();
       // Like `helm install` without `--wait`, run post-install hooks before the workloads are ready, because
       // such a hook may be what makes the workloads ready.
-      await this.#runHooks(phases.postInstall, async () => (await this.#describeUnreadyWorkload()) === undefined);
+      await this.#runHooks(
+        phases.postInstall,
+        async () => (await this.#describeUnreadyWorkload()) === undefined,
+      );
       await awaitSetup(session, this.images, async () => {
         const workloadProblem = await this.#describeUnreadyWorkload();
         const jobProblem = await jobs.findObstacle({ areWorkloadsReady: workloadProblem === undefined });

@@ -50,7 +50,10 @@ export async function runTestCase(
  * Returns the operations with which `--try-fixes` tests its patches. The patched application is installed
  * from scratch, because the rollout of a patch could be blocked by the mistake that it fixes.
  */
-export function createTrialCluster(context: TestCaseContext, originalInstallation: Installation): TrialCluster {
+export function createTrialCluster(
+  context: TestCaseContext,
+  originalInstallation: Installation,
+): TrialCluster {
   let { session } = context;
   let installation = originalInstallation;
   let previousRun: CaseRun | undefined;

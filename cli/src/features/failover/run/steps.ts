@@ -1,5 +1,10 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
-import { type FaultRecord, grantTemporarily, checkerAndScenarioMethods, type ScenarioEvent } from '@kubelab/chaos';
+import {
+  checkerAndScenarioMethods,
+  type FaultRecord,
+  grantTemporarily,
+  type ScenarioEvent,
+} from '@kubelab/chaos';
 import type { Step } from '@kubelab/chaos-engine/scenario';
 import { UsageError } from '@kubelab/terminal';
 import { noBytes } from '@kubelab/wire';
@@ -12,11 +17,11 @@ import { hasFinished } from '../readiness.js';
 import type { Session } from '../session.js';
 import {
   type Application,
+  activeDurationsMs,
   describeMissedFault,
   type Findings,
   findFaultDefect,
   findStepFaultDefect,
-  activeDurationsMs,
   identifiesPods,
   needsHealing,
   podKey,
@@ -126,7 +131,9 @@ function recordFaults(
   const faultDurationsMs = activeDurationsMs(steps, stepEndTimesMs);
   const knownPods = [...initialPods, ...podsAtFaults.flat()];
   const hasClient = test.client !== undefined;
-  const assertsHitCount = steps.some((step) => step.do === 'expect' && step.expectation.condition.is === 'hits');
+  const assertsHitCount = steps.some(
+    (step) => step.do === 'expect' && step.expectation.condition.is === 'hits',
+  );
   for (const [index, record] of records.entries()) {
     const period = { fromMs: record.injectedAtMs, toMs: record.healedAtMs ?? host.world.clock.nowMs() };
     // The fault's duration excludes the time spent injecting and healing it.

@@ -12,7 +12,7 @@ import { requireKnownKinds } from '../install/unknown-kinds.js';
 import { isSetupError, type Session } from '../session.js';
 import { readSettledIncidents, withIncidents } from './history.js';
 import { Installation } from './installation.js';
-import { createTrialCluster, type TestCaseContext, runTestCase } from './rows.js';
+import { createTrialCluster, runTestCase, type TestCaseContext } from './rows.js';
 
 interface RunOptions extends Pick<Session, 'host' | 'test' | 'signal' | 'progress' | 'hasLocalImages'> {
   /** The command line that runs this test. */

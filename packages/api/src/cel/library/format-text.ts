@@ -83,10 +83,13 @@ const fractionDigitsMax = 100;
 function formatFixedPoint(value: number, precision: number): string {
   const places = Math.min(precision, fractionDigitsMax);
   const roundedText = value.toFixed(places);
-  const [, droppedDigits = ''] = new RegExp(`\\.\\d{${places}}(.*)$`).exec(value.toFixed(fractionDigitsMax)) ?? [];
+  const [, droppedDigits = ''] =
+    new RegExp(`\\.\\d{${places}}(.*)$`).exec(value.toFixed(fractionDigitsMax)) ?? [];
   const isHalf = /^50*$/.test(droppedDigits) && Math.abs(value) < 1e21;
   if (!isHalf || Number(roundedText.at(-1)) % 2 === 0) return roundedText;
-  const truncatedText = value.toFixed(fractionDigitsMax).slice(0, places === 0 ? -fractionDigitsMax - 1 : places - fractionDigitsMax);
+  const truncatedText = value
+    .toFixed(fractionDigitsMax)
+    .slice(0, places === 0 ? -fractionDigitsMax - 1 : places - fractionDigitsMax);
   return truncatedText;
 }
 

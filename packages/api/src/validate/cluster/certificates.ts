@@ -2,7 +2,7 @@ import type { CertificateSigningRequest } from '../../generated/types.js';
 import { parsePemBlocks } from '../../values/pem.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, type Format, validatePathSegment } from '../formats.js';
+import { type Format, validateDnsLabel, validateDnsSubdomain, validatePathSegment } from '../formats.js';
 import { conditionStatuses } from '../metadata.js';
 
 const decisionTypes = ['Approved', 'Denied'];

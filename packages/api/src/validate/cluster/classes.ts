@@ -50,7 +50,10 @@ export const runtimeClassValidator: Validator<RuntimeClass> = {
     // Kubernetes repeats `tolerations` in the path of these errors.
     tolerations.withErrorPath(tolerations, '.tolerations').items().forEach(checkToleration);
     for (const toleration of tolerations.items())
-      toleration.checkUnique(seenTolerations, canonicalKey({ ...toleration.value, tolerationSeconds: undefined }));
+      toleration.checkUnique(
+        seenTolerations,
+        canonicalKey({ ...toleration.value, tolerationSeconds: undefined }),
+      );
     if (old !== undefined) runtimeClass.at('handler').immutable(old.handler);
   },
 };

@@ -39,7 +39,11 @@ export const secretValidator: Validator<Secret> = {
   },
 };
 
-function checkImmutableFields<T>(object: FieldCursor<T>, old: T, fieldNames: readonly (keyof T & string)[]): void {
+function checkImmutableFields<T>(
+  object: FieldCursor<T>,
+  old: T,
+  fieldNames: readonly (keyof T & string)[],
+): void {
   for (const name of fieldNames)
     if (!deepEqual(object.fields[name], old[name])) object.at(name).forbidden(immutableText);
 }

@@ -14,7 +14,10 @@ export const limitRangeValidator: Validator<LimitRange> = {
     const seenTypes = new Set();
     for (const item of limitRange.at('spec').itemsAt('limits')) {
       const type = item.at('type');
-      if (type.checkFormat(validateQualifiedName) && !/\/|^(Container|PersistentVolumeClaim|Pod)$/.test(type.text))
+      if (
+        type.checkFormat(validateQualifiedName) &&
+        !/\/|^(Container|PersistentVolumeClaim|Pod)$/.test(type.text)
+      )
         type.invalid('must be a standard limit type or fully qualified');
       type.checkUnique(seenTypes);
       if (type.text !== 'Pod') checkItem(item);

@@ -6,7 +6,7 @@ import type {
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsSubdomain, type Format } from '../formats.js';
+import { type Format, validateDnsSubdomain } from '../formats.js';
 import { checkAnnotations, checkConditions, type StringMap } from '../metadata.js';
 import { checkSelector } from '../selectors.js';
 import { checkSigner } from './certificates.js';

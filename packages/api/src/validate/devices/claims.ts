@@ -127,7 +127,8 @@ function checkExactRequest(request: FieldCursor<ExactDeviceRequest>): void {
   checkList(request.at('selectors'), checkDeviceSelector);
   if (request.fields.allocationMode === 'All')
     request.ifSet('count')?.invalid("must not be specified when allocationMode is 'All'");
-  else if (request.at('allocationMode').checkEnum()) request.at('count').atLeast(1, 'must be greater than zero');
+  else if (request.at('allocationMode').checkEnum())
+    request.at('count').atLeast(1, 'must be greater than zero');
 }
 
 type DeviceName = Pick<AllocatedDeviceStatus, 'driver' | 'pool' | 'device'>;
@@ -138,7 +139,10 @@ function checkDeviceName(device: FieldCursor<DeviceName>): void {
   device.at('device').checkFormat(validateDnsLabel);
 }
 
-function checkAllocation(allocation: FieldCursor<AllocationResult>, declaredNames: ReadonlySet<string>): void {
+function checkAllocation(
+  allocation: FieldCursor<AllocationResult>,
+  declaredNames: ReadonlySet<string>,
+): void {
   checkList(allocation.at('devices').at('results'), (result) => {
     checkRequestName(result.at('request'), declaredNames);
     checkDeviceName(result);

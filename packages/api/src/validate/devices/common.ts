@@ -4,7 +4,7 @@ import type { DeviceClassConfiguration, DeviceSelector } from '../../generated/t
 import { jsonText } from '../../json/exact-json.js';
 import { isObject } from '../../json/json.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsSubdomain, regexFormat } from '../formats.js';
+import { regexFormat, validateDnsSubdomain } from '../formats.js';
 import { checkDriverName } from '../names.js';
 
 const cIdentifierFormat = regexFormat(

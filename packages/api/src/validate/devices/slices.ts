@@ -10,7 +10,12 @@ import type {
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, validateLabelValue, validateQualifiedName } from '../formats.js';
+import {
+  validateDnsLabel,
+  validateDnsSubdomain,
+  validateLabelValue,
+  validateQualifiedName,
+} from '../formats.js';
 import { checkConditions } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { checkNodeSelector } from '../selectors.js';

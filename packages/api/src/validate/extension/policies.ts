@@ -16,9 +16,9 @@ import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
 import {
   caseInsensitive,
+  type Format,
   validateDns1035Label,
   validateDnsSubdomain,
-  type Format,
   validatePathSegment,
   validateQualifiedName,
   withJoinedErrors,
@@ -112,7 +112,10 @@ function checkValidation(validation: FieldCursor<Validation>): void {
   validation.ifSet('reason')?.checkEnum();
 }
 
-function checkAuditAnnotations(annotations: FieldCursor<AuditAnnotation[]>, policyName: string | undefined): void {
+function checkAuditAnnotations(
+  annotations: FieldCursor<AuditAnnotation[]>,
+  policyName: string | undefined,
+): void {
   if (annotations.length > 20) annotations.invalid('must not have more than 20 auditAnnotations');
   const seenKeys = new Set();
   for (const annotation of annotations.items()) {

@@ -5,7 +5,7 @@ import { hasFeature, isEnforced } from '../../features.js';
 import { canonicalCidr, isIP, networkOf, parseCidr, standardIp } from '../../values/ip.js';
 import type { Versioned } from '../../version.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDns1035Label, validateDnsLabel, type Format, validatePortName } from '../formats.js';
+import { type Format, validateDns1035Label, validateDnsLabel, validatePortName } from '../formats.js';
 
 const invalidIpMessage = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 const invalidCidrMessage = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
@@ -40,11 +40,15 @@ export const validateCanonicalCidr: Format = (text) =>
 
 /** Checks a legacy IP field, and returns whether it is valid. */
 export function checkIp(address: FieldCursor<string>): boolean {
-  return address.checkFormat(isEnforced(address, 'StrictIPCIDRValidation') ? validateUnambiguousIp : validateLegacyIp);
+  return address.checkFormat(
+    isEnforced(address, 'StrictIPCIDRValidation') ? validateUnambiguousIp : validateLegacyIp,
+  );
 }
 
 export function checkCidr(range: FieldCursor<string>): boolean {
-  return range.checkFormat(isEnforced(range, 'StrictIPCIDRValidation') ? validateUnambiguousCidr : validateLegacyCidr);
+  return range.checkFormat(
+    isEnforced(range, 'StrictIPCIDRValidation') ? validateUnambiguousCidr : validateLegacyCidr,
+  );
 }
 
 export function serviceNameFormat(cluster: Versioned): Format {

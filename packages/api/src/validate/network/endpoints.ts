@@ -3,14 +3,14 @@ import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
 import {
+  type Format,
   validateDnsLabel,
   validateDnsSubdomain,
-  type Format,
   validateLabelValue,
   validateQualifiedName,
   withJoinedErrors,
 } from '../formats.js';
-import { checkIp, checkPort, validateEndpointIp, protocols, validateCanonicalIp } from './addresses.js';
+import { checkIp, checkPort, protocols, validateCanonicalIp, validateEndpointIp } from './addresses.js';
 import { ipFamilyOf } from './service-addresses.js';
 
 const sliceEndpointsMax = 1000;
@@ -91,7 +91,10 @@ function checkFqdn(name: FieldCursor<string>): void {
   else if (name.checkFormat(withJoinedErrors(validateDnsSubdomain))) {
     if (!name.text.includes('.'))
       name.invalid('should be a domain with at least two segments separated by dots');
-    else name.text.split('.').every((label) => name.withValue(label).checkFormat(withJoinedErrors(validateDnsLabel)));
+    else
+      name.text
+        .split('.')
+        .every((label) => name.withValue(label).checkFormat(withJoinedErrors(validateDnsLabel)));
   }
 }
 

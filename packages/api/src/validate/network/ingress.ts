@@ -7,14 +7,21 @@ import type {
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, type Format, validatePathSegment, validateWildcardDomain } from '../formats.js';
+import {
+  type Format,
+  validateDnsLabel,
+  validateDnsSubdomain,
+  validatePathSegment,
+  validateWildcardDomain,
+} from '../formats.js';
 import { checkDomainPath } from '../names.js';
-import { checkPort, validateNotAnIp, serviceNameFormat } from './addresses.js';
+import { checkPort, serviceNameFormat, validateNotAnIp } from './addresses.js';
 import { checkLoadBalancerIngress } from './service.js';
 
 export const ingressClassKey = 'kubernetes.io/ingress.class';
 
-const hostFormat: Format = (host) => (host.includes('*') ? validateWildcardDomain(host) : validateDnsSubdomain(host));
+const hostFormat: Format = (host) =>
+  host.includes('*') ? validateWildcardDomain(host) : validateDnsSubdomain(host);
 
 /** Exact and Prefix paths must not contain empty or relative segments. */
 const cleanPathFormat: Format = (path) => [

@@ -1,7 +1,7 @@
 import type { IPAddress, ServiceCIDR } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import { validateDnsSubdomain, validatePathSegment } from '../formats.js';
-import { isDualStack, validateLegacyCidr, validateCanonicalCidr, validateCanonicalIp } from './addresses.js';
+import { isDualStack, validateCanonicalCidr, validateCanonicalIp, validateLegacyCidr } from './addresses.js';
 
 export const ipAddressValidator: Validator<IPAddress> = {
   nameFormat: validateCanonicalIp,

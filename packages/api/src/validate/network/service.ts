@@ -7,10 +7,10 @@ import {
   checkCidr,
   checkIp,
   checkPort,
-  validateEndpointIp,
-  validateNotAnIp,
   protocols,
   serviceNameFormat,
+  validateEndpointIp,
+  validateNotAnIp,
 } from './addresses.js';
 import { checkFamilies, checkFamilyChanges, clusterIpsOf } from './service-addresses.js';
 
@@ -45,7 +45,8 @@ export const serviceValidator: Validator<Service> = {
         .at('timeoutSeconds')
         .between(1, 86_400, 'must be greater than 0 and less than 86400');
     if (spec.fields.type !== 'ExternalName') checkFamilies(spec);
-    for (const address of spec.itemsAt('externalIPs')) if (checkIp(address)) address.checkFormat(validateEndpointIp);
+    for (const address of spec.itemsAt('externalIPs'))
+      if (checkIp(address)) address.checkFormat(validateEndpointIp);
     spec.at('type').checkEnum(['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']);
     checkPortNumbers(spec);
     checkLoadBalancer(spec, annotations);
@@ -71,7 +72,11 @@ function checkServiceChanges(spec: FieldCursor<ServiceSpec>, old: ServiceSpec): 
   if (spec.fields.type === 'LoadBalancer' && old.type === 'LoadBalancer')
     spec.at('loadBalancerClass').immutable(old.loadBalancerClass, 'may not change once set');
   const port = spec.ifSet('healthCheckNodePort');
-  if (needsHealthCheckNodePort(spec.fields) && old.healthCheckNodePort && port?.value !== old.healthCheckNodePort)
+  if (
+    needsHealthCheckNodePort(spec.fields) &&
+    old.healthCheckNodePort &&
+    port?.value !== old.healthCheckNodePort
+  )
     port?.forbidden('field is immutable');
 }
 

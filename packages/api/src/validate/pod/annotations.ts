@@ -55,7 +55,10 @@ export function checkPodAnnotations(metadata: FieldCursor<ObjectMeta>, spec: Fie
 }
 
 /** A deprecated annotation must agree with the field that replaces it. */
-export function checkAnnotatedProfiles({ annotations }: Partial<ObjectMeta>, spec: FieldCursor<PodSpec>): void {
+export function checkAnnotatedProfiles(
+  { annotations }: Partial<ObjectMeta>,
+  spec: FieldCursor<PodSpec>,
+): void {
   if (annotations === undefined) return;
   const checkProfileMatches = (
     profileKind: 'seccomp' | 'apparmor',

@@ -65,7 +65,10 @@ export function checkSpecChanges(spec: FieldCursor<PodSpec>, old: FieldCursor<Po
     spec.forbidden(`pod updates may not change fields other than ${mutableFieldsText}\n${difference}`);
 }
 
-function checkRetainedTolerations(tolerations: FieldCursor<Toleration[]>, old: readonly Toleration[] = []): void {
+function checkRetainedTolerations(
+  tolerations: FieldCursor<Toleration[]>,
+  old: readonly Toleration[] = [],
+): void {
   const identityOf = (toleration: Toleration) =>
     canonicalKey({ ...toleration, tolerationSeconds: undefined });
   const newIdentities = new Set(tolerations.value?.map(identityOf));

@@ -8,7 +8,7 @@ import type {
   ResourceClaim,
 } from '../../generated/types.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { validateDnsLabel, type Format, validatePortName } from '../formats.js';
+import { type Format, validateDnsLabel, validatePortName } from '../formats.js';
 import { checkPort, protocols } from '../network/addresses.js';
 import { checkResourceRequirements } from '../resources.js';
 import { checkEnvFileVolumes, checkEnvironment } from './environment.js';

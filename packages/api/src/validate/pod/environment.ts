@@ -11,12 +11,12 @@ import type {
 import type { FieldCursor } from '../cursor.js';
 import {
   asPrefix,
+  type Format,
   validateConfigKey,
   validateDnsLabel,
   validateDnsSubdomain,
-  type Format,
-  validateQualifiedName,
   validateNoBacksteps,
+  validateQualifiedName,
 } from '../formats.js';
 import type { Volumes } from './mounts.js';
 
@@ -73,7 +73,8 @@ export function checkEnvironment(container: FieldCursor<Container>): void {
     const references = [source.ifSet('configMapRef'), source.ifSet('secretRef')].filter(
       (reference) => reference !== undefined,
     );
-    for (const reference of references) reference.requireField('name')?.checkFormat(asPrefix(validateDnsSubdomain));
+    for (const reference of references)
+      reference.requireField('name')?.checkFormat(asPrefix(validateDnsSubdomain));
     if (references.length === 0)
       container.at('envFrom').invalid('must specify one of: `configMapRef` or `secretRef`', '');
     if (references.length > 1) container.at('envFrom').invalid(multipleSourcesText, '');

@@ -22,7 +22,10 @@ export const podValidator: Validator<Pod> = {
     checkPodAnnotations(metadata, spec);
     // `[]` is how Kubernetes prints an empty field path.
     if (metadata.fields.annotations?.[mirrorPodAnnotation] !== undefined)
-      spec.ifSet('resourceClaims')?.withErrorPath('[]').forbidden('static pods do not support resource claims');
+      spec
+        .ifSet('resourceClaims')
+        ?.withErrorPath('[]')
+        .forbidden('static pods do not support resource claims');
     // An unchanged spec is not validated again. Most updates change only the metadata.
     const isNewSpec = !deepEqual(spec.value, old?.spec);
     if (isNewSpec) checkActualPodSpec(pod);

@@ -8,7 +8,13 @@ import type {
   TopologySpreadConstraint,
 } from '../../generated/types.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { acceptAnyText, validateDnsLabel, validateLabelValue, validateQualifiedName, withJoinedErrors } from '../formats.js';
+import {
+  acceptAnyText,
+  validateDnsLabel,
+  validateLabelValue,
+  validateQualifiedName,
+  withJoinedErrors,
+} from '../formats.js';
 import { checkNodeSelector, checkNodeTerm, checkSelector } from '../selectors.js';
 
 export const requiredTermsField = 'requiredDuringSchedulingIgnoredDuringExecution';
@@ -36,7 +42,8 @@ export function checkAffinity(affinity: FieldCursor<Affinity>): void {
 function checkPodAffinityTerm(term: FieldCursor<PodAffinityTerm>): void {
   checkSelector(term.at('labelSelector'));
   checkSelector(term.at('namespaceSelector'));
-  for (const name of term.itemsAt('namespaces')) name.withErrorPath(term, '.namespace').checkFormat(validateDnsLabel);
+  for (const name of term.itemsAt('namespaces'))
+    name.withErrorPath(term, '.namespace').checkFormat(validateDnsLabel);
   checkLabelKeys(term);
   term.requireField('topologyKey', 'can not be empty');
   term.at('topologyKey').checkFormat(validateQualifiedName);

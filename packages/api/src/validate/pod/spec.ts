@@ -9,7 +9,12 @@ import { getField } from '../../json/json.js';
 import { containerResources, isPodLevelResource } from '../../shared/quota.js';
 import { compareQuantities } from '../../values/quantity.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, validateDnsSubdomain, validateQualifiedName, validateSearchDomain } from '../formats.js';
+import {
+  validateDnsLabel,
+  validateDnsSubdomain,
+  validateQualifiedName,
+  validateSearchDomain,
+} from '../formats.js';
 import { checkLabels, checkLabelsAndAnnotations } from '../metadata.js';
 import { checkIp } from '../network/addresses.js';
 import { checkOverhead, checkResourceRequirements, isHugePage, resourceNameFormat } from '../resources.js';
@@ -45,7 +50,8 @@ export function checkPodSpec(spec: FieldCursor<PodSpec>, podName?: string): void
   checkPodSecurity(spec);
   spec.ifSet('affinity')?.check(checkAffinity);
   checkDns(spec);
-  for (const gate of spec.itemsAt('readinessGates')) gate.at('conditionType').checkFormat(validateQualifiedName);
+  for (const gate of spec.itemsAt('readinessGates'))
+    gate.at('conditionType').checkFormat(validateQualifiedName);
   spec.ifSet('schedulingGates')?.check(checkSchedulingGates);
   spec.ifSet('topologySpreadConstraints')?.check(checkTopologySpread);
   checkHostProcesses(spec, containers);
@@ -145,7 +151,8 @@ function checkDns(spec: FieldCursor<PodSpec>): void {
   if ((searches.value ?? []).join(' ').length > 2048)
     searches.invalid('must not have more than 2048 characters (including spaces) in the search list');
   for (const search of searches.items())
-    if (search.text !== '.') search.withValue(search.text.replace(/\.$/, '')).checkFormat(validateSearchDomain);
+    if (search.text !== '.')
+      search.withValue(search.text.replace(/\.$/, '')).checkFormat(validateSearchDomain);
   for (const option of config.itemsAt('options'))
     if (!option.fields.name) option.required('must not be empty');
 }

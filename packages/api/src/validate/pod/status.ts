@@ -6,11 +6,15 @@ import { validateDnsSubdomain, validateQualifiedName } from '../formats.js';
 import { checkIp, isDualStack } from '../network/addresses.js';
 import { checkUserOrGroupId } from './security.js';
 
-const containerStatusFields = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const;
+const containerStatusFields = [
+  'containerStatuses',
+  'initContainerStatuses',
+  'ephemeralContainerStatuses',
+] as const;
 
 /**
- * Validates an update of a pod's status. A `FieldCursor` is a value with its field path, and its methods report
- * errors at that path.
+ * Validates an update of a pod's status. A `FieldCursor` is a value with its field path, and its methods
+ * report errors at that path.
  */
 export function checkPodStatus(status: FieldCursor<PodStatus>, old: Pod): void {
   for (const condition of status.itemsAt('conditions')) {

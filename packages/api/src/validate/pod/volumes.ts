@@ -1,5 +1,5 @@
-// Validates pod volumes. A `FieldCursor` is a value with its field path, and its methods report errors at that
-// path. A format, such as `validateDnsSubdomain`, is a function that returns a string's error messages.
+// Validates pod volumes. A `FieldCursor` is a value with its field path, and its methods report errors at
+// that path. A format, such as `validateDnsSubdomain`, is a function that returns a string's error messages.
 
 import type {
   ConfigMapVolumeSource,
@@ -11,13 +11,13 @@ import type {
 } from '../../generated/types.js';
 import { checkBundleSource, checkCertificateSource } from '../cluster/pod-certificates.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { validateDescendingPath, validateDnsLabel, validateDnsSubdomain, type Format } from '../formats.js';
+import { type Format, validateDescendingPath, validateDnsLabel, validateDnsSubdomain } from '../formats.js';
 import { checkTemplateMetadata } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { checkClaimSpec } from '../storage/claim.js';
 import {
-  checkIscsiInterfaceName,
   checkIscsi,
+  checkIscsiInterfaceName,
   createSourceUnionCheck,
   requireFields,
   type SourceChecks,
@@ -28,7 +28,9 @@ import type { Volumes } from './mounts.js';
 
 /** A relative path in a volume. Names that begin with `..` are reserved for the kubelet. */
 const filePathFormat: Format = (path) =>
-  /^\.\.(?!\/)/.test(path) ? [...validateDescendingPath(path), "must not start with '..'"] : validateDescendingPath(path);
+  /^\.\.(?!\/)/.test(path)
+    ? [...validateDescendingPath(path), "must not start with '..'"]
+    : validateDescendingPath(path);
 
 /**
  * The check for each volume source. The order matches Kubernetes, because it decides which source is reported
@@ -130,7 +132,9 @@ function checkFilePath(path: FieldCursor<string>): void {
   else path.checkFormat(filePathFormat);
 }
 
-function checkItemsAndDefaultMode(source: FieldCursor<Pick<ConfigMapVolumeSource, 'defaultMode' | 'items'>>): void {
+function checkItemsAndDefaultMode(
+  source: FieldCursor<Pick<ConfigMapVolumeSource, 'defaultMode' | 'items'>>,
+): void {
   source.ifSet('defaultMode')?.check(checkFileMode);
   source.itemsAt('items').forEach(checkKeyToPath);
 }

@@ -1,5 +1,5 @@
-// Validates `spec.os` and the Windows options of a pod. A `FieldCursor` is a value with its field path, and its
-// methods report errors at that path.
+// Validates `spec.os` and the Windows options of a pod. A `FieldCursor` is a value with its field path, and
+// its methods report errors at that path.
 
 import type {
   Container,
@@ -8,7 +8,7 @@ import type {
   WindowsSecurityContextOptions,
 } from '../../generated/types.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsSubdomain, type Format } from '../formats.js';
+import { type Format, validateDnsSubdomain } from '../formats.js';
 
 const netBiosPattern = /^[^\\/:*?"<>|.][^\\/:*?"<>|]{0,14}$/;
 const dnsDomainPattern = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?(\.[a-z\d]([a-z\d-]{0,61}[a-z\d])?)*$/i;
@@ -41,7 +41,10 @@ export function checkWindowsOptions(options: FieldCursor<WindowsSecurityContextO
   options.ifSet('runAsUserName')?.checkFormat(windowsUserFormat);
 }
 
-export function checkHostProcesses(spec: FieldCursor<PodSpec>, containers: readonly FieldCursor<Container>[]): void {
+export function checkHostProcesses(
+  spec: FieldCursor<PodSpec>,
+  containers: readonly FieldCursor<Container>[],
+): void {
   const podHostProcess = spec.fields.securityContext?.windowsOptions?.hostProcess;
   let hostProcessCount = 0;
   for (const container of containers) {
@@ -78,7 +81,10 @@ const linuxFields = [
 ] as const;
 
 /** A Linux pod must not set Windows-only fields, and vice versa. */
-export function checkOperatingSystem(spec: FieldCursor<PodSpec>, containers: readonly FieldCursor<Container>[]): void {
+export function checkOperatingSystem(
+  spec: FieldCursor<PodSpec>,
+  containers: readonly FieldCursor<Container>[],
+): void {
   const [os, podContext] = [spec.at('os'), spec.at('securityContext')];
   const containerContexts = containers.map((container) => container.at('securityContext'));
   os.requireField('name')?.withErrorPath(os).checkEnum(['linux', 'windows']);

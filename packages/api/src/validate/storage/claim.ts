@@ -42,7 +42,9 @@ export const pvcValidator: Validator<PersistentVolumeClaim> = {
 };
 
 function checkResourceName(name: FieldCursor<string>): boolean {
-  return name.checkFormat(validateQualifiedName) && (!isNativeResource(name.text) || name.checkEnum(['storage']));
+  return (
+    name.checkFormat(validateQualifiedName) && (!isNativeResource(name.text) || name.checkEnum(['storage']))
+  );
 }
 
 export function checkStorageQuantity(amount: FieldCursor<string>): void {

@@ -1,6 +1,6 @@
 import type { ISCSIVolumeSource, Volume } from '../../generated/types.js';
 import type { FieldCursor } from '../cursor.js';
-import { validateDnsLabel, type Format, validateNoBacksteps } from '../formats.js';
+import { type Format, validateDnsLabel, validateNoBacksteps } from '../formats.js';
 
 /** A check for each member of a union of volume sources. */
 export type SourceChecks<T> = {

@@ -12,8 +12,8 @@ import { positiveAmount } from '../resources.js';
 import { checkNodeSelector } from '../selectors.js';
 import { checkAccessModes, checkStorageQuantity } from './claim.js';
 import {
-  checkIscsiInterfaceName,
   checkIscsi,
+  checkIscsiInterfaceName,
   createSourceUnionCheck,
   requireFields,
   type SourceChecks,
@@ -135,7 +135,9 @@ function checkCapacity(capacity: FieldCursor<StringMap>): void {
 
 function checkAttributesClass(spec: FieldCursor<PersistentVolumeSpec>): void {
   if (spec.fields.volumeAttributesClassName === undefined) return;
-  spec.requireField('volumeAttributesClassName', 'an empty string is disallowed')?.checkFormat(validateDnsSubdomain);
+  spec
+    .requireField('volumeAttributesClassName', 'an empty string is disallowed')
+    ?.checkFormat(validateDnsSubdomain);
   spec.requireField('csi', 'has to be specified when using volumeAttributesClassName');
 }
 
@@ -194,5 +196,7 @@ export function checkInlineVolume(spec: FieldCursor<PersistentVolumeSpec>): void
   checkSources(spec);
   spec.ifSet('storageClassName')?.forbidden(forbiddenMessage);
   if (spec.fields.volumeMode !== 'Filesystem')
-    spec.ifSet('volumeMode')?.forbidden(`may not specify volumeMode other than Filesystem ${inlineMessageSuffix}`);
+    spec
+      .ifSet('volumeMode')
+      ?.forbidden(`may not specify volumeMode other than Filesystem ${inlineMessageSuffix}`);
 }

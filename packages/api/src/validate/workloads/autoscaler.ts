@@ -47,8 +47,8 @@ const sourceNames = ['object', 'external', 'pods', 'resource', 'containerResourc
 function checkMetric(metric: FieldCursor<MetricSpec>): void {
   metric.requireField('type', 'must specify a metric source type');
   const type = metric.at('type');
-  // Without arguments, `checkEnum` checks the value against the field's enum values. It returns whether the value
-  // is valid.
+  // Without arguments, `checkEnum` checks the value against the field's enum values. It returns whether the
+  // value is valid.
   type.checkEnum();
   const presentSources = sourceNames.filter((sourceName) => metric.fields[sourceName] !== undefined);
   const [firstSource] = presentSources;
@@ -67,11 +67,17 @@ function checkMetric(metric: FieldCursor<MetricSpec>): void {
         metric.at(sourceName).forbidden('must populate the given metric source only');
 }
 
-function checkResourceMetric(metric: FieldCursor<MetricSpec>, sourceName: 'resource' | 'containerResource'): void {
+function checkResourceMetric(
+  metric: FieldCursor<MetricSpec>,
+  sourceName: 'resource' | 'containerResource',
+): void {
   const resource = metric.at(sourceName).requireField('name', 'must specify a resource name');
   if (sourceName === 'containerResource') {
     resource?.checkFormat(containerResourceFormat);
-    metric.at(sourceName).requireField('container', 'must specify a container')?.checkFormat(validateDnsLabel);
+    metric
+      .at(sourceName)
+      .requireField('container', 'must specify a container')
+      ?.checkFormat(validateDnsLabel);
   }
   const target = metric.at(sourceName).at('target');
   checkTarget(target);
@@ -87,7 +93,10 @@ const missingTargetMessages = {
   pods: 'must specify a positive target averageValue',
 };
 
-function checkCustomMetric(metric: FieldCursor<MetricSpec>, sourceName: keyof typeof missingTargetMessages): void {
+function checkCustomMetric(
+  metric: FieldCursor<MetricSpec>,
+  sourceName: keyof typeof missingTargetMessages,
+): void {
   if (sourceName === 'object') checkReference(metric.at(sourceName).at('describedObject'));
   metric
     .at(sourceName)

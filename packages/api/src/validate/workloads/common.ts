@@ -1,5 +1,5 @@
-// Checks shared by the workload validators. A `FieldCursor` is a value with its field path, and its methods report
-// errors at that path.
+// Checks shared by the workload validators. A `FieldCursor` is a value with its field path, and its methods
+// report errors at that path.
 
 import type { LabelSelector, PodTemplateSpec, ReplicaSetStatus } from '../../generated/types.js';
 import { deepEqual } from '../../json/json.js';
@@ -20,7 +20,8 @@ export function checkIntOrPercent(amount: FieldCursor<number | string>): void {
 }
 
 export function checkAtMost100Percent(amount: FieldCursor<number | string>): void {
-  if (amount.text.endsWith('%') && numericPartOf(amount) > 100) amount.invalid('must not be greater than 100%');
+  if (amount.text.endsWith('%') && numericPartOf(amount) > 100)
+    amount.invalid('must not be greater than 100%');
 }
 
 /**

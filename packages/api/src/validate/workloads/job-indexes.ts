@@ -26,7 +26,11 @@ function parseIndexes(text: string, completions: number): Interval[] | string {
  * Parses an index list of an Indexed Job, such as `status.completedIndexes`. If the list is malformed,
  * reports an error and returns no intervals.
  */
-export function parseAndCheckIndexes<T>(object: FieldCursor<T>, name: keyof T & string, completions: number): Interval[] {
+export function parseAndCheckIndexes<T>(
+  object: FieldCursor<T>,
+  name: keyof T & string,
+  completions: number,
+): Interval[] {
   const field = object.at(name);
   const intervalsOrError = field.text === '' ? [] : parseIndexes(field.text, completions);
   if (typeof intervalsOrError !== 'string') return intervalsOrError;

@@ -1,5 +1,5 @@
-// Validates Deployments, ReplicaSets and ReplicationControllers. A `FieldCursor` is a value with its field path,
-// and its methods report errors at that path. `old` is the stored object in an update.
+// Validates Deployments, ReplicaSets and ReplicationControllers. A `FieldCursor` is a value with its field
+// path, and its methods report errors at that path. `old` is the stored object in an update.
 
 import type {
   Deployment,
@@ -14,7 +14,6 @@ import type { FieldCursor } from '../cursor.js';
 import { checkPodTemplate } from '../pod/spec.js';
 import { checkSelector } from '../selectors.js';
 import {
-  numericPartOf,
   checkAtMost100Percent,
   checkCollisionCount,
   checkIntOrPercent,
@@ -22,6 +21,7 @@ import {
   checkReplicaCounts,
   checkSelectorMatchesTemplate,
   checkSelectorNotEmpty,
+  numericPartOf,
 } from './common.js';
 
 export const deploymentValidator: Validator<Deployment> = {

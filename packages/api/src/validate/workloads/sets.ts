@@ -18,7 +18,6 @@ import { checkPodTemplate } from '../pod/spec.js';
 import { checkSelector } from '../selectors.js';
 import { checkClaimSpec } from '../storage/claim.js';
 import {
-  numericPartOf,
   checkAtMost100Percent,
   checkCollisionCount,
   checkIntOrPercent,
@@ -26,6 +25,7 @@ import {
   checkReplicaCounts,
   checkSelectorMatchesTemplate,
   checkSelectorNotEmpty,
+  numericPartOf,
 } from './common.js';
 
 export const daemonSetValidator: Validator<DaemonSet> = {

@@ -135,7 +135,9 @@ function mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): FieldError[] {
     ...(mutations.length > 0
       ? []
       : [fieldErrors.required('spec.mutations', 'mutations must contain at least one item')]),
-    ...mutations.flatMap((mutation, index) => mutationErrors(mutation, `spec.mutations[${index}]`, declarations)),
+    ...mutations.flatMap((mutation, index) =>
+      mutationErrors(mutation, `spec.mutations[${index}]`, declarations),
+    ),
   ];
 }
 
@@ -156,8 +158,16 @@ function operationErrors(resources: MatchResources | undefined, parentField: str
 
 /** For each patchType: the required field, the forbidden field, and the result type of the expression. */
 const patchFields = {
-  ApplyConfiguration: { requiredField: 'applyConfiguration', forbiddenField: 'jsonPatch', resultType: 'Object' },
-  JSONPatch: { requiredField: 'jsonPatch', forbiddenField: 'applyConfiguration', resultType: 'list(JSONPatch)' },
+  ApplyConfiguration: {
+    requiredField: 'applyConfiguration',
+    forbiddenField: 'jsonPatch',
+    resultType: 'Object',
+  },
+  JSONPatch: {
+    requiredField: 'jsonPatch',
+    forbiddenField: 'applyConfiguration',
+    resultType: 'list(JSONPatch)',
+  },
 } as const;
 
 function mutationErrors(
@@ -167,11 +177,8 @@ function mutationErrors(
 ): FieldError[] {
   const { patchType } = mutation;
   // The schema allows no other types.
-  const {
-    requiredField,
-    forbiddenField,
-    resultType: resultType,
-  } = patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
+  const { requiredField, forbiddenField, resultType } =
+    patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
   const { expression = '' } = mutation[requiredField] ?? {};
   const field = `${parentField}.${requiredField}`;
   const errors =

@@ -110,7 +110,10 @@ class PolicyValidator {
           error_type: errorType(message),
         };
         for (const action of validationActions)
-          this.#observer.recordPolicyFailure({ enforcement_action: action.toLowerCase(), ...labels }, seconds);
+          this.#observer.recordPolicyFailure(
+            { enforcement_action: action.toLowerCase(), ...labels },
+            seconds,
+          );
         if (validationActions.includes('Audit'))
           auditedFailures.push({ message, ...policyAndBinding, expressionIndex, validationActions });
         if (validationActions.includes('Warn'))

@@ -1,4 +1,11 @@
-import { ApiError, isObject, jsonSyntaxErrorMessage, jsonTypeOf, parseExact, type Status } from '@kubelab/api';
+import {
+  ApiError,
+  isObject,
+  jsonSyntaxErrorMessage,
+  jsonTypeOf,
+  parseExact,
+  type Status,
+} from '@kubelab/api';
 import type { DecodedReview } from '../../webhook/decode.js';
 
 /** An AdmissionResponse, as decodeReview returns it. */

@@ -17,8 +17,8 @@ import {
   trackUpdate,
 } from '@kubelab/api';
 import type { Compare, Operation } from '@kubelab/store';
-import { objectKey } from '../../storage/keys.js';
 import { CachedObjectReader } from '../../storage/cached-object-reader.js';
+import { objectKey } from '../../storage/keys.js';
 import { revisionOf } from '../../storage/storage.js';
 import { encodeStored } from '../../storage/stored-object.js';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
@@ -104,7 +104,8 @@ function computeNewUsage(quota: ResourceQuota, { kind, object, old }: Attributes
   const forbiddenError = (why: string) => statusErrors.forbidden(kind, name, why);
   if (kind === podKind) {
     const missingMessage = missingResourcesMessage(resourceNames, object as Pod);
-    if (missingMessage !== undefined) throw forbiddenError(`failed quota: ${quota.metadata.name}: ${missingMessage}`);
+    if (missingMessage !== undefined)
+      throw forbiddenError(`failed quota: ${quota.metadata.name}: ${missingMessage}`);
   }
   const { hard = {}, used = {} } = quota.status ?? {};
   const objectUsage = pick(quotaUsage(kind, object), resourceNames);

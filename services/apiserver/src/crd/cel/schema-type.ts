@@ -73,7 +73,9 @@ export class SchemaTypes {
       case 'array': {
         const items = itemsOf(schema);
         const item =
-          items === undefined ? undefined : this.typeOf(items, isEmbeddedResource(items), itemTypeName(typeName));
+          items === undefined
+            ? undefined
+            : this.typeOf(items, isEmbeddedResource(items), itemTypeName(typeName));
         if (item === undefined) return undefined;
         const sizeMax = schema.maxItems ?? Math.floor((requestBytesMax - 2) / (item.bytesMin + 1));
         const listKeys =

@@ -13,7 +13,7 @@ import {
 } from '@kubelab/api';
 import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
-import { openKubelet, kubeletAddressOf } from '../../kubelets/open.js';
+import { kubeletAddressOf, openKubelet } from '../../kubelets/open.js';
 import type { ApiObjects } from '../../objects/api-objects.js';
 import type { ApiCall, ApiReply } from '../../request/contract.js';
 import type { GroupVersion } from '../../request/group-version.js';

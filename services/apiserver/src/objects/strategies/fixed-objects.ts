@@ -1,6 +1,6 @@
 import { deepEqual, fieldErrors, type KindInfo, statusErrors } from '@kubelab/api';
 import { priorityClassKind } from '../../admission/kinds.js';
-import { systemPriorityClasses, flowControlObjects } from '../bootstrap-objects.js';
+import { flowControlObjects, systemPriorityClasses } from '../bootstrap-objects.js';
 import type { Strategy } from '../strategy.js';
 
 /* Strategies that protect objects without which a cluster does not work. */

@@ -6,7 +6,7 @@ import { serverScope } from '../../request/scope.js';
 import { objectKey, objectKeyText } from '../../storage/keys.js';
 import { type TxnAdditions, withStatusErrors } from '../../storage/storage.js';
 import { encodeStored } from '../../storage/stored-object.js';
-import { type CacheControllerDependencies, CacheController } from '../cache-controller.js';
+import { CacheController, type CacheControllerDependencies } from '../cache-controller.js';
 import { assignIdentity } from '../identity.js';
 import { trackCreate } from '../track-create.js';
 

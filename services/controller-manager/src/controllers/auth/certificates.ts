@@ -6,7 +6,7 @@ import {
   type KubeObject,
 } from '@kubelab/api';
 import { type CallContext, keyOf } from '@kubelab/client';
-import { type CertificateKeyPair, type RequestedCertificate, parseCsr, signCsr } from '@kubelab/pki';
+import { type CertificateKeyPair, parseCsr, type RequestedCertificate, signCsr } from '@kubelab/pki';
 import { readPemFile, type World } from '@kubelab/world';
 import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';

@@ -314,7 +314,10 @@ async function startDueJob(
   const createdJob = await createJob(context, cronJob, scheduledAtMs, callContext);
   if (createdJob === undefined) return undefined;
   const retainedReferences = concurrencyPolicy === 'Replace' ? [] : (status.active ?? []);
-  return { ...withLastScheduleTime(input, scheduledAtMs), active: [...retainedReferences, referenceTo(createdJob)] };
+  return {
+    ...withLastScheduleTime(input, scheduledAtMs),
+    active: [...retainedReferences, referenceTo(createdJob)],
+  };
 }
 
 function withLastScheduleTime({ status }: ScheduleInput, scheduledAtMs: number): CronJobStatus {

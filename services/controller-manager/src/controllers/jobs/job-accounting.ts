@@ -29,7 +29,8 @@ export interface PodAccounting {
 /** The condition of a job that is about to end. */
 export type EndingCondition = 'FailureTarget' | 'SuccessCriteriaMet';
 
-export const hasTrackingFinalizer = (pod: Pod): boolean => pod.metadata.finalizers?.includes(trackingFinalizer) === true;
+export const hasTrackingFinalizer = (pod: Pod): boolean =>
+  pod.metadata.finalizers?.includes(trackingFinalizer) === true;
 
 /**
  * Computes a Job's pod counts so that each pod is counted exactly once (KEP-2307). The uids of terminated

@@ -3,8 +3,8 @@ import { sortForDeletion } from '../../common/deletion-order.js';
 import { burstMax, podFromTemplate } from '../../common/pod-control.js';
 import { jobKind } from '../../kinds.js';
 import {
-  hasValidIndex,
   hasTrackingFinalizer,
+  hasValidIndex,
   type PodAccounting,
   totalPodCount,
   trackingFinalizer,

@@ -1,13 +1,13 @@
 import {
   ApiError,
   type CustomResourceDefinition,
+  convertedKinds,
   crdKind,
   type KindInfo,
   type KubeObject,
   kindsOf,
   qualifiedResource,
   type StorageVersionMigration,
-  convertedKinds,
 } from '@kubelab/api';
 import { type CallContext, isConflict, isNotFound, keyOf } from '@kubelab/client';
 import { discoverAggregatedKinds } from '../../aggregated-kinds.js';

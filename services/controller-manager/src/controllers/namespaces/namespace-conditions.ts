@@ -21,7 +21,11 @@ export function contentWhilePodsRemain(namespace: string, arePodsPastGracePeriod
   const failure = new Error(
     `unexpected items still remain in namespace: ${namespace} for gvr: /v1, Resource=pods`,
   );
-  return { countsByKind: new Map(), countsByFinalizer: new Map(), failures: arePodsPastGracePeriod ? [failure] : [] };
+  return {
+    countsByKind: new Map(),
+    countsByFinalizer: new Map(),
+    failures: arePodsPastGracePeriod ? [failure] : [],
+  };
 }
 
 /** The reason and message of each condition when there is no problem, as in Kubernetes. */

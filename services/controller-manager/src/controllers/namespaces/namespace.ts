@@ -28,8 +28,7 @@ const requeueMinMs = 500;
 const requeueMaxMs = 8_000;
 const finalizer = 'kubernetes';
 
-const isEmpty = ({ countsByKind: countsByKind, failures }: NamespaceContent) =>
-  countsByKind.size + failures.length === 0;
+const isEmpty = ({ countsByKind, failures }: NamespaceContent) => countsByKind.size + failures.length === 0;
 
 /**
  * Deletes the content of a terminating namespace, kind by kind, and removes its

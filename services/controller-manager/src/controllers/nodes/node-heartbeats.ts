@@ -165,7 +165,8 @@ export class NodeHeartbeats {
     const kubeletAddress = `${host}:${port}`;
     if (this.#addressesByNode.get(name) !== kubeletAddress) this.#unwatchKubelet(name);
     const watchedKubelet = this.#kubeletsByAddress.get(kubeletAddress);
-    const canWatch = host !== '' && port > 0 && port <= 65_535 && this.#kubeletsByAddress.size < watchedKubeletsMax;
+    const canWatch =
+      host !== '' && port > 0 && port <= 65_535 && this.#kubeletsByAddress.size < watchedKubeletsMax;
     if (watchedKubelet === undefined && !canWatch) return undefined;
     const onExit = () => {
       const kubelet = this.#kubeletsByAddress.get(kubeletAddress);

@@ -64,7 +64,10 @@ export class NodeIncidentRecorder {
       subject,
       text: `declares ${node} lost: ${hasExited ? 'its kubelet has not come back' : 'it sends no heartbeats'}`,
       causes: hasExited
-        ? [{ kind: 'node.missed', subject, withinMs: 2 * this.#timeouts.restartGraceMs + 5_000 }, inferredCause]
+        ? [
+            { kind: 'node.missed', subject, withinMs: 2 * this.#timeouts.restartGraceMs + 5_000 },
+            inferredCause,
+          ]
         : [inferredCause],
       wait: this.#describeWait(reason),
       trace,

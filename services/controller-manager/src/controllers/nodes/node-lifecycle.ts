@@ -34,7 +34,7 @@ export const nodeLifecycleController: Controller = {
     const timeouts = resolveNodeTimeouts(context.options);
     const incidents = new NodeIncidentRecorder(context.tracer, timeouts);
     const onKubeletExit = (node: string) => incidents.recordKubeletExit(node);
-    const heartbeats = new NodeHeartbeats(context, { timeouts, checkIntervalMs: checkIntervalMs, onKubeletExit });
+    const heartbeats = new NodeHeartbeats(context, { timeouts, checkIntervalMs, onKubeletExit });
     context.stopSignal.addEventListener('abort', () => heartbeats.stop(), { once: true });
     const rateLimiter = new EvictionRateLimiter(context.world);
     const podsByNode = context.informer<Pod>(podKind).addIndex((pod) => [pod.spec?.nodeName ?? '']);

@@ -218,7 +218,11 @@ function requestOf(pod: Pod, resource: string, container: string | undefined): n
   );
 }
 
-function podLevelRequestOf({ spec }: Pod, resource: string, container: string | undefined): string | undefined {
+function podLevelRequestOf(
+  { spec }: Pod,
+  resource: string,
+  container: string | undefined,
+): string | undefined {
   return container === undefined ? spec?.resources?.requests?.[resource] : undefined;
 }
 

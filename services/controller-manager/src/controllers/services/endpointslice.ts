@@ -134,7 +134,8 @@ function withoutOrphanedPods(
   const errors = pods
     .filter(isOrphaned)
     .map(
-      ({ metadata, spec }) => `skipping Pod ${metadata.name} for ${serviceDescription}: Node ${spec?.nodeName} Not Found`,
+      ({ metadata, spec }) =>
+        `skipping Pod ${metadata.name} for ${serviceDescription}: Node ${spec?.nodeName} Not Found`,
     );
   if (errors.length === 0) return pods;
   recordUpdateFailure(context, service, errors);

@@ -29,7 +29,11 @@ export const endpointSliceMirroringController: Controller = {
     const enqueue = (object: KubeObject) => queue.add(keyOf(object));
     services.addHandlers({ changed: enqueue, deleted: enqueue });
     endpoints.addHandlers({ changed: enqueue, deleted: enqueue });
-    const writer = new SliceWriter(context, queue, { manager, endpointsPerSliceMax, ownerKind: endpointsKind });
+    const writer = new SliceWriter(context, queue, {
+      manager,
+      endpointsPerSliceMax,
+      ownerKind: endpointsKind,
+    });
     return async (key, callContext) => {
       if (writer.requeueIfCacheStale(key, callContext)) return undefined;
       const owner = endpoints.get(key);

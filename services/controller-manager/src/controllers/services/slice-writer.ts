@@ -137,7 +137,12 @@ export class SliceWriter {
     const ownedSlices = existingSlices.filter(
       (slice) => isOwnedBy(slice, owner) || (staysEmpty(slice) && hasDesiredMetadata(slice)),
     );
-    const { create, update, remove } = planSlices(ownedSlices, groups, endpointsPerSliceMax, hasDesiredMetadata);
+    const { create, update, remove } = planSlices(
+      ownedSlices,
+      groups,
+      endpointsPerSliceMax,
+      hasDesiredMetadata,
+    );
     const newMetadata = {
       namespace,
       name: '',

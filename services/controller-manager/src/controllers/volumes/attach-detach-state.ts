@@ -55,10 +55,15 @@ export function attachmentNameOf(uniqueName: string, nodeName: string): string |
 }
 
 /** Whether an attachment that no pod has needed for `unneededForMs` may be removed. Pure. */
-export function mayDetach(volumeAttachmentName: string, node: Node | undefined, unneededForMs: number): boolean {
+export function mayDetach(
+  volumeAttachmentName: string,
+  node: Node | undefined,
+  unneededForMs: number,
+): boolean {
   if (node === undefined) return true;
   const volumesInUse = node.status?.volumesInUse ?? [];
-  if (!volumesInUse.some((name) => attachmentNameOf(name, node.metadata.name) === volumeAttachmentName)) return true;
+  if (!volumesInUse.some((name) => attachmentNameOf(name, node.metadata.name) === volumeAttachmentName))
+    return true;
   if (node.spec?.taints?.some(({ key }) => key === outOfServiceTaint)) return true;
   return !isTrue(node.status?.conditions, 'Ready') && unneededForMs >= unmountWaitMs;
 }
@@ -67,7 +72,11 @@ export function mayDetach(volumeAttachmentName: string, node: Node | undefined, 
  * Returns Kubernetes' Event message for a pod whose volume is attached to another node. Pods in other
  * namespaces are counted, but not named.
  */
-export function formatMultiAttachError(volumeName: string, pod: Pod, podsUsingVolume: readonly Pod[]): string {
+export function formatMultiAttachError(
+  volumeName: string,
+  pod: Pod,
+  podsUsingVolume: readonly Pod[],
+): string {
   const sameNamespacePods = podsUsingVolume.filter(
     ({ metadata }) => metadata.namespace === pod.metadata.namespace,
   );

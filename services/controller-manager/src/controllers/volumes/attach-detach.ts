@@ -82,7 +82,9 @@ class AttachDetach {
     this.#context = context;
     const pods = context.informer<Pod>(podKind);
     const attachments = context.informer<VolumeAttachment>(volumeAttachmentKind);
-    this.#podsByNode = pods.addIndex((pod) => (claimNamesOf(pod).length > 0 ? [pod.spec?.nodeName ?? ''] : []));
+    this.#podsByNode = pods.addIndex((pod) =>
+      claimNamesOf(pod).length > 0 ? [pod.spec?.nodeName ?? ''] : [],
+    );
     this.#podsByClaim = pods.addIndex(claimKeysOf);
     this.#attachmentsByNode = attachments.addIndex((attachment) =>
       isManaged(attachment) ? [attachment.spec.nodeName] : [],

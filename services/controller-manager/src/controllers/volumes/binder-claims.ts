@@ -98,7 +98,10 @@ class ClaimBinder {
     if (volume === undefined) return;
     if (isReservedFor(volume, this.#claim)) return this.#bind(volume);
     if (volume.spec?.claimRef !== undefined)
-      return this.#recordWarningEvent('FailedBinding', `volume "${name}" already bound to a different claim.`);
+      return this.#recordWarningEvent(
+        'FailedBinding',
+        `volume "${name}" already bound to a different claim.`,
+      );
     const mismatch = describeMismatch(volume, this.#claim);
     if (mismatch === undefined) return this.#bind(volume);
     this.#recordWarningEvent('VolumeMismatch', `Cannot bind to requested volume "${name}": ${mismatch}`);
@@ -210,7 +213,10 @@ class ClaimBinder {
       .filter((pod) => !pod.spec?.nodeName && isActive(pod) && claimNamesOf(pod).includes(name))
       .map(({ metadata }) => metadata.name);
     if (pendingPodNames.length === 0)
-      this.#recordNormalEvent('WaitForFirstConsumer', 'waiting for first consumer to be created before binding');
+      this.#recordNormalEvent(
+        'WaitForFirstConsumer',
+        'waiting for first consumer to be created before binding',
+      );
     else
       this.#recordNormalEvent(
         'WaitForPodScheduled',

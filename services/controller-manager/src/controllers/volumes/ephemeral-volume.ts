@@ -15,7 +15,9 @@ export const ephemeralVolumeController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const pods = context.informer<Pod>(podKind);
-    const podsByClaim = pods.addIndex((pod) => ephemeralVolumesOf(pod).map((volume) => claimKeyOf(pod, volume)));
+    const podsByClaim = pods.addIndex((pod) =>
+      ephemeralVolumesOf(pod).map((volume) => claimKeyOf(pod, volume)),
+    );
     pods.addHandlers({
       changed: (pod, old, trace) =>
         old === undefined && ephemeralVolumesOf(pod).length > 0 && queue.add(keyOf(pod), trace),

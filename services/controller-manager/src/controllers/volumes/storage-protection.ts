@@ -33,12 +33,10 @@ export const claimProtection: Controller = {
     const enqueueReferenced = (pod: Pod) => {
       for (const name of claimNamesOf(pod)) queue.add(`${pod.metadata.namespace}/${name}`);
     };
-    context
-      .informer<Pod>(podKind)
-      .addHandlers({
-        changed: (pod) => isShutDown(pod) && enqueueReferenced(pod),
-        deleted: enqueueReferenced,
-      });
+    context.informer<Pod>(podKind).addHandlers({
+      changed: (pod) => isShutDown(pod) && enqueueReferenced(pod),
+      deleted: enqueueReferenced,
+    });
     return protectWithFinalizer<PersistentVolumeClaim>(context, queue, {
       kind: persistentVolumeClaimKind,
       finalizer: 'kubernetes.io/pvc-protection',

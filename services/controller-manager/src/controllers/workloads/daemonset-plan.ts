@@ -3,7 +3,7 @@
 
 import type { DaemonSet, DaemonSetStatus, Node, Pod, Toleration } from '@kubelab/api';
 import { byAge } from '../../common/age.js';
-import { fitsNode, findUntoleratedTaints } from '../../common/node-match.js';
+import { findUntoleratedTaints, fitsNode } from '../../common/node-match.js';
 import { resolvePercent } from '../../common/percent.js';
 import { revisionHashLabel } from '../../common/revisions.js';
 import { availability, isActive, isFinished, isReady, isTerminating } from '../../pods.js';
@@ -55,7 +55,10 @@ export function pinToNode(pod: Pod, nodeName: string): Pod {
 function nodeEligibility(pod: Pod, node: Node): { shouldRun: boolean; mayStay: boolean } {
   if (!fitsNode(pod, node)) return { shouldRun: false, mayStay: false };
   const tolerations = withDaemonTolerations(pod);
-  const untoleratedTaints = findUntoleratedTaints(node.spec?.taints, tolerations, ['NoExecute', 'NoSchedule']);
+  const untoleratedTaints = findUntoleratedTaints(node.spec?.taints, tolerations, [
+    'NoExecute',
+    'NoSchedule',
+  ]);
   return {
     shouldRun: untoleratedTaints.length === 0,
     mayStay: untoleratedTaints.every((taint) => taint.effect !== 'NoExecute'),

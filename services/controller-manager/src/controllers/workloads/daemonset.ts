@@ -72,7 +72,10 @@ class DaemonSetReconciler {
   readonly #queue: WorkQueue;
   readonly #expectations: Expectations;
   /** When the next terminated pod may be deleted and replaced, by DaemonSet and node. */
-  readonly #backoffs = new Map<string, { generation: number | undefined; failureCount: number; untilMs: number }>();
+  readonly #backoffs = new Map<
+    string,
+    { generation: number | undefined; failureCount: number; untilMs: number }
+  >();
 
   constructor(context: ControllerContext, queue: WorkQueue, expectations: Expectations) {
     this.#context = context;
@@ -102,7 +105,12 @@ class DaemonSetReconciler {
       },
       callContext,
     );
-    const { allRevisions, updateRevision, collisionCount } = await syncRevisions(context, set, daemonSetKind, callContext);
+    const { allRevisions, updateRevision, collisionCount } = await syncRevisions(
+      context,
+      set,
+      daemonSetKind,
+      callContext,
+    );
     const template = buildTemplatePod(set, hashOf(updateRevision));
     const nodes = context.informer<Node>(nodeKind).list();
     const nowMs = context.world.clock.nowMs();
@@ -123,7 +131,12 @@ class DaemonSetReconciler {
       (revision) => revision !== updateRevision && !usedHashes.has(hashOf(revision)),
     );
     // The current template's revision does not count towards revisionHistoryLimit.
-    await truncateHistory(context, set, { unusedRevisions, revisionCount: allRevisions.length - 1 }, callContext);
+    await truncateHistory(
+      context,
+      set,
+      { unusedRevisions, revisionCount: allRevisions.length - 1 },
+      callContext,
+    );
     const minReadySeconds = set.spec.minReadySeconds ?? 0;
     const availableInMs = pods.flatMap(
       (pod) => availability(pod, minReadySeconds, nowMs).availableInMs ?? [],
@@ -183,7 +196,10 @@ class DaemonSetReconciler {
       this.#queue.addAfter(key, backoff.untilMs - nowMs);
       return true;
     }
-    const delayMs = Math.min(failedBackoffMaxMs, failedBackoffMinMs * 2 ** Math.min(backoff.failureCount, 20));
+    const delayMs = Math.min(
+      failedBackoffMaxMs,
+      failedBackoffMinMs * 2 ** Math.min(backoff.failureCount, 20),
+    );
     const isBackoffExpired = backoff.untilMs > 0 && nowMs - backoff.untilMs > 2 * failedBackoffMaxMs;
     this.#backoffs.set(backoffKey, {
       generation,

@@ -13,7 +13,8 @@ export interface ScaleStep {
 }
 
 const replicasOf = (set: ReplicaSet): number => set.spec?.replicas ?? 0;
-const totalReplicasOf = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, set) => sum + replicasOf(set), 0);
+const totalReplicasOf = (sets: readonly ReplicaSet[]): number =>
+  sets.reduce((sum, set) => sum + replicasOf(set), 0);
 /**
  * A ReplicaSet's available pods, capped at `spec.replicas`, because the status of a ReplicaSet that has just
  * shrunk still counts the removed pods.
@@ -172,7 +173,8 @@ function computeShare(
       ? -replicasOf(set)
       : previousMax === 0
         ? 0
-        : Math.round((replicasOf(set) * (desiredReplicas + maxSurgeOf(deployment))) / previousMax) - replicasOf(set);
+        : Math.round((replicasOf(set) * (desiredReplicas + maxSurgeOf(deployment))) / previousMax) -
+          replicasOf(set);
   const remainingDelta = totalDelta - assignedDelta;
   return totalDelta > 0 ? Math.min(share, remainingDelta) : Math.max(share, remainingDelta);
 }

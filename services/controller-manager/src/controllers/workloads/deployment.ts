@@ -112,7 +112,7 @@ async function claimReplicaSets(
   return {
     oldSets,
     currentSet:
-      currentSet && (await syncCurrentSet(context, deployment, { currentSet, oldSets: oldSets }, callContext)),
+      currentSet && (await syncCurrentSet(context, deployment, { currentSet, oldSets }, callContext)),
   };
 }
 

@@ -101,9 +101,18 @@ async function reconcile(
     await writeStatus(context, set, pods, set.status ?? {}, callContext);
     return undefined;
   }
-  const { allRevisions, updateRevision, collisionCount } = await syncRevisions(context, set, statefulSetKind, callContext);
-  const currentRevision = allRevisions.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? updateRevision;
-  const revisionNames = { currentRevision: currentRevision.metadata.name, updateRevision: updateRevision.metadata.name };
+  const { allRevisions, updateRevision, collisionCount } = await syncRevisions(
+    context,
+    set,
+    statefulSetKind,
+    callContext,
+  );
+  const currentRevision =
+    allRevisions.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? updateRevision;
+  const revisionNames = {
+    currentRevision: currentRevision.metadata.name,
+    updateRevision: updateRevision.metadata.name,
+  };
   const layout = assignSlots(set, pods);
   const nowMs = context.world.clock.nowMs();
   let failure: unknown;
@@ -121,7 +130,12 @@ async function reconcile(
     ...pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]),
   ]);
   const unusedRevisions = allRevisions.filter(({ metadata }) => !usedRevisions.has(metadata.name));
-  await truncateHistory(context, set, { unusedRevisions, revisionCount: unusedRevisions.length }, callContext);
+  await truncateHistory(
+    context,
+    set,
+    { unusedRevisions, revisionCount: unusedRevisions.length },
+    callContext,
+  );
   const minReadySeconds = set.spec.minReadySeconds ?? 0;
   const availableInMs = pods.flatMap((pod) => availability(pod, minReadySeconds, nowMs).availableInMs ?? []);
   // Reconciles again just after the next pod has been ready for minReadySeconds. The 50 ms are a safety

@@ -36,7 +36,9 @@ export default function ChapterGuide() {
           ? createNavigationHandler(name, page - 1)
           : createNavigationHandler(previousChapter?.name, previousChapter?.sections.length)
       }
-      onNext={isLastPage ? createNavigationHandler(nextChapter?.name) : createNavigationHandler(name, page + 1)}
+      onNext={
+        isLastPage ? createNavigationHandler(nextChapter?.name) : createNavigationHandler(name, page + 1)
+      }
       nextLabel={!isLastPage ? 'Next' : nextChapter === undefined ? 'All chapters' : 'Next chapter'}
     >
       <PageIndicator page={page} pageCount={chapter.sections.length} />

@@ -20,7 +20,8 @@ export default function FirstSteps() {
   const { title = '', blocks = [], stage = {} } = sections[page] ?? {};
   useIllustration(stage, String(page));
   const isLastPage = page === sections.length - 1;
-  const createPageTurnHandler = (offset: number) => () => goToGuidePage(link('/start', String(page + offset)));
+  const createPageTurnHandler = (offset: number) => () =>
+    goToGuidePage(link('/start', String(page + offset)));
   const footer = (
     <Pager
       onBack={page === 0 ? undefined : createPageTurnHandler(-1)}

@@ -13,7 +13,11 @@ const staleAfterMs = 10_000;
 export function ClusterBanner() {
   const ageMs = nowMs.value - (statesReceivedAtMs ?? nowMs.value);
   const isClosed = socketState.value === 'closed';
-  if (browserCluster.value === undefined && statesReceivedAtMs !== undefined && (isClosed || ageMs > staleAfterMs))
+  if (
+    browserCluster.value === undefined &&
+    statesReceivedAtMs !== undefined &&
+    (isClosed || ageMs > staleAfterMs)
+  )
     return (
       <Banner
         tone="warn"

@@ -137,7 +137,9 @@ export class ActivityLog {
   ): void {
     const failedPods = pods.filter(({ uid, tone }) => tone === 'failed' || this.#failedPodUids.has(uid));
     const reportedOwners = new Set(
-      failedPods.filter(({ uid }) => this.#failedPodUids.has(uid)).map(({ ownerUid, uid }) => ownerUid || uid),
+      failedPods
+        .filter(({ uid }) => this.#failedPodUids.has(uid))
+        .map(({ ownerUid, uid }) => ownerUid || uid),
     );
     for (const { uid, ownerUid, key, status } of failedPods) {
       if (reportedOwners.has(ownerUid || uid)) continue;

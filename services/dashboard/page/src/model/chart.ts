@@ -41,7 +41,7 @@ export function rowSizeOf({ headers, pods }: Row, machineOf: MachineOf, hasConta
   const podsPerMachine: Record<string, number> = Object.create(null);
   for (const name of pods.map(machineOf)) podsPerMachine[name] = (podsPerMachine[name] ?? 0) + 1;
   const containersMax = hasContainers ? Math.max(0, ...pods.map((pod) => pod.containers.length)) : 0;
-  return { headerCount: headers.length, podsPerMachine: podsPerMachine, containersMax: containersMax };
+  return { headerCount: headers.length, podsPerMachine, containersMax };
 }
 
 export function buildChart(

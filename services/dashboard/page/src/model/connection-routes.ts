@@ -45,7 +45,8 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
   const serviceHeader = findHeaderWaypoint(chart, 'service', service);
   const { externalClientsBox, cardsByName } = chart.layout;
   const waypoints = [
-    findPodWaypoint(chart, hops[0].clientPod) ?? (externalClientsBox && ({ kind: 'entrance', box: externalClientsBox } as const)),
+    findPodWaypoint(chart, hops[0].clientPod) ??
+      (externalClientsBox && ({ kind: 'entrance', box: externalClientsBox } as const)),
   ];
   const routes: ConnectionRoute[] = [];
   const isBroken = hasFailed(connection) || resultOf(connection) === 'stalled';
@@ -67,9 +68,12 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
   };
   for (const hop of hops) {
     const hopWaypoint =
-      hop.role === 'ingress' ? findHeaderWaypoint(chart, 'ingress', hop.ingress) : findCardWaypoint(chart, hop.by);
+      hop.role === 'ingress'
+        ? findHeaderWaypoint(chart, 'ingress', hop.ingress)
+        : findCardWaypoint(chart, hop.by);
     waypoints.push(hopWaypoint);
-    if (!hasNextHop(hop) && (hop.role === 'ingress' || !cardsByName.has(hop.by))) waypoints.push(serviceHeader);
+    if (!hasNextHop(hop) && (hop.role === 'ingress' || !cardsByName.has(hop.by)))
+      waypoints.push(serviceHeader);
     for (const attempt of hop.attempts) {
       const isLastAttempt = hop === lastHop(connection) && attempt === hop.attempts.at(-1);
       const isFailed = attempt.result !== 'connected' || (isLastAttempt && isBroken);
@@ -80,7 +84,8 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
       else if (isLastAttempt && (end !== undefined || (serviceHeader && attempt.node === undefined)))
         addRoute(end ?? serviceHeader, false);
     }
-    if (hop.attempts.length === 0 && hasFailed(hop)) addRoute(waypoints.includes(serviceHeader) ? undefined : serviceHeader, true);
+    if (hop.attempts.length === 0 && hasFailed(hop))
+      addRoute(waypoints.includes(serviceHeader) ? undefined : serviceHeader, true);
   }
   return routes;
 }
@@ -151,7 +156,8 @@ function cornersBetween(from: Waypoint | undefined, to: Waypoint, chart: Chart):
   // The gutter is the column to the left of the machines.
   const isInGutter = ({ kind }: Waypoint) => kind === 'entrance' || kind === 'head';
   if (isInGutter(from) && isInGutter(to)) {
-    const isStraightLine = to.kind === 'entrance' || (from.kind === 'entrance' && to.box === chart.headers[0]);
+    const isStraightLine =
+      to.kind === 'entrance' || (from.kind === 'entrance' && to.box === chart.headers[0]);
     if (isStraightLine) return [start, { x: end.x, y: to.kind === 'head' ? to.box.y : bottomOf([to.box]) }];
     const x = from.box.x - 7;
     return [start, { x, y: start.y }, { x, y: end.y }, { x: to.box.x, y: end.y }];

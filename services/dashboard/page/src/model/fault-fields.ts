@@ -15,7 +15,11 @@ const durationField: FaultField = {
  */
 export const faultChoices = [...new Set<FaultKind>(['kill', 'pause', ...faultKinds])].map((kind) => {
   const { dashboardForm, isInstant } = faultTypeOf(kind);
-  return { ...dashboardForm, kind, fields: isInstant ? dashboardForm.fields : [...dashboardForm.fields, durationField] };
+  return {
+    ...dashboardForm,
+    kind,
+    fields: isInstant ? dashboardForm.fields : [...dashboardForm.fields, durationField],
+  };
 });
 
 export const faultGroups = ['Processes', 'Network', 'Pods', 'Other'] as const;

@@ -206,16 +206,20 @@ function groupParts({
   componentNames,
   show,
   rows,
-  hasExternalClients: hasExternalClients = false,
+  hasExternalClients = false,
   hasOtherNodes,
   foreignNodes = [],
 }: DiagramContents): Omit<VisibleParts, 'isCompact'> {
-  const visibleNames = [clientName, ...componentNames].filter((name) => showsAny(show, partsOfComponent(name)));
+  const visibleNames = [clientName, ...componentNames].filter((name) =>
+    showsAny(show, partsOfComponent(name)),
+  );
   const cardsByMachine = new Map<string, string[]>();
   if (showsNodes(show)) {
     // Sort kubelets and kube-proxies first, so that the boxes appear in node order.
     const sortedNames = componentNames.toSorted((a, b) => Number(isColocated(a)) - Number(isColocated(b)));
-    const machineByComponent = new Map(sortedNames.map((name) => [name, machineNameOf(name, componentNames)]));
+    const machineByComponent = new Map(
+      sortedNames.map((name) => [name, machineNameOf(name, componentNames)]),
+    );
     for (const machine of new Set([
       ...machineByComponent.values(),
       ...foreignNodes,
@@ -228,7 +232,8 @@ function groupParts({
         );
   }
   if (cardsByMachine.size === 0 && rows?.length) cardsByMachine.set(noMachine, []);
-  const balancer = hasExternalClients && visibleNames.includes(loadBalancerName) ? loadBalancerName : undefined;
+  const balancer =
+    hasExternalClients && visibleNames.includes(loadBalancerName) ? loadBalancerName : undefined;
   const lowerNames = new Set([balancer, ...[...cardsByMachine.values()].flat()]);
   // Without the apiservers, an idle load balancer would be alone in the upper part.
   const upperNames = visibleNames.filter(
@@ -278,13 +283,16 @@ function centreWidthMin({ namesInZone }: VisibleParts): number {
   return (
     Math.max(
       etcdWidth,
-      slotCount(apiserverCount) * ((apiserverCount > cardsPerRowMax ? apiserverWidthMin : apiserverWidth) + gap),
+      slotCount(apiserverCount) *
+        ((apiserverCount > cardsPerRowMax ? apiserverWidthMin : apiserverWidth) + gap),
     ) - gap
   );
 }
 
 function wideWidthMin(parts: VisibleParts): number {
-  return parts.sideCardCount === 0 ? 0 : centreWidthMin(parts) + 2 * (margin + sideCardWidth + linkChannelWidth);
+  return parts.sideCardCount === 0
+    ? 0
+    : centreWidthMin(parts) + 2 * (margin + sideCardWidth + linkChannelWidth);
 }
 
 function widthMin(parts: VisibleParts, machines: number): number {
@@ -321,14 +329,16 @@ function placeApiservers(
   availableSpace: number,
 ): PlacedCard[] {
   const step = Math.min(apiserverWidth + 64, (availableSpace + gap) / Math.max(1, slotCount(names.length)));
-  if (names.length <= cardsPerRowMax) return placeRow(names, 'api', { ...position, width: apiserverWidth, step });
-  return staggerInTwoRows(placeRow(names, 'api', { ...position, width: apiserverWidthMin, step: step / 2 }), 8);
+  if (names.length <= cardsPerRowMax)
+    return placeRow(names, 'api', { ...position, width: apiserverWidth, step });
+  return staggerInTwoRows(
+    placeRow(names, 'api', { ...position, width: apiserverWidthMin, step: step / 2 }),
+    8,
+  );
 }
 
 function staggerInTwoRows(row: readonly PlacedCard[], distance: number): PlacedCard[] {
-  return row.map((card, index) =>
-    index % 2 === 0 ? card : { ...card, y: card.y + cardHeight + distance },
-  );
+  return row.map((card, index) => (index % 2 === 0 ? card : { ...card, y: card.y + cardHeight + distance }));
 }
 
 function placeSideColumns({ namesInZone }: VisibleParts, width: number, top: number, isWide: boolean) {

@@ -105,7 +105,8 @@ const stretchedStyles = [
 const podGap = 6;
 const machineWidthMin = 2 * (cardWidthMin + padding) + gap;
 
-const gutterWidthOf = ({ rows }: MachineContents) => (rows?.some(({ headerCount }) => headerCount > 0) ? gutterWidth : 0);
+const gutterWidthOf = ({ rows }: MachineContents) =>
+  rows?.some(({ headerCount }) => headerCount > 0) ? gutterWidth : 0;
 
 function machineWidthMinOf({ isCompact, hasLargePods, cardsByMachine, rows = [] }: MachineContents): number {
   const needsRoom =
@@ -144,7 +145,8 @@ export function layOutMachines(contents: MachineContents, top: number, available
     const tierNodes = allMachines.slice(tier * perTier, (tier + 1) * perTier);
     const y = (tier === 0 ? top : bottomOf(machines)) + channelHeight;
     const cardsHeight = bottomOf(tierNodes.flatMap(({ cards }) => cards)) + 4;
-    const belowClientsY = externalClientsBox === undefined ? 0 : bottomOf([externalClientsBox]) + (areNodesHidden ? 24 : 6);
+    const belowClientsY =
+      externalClientsBox === undefined ? 0 : bottomOf([externalClientsBox]) + (areNodesHidden ? 24 : 6);
     const bandsY = Math.max(areNodesHidden ? y : y + cardsHeight + titleHeight, belowClientsY);
     const bandLayouts = layOutBands(contents, {
       names: tierNodes.map(({ name }) => name),
@@ -152,7 +154,9 @@ export function layOutMachines(contents: MachineContents, top: number, available
       y: bandsY,
       tier,
     });
-    const bandBottoms = bandLayouts.map((bandLayout) => bandLayout.y + bandLayout.height + (areNodesHidden ? 0 : padding));
+    const bandBottoms = bandLayouts.map(
+      (bandLayout) => bandLayout.y + bandLayout.height + (areNodesHidden ? 0 : padding),
+    );
     const height =
       Math.max(
         bandBottoms.at(-1) ?? bandsY + (rows ? emptyHeight : 0),
@@ -160,12 +164,14 @@ export function layOutMachines(contents: MachineContents, top: number, available
       ) - y;
     const boxes = tierNodes.map(({ name, cards }, index): Machine => {
       const x = left + gutterWidthOf(contents) + index * (width + gap);
-      for (const card of cards) cardsByName.push({ ...card, x: x + card.x, y: y + card.y, railX: x + card.railX });
+      for (const card of cards)
+        cardsByName.push({ ...card, x: x + card.x, y: y + card.y, railX: x + card.railX });
       return { name, x, y, width, height, cardsHeight };
     });
     const bandWidth = gutterWidthOf(contents) + tierNodes.length * (width + gap) - gap - 4;
     machines.push(...boxes);
-    for (const bandLayout of bandLayouts) bands.push({ x: left, width: bandWidth, machines: boxes, ...bandLayout });
+    for (const bandLayout of bandLayouts)
+      bands.push({ x: left, width: bandWidth, machines: boxes, ...bandLayout });
   }
   return { cardsByName, machines, bands, externalClientsBox };
 }
@@ -201,11 +207,24 @@ function layOutBands(
   return rows.flatMap((rowSize, rowIndex) => {
     const pods = Math.max(...names.map((name) => rowSize.podsPerMachine[name] ?? 0));
     if (pods === 0 && (tier > 0 || rowSize.headerCount === 0)) return [];
-    const { look: podVariant, pod: podSize } = choosePodStyle(rowSize, { pods, width, isLarge: hasLargePods });
+    const { look: podVariant, pod: podSize } = choosePodStyle(rowSize, {
+      pods,
+      width,
+      isLarge: hasLargePods,
+    });
     const lineCount = Math.ceil(pods / podsPerLine(podSize, width));
     const podsHeight =
-      spaceAbove(podSize) + (lineCount - 1) * podSpacingOf(podSize).height + podSize.height + (hasLargePods ? 8 : 4);
-    const band = { rowIndex, podVariant, podSize, y: nextY, height: Math.max(rowSize.headerCount * cardHeight, podsHeight) };
+      spaceAbove(podSize) +
+      (lineCount - 1) * podSpacingOf(podSize).height +
+      podSize.height +
+      (hasLargePods ? 8 : 4);
+    const band = {
+      rowIndex,
+      podVariant,
+      podSize,
+      y: nextY,
+      height: Math.max(rowSize.headerCount * cardHeight, podsHeight),
+    };
     nextY += band.height + bandGap;
     return band;
   });
@@ -269,7 +288,10 @@ export function isColocated(name: string): boolean {
  */
 function placeCards(names: readonly string[], boxWidth: number): PlacedCard[] {
   const innerWidth = boxWidth - 2 * padding;
-  const [nodeComponents, colocatedComponents] = [names.filter((name) => !isColocated(name)).sort(), names.filter(isColocated)];
+  const [nodeComponents, colocatedComponents] = [
+    names.filter((name) => !isColocated(name)).sort(),
+    names.filter(isColocated),
+  ];
   const colocatedWidth = colocatedComponents.length * (sideCardWidth + gap);
   const fitsInOneRow = innerWidth - colocatedWidth + gap >= nodeComponents.length * (cardWidthMin + gap);
   const componentWidth =

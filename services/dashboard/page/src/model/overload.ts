@@ -5,7 +5,10 @@ import { durationText } from './format.js';
 const delayMsMax = 20_000;
 /** An overload episode ends when no component has been late for this long. */
 const episodeGapMs = 30_000;
-/** The number of independent component groups (see `componentGroupOf`) that must be delayed to suggest overload. */
+/**
+ * The number of independent component groups (see `componentGroupOf`) that must be delayed to suggest
+ * overload.
+ */
 const delayedGroupsMin = 3;
 const delaysMax = 500;
 

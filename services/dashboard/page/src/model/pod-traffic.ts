@@ -54,7 +54,8 @@ export function findPodProblems(
     flows.filter((flow) => flow.stalled < flow.connections && rateOf(flow) > 0).flatMap(podsOf),
   );
   const stalledFlows = flows.filter(
-    (flow) => flow.stalled > 0 && podsOf(flow).length === 2 && findBlockingFault(flow, networkFaults) === undefined,
+    (flow) =>
+      flow.stalled > 0 && podsOf(flow).length === 2 && findBlockingFault(flow, networkFaults) === undefined,
   );
   const problems = new Map<string, PodProblem>();
   for (const key of [...stalledFlows.flatMap(podsOf), ...unresponsivePods]) {
@@ -103,7 +104,11 @@ export function buildPodLinks(
       to,
     };
   });
-  const occupiedBoxes: Box[] = [...chart.pods.values(), ...chart.headers, ...chart.layout.cardsByName.values()];
+  const occupiedBoxes: Box[] = [
+    ...chart.pods.values(),
+    ...chart.headers,
+    ...chart.layout.cardsByName.values(),
+  ];
   return links
     .sort((a, b) => Number(isBroken(b)) - Number(isBroken(a)) || b.bytesPerSecond - a.bytesPerSecond)
     .slice(0, linksMax)

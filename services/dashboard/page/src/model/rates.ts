@@ -45,7 +45,9 @@ export class LinkRateTracker {
       .map(([key, buckets]) => {
         const [a = '', b = ''] = key.split('|');
         // Leave out the current second, because it is not complete.
-        const completeBuckets = buckets.filter((_bucket, index) => index !== this.#currentSecond % buckets.length);
+        const completeBuckets = buckets.filter(
+          (_bucket, index) => index !== this.#currentSecond % buckets.length,
+        );
         const averageOf = (pick: (bucket: Bucket) => number) =>
           completeBuckets.reduce((total, bucket) => total + pick(bucket), 0) / windowSeconds;
         return {

@@ -169,8 +169,12 @@ function anchorX(from: PlacedCard, to: PlacedCard): number {
 function routeToApiserver(member: PlacedCard, apiserver: PlacedCard, layout: Layout): Route {
   const top = Math.min(...cardsInZone(layout, 'api').map(({ y }) => y));
   const startX = anchorX(member, apiserver);
-  if (apiserver.y === top) return routeFromMember(member, { x: anchorX(apiserver, member), y: top }, layout, startX);
-  return [...routeFromMember(member, { x: apiserver.railX, y: top }, layout, startX), { x: apiserver.railX, y: apiserver.y }];
+  if (apiserver.y === top)
+    return routeFromMember(member, { x: anchorX(apiserver, member), y: top }, layout, startX);
+  return [
+    ...routeFromMember(member, { x: apiserver.railX, y: top }, layout, startX),
+    { x: apiserver.railX, y: apiserver.y },
+  ];
 }
 
 /** The link from an etcd member in the upper of two rows first goes down through the gap below it. */

@@ -20,15 +20,15 @@ import { type SliceState, toSliceState } from '../model/service-readiness.js';
 import { poll } from './clock.js';
 import type { Feed, FeedOptions } from './feed.js';
 import { type NodeInfo, toNodeInfo } from './model/nodes.js';
-import { type ResourceAmounts, type PodInfo, toPodInfo } from './model/pods.js';
+import { type PodInfo, type ResourceAmounts, toPodInfo } from './model/pods.js';
 import type { Column, RawRow } from './model/table.js';
 import {
   daemonSetWorkload,
   deploymentWorkload,
   jobWorkload,
   type ReplicaSetInfo,
-  toReplicaSetInfo,
   statefulSetWorkload,
+  toReplicaSetInfo,
   type Workload,
 } from './model/workloads.js';
 import { useFeed } from './use-feed.js';
@@ -104,7 +104,11 @@ export function useWorkloads(
   const group = resource === 'jobs' ? 'batch' : 'apps';
   const namespacePath = namespace === '' ? '' : `/namespaces/${namespace}`;
   const path = `/apis/${group}/v1${namespacePath}/${resource}`;
-  return useFeed(path, () => ({ path, includeObject: 'Object' as const, toItem: workloadConverters[resource] }));
+  return useFeed(path, () => ({
+    path,
+    includeObject: 'Object' as const,
+    toItem: workloadConverters[resource],
+  }));
 }
 
 export function useReplicaSets(namespace: string): Feed<ReplicaSetInfo> | undefined {

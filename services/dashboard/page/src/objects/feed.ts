@@ -171,7 +171,9 @@ export class Feed<Item extends { readonly key: string }> {
     do {
       const query = { ...this.#buildQuery(), resourceVersion, limit: pageSize, continue: continueToken };
       const table = this.#appendRows(
-        await listRequestLimiter.run(() => requestJson(this.#options.path, { query, accept: tableMediaType, signal })),
+        await listRequestLimiter.run(() =>
+          requestJson(this.#options.path, { query, accept: tableMediaType, signal }),
+        ),
         items,
       );
       if (this.items.size === 0 && table.continueToken !== '') this.#publishItems(items, undefined);
@@ -293,7 +295,7 @@ export class Feed<Item extends { readonly key: string }> {
     const { includeObject, labelSelector, fieldSelector } = this.#options;
     const omitIfEmpty = (text: string | undefined) => (text === '' ? undefined : text);
     return {
-      includeObject: includeObject,
+      includeObject,
       labelSelector: omitIfEmpty(labelSelector),
       fieldSelector: omitIfEmpty(fieldSelector),
     };

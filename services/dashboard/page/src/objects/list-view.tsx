@@ -19,7 +19,7 @@ import {
   selectColumns,
   splitWords,
 } from './model/table.js';
-import { ErrorNotice, StaleDataBanner, NamespaceField, Spinner } from './parts.js';
+import { ErrorNotice, NamespaceField, Spinner, StaleDataBanner } from './parts.js';
 import { useFeed } from './use-feed.js';
 import { VirtualTable } from './virtual-table.js';
 

@@ -19,7 +19,7 @@ import {
 } from './model/nodes.js';
 import { bytesText, cpuText, type PodInfo } from './model/pods.js';
 import { cordonPatch } from './model/rollout-patches.js';
-import { Age, ErrorNotice, StaleDataBanner, PodCells, Spinner, PodStateLegend } from './parts.js';
+import { Age, ErrorNotice, PodCells, PodStateLegend, Spinner, StaleDataBanner } from './parts.js';
 
 /** Sorts `node-2` before `node-10`. */
 const nameCollator = new Intl.Collator('en', { numeric: true });
@@ -48,7 +48,9 @@ export default function NodesView() {
           />
         </label>
         <span class="spacer" />
-        {pods === undefined || pods.version.value < 0 ? null : <PodStateLegend pods={pods.items.toSortedArray()} />}
+        {pods === undefined || pods.version.value < 0 ? null : (
+          <PodStateLegend pods={pods.items.toSortedArray()} />
+        )}
       </header>
       {nodes === undefined || pods === undefined ? (
         <Spinner subject="nodes" />

@@ -220,7 +220,9 @@ function useGridTemplate(columns: readonly Column[], rows: readonly Row[], now: 
         column.name.length + 2,
       ),
     );
-    const clampedWidths = widths.map((width) => Math.max(columnCharactersMin, Math.min(columnCharactersMax, width)));
+    const clampedWidths = widths.map((width) =>
+      Math.max(columnCharactersMin, Math.min(columnCharactersMax, width)),
+    );
     const template = clampedWidths.map((width) => `minmax(${Math.min(width, 24)}ch, ${width}fr)`).join(' ');
     cache.current = { columns, rows: rows.length, template };
   }

@@ -15,7 +15,15 @@ import {
   type ReplicaSetInfo,
   type Workload,
 } from './model/workloads.js';
-import { Age, ErrorNotice, StaleDataBanner, NamespaceField, PodCells, Spinner, PodStateLegend } from './parts.js';
+import {
+  Age,
+  ErrorNotice,
+  NamespaceField,
+  PodCells,
+  PodStateLegend,
+  Spinner,
+  StaleDataBanner,
+} from './parts.js';
 import { WorkloadActions } from './workload-actions.js';
 
 const resources = ['deployments', 'statefulsets', 'daemonsets', 'jobs'] as const;
@@ -53,7 +61,9 @@ export default function WorkloadsView() {
           </label>
         </CollapsibleFilters>
         <span class="spacer" />
-        {pods === undefined || pods.version.value < 0 ? null : <PodStateLegend pods={pods.items.toSortedArray()} />}
+        {pods === undefined || pods.version.value < 0 ? null : (
+          <PodStateLegend pods={pods.items.toSortedArray()} />
+        )}
       </header>
       {areFeedsOpen ? (
         <WorkloadList

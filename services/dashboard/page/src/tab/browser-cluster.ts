@@ -1,5 +1,5 @@
 import { type ReadonlySignal, signal } from '@preact/signals';
-import type { RecordedUserAction, Phase, ShellEvent, BrowserClusterCalls, TimeState } from './contract.js';
+import type { BrowserClusterCalls, Phase, RecordedUserAction, ShellEvent, TimeState } from './contract.js';
 
 /** The dashboard's handle on a simulated cluster that runs inside this browser tab. */
 export interface BrowserCluster extends BrowserClusterCalls {

@@ -1,4 +1,4 @@
-import type { RecordedUserAction, Phase, ShellEvent, BrowserClusterCalls, TimeState } from './contract.js';
+import type { BrowserClusterCalls, Phase, RecordedUserAction, ShellEvent, TimeState } from './contract.js';
 
 export type * from './contract.js';
 export { Transcript } from './transcript.js';

@@ -3,10 +3,17 @@ import { setClusterClock } from '../cluster-clock.js';
 import { spareWorkerTimes } from '../model/spare-worker-times.js';
 import { route, setQuery } from '../router.js';
 import { replaceTransport } from '../transport.js';
-import { workersOutliveReloads } from './cluster-worker.js';
-import type { FromWorker, InitialState, RecordedUserAction, Phase, WebsiteAssets, TimeState } from './protocol.js';
-import { buildShareUrl, chooseInitialState, saveHandover, saveState, startOver } from './saved-moment.js';
 import { announceRewind, type BrowserCluster, browserCluster } from './browser-cluster.js';
+import { workersOutliveReloads } from './cluster-worker.js';
+import type {
+  FromWorker,
+  InitialState,
+  Phase,
+  RecordedUserAction,
+  TimeState,
+  WebsiteAssets,
+} from './protocol.js';
+import { buildShareUrl, chooseInitialState, saveHandover, saveState, startOver } from './saved-moment.js';
 import { Transcript } from './transcript.js';
 import { WorkerTransport } from './worker-transport.js';
 import { Workers } from './workers.js';

@@ -4,8 +4,8 @@
 import { effect, signal } from '@preact/signals';
 import { injectFault } from '../live/chaos/chaos.js';
 import { nextMessage } from '../live/next-message.js';
-import type { MessageFilter, PendingMessage } from '../tab/contract.js';
 import { onClusterRewind } from '../tab/browser-cluster.js';
+import type { MessageFilter, PendingMessage } from '../tab/contract.js';
 import { getCluster, isPaused, openPane, showErrorOnFailure, showPane } from './state.js';
 
 const steppedMessagesMax = 30;

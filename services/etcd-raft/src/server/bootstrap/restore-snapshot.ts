@@ -69,7 +69,7 @@ export async function restoreSnapshot(
   // Write member.json last, so that an interrupted restore does not leave a directory that looks complete.
   await claimDataDirectory(world, dataDirectory, { ...record, restored: true });
   await state.store.close('etcdserver: server stopped');
-  return { revision, usersNeedingPassword: usersNeedingPassword };
+  return { revision, usersNeedingPassword };
 }
 
 /** Puts every key again with its current value, which gives it a new revision, and compacts the history. */

@@ -49,7 +49,10 @@ export class PendingReads {
     this.#lastRequestId += 1;
     const reads = this.#queuedReads;
     this.#queuedReads = [];
-    this.#requestedBarriers.set(this.#lastRequestId, { reads, requestedAtMs: this.#world.clock.monotonicMs() });
+    this.#requestedBarriers.set(this.#lastRequestId, {
+      reads,
+      requestedAtMs: this.#world.clock.monotonicMs(),
+    });
     this.#raft.readIndex(this.#lastRequestId);
   }
 

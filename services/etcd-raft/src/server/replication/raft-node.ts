@@ -428,7 +428,12 @@ class RaftLoop implements RaftNode, RaftReceiver {
     const previousStatus = this.#lastStatus;
     this.#transfer.resolveIfComplete();
     // Compare before calling status(), which allocates: this runs in each pass of the loop.
-    if (this.#role() === previousStatus.role && term === previousStatus.term && leader === previousStatus.leader) return;
+    if (
+      this.#role() === previousStatus.role &&
+      term === previousStatus.term &&
+      leader === previousStatus.leader
+    )
+      return;
     this.#electionSteps.recordChanges();
     const status = this.status();
     this.#lastStatus = status;

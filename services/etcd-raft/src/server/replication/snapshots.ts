@@ -86,7 +86,10 @@ export class Snapshots {
     const lastCoveredIndex = durable === undefined ? log.applied : Math.min(log.applied, durable.index);
     const compactIndex = Math.min(
       lastCoveredIndex - 1,
-      Math.max(lastCoveredIndex - options.snapshotKeepEntries, log.compactionIndexFor(this.#logBytesMax * retainedRatio)),
+      Math.max(
+        lastCoveredIndex - options.snapshotKeepEntries,
+        log.compactionIndexFor(this.#logBytesMax * retainedRatio),
+      ),
     );
     if (compactIndex <= log.snapshot.index) return;
     // After a restart the newest snapshot is often recent enough, because the log was

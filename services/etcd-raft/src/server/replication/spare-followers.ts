@@ -18,9 +18,9 @@ type DelayableMessage = RaftMessage & { readonly type: 'appendEntries' | 'heartb
 
 /**
  * Batches a Raft leader's messages to spare followers. During a burst of requests, only the fastest majority
- * gets each message immediately. Spare followers get one batch every `batchDelayMs`, which saves them wake-ups and
- * fsyncs, and they stay close enough to replace a follower that fails. This is safe, because Raft tolerates
- * delayed messages and lost heartbeats.
+ * gets each message immediately. Spare followers get one batch every `batchDelayMs`, which saves them
+ * wake-ups and fsyncs, and they stay close enough to replace a follower that fails. This is safe, because
+ * Raft tolerates delayed messages and lost heartbeats.
  */
 export class SpareFollowerBatcher {
   readonly #world: Pick<World, 'clock' | 'timers'>;
@@ -78,7 +78,9 @@ export class SpareFollowerBatcher {
 function canDelay(message: RaftMessage): message is DelayableMessage {
   if (message.type === 'heartbeat') return true;
   return (
-    message.type === 'appendEntries' && message.entries.length > 0 && totalDataBytes(message.entries) <= delayableBytesMax
+    message.type === 'appendEntries' &&
+    message.entries.length > 0 &&
+    totalDataBytes(message.entries) <= delayableBytesMax
   );
 }
 

@@ -4,10 +4,10 @@ import type { AuthOperation } from '../../state/entry.js';
 import type { PasswordHasher } from '../../state/passwords.adapter.js';
 import {
   authenticateCaller,
-  waitForReadIndex,
   type ServerDependencies,
   submitCommand,
   throwIfError,
+  waitForReadIndex,
 } from './dependencies.js';
 
 const tokenKeyBytes = 32;

@@ -1,7 +1,7 @@
 import { StoreError } from '@kubelab/store';
 import type { Timer } from '@kubelab/world';
 import { parsePeriodMs } from '@kubelab/world/duration';
-import { submitInternalCommand, type ServerDependencies } from './dependencies.js';
+import { type ServerDependencies, submitInternalCommand } from './dependencies.js';
 
 /** Like etcd's --auto-compaction-mode and --auto-compaction-retention. */
 export type AutoCompaction =

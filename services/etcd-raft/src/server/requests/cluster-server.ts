@@ -4,10 +4,10 @@ import type { Caller, EtcdServer, Member, MembersResponse } from '../../etcd-ser
 import { addedMemberId, encodeMemberInfo } from '../../state/members.js';
 import {
   authenticateCaller,
-  waitForReadIndex,
   type ServerDependencies,
   submitCommand,
   throwIfError,
+  waitForReadIndex,
 } from './dependencies.js';
 
 /** Same limit as in etcd. Each learner costs the leader a snapshot and a copy of the log. */

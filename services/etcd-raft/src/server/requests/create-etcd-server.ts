@@ -16,7 +16,7 @@ import { validateRange, validateTxn } from '../../mvcc/txn.js';
 import { encodeTxnEntry } from '../../state/entry.js';
 import { leaseLimits } from '../../state/lessor.js';
 import type { PasswordHasher } from '../../state/passwords.adapter.js';
-import { tryDecodeTxn, type StoreState } from '../../state/state-machine.js';
+import { type StoreState, tryDecodeTxn } from '../../state/state-machine.js';
 import { Tokens } from '../../state/tokens.js';
 import { checkLeaseKeys, checkTxnPermissions, isReadOnly, isSerializable } from '../../state/txn-checks.js';
 import type { AppliedEntry, LeaderRpcs, PeerClients } from '../peers/peers.js';
@@ -25,13 +25,13 @@ import { type AutoCompaction, AutoCompactor } from './auto-compaction.js';
 import { createClusterServer } from './cluster-server.js';
 import {
   authenticateCaller,
-  submitInternalCommand,
-  waitForReadIndex,
   type ServerDependencies,
   submitCommand,
   submitEntry,
+  submitInternalCommand,
   throwIfError,
   valueOrThrow,
+  waitForReadIndex,
 } from './dependencies.js';
 import { Forwarder } from './forwarder.js';
 import { LeaderMonitor } from './leader-monitor.js';

@@ -86,7 +86,10 @@ function isStaleAuthError(error: unknown, { user }: Origin): boolean {
 }
 
 /** Writes an entry on behalf of the cluster itself. */
-export function submitInternalCommand(dependencies: ServerDependencies, command: Command): Promise<AppliedEntry> {
+export function submitInternalCommand(
+  dependencies: ServerDependencies,
+  command: Command,
+): Promise<AppliedEntry> {
   return dependencies.forwarder.forward(encodeEntry(command, internalOrigin));
 }
 

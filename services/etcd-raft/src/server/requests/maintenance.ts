@@ -5,12 +5,12 @@ import { noMember } from '../../state/members.js';
 import { mayPut } from '../../state/txn-checks.js';
 import {
   authenticateCaller,
-  submitInternalCommand,
-  waitForReadIndex,
   type ServerDependencies,
   submitCommand,
+  submitInternalCommand,
   throwIfError,
   valueOrThrow,
+  waitForReadIndex,
 } from './dependencies.js';
 import { toStoreError } from './raft-errors.js';
 

@@ -6,8 +6,8 @@ import type { RunningEtcdServer } from '../requests/create-etcd-server.js';
 
 /**
  * Handles the `store.maintain` RPC, with which a chaos scenario lowers or restores this etcd member's quota,
- * compacts, defragments or clears alarms. `request` is the request: `{ action, roomBytes? }`, where `roomBytes`
- * is the free space that the action `limit` leaves. Returns the resulting database size.
+ * compacts, defragments or clears alarms. `request` is the request: `{ action, roomBytes? }`, where
+ * `roomBytes` is the free space that the action `limit` leaves. Returns the resulting database size.
  */
 export async function runMaintenanceAction(
   { server, quota }: RunningEtcdServer,

@@ -12,9 +12,9 @@ import {
   encodeTimeToLiveResponse,
   encodeTxnResponse,
   type KeyRange,
-  storeMessageForDisplay,
   StoreError,
   storeError,
+  storeMessageForDisplay,
   toWireError,
 } from '@kubelab/store';
 import { type Message, noBytes, type RequestContext, type WireService } from '@kubelab/wire';
@@ -52,7 +52,8 @@ export function storeService({ server, remoteLeaderName }: StoreServiceOptions):
     const leader = remoteLeaderName();
     return { head: leader === undefined ? null : { leader }, payload: bytes };
   };
-  // `describe` labels a message in traces, and `decodeContent` decodes it for users who inspect cluster traffic.
+  // `describe` labels a message in traces, and `decodeContent` decodes it for users who inspect cluster
+  // traffic.
   return {
     authorize: (peer, method) => {
       const accessError = checkMethodAccess(peer, method);

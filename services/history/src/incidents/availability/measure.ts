@@ -4,10 +4,10 @@ import { is } from '../model/events.js';
 import { membershipsOf } from '../model/membership.js';
 import { Multimap } from '../model/multimap.js';
 import { failedPeriod, mergeSamples } from '../model/samples.js';
-import { forever, intersectSpans, type Span, widenSpan, subtractSpans } from '../model/spans.js';
+import { forever, intersectSpans, type Span, subtractSpans, widenSpan } from '../model/spans.js';
 import { type BackendHealth, backendHealthOf, podDisturbancesIn } from './backends.js';
 import { type BlindSpot, blindSpotsIn } from './blind-spots.js';
-import { failingProbesIn, allProbesFailingPeriodsOf } from './failing-probes.js';
+import { allProbesFailingPeriodsOf, failingProbesIn } from './failing-probes.js';
 import { type ProxyOutage, proxyOutagesIn } from './node-proxies.js';
 import { nodeRestartsIn, podRestartsOf } from './pod-restarts.js';
 import { type StateObservation, statesFrom, type TargetStates } from './states.js';
@@ -138,7 +138,10 @@ function sampleObservations(
   const failuresIn = (counts: readonly ConnectionCount[]) =>
     mergeSamples(counts.filter(({ failed }) => failed > 0).map(failedPeriod), nowMs);
   // The kernel accepts connections for a frozen pod. Only a client can tell whether such a pod responds.
-  const uncertainSpans = [...subtractSpans([...unobservedSpans, ...disturbed], failuresIn(samples)), ...stopped];
+  const uncertainSpans = [
+    ...subtractSpans([...unobservedSpans, ...disturbed], failuresIn(samples)),
+    ...stopped,
+  ];
   const samplesByMethod = Multimap.of(samples, ({ method }) => [method ?? ('connections' as const)]);
   return [...samplesByMethod].flatMap(([method, methodSamples]): StateObservation[] => {
     const failures = failuresIn(methodSamples);

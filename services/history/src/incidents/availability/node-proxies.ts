@@ -2,7 +2,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { is } from '../model/events.js';
 import { type Disturbance, downtimeOf, type Failure } from '../model/failures.js';
 import { isComponentKind } from '../model/names.js';
-import { covers, overlap, widenSpan, subtractSpans } from '../model/spans.js';
+import { covers, overlap, subtractSpans, widenSpan } from '../model/spans.js';
 import { timingErrorMs } from '../model/tolerances.js';
 import type { PodDisturbance } from './backends.js';
 

@@ -21,7 +21,10 @@ export function pointsIn<Point extends { readonly timeMs: number }>(
 }
 
 /** Returns undefined if the Service's endpoints in that period are unknown. */
-export function readyEndpointCountsIn({ endpoints }: ServiceAvailability, period: Span): ReadyEndpointCounts | undefined {
+export function readyEndpointCountsIn(
+  { endpoints }: ServiceAvailability,
+  period: Span,
+): ReadyEndpointCounts | undefined {
   const counts = pointsIn(endpoints, period).flatMap(({ ready, isDeleted }) => (isDeleted ? [] : ready));
   const [initial] = counts;
   return initial === undefined ? undefined : { initial, lowest: Math.min(...counts) };

@@ -30,15 +30,15 @@ export function statesFrom(observations: readonly StateObservation[]): StateSpan
       mergeSpans(
         observation.spans.map(({ fromMs, toMs }) => ({ fromMs, toMs: Math.max(toMs, fromMs + 1) })),
       ).flatMap((span) => [
-        { observation: observation, atMs: span.fromMs, isStart: true },
-        { observation: observation, atMs: span.toMs, isStart: false },
+        { observation, atMs: span.fromMs, isStart: true },
+        { observation, atMs: span.toMs, isStart: false },
       ]),
     )
     .sort((a, b) => a.atMs - b.atMs);
   const activeObservations = new Set<StateObservation>();
   const spans: StateSpan[] = [];
   let fromMs = 0;
-  for (const { observation: observation, atMs, isStart } of boundaries) {
+  for (const { observation, atMs, isStart } of boundaries) {
     if (atMs > fromMs) spans.push({ fromMs, toMs: atMs, ...verdictOf([...activeObservations]) });
     fromMs = Math.max(fromMs, atMs);
     if (isStart) activeObservations.add(observation);

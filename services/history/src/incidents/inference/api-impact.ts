@@ -7,7 +7,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { createEvent, type Event, is, isAbout, isExit, roleOf } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
 import { isComponentKind, servesApi } from '../model/names.js';
-import { covers, totalDurationMs, overlap, type Span, widenSpan } from '../model/spans.js';
+import { covers, overlap, type Span, totalDurationMs, widenSpan } from '../model/spans.js';
 import { expiryMs, inFlightMs, lateReportMs, reactionMs, timingErrorMs } from '../model/tolerances.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 
@@ -102,7 +102,8 @@ export function findUnexplainedStalls(model: ClusterModel): Event[] {
   return api.writes
     .filter(
       (outage) =>
-        totalDurationMs([outage], evidence.nowMs) >= lateReportMs && triggerOf(outage, suspects) === undefined,
+        totalDurationMs([outage], evidence.nowMs) >= lateReportMs &&
+        triggerOf(outage, suspects) === undefined,
     )
     .filter((outage) => !shutdowns.some(({ timeMs }) => Math.abs(timeMs - outage.fromMs) < expiryMs))
     .filter(
@@ -163,7 +164,9 @@ export function attributeApiOutages(
     const stallingIncident = graphs.find((graph) =>
       impactOf(graph).writes.some((span) => covers(widenSpan(span, inFlightMs, 0), request.fromMs)),
     );
-    impactOf(stallingIncident ?? findCausingIncident({ ...request, earliestMs: request.fromMs })).slow.push(request);
+    impactOf(stallingIncident ?? findCausingIncident({ ...request, earliestMs: request.fromMs })).slow.push(
+      request,
+    );
   }
   return impactOf;
 }

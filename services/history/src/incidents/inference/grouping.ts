@@ -134,7 +134,10 @@ class Grouping {
 
   #assignToIncidents(event: Event, reportedLinks: readonly Link[]): void {
     const recordedLinks = reportedLinks.filter(({ cause }) => this.#isPlausible(event, cause, reportedLinks));
-    const repairedKeys = [...this.#conditionLedger.keysRepairedBy(event), ...this.#totalFailuresEndedBy(event)];
+    const repairedKeys = [
+      ...this.#conditionLedger.keysRepairedBy(event),
+      ...this.#totalFailuresEndedBy(event),
+    ];
     const repairedConditions = this.#conditionLedger.find(...repairedKeys);
     const links = [...recordedLinks, ...this.#inferCauses(event, recordedLinks)];
     const incidents = this.#incidentsFor(event, links, repairedConditions);
@@ -204,7 +207,10 @@ class Grouping {
     // A partitioned leader steps down because of the partition, even if other members have failed since.
     if (is(event, 'raft.steppedDown')) return this.#conditionLedger.find(['unresponsive', event.instance]);
     if (isAbout(event, 'raft')) return is(event, 'raft.majorityBack') ? repairedConditions : [];
-    return [...repairedConditions, ...this.#conditionLedger.find(['down', event.name], ...keysOpenedBy(event))];
+    return [
+      ...repairedConditions,
+      ...this.#conditionLedger.find(['down', event.name], ...keysOpenedBy(event)),
+    ];
   }
 
   #incidentForRoot(event: Event, links: readonly Link[]): IncidentGraph | undefined {

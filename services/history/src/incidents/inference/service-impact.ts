@@ -6,7 +6,7 @@ import { createEvent, type Event, is, isAbout } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
 import { failedPeriod, mergeSamples } from '../model/samples.js';
-import { covers, forever, mergeSpans, type Span, widenSpan, subtractSpans } from '../model/spans.js';
+import { covers, forever, mergeSpans, type Span, subtractSpans, widenSpan } from '../model/spans.js';
 import { detectionMs, inFlightMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 import { type Progress, threatensTraffic } from './progress.js';
@@ -68,7 +68,8 @@ export function attributeServiceOutages(
         podOutages.find((span) => overlapsOrAdjoins(span, period)) ??
         riskPeriods.findLast((span) => overlapsOrAdjoins(span, period)) ??
         podOutages.findLast(
-          (span) => span.fromMs <= period.toMs && overlapsOrAdjoins(widenSpan(span, 0, sampleGapMs), failurePeriod),
+          (span) =>
+            span.fromMs <= period.toMs && overlapsOrAdjoins(widenSpan(span, 0, sampleGapMs), failurePeriod),
         );
       return [attributedSpan?.graph];
     });
@@ -130,7 +131,9 @@ function findRiskPeriods(
   for (const [graph, { open, exposure }] of progress) {
     const leadMs = isAbout(graph.root, 'app', 'container') ? sampleGapMs : simultaneousMs;
     const fromMs = Math.min(graph.startMs, graph.root.earliestMs) - leadMs;
-    const lastServiceEvent = graph.eventsAbout(service).findLast((event) => !is(event, 'endpoint.added', 'proxy.added'));
+    const lastServiceEvent = graph
+      .eventsAbout(service)
+      .findLast((event) => !is(event, 'endpoint.added', 'proxy.added'));
     if (lastServiceEvent !== undefined) {
       const isOpen = open.some(({ type, name }) => type === 'appFailing' && name === `service/${service}`);
       serviceRisks.push({ graph, fromMs, toMs: isOpen ? forever : lastServiceEvent.timeMs + sampleGapMs });

@@ -57,7 +57,8 @@ export function addMachineFailures(events: readonly Event[], components: readonl
     const machineComponents = allComponents.filter((name) => machineNameOf(name) === machine);
     const isSimultaneous = ({ timeMs }: Event) => Math.abs(timeMs - firstFailure.timeMs) < timingErrorMs;
     const hitsMachine = (event: Event) =>
-      isSimultaneous(event) && [event.name, ...event.targets].some((name) => machineComponents.includes(name));
+      isSimultaneous(event) &&
+      [event.name, ...event.targets].some((name) => machineComponents.includes(name));
     const machineFailures = failures.filter((event) => hitsMachine(event) && !replacements.has(event));
     const isMachineKnownDown = machineFailures.some((failure) => failure.machine !== undefined);
     const haveAllFailed =

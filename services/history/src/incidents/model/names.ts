@@ -9,7 +9,8 @@ export const componentKindOf = (name: string): string | undefined =>
   parseInstanceName(name)?.description.kind;
 
 /** Whether the component only monitors the cluster, as the history service does. */
-export const isObserver = (name: string): boolean => parseInstanceName(name)?.description.isExemptFromFaults === true;
+export const isObserver = (name: string): boolean =>
+  parseInstanceName(name)?.description.isExemptFromFaults === true;
 
 export function isComponentKind(name: string, ...kinds: readonly string[]): boolean {
   const kind = componentKindOf(name);

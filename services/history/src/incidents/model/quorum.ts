@@ -37,12 +37,20 @@ export function deriveQuorumEvents({ events, failures, memberships, writeOutages
     const causes = downtimes
       .filter((downtime) => covers(downtime, span.fromMs))
       .map(({ onset }) => toReference(onset));
-    const quorumLost = createEvent({ ...quorumFields, kind: 'raft.majorityLost', timeMs: span.fromMs, causes });
+    const quorumLost = createEvent({
+      ...quorumFields,
+      kind: 'raft.majorityLost',
+      timeMs: span.fromMs,
+      causes,
+    });
     const timeMs = Math.min(span.toMs, outage.toMs);
     if (!Number.isFinite(timeMs)) return [quorumLost];
     const recovery = downtimes.find(({ toMs }) => toMs === timeMs)?.end ?? [];
     const recoveryCauses = [quorumLost, recovery].flat().map(toReference);
-    return [quorumLost, createEvent({ ...quorumFields, kind: 'raft.majorityBack', timeMs, causes: recoveryCauses })];
+    return [
+      quorumLost,
+      createEvent({ ...quorumFields, kind: 'raft.majorityBack', timeMs, causes: recoveryCauses }),
+    ];
   });
 }
 

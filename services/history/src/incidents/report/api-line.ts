@@ -5,7 +5,7 @@ import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
-import { totalDurationMs, mergeSpans, overlap } from '../model/spans.js';
+import { mergeSpans, overlap, totalDurationMs } from '../model/spans.js';
 import { simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
@@ -49,7 +49,9 @@ export function apiCaveats(assessment: Assessment, model: ClusterModel): string[
   const slowByKind = Multimap.of(isProlonged(api, model) ? [] : api.slow, ({ request }) => [request]);
   const slowRequestTexts = [...slowByKind].flatMap(([request, spans]) => {
     const slowestMs = Math.max(...spans.map(({ fromMs, toMs }) => toMs - fromMs));
-    return slowestMs > thresholdMs ? `The slowest API ${request} request took ${formatTimeSpan(slowestMs)}` : [];
+    return slowestMs > thresholdMs
+      ? `The slowest API ${request} request took ${formatTimeSpan(slowestMs)}`
+      : [];
   });
   return serverStalls === undefined ? slowRequestTexts : [serverStalls, ...slowRequestTexts];
 }

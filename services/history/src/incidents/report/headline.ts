@@ -1,4 +1,4 @@
-import { pluralize, formatTimeSpan } from '@kubelab/history/incident-text';
+import { formatTimeSpan, pluralize } from '@kubelab/history/incident-text';
 import type { StepKind } from '@kubelab/telemetry';
 import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';

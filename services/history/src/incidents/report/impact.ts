@@ -4,7 +4,7 @@ import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
-import { totalDurationMs, mergeSpans, type Span } from '../model/spans.js';
+import { mergeSpans, type Span, totalDurationMs } from '../model/spans.js';
 import { apiCaveats, describeApiImpact } from './api-line.js';
 import { formatBySeverity, type ImpactLine } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';

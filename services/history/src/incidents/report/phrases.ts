@@ -1,5 +1,5 @@
 import { formatTimeSpan } from '@kubelab/history/incident-text';
-import { totalDurationMs, type Span } from '../model/spans.js';
+import { type Span, totalDurationMs } from '../model/spans.js';
 
 const namesMax = 3;
 

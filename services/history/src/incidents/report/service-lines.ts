@@ -1,6 +1,6 @@
 // Writes the lines of an incident report that describe the impact on each Service.
 
-import { pluralize, formatTimeSpan } from '@kubelab/history/incident-text';
+import { formatTimeSpan, pluralize } from '@kubelab/history/incident-text';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { ReadyEndpointCounts } from '../availability/readiness.js';
 import { spansWithState, type TargetStates } from '../availability/states.js';
@@ -92,7 +92,9 @@ function findingsText({ noPod, failures, failed, succeeded }: ServiceImpact): st
 
 function describeOutage(impact: ServiceImpact, nowMs: number): ImpactLine {
   const { measured, down } = impact;
-  const ports = measured.ports.filter((port) => intersectSpans([spansWithState(port, 'down'), down]).length > 0);
+  const ports = measured.ports.filter(
+    (port) => intersectSpans([spansWithState(port, 'down'), down]).length > 0,
+  );
   const portNames = ports.length < measured.ports.length ? ports.flatMap(({ port }) => port ?? []) : [];
   const subject = `${servicesText([measured.service])}${portNames.length > 0 ? ` (port ${listText(portNames)})` : ''}`;
   const findings = findingsText(impact);
@@ -135,7 +137,12 @@ function describeUnattributed(
   const subject = servicesText([service]);
   const outage = `${subject} had ${hasNoEndpoints ? 'no ready pod' : 'failed requests'} for ${durationText(outages, nowMs)}`;
   return [
-    { subject, severity: 'unattributed', lengthMs: totalDurationMs(outages, nowMs), text: markUnattributed(outage) },
+    {
+      subject,
+      severity: 'unattributed',
+      lengthMs: totalDurationMs(outages, nowMs),
+      text: markUnattributed(outage),
+    },
   ];
 }
 

@@ -62,7 +62,10 @@ export function shortenCrashLoops(evidence: Evidence, context: Context): Evidenc
 /**
  * Serializes the fields that shortening must not change. `marks[0]` identifies the incident's first failure.
  */
-function fingerprintOf({ marks, incident: { title, state, startMs, lastMs, open } }: TrackedIncident): string {
+function fingerprintOf({
+  marks,
+  incident: { title, state, startMs, lastMs, open },
+}: TrackedIncident): string {
   return JSON.stringify([marks[0], title, state, startMs, lastMs, open.toSorted()]);
 }
 

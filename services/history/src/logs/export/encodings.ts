@@ -1,5 +1,12 @@
 import { isObject } from '@kubelab/api';
-import { int, message, ProtobufError, ProtobufWriter, nestedMessage, wireTypes } from '@kubelab/wire/protobuf';
+import {
+  int,
+  message,
+  nestedMessage,
+  ProtobufError,
+  ProtobufWriter,
+  wireTypes,
+} from '@kubelab/wire/protobuf';
 import type { AnyValue, KeyValue, LogRecord, ResourceLogs } from './records.js';
 
 /** A wire format for exporting logs over OTLP/HTTP. */

@@ -110,7 +110,8 @@ export class ContainerManager {
       case 'check':
         return this.#checkRunning(context, action.run);
       case 'start': {
-        if (action.after !== undefined) this.#incidentSteps.recordExit(context, action.after, { isFinal: false });
+        if (action.after !== undefined)
+          this.#incidentSteps.recordExit(context, action.after, { isFinal: false });
         const waitMs = action.after === undefined ? 0 : this.#applyBackOff(context, action.after);
         return waitMs > 0 ? waitMs : this.#startContainer(context, action.attempt, action.after);
       }
@@ -138,7 +139,9 @@ export class ContainerManager {
     // Kubernetes kills and restarts an unhealthy container in a single sync, so it measures the back-off from
     // the previous exit. Strict mode does the same.
     const exitedAtMs =
-      world.isStrict && containerState.unhealthyRunId === run.id ? containerState.lastExitMs : run.finishedAtMs;
+      world.isStrict && containerState.unhealthyRunId === run.id
+        ? containerState.lastExitMs
+        : run.finishedAtMs;
     containerState.lastExitMs = run.finishedAtMs;
     if (run.interrupted === true || exitedAtMs === undefined) return 0;
     const remainingMs = backoff.remainingMs(key, exitedAtMs, world.clock.nowMs());
@@ -243,7 +246,8 @@ export class ContainerManager {
       if (!(error instanceof ConfigError) && !(error instanceof RuntimeError)) throw error;
       span?.end(error);
       const reason = error instanceof ConfigError ? 'CreateContainerConfigError' : error.reason;
-      if (reason === 'RunContainerError') this.#incidentSteps.recordStart(context, previousRun, 'tries to start');
+      if (reason === 'RunContainerError')
+        this.#incidentSteps.recordStart(context, previousRun, 'tries to start');
       const isFinalFailure =
         reason === 'RunContainerError' && !shouldRestart(pod, container, { exitCode: startErrorExitCode });
       containerState.waiting = isFinalFailure ? undefined : { reason, message: error.message };
@@ -271,7 +275,9 @@ export class ContainerManager {
       annotations: {
         [terminationPathAnnotation]: container.terminationMessagePath ?? terminationPathDefault,
         [sandboxAttemptAnnotation]: String(sandbox.attempt ?? 0),
-        ...(podState.restartAllCount ? { [restartAllCountAnnotation]: String(podState.restartAllCount) } : {}),
+        ...(podState.restartAllCount
+          ? { [restartAllCountAnnotation]: String(podState.restartAllCount) }
+          : {}),
         ...(savedBackoffMs === undefined ? {} : { [backoffAnnotation]: String(savedBackoffMs) }),
       },
       stdin: container.stdin === true,
@@ -357,7 +363,8 @@ export class ContainerManager {
   async #evaluateProbes(context: ContainerContext, run: ContainerStatus): Promise<number> {
     const { queue, stopper } = this.#dependencies;
     const { pod, container, containerState, sandbox } = context;
-    if (containerState.probeRun?.id !== run.id) containerState.probeRun = { id: run.id, probeStates: new Map() };
+    if (containerState.probeRun?.id !== run.id)
+      containerState.probeRun = { id: run.id, probeStates: new Map() };
     containerState.lastProbeTimesMs ??= new Map();
     const dependencies = {
       ...this.#dependencies,

@@ -34,8 +34,8 @@ export interface Credential {
 export interface CertificateSource {
   /**
    * Returns the credential, or a message that explains why it is not issued yet. The call never waits for the
-   * signer: each call takes the next step of a request or renewal. `sourceId` identifies the source within its
-   * pod.
+   * signer: each call takes the next step of a request or renewal. `sourceId` identifies the source within
+   * its pod.
    */
   get(pod: Pod, sourceId: string, source: PodCertificateProjection): Promise<Credential | string>;
   forget(uid: string): void;

@@ -72,7 +72,10 @@ export class PodCertificates implements CertificateSource {
     const { issuedCredential, refusalMessage: message = problem } = certificateState;
     if (issuedCredential === undefined) return message;
     // The pod keeps its old certificate, so that its containers are still probed and restarted.
-    if (certificateState.refusalMessage !== undefined || nowMs >= issuedCredential.refreshAtMs + overdueAfterMs) {
+    if (
+      certificateState.refusalMessage !== undefined ||
+      nowMs >= issuedCredential.refreshAtMs + overdueAfterMs
+    ) {
       const reason =
         nowMs >= issuedCredential.expiresAtMs ? 'CertificateExpired' : 'CertificateOverdueForRefresh';
       this.#dependencies.events.record(pod, { type: 'Warning', reason, message });

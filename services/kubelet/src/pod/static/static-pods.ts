@@ -41,7 +41,10 @@ export class StaticPods {
     if (this.#options.directory === undefined) return;
     void this.#sync();
     const { world } = this.#options;
-    this.#timer = world.timers.setInterval(() => void this.#sync(), timingsOf(world).staticPodCheckIntervalMs);
+    this.#timer = world.timers.setInterval(
+      () => void this.#sync(),
+      timingsOf(world).staticPodCheckIntervalMs,
+    );
   }
 
   stop(): void {

@@ -108,7 +108,10 @@ export class StatusReporter {
     const nowMs = world.clock.monotonicMs();
     const { backgroundWrite } = podState;
     if (backgroundWrite !== undefined) {
-      if (backgroundWrite.statusJson !== statusJson && nowMs - backgroundWrite.startedAtMs >= cancelOutdatedWriteAfterMs)
+      if (
+        backgroundWrite.statusJson !== statusJson &&
+        nowMs - backgroundWrite.startedAtMs >= cancelOutdatedWriteAfterMs
+      )
         backgroundWrite.abortController.abort();
       return undefined;
     }
@@ -134,13 +137,11 @@ export class StatusReporter {
       const patch = { status: statusPatch(status) };
       const deadlineOption = isStaticPod(pod) ? { deadlineMs: staticPodWriteTimeoutMs } : {};
       const sentAtMs = tracer?.nowMs();
-      const updatedPod = await client
-        .for<Pod>(podKind)
-        .patch(target, 'strategic', patch, {
-          trace: podState.trace,
-          signal: abortController.signal,
-          ...deadlineOption,
-        });
+      const updatedPod = await client.for<Pod>(podKind).patch(target, 'strategic', patch, {
+        trace: podState.trace,
+        signal: abortController.signal,
+        ...deadlineOption,
+      });
       recordReadiness({ tracer, clock: world.clock }, { pod, podState }, status, sentAtMs);
       podState.writtenStatus = statusJson;
       podState.writtenVersion = updatedPod.metadata.resourceVersion;

@@ -112,7 +112,10 @@ export async function findNewestLogFiles(
   return files;
 }
 
-function linkPathsOf({ namespace, name: pod, uid }: PodSandbox, { id, name, attempt }: LoggedContainer): string[] {
+function linkPathsOf(
+  { namespace, name: pod, uid }: PodSandbox,
+  { id, name, attempt }: LoggedContainer,
+): string[] {
   // Collectors expect an id of 64 hexadecimal digits. File names are truncated to 255 characters, as in
   // Kubernetes.
   const hexId = createHash('sha256').update(id).digest('hex');

@@ -1,10 +1,10 @@
 import {
   buildExecPlan,
+  buildRunPlan,
   InvalidBundleError,
   monitorFiles,
   monitorPlan,
   type Process,
-  buildRunPlan,
   type Spec,
   type Stage,
   type StageStep,

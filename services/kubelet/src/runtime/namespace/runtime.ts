@@ -56,12 +56,12 @@ import { copyTools } from './host/tools.js';
 import { NamespaceImages, type RegistrySettings } from './image/images.js';
 import { type PodNetwork, setUpPodNetwork } from './network/pod-network.js';
 import { connectToPodPort } from './network/port-forward.js';
-import { StartupNotices } from './startup-notices.js';
 import { nodeFileName, nodeResourceNames, type SandboxFile } from './records.js';
 import { findContainerProblem } from './refusals.js';
 import { killPauseProcess, pausePlanFile, startPauseProcess } from './sandbox.js';
 import { systemPath } from './shell.js';
 import { missingCapabilities } from './spec.js';
+import { StartupNotices } from './startup-notices.js';
 import { findSysctlProblem } from './sysctls.js';
 import { killPodProcesses } from './tear-down.js';
 import { findUserNamespaceProblem } from './user-namespace.js';
@@ -309,7 +309,9 @@ export class NamespaceRuntime implements ContainerRuntime {
       ...startupFiles,
     ];
     // Remove the files that a kubelet left when it exited during a start.
-    const leftoverFiles = (await world.disk.list(directory)).filter((name) => startupFileNames.includes(name));
+    const leftoverFiles = (await world.disk.list(directory)).filter((name) =>
+      startupFileNames.includes(name),
+    );
     await Promise.all(leftoverFiles.map((name) => world.disk.remove(`${directory}/${name}`)));
     const target = {
       config,

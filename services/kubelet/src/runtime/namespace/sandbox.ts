@@ -6,8 +6,8 @@ import { readText, writeScratch } from '../process/files.js';
 import { readRecordedProcess } from '../recorded-process.js';
 import type { MonitorDependencies } from './monitor.js';
 import { attachPod, type PodNetwork } from './network/pod-network.js';
-import { StartupNotices } from './startup-notices.js';
 import { buildPodFiles } from './pod-files.js';
+import { StartupNotices } from './startup-notices.js';
 import { sysctlsOf } from './sysctls.js';
 import { firstHostIdOf, idsPerPod } from './user-namespace.js';
 

@@ -273,7 +273,9 @@ export const criMethods = {
     'RuntimeService',
     'RuntimeConfig',
     emptyMessage,
-    message({ linux: nestedMessage(1, () => message({ cgroupDriver: enumField(1, ['SYSTEMD', 'CGROUPFS']) })) }),
+    message({
+      linux: nestedMessage(1, () => message({ cgroupDriver: enumField(1, ['SYSTEMD', 'CGROUPFS']) })),
+    }),
   ),
   runPodSandbox: defineMethod(
     'RuntimeService',

@@ -121,7 +121,7 @@ export const fileBehaviours: readonly Behaviour[] = [
         attempt += 1
       )
         await world.timers.sleep(50);
-      assert.ok(!(await world.disk.exists(sandbox?.directory ?? '/')), "the pod directory is deleted");
+      assert.ok(!(await world.disk.exists(sandbox?.directory ?? '/')), 'the pod directory is deleted');
     },
   },
   {
@@ -239,7 +239,9 @@ export const fileBehaviours: readonly Behaviour[] = [
       });
       const waitingState = await pod.until(
         'refused',
-        () => pod.containerStatus('out')?.state?.waiting?.message !== undefined && pod.containerStatus('out')?.state?.waiting,
+        () =>
+          pod.containerStatus('out')?.state?.waiting?.message !== undefined &&
+          pod.containerStatus('out')?.state?.waiting,
       );
       assert.match(waitingState.message ?? '', /failed to prepare subPath .* points outside the volume/);
       await pod.until('the other container runs', () => pod.containerStatus()?.state?.running);

@@ -188,7 +188,7 @@ export const imageSettings: readonly Behaviour[] = [
       assert.match(await noShebangPod.output(), /exec format error/i);
       assert.ok(
         [1, 255].includes((await noShebangPod.untilTerminated()).exitCode),
-        "the exit code is 1, or 255 with runc 1.2 and later",
+        'the exit code is 1, or 255 with runc 1.2 and later',
       );
       assert.match(
         (await directoryPod.untilTerminated()).message ?? '',

@@ -320,7 +320,9 @@ export const isolationBehaviours: readonly Behaviour[] = [
       });
       const waitingState = await pod.until(
         'waiting',
-        () => pod.containerStatus()?.state?.waiting?.message !== undefined && pod.containerStatus()?.state?.waiting,
+        () =>
+          pod.containerStatus()?.state?.waiting?.message !== undefined &&
+          pod.containerStatus()?.state?.waiting,
       );
       assert.equal(waitingState.reason, 'CreateContainerConfigError');
       assert.match(waitingState.message ?? '', /container has runAsNonRoot and image will run as root/);

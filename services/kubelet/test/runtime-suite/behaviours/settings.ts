@@ -49,7 +49,10 @@ export const podSettingBehaviours: readonly Behaviour[] = [
         ],
       });
       await pod.until('failed', () => pod.apiObject?.status?.phase === 'Failed');
-      assert.deepEqual([pod.containerStatus()?.restartCount, pod.containerStatus()?.state?.terminated?.exitCode], [1, 1]);
+      assert.deepEqual(
+        [pod.containerStatus()?.restartCount, pod.containerStatus()?.state?.terminated?.exitCode],
+        [1, 1],
+      );
     },
   },
   {

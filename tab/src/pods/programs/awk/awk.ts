@@ -3,9 +3,9 @@ import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
 import { linesOf } from '../../system/pipe.js';
 import { readFile, readInputs, resolvePath } from '../../system/task.js';
+import { requireSupportedName } from './awk-scanner.js';
 import { AwkInterpreter, type Jump } from './interpreter.js';
 import { parseAwk } from './parse.js';
-import { requireSupportedName } from './awk-scanner.js';
 import type { Rule } from './syntax.js';
 import { parseInputValue, unescapeString } from './values.js';
 

@@ -122,7 +122,10 @@ export function substitute(
   const result = replaceMatches(regex, text, ([match = ''], position) => {
     if (position > 0 && !isGlobal) return match;
     count += 1;
-    return partsAfterAmpersand.reduce((output, part) => enforceLengthLimit(output + match + part), leadingPart);
+    return partsAfterAmpersand.reduce(
+      (output, part) => enforceLengthLimit(output + match + part),
+      leadingPart,
+    );
   });
   return { text: result, count };
 }

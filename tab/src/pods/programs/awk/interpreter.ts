@@ -1,7 +1,13 @@
 import { enforceLengthLimit, ProgramError, UnsupportedError } from '../../system/errors.js';
 import { applyFunction, applyOperator, substitute } from './functions.js';
 import { AwkMemory, type Reference } from './memory.js';
-import { type Expression, isAssignable, type Statement, type AssignmentTarget, wholeRecord } from './syntax.js';
+import {
+  type AssignmentTarget,
+  type Expression,
+  isAssignable,
+  type Statement,
+  wholeRecord,
+} from './syntax.js';
 import { compileRegex, isTrue, parseInputValue, splitText, toNumber, toText, type Value } from './values.js';
 
 /**
@@ -154,7 +160,8 @@ export class AwkInterpreter {
     if (name === 'split') return this.#split(this.#evaluateText(first), second, third);
     if (name === 'sub' || name === 'gsub') {
       const target = third ?? wholeRecord;
-      if (!isAssignable(target)) throw new UnsupportedError(`${name}() on a value that cannot be assigned to`);
+      if (!isAssignable(target))
+        throw new UnsupportedError(`${name}() on a value that cannot be assigned to`);
       const regex = compileRegex(this.#regexText(first));
       const replacement = this.#evaluateText(second);
       const reference = this.#resolveTarget(target);

@@ -1,12 +1,12 @@
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import type { Source } from './awk-scanner.js';
 import {
+  type AssignmentTarget,
   argumentCounts,
   type Expression,
   type FunctionName,
-  isFunctionName,
   isAssignable,
-  type AssignmentTarget,
+  isFunctionName,
 } from './syntax.js';
 import { compileRegex, unescapeString } from './values.js';
 

@@ -1,6 +1,6 @@
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
-import { ExpressionParser } from './parse-expression.js';
 import { Source } from './awk-scanner.js';
+import { ExpressionParser } from './parse-expression.js';
 import { type AwkProgram, type Expression, type Rule, type Statement, wholeRecord } from './syntax.js';
 
 const programLengthMax = 4_096;

@@ -68,7 +68,12 @@ export type Expression =
       readonly target: AssignmentTarget;
       readonly value: Expression;
     }
-  | { readonly kind: 'increment'; readonly target: AssignmentTarget; readonly step: number; readonly isPrefix: boolean }
+  | {
+      readonly kind: 'increment';
+      readonly target: AssignmentTarget;
+      readonly step: number;
+      readonly isPrefix: boolean;
+    }
   | { readonly kind: 'call'; readonly name: FunctionName; readonly args: readonly Expression[] };
 
 /** The least and the greatest number of arguments of each function. */

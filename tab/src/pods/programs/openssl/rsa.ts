@@ -35,7 +35,8 @@ export function sign({ modulus, privateExponent }: RsaKey, digestInfo: string): 
 function randomPrime(random: Random, bits: number): bigint {
   const randomStart = BigInt(`0x${Buffer.from(random.bytes(bits / 8)).toString('hex')}`);
   for (let candidate = randomStart | (3n << BigInt(bits - 2)) | 1n; ; candidate += 2n) {
-    if (candidate % publicExponent === 1n || extendedGcd(smallPrimesMultiple, candidate).divisor !== 1n) continue;
+    if (candidate % publicExponent === 1n || extendedGcd(smallPrimesMultiple, candidate).divisor !== 1n)
+      continue;
     if (modPow(2n, candidate - 1n, candidate) === 1n) return candidate;
   }
 }

@@ -2,7 +2,14 @@
 
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
-import { fork, notFoundExitCode, onAbort, printLines, requireContainer, runProgram } from '../../system/task.js';
+import {
+  fork,
+  notFoundExitCode,
+  onAbort,
+  printLines,
+  requireContainer,
+  runProgram,
+} from '../../system/task.js';
 import type { Builtin } from './contract.js';
 
 const jobs: Builtin = (task, args, { state }) => {

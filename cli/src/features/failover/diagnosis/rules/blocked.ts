@@ -3,7 +3,7 @@
  * `row` is the failed test case.
  */
 import type { BudgetRecord, WorkloadRecord } from '../../evidence/contract.js';
-import { suggestSecondReplica, hostnameKey, specChange, topologySpreadChanges } from '../remedies.js';
+import { hostnameKey, specChange, suggestSecondReplica, topologySpreadChanges } from '../remedies.js';
 import { type Finding, type Row, symptomsIn, violates } from '../row.js';
 import {
   eventsOf,

@@ -6,16 +6,16 @@
 import type { Container } from '@kubelab/api';
 import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, Timed, WorkloadRecord } from '../../evidence/contract.js';
-import { suggestReadinessProbe, containerChange, replaceHandler } from '../remedies.js';
+import { containerChange, replaceHandler, suggestReadinessProbe } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
 import {
   canServe,
+  endpointPropagationMs,
   eventsOf,
   findOutages,
   isTargeted,
   nameOf,
   podsOf,
-  endpointPropagationMs,
   quoteLoggedError,
   stateAt,
 } from '../timeline.js';

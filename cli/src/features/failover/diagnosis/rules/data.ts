@@ -6,7 +6,7 @@ import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { type Finding, type Row, violates } from '../row.js';
-import { isTargeted, podsOf, endpointPropagationMs } from '../timeline.js';
+import { endpointPropagationMs, isTargeted, podsOf } from '../timeline.js';
 import { hasPersistentVolume, statefulReason } from '../workload-settings.js';
 
 /** Replication and flushing normally lag by less than this. */

@@ -6,16 +6,17 @@ import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod, Period } from '../../contract.js';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import {
-  suggestSecondReplica,
   findKnownRequest,
   hostnameKey,
   readinessProbeChanges,
   specChange,
+  suggestSecondReplica,
   topologySpreadChanges,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, overlaps, type Row, successRate, symptomsIn } from '../row.js';
 import {
   canServe,
+  endpointPropagationMs,
   eventsOf,
   findOutages,
   isAvailable,
@@ -24,7 +25,6 @@ import {
   nameOf,
   periodsWhere,
   podsOf,
-  endpointPropagationMs,
   servicesOf,
   stateAt,
 } from '../timeline.js';
@@ -86,7 +86,10 @@ export function detectUnreadyBystanders(row: Row, workload: WorkloadRecord): Fin
         JSON.stringify(stateAt(changes, fault.fromMs)?.containers);
     if (!bystanders.every(keptRunning) || probeFailures.some((event) => event?.message.includes('refused')))
       return [];
-    const periodBefore = { fromMs: Math.max(fault.fromMs, fromMs - 3_000), toMs: fromMs - timestampToleranceMs };
+    const periodBefore = {
+      fromMs: Math.max(fault.fromMs, fromMs - 3_000),
+      toMs: fromMs - timestampToleranceMs,
+    };
     if ((successRate(row, periodBefore) ?? 0) < 0.95) return [];
     const hasErrorStatus = probeFailures.every((event) => event?.message.includes('statuscode'));
     return [

@@ -6,15 +6,16 @@ import { humanDuration } from '@kubelab/chaos';
 import { socketSampleIntervalMs } from '@kubelab/history/sockets';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import {
-  suggestReadinessProbe,
   containerChange,
   findKnownRequest,
-  suggestRequestProbe,
   readinessProbeChanges,
   specChange,
+  suggestReadinessProbe,
+  suggestRequestProbe,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
 import {
+  endpointPropagationMs,
   eventsOf,
   isEndpoint,
   isInUse,
@@ -22,7 +23,6 @@ import {
   nameOf,
   periodsWhere,
   podsOf,
-  endpointPropagationMs,
   quoteLoggedError,
   servicesOf,
   stateAt,
@@ -49,7 +49,10 @@ export function detectUnreadyEndpoint(row: Row, workload: WorkloadRecord): Findi
           id: 'publishes-not-ready',
           certainty: service.isHeadless ? 'likely' : 'observed',
           workload,
-          explainedSymptoms: symptomsIn(row, { fromMs: fromMs - endpointPropagationMs, toMs: toMs + endpointPropagationMs }),
+          explainedSymptoms: symptomsIn(row, {
+            fromMs: fromMs - endpointPropagationMs,
+            toMs: toMs + endpointPropagationMs,
+          }),
           evidence: `Service ${nameOf(service)} has publishNotReadyAddresses, and kept ${nameOf(pod)} as an endpoint for ${humanDuration(toMs - fromMs)} while it was not ready.`,
           advice: 'Use publishNotReadyAddresses only in a separate Service for peer discovery.',
           changes: service.isHeadless
@@ -147,7 +150,11 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Fin
       const closedMs = wasPortClosed ? firstOpenSample.timeMs - socketSampleIntervalMs - readyAtMs : 0;
       const period = { fromMs: readyAtMs, toMs: errorBurst.at(-1)?.toMs ?? readyAtMs };
       // Errors that never stop, or that began before the pod became ready, have another cause.
-      if (!row.attempts.some(({ result, fromMs }) => result === 'ok' && fromMs > period.toMs + endpointPropagationMs))
+      if (
+        !row.attempts.some(
+          ({ result, fromMs }) => result === 'ok' && fromMs > period.toMs + endpointPropagationMs,
+        )
+      )
         return [];
       const logExcerpt = quoteLoggedError(pod, period);
       if (
@@ -166,7 +173,9 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Fin
       const baseFinding = { certainty, workload, explainedSymptoms: errorBurst } as const;
       if (probe === undefined) {
         const evidence = `${observation} Container ${container.name} has no readiness probe.`;
-        return [{ ...baseFinding, id: 'no-readiness-probe', evidence, ...suggestReadinessProbe(row, workload) }];
+        return [
+          { ...baseFinding, id: 'no-readiness-probe', evidence, ...suggestReadinessProbe(row, workload) },
+        ];
       }
       return [
         {

@@ -6,7 +6,15 @@ import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { containerChange, suggestShutdownDelay } from '../remedies.js';
 import { type Attempt, type Finding, type Row, symptomsIn } from '../row.js';
-import { canServe, eventsOf, isInUse, nameOf, podsOf, endpointPropagationMs, servicesOf } from '../timeline.js';
+import {
+  canServe,
+  endpointPropagationMs,
+  eventsOf,
+  isInUse,
+  nameOf,
+  podsOf,
+  servicesOf,
+} from '../timeline.js';
 import { findServingContainer, graceSeconds, preStopSeconds } from '../workload-settings.js';
 
 /** The client may notice an exit this long before the pod's status shows it. */
@@ -47,7 +55,14 @@ function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
     const hookMs = hasHookFailed ? 0 : (preStopSeconds(container) ?? 0) * 1_000;
     const isOverdue = exitedAtMs - deletedAtMs >= graceMs - statusDelayMs;
     const wasKilled = isOverdue && (exit?.lastExit?.code === 137 || hookMs > graceMs || graceMs === 0);
-    return { pod, deletedAtMs, exitedAtMs, wasKilled, hasHookFailed, sigtermDelayMs: Math.min(hookMs, graceMs) };
+    return {
+      pod,
+      deletedAtMs,
+      exitedAtMs,
+      wasKilled,
+      hasHookFailed,
+      sigtermDelayMs: Math.min(hookMs, graceMs),
+    };
   });
 }
 
@@ -58,14 +73,20 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
     // Selects errors that began before the endpoint removal had propagated. Later requests reach the pod only
     // over existing connections.
     const routedErrors = row.symptoms.filter(
-      ({ fromMs, toMs }) => fromMs <= deletedAtMs + endpointPropagationMs && toMs >= deletedAtMs + sigtermDelayMs - timestampToleranceMs,
+      ({ fromMs, toMs }) =>
+        fromMs <= deletedAtMs + endpointPropagationMs &&
+        toMs >= deletedAtMs + sigtermDelayMs - timestampToleranceMs,
     );
     const errorsAtExit = routedErrors.filter(({ toMs }) => toMs >= exitedAtMs - statusDelayMs);
     const isRejected = ({ fromMs, result }: Attempt): boolean =>
       fromMs >= deletedAtMs || result === 'refused';
     const shutdownDuration = humanDuration(exitedAtMs - deletedAtMs);
     const certainty = isInUse(row, workload) ? 'observed' : 'likely';
-    const baseFinding = { certainty, workload, ...suggestShutdownDelay(row, workload, hasHookFailed) } as const;
+    const baseFinding = {
+      certainty,
+      workload,
+      ...suggestShutdownDelay(row, workload, hasHookFailed),
+    } as const;
     if (wasKilled && errorsAtExit.length > 0) {
       const evidence = `${nameOf(pod)} was stopped with requests in progress when its grace period of ${graceSeconds(workload)} s ended.`;
       return { ...baseFinding, id: 'grace-period-too-short', explainedSymptoms: errorsAtExit, evidence };

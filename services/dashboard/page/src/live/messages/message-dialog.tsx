@@ -1,8 +1,8 @@
 import {
   formatBodyLines,
   type ListedMessage,
-  type OpenedMessage,
   type MessageWithBody,
+  type OpenedMessage,
 } from '@kubelab/telemetry/contents';
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';

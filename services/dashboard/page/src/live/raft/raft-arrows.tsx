@@ -21,7 +21,9 @@ export function RaftArrows({
   const recentFlows = useRecentMessages();
   const memberNames = snapshots.map(({ name }) => name);
   const voteArrows = snapshots.flatMap(({ name, status }) =>
-    status?.vote ? [{ from: name, to: status.vote, text: `vote in term ${status.term}`, variant: 'vote' }] : [],
+    status?.vote
+      ? [{ from: name, to: status.vote, text: `vote in term ${status.term}`, variant: 'vote' }]
+      : [],
   );
   const messageArrows = memberNames.flatMap((from) =>
     memberNames.map((to) => {

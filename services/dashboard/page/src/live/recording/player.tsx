@@ -46,12 +46,12 @@ function usePlaybackState(playback: Playback) {
     listeners.current.add(listener);
     return () => void listeners.current.delete(listener);
   };
-  return { positionMs: positionMs, isPlaying: isPlaying, speed, onFlow };
+  return { positionMs, isPlaying, speed, onFlow };
 }
 
 /** Plays a recording from any moment at any speed. Space starts and pauses, arrow keys move step by step. */
 export function Player({ playback }: { readonly playback: Playback }) {
-  const { positionMs: positionMs, isPlaying: isPlaying, speed, onFlow } = usePlaybackState(playback);
+  const { positionMs, isPlaying, speed, onFlow } = usePlaybackState(playback);
   const activeTab = useSignal<(typeof tabs)[number]>('Topology');
   const currentSelection = useSignal('');
   const states = playback.statesAt(positionMs.value);

@@ -26,7 +26,7 @@ export function Bands(props: {
   readonly select: (selection: string) => void;
 }) {
   const { chart, selected, select } = props;
-  const { externalClientsBox: externalClientsBox } = chart.layout;
+  const { externalClientsBox } = chart.layout;
   const rates = connectionRates();
   const sinceMs = clusterNowMs() - failureHighlightMs;
   const recentFailures = connectionFailures.value.filter(

@@ -71,7 +71,11 @@ export class ConnectionDots {
         const { element, track, startMs } = dot;
         const progress =
           (nowMs - startMs) / Math.min(travelMs.max, Math.max(travelMs.min, track.length / pixelsPerMs));
-        computePointOnTrack(track, { distance: progress * track.length, isReversed: false, sideOffset: 0 }, point);
+        computePointOnTrack(
+          track,
+          { distance: progress * track.length, isReversed: false, sideOffset: 0 },
+          point,
+        );
         element.style.transform = `translate(${point.x}px, ${point.y}px)`;
         if (progress >= 1 && this.#dots.delete(dot)) element.remove();
       }

@@ -281,11 +281,16 @@ export class FlowCanvas {
         context.lineWidth = width;
         context.beginPath();
         for (const particle of this.#particles) {
-          if (particle.group !== group || particle.widthIndex !== widthIndex || nowMs < particle.startMs) continue;
+          if (particle.group !== group || particle.widthIndex !== widthIndex || nowMs < particle.startMs)
+            continue;
           const { track, isReversed } = particle;
           const distance = ((nowMs - particle.startMs) / particle.flightMs) * track.length;
           // Each direction keeps to its right, so that requests and responses do not overlap.
-          computePointOnTrack(track, { distance: distance - particleLength, isReversed, sideOffset: laneOffset }, tail);
+          computePointOnTrack(
+            track,
+            { distance: distance - particleLength, isReversed, sideOffset: laneOffset },
+            tail,
+          );
           computePointOnTrack(track, { distance, isReversed, sideOffset: laneOffset }, head);
           context.moveTo(tail.x, tail.y);
           context.lineTo(head.x, head.y);

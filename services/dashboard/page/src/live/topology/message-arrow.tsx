@@ -29,8 +29,16 @@ export function MessageArrow({ layout }: { readonly layout: Layout }) {
     { x: 0, y: 0 },
     { x: 0, y: 0 },
   ];
-  computePointOnTrack(measuredRoute, { distance: measuredRoute.length / 2 - 2, isReversed: false, sideOffset: 0 }, tail);
-  computePointOnTrack(measuredRoute, { distance: measuredRoute.length / 2, isReversed: false, sideOffset: 0 }, head);
+  computePointOnTrack(
+    measuredRoute,
+    { distance: measuredRoute.length / 2 - 2, isReversed: false, sideOffset: 0 },
+    tail,
+  );
+  computePointOnTrack(
+    measuredRoute,
+    { distance: measuredRoute.length / 2, isReversed: false, sideOffset: 0 },
+    head,
+  );
   const degrees = (Math.atan2(head.y - tail.y, head.x - tail.x) * 180) / Math.PI;
   return (
     <div

@@ -69,7 +69,10 @@ export function usePlacement(
   const pods = useMemo(() => podFeed?.items.toSortedArray() ?? [], [podsVersion]);
   const nodes = useMemo(() => nodeFeed?.items.toSortedArray() ?? [], [nodesVersion]);
   const [replicaSets, statefulSets] = [useReplicaSets(''), useWorkloads('statefulsets', '')];
-  const listOwners = () => [...(replicaSets?.items.toSortedArray() ?? []), ...(statefulSets?.items.toSortedArray() ?? [])];
+  const listOwners = () => [
+    ...(replicaSets?.items.toSortedArray() ?? []),
+    ...(statefulSets?.items.toSortedArray() ?? []),
+  ];
   const services = useObjects({ path: '/api/v1/services' }, toServiceCard).items;
   const ingresses = useObjects({ path: '/apis/networking.k8s.io/v1/ingresses' }, toIngressCard).items;
   const slices = useObjects(slicesWithoutSelector, toSliceCard).items;

@@ -91,7 +91,9 @@ function isMutual(flows: PodLink['flows']): boolean {
 
 function formatTooltip({ flows, blockingFault }: PodLink): string {
   const lines = flows.map((flow) => `${flow.id}: ${flowText(flow, bytesText)}`);
-  return lines.concat(blockingFault === undefined ? [] : `fault ${blockingFault.id}: ${blockingFault.text}`).join('\n');
+  return lines
+    .concat(blockingFault === undefined ? [] : `fault ${blockingFault.id}: ${blockingFault.text}`)
+    .join('\n');
 }
 
 function unresponsivePodOf(connection: Connection): string[] {

@@ -48,7 +48,9 @@ export function Pod(props: {
         </span>
       )}
       {variant === 'line' ? <span class="pod-state">{stateLabel}</span> : null}
-      {variant === 'full' || variant === 'containers' ? <span class="pod-state">Pod · {stateLabel}</span> : null}
+      {variant === 'full' || variant === 'containers' ? (
+        <span class="pod-state">Pod · {stateLabel}</span>
+      ) : null}
       {(variant === 'containers' ? pod.containers : []).map((container) => (
         <span key={container.name} class={`pod-container ${highlightClass(['containers'])}`}>
           <strong>Container {container.name}</strong>

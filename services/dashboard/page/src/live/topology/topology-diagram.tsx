@@ -12,7 +12,7 @@ import { effectiveTheme } from '../../theme.js';
 import { useSize } from '../../ui/use-size.js';
 import { findBrokenLinks } from './broken-links.js';
 import { ComponentCard } from './component-card.js';
-import { FlowCanvas, type AnimationClock } from './flow-canvas.js';
+import { type AnimationClock, FlowCanvas } from './flow-canvas.js';
 import { lazyComponent } from './lazy-component.js';
 import { MachineBox } from './machine-box.js';
 import { MessageArrow } from './message-arrow.js';
@@ -105,7 +105,9 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
       !(isObserver(a) || isObserver(b) || isDrawnElsewhere(key));
     const busyKeys = new Set(
       links
-        .filter((link) => link.perSecond > 0 && shouldDraw(link) && !isInactive(link.a) && !isInactive(link.b))
+        .filter(
+          (link) => link.perSecond > 0 && shouldDraw(link) && !isInactive(link.a) && !isInactive(link.b),
+        )
         .map(({ key }) => key),
     );
     const drawnLinks = [...new Set([...busyKeys, ...expectedLinkKeys])].map((key) => ({
@@ -118,7 +120,7 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
     }));
     flowCanvas.current?.setLinks(drawnLinks, { selected, hiddenGroups });
   }, [links, selected, hiddenGroups, faults, expectedLinkKeys, joinedInactiveNames]);
-  return { canvas, flowCanvas: flowCanvas };
+  return { canvas, flowCanvas };
 }
 
 /** The diagram: machines with their pods, a canvas with the links, and a button for each component. */
@@ -132,7 +134,7 @@ export function TopologyDiagram(props: TopologyDiagramProps) {
   const { chart, scale } = useChart(componentNames, placement, size, downComponents);
   const layout = chart?.layout;
   const height = Math.floor((layout?.height ?? 0) * scale);
-  const { canvas, flowCanvas: flowCanvas } = useFlowCanvas(props, layout, scale);
+  const { canvas, flowCanvas } = useFlowCanvas(props, layout, scale);
   const linkAt = (event: MouseEvent) => flowCanvas.current?.linkAt(event.offsetX, event.offsetY);
   const statesByName = new Map(states.map((state) => [state.name, state]));
   const getCard = (name: string) => buildCard(name, statesByName.get(name), members);

@@ -28,8 +28,8 @@ export function TrafficLayer(props: {
   const routesOf = useMemo(() => memoizeRoutes(chart), [chart]);
   const openConnection = ({ id }: Connection) => select(`connection/${id}`);
   const dotLayerRef = useRef<HTMLDivElement>(null);
-  const latestProps = useRef({ routesOf: routesOf, selected, openConnection: openConnection });
-  latestProps.current = { routesOf: routesOf, selected, openConnection: openConnection };
+  const latestProps = useRef({ routesOf, selected, openConnection });
+  latestProps.current = { routesOf, selected, openConnection };
   useEffect(() => {
     if (dotLayerRef.current === null) return;
     const dots = new ConnectionDots(dotLayerRef.current, (connection) =>

@@ -24,8 +24,9 @@ export function useChart(
     [placement],
   );
   // The diagram shows external clients only if some row has a Service or an Ingress.
-  const hasExternalClients = rows?.some(({ headers }) => headers.some(({ kind }) => kind !== 'workload')) ?? false;
-  const contents = { componentNames: componentNames, show, rows: rowSizes, hasExternalClients, hasOtherNodes, foreignNodes };
+  const hasExternalClients =
+    rows?.some(({ headers }) => headers.some(({ kind }) => kind !== 'workload')) ?? false;
+  const contents = { componentNames, show, rows: rowSizes, hasExternalClients, hasOtherNodes, foreignNodes };
   const scaledLayout = useMemo(
     () => (frame.width > 0 ? fitLayout(contents, frame) : undefined),
     [frame, JSON.stringify(contents)],

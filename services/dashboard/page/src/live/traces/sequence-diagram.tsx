@@ -4,9 +4,9 @@ import { durationText } from '../../model/format.js';
 import {
   buildSequence,
   type SequenceArrow,
+  type SimplifiedNode,
   spanGroupOf,
   spanSubject,
-  type SimplifiedNode,
 } from '../../model/trace-layout.js';
 import { useSize } from '../../ui/use-size.js';
 

@@ -10,9 +10,9 @@ import { endOfFirstBurst } from '../../model/trace-axis.js';
 import {
   essentialSpans,
   mainPath,
+  type SimplifiedNode,
   spanGroups,
   spanSubject,
-  type SimplifiedNode,
   type TraceNode,
 } from '../../model/trace-layout.js';
 import { route, setQuery } from '../../router.js';

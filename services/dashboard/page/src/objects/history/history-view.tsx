@@ -10,7 +10,7 @@ import { kinds, useKinds } from '../discovery.js';
 import { parseNamespaceSegment } from '../links.js';
 import { formatDateTime, indexAt, searchChanges } from '../model/history.js';
 import { findKind } from '../model/kinds.js';
-import { ErrorNotice, StaleDataBanner, NamespaceField, Spinner } from '../parts.js';
+import { ErrorNotice, NamespaceField, Spinner, StaleDataBanner } from '../parts.js';
 import { ChangeDetail, RevisionComparison } from './history-detail.js';
 import { ChangeTable, Slider } from './history-parts.js';
 import { useChanges } from './use-changes.js';
@@ -112,7 +112,8 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
   // In the URL, `at` is the selected revision and `from` is the revision to compare it with. 0 means unset.
   const requestedRevision = Number(query.get('at') ?? 0);
   const comparisonRevision = Number(query.get('from') ?? 0);
-  if (error !== undefined && changeList === undefined) return <ErrorNotice error={error} subject="The history" />;
+  if (error !== undefined && changeList === undefined)
+    return <ErrorNotice error={error} subject="The history" />;
   if (changeList === undefined) return <Spinner subject="the changes" />;
   const changes = searchChanges(changeList.changes, query.get('q') ?? '');
   const isOpenEnded = scope.untilMs === undefined;

@@ -1,6 +1,6 @@
 import type { Node, NodeCondition, Taint } from '@kubelab/api';
 import { quantityValue } from '@kubelab/api/quantity';
-import { type ResourceAmounts, addAmounts, bytesText, cpuText, type PodInfo, zeroAmounts } from './pods.js';
+import { addAmounts, bytesText, cpuText, type PodInfo, type ResourceAmounts, zeroAmounts } from './pods.js';
 
 /** The data that the Nodes view stores per node. */
 export interface NodeInfo {

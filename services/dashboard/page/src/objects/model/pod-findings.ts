@@ -69,7 +69,11 @@ function podFindings(pod: Pod): Finding[] {
     });
   const disruption = conditionOf(pod, 'DisruptionTarget');
   if (disruption?.status === 'True')
-    findings.push({ severity: 'bad', title: disruption.reason ?? 'Disrupted', text: disruption.message ?? '' });
+    findings.push({
+      severity: 'bad',
+      title: disruption.reason ?? 'Disrupted',
+      text: disruption.message ?? '',
+    });
   return findings;
 }
 

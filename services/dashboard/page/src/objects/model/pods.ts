@@ -102,7 +102,9 @@ export const podTones: readonly PodTone[] = ['ready', 'starting', 'pending', 'fa
  * it if that is more, plus the overhead.
  */
 export function podAmounts({ spec }: Pod, field: 'requests' | 'limits'): ResourceAmounts {
-  const parseAmounts = (resources: { requests?: StringMap; limits?: StringMap } | undefined): ResourceAmounts => ({
+  const parseAmounts = (
+    resources: { requests?: StringMap; limits?: StringMap } | undefined,
+  ): ResourceAmounts => ({
     cpu: quantityValue(resources?.[field]?.cpu),
     memoryBytes: quantityValue(resources?.[field]?.memory),
   });

@@ -176,7 +176,8 @@ export interface Progress {
 
 /** Returns the progress of a rollout, with the same checks in the same order as `kubectl rollout status`. */
 export function progressOf(workload: Workload): Progress {
-  const { kind, desired, updated, available, ready, total, isGenerationObserved, paused, failureMessage } = workload;
+  const { kind, desired, updated, available, ready, total, isGenerationObserved, paused, failureMessage } =
+    workload;
   const makeProgress = (state: ProgressState, done: number, text: string): Progress => ({
     state,
     text,
@@ -185,7 +186,8 @@ export function progressOf(workload: Workload): Progress {
   });
   if (kind === 'Job') return jobProgress(workload, makeProgress);
   if (failureMessage !== '') return makeProgress('stalled', available, failureMessage);
-  if (!isGenerationObserved) return makeProgress('progressing', 0, 'The controller has not seen the change yet');
+  if (!isGenerationObserved)
+    return makeProgress('progressing', 0, 'The controller has not seen the change yet');
   if (paused)
     return makeProgress('paused', available, 'Paused: template changes are applied when the rollout resumes');
   if (workload.usesOnDeleteStrategy) {

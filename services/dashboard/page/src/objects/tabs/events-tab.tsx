@@ -5,7 +5,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { queryHistory } from '../../history-client.js';
 import { Notice } from '../../ui/notice.js';
 import type { RawRow } from '../model/table.js';
-import { Age, ErrorNotice, StaleDataBanner, Spinner } from '../parts.js';
+import { Age, ErrorNotice, Spinner, StaleDataBanner } from '../parts.js';
 import { useFeed } from '../use-feed.js';
 
 interface EventLine {

@@ -80,7 +80,14 @@ export function buildMarks(
 ): ChartMarker[] {
   const keepVisible = (marks: readonly ChartMarker[]) =>
     marks.filter(({ fromMs, toMs }) => toMs >= sinceMs && fromMs <= untilMs).slice(-marksMax);
-  const toIncidentMark = ({ id, title, state, startMs, recoveredMs, lastMs }: IncidentSummary): ChartMarker => ({
+  const toIncidentMark = ({
+    id,
+    title,
+    state,
+    startMs,
+    recoveredMs,
+    lastMs,
+  }: IncidentSummary): ChartMarker => ({
     kind: 'incident',
     fromMs: startMs,
     toMs: recoveredMs ?? (state === 'ongoing' ? Math.max(startMs, untilMs) : lastMs),

@@ -40,6 +40,7 @@ const lazyModules = [
   'services/apiserver/src/non-resource-paths.ts',
   'services/controller-manager/src/controllers/devices/device-evictions.ts',
   'services/controller-manager/src/controllers/migration/migrate.ts',
+  'services/history/src/diagnosis/pod.ts',
   'services/history/src/incidents/report/incident.ts',
   'services/kubelet/src/pod/volumes/certificate-files.ts',
   'tab/src/shell/complete.ts',

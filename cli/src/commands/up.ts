@@ -32,53 +32,10 @@ export function addUpCommand(
   getDataDirectory: () => string,
   exit: (code: number) => void,
 ): void {
-  const command = program
-    .command('up')
-    .description('start the cluster; Ctrl-C stops it and keeps its state')
-    .option(
-      '--nodes <n>',
-      `number of nodes; each has a kubelet and a kube-proxy (default: ${defaultNodes})`,
-      parseWholeNumber,
-    )
-    .option('--config <file>', 'a YAML file that describes the whole cluster (docs/tasks/resizing.md)')
-    .option(
-      '--without <kind>',
-      `omit a component (${optionalKinds.join(', ')}) until you run 'kubelab add KIND'; can be repeated`,
-      (text: string, earlierKinds: readonly string[] = []) => [...earlierKinds, ...text.split(',')],
-    )
-    .option(
-      '--hollow-nodes <n>',
-      'number of extra simulated nodes, whose pods run no processes',
-      parseWholeNumber,
-    )
-    .addOption(
-      new Option(
-        '--runtime <name>',
-        'how pods run: `namespace` runs containers from images (the default, if this machine supports it); `process` runs host processes',
-      ).choices(runtimeNames),
-    )
-    .addOption(
-      new Option(
-        '--oci-runtime <name>',
-        'OCI runtime to use until the cluster stops (default: the first one that works)',
-      ).choices(ociRuntimeNames),
-    )
-    .addOption(
-      new Option(
-        '--ip-families <families>',
-        'IP families of pods and Services (default: ipv4); IPv6 needs --runtime namespace',
-      ).choices(ipFamilyChoices),
-    )
-    .option(
-      '--container-runtime-endpoint <address>',
-      'run pods with containerd or CRI-O, for example unix:///run/containerd/containerd.sock',
-    )
-    .addOption(
-      new Option(
-        '--proxy-mode <mode>',
-        'how Service traffic reaches pods: through the kube-proxy process (the default), or through nftables rules, which requires --runtime namespace',
-      ).choices(proxyModes),
-    )
+  const command = program.command('up').description('start the cluster; Ctrl-C stops it and keeps its state');
+  addTopologyOptions(command);
+  addPodOptions(command);
+  command
     .option('--port <port>', 'API port; all other ports are derived from it', parseWholeNumber)
     .option(
       '--advertise-address <ip>',
@@ -122,6 +79,60 @@ export function addUpCommand(
     .action(async () => {
       if (await runUp(host, getDataDirectory(), command)) exit(0);
     });
+}
+
+/** Adds the options that choose the nodes and components. */
+function addTopologyOptions(command: Command): void {
+  command
+    .option(
+      '--nodes <n>',
+      `number of nodes; each has a kubelet and a kube-proxy (default: ${defaultNodes})`,
+      parseWholeNumber,
+    )
+    .option('--config <file>', 'a YAML file that describes the whole cluster (docs/tasks/resizing.md)')
+    .option(
+      '--without <kind>',
+      `omit a component (${optionalKinds.join(', ')}) until you run 'kubelab add KIND'; can be repeated`,
+      (text: string, earlierKinds: readonly string[] = []) => [...earlierKinds, ...text.split(',')],
+    )
+    .option(
+      '--hollow-nodes <n>',
+      'number of extra simulated nodes, whose pods run no processes',
+      parseWholeNumber,
+    );
+}
+
+/** Adds the options for how pods run and how traffic reaches them. */
+function addPodOptions(command: Command): void {
+  command
+    .addOption(
+      new Option(
+        '--runtime <name>',
+        'how pods run: `namespace` runs containers from images (the default, if this machine supports it); `process` runs host processes',
+      ).choices(runtimeNames),
+    )
+    .addOption(
+      new Option(
+        '--oci-runtime <name>',
+        'OCI runtime to use until the cluster stops (default: the first one that works)',
+      ).choices(ociRuntimeNames),
+    )
+    .addOption(
+      new Option(
+        '--ip-families <families>',
+        'IP families of pods and Services (default: ipv4); IPv6 needs --runtime namespace',
+      ).choices(ipFamilyChoices),
+    )
+    .option(
+      '--container-runtime-endpoint <address>',
+      'run pods with containerd or CRI-O, for example unix:///run/containerd/containerd.sock',
+    )
+    .addOption(
+      new Option(
+        '--proxy-mode <mode>',
+        'how Service traffic reaches pods: through the kube-proxy process (the default), or through nftables rules, which requires --runtime namespace',
+      ).choices(proxyModes),
+    );
 }
 
 /**

@@ -7,6 +7,7 @@ import type { Lab } from '../lab.js';
 import { expect, fieldAt, formatValue } from '../match.js';
 import { exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
 import { busybox, idleContainer } from '../samples.js';
+import { subPathExprChecks } from './sub-path-expressions.js';
 
 const baseCheck = checkFactoryFor('storage');
 /** Defines a check that needs nodes, unlike `baseCheck`. */
@@ -351,23 +352,6 @@ async function checkSubPath(
   expect(await runWithVolume(lab, volume, ['cat', mountPath], { volumeMounts: mounts }), expectedContent);
 }
 
-const withSubPathExpr = (subPathExpr: string, env: object[] = [{ name: 'FOLDER', value: 'inner' }]) => ({
-  env,
-  volumeMounts: [
-    { name: 'lab', mountPath: '/lab', subPathExpr },
-    { name: 'lab', mountPath: '/whole' },
-  ],
-});
-const emptyDir = [{ name: 'lab', emptyDir: {} }];
-
-async function expectConfigError(lab: Lab, value: string): Promise<void> {
-  const container = withSubPathExpr('$(FOLDER)', [{ name: 'FOLDER', value }]);
-  await startPod(lab, { container, spec: { volumes: emptyDir } });
-  await lab.untilMatches('pods', 'pod', {
-    status: { containerStatuses: [{ state: { waiting: { reason: 'CreateContainerConfigError' } } }] },
-  });
-}
-
 const subPathChecks: readonly ConformanceCheck[] = [
   check('a key of a ConfigMap is mounted by subPath', async (lab) => {
     await lab.create('configmaps', settingsManifest('configmaps', { color: 'red' }));
@@ -393,66 +377,6 @@ const subPathChecks: readonly ConformanceCheck[] = [
     await lab.create('configmaps', settingsManifest('configmaps', { color: 'red' }));
     await checkSubPath(lab, projectedVolume('configMap', 'settings', {}), 'color', 'red');
   }),
-];
-
-/** Kubernetes' conformance suite lists the subPathExpr checks under sig-node. */
-const nodeAreaCheck = checkFactoryFor('node');
-const needsNodes = { needs: ['nodes'] as const };
-
-const subPathExprChecks: readonly ConformanceCheck[] = [
-  nodeAreaCheck(
-    'subPathExpr picks a folder of the volume',
-    async (lab) => {
-      const command = ['sh', '-c', 'echo hello > "$0"; cat "$1"', '/lab/file', '/whole/inner/file'];
-      const text = await runInPod(lab, command, {
-        container: withSubPathExpr('$(FOLDER)'),
-        spec: { volumes: emptyDir },
-      });
-      expect(text, 'hello\n');
-    },
-    needsNodes,
-  ),
-  nodeAreaCheck('subPathExpr cannot be absolute', (lab) => expectConfigError(lab, '/tmp'), needsNodes),
-  nodeAreaCheck('subPathExpr cannot leave the volume', (lab) => expectConfigError(lab, '..'), needsNodes),
-  nodeAreaCheck(
-    'subPathExpr is mended by an annotation',
-    async (lab) => {
-      const env = [
-        { name: 'FOLDER', valueFrom: { fieldRef: { fieldPath: "metadata.annotations['folder']" } } },
-      ];
-      const metadata = { name: 'pod', annotations: { folder: '/bad' } };
-      await startPod(lab, {
-        metadata,
-        container: withSubPathExpr('$(FOLDER)', env),
-        spec: { volumes: emptyDir },
-      });
-      await lab.untilMatches('pods', 'pod', {
-        status: { containerStatuses: [{ state: { waiting: { reason: /Error/ } } }] },
-      });
-      await lab.patch('pods', 'pod', { metadata: { annotations: { folder: 'good' } } });
-      await untilRunning(lab);
-    },
-    { ...needsNodes, limitMs: 90_000 },
-  ),
-  nodeAreaCheck(
-    'subPathExpr stays as the container started',
-    async (lab) => {
-      const env = [
-        { name: 'FOLDER', valueFrom: { fieldRef: { fieldPath: "metadata.annotations['folder']" } } },
-      ];
-      const metadata = { name: 'pod', annotations: { folder: 'first' } };
-      await startPod(lab, {
-        metadata,
-        container: withSubPathExpr('$(FOLDER)', env),
-        spec: { volumes: emptyDir },
-      });
-      await untilRunning(lab);
-      await lab.patch('pods', 'pod', { metadata: { annotations: { folder: 'second' } } });
-      await exec(lab, ['sh', '-c', 'echo hello > "$0"', '/lab/file']);
-      expect((await exec(lab, ['cat', '/whole/first/file'])).out, 'hello\n');
-    },
-    needsNodes,
-  ),
 ];
 
 const otherChecks: readonly ConformanceCheck[] = [

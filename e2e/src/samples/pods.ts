@@ -144,6 +144,7 @@ export const containerSamples: readonly Sample[] = [
 
 const requiredAffinityKey = 'requiredDuringSchedulingIgnoredDuringExecution';
 const preferredAffinityKey = 'preferredDuringSchedulingIgnoredDuringExecution';
+const betaOsRequirement = "{key: beta.kubernetes.io/os, operator: Gt, values: ['1']}";
 /** Annotations that Kubernetes validates or warns about. */
 const specialAnnotations = [
   ['kubernetes.io/config.mirror', 'a'],
@@ -210,7 +211,7 @@ export const podSamples: readonly Sample[] = [
     `${containers}, schedulingGates: [{name: a}], affinity: {nodeAffinity: {
        ${requiredAffinityKey}: {nodeSelectorTerms: [{matchExpressions: [{key: a, operator: In, values: [b]}, {key: b, operator: Exists}],
          matchFields: [{key: metadata.name, operator: In, values: [a]}]}]},
-       ${preferredAffinityKey}: [{weight: 1, preference: {matchExpressions: [{key: beta.kubernetes.io/os, operator: Gt, values: ['1']}]}}]}}`,
+       ${preferredAffinityKey}: [{weight: 1, preference: {matchExpressions: [${betaOsRequirement}]}}]}}`,
     ['affinity'],
     { createOnly: false },
   ),

@@ -63,11 +63,13 @@ export const appSamples: readonly Sample[] = [
   { kind: 'apps/v1 ControllerRevision', body: '{revision: 1, data: {a: b}}' },
 ];
 
+const indexedJobFields = 'completionMode: Indexed, completions: 5, parallelism: 2';
+
 export const batchSamples: readonly Sample[] = [
   {
     ...workloadSample(
       'batch/v1 Job',
-      `{spec: {${podTemplateYaml('Never')}, managedBy: a.io/b, completionMode: Indexed, completions: 5, parallelism: 2, backoffLimitPerIndex: 1,
+      `{spec: {${podTemplateYaml('Never')}, managedBy: a.io/b, ${indexedJobFields}, backoffLimitPerIndex: 1,
         maxFailedIndexes: 2, podReplacementPolicy: Failed, successPolicy: {rules: [{succeededIndexes: 0-2, succeededCount: 1}]},
         podFailurePolicy: {rules: [{action: FailIndex, onExitCodes: {containerName: c, operator: In, values: [1, 2]}},
           {action: Ignore, onPodConditions: [{type: DisruptionTarget, status: 'True'}]}]}},
@@ -114,11 +116,12 @@ export const batchSamples: readonly Sample[] = [
 const scaleTargetFields =
   'scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}, minReplicas: 1, maxReplicas: 2';
 const averageValueTarget = 'target: {type: AverageValue, averageValue: 1}';
+const utilizationTarget = 'target: {type: Utilization, averageUtilization: 50}';
 
 export const scalingSamples: readonly Sample[] = [
   {
     kind: 'autoscaling/v2 HorizontalPodAutoscaler',
-    body: `{spec: {${scaleTargetFields}, metrics: [{type: Resource, resource: {name: cpu, target: {type: Utilization, averageUtilization: 50}}},
+    body: `{spec: {${scaleTargetFields}, metrics: [{type: Resource, resource: {name: cpu, ${utilizationTarget}}},
         {type: ContainerResource, containerResource: {name: cpu, container: c, ${averageValueTarget}}},
         {type: Pods, pods: {metric: {name: a, selector: {matchLabels: {a: b}}}, ${averageValueTarget}}},
         {type: Object, object: {describedObject: {kind: Service, name: a}, metric: {name: a}, target: {type: Value, value: 1}}},

@@ -215,19 +215,12 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   const [flags, kubernetesVersion] = [readFlags(), readVersion()];
   const world = createComponentWorld(commonValues.name);
   const level = readLogLevel(commonValues['log-level']);
-  const logPath = commonValues['log-file'] === '' ? undefined : commonValues['log-file'];
   let component: RunningComponent | undefined;
   const readiness = { ready: () => component?.ready() ?? false };
-  const telemetry = createTelemetry({
+  const telemetry = createComponentTelemetry(world, commonValues, {
     component: definition.component,
-    instance: commonValues.name,
-    world,
     level,
-    logPath,
-    keepsJournal: true,
-    logBytesMax: commonValues['log-file-max-size'] * 2 ** 20,
-    samplingRatio: commonValues['tracing-sampling-rate-per-million'] / 1e6,
-    destination: logPath === undefined ? stdoutLogDestination(world, readiness.ready) : undefined,
+    isReady: readiness.ready,
   });
   process.on('uncaughtException', (error) => logAndExit(telemetry, 'uncaught exception', error));
   process.on('unhandledRejection', (error) => logAndExit(telemetry, 'unhandled rejection', error));
@@ -248,18 +241,13 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   try {
     const isStandalone = commonValues['cert-file'] === '' && 'program' in definition.flags;
     const tls = isStandalone ? noCertificate : await loadComponentTls(world, telemetry, commonValues);
-    const tlsFiles = {
-      ca: commonValues['ca-file'],
-      cert: commonValues['cert-file'],
-      key: commonValues['key-file'],
-    };
     // Through this RPC service, the chaos engine makes the component kill, stop or pause itself.
     const selfControl = selfControlService({
       context: { world, telemetry, links: createLinks() },
       name: commonValues.name,
       listen: commonValues.listen,
       tls,
-      tlsFiles,
+      tlsFiles: tlsFilesOf(commonValues),
       getComponent: () => component,
       onStopped: () => healthFiles?.stop(),
     });
@@ -285,14 +273,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
     };
     // Health files must exist before the component starts: members of a new etcd cluster wait for each other,
     // and Swarm's DNS resolves only healthy containers.
-    const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
-    if (directory !== '')
-      healthFiles = maintainHealthFiles({
-        directory,
-        name: commonValues.name,
-        component: readiness,
-        log: telemetry.log,
-      });
+    healthFiles = startHealthFiles(commonValues.name, readiness, telemetry);
     component = await withLifecycleSteps(
       world,
       telemetry,
@@ -326,6 +307,34 @@ function createComponentWorld(host: string): World {
     : { ...world, network: withMachineWatch(world.network, machinesDirectory) };
 }
 
+function createComponentTelemetry(
+  world: World,
+  commonValues: Flags<typeof commonFlags>,
+  { component, level, isReady }: { component: string; level: LogLevel; isReady: () => boolean },
+): Telemetry {
+  const logPath = commonValues['log-file'] === '' ? undefined : commonValues['log-file'];
+  return createTelemetry({
+    component,
+    instance: commonValues.name,
+    world,
+    level,
+    logPath,
+    keepsJournal: true,
+    logBytesMax: commonValues['log-file-max-size'] * 2 ** 20,
+    samplingRatio: commonValues['tracing-sampling-rate-per-million'] / 1e6,
+    destination: logPath === undefined ? stdoutLogDestination(world, isReady) : undefined,
+  });
+}
+
+function startHealthFiles(
+  name: string,
+  component: { ready(): boolean },
+  { log }: Telemetry,
+): HealthFiles | undefined {
+  const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
+  return directory === '' ? undefined : maintainHealthFiles({ directory, name, component, log });
+}
+
 /** Call this before the component starts: the start may wait for a peer that is added to the file later. */
 function followPeers(peersPath: string, { log }: Telemetry, update: () => readonly string[]): void {
   if (peersPath === '') return;
@@ -336,6 +345,14 @@ function followPeers(peersPath: string, { log }: Telemetry, update: () => readon
 }
 
 const noCertificate = { caPem: '', certPem: '', keyPem: '', identity: { commonName: '', organizations: [] } };
+
+function tlsFilesOf(commonValues: Flags<typeof commonFlags>) {
+  return {
+    ca: commonValues['ca-file'],
+    cert: commonValues['cert-file'],
+    key: commonValues['key-file'],
+  };
+}
 
 async function loadComponentTls(world: World, telemetry: Telemetry, commonValues: Flags<typeof commonFlags>) {
   const tls = await loadTls(world, {

@@ -17,7 +17,7 @@ import { parseRequestInfo, type RequestInfo } from './request/request-info.js';
 import { endRequestSpan, startRequestSpan } from './request/request-span.js';
 import { withRequestTimeout } from './request/request-timeout.js';
 import type { AcceptedWrite } from './request/scope.js';
-import { asStatus } from './storage/storage.js';
+import { asStatus } from './storage/store-errors.js';
 
 export const streamedSubresources = ['log', 'exec', 'attach', 'portforward', 'proxy'];
 

@@ -153,6 +153,18 @@ function createStorage(world: World, config: ApiserverConfig, store: Store) {
   return { metrics, storage, flow };
 }
 
+/** Creates authorization and token authentication, with their metrics. */
+function createAccessControl(world: World, config: ApiserverConfig, storage: Storage) {
+  const accessMetrics = new AccessMetrics(world, config.telemetry.metrics);
+  const authorizer = new Authorizer(
+    storage,
+    (mode) => accessMetrics.countAllowed(mode),
+    config.authorizationModes,
+  );
+  const tokens = new Tokens(world, storage, config.tokens ?? defaultTokenConfig());
+  return { accessMetrics, authorizer, tokens };
+}
+
 /**
  * Creates ApiObjects with its admission, the custom resources, and the controllers that run inside the
  * apiserver.
@@ -233,67 +245,22 @@ function delayUntilRolesExist(bootstrap: Bootstrap, handler: ApiHandler): ApiHan
       : bootstrap.readyWait.then(() => handler(call));
 }
 
-/** Starts an apiserver with the given store. Stopping the apiserver closes the store. */
-export async function serveApiserver(
-  world: World,
+/** Serves the API over HTTPS for clients, and over the wire protocol for components. */
+async function serveTransports(
+  context: WireContext,
   config: ApiserverConfig,
-  store: Store,
-): Promise<RunningApiserver> {
-  const { telemetry, tls, name, secureTls = tls, frontProxy = tls } = config;
-  const context: WireContext = { world, telemetry, links: config.links };
-  const { metrics, storage, flow: flowControl } = createStorage(world, config, store);
-  const services = new ServiceAllocator(world, storage, config.serviceCidr, config.nodePorts);
-  const accessMetrics = new AccessMetrics(world, metrics);
-  const authorizer = new Authorizer(
-    storage,
-    (mode) => accessMetrics.countAllowed(mode),
-    config.authorizationModes,
-  );
-  const tokens = new Tokens(world, storage, config.tokens ?? defaultTokenConfig());
-  const { controllers, ...objectLayer } = createObjectLayer(world, config, {
-    storage,
-    authorizer,
-    services,
-    accessMetrics,
-  });
-  const { apiObjects, custom: customResources } = objectLayer;
-  const apiServices = new ApiServices({
-    context,
-    tls,
-    clientCaPem: secureTls.caPem,
-    frontProxy,
-    ...objectLayer,
-  });
-  const boundAddress = () => httpsServer.address;
-  const bootstrap = createBootstrap(world, config, { apiObjects, services, apiServices }, boundAddress);
-  let isStopping = false;
-  const storeResponds = () => storage.ready && apiServices.synced && bootstrap.storeResponds;
-  const ready = () => storeResponds() && bootstrap.isReady && !isStopping;
-  const faults = new ApiFaults(context, storage, customResources);
-  const auditor = config.audit && new Auditor(world, telemetry, config.audit);
-  const handler = createHandler({
-    auditor,
-    context,
-    tls,
-    apiObjects,
-    customResources,
-    apiServices,
-    authorizer,
-    flowControl,
-    metrics,
-    tokens,
-    faults,
-    requestMetrics: new ApiMetrics(metrics),
-    metricsApi: new MetricsApi(context, tls),
-    externalHost: `${config.advertise.host}:${config.advertise.port}`,
-    log: telemetry.log,
-    infoEndpoints: createInfoEndpoints(world, config.flags),
-    health: createHealthChecks({
-      etcd: storeResponds,
-      'poststarthook/bootstrap': () => bootstrap.isReady,
-      shutdown: () => !isStopping,
-    }),
-  });
+  dependencies: {
+    handler: ApiHandler;
+    auditor: Auditor | undefined;
+    bootstrap: Bootstrap;
+    faults: ApiFaults;
+    tokens: Tokens;
+    accessMetrics: AccessMetrics;
+  },
+) {
+  const { world } = context;
+  const { telemetry, tls, name, secureTls = tls } = config;
+  const { handler, auditor, bootstrap, faults, tokens, accessMetrics } = dependencies;
   const tracedChangesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
   const writeSampler = new WriteTraceSampler(world.clock, tracedChangesMax);
   const transportOptions = { world, auditor, tracer: telemetry.tracer, writeSampler };
@@ -316,6 +283,66 @@ export async function serveApiserver(
   );
   const wireServices = [wireApiService, config.debug, faults.service()];
   const wireServer = await serveWire(context, { address: config.listen, tls, services: wireServices });
+  return { httpsServer, wireServer };
+}
+
+/** Starts an apiserver with the given store. Stopping the apiserver closes the store. */
+export async function serveApiserver(
+  world: World,
+  config: ApiserverConfig,
+  store: Store,
+): Promise<RunningApiserver> {
+  const { telemetry, tls, secureTls = tls, frontProxy = tls } = config;
+  const context: WireContext = { world, telemetry, links: config.links };
+  const { metrics, storage, flow: flowControl } = createStorage(world, config, store);
+  const services = new ServiceAllocator(world, storage, config.serviceCidr, config.nodePorts);
+  const access = createAccessControl(world, config, storage);
+  const { controllers, ...objectLayer } = createObjectLayer(world, config, { storage, services, ...access });
+  const { apiObjects, custom: customResources } = objectLayer;
+  const apiServices = new ApiServices({
+    context,
+    tls,
+    clientCaPem: secureTls.caPem,
+    frontProxy,
+    ...objectLayer,
+  });
+  const boundAddress = (): Address => httpsServer.address;
+  const bootstrap = createBootstrap(world, config, { apiObjects, services, apiServices }, boundAddress);
+  let isStopping = false;
+  const storeResponds = () => storage.ready && apiServices.synced && bootstrap.storeResponds;
+  const ready = () => storeResponds() && bootstrap.isReady && !isStopping;
+  const faults = new ApiFaults(context, storage, customResources);
+  const auditor = config.audit && new Auditor(world, telemetry, config.audit);
+  const handler = createHandler({
+    auditor,
+    context,
+    tls,
+    apiObjects,
+    customResources,
+    apiServices,
+    authorizer: access.authorizer,
+    flowControl,
+    metrics,
+    tokens: access.tokens,
+    faults,
+    requestMetrics: new ApiMetrics(metrics),
+    metricsApi: new MetricsApi(context, tls),
+    externalHost: `${config.advertise.host}:${config.advertise.port}`,
+    log: telemetry.log,
+    infoEndpoints: createInfoEndpoints(world, config.flags),
+    health: createHealthChecks({
+      etcd: storeResponds,
+      'poststarthook/bootstrap': () => bootstrap.isReady,
+      shutdown: () => !isStopping,
+    }),
+  });
+  const { httpsServer, wireServer } = await serveTransports(context, config, {
+    ...access,
+    handler,
+    auditor,
+    bootstrap,
+    faults,
+  });
   storage.start();
   void storage.loadRemainingKinds();
   if (config.isReadOnly !== true) bootstrap.start();

@@ -206,7 +206,7 @@ t.test('a heartbeat in flight when its kubelet exited does not delay failure det
   }
 });
 
-t.test("a kubelet's process is watched as long as any Node reports that kubelet's address", async (t) => {
+t.test("a kubelet's process is watched while any Node reports that kubelet's address", async (t) => {
   const { state, heartbeats, checkNode } = setUpHeartbeats();
   const listWatchedPorts = () => [...state.exitCallbacksByPort.keys()];
   for (const [name, port] of Object.entries({ a: 1, b: 1, c: 2, d: 0, e: 65_536 })) checkNode(name, port);

@@ -59,7 +59,7 @@ export interface RunningKubeProxy extends RunningComponent {
 
 /** Starts kube-proxy, which serves the cluster's Services on this node. */
 export async function startKubeProxy(world: World, config: KubeProxyConfig): Promise<RunningKubeProxy> {
-  const { telemetry, links, tls, network } = config;
+  const { telemetry, links, tls } = config;
   const { log } = telemetry;
   const context = { world, telemetry, links };
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
@@ -69,9 +69,8 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const fieldSelector = `metadata.name=${config.nodeName}`;
   const nodes = new Informer<Node>(client, nodeKind, { world, log, fieldSelector });
   const spans = new ProxySpans(telemetry.tracer);
-  const feed = new ServiceFeed({ world, log, client, spans, onChange: (): void => scheduleSync() });
+  const feed = new ServiceFeed({ world, log, client, spans, onChange: (): void => syncLoop.scheduleSync() });
   const { services, slices } = feed;
-  const hosts = nodeHosts(config);
   const watch = new NftablesWatch({ world, log });
   const policies = new NodePolicies({ world, log, client, slices, nodes, watch, localNode: config });
   const events = new EventRecorder({ world, log, client, component: 'kube-proxy', host: config.nodeName });
@@ -84,7 +83,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const clientIdentifier = createClientNames(world, config, {
     nodes,
     createPodInformer,
-    localPodAt: (ip) => pods.podAt(ip),
+    localPodAt: (ip) => syncLoop.pods.podAt(ip),
   });
   const dataPlane = openDataPlane(world, config, {
     clientIdentifier,
@@ -94,6 +93,64 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     services,
     events,
   });
+  const syncLoop: SyncLoop = createSyncLoop(world, config, {
+    client,
+    feed,
+    nodes,
+    policies,
+    dataPlane,
+    watch,
+  });
+  const { scheduleSync, allNodes, nftablesServices, pods } = syncLoop;
+  const rpcServices = [config.debug, faults.service()];
+  const server = await serveWire(context, { address: config.listen, tls, services: rpcServices });
+  feed.start();
+  onTopologyChange(nodes, scheduleSync);
+  nodes.start();
+  policies.start(scheduleSync);
+  const resyncTimer = world.timers.setInterval(scheduleSync, resyncIntervalMs);
+  return {
+    address: server.address,
+    faults,
+    role: () => 'serving',
+    ready: () => feed.synced,
+    proxyMode: config.proxyMode,
+    stop: async () => {
+      syncLoop.stop();
+      resyncTimer.cancel();
+      const parts = [feed, nodes, pods, policies, allNodes, events, dataPlane, clientIdentifier, watch];
+      for (const part of parts) part.stop();
+      await Promise.all([faults.stop(), nftablesServices?.stop()]);
+      await server.close();
+      await transport.close();
+    },
+  };
+}
+
+interface SyncLoopDependencies {
+  readonly client: Client;
+  readonly feed: ServiceFeed;
+  readonly nodes: Informer<Node>;
+  readonly policies: NodePolicies;
+  readonly dataPlane: ServiceDataPlane;
+  readonly watch: NftablesWatch;
+}
+
+interface SyncLoop {
+  readonly allNodes: ClusterNodes;
+  readonly nftablesServices: NodeServices | undefined;
+  readonly pods: NodePods;
+  readonly scheduleSync: () => void;
+  /** Stops syncing. The caller stops `allNodes`, `nftablesServices` and `pods`. */
+  readonly stop: () => void;
+}
+
+/** Creates the loop that keeps the data plane up to date with Services, nodes and hostPorts. */
+function createSyncLoop(world: World, config: KubeProxyConfig, dependencies: SyncLoopDependencies): SyncLoop {
+  const { client, feed, nodes, policies, dataPlane, watch } = dependencies;
+  const { telemetry, network } = config;
+  const { log } = telemetry;
+  const hosts = nodeHosts(config);
   const device = network === 'interface' ? { name: 'lo' } : { address: config.nodeIpv6 ?? '' };
   const addresses = new LocalAddresses({ world, log, device });
   let syncTimer: Timer | undefined;
@@ -148,29 +205,12 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     listNodes: () => allNodes.list(),
   });
   const pods: NodePods = new NodePods({ ...watchOptions, hosts: hosts.udp });
-  const rpcServices = [config.debug, faults.service()];
-  const server = await serveWire(context, { address: config.listen, tls, services: rpcServices });
-  feed.start();
-  onTopologyChange(nodes, scheduleSync);
-  nodes.start();
-  policies.start(scheduleSync);
-  const resyncTimer = world.timers.setInterval(scheduleSync, resyncIntervalMs);
-  return {
-    address: server.address,
-    faults,
-    role: () => 'serving',
-    ready: () => feed.synced,
-    proxyMode: config.proxyMode,
-    stop: async () => {
-      isStopped = true;
-      for (const timer of [syncTimer, retryTimer, resyncTimer]) timer?.cancel();
-      const parts = [feed, nodes, pods, policies, allNodes, events, dataPlane, clientIdentifier, watch];
-      for (const part of parts) part.stop();
-      await Promise.all([faults.stop(), nftablesServices?.stop()]);
-      await server.close();
-      await transport.close();
-    },
+  const stop = () => {
+    isStopped = true;
+    syncTimer?.cancel();
+    retryTimer?.cancel();
   };
+  return { allNodes, nftablesServices, pods, scheduleSync, stop };
 }
 
 function createClientNames(

@@ -2,7 +2,6 @@ import type { Pod } from '@kubelab/api';
 import { Client, connectApiserver, EventRecorder } from '@kubelab/client';
 import {
   type ComponentConfig,
-  monitoringGroup,
   nodeFaultService,
   type RunningComponent,
   withDataDirectory,
@@ -13,10 +12,8 @@ import type { Logger } from '@kubelab/telemetry';
 import type { OciRuntimeName, RuntimeName } from '@kubelab/topology';
 import {
   type MaybeLive,
-  noBytes,
   serveWire,
   type WireContext,
-  WireError,
   type WireServer,
   type WireService,
 } from '@kubelab/wire';
@@ -27,6 +24,7 @@ import { LazyVolumes } from './csi/lazy-volumes.js';
 import type { NodeFaults } from './faults/node-faults.js';
 import { openNodeFaults } from './faults/open.js';
 import { createImageService } from './image-service.js';
+import { createKubeletService } from './kubelet-service.js';
 import { watchOnce } from './log/watch.adapter.js';
 import { type Machine, readMachine } from './machine/machine.adapter.js';
 import { parseThresholds, type Threshold } from './node/eviction.js';
@@ -41,7 +39,6 @@ import { Backoff } from './pod/containers/backoff.js';
 import { buildPodDns, type ClusterDns } from './pod/sources/dns.js';
 import { PodCertificates } from './pod/sources/pod-certificates.js';
 import { PodSyncLoop } from './pod/sync-loop.js';
-import { findNewestLogFiles } from './pod/volumes/node-logs.adapter.js';
 import type { ContainerRuntime } from './runtime/cri.js';
 import type { NodeIpv6Config } from './runtime/dual-stack.js';
 import type { RegistrySettings } from './runtime/namespace/image/images.js';
@@ -50,18 +47,11 @@ import { type OpenedRuntime, openRuntime } from './runtime/open.js';
 import type { NetworkMode } from './runtime/process/network.js';
 import type { DnsServers } from './runtime/process/pod-dns.js';
 import { readResolvConf } from './runtime/resolv-conf.js';
-import { statsIntervalMs } from './stats/collector.js';
-import { formatResourceMetrics, prometheusResponse } from './stats/endpoints.js';
 import { KubeletMetrics } from './stats/kubelet-metrics.js';
 import { createNodeStats, type NodeStats } from './stats/node-stats.js';
-import { toUsageReport } from './stats/snapshot.js';
-import { httpEndpointHandler } from './streaming/http-endpoints.js';
 import { LogCatalogue } from './streaming/log-catalogue.js';
 import { createLogShipmentService } from './streaming/log-shipment.js';
-import { createLogHandler, type LogDependencies } from './streaming/logs.js';
-import { withRuntimeUids } from './streaming/mirror-uids.js';
-import { createStreamingHandlers } from './streaming/service.js';
-import { createVarLogReader } from './streaming/var-log.js';
+import type { LogDependencies } from './streaming/logs.js';
 
 /**
  * The default of `--eviction-hard`. The memory threshold is Kubernetes' default. The disk threshold is an
@@ -144,7 +134,7 @@ export function startKubelet(world: World, config: KubeletConfig): Promise<Runni
 
 async function startNode(world: World, config: KubeletConfig): Promise<RunningComponent> {
   const { telemetry, links, tls, nodeName, nodeIp, podCidr, ipv6 } = config;
-  const { log, tracer } = telemetry;
+  const { log } = telemetry;
   const context = { world, telemetry, links };
   const machine = readMachine();
   const { runtime, podNetwork, faults, ...runtimeInfo } = await openNodeRuntime(world, config, machine);
@@ -152,65 +142,22 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: 'kubelet', host: nodeName });
   const commonOptions = { world, log, client, nodeName, nodeIp, nodeIpv6: ipv6?.nodeIp };
-  const backoff = new Backoff(config.containerRestartBackoffMs);
-  const allocatable = { ...capacityOf(machine, config.dataDirectory), ...config.nodeOverrides?.capacity };
-  const metrics = new KubeletMetrics();
-  const logShipping = createLogShipping(world, config, faults.runtime, (key) => podSyncLoop.pod(key));
-  const csi = new LazyVolumes({
-    ...config,
-    ...commonOptions,
-    events,
-    enqueuePod: (key) => podSyncLoop.enqueue(key),
-  });
-  const podSyncLoop: PodSyncLoop = new PodSyncLoop({
-    ...commonOptions,
-    tracer,
-    runtime: logShipping.runtime,
-    probeClient: faults.probeClient,
-    events,
-    backoff,
-    allocatable,
-    manifestDirectory: config.podManifestPath,
+  const podLayer: PodLayer = createPodLayer(config, commonOptions, {
+    machine,
+    runtime,
     runtimeHandlers: runtimeInfo.handlers,
-    localVolumeDirectory: config.localVolumeDirectory,
-    csi,
-    certificates: new PodCertificates({ world, client, events }),
-    isShuttingDown: () => shutdown.hasStarted,
-    metrics,
-    onContainersStarted: (ids) => stats.onContainersStarted(ids),
-    dnsOf: (pod) => resolvePodDns(world, config, pod),
+    faults,
+    events,
+    isShuttingDown: (): boolean => shutdown.hasStarted,
   });
-  const waitingReasonOf: LogDependencies['waitingReasonOf'] = (uid, container) =>
-    podSyncLoop.manager.waitingReasonOf(uid, container);
+  const { allocatable, metrics, logShipping, csi, podSyncLoop, stats } = podLayer;
   const { dataDirectory, evictionHard: thresholds = parseThresholds(evictionHardDefault) } = config;
-  const stats: NodeStats = createNodeStats(
-    { world, runtime, machine, allocatable, pods: () => podSyncLoop.pods() },
-    config,
-  );
-  const service = createKubeletService({
-    world,
-    runtime: faults.runtime,
-    waitingReasonOf,
-    stats,
-    metrics,
-    pods: podSyncLoop,
-  });
-  const services = [
-    service,
-    config.debug,
-    ...logShipping.services,
-    ...createImageServices(world, config, machine),
-  ];
-  services.push(nodeFaultService(faults), podSyncLoop.createInspectionService());
-  services.push(volumeBackupService({ volumes: config.localVolumeDirectory, disks: config.diskDirectory }));
-  const server = await serveWire(context, { address: config.listen, tls, services });
-  const kubeletPort = server.address.port;
-  const nodeIpServer = await serveAtNodeIp(context, config, kubeletPort, service);
+  const { server, nodeIpServer } = await serveKubelet(context, config, { podLayer, faults, machine });
   const podCidrs = ipv6 === undefined ? [podCidr] : [podCidr, ipv6.podCidr];
   const nodeOptions = {
     ...commonOptions,
     podCidrs,
-    kubeletPort,
+    kubeletPort: server.address.port,
     machine,
     dataDirectory,
     thresholds,
@@ -259,6 +206,100 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     },
     ...createMachineControl(withoutDiskFaults(world), config, faults),
   };
+}
+
+interface PodLayerDependencies {
+  readonly machine: Machine;
+  readonly runtime: OpenedRuntime['runtime'];
+  readonly runtimeHandlers: OpenedRuntime['handlers'];
+  readonly faults: NodeFaults;
+  readonly events: EventRecorder;
+  readonly isShuttingDown: () => boolean;
+}
+
+interface CommonOptions {
+  readonly world: World;
+  readonly log: Logger;
+  readonly client: Client;
+  readonly nodeName: string;
+  readonly nodeIp: string;
+  readonly nodeIpv6: string | undefined;
+}
+
+type PodLayer = ReturnType<typeof createPodLayer>;
+
+/** Creates the pod sync loop, with the volumes, logs and statistics of its pods. */
+function createPodLayer(
+  config: KubeletConfig,
+  commonOptions: CommonOptions,
+  dependencies: PodLayerDependencies,
+) {
+  const { world, client } = commonOptions;
+  const { machine, runtime, runtimeHandlers, faults, events, isShuttingDown } = dependencies;
+  const backoff = new Backoff(config.containerRestartBackoffMs);
+  const allocatable = { ...capacityOf(machine, config.dataDirectory), ...config.nodeOverrides?.capacity };
+  const metrics = new KubeletMetrics();
+  const logShipping = createLogShipping(world, config, faults.runtime, (key) => podSyncLoop.pod(key));
+  const csi = new LazyVolumes({
+    ...config,
+    ...commonOptions,
+    events,
+    enqueuePod: (key) => podSyncLoop.enqueue(key),
+  });
+  const podSyncLoop: PodSyncLoop = new PodSyncLoop({
+    ...commonOptions,
+    tracer: config.telemetry.tracer,
+    runtime: logShipping.runtime,
+    probeClient: faults.probeClient,
+    events,
+    backoff,
+    allocatable,
+    manifestDirectory: config.podManifestPath,
+    runtimeHandlers,
+    localVolumeDirectory: config.localVolumeDirectory,
+    csi,
+    certificates: new PodCertificates({ world, client, events }),
+    isShuttingDown,
+    metrics,
+    onContainersStarted: (ids) => stats.onContainersStarted(ids),
+    dnsOf: (pod) => resolvePodDns(world, config, pod),
+  });
+  const stats: NodeStats = createNodeStats(
+    { world, runtime, machine, allocatable, pods: () => podSyncLoop.pods() },
+    config,
+  );
+  return { allocatable, metrics, logShipping, csi, podSyncLoop, stats };
+}
+
+/** Serves all RPC services at the listen address, and the service for apiservers also at the node's IP. */
+async function serveKubelet(
+  context: WireContext,
+  config: KubeletConfig,
+  { podLayer, faults, machine }: { podLayer: PodLayer; faults: NodeFaults; machine: Machine },
+) {
+  const { world } = context;
+  const { metrics, logShipping, podSyncLoop, stats } = podLayer;
+  const waitingReasonOf: LogDependencies['waitingReasonOf'] = (uid, container) =>
+    podSyncLoop.manager.waitingReasonOf(uid, container);
+  const service = createKubeletService({
+    world,
+    runtime: faults.runtime,
+    waitingReasonOf,
+    stats,
+    metrics,
+    pods: podSyncLoop,
+  });
+  const services = [
+    service,
+    config.debug,
+    ...logShipping.services,
+    ...createImageServices(world, config, machine),
+  ];
+  services.push(nodeFaultService(faults), podSyncLoop.createInspectionService());
+  services.push(volumeBackupService({ volumes: config.localVolumeDirectory, disks: config.diskDirectory }));
+  const server = await serveWire(context, { address: config.listen, tls: config.tls, services });
+  const nodeIpServer = await serveAtNodeIp(context, config, server.address.port, service);
+  return { server, nodeIpServer };
 }
 
 /**
@@ -384,55 +425,4 @@ function createNodeShutdown(dependencies: {
         .length,
     reportNotReady: () => heartbeat.reportShutdown(),
   });
-}
-
-/**
- * Creates the RPC service that apiservers call. `kubelet.page` serves HTTP endpoints such as /healthz, and
- * `pages` are the metrics endpoints that monitoring clients may also read.
- */
-function createKubeletService(
-  dependencies: LogDependencies & {
-    readonly pods: Pick<PodSyncLoop, 'pods' | 'runtimeUid'>;
-    readonly stats: NodeStats;
-    readonly runtime: ContainerRuntime;
-    readonly metrics: KubeletMetrics;
-  },
-): WireService {
-  const getSnapshot = () => dependencies.stats.snapshot();
-  const streamHandlers = {
-    'kubelet.containerLogs': createLogHandler(dependencies),
-    ...createStreamingHandlers(dependencies),
-  };
-  const readLog = createVarLogReader(dependencies.world, async () =>
-    findNewestLogFiles(
-      await dependencies.runtime.ListPodSandbox(),
-      await dependencies.runtime.ListContainers(),
-    ),
-  );
-  const pages = {
-    '/metrics/resource': async () => prometheusResponse(formatResourceMetrics(await getSnapshot())),
-    '/metrics/cadvisor': async () => prometheusResponse(await dependencies.stats.cadvisorText()),
-  };
-  return {
-    unary: {
-      'kubelet.page': httpEndpointHandler(
-        () => dependencies.pods.pods(),
-        getSnapshot,
-        dependencies.metrics,
-        dependencies.stats.cadvisorText,
-        readLog,
-      ),
-      'kubelet.stats': async () => ({
-        head: toUsageReport(await getSnapshot(), statsIntervalMs),
-        payload: noBytes,
-      }),
-    },
-    stream: withRuntimeUids(streamHandlers, (uid) => dependencies.pods.runtimeUid(uid)),
-    pages,
-    authorize: ({ organizations, commonName }, method) => {
-      const isMonitoringRead = Object.hasOwn(pages, method) && organizations.includes(monitoringGroup);
-      if (!isMonitoringRead && !organizations.includes('kubelab:apiservers'))
-        throw new WireError('permissionDenied', `${commonName} is not an apiserver`);
-    },
-  };
 }

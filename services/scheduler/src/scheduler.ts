@@ -1,6 +1,6 @@
 import { hasFeature, type Pod } from '@kubelab/api';
-import { type Client, podSubject } from '@kubelab/client';
-import type { Journal, Logger, Metrics, Step, StepCause, Subject, Tracer } from '@kubelab/telemetry';
+import type { Client } from '@kubelab/client';
+import type { Journal, Logger, Metrics, Tracer } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { ApiActions } from './actions.js';
 import {
@@ -37,6 +37,7 @@ import {
 import { decisionAnnotation, journalDecision, parseDecisionAnnotation } from './record/retained-decision.js';
 import { SchedulerMetrics } from './scheduler-metrics.js';
 import { type SchedulingFailure, StatusWriter } from './status-writer.js';
+import { subjectAndCauses } from './step-causes.js';
 
 /** The maximum number of bindings that call the apiserver concurrently. */
 const concurrentBindingsMax = 64;
@@ -481,18 +482,6 @@ interface PendingBinding {
   readonly waits: readonly PermitWait[];
   /** Monotonic time when the cycle began. */
   readonly startedAtMs: number;
-}
-
-/** Links a scheduling step in the cluster's timeline to its pod and to the earlier steps that led to it. */
-function subjectAndCauses(pod: Pod, isRetry: boolean): Pick<Step, 'causes'> & { subject: Subject<'pod'> } {
-  const subject = podSubject(pod);
-  // Only pods with an owner have a step `pod.created`. For any other pod, the cause would match an earlier
-  // pod of the same name.
-  const isOwned = pod.metadata.ownerReferences !== undefined;
-  const causes: StepCause[] = isRetry ? [{ kind: 'pod.unschedulable', subject }] : [];
-  // The pod's creation is a fallback cause, which applies only if the earlier cause matches no step.
-  if (isOwned) causes.push({ kind: 'pod.created', subject, otherwise: true });
-  return { subject, causes };
 }
 
 function resultOf({ code }: Status): 'error' | 'unschedulable' {

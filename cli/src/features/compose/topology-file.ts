@@ -15,9 +15,11 @@ import { volumeNames, volumesText, yamlAnchors } from './compose-file.js';
 import { identityVolume } from './compose-tools.js';
 import { type ComposeService, formatServices } from './yaml-text.js';
 
-const fileHeader = `# The differences between the compose file and the cluster after \`./kubelab add\` and \`remove\`, which write this file.
-# docs/tasks/compose.md explains it. Your own changes belong in docker-compose.override.yml.
-`;
+const fileHeader = [
+  '# The differences between the compose file and the cluster after `./kubelab add` and `remove`, which write this file.',
+  '# docs/tasks/compose.md explains it. Your own changes belong in docker-compose.override.yml.',
+  '',
+].join('\n');
 
 /** The topology file of a cluster with no added or removed components. */
 export const emptyTopologyFile = `${fileHeader}services: {}\n`;

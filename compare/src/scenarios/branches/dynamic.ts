@@ -10,6 +10,7 @@ import { webhookScenario } from '../usage/webhooks.js';
 import { grantAllVerbs, podYaml } from './script-fragments.js';
 
 const admissionApi = 'admissionregistration.k8s.io/v1';
+const mutatingWebhookTypeMeta = `apiVersion: ${admissionApi}, kind: MutatingWebhookConfiguration`;
 const selectorsFor = (name: string) => `${namespaceSelector}, objectSelector: {matchLabels: {case: ${name}}}`;
 const denyAll = "validations: [{expression: 'false'}]";
 const withConfigMapParams = `paramKind: {apiVersion: v1, kind: ConfigMap}, ${denyAll}`;
@@ -83,7 +84,7 @@ export const dynamicScenarios: readonly Scenario[] = [
       };
     },
     `
-    create {apiVersion: ${admissionApi}, kind: MutatingWebhookConfiguration, metadata: {name: $NS}, webhooks: [${webhookYaml('a', selectorsFor('a'))},
+    create {${mutatingWebhookTypeMeta}, metadata: {name: $NS}, webhooks: [${webhookYaml('a', selectorsFor('a'))},
       ${webhookYaml('b', selectorsFor('b'))}, ${webhookYaml('c', selectorsFor('a'))}]}
     settle
     settle

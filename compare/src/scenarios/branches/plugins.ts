@@ -27,7 +27,9 @@ const createDefaultStorageClass = (
       {storageclass.kubernetes.io/is-default-class: 'true'}}, provisioner: a.io/b}`;
 const backend = 'defaultBackend: {service: {name: a, port: {number: 1}}}';
 const envFromSecret = 'env: [{name: A, valueFrom: {secretKeyRef: {name: b, key: k}}}]';
+const nfsVolume = 'volumes: [{name: a, nfs: {server: a, path: /a}}]';
 const podSecurityPrefix = 'pod-security.kubernetes.io';
+const enforceVersionLabel = `${podSecurityPrefix}/enforce-version`;
 const betaClassAnnotation = 'annotations: {volume.beta.kubernetes.io/storage-class: $NS}';
 const asNode = 'impersonate-user:system:node:$NS impersonate-group:system:nodes';
 const mirrorPodMetadata = `name: a, ${mirrorAnnotation}, ownerReferences: [{apiVersion: v1, kind: Node, name: $NS, uid: $UID(nodes/$NS), controller: true}]`;
@@ -172,11 +174,11 @@ export const pluginScenarios: readonly Scenario[] = [
     `
     POST v1/pods quiet ${podYaml('hostPID: true')}
     POST v1/pods quiet ${podYaml('hostPID: true', '', 'name: b')}
-    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: restricted, ${podSecurityPrefix}/enforce-version: v1.22}}}
+    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: restricted, ${enforceVersionLabel}: v1.22}}}
     MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: baseline}}}
     MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: restricted}}}
-    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: baseline, ${podSecurityPrefix}/enforce-version: v1.99999}}}
-    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: baseline, ${podSecurityPrefix}/enforce-version: latest}}}
+    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: baseline, ${enforceVersionLabel}: v1.99999}}}
+    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: baseline, ${enforceVersionLabel}: latest}}}
     settle
     MERGE v1/pods/a quiet {metadata: {annotations: {a.io/seccomp: a}}}
     MERGE v1/pods/a quiet {spec: {activeDeadlineSeconds: 1000}}
@@ -189,7 +191,7 @@ export const pluginScenarios: readonly Scenario[] = [
     settle
     ${dryRunPod('os: {name: windows}')}
     ${dryRunPod('hostUsers: false, securityContext: {runAsUser: 0}')}
-    ${dryRunPod('volumes: [{name: a, nfs: {server: a, path: /a}}]', 'securityContext: {runAsNonRoot: false, capabilities: {drop: [all]}}')}`,
+    ${dryRunPod(nfsVolume, 'securityContext: {runAsNonRoot: false, capabilities: {drop: [all]}}')}`,
   ),
   asExclusive(
     scriptedScenario(

@@ -1,4 +1,6 @@
-/* Fragments shared by the scenario scripts in this folder. ../api/script.ts describes the step notation. $NS is the namespace of the scenario. `quiet` omits the body of a successful response. `settle` waits until objects stop changing. */
+// Fragments shared by the scenario scripts in this folder. ../api/script.ts describes the step notation. $NS
+// is the namespace of the scenario. `quiet` omits the body of a successful response. `settle` waits until
+// objects stop changing.
 
 export const rbacPath = '/apis/rbac.authorization.k8s.io/v1';
 export const csrsPath = '/apis/certificates.k8s.io/v1/certificatesigningrequests';

@@ -20,18 +20,20 @@ const postAccessReview = (selector: string) =>
 const dryRunService = (spec: string) =>
   `POST v1/services?dryRun=All quiet {spec: {${spec}, ports: [{port: 1}]}, metadata: {name: b}}`;
 
+const metricA = 'metric: {name: a}';
 const hpaMetricsYaml = (
   valueField: string,
   averageType: string,
   utilizationType: string,
 ) => `[{type: Resource, resource: {name: cpu, ${valueField}:
       {${utilizationType} averageUtilization: 5}}}, {type: Object, object: {describedObject: {apiVersion: v1, kind: Service, name: a},
-      metric: {name: a}, ${valueField}: {${averageType} averageValue: 1}}}, {type: Pods, pods: {metric: {name: a, selector: {matchLabels:
+      ${metricA}, ${valueField}: {${averageType} averageValue: 1}}}, {type: Pods, pods: {metric: {name: a, selector: {matchLabels:
       {a: b}}}, ${valueField}: {${averageType} averageValue: 1}}}, {type: ContainerResource, containerResource: {name: cpu, container: a,
-      ${valueField}: {${utilizationType} averageUtilization: 1}}}, {type: External, external: {metric: {name: a}, ${valueField}: {${averageType}
+      ${valueField}: {${utilizationType} averageUtilization: 1}}}, {type: External, external: {${metricA}, ${valueField}: {${averageType}
       averageValue: 1}}}]`;
 const hpaFields = 'maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}';
 const alphaPrefix = 'autoscaling.alpha.kubernetes.io';
+const malformedBehavior = `${alphaPrefix}/behavior: '{'`;
 /**
  * The full resource name is needed to select autoscaling/v1: with the short name `hpa`, kubectl ignores the
  * version.
@@ -60,7 +62,7 @@ export const strategyScenarios: readonly Scenario[] = [
     JSON autoscaling/v2/horizontalpodautoscalers/a quiet [{op: add, path: /spec/metrics/1/object/target/value, value: 1}]
     MERGE autoscaling/v1/horizontalpodautoscalers/a quiet {spec: {targetCPUUtilizationPercentage: 6}}
     kubectl get hpa a -o jsonpath={.spec}
-    POST autoscaling/v1/horizontalpodautoscalers quiet {metadata: {name: b, annotations: {${alphaPrefix}/behavior: '{', ${alphaPrefix}/metrics:
+    POST autoscaling/v1/horizontalpodautoscalers quiet {metadata: {name: b, annotations: {${malformedBehavior}, ${alphaPrefix}/metrics:
       '[{"type":"External","external":{"metricName":"a","targetValue":0.5}}]'}}, spec: {${hpaFields}}}
     kubectl get hpa b -o jsonpath={.spec}{.metadata.annotations}`,
   ),

@@ -40,6 +40,9 @@ const releaseSecret = (
 const applyWebAs = 'APPLY apps/v1/deployments/web?fieldManager';
 const duplicateEnv = 'env: [{name: A, value: a}, {name: A, value: b}]';
 const bothProtocols = 'ports: [{name: tcp, port: 53}, {name: udp, port: 53, protocol: UDP}]';
+const tcpProbe = 'livenessProbe: {tcpSocket: {port: 80}}';
+const secretVolume = 'volumes: [{name: a, secret: {secretName: a}}]';
+const nullArgsAndEnv = 'args: null, env: null';
 
 /**
  * The requests of Helm and of GitOps tools, with the kind of manifests that charts render. Each scenario runs
@@ -89,10 +92,10 @@ export const chartScenarios: readonly Scenario[] = [
   scriptedScenario(
     'chart-changed-unions',
     `
-    create ${zeroReplicaDeployment(podTemplate('env: [{name: A, value: a}], livenessProbe: {tcpSocket: {port: 80}}', 'volumes: [{name: a}]'))}
+    create ${zeroReplicaDeployment(podTemplate(`env: [{name: A, value: a}], ${tcpProbe}`, 'volumes: [{name: a}]'))}
     settle
     ${applyWebAs}=helm&force=true ${zeroReplicaDeployment('strategy: {type: Recreate}')}
-    ${applyWebAs}=helm ${zeroReplicaDeployment(podTemplate('livenessProbe: {httpGet: {port: 80}}', 'volumes: [{name: a, secret: {secretName: a}}]'))}
+    ${applyWebAs}=helm ${zeroReplicaDeployment(podTemplate('livenessProbe: {httpGet: {port: 80}}', secretVolume))}
     STRATEGIC apps/v1/deployments/web {spec: {${podTemplate('env: [{name: A, valueFrom: {secretKeyRef: {name: a, key: a}}}]')}}}
     STRATEGIC apps/v1/deployments/web {spec: {selector: {matchLabels: {release: a}}}}
     STRATEGIC apps/v1/deployments/web {spec: {strategy: {$retainKeys: [type], type: Recreate}}}
@@ -173,7 +176,7 @@ export const chartScenarios: readonly Scenario[] = [
     ${applyWebAs}=helm ${zeroReplicaDeployment(`revisionHistoryLimit: 3, ${podTemplate('args: [a], env: [{name: A}], resources: {limits: {cpu: 1}}')}`)}
     settle
     ${applyWebAs}=other&dryRun=All ${zeroReplicaDeployment(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
-    ${applyWebAs}=other&dryRun=All&force=true ${zeroReplicaDeployment(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null')}`)}
+    ${applyWebAs}=other&dryRun=All&force=true ${zeroReplicaDeployment(`revisionHistoryLimit: null, ${podTemplate(nullArgsAndEnv)}`)}
     ${applyWebAs}=helm&dryRun=All ${zeroReplicaDeployment(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
     ${applyWebAs}=helm&dryRun=All ${zeroReplicaDeployment(podTemplate('env: [{name: A, value: true}]'))}
     ${applyWebAs}=helm&dryRun=All ${zeroReplicaDeployment(podTemplate('env: {A: a}'))}

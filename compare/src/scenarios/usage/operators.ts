@@ -18,10 +18,12 @@ const generatedSchema = (properties: string) => `additionalPrinterColumns: [{nam
       string}, status: {type: string, enum: ['True', 'False']}, reason: {type: string, minLength: 1},
       lastTransitionTime: {type: string, format: date-time}}}}}}}}}`;
 const thingHeader = (metadata = '') => manifestHeader('$NS.io/v1', 'Thing', 'a', metadata);
+const nullTimestampHeader = thingHeader('creationTimestamp: null');
 const ownedByThing = `ownerReferences: [{apiVersion: $NS.io/v1, kind: Thing, name: a, uid: $UID(things.$NS.io/a),
       controller: true, blockOwnerDeletion: true}]`;
 const leasesPath = 'coordination.k8s.io/v1/leases';
 const microTime = "'2040-01-01T00:00:00.000000Z'";
+const heldLeaseFields = `holderIdentity: a, leaseDurationSeconds: 15, renewTime: ${microTime}`;
 const configMapRef = '{apiVersion: v1, kind: ConfigMap, namespace: $NS, name: a, uid: $UID(configmaps/a)}';
 const acceptMetadata = 'accept:application/json;as=PartialObjectMetadata';
 
@@ -106,7 +108,7 @@ export const operatorScenarios: readonly Scenario[] = [
   scriptedScenario(
     'operator-lease-and-events',
     `
-    POST ${leasesPath} {metadata: {name: a}, spec: {holderIdentity: a, leaseDurationSeconds: 15, renewTime: ${microTime}, leaseTransitions: 0}}
+    POST ${leasesPath} {metadata: {name: a}, spec: {${heldLeaseFields}, leaseTransitions: 0}}
     PUT ${leasesPath}/a {metadata: {name: a}, spec: {holderIdentity: b}}
     PUT ${leasesPath}/a {metadata: {name: a, resourceVersion: '$VERSION(leases/a)'}, spec: {holderIdentity: '', leaseDurationSeconds: 1}}
     POST ${leasesPath} {metadata: {name: b}, spec: {renewTime: '2040-01-01T00:00:00Z'}}
@@ -146,7 +148,7 @@ export const operatorScenarios: readonly Scenario[] = [
     APPLY ${thingsPath}/a?fieldManager=a {${thingHeader()}, spec: {name: 1.5}}
     APPLY ${thingsPath}/a?fieldManager=a {${thingHeader()}, spec: {enabled: 'true'}}
     APPLY ${thingsPath}/a?fieldManager=a {${thingHeader()}, spec: {tags: [a]}}
-    APPLY ${thingsPath}/a?fieldManager=a {${thingHeader('creationTimestamp: null')}, spec: {size: 1, tags: {a: a}}, status: {conditions: null}}
+    APPLY ${thingsPath}/a?fieldManager=a {${nullTimestampHeader}, spec: {size: 1, tags: {a: a}}, status: {conditions: null}}
     APPLY ${thingsPath}/a?fieldManager=a&dryRun=All {${thingHeader()}, spec: {size: null, tags: {a: a}}}
     APPLY ${thingsPath}/a?fieldManager=a&dryRun=All {${thingHeader()}, spec: {size: 1, tags: {}}}
     APPLY ${thingsPath}/a?fieldManager=a&dryRun=All {${thingHeader()}, spec: {size: 1}}

@@ -11,6 +11,8 @@ import {
 const labelledConfigMap = (name: string) =>
   `{${manifestHeader('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
 const asRobot = '--as=system:serviceaccount:$NS:robot';
+const volumeMount = 'volumeMounts: [{name: a, mountPath: /a}]';
+const twoContainers = 'containers: [{name: a, image: web}, {name: b, image: web}]';
 
 /**
  * Typical kubectl sessions from tutorials. Each scenario runs on Kubernetes and on kubelab, and the results
@@ -69,7 +71,7 @@ export const userScenarios: readonly Scenario[] = [
     kubectl apply -f - < {${webDeploymentHeader}, spec: {replica: 2, ${webSelector}, ${podTemplate('port: 80')}}}
     kubectl apply -f - < {${webDeploymentHeader}, spec: {${webSelector}, ${podTemplate('env: [{name: A, value: 1}]')}}}
     kubectl apply -f - < {${webDeploymentHeader}, spec: {${webSelector}, ${podTemplate('resources: {limits: {memory: 1GB}}')}}}
-    kubectl apply -f - < {${webDeploymentHeader}, spec: {${podTemplate('volumeMounts: [{name: a, mountPath: /a}]', 'restartPolicy: Never')}}}
+    kubectl apply -f - < {${webDeploymentHeader}, spec: {${podTemplate(volumeMount, 'restartPolicy: Never')}}}
     kubectl apply -f - < {${manifestHeader('extensions/v1beta1', 'Ingress', 'web')}}
     kubectl apply -f - < {${manifestHeader('v1', 'Secret', 'a')}, data: {password: not base64}}
     kubectl apply --server-side -f - < {${webDeploymentHeader}, spec: {replicas: two, ${webSelector}, ${podTemplate()}}}
@@ -162,7 +164,7 @@ export const userScenarios: readonly Scenario[] = [
   scriptedScenario(
     'user-pending-pod',
     `
-    create {${manifestHeader('v1', 'Pod', 'web')}, spec: {nodeSelector: {disk: fast}, containers: [{name: a, image: web}, {name: b, image: web}]}}
+    create {${manifestHeader('v1', 'Pod', 'web')}, spec: {nodeSelector: {disk: fast}, ${twoContainers}}}
     event FailedScheduling
     kubectl logs web
     GET v1/pods/web/log

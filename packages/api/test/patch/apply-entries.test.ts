@@ -8,8 +8,8 @@ t.test(
     const kind = { ...configMapKind, schema: 'free' };
     const context = { kind, manager: 'a', subresource: '', nowMs: 0, force: false };
     const emptyObject = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
-    // Manager a applies the schemaless field `free.a`, and manager b owns `free.b` through the given operation.
-    // Returns what is left of `free` after manager a applies an object without that map.
+    // Manager a applies the schemaless field `free.a`, and manager b owns `free.b` through the given
+    // operation. Returns what is left of `free` after manager a applies an object without that map.
     const remainingFields = (operation: 'Apply' | 'Update') => {
       const liveObject = applyIntent(context, undefined, { ...emptyObject, free: { a: 1 } });
       const fieldsV1 = { 'f:free': { 'f:b': {} } };

@@ -1,55 +1,21 @@
-// Table test of validation for many built-in kinds. The constants at the top are valid fragments from which
-// the test objects are built.
+// Table test of validation for many built-in kinds.
 
 import t from 'tap';
 import { findResourceByName } from '../../src/index.js';
 import { validationErrors } from '../support.js';
-
-const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
-const jobPodTemplate = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
-const selector = { matchLabels: { a: 'b' } };
-const scaleTarget = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' };
-const storageRequest = { resources: { requests: { storage: '1Gi' } } };
-const rules = [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['CREATE'] }];
-const webhook = {
-  name: 'a.b.c',
-  clientConfig: { url: 'https://h/x' },
-  sideEffects: 'None',
-  admissionReviewVersions: ['v1'],
-  rules,
-};
-const crdVersion = {
-  name: 'v1',
-  served: true,
-  storage: true,
-  schema: { openAPIV3Schema: { type: 'object' } },
-};
-const crdSpec = {
-  group: 'e.com',
-  scope: 'Cluster',
-  names: { plural: 'xs', kind: 'X' },
-  versions: [crdVersion],
-};
-const encodedCsr = Buffer.from(
-  '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n',
-).toString('base64');
-const volumeSpec = { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/d' } };
-const ingressSpecWith = (pathOverrides: object) => ({
-  rules: [
-    {
-      http: {
-        paths: [
-          {
-            path: '/',
-            pathType: 'Prefix',
-            backend: { service: { name: 's', port: { number: 1 } } },
-            ...pathOverrides,
-          },
-        ],
-      },
-    },
-  ],
-});
+import {
+  crdSpec,
+  crdVersion,
+  encodedCsr,
+  ingressSpecWith,
+  jobPodTemplate,
+  scaleTarget,
+  selector,
+  storageRequest,
+  template,
+  volumeSpec,
+  webhook,
+} from './valid-fragments.js';
 
 /** Each case has a resource name, the fields of an object named "x", and all expected errors. */
 const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wrong: readonly string[]])[] = [

@@ -1,13 +1,5 @@
-import {
-  ApiError,
-  apiError,
-  groupVersionOf,
-  type KindInfo,
-  type KubeObject,
-  kindsOf,
-  statusErrors,
-} from '@kubelab/api';
-import { type Compare, type Operation, prefixEnd, type Store, StoreError } from '@kubelab/store';
+import { ApiError, apiError, groupVersionOf, type KindInfo, type KubeObject, kindsOf } from '@kubelab/api';
+import { type Compare, type Operation, prefixEnd, type Store } from '@kubelab/store';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { RequestScope } from '../request/scope.js';
@@ -18,6 +10,7 @@ import { isUnprunedValue } from './legacy-values.js';
 import { readRangePage } from './range-page.js';
 import { kindsReadByServer } from './read-by-server.js';
 import { RevisionFetcher } from './revision-fetcher.js';
+import { asStatus, hasUnknownOutcome, withStatusErrors } from './store-errors.js';
 import { StoreFeed } from './store-feed.js';
 import { isReadAsStored, matchesStoredValue, readBack } from './stored-form.js';
 import {
@@ -27,7 +20,7 @@ import {
   rememberWritten,
   WrittenValue,
 } from './stored-json.js';
-import { decodeAll, decodeStored, type StoredObject, storedText, UndecodableError } from './stored-object.js';
+import { decodeAll, decodeStored, type StoredObject, storedText } from './stored-object.js';
 import { TimeSlice } from './time-slice.js';
 import { TurnQueue } from './turn-queue.js';
 import { convertToStored, convertValues } from './version-conversion.js';
@@ -474,37 +467,4 @@ function compareModRevision(key: Uint8Array, revision: number): Compare {
 
 export function revisionOf(object: KubeObject): number {
   return Number(object.metadata.resourceVersion ?? 0);
-}
-
-function hasUnknownOutcome(error: unknown): boolean {
-  return error instanceof StoreError && error.mayHaveExecuted;
-}
-
-export async function withStatusErrors<T>(call: Promise<T>): Promise<T> {
-  try {
-    return await call;
-  } catch (error) {
-    throw asStatus(error);
-  }
-}
-
-/** Translates errors of the store to Kubernetes' Status errors. */
-export function asStatus(error: unknown): unknown {
-  if (error instanceof UndecodableError) return statusErrors.internal(error.message);
-  if (!(error instanceof StoreError)) return error;
-  switch (error.code) {
-    case 'compacted':
-      return statusErrors.expired('The resourceVersion for the provided list is too old.');
-    case 'requestTooLarge':
-      return statusErrors.tooLarge(1.5 * 2 ** 20);
-    case 'tooManyRequests':
-      return statusErrors.tooManyRequests('the store has too many requests; try again', 1);
-    case 'timeout':
-      return statusErrors.timeout(`request did not complete within the allotted time: ${error.message}`, 1);
-    case 'noLeader':
-    case 'unavailable':
-      return statusErrors.serviceUnavailable(`the store is not available: ${error.message}`);
-    default:
-      return statusErrors.internal(error.message);
-  }
 }

@@ -64,8 +64,8 @@ t.test('the API surface', async (t) => {
             }
       }
       t.strictSame(aggregatedEntries, legacyEntries);
-      // `kindsOf({})` lists the stored kinds of the default Kubernetes version. `convertedKinds` are converted
-      // from other kinds, and `reviewKinds` are never stored.
+      // `kindsOf({})` lists the stored kinds of the default Kubernetes version. `convertedKinds` are
+      // converted from other kinds, and `reviewKinds` are never stored.
       for (const kind of [...kindsOf({}), ...convertedKinds, ...reviewKinds])
         t.ok(legacyEntries.includes(`${groupVersionOf(kind)} ${kind.resource} ${kind.kind}`), kind.kind);
     },

@@ -1,93 +1,19 @@
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
-import { startWebhook } from '../admission/webhook-server.js';
-import { type ApiResult, admin, eventually, pick, startReadyServer, type TestServer } from '../harness.js';
+import { type ApiResult, admin, eventually, pick, type TestServer } from '../harness.js';
+import {
+  type CronTab,
+  convertObject,
+  crdsPath,
+  group,
+  makeVersion,
+  makeVersions,
+  startWithWebhook,
+  v1beta1Path,
+  v1Path,
+} from './conversion-webhook.js';
 
-/**
- * Tests conversion webhooks with a CRD whose version v1beta1 has `hostPort: "a:1"` and whose version v1 has
- * `host: a` and `port: "1"`.
- */
-const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
-const group = 'stable.example.com';
-const v1Path = `/apis/${group}/v1/namespaces/default/crontabs`;
-const v1beta1Path = `/apis/${group}/v1beta1/namespaces/default/crontabs`;
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
-
-interface CronTab {
-  apiVersion: string;
-  kind: string;
-  metadata: Record<string, unknown>;
-  spec: Record<string, string>;
-}
-interface ConversionRequest {
-  readonly uid: string;
-  readonly desiredAPIVersion: string;
-  readonly objects: CronTab[];
-}
-
-const stringSchema = { type: 'string' };
-const makeVersion = (name: string, storage: boolean, properties: object) => ({
-  name,
-  served: true,
-  storage,
-  schema: {
-    openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } },
-  },
-});
-const makeVersions = (storageVersion: 'v1' | 'v1beta1') => [
-  makeVersion('v1', storageVersion === 'v1', {
-    host: stringSchema,
-    port: { ...stringSchema, default: '80' },
-    note: stringSchema,
-  }),
-  makeVersion('v1beta1', storageVersion === 'v1beta1', { hostPort: stringSchema, note: stringSchema }),
-];
-
-function convertObject(object: CronTab, apiVersion: string): CronTab {
-  const { hostPort = '', host = '', port = '', ...otherFields } = object.spec;
-  const [hostPart = '', portPart = ''] = hostPort.split(':');
-  const spec: Record<string, string> = apiVersion.endsWith('/v1')
-    ? { host: hostPart, port: portPart }
-    : { hostPort: `${host}:${port}` };
-  // No schema declares `extra`, so the apiserver must prune it.
-  return { ...object, apiVersion, spec: { ...otherFields, ...spec, extra: 'x' } };
-}
-
-/** Starts an apiserver and a webhook. A test may replace how the webhook responds. */
-async function startWithWebhook(test: { teardown(work: () => Promise<void>): void }) {
-  const requests: ConversionRequest[] = [];
-  const convertCorrectly = ({ objects, desiredAPIVersion }: ConversionRequest): object => ({
-    result: { status: 'Success' },
-    convertedObjects: objects.map((object) => convertObject(object, desiredAPIVersion)),
-  });
-  const webhookBehavior = { well: convertCorrectly, respond: convertCorrectly, code: 200 };
-  const hook = await startWebhook((body) => {
-    const { request, ...typeMeta } = body as { request: ConversionRequest };
-    requests.push(request);
-    return {
-      code: webhookBehavior.code,
-      body: { ...typeMeta, response: { uid: request.uid, ...webhookBehavior.respond(request) } },
-    };
-  });
-  const server = await startReadyServer();
-  test.teardown(async () => {
-    await server.stop();
-    await hook.dispose();
-  });
-  const clientConfig = { url: `${hook.url}/convert`, caBundle: hook.caBundle };
-  const names = { plural: 'crontabs', kind: 'CronTab' };
-  const conversion = { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
-  const createResponse = await server.call('POST', crdsPath, {
-    body: {
-      metadata: { name: `crontabs.${group}` },
-      spec: { group, scope: 'Namespaced', names, versions: makeVersions('v1'), conversion },
-    },
-  });
-  if (createResponse.code !== 201) throw new Error(createResponse.text);
-  await eventually('served', async () => (await server.call('GET', v1Path)).code === 200);
-  return { server, hook, webhookBehavior, requests, call: server.call };
-}
-
 const codeAndMessage = (response: ApiResult) => `${response.code} ${String(response.at('message') ?? '')}`;
 const v1TypeMeta = { apiVersion: `${group}/v1`, kind: 'CronTab' };
 const makeBetaCronTab = (name: string, hostPort: string) => ({

@@ -145,7 +145,8 @@ t.test(
   'exec relays each channel over its own stream, and sends the Status on the error stream',
   async (t) => {
     const client = new FakeSpdyClient();
-    // This is the stream to the kubelet: `incoming` carries the kubelet's messages, and `sent` the apiserver's.
+    // This is the stream to the kubelet: `incoming` carries the kubelet's messages, and `sent` the
+    // apiserver's.
     const { stream, incoming, sent } = fakeWireStream();
     const requestedStreams = { stdin: true, stdout: true, stderr: true, tty: false };
     let closeCount = 0;

@@ -211,8 +211,8 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   async #openSegment(): Promise<DiskFile> {
     const { disk, clock } = this.#world;
     if ((await disk.freeBytes(this.#directory)) < reserveBytes) {
-      const message =
-        `less than ${reserveBytes / 2 ** 20} MiB are free on the disk; ` + 'this space is reserved for etcd';
+      const reserveMiB = reserveBytes / 2 ** 20;
+      const message = `less than ${reserveMiB} MiB are free on the disk; this space is reserved for etcd`;
       throw new DiskError('noSpace', this.#directory, message);
     }
     const segment = emptySegment(this.#nextNumber);

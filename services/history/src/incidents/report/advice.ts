@@ -115,7 +115,8 @@ function suggestStartCommands(
         `kubelab start ${name}${isWholeNode && isComponentKind(name, 'kubelet') ? ' --whole-node' : ''}`,
     );
   const usesDocker = isCompose && !graph.has('command.given');
-  const advice = `To bring ${listText(targetNames)} back, run: ${usesDocker ? `docker compose start ${targetNames.join(' ')}` : commands.join('; ')}`;
+  const commandLine = usesDocker ? `docker compose start ${targetNames.join(' ')}` : commands.join('; ');
+  const advice = `To bring ${listText(targetNames)} back, run: ${commandLine}`;
   // Docker cannot start a container whose machine has been recreated.
   const mayFail = usesDocker && downComponents.some((name) => machineNameOf(name) !== undefined);
   return mayFail ? [advice, 'If that does not help, run: kubelab status'] : [advice];

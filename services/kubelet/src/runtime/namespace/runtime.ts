@@ -1,7 +1,5 @@
 import { monitorFiles } from '@kubelab/launcher';
-import type { Logger } from '@kubelab/telemetry';
 import type { OciRuntimeName } from '@kubelab/topology';
-import type { World } from '@kubelab/world';
 import { userIdCount } from '../../machine/user-ids.adapter.js';
 import { ContainerEvents } from '../container-events.js';
 import { type ContainerFile, interruptedFile } from '../container-file.js';
@@ -24,18 +22,17 @@ import {
   type PodSandboxStats,
   type StatsRequest,
 } from '../cri-stats.js';
-import { type NodeIpv6Config, podIpv6Address } from '../dual-stack.js';
-import { Inventory, type SharedNodeState } from '../inventory.js';
+import { podIpv6Address } from '../dual-stack.js';
+import { Inventory } from '../inventory.js';
 import { LogWriterProcess, makePipe } from '../log-writer.js';
 import { killOverMemoryLimit } from '../memory-limits.js';
 import { attachToContainer } from '../process/attach.js';
 import { killExecs, listExecPids } from '../process/exec.js';
-import { writeRecord } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import { readProcessStats, sharedNetworkPods } from '../process/stats.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
-import { Cgroups, describeUnenforcedLimits, unlimitedResources } from './cgroups/cgroup.adapter.js';
+import { type Cgroups, describeUnenforcedLimits, unlimitedResources } from './cgroups/cgroup.adapter.js';
 import { readCgroupStats, readSandboxStats } from './cgroups/stats.js';
 import {
   cgroupNameOf,
@@ -47,16 +44,12 @@ import {
 import { type ExitDependencies, observeExit, stopContainer } from './container-exit.js';
 import { killRecordedProcesses, waitUntilStarted } from './container-start.js';
 import { commandsFolder, execInContainer, execSyncInContainer } from './exec.js';
-import { readBoundingCapabilities, resizeTerminal } from './host/host.adapter.js';
-import { inspectHostLayout } from './host/host-layout.js';
-import { Launcher } from './host/launcher.js';
-import { chooseOciRuntime } from './host/oci-runtimes.js';
-import { isPivotRootForbidden } from './host/preflight.js';
-import { copyTools } from './host/tools.js';
-import { NamespaceImages, type RegistrySettings } from './image/images.js';
-import { type PodNetwork, setUpPodNetwork } from './network/pod-network.js';
+import { resizeTerminal } from './host/host.adapter.js';
+import type { NamespaceImages } from './image/images.js';
+import type { PodNetwork } from './network/pod-network.js';
 import { connectToPodPort } from './network/port-forward.js';
-import { nodeFileName, nodeResourceNames, type SandboxFile } from './records.js';
+import { type NamespaceRuntimeOptions, type NodeResources, setUpNode } from './node-setup.js';
+import type { SandboxFile } from './records.js';
 import { findContainerProblem } from './refusals.js';
 import { killPauseProcess, pausePlanFile, startPauseProcess } from './sandbox.js';
 import { systemPath } from './shell.js';
@@ -65,39 +58,6 @@ import { StartupNotices } from './startup-notices.js';
 import { findSysctlProblem } from './sysctls.js';
 import { killPodProcesses } from './tear-down.js';
 import { findUserNamespaceProblem } from './user-namespace.js';
-
-export interface NamespaceRuntimeOptions {
-  readonly world: World;
-  readonly log: Logger;
-  /** Absolute, like imageDirectory. */
-  readonly dataDirectory: string;
-  readonly imageDirectory: string;
-  readonly podCidr: string;
-  /** Set if the node has several runtimes. */
-  readonly shared?: SharedNodeState | undefined;
-  readonly nodeIp: string;
-  readonly ipv6?: NodeIpv6Config | undefined;
-  /**
-   * The CIDR of Services if kube-proxies listen on this machine's own addresses
-   * (network loopback), or '' otherwise.
-   */
-  readonly serviceCidr: string;
-  /** The pod CIDR of the whole cluster. Traffic to other destinations is masqueraded. */
-  readonly clusterCidr?: string | undefined;
-  readonly nodePath: string;
-  readonly architecture: string;
-  /** The folder of images from registries and files. Absolute; nodes of one machine may share it. */
-  readonly imageStore: string;
-  /** If undefined, image pulls are disabled. */
-  readonly registries: RegistrySettings | undefined;
-  /**
-   * This node's name, set only if the other nodes that share the image store cannot see its data directory.
-   */
-  readonly separateNode?: string | undefined;
-  readonly cgroupRoot?: string | undefined;
-  /** The program that runs containers. Default: the first of findOciRuntimes(). */
-  readonly ociRuntime?: OciRuntimeName | undefined;
-}
 
 /**
  * Runs containers as OCI bundles, with crun, runc or the built-in runtime (packages/launcher). Only the pause
@@ -125,14 +85,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   readonly #events = new ContainerEvents();
   readonly #logWriter: LogWriterProcess;
 
-  private constructor(
-    options: NamespaceRuntimeOptions,
-    dependencies: {
-      readonly network: PodNetwork;
-      readonly cgroups: Cgroups | string;
-      readonly nodeContext: NodeContext;
-    },
-  ) {
+  private constructor(options: NamespaceRuntimeOptions, dependencies: NodeResources) {
     this.#options = options;
     this.#logWriter = options.shared?.logWriter ?? new LogWriterProcess(options);
     this.#inventory = new Inventory(options, (id, file) => this.#refreshContainer(id, file));
@@ -149,49 +102,8 @@ export class NamespaceRuntime implements ContainerRuntime {
    * requirements (see preflight.ts).
    */
   static async open(options: NamespaceRuntimeOptions): Promise<NamespaceRuntime> {
-    const { world, dataDirectory, podCidr, serviceCidr, clusterCidr, ipv6, cgroupRoot } = options;
-    const resourceNames = nodeResourceNames(dataDirectory);
-    const network = {
-      name: resourceNames.bridge,
-      podCidr,
-      serviceCidr,
-      clusterCidr,
-      ipv6Cidr: ipv6?.podCidr,
-    };
-    await world.disk.makeDirectory(`${dataDirectory}/pods`, { private: true });
-    await writeRecord(world, `${dataDirectory}/${nodeFileName}`, {
-      bridge: network,
-      cgroup: resourceNames.cgroup,
-      cgroupRoot,
-    });
-    const sleep = (ms: number) => world.timers.sleep(ms);
-    const ociRuntime = await chooseOciRuntime(world, options.ociRuntime);
-    const launcher = await Launcher.install(world, { ...options, directory: `${dataDirectory}/tools` });
-    const [host, cgroups, toolsDirectory, capabilities, withoutPivotRoot] = await Promise.all([
-      inspectHostLayout(world, {
-        scratchFolder: `${dataDirectory}/overlay-probe`,
-        launcher,
-        // `/opt/node/bin/node` needs `/opt/node`.
-        extraFolders: [options.imageDirectory, options.nodePath.split('/').slice(0, -2).join('/') || '/usr'],
-      }),
-      Cgroups.open({ name: resourceNames.cgroup, parent: cgroupRoot, sleep }),
-      copyTools(world, `${dataDirectory}/tools`),
-      readBoundingCapabilities(),
-      isPivotRootForbidden(world),
-      setUpPodNetwork(world, network),
-    ]);
-    const nodeContext = {
-      world,
-      launcher,
-      ociRuntime,
-      host,
-      capabilities,
-      withoutPivotRoot,
-      images: new NamespaceImages({ ...options, toolsDirectory }),
-      cgroups: typeof cgroups === 'string' ? undefined : cgroups,
-      profilesDirectory: `${dataDirectory}/seccomp`,
-    };
-    const runtime = new NamespaceRuntime(options, { network, cgroups, nodeContext });
+    const { world, dataDirectory } = options;
+    const runtime = new NamespaceRuntime(options, await setUpNode(options));
     await runtime.#inventory.loadFromDisk({
       // Pods started by older kubelab versions have no bundles, so they are restarted, as after a restart of
       // the machine.

@@ -24,6 +24,7 @@ import { buildPodFiles } from '../namespace/pod-files.js';
 import { writeScratch } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import type { SocketSource } from '../socket-sources.js';
+import { type CachedContainer, type CachedPod, kubeletIdOf, latestSandboxesByUid } from './cache-entries.js';
 import { detectCgroupParent } from './cgroup-parent.js';
 import { toContainerStatus } from './container-status.js';
 import {
@@ -50,6 +51,7 @@ import {
 } from './messages.js';
 import { prepareContainerMounts } from './mounts.js';
 import { networkNamespaceOf } from './network-namespace.js';
+import { findReadinessProblem } from './readiness.js';
 import { findContainerProblem } from './refusals.js';
 import { listPodStats, toContainerStats, toSandboxStats } from './stats.js';
 import { openCommand, openPort } from './streams.adapter.js';
@@ -60,19 +62,6 @@ import { UnusedImages } from './unused-images.js';
 const callTimeoutMs = 120_000;
 const sandboxTimeoutMs = 240_000;
 const pullTimeoutMs = 3_600_000;
-
-interface CachedPod {
-  readonly sandbox: PodSandbox;
-  readonly remoteId: string;
-  readonly isReady: boolean;
-  readonly namespacePath: string | undefined;
-}
-
-interface CachedContainer {
-  readonly remoteId: string;
-  /** The annotation with the container's inputs: `stdin`, `tty`, both or neither. */
-  readonly inputs: string;
-}
 
 export interface RemoteRuntimeOptions {
   readonly world: World;
@@ -124,12 +113,7 @@ export class RemoteRuntime implements ContainerRuntime {
   }> {
     const { status, runtimeHandlers } = await this.#call(criMethods.status, {});
     this.#cgroupParent = await detectCgroupParent(this.#channel, callTimeoutMs).catch(rethrowAsRuntimeError);
-    const failedConditions = (status?.conditions ?? []).filter(
-      ({ type, status }) => !status && requiredConditions.has(type),
-    );
-    const problem =
-      failedConditions.map(({ type, message }) => `${type}: ${message}`).join('; ') || undefined;
-    return { problem, handlers: runtimeHandlers };
+    return { problem: findReadinessProblem(status?.conditions ?? []), handlers: runtimeHandlers };
   }
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
@@ -199,13 +183,8 @@ export class RemoteRuntime implements ContainerRuntime {
 
   async ListPodSandbox(): Promise<PodSandbox[]> {
     const { items } = await this.#call(criMethods.listPodSandbox, { filter: this.#nodeFilter() });
-    const latestByUid = new Map<string, Sandbox>();
-    for (const sandbox of items) {
-      const { uid = '', attempt = 0 } = sandbox.metadata ?? {};
-      if (attempt >= (latestByUid.get(uid)?.metadata?.attempt ?? 0)) latestByUid.set(uid, sandbox);
-    }
     const cachedPods = await Promise.all(
-      [...latestByUid].map(([uid, sandbox]) => this.#toCachedPod(uid, sandbox)),
+      [...latestSandboxesByUid(items)].map(([uid, sandbox]) => this.#toCachedPod(uid, sandbox)),
     );
     this.#pods = new Map(cachedPods.map((pod) => [pod.sandbox.uid, pod]));
     return cachedPods.map(({ sandbox }) => sandbox);
@@ -511,10 +490,4 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 }
 
-/** The conditions that CRI requires. Others are informational, such as containerd's deprecation warnings. */
-const requiredConditions = new Set(['RuntimeReady', 'NetworkReady']);
 const createErrorOptions = { reason: 'CreateContainerError' };
-
-function kubeletIdOf({ labels: pairs, metadata }: Container): string {
-  return `${fromPairs(pairs)[labelKeys.uid]}_${metadata?.name}_${metadata?.attempt}`;
-}

@@ -227,9 +227,10 @@ function budgetReason(row: Row, { workload, summary }: Outage): OutageReason {
     ? `${workload.name}-pods`
     : workload.name;
   const target = { kind: 'PodDisruptionBudget', namespace: workload.namespace, name };
+  const unusedBudgetNote = unusedBudget ? `; the selector of ${unusedBudget.name} matches no workload` : '';
   return {
     id: 'no-disruption-budget',
-    evidence: `${evictionText} No PodDisruptionBudget selects them${unusedBudget ? `; the selector of ${unusedBudget.name} matches no workload` : ''}.`,
+    evidence: `${evictionText} No PodDisruptionBudget selects them${unusedBudgetNote}.`,
     advice: 'Add a PodDisruptionBudget with maxUnavailable: 1 that selects these pods.',
     changes: [{ target, spec: { maxUnavailable: 1, selector: workload.selector }, isNew: true }],
   };

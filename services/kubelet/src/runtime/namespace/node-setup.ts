@@ -1,0 +1,103 @@
+import type { Logger } from '@kubelab/telemetry';
+import type { OciRuntimeName } from '@kubelab/topology';
+import type { World } from '@kubelab/world';
+import type { NodeIpv6Config } from '../dual-stack.js';
+import type { SharedNodeState } from '../inventory.js';
+import { writeRecord } from '../process/files.js';
+import { Cgroups } from './cgroups/cgroup.adapter.js';
+import type { NodeContext } from './container.js';
+import { readBoundingCapabilities } from './host/host.adapter.js';
+import { inspectHostLayout } from './host/host-layout.js';
+import { Launcher } from './host/launcher.js';
+import { chooseOciRuntime } from './host/oci-runtimes.js';
+import { isPivotRootForbidden } from './host/preflight.js';
+import { copyTools } from './host/tools.js';
+import { NamespaceImages, type RegistrySettings } from './image/images.js';
+import { type PodNetwork, setUpPodNetwork } from './network/pod-network.js';
+import { nodeFileName, nodeResourceNames } from './records.js';
+
+export interface NamespaceRuntimeOptions {
+  readonly world: World;
+  readonly log: Logger;
+  /** Absolute, like imageDirectory. */
+  readonly dataDirectory: string;
+  readonly imageDirectory: string;
+  readonly podCidr: string;
+  /** Set if the node has several runtimes. */
+  readonly shared?: SharedNodeState | undefined;
+  readonly nodeIp: string;
+  readonly ipv6?: NodeIpv6Config | undefined;
+  /**
+   * The CIDR of Services if kube-proxies listen on this machine's own addresses
+   * (network loopback), or '' otherwise.
+   */
+  readonly serviceCidr: string;
+  /** The pod CIDR of the whole cluster. Traffic to other destinations is masqueraded. */
+  readonly clusterCidr?: string | undefined;
+  readonly nodePath: string;
+  readonly architecture: string;
+  /** The folder of images from registries and files. Absolute; nodes of one machine may share it. */
+  readonly imageStore: string;
+  /** If undefined, image pulls are disabled. */
+  readonly registries: RegistrySettings | undefined;
+  /**
+   * This node's name, set only if the other nodes that share the image store cannot see its data directory.
+   */
+  readonly separateNode?: string | undefined;
+  readonly cgroupRoot?: string | undefined;
+  /** The program that runs containers. Default: the first of findOciRuntimes(). */
+  readonly ociRuntime?: OciRuntimeName | undefined;
+}
+
+export interface NodeResources {
+  readonly network: PodNetwork;
+  readonly cgroups: Cgroups | string;
+  readonly nodeContext: NodeContext;
+}
+
+/** Sets up what all pods of the node share: the network, cgroups, tools and images. */
+export async function setUpNode(options: NamespaceRuntimeOptions): Promise<NodeResources> {
+  const { world, dataDirectory, podCidr, serviceCidr, clusterCidr, ipv6, cgroupRoot } = options;
+  const resourceNames = nodeResourceNames(dataDirectory);
+  const network = {
+    name: resourceNames.bridge,
+    podCidr,
+    serviceCidr,
+    clusterCidr,
+    ipv6Cidr: ipv6?.podCidr,
+  };
+  await world.disk.makeDirectory(`${dataDirectory}/pods`, { private: true });
+  await writeRecord(world, `${dataDirectory}/${nodeFileName}`, {
+    bridge: network,
+    cgroup: resourceNames.cgroup,
+    cgroupRoot,
+  });
+  const sleep = (ms: number) => world.timers.sleep(ms);
+  const ociRuntime = await chooseOciRuntime(world, options.ociRuntime);
+  const launcher = await Launcher.install(world, { ...options, directory: `${dataDirectory}/tools` });
+  const [host, cgroups, toolsDirectory, capabilities, withoutPivotRoot] = await Promise.all([
+    inspectHostLayout(world, {
+      scratchFolder: `${dataDirectory}/overlay-probe`,
+      launcher,
+      // `/opt/node/bin/node` needs `/opt/node`.
+      extraFolders: [options.imageDirectory, options.nodePath.split('/').slice(0, -2).join('/') || '/usr'],
+    }),
+    Cgroups.open({ name: resourceNames.cgroup, parent: cgroupRoot, sleep }),
+    copyTools(world, `${dataDirectory}/tools`),
+    readBoundingCapabilities(),
+    isPivotRootForbidden(world),
+    setUpPodNetwork(world, network),
+  ]);
+  const nodeContext = {
+    world,
+    launcher,
+    ociRuntime,
+    host,
+    capabilities,
+    withoutPivotRoot,
+    images: new NamespaceImages({ ...options, toolsDirectory }),
+    cgroups: typeof cgroups === 'string' ? undefined : cgroups,
+    profilesDirectory: `${dataDirectory}/seccomp`,
+  };
+  return { network, cgroups, nodeContext };
+}

@@ -6,7 +6,7 @@ export const areas = new Map([
     {
       workspace: 'services/etcd-raft',
       sources: /^raft\//,
-      tests: /(^|\/)(raft|commit-news|election-timers|lost-disk|spare-followers|wal)/,
+      tests: /(^|\/)(raft|commit-notifier|election-timers|lost-disk|spare-followers|wal)/,
       // These three tests of the server's snapshots take twice as long as all others together.
       omittedTests: /interrupted snapshot|of a large state|state has shrunk/,
     },
@@ -19,7 +19,8 @@ export const areas = new Map([
       workspace: 'services/controller-manager',
       sources:
         /\/(deployment|replicas|statefulset|daemonset|job|garbage|endpointslice|slice|node-(lifecycle|heartbeats|taints)|eviction-rates)[^/]*$/,
-      tests: /^(deployment|replicas|statefulset|daemonset|job|garbage|endpoints|topology-hints|node)/,
+      tests:
+        /^(deployment|replicas|workload-decisions|statefulset|daemonset|job|garbage|endpoints|topology-hints|node)/,
     },
   ],
 ]);

@@ -40,11 +40,11 @@ const simulationTests =
   /^e2e\/test\/(course|exercise-rules|first-steps|labs-in-tab|tab)\.long|^tab\/.*\.long/;
 /**
  * Tests that run in virtual time depend on no real timer, so CI runs them with the lowest priority. They must
- * not set tap timeouts. Two tests are excluded: page-server paces its simulation in real time, and only
+ * not set tap timeouts. Two tests are excluded: dashboard-server paces its simulation in real time, and only
  * `.ci/run --all` runs sim's cluster test.
  */
 const virtualTimeTests =
-  /^(e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!page-server|cluster).*)\.long/;
+  /^(e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!dashboard-server|cluster).*)\.long/;
 /** Enough memory for a job that runs two clusters, or a cluster and a browser. */
 const memoryPerJobBytes = 2 * 1024 ** 3;
 

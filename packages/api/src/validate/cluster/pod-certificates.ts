@@ -125,7 +125,7 @@ export const podCertificateValidator: Validator<PodCertificateRequest> = {
       );
     else if (outcome === 'Issued') status.at('certificateChain').maxBytes(100 * 1024);
     else
-      status.immutable(
+      status.mustEqual(
         { conditions: conditions.value },
         'non-condition status fields must be empty when denying or failing the PodCertificateRequest',
       );

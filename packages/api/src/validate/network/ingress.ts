@@ -52,7 +52,7 @@ export const ingressValidator: Validator<Ingress> = {
     const annotation = ingress.at('metadata').at('annotations').ifSet(ingressClassKey);
     annotation
       ?.withErrorPath(`annotations.${ingressClassKey}`)
-      .immutable(ingressClassName, 'must match `ingressClassName` when both are specified');
+      .mustEqual(ingressClassName, 'must match `ingressClassName` when both are specified');
   },
   checkStatus: (ingress) =>
     ingress.at('status').at('loadBalancer').itemsAt('ingress').forEach(checkLoadBalancerIngress),

@@ -33,7 +33,7 @@ export const serviceValidator: Validator<Service> = {
     if (hints !== undefined)
       annotations
         .ifSet(topologyModeKey)
-        ?.immutable(hints, `must match annotations[${topologyHintsKey}] when both are specified`);
+        ?.mustEqual(hints, `must match annotations[${topologyHintsKey}] when both are specified`);
     checkTypeSpecificFields(spec);
     checkServicePorts(spec.at('ports'));
     checkLabels(spec.at('selector'));

@@ -132,7 +132,7 @@ function checkHostNetwork(spec: FieldCursor<PodSpec>): void {
   for (const port of spec.itemsAt('containers').flatMap((container) => container.itemsAt('ports')))
     port
       .ifSet('hostPort')
-      ?.immutable(port.fields.containerPort, 'must match `containerPort` when `hostNetwork` is true');
+      ?.mustEqual(port.fields.containerPort, 'must match `containerPort` when `hostNetwork` is true');
 }
 
 function checkDns(spec: FieldCursor<PodSpec>): void {

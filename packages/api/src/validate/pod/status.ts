@@ -30,8 +30,7 @@ export function checkPodStatus(status: FieldCursor<PodStatus>, old: Pod): void {
   checkRestarts(status, old);
   status.ifSet('resourceClaimStatuses')?.check((claims) => checkClaimStatuses(claims, old));
   status.ifSet('podIPs')?.check(checkPodAddresses);
-  // Here `immutable` only checks that the two values are equal.
-  status.itemsAt('hostIPs')[0]?.at('ip').immutable(status.at('hostIP').text, 'must be equal to `hostIP`');
+  status.itemsAt('hostIPs')[0]?.at('ip').mustEqual(status.at('hostIP').text, 'must be equal to `hostIP`');
   status.ifSet('hostIPs')?.check(checkPodAddresses);
   for (const list of containerStatusFields)
     for (const container of status.itemsAt(list)) {

@@ -49,9 +49,8 @@ export function checkHostProcesses(
   let hostProcessCount = 0;
   for (const container of containers) {
     const hostProcess = container.ifSet('securityContext')?.ifSet('windowsOptions')?.ifSet('hostProcess');
-    // Here `immutable` only checks that the container's value equals the pod's.
     if (podHostProcess !== undefined)
-      hostProcess?.immutable(
+      hostProcess?.mustEqual(
         podHostProcess,
         `pod hostProcess value must be identical if both are specified, was ${podHostProcess}`,
       );

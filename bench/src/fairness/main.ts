@@ -119,6 +119,8 @@ async function measureLatency(
     latenciesMs.push(performance.now() - sentAtMs);
   }
   const elapsedSeconds = (performance.now() - startedAtMs) / 1_000;
+  // Lists still in flight finish outside the measured interval, so they must not count.
+  const listsPerSecond = listCount / elapsedSeconds;
   isFinished = true;
   await Promise.all(listLoops);
   latenciesMs.sort((a, b) => a - b);
@@ -128,7 +130,7 @@ async function measureLatency(
     requests: latenciesMs.length,
     p50Ms: quantile(0.5),
     p99Ms: quantile(0.99),
-    listsPerSecond: listCount / elapsedSeconds,
+    listsPerSecond,
   };
 }
 

@@ -166,6 +166,7 @@ export const deploymentChecks: readonly ConformanceCheck[] = [
       await setTemplate(lab, 'deployments', rolloutTriggerPatch('two'));
       await lab.untilMatches('deployments', 'web', rolloutComplete(2, { observedGeneration: 2 }));
       await lab.untilListMatches('pods', 'app=web', hasLength(2));
+      await watch.until({ object: { spec: { containers: [{ env: [{ value: 'two' }] }] } } });
       const oldPodNames = new Set<string>();
       for (const { type, object } of watch.events) {
         const isNew = fieldAt(object, 'spec.containers.0.env.0.value') === 'two';

@@ -23,6 +23,10 @@ function formatRecord(record: ResourceRecord): string {
     const { priority, weight, port, target } = record.data;
     return `SRV ${priority} ${weight} ${port} ${abbreviateZone(target)}`;
   }
+  if (record.type === 'SOA') {
+    const { mname, rname, serial, refresh, retry, expire } = record.data;
+    return `SOA ${abbreviateZone(mname)} ${abbreviateZone(rname)} ${serial} ${refresh} ${retry} ${expire}`;
+  }
   return 'data' in record ? `${record.type} ${abbreviateZone(String(record.data))}` : record.type;
 }
 
@@ -115,7 +119,7 @@ const cases: readonly (readonly [what: string, question: string, ...answer: stri
   ['a pod in an unknown namespace', '1-2-3-4.shopp.pod.ZONE A', 'noName'],
   ['the version', 'dns-version.ZONE TXT', 'TXT 1.1.0'],
   ['the zone', 'ZONE A', 'noData'],
-  ['the zone', 'ZONE SOA', 'SOA [object Object]'],
+  ['the zone', 'ZONE SOA', 'SOA ns.dns.ZONE hostmaster.ZONE 1 7200 1800 86400'],
   ['the zone', 'ZONE NS', 'NS ns.dns.ZONE', '+ A 10.96.0.10'],
   ['the name server', 'ns.dns.ZONE A', 'A 10.96.0.10'],
   ['all Services', 'svc.ZONE A', 'noData'],

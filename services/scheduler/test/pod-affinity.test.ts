@@ -189,13 +189,18 @@ const filterCases: readonly (Partial<ClusterOptions> & {
   },
   {
     title: "symmetry: an existing pod's term covers only its own namespace",
-    incomingPod: makePod('p', { labels: { app: 'web' }, namespace: 'prod' }),
-    pods: [dbPodOn('a1', withAntiAffinity(termForApp('web')))],
+    incomingPod: makePod('p', {
+      labels: { app: 'web' },
+      namespace: 'prod',
+      nodeSelector: { [zoneLabel]: 'b' },
+    }),
+    pods: [dbPodOn('b1', withAntiAffinity(termForApp('web')))],
     expected: 'b1',
   },
   {
     title: 'symmetry: the namespaceSelector of an existing pod applies',
     incomingPod: makePod('p', { labels: { app: 'web' }, namespace: 'prod' }),
+    nodes: nodes.slice(0, 2),
     pods: [
       dbPodOn(
         'a1',
@@ -203,7 +208,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
       ),
     ],
     listers: { namespaces },
-    expected: 'b1',
+    expected: "0/2 nodes are available: 2 node(s) didn't satisfy existing pods anti-affinity rules.",
   },
   {
     title: 'the message combines the reasons of all nodes',

@@ -118,12 +118,6 @@ const rows: readonly Row[] = [
     "spec.ports[0].nodePort: Forbidden: may not be used when `type` is 'ClusterIP'",
   ],
   [
-    'consistent replica counts are accepted',
-    'deploy',
-    workloadWithStatus({}),
-    workloadWithStatus({ replicas: 2, readyReplicas: 2, availableReplicas: 1 }),
-  ],
-  [
     'readyReplicas cannot exceed replicas',
     'deploy',
     workloadWithStatus({}),
@@ -179,3 +173,10 @@ for (const [name, resource, oldObject, newObject, ...expectedErrors] of rows)
     ).map((text, index) => text.slice(0, expectedErrors[index]?.length));
     t.strictSame(errorPrefixes, expectedErrors);
   });
+
+t.test('consistent replica counts are accepted', async (t) => {
+  const kind = findResourceByName('deploy');
+  if (kind === undefined) throw new Error('no kind deploy');
+  const updated = workloadWithStatus({ replicas: 2, readyReplicas: 2, availableReplicas: 1 });
+  t.strictSame(validationErrors(kind, updated, workloadWithStatus({}), 'status'), []);
+});

@@ -112,16 +112,12 @@ export const fileBehaviours: readonly Behaviour[] = [
       const [sandbox] = (await node.kubelet.runtime.ListPodSandbox()).filter(
         ({ name }) => name === 'empty-dir',
       );
+      const directory = sandbox?.directory ?? assert.fail('the pod has no sandbox directory');
+      assert.ok(await world.disk.exists(directory), 'the pod directory exists while the pod runs');
       await pod.delete();
-      await world.timers.sleep(100);
-      await pod.until('gone', () => true);
-      for (
-        let attempt = 0;
-        attempt < 100 && (await world.disk.exists(sandbox?.directory ?? '/'));
-        attempt += 1
-      )
+      for (let attempt = 0; attempt < 100 && (await world.disk.exists(directory)); attempt += 1)
         await world.timers.sleep(50);
-      assert.ok(!(await world.disk.exists(sandbox?.directory ?? '/')), 'the pod directory is deleted');
+      assert.ok(!(await world.disk.exists(directory)), 'the pod directory is deleted');
     },
   },
   {

@@ -92,7 +92,8 @@ export const storeBugs = {
         file: 'server/replication/snapshots.js',
         find: 'const file = await store.write(metadata, chunks);',
         replace: `let file = await store.write(metadata, chunks);
-          if (raft.log.applied > metadata.index && !this.#dependencies.stopped()) file = await store.write(this.#metadata(), chunks);`,
+          if (this.#dependencies.raft.log.applied > metadata.index && !this.#dependencies.stopped())
+            file = await store.write(this.#metadata(), chunks);`,
       },
     ],
   },

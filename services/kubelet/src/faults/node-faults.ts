@@ -38,7 +38,10 @@ export class NodeFaults implements FaultableNode {
   /** The ids of the containers that each fault has frozen. */
   readonly #frozenContainers = new Map<string, readonly string[]>();
   #faultFile: FaultFile | undefined;
-  /** The pod IPs that must be probed from `probeAddress` while the node is isolated. */
+  /**
+   * The pod IPs of an isolated node that shares the host's network. Probes to them come from `probeAddress`,
+   * so that the partition rules can tell the kubelet from the other clients on the host.
+   */
   #isolatedPodIps: ReadonlySet<string> = new Set();
 
   constructor(options: NodeFaultsOptions) {
@@ -73,6 +76,7 @@ export class NodeFaults implements FaultableNode {
         log.warn({ error }, 'some connections from before the power-off will not be reset'),
       );
     }
+    // Remove the routes that made the pods' addresses stop responding while the node was down.
     if (this.#faultFile?.hasCuts === true) await runSilenceScript(world, dataDirectory, 'unroute');
     await this.set(faults).catch((error: unknown) =>
       log.error({ error }, 'the faults could not be restored; chaos-0 sets them again'),
@@ -125,6 +129,8 @@ export class NodeFaults implements FaultableNode {
       .filter((previousId) => !faults.some(({ id }) => id === previousId));
     if (healedIds.length > 0) await this.freezer.thaw((holder) => healedIds.includes(holder));
     for (const id of healedIds) this.#frozenContainers.delete(id);
+    // Partitions and power-offs need nftables rules. The flag stays set until all faults are healed, so that
+    // the rules of a healed partition are removed too.
     const hasCuts = previousFile?.hasCuts === true || faults.some(({ fault }) => fault.action !== 'freeze');
     if (faults.length > 0 && JSON.stringify(faults) !== JSON.stringify(previousFile?.faults)) {
       await writeRecord(world, faultFileOf(dataDirectory), { faults, hasCuts });

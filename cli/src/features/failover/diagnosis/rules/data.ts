@@ -28,21 +28,21 @@ export function detectLostWrites(row: Row): Finding[] {
   const { figures: clientMetrics, limits, faults } = row.result;
   const writes = parseWrites(row);
   const missingWrites = writes.filter(({ isLost }) => isLost);
-  // Also gives up if this count differs from the report's, which happens when values in the saved log were
-  // redacted.
+  // There is no finding if the loss is within the limit, or if the count differs from the report's. The
+  // counts differ when values in the saved log were redacted.
   if (missingWrites.length <= (limits.lostWrites ?? 0) || missingWrites.length !== clientMetrics?.lostWrites)
     return [];
-  const faultAfter = ({ timeMs }: Write): FaultPeriod | undefined =>
+  const nearestFault = ({ timeMs }: Write): FaultPeriod | undefined =>
     faults.find(({ toMs }) => toMs + endpointPropagationMs >= timeMs) ?? faults.at(-1);
   const lastLostWrite = missingWrites.at(-1);
-  const fault = lastLostWrite && faultAfter(lastLostWrite);
+  const fault = lastLostWrite && nearestFault(lastLostWrite);
   if (fault === undefined) return [];
   const writesBeforeFault = writes.filter(({ timeMs }) => timeMs < fault.fromMs);
   const isTotalLoss = writesBeforeFault.every(({ isLost }) => isLost);
   // An age is how long before the fault a lost write was acknowledged. It is negative for a write during the
   // fault.
   const agesMs = missingWrites
-    .map((write) => ((isTotalLoss ? fault : faultAfter(write))?.fromMs ?? 0) - write.timeMs)
+    .map((write) => ((isTotalLoss ? fault : nearestFault(write))?.fromMs ?? 0) - write.timeMs)
     .sort((a, b) => b - a);
   const [oldestAgeMs = 0, newestAgeMs = 0] = [agesMs[0], agesMs.at(-1)];
   const statefulWorkloads = row.workloads.filter(
@@ -59,8 +59,11 @@ export function detectLostWrites(row: Row): Finding[] {
     symptom: `${missingWrites.length} of ${writes.length} acknowledged writes were lost.`,
     evidence: `${timingText} ${isTotalLoss ? 'No write from before it' : 'Other writes from before it'} survived.`,
   } as const;
+  // Replication lag cannot explain the loss of old writes, so the data itself was lost.
   if (isTotalLoss || oldestAgeMs > lagMsMax)
     return [{ ...baseFinding, ...explainLostData(baseFinding.evidence, workload, fault, isTotalLoss) }];
+  // Writes that were acknowledged well into a temporary fault point to a replica that kept accepting writes
+  // while it was cut off.
   if (fault.healedMs !== undefined && newestAgeMs < -endpointPropagationMs && workload?.replicas !== 1)
     return [
       {

@@ -13,11 +13,11 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { decode } from '@jridgewell/sourcemap-codec';
 import { rolldown } from 'rolldown';
 import { root } from '../prepare.mjs';
 import { collectInputs, inputsAreUnchanged, readRecordedInputs, recordInputs } from './inputs.mjs';
 import { collectLicenses, licensesFile } from './licenses.mjs';
+import { sourceLinesOf } from './source-lines.mjs';
 import { compiledPath, importSource, sourcePath, typescript, workspaceSources } from './sources.mjs';
 
 const { componentKinds, descriptions } = await importSource('packages/topology/src/index.ts');
@@ -141,12 +141,7 @@ function buildLineTable(fileName) {
   const path = join(outputFolder, `${fileName}.map`);
   if (!existsSync(path)) return { files: [], lines: [] };
   const { sources, mappings } = JSON.parse(readFileSync(path, 'utf8'));
-  const lines = [];
-  for (const segments of decode(mappings)) {
-    const firstSegment = segments.find((segment) => segment.length > 1);
-    if (firstSegment === undefined) lines.push(0, 0);
-    else lines.push(firstSegment[1], firstSegment[2] + 1);
-  }
+  const lines = sourceLinesOf(mappings);
   return { files: sources.map((source) => relative(root, resolve(dirname(path), source))), lines };
 }
 
@@ -173,6 +168,7 @@ async function build(name) {
     platform: 'node',
     external: ['lmdb'], // Native code, which finds its files relative to its own path.
     checks: { bundlerTimings: false }, // Timing warnings only show a busy machine.
+    experimental: { attachDebugInfo: 'none' }, // A comment for each module would stay in memory.
     tsconfig: false,
     transform: { typescript, target: 'es2023' },
     plugins: [

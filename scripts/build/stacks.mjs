@@ -1,6 +1,5 @@
 // The first module of each program in dist. It maps the locations in stack traces from the bundle back to the
-// source files. Node.js'
-// --enable-source-maps would read megabytes of maps at each start.
+// source files. Node.js' --enable-source-maps would read megabytes of maps at each start.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -15,7 +15,7 @@ t.test('a file system without locks is reported to the user', async (t) => {
   const lockMessages = { holder: 'the test', advice: '' };
   await (await lockCluster({ world, terminal }, directory, lockMessages)).release();
   t.strictSame(progressLines, []);
-  const unsupportedLock = async () => ({ unsupported: 'ENOTSUP', release: async () => {} });
+  const unsupportedLock = async () => ({ unsupportedCode: 'ENOTSUP', release: async () => {} });
   const disk = new Proxy(world.disk, {
     get: (target, name) => (name === 'lock' ? unsupportedLock : Reflect.get(target, name)),
   });

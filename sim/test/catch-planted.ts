@@ -14,7 +14,7 @@ const exposingSeeds: Readonly<Record<StoreBug, { seed: number; property: string 
   readWithoutQuorum: { seed: 9, property: 'linearizability' },
   followerReadsLocally: { seed: 2, property: 'order of revisions' },
   leaseReadWithoutCheck: { seed: 14, property: 'linearizability' },
-  snapshotWithoutLastEntry: { seed: 7, property: 'leases' },
+  snapshotWithoutLastEntry: { seed: 4, property: 'same state' },
   staleMembership: { seed: 9, property: 'availability' },
   applyTwiceAfterRestart: { seed: 2, property: 'same state' },
   leasesLostOnLeaderChange: { seed: 2, property: 'leases' },

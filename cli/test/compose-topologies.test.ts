@@ -166,7 +166,7 @@ const net = '172.30.64';
 const folder = t.testdir({ pki: {} });
 const tls = await prepareContainerPki(world, folder, topologyOfFile({ nodes: 1, members: 1 }), {
   net,
-  hasDynamicAddresses: false,
+  anyAddress: false,
   address: '127.0.0.1',
 });
 

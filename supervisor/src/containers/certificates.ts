@@ -24,7 +24,7 @@ export interface ContainerAddresses {
   /**
    * If true, containers have no fixed addresses, as in Swarm, so each certificate covers the whole network.
    */
-  readonly hasDynamicAddresses: boolean;
+  readonly anyAddress: boolean;
   /** The address at which users reach the apiservers and the dashboard. */
   readonly address: string;
 }
@@ -76,7 +76,7 @@ async function issueValidAndExpired(world: World, pki: string, requests: readonl
 function composeCertificateRequests(cluster: ClusterOptions, net: string): CertificateSpec[] {
   const addresses = {
     net,
-    hasDynamicAddresses: false,
+    anyAddress: false,
     address: cluster.published?.address ?? wildcardAddress,
   };
   return containerCertificateRequests(topologyOf(cluster), addresses);
@@ -96,7 +96,7 @@ export async function renewContainerCertificate(
 
 function containerCertificateRequests(
   topology: Topology,
-  { net, hasDynamicAddresses, address }: ContainerAddresses,
+  { net, anyAddress, address }: ContainerAddresses,
 ): CertificateSpec[] {
   if (!/^(\d{1,3}\.){2}\d{1,3}$/.test(net))
     throw new UsageError(`--net must be three numbers like 172.30.64, not '${net}'`, 2);
@@ -111,9 +111,9 @@ function containerCertificateRequests(
     const { host } = containerAddress(instance, 'wire');
     const isPublished = instance.description.identity.servesUsers && address !== wildcardAddress;
     return [
-      ...(hasDynamicAddresses ? swarmAddresses(net) : [fixedIp(net, instance)]),
+      ...(anyAddress ? swarmAddresses(net) : [fixedIp(net, instance)]),
       // Nodes that join with kubeadm call the API at the endpoint's address.
-      ...(instance.description.identity.servesApi && !hasDynamicAddresses
+      ...(instance.description.identity.servesApi && !anyAddress
         ? endpoints.map((endpoint) => fixedIp(net, endpoint))
         : []),
       ...(host === name ? [] : [host]),

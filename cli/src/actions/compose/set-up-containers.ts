@@ -74,11 +74,11 @@ export async function setUpContainers(
     kubernetesVersion,
     ...((await lacksHistory(host, options)) ? { withoutHistory: true } : {}),
   };
-  // `hasDynamicAddresses` is true for Docker Swarm, where containers have no fixed IP addresses.
-  const topology = options.hasDynamicAddresses ? toSwarmTopology(topologyOf(cluster)) : topologyOf(cluster);
+  // `anyAddress` is true for Docker Swarm, where containers have no fixed IP addresses.
+  const topology = options.anyAddress ? toSwarmTopology(topologyOf(cluster)) : topologyOf(cluster);
   const adminCredentials = await prepareContainerPki(host.world, dataDirectory, topology, options);
   await writeCluster(host.world, cluster);
-  if (options.hasDynamicAddresses)
+  if (options.anyAddress)
     await host.world.disk.writeFileAtomic(
       `${clusterPaths(dataDirectory).pki}/${versionFile}`,
       versionText(kubernetesVersion ?? oldestVersion),
@@ -129,11 +129,9 @@ async function chooseKubernetesVersion(
   const existingCluster = await readCluster(world, dataDirectory);
   // Applies no default version here: with Docker Swarm, the volumes may hold an older cluster although this
   // folder is new, and Compose files of kubelab 0.12 and earlier do not pass a version.
-  if (existingCluster === undefined && (options.hasDynamicAddresses || env[versionVariable] === undefined))
+  if (existingCluster === undefined && (options.anyAddress || env[versionVariable] === undefined))
     return requestedVersion;
-  const deletionHint = options.hasDynamicAddresses
-    ? "'s volumes and folder"
-    : " with 'docker compose down --volumes'";
+  const deletionHint = options.anyAddress ? "'s volumes and folder" : " with 'docker compose down --volumes'";
   return chooseVersion(requestedVersion, existingCluster, {
     remedy: `Unset ${versionVariable}, or delete the cluster${deletionHint}`,
     printNote: (line) => terminal.print(line),

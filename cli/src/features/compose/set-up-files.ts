@@ -30,7 +30,7 @@ export interface ContainerOptions extends NodeOptions {
   readonly nodes: number;
   readonly members: number;
   /** True for Swarm, where containers have no fixed IPs, so certificates must cover the whole network. */
-  readonly hasDynamicAddresses: boolean;
+  readonly anyAddress: boolean;
   /** The path at which the kubeconfig is written. */
   readonly kubeconfigPath: string;
   /** The address at which this machine publishes the endpoint and the dashboard. Certificates include it. */

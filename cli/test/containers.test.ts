@@ -43,6 +43,13 @@ t.test('files from the container belong to the owner of the checkout', async (t)
   t.equal(statSync(pathTo('identities/scheduler-0/scheduler-0.key')).mode & 0o777, 0o600);
 });
 
+t.test('--any-address writes the version file that the Swarm stack needs', async (t) => {
+  const state = t.testdir();
+  const flags = ['--net', '10.0.77', '--port', '6443', '--kubeconfig', join(state, 'kubeconfig')];
+  await runKubelab('--data', state, 'set-up-containers', ...flags, '--any-address');
+  t.match(readFileSync(join(state, 'pki/kubernetes-version'), 'utf8'), /1\.\d+/);
+});
+
 t.test('the kubeconfig of a published cluster has its public address', async (t) => {
   const pathTo = (path: string) => join(t.testdirName, path);
   t.testdir({ state: {} });

@@ -1,4 +1,4 @@
-// What the kubelet caches about a CRI runtime's sandboxes and containers, and under which keys.
+// The entries and keys of the kubelet's cache of a CRI runtime's sandboxes and containers.
 
 import type { PodSandbox } from '../cri.js';
 import { labelKeys } from './convert.js';

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes a machine for Kubernetes' own kubelet, out of namespaces and control groups (version 1). It prints a
+# Makes a machine for Kubernetes' own kubelet, out of namespaces and cgroups (version 1). It prints a
 # line when it exists, and ends with everything in it when its standard input does.
 #
 # usage: start.sh FOLDER NAME

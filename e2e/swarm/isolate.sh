@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs COMMAND in new network, mount and pid namespaces, with a bridge for machines (machine.sh) and a directory for their disks.
-# Linux removes all of these when COMMAND ends. Only control groups outlive their processes, so this script removes them.
+# Linux removes all of these when COMMAND ends. Only cgroups outlive their processes, so this script removes them.
 # usage: isolate.sh COMMAND...       COMMAND gets the variables KUBELAB_SWARM_DIRECTORY and KUBELAB_SWARM_CGROUP.
 set -euo pipefail
 

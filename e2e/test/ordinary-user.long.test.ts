@@ -280,7 +280,7 @@ t.test('an ordinary user can run real containers', async (t) => {
   if (hasCgroup) {
     t.notMatch(restartResult.stderr, 'CPU limits');
     t.equal(await getLimitsCondition(), 'True', 'limits use the cgroup of the user');
-  } else t.pass(t.name, { skip: 'needs root, to give the user a control group' });
+  } else t.pass(t.name, { skip: 'needs root, to give the user a cgroup' });
   await kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=40s');
   t.equal((await kubelab('down', '--wipe')).code, 0);
   t.notOk(existsSync(dataDirectory), 'files of other users are deleted too');

@@ -287,7 +287,7 @@ class SimulationRun {
     const { store } = this.#etcdCluster.client('last');
     const revision = await this.#writeWithRetries(store, untilMs);
     const timeoutViolation = (property: string, what: string) =>
-      new Violation(property, `${what} in ${recoveryTimeoutMs / 1000} s after everything was mended`);
+      new Violation(property, `${what} in ${recoveryTimeoutMs / 1000} s after all faults were removed`);
     if (this.#hasViolation()) return undefined;
     if (revision === undefined) return timeoutViolation('liveness', 'no write went through');
     const haveLeasesExpired = await this.#retryUntil(untilMs, () => this.#requireNoLeases(store));

@@ -53,7 +53,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   if (notifiesKubelet) plan.tryCall('keyctl', joinKeyring, 0);
   // Open the cgroup files first, because `prepareStage` may remount the cgroups read-only.
   const cgroupFiles = options.cgroups.map((folder) => {
-    const errorContext = `cannot join the control group ${folder}`;
+    const errorContext = `cannot join the cgroup ${folder}`;
     return {
       errorContext,
       file: plan.call(errorContext, 'openat', AT.FDCWD, `${folder}/cgroup.procs`, O.WRONLY | O.CLOEXEC),

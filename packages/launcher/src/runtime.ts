@@ -28,7 +28,7 @@ const procNamespaceNames = { network: 'net', mount: 'mnt' };
 export function buildRunPlan(spec: Spec, options: RuntimeOptions): Uint8Array {
   const { namespaces, uidMappings, gidMappings, cgroupsPath, resources } = spec.linux;
   if (cgroupsPath !== undefined || resources !== undefined)
-    throw new UnsupportedFeatureError('control groups that the runtime manages');
+    throw new UnsupportedFeatureError('cgroups that the runtime manages');
   const newNamespaces = namespaces.filter(
     ({ type, path }) => path === undefined && type !== 'pid' && type !== 'user',
   );

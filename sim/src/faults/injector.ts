@@ -75,7 +75,7 @@ export class FaultInjector {
    */
   heal(recover: (name: string) => void): void {
     const { note, recorder, simulation, hosts } = this.#dependencies;
-    note('everything is mended');
+    note('all faults are removed');
     recorder?.recordAllHealed();
     this.disturbedAtMs.push(simulation.nowMs);
     simulation.network.heal();

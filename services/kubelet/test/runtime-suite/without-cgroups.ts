@@ -8,5 +8,5 @@ import type { Test } from 'tap';
 export function skipCgroupTests(t: Test, reason: string): void {
   if (process.env.KUBELAB_READ_ONLY_CGROUPS === '1')
     t.match(reason, 'EROFS', 'the runtime says why it sets no limits');
-  else t.pass(t.name, { skip: `needs control groups: ${reason}` });
+  else t.pass(t.name, { skip: `needs cgroups: ${reason}` });
 }

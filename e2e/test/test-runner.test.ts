@@ -136,6 +136,21 @@ t.test('a file that fails, or exits its shared process, does not fail the next o
   t.strictSame(stdout.match(/^(not )?ok \d(?= .*, CPU )/gm), ['not ok 1', 'not ok 2', 'ok 3']);
 });
 
+t.test('an exclusive file runs after the others, and overlaps with none', async (t) => {
+  const source = (name: string) => `import { appendFileSync } from 'node:fs';
+    const log = (text) => appendFileSync(new URL('log', import.meta.url), text);
+    log('<${name}');
+    setTimeout(() => { log('>'); console.log('ok 1'); }, 200);`;
+  const files = { 'a.solo.mjs': source('a'), 'b.solo.mjs': source('b'), 'c.mjs': source('c') };
+  const folder = t.testdir(files);
+  const script = `const { runTests } = await import('${runnerUrl}');
+    const isExclusive = (file) => file.endsWith('.solo.mjs');
+    await runTests(process.argv.slice(1), { jobs: 3, limitSeconds: 60, env: process.env, isExclusive });`;
+  const paths = Object.keys(files).map((name) => relative(root, join(folder, name)));
+  await mustRun(process.execPath, ['--input-type=module', '-e', script, ...paths]);
+  t.equal(readFileSync(join(folder, 'log'), 'utf8'), '<c><a><b>');
+});
+
 t.test('Ctrl-C stops a test, its child and its detached child, and starts no other test', async (t) => {
   const folder = t.testdir({
     'a.mjs': `import { spawn } from 'node:child_process';

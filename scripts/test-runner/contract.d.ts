@@ -30,7 +30,9 @@ export interface RunOptions extends ProcessOptions {
   /**
    * Selects test files that mostly wait and use little CPU. They run in a second pool, also of size `jobs`.
    */
-  readonly waitsMuch?: (file: string) => boolean;
+  readonly isMostlyIdle?: (file: string) => boolean;
+  /** Selects test files that need the whole machine. They run last, one at a time. */
+  readonly isExclusive?: (file: string) => boolean;
   /** Files in the same group share a process. */
   readonly groupOf?: (file: string) => string | undefined;
   /**

@@ -45,6 +45,9 @@ const simulationTests =
  */
 const virtualTimeTests =
   /^(e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!dashboard-server|cluster).*)\.long/;
+/** Tests that start one node per fault. Two CPUs are not enough for such a cluster and a second test. */
+const largeClusterTests = /\/fault-contract(-kernel)?\.long/;
+const isBriefRun = process.env.KUBELAB_BRIEF === '1';
 /** Enough memory for a job that runs two clusters, or a cluster and a browser. */
 const memoryPerJobBytes = 2 * 1024 ** 3;
 
@@ -79,7 +82,8 @@ async function buildAndRun(tests) {
     isolate: values.isolate,
     limitSeconds: values.time === 'virtual' ? 4_800 : 480,
     // End-to-end tests mostly wait for their cluster, so unit tests run in parallel with them.
-    waitsMuch: (file) => file.startsWith('e2e/') && !isLong(file),
+    isMostlyIdle: (file) => file.startsWith('e2e/') && !isLong(file),
+    isExclusive: (file) => !isBriefRun && largeClusterTests.test(file),
     groupOf: sharedProcessKey,
     setUpOf: (file) => (testsNeedingBundles.has(file) ? bundleBuild : undefined),
     env: { ...testEnvironment(), PATH: pathWithEtcd },
@@ -97,7 +101,7 @@ async function buildBundles() {
 function selectByPath() {
   const allTests = testsOf(graph);
   const matchesLongFlag = (/** @type {string} */ test) => isLong(test) === values.long;
-  const isSkipped = (/** @type {string} */ test) => process.env.KUBELAB_BRIEF === '1' && isRedundant(test);
+  const isSkipped = (/** @type {string} */ test) => isBriefRun && isRedundant(test);
   if (pathFilters.length === 0)
     return { tests: allTests.filter((test) => matchesLongFlag(test) && !isSkipped(test)), notes: [] };
   const selectedTests = pathFilters.flatMap((word) => {

@@ -65,7 +65,13 @@ export async function runTests(files, options) {
  * @param {(result: FileResult) => void} onResult
  */
 async function runGroups(groups, options, onResult) {
-  const { jobs, tree, waitsMuch = () => false, setUpOf = () => undefined } = options;
+  const {
+    jobs,
+    tree,
+    isMostlyIdle = () => false,
+    isExclusive = () => false,
+    setUpOf = () => undefined,
+  } = options;
   const drain = async (/** @type {string[][]} */ queue) => {
     for (let group = queue.shift(); group?.[0] !== undefined; group = queue.shift()) {
       const setupResults = await Promise.all(group.map(setUpOf));
@@ -80,8 +86,9 @@ async function runGroups(groups, options, onResult) {
       }
     }
   };
-  const mostlyIdleGroups = groups.filter((group) => group.some(waitsMuch));
-  const cpuBoundGroups = groups.filter((group) => !group.some(waitsMuch));
+  const parallelGroups = groups.filter((group) => !group.some(isExclusive));
+  const mostlyIdleGroups = parallelGroups.filter((group) => group.some(isMostlyIdle));
+  const cpuBoundGroups = parallelGroups.filter((group) => !group.some(isMostlyIdle));
   await Promise.all([
     ...Array.from({ length: jobs }, () => drain(mostlyIdleGroups)),
     ...Array.from({ length: jobs }, async (_, worker) => {
@@ -89,6 +96,7 @@ async function runGroups(groups, options, onResult) {
       if (worker === 0 && jobs > 1) await drain(mostlyIdleGroups);
     }),
   ]);
+  await drain(groups.filter((group) => group.some(isExclusive)));
 }
 
 /** @type {(file: string) => FileResult} */

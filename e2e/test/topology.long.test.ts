@@ -186,10 +186,10 @@ t.test("the binding message of the new pod opens, and the user's changes survive
 
 t.test('a view whose styles fail to load is retried, and then shows an error', async (t) => {
   const tab = await page.context().newPage();
-  await tab.route('**/plane-*.css', (route) => route.abort(), { times: 1 });
+  await tab.route('**/topology-diagram-*.css', (route) => route.abort(), { times: 1 });
   await tab.goto(new URL(page.url()).origin, { waitUntil: 'commit' });
   await tab.locator('[aria-label^=mover]').first().waitFor({ timeout: waitTimeoutMs });
-  await tab.route('**/plane-*.css', (route) => route.abort());
+  await tab.route('**/topology-diagram-*.css', (route) => route.abort());
   await tab.reload();
   t.match(
     await tab.getByRole('alert').textContent({ timeout: waitTimeoutMs }),

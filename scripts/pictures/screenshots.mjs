@@ -2,6 +2,9 @@
 // cluster must be running; some workloads are created in it. Each view becomes two files,
 // docs/images/page-VIEW-light.webp and -dark.webp. `election` and `exercise` use the in-browser cluster, and
 // need no running cluster. animation.mjs records the README animation.
+//
+// Start the cluster as an ordinary user. With root, each new pod adds a network interface to the host, and
+// Chromium then aborts its requests with ERR_NETWORK_CHANGED.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -205,6 +205,26 @@ t.test('after a pause, the API is down until an apiserver responds to new connec
   );
 });
 
+t.test('the API is not observed while a resumed endpoint works through its queue', async (t) => {
+  const { statesOf, noticed, outcome } = firstReport(pauseSteps('endpoint-0'));
+  t.strictSame(statesOf('api'), ['down 0', 'not-observed 8']);
+  t.match(noticed, 'API reads and writes stalled for 8.0 s');
+  t.equal(outcome, 'recovered after 8.0 s');
+});
+
+t.test('the outage of a disconnected endpoint ends with its first successful connection', async (t) => {
+  const records = [
+    createStep(2, 'endpoint-0', 'component.silent', { earliestMs: atSecond(0) }),
+    createStep(13, 'endpoint-0', 'component.answering'),
+  ];
+  t.strictSame(firstReport(records).statesOf('api'), ['down 1', 'up 13']);
+  const apiConnections = [
+    ...createTraffic(-5, 0, { succeeded: 5 }),
+    ...createTraffic(11, 20, { succeeded: 5 }),
+  ];
+  t.strictSame(firstReport(records, [], { apiConnections }).statesOf('api'), ['down 1', 'up 11']);
+});
+
 t.test('the impact is unknown if history-0 was down, paused, out of disk or lost records', async (t) => {
   const crash = [createStep(0, 'etcd-raft-0', 'component.ended')];
   for (const { noticed, statesOf, remedies } of [

@@ -1,10 +1,11 @@
 import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
-import type { ClusterModel } from '../model/cluster-model.js';
+import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
 import { is } from '../model/events.js';
 import { membershipsOf } from '../model/membership.js';
 import { Multimap } from '../model/multimap.js';
 import { failedPeriod, mergeSamples } from '../model/samples.js';
 import { forever, intersectSpans, type Span, subtractSpans, widenSpan } from '../model/spans.js';
+import { sampleGapMs } from '../model/tolerances.js';
 import { type BackendHealth, backendHealthOf, podDisturbancesIn } from './backends.js';
 import { type BlindSpot, blindSpotsIn } from './blind-spots.js';
 import { allProbesFailingPeriodsOf, failingProbesIn } from './failing-probes.js';
@@ -85,7 +86,7 @@ export function isOnServicePath(kind: string, { evidence }: ClusterModel): boole
   return kind === 'kube-proxy' ? !evidence.isProxyInKernel : ['load-balancer', 'dns'].includes(kind);
 }
 
-function totalOutagesOf({ totalFailures, briefPauses }: ClusterModel, kind: string): Span[] {
+function totalOutagesOf({ totalFailures, briefPauses }: ClusterModel, kind: string): TotalFailure[] {
   return totalFailures.filter(
     ({ componentKind, onset }) => componentKind === kind && !briefPauses.has(onset),
   );
@@ -106,8 +107,14 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
   }));
   // An injected fault that targets no component or pod may reject requests before they reach etcd.
   const requestFaults = actions.filter(({ targets, onset }) => targets.length === 0 && !onset.pods?.length);
+  // A paused API endpoint resumes with a queue of connections. Requests to etcd do not show how long new
+  // clients wait behind it.
+  const endpointBacklogs = totalOutagesOf(model, 'endpoint')
+    .filter(({ onset }) => is(onset, 'component.silent') && onset.untilMs !== undefined)
+    .map(({ toMs }) => ({ fromMs: toMs, toMs: toMs + sampleGapMs }));
   const unobservedSpans = [
     ...blindSpots.filter(({ hides }) => hides !== 'services'),
+    ...endpointBacklogs,
     ...shutdownPeriods,
     ...requestFaults,
   ];

@@ -120,11 +120,11 @@ function refineUnresponsiveTime(silentEvent: Event, witnesses: readonly Event[])
   );
   const latestMs = suspicion?.timeMs ?? silentEvent.latestMs;
   const middleMs = (earliestMs + latestMs) / 2;
-  // history-0 reports the latest possible time, which keeps consecutive failures apart. For the load balancer
-  // and DNS, nothing else measures the outage, so use the middle of the possible range, which halves the
-  // maximum error.
+  // history-0 reports the latest possible time, which keeps consecutive failures apart. For the API endpoint,
+  // the load balancer and DNS, nothing else measures the outage, so use the middle of the possible range,
+  // which halves the maximum error.
   const isOnlyEvidence =
-    isComponentKind(silentEvent.name, 'load-balancer', 'dns') &&
+    isComponentKind(silentEvent.name, 'endpoint', 'load-balancer', 'dns') &&
     nearbyWitnesses.length === 0 &&
     silentEvent.untilMs === undefined;
   const timeMs = isOnlyEvidence ? middleMs : Math.min(latestMs, Math.max(silentEvent.timeMs, middleMs));

@@ -5,7 +5,12 @@ import type { Timer, World } from '@kubelab/world';
  * Shorter tick intervals for components whose stalls block clients, so that those stalls are timed more
  * precisely. Other components tick less often, because each tick wakes the process.
  */
-const tickMsByComponent: Readonly<Record<string, number>> = { apiserver: 500, 'etcd-raft': 1_000 };
+const tickMsByComponent: Readonly<Record<string, number>> = {
+  apiserver: 500,
+  endpoint: 500,
+  'load-balancer': 500,
+  'etcd-raft': 1_000,
+};
 const tickDefaultMs = 2_000;
 /** A timer tick that is delayed by more than this indicates a stall. */
 const stallThresholdMs = 400;
@@ -31,7 +36,9 @@ export function watchProcessStalls(
   readCpuTimes: CpuTimesReader = () => ({ ranMs: 0, waitedMs: 0 }),
 ): { cancel(): void } {
   const subject = `component/${instance}` as const;
-  const tickMs = tickMsByComponent[component] ?? tickDefaultMs;
+  // The API endpoint reports kube-proxy as its component.
+  const tickMs =
+    tickMsByComponent[instance.startsWith('endpoint-') ? 'endpoint' : component] ?? tickDefaultMs;
   const takeSample = () => ({ atMs: clock.monotonicMs(), ...readCpuTimes() });
   let previousSample = takeSample();
   let shortageReportedAtMs = Number.NEGATIVE_INFINITY;

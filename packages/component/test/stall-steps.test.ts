@@ -48,3 +48,21 @@ for (const [reason, cpuTimesAfterStall, expectedStepKinds] of cases)
       expectedStepKinds,
     );
   });
+
+for (const [component, instance] of [
+  ['kube-proxy', 'endpoint-0'],
+  ['load-balancer', 'load-balancer-0'],
+] as const)
+  t.test(`${instance} reports the start of a pause to within 250 ms`, async (t) => {
+    const simulation = createSimulation({ seed: 1 });
+    const world = simulation.world(instance);
+    const destination = { write: () => undefined };
+    const telemetry = createTelemetry({ component, instance, world, destination, keepsJournal: true });
+    watchProcessStalls(world, telemetry);
+    const pausedAtMs = telemetry.tracer.nowMs();
+    simulation.pause(instance);
+    simulation.world('other').timers.setTimeout(() => simulation.resume(instance), 5_000);
+    await simulation.run({ untilMs: 6_000 });
+    const [line = '{}'] = telemetry.journal.read('steps', 0, 2 ** 20)?.lines ?? [];
+    t.equal(Math.round(JSON.parse(line).timeMs - pausedAtMs), 250);
+  });

@@ -212,17 +212,12 @@ t.test('the API is not observed while a resumed endpoint works through its queue
   t.equal(outcome, 'recovered after 8.0 s');
 });
 
-t.test('the outage of a disconnected endpoint ends with its first successful connection', async (t) => {
+t.test('the outage of a disconnected endpoint begins in the middle of the possible range', async (t) => {
   const records = [
     createStep(2, 'endpoint-0', 'component.silent', { earliestMs: atSecond(0) }),
     createStep(13, 'endpoint-0', 'component.answering'),
   ];
   t.strictSame(firstReport(records).statesOf('api'), ['down 1', 'up 13']);
-  const apiConnections = [
-    ...createTraffic(-5, 0, { succeeded: 5 }),
-    ...createTraffic(11, 20, { succeeded: 5 }),
-  ];
-  t.strictSame(firstReport(records, [], { apiConnections }).statesOf('api'), ['down 1', 'up 11']);
 });
 
 t.test('the impact is unknown if history-0 was down, paused, out of disk or lost records', async (t) => {

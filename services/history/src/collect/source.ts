@@ -1,8 +1,14 @@
 import { dialWire, type MaybeLive, ResourceMap, type WireContext } from '@kubelab/wire';
-import { type Address, type TlsMaterial, waitForAbort } from '@kubelab/world';
+import { type Address, type Timer, type TlsMaterial, waitForAbort } from '@kubelab/world';
 import type { Source, Sources } from '../recorder.js';
 
 type Listener = Parameters<Source['onConnectionChange']>[0];
+
+/**
+ * The longest backoff for an unresponsive component. Its reported outage lasts until the next connection, so
+ * the usual backoff would add up to 2 s to that outage.
+ */
+const unresponsiveRedialMs = 250;
 
 /**
  * Maintains a connection to each cluster component (a source) from which the history service collects
@@ -42,16 +48,20 @@ export function dialSources(
 
 function dialSource(context: WireContext, tls: TlsMaterial, name: string, address: Address) {
   const listeners = new Set<Listener>();
-  const notifyListeners: Listener = (event, machine) => {
+  let redialTimer: Timer | undefined;
+  const handleEvent: Listener = (event, machine) => {
+    redialTimer?.cancel();
+    if (event === 'silent')
+      redialTimer = context.world.timers.setInterval(() => client.redial?.(), unresponsiveRedialMs);
     for (const listener of listeners) listener(event, machine);
   };
   const client = dialWire(context, {
     addresses: [address],
     tls,
     to: name,
-    onOpen: () => notifyListeners('opened'),
-    onRefused: (machine?: string) => notifyListeners('refused', machine),
-    onLost: (_server, reason) => notifyListeners(reason),
+    onOpen: () => handleEvent('opened'),
+    onRefused: (machine?: string) => handleEvent('refused', machine),
+    onLost: (_server, reason) => handleEvent(reason),
   });
   const stopController = new AbortController();
   return {
@@ -64,6 +74,7 @@ function dialSource(context: WireContext, tls: TlsMaterial, name: string, addres
     },
     end: () => {
       stopController.abort();
+      redialTimer?.cancel();
       void client.close();
     },
   };

@@ -1,11 +1,10 @@
-import type { ConnectionCount } from '@kubelab/history/availability';
 import { type Event, is, isAbout, isExit } from './events.js';
 import type { Evidence } from './evidence.js';
 import { downtimeOf, type Failure } from './failures.js';
 import { collectPerMembership, membershipsOf } from './membership.js';
 import { failedPeriod } from './samples.js';
 import { covers, forever, intersectSpans, mergeSpans, overlap, type Span, subtractSpans } from './spans.js';
-import { lateReportMs, sampleGapMs } from './tolerances.js';
+import { sampleGapMs } from './tolerances.js';
 
 /**
  * An API outage. `fromMs` is the start of the first stalled request, and `earliestMs` is the time of the last
@@ -58,13 +57,7 @@ export function apiOutagesIn(
       .flatMap(downtimeOf)
       .map(toOutage);
   const endpointOutages = collectPerMembership(membershipsOf('endpoint', events, components), (names) =>
-    intersectSpans(
-      names.map((name) =>
-        failures
-          .filter(({ component }) => component === name)
-          .flatMap((failure) => downtimeOf(endAtFirstConnection(failure, apiConnections))),
-      ),
-    ),
+    intersectSpans(names.map((name) => downtimesOf(name))),
   );
   const refusedSpans = subtractSpans(
     mergeSpans(apiConnections.filter(({ failed }) => failed > 0).map(failedPeriod), sampleGapMs),
@@ -115,19 +108,6 @@ export function apiOutagesIn(
       .filter(({ meter }) => !meter.endsWith('/handshakes'))
       .map(({ meter, ...span }) => ({ ...span, request: meter.endsWith('/writes') ? 'write' : 'list' })),
   };
-}
-
-/**
- * history-0 may reconnect to an API endpoint seconds after its clients do. Returns the endpoint's failure,
- * shortened to the first connection that succeeded in that time.
- */
-function endAtFirstConnection(failure: Failure, samples: readonly ConnectionCount[]): Failure {
-  const { onset, end, toMs } = failure;
-  // A paused process reports the exact end itself.
-  if (end?.kind !== 'component.answering' || onset.untilMs !== undefined) return failure;
-  const period = { fromMs: Math.max(onset.latestMs, toMs - lateReportMs), toMs };
-  const firstSuccess = samples.find(({ succeeded, fromMs }) => succeeded > 0 && covers(period, fromMs));
-  return { ...failure, toMs: firstSuccess?.fromMs ?? toMs };
 }
 
 /** A stall lasts until the next success, or until the process exits. */

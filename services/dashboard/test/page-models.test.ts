@@ -160,6 +160,21 @@ t.test('a trace is laid out as a tree, a sequence diagram and a main path', asyn
   t.strictSame(mainPathIds, ['1', '6', '7', '8'], 'the longest chain');
 });
 
+t.test('the main path reaches the kubelet, even if status updates form a longer chain', async (t) => {
+  const buildChain = ([component, ...rest]: string[]): TraceNode[] =>
+    component === undefined
+      ? []
+      : [{ span: buildSpan('1', component, 'work', 0), children: buildChain(rest) }];
+  const statusUpdates = Array(4).fill(['apiserver', 'controller-manager']).flat();
+  const podStart = ['apiserver', 'scheduler', 'apiserver', 'kubelet'];
+  const children = [statusUpdates, podStart, [...podStart, 'apiserver']].flatMap(buildChain);
+  const path = mainPath([{ span: buildSpan('0', 'controller-manager', 'work', 0), children }]);
+  t.strictSame(
+    flattenTree(path, new Set()).map(({ span }) => span.component),
+    ['controller-manager', ...podStart, 'apiserver'],
+  );
+});
+
 t.test("a span's subject is derived from its URL path or etcd key", async (t) => {
   const subjectOf = (attributes: SpanRecord['attributes']) =>
     spanSubject({ ...buildSpan('1', 'a', 'b', 0), attributes });

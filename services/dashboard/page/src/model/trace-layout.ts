@@ -38,18 +38,35 @@ export function essentialSpans(nodes: readonly TraceNode[]): SimplifiedNode[] {
   });
 }
 
-/** Returns the deepest chain of spans, plus the internal leaf spans along that chain. */
+/**
+ * Returns the chain of spans that passes through the most kinds of components, plus the internal leaf spans
+ * along it. Length only breaks ties, because a controller that reacts to its own writes can form a longer chain
+ * than the one that starts a pod.
+ */
 export function mainPath(nodes: readonly SimplifiedNode[]): SimplifiedNode[] {
-  const depths = nodes.map(depthOf);
-  const deepestNode = nodes[depths.indexOf(Math.max(...depths))];
-  return nodes.flatMap((node) => {
-    if (node === deepestNode) return [{ ...node, children: mainPath(node.children) }];
-    return node.span.kind === 'internal' && node.children.length === 0 ? [node] : [];
-  });
+  return findMainPath(nodes, new Set()).nodes;
 }
 
-function depthOf({ children }: TraceNode): number {
-  return 1 + Math.max(0, ...children.map(depthOf));
+interface Path {
+  readonly nodes: SimplifiedNode[];
+  /** Includes the components of the spans above `nodes`. */
+  readonly componentCount: number;
+  readonly depth: number;
+}
+
+function findMainPath(siblings: readonly SimplifiedNode[], componentsAbove: ReadonlySet<string>): Path {
+  const [best] = siblings
+    .map((parent) => ({
+      parent,
+      ...findMainPath(parent.children, new Set(componentsAbove).add(parent.span.component)),
+    }))
+    .sort((a, b) => b.componentCount - a.componentCount || b.depth - a.depth);
+  if (best === undefined) return { nodes: [], componentCount: componentsAbove.size, depth: 0 };
+  const nodes = siblings.flatMap((node) => {
+    if (node === best.parent) return [{ ...node, children: best.nodes }];
+    return node.span.kind === 'internal' && node.children.length === 0 ? [node] : [];
+  });
+  return { nodes, componentCount: best.componentCount, depth: best.depth + 1 };
 }
 
 /** Returns the rows of the tree, without those below `collapsedIds` spans. */

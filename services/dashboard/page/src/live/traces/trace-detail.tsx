@@ -76,7 +76,7 @@ const detailLevels: readonly {
   {
     id: 'path',
     title: 'Main path',
-    hint: 'The longest chain from cause to effect',
+    hint: 'The chain of effects that reaches the most components',
     selectNodes: (nodes) => mainPath(essentialSpans(nodes)),
   },
   { id: 'steps', title: 'All steps', hint: 'All effects', selectNodes: essentialSpans },

@@ -141,7 +141,7 @@ globalThis.findTextFaults = () => {
       if (line.isClipped) faults.push(`clipped: ${describeTextNode(node)}`);
       if (overflowsContainer(line)) faults.push(`outside of its box: ${describeTextNode(node)}`);
       // The bounding boxes of slanted labels overlap even if their letters do not.
-      if (element.closest('.story-lanes') === null) lines.push(line);
+      if (element.closest('.report-lanes') === null) lines.push(line);
     }
   }
   const view = document.querySelector('main');

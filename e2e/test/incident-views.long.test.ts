@@ -71,22 +71,22 @@ t.test('the dashboard shows the timeline, step links, a download and new inciden
   const { page } = dashboard;
   await dashboard.open('#/incidents');
   await page.click(`a[href="#/incidents/${incidentId}"]`);
-  await page.waitForSelector('.story-band >> text=Writes to the API');
+  await page.waitForSelector('.report-band >> text=Writes to the API');
   // Each step of the timeline links to the step that caused it.
   await page.click('#step-2 >> text=because of 1');
   await page.waitForSelector('#step-1.is-chosen');
   t.equal(await page.evaluate("getComputedStyle(document.querySelector('#step-1')).display"), 'grid');
   t.match(
-    await page.getAttribute('#step-2 .story-link', 'href'),
+    await page.getAttribute('#step-2 .report-link', 'href'),
     /^#\/logs\?component=etcd-raft-\d&sinceMs=\d+&untilMs=\d+$/,
   );
   const [download] = await Promise.all([page.waitForEvent('download'), page.click('text=Save as HTML')]);
   const readTitle = (path: string) => /<title>.*<\/title>/.exec(readFileSync(path, 'utf8'))?.[0];
   t.equal(readTitle(await download.path()), readTitle(htmlPath));
   await dashboard.open('#/incidents/last');
-  await page.waitForSelector('.story-step');
+  await page.waitForSelector('.report-step');
   await cluster.kubelab('stop', 'dns-0');
-  await page.waitForSelector('.story-facts >> text=dns-0 is down');
+  await page.waitForSelector('.report-facts >> text=dns-0 is down');
   t.strictSame([dashboard.errors, dashboard.externalRequests], [[], []]);
 });
 

@@ -13,7 +13,12 @@ import { timelineRows } from './timeline.js';
 export function renderIncidentHtml(recordedIncident: Incident, options: { readonly all: boolean }): string {
   const incident = redactIncident(recordedIncident);
   const footer = element('footer', {}, 'Recorded by kubelab. Times count from the failure.');
-  const body = element('main', { class: 'story' }, ...savedIncidentMarkup(incident, options), footer);
+  const body = element(
+    'main',
+    { class: 'incident-report' },
+    ...savedIncidentMarkup(incident, options),
+    footer,
+  );
   return renderHtmlDocument({ title: `Incident ${incident.id}: ${incident.title}`, body, styles: '' });
 }
 
@@ -27,7 +32,7 @@ export function redactIncident(recordedIncident: Incident): Incident {
   );
 }
 
-/** Renders a redacted incident as markup. The parent element must have the CSS class `story`. */
+/** Renders a redacted incident as markup. The parent element must have the CSS class `incident-report`. */
 export function savedIncidentMarkup(incident: Incident, options: { readonly all: boolean }): Markup[] {
   const timelineLinks = { step: (number: number) => `#step-${number}`, related: () => [] };
   return [headingMarkup(incident), incidentMarkup(incident, timelineRows(incident, options), timelineLinks)];

@@ -40,201 +40,201 @@ footer { margin-top: 16px; color: var(--ink-3); font-size: 12px; }
 `;
 
 /**
- * The CSS for the report's heading and summary. In class names, `story` means the incident report. `--who` is
- * the colour of the acting component, whose kind is in `data-family`.
+ * The CSS for the report's heading and summary. `--who` is the colour of the acting component, whose kind is
+ * in `data-family`.
  */
 const summaryStyles = `
-.story { print-color-adjust: exact; -webkit-print-color-adjust: exact; }
-.story [data-family] { --who: var(--ink-2); }
-.story [data-family="etcd-raft"] { --who: var(--kind-raft); }
-.story [data-family="apiserver"], .story [data-family="kube-proxy"] { --who: var(--kind-store); }
-.story [data-family$="controller-manager"] { --who: var(--kind-node); }
-.story [data-family="scheduler"] { --who: var(--kind-watch); }
-.story [data-family="kubelet"] { --who: var(--kind-request); }
-.story-heading { min-width: 0; }
-.story-heading h1 { font-size: 21px; font-weight: 650; line-height: 1.25; overflow-wrap: anywhere; }
-.story-heading p { display: flex; align-items: center; gap: 8px; margin-top: 4px; color: var(--ink-3); }
-.story-state { padding: 1px 9px; border-radius: 99px; font-size: 12px; font-weight: 600; }
-.story-state.is-ongoing { background: var(--bad-soft); color: var(--bad); }
-.story-state.is-recovered { background: var(--warn-soft); color: var(--warn); }
-.story-state.is-resolved { background: var(--good-soft); color: var(--good); }
-.story-body { display: grid; grid-template-columns: minmax(0, 1fr); gap: 12px; }
-.story-card, .story-facts > div { background: var(--surface); border: 1px solid var(--line); border-radius: 12px; }
-.story-card h2 { font-size: 15px; font-weight: 620; }
-.story-summary { display: grid; gap: 4px; padding: 12px 16px; color: var(--ink-2); overflow-wrap: anywhere; }
-.story-summary a[href] { color: var(--accent); }
-.story-postmortem { grid-template-columns: max-content 1fr; gap: 6px 16px; align-items: baseline; }
-.story-postmortem dt { color: var(--ink); font-weight: 620; }
-.story-postmortem dd { display: grid; gap: 4px; }
-.story-effect { color: var(--ink); font-size: 16px; }
-.story-effect b { font-weight: 620; }
-.story-remedy { width: fit-content; padding: 3px 9px; border-radius: 6px; background: var(--warn-soft); color: var(--warn); }
-.story-facts { display: flex; flex-wrap: wrap; gap: 12px; }
-.story-facts > div { flex: 1 1 150px; padding: 8px 16px; }
-.story-facts dt { color: var(--ink-3); font-size: 12px; }
-.story-facts dd { font-size: 19px; font-weight: 650; line-height: 1.35; overflow-wrap: anywhere; }
-.story-facts .is-good dd { color: var(--good); }
-.story-facts .is-wait dd { color: var(--warn); }
-.story-facts .is-bad dd { color: var(--bad); }
-.story-facts .is-open { flex-grow: 3; }
-.story-facts .is-open dd { padding-top: 3px; color: var(--bad); font-size: 14px; font-weight: 560; }
-.story-loss { padding: 8px 16px; border-radius: 8px; background: var(--warn-soft); color: var(--warn); }
+.incident-report { print-color-adjust: exact; -webkit-print-color-adjust: exact; }
+.incident-report [data-family] { --who: var(--ink-2); }
+.incident-report [data-family="etcd-raft"] { --who: var(--kind-raft); }
+.incident-report [data-family="apiserver"], .incident-report [data-family="kube-proxy"] { --who: var(--kind-store); }
+.incident-report [data-family$="controller-manager"] { --who: var(--kind-node); }
+.incident-report [data-family="scheduler"] { --who: var(--kind-watch); }
+.incident-report [data-family="kubelet"] { --who: var(--kind-request); }
+.report-heading { min-width: 0; }
+.report-heading h1 { font-size: 21px; font-weight: 650; line-height: 1.25; overflow-wrap: anywhere; }
+.report-heading p { display: flex; align-items: center; gap: 8px; margin-top: 4px; color: var(--ink-3); }
+.report-state { padding: 1px 9px; border-radius: 99px; font-size: 12px; font-weight: 600; }
+.report-state.is-ongoing { background: var(--bad-soft); color: var(--bad); }
+.report-state.is-recovered { background: var(--warn-soft); color: var(--warn); }
+.report-state.is-resolved { background: var(--good-soft); color: var(--good); }
+.report-body { display: grid; grid-template-columns: minmax(0, 1fr); gap: 12px; }
+.report-card, .report-facts > div { background: var(--surface); border: 1px solid var(--line); border-radius: 12px; }
+.report-card h2 { font-size: 15px; font-weight: 620; }
+.report-summary { display: grid; gap: 4px; padding: 12px 16px; color: var(--ink-2); overflow-wrap: anywhere; }
+.report-summary a[href] { color: var(--accent); }
+.report-postmortem { grid-template-columns: max-content 1fr; gap: 6px 16px; align-items: baseline; }
+.report-postmortem dt { color: var(--ink); font-weight: 620; }
+.report-postmortem dd { display: grid; gap: 4px; }
+.report-effect { color: var(--ink); font-size: 16px; }
+.report-effect b { font-weight: 620; }
+.report-remedy { width: fit-content; padding: 3px 9px; border-radius: 6px; background: var(--warn-soft); color: var(--warn); }
+.report-facts { display: flex; flex-wrap: wrap; gap: 12px; }
+.report-facts > div { flex: 1 1 150px; padding: 8px 16px; }
+.report-facts dt { color: var(--ink-3); font-size: 12px; }
+.report-facts dd { font-size: 19px; font-weight: 650; line-height: 1.35; overflow-wrap: anywhere; }
+.report-facts .is-good dd { color: var(--good); }
+.report-facts .is-wait dd { color: var(--warn); }
+.report-facts .is-bad dd { color: var(--bad); }
+.report-facts .is-open { flex-grow: 3; }
+.report-facts .is-open dd { padding-top: 3px; color: var(--bad); font-size: 14px; font-weight: 560; }
+.report-loss { padding: 8px 16px; border-radius: 8px; background: var(--warn-soft); color: var(--warn); }
 `;
 
 /** The CSS for the horizontal time axis, which shows outages, waits and events. */
 const axisStyles = `
-.story-axis { --label: 216px; position: relative; padding: 10px 36px 28px 16px; break-inside: avoid; }
-.story-scale { position: absolute; inset: 32px 36px 26px calc(16px + var(--label)); }
-.story-scale > div { position: absolute; top: 0; bottom: 0; }
-.story-outage { background: var(--bad-soft); opacity: 0.45; }
-.story-cut,
-.story-key [data-shape="story-cut"] { background: repeating-linear-gradient(120deg, var(--line) 0 1.5px, var(--surface) 1.5px 7px); }
-.story-tick { border-left: 1px solid var(--line); }
-.story-tick span {
+.report-axis { --label: 216px; position: relative; padding: 10px 36px 28px 16px; break-inside: avoid; }
+.report-scale { position: absolute; inset: 32px 36px 26px calc(16px + var(--label)); }
+.report-scale > div { position: absolute; top: 0; bottom: 0; }
+.report-outage { background: var(--bad-soft); opacity: 0.45; }
+.report-cut,
+.report-key [data-shape="report-cut"] { background: repeating-linear-gradient(120deg, var(--line) 0 1.5px, var(--surface) 1.5px 7px); }
+.report-tick { border-left: 1px solid var(--line); }
+.report-tick span {
   position: absolute; top: 100%; transform: translate(-50%, 2px);
   color: var(--ink-3); font-size: 11px; white-space: nowrap;
 }
-.story-scale > .story-flag { top: -18px; margin-left: -1px; border-left: 2px solid var(--good); }
-.story-flag span { position: absolute; top: -2px; left: 6px; color: var(--good); font-size: 12px; font-weight: 600; white-space: nowrap; }
-.story-flag.is-late span { left: auto; right: 8px; }
-.story-track { position: relative; display: grid; grid-template-columns: var(--label) 1fr; align-items: center; }
-.story-track > :first-child {
+.report-scale > .report-flag { top: -18px; margin-left: -1px; border-left: 2px solid var(--good); }
+.report-flag span { position: absolute; top: -2px; left: 6px; color: var(--good); font-size: 12px; font-weight: 600; white-space: nowrap; }
+.report-flag.is-late span { left: auto; right: 8px; }
+.report-track { position: relative; display: grid; grid-template-columns: var(--label) 1fr; align-items: center; }
+.report-track > :first-child {
   padding-right: 14px; color: var(--who, var(--warn));
   font-size: 12px; font-weight: 560; line-height: 1.15; text-align: right; overflow-wrap: anywhere;
 }
-.story-track > code:first-child { font-size: 11px; }
-.story-track > div { position: relative; height: 22px; }
-.story-track[data-family] > div { height: 18px; background: linear-gradient(var(--line) 0 0) center / 100% 1px no-repeat; }
-.story-band > span:first-child { color: var(--ink); }
-.story-band > div { background: linear-gradient(var(--good) 0 0) center / 100% 4px no-repeat; }
-.story-gap {
+.report-track > code:first-child { font-size: 11px; }
+.report-track > div { position: relative; height: 22px; }
+.report-track[data-family] > div { height: 18px; background: linear-gradient(var(--line) 0 0) center / 100% 1px no-repeat; }
+.report-band > span:first-child { color: var(--ink); }
+.report-band > div { background: linear-gradient(var(--good) 0 0) center / 100% 4px no-repeat; }
+.report-gap {
   position: absolute; top: 2px; height: 18px; min-width: 3px; overflow: hidden; border-radius: 3px;
   background: var(--bad); color: var(--surface); font-size: 11px; font-weight: 600; line-height: 18px;
   text-align: center; text-overflow: ellipsis; white-space: nowrap;
 }
-.story-gap.is-partly { background: var(--warn); }
-.story-gap.is-unknown { background: var(--ink-3); }
-.story-other { --who: var(--ink-3); }
-.story-key { display: flex; flex-wrap: wrap; gap: 2px 16px; padding: 0 16px 10px; color: var(--ink-2); font-size: 12px; }
-.story-key i { display: inline-block; width: 18px; height: 11px; margin-right: 6px; border-radius: 3px; vertical-align: middle; }
-.story-key [data-shape="story-band"] { height: 4px; background: var(--good); }
-.story-key [data-shape="is-out"] { background: var(--bad); }
-.story-key [data-shape="is-partly"] { background: var(--warn); }
-.story-key [data-shape="is-unknown"] { background: var(--ink-3); }
-.story-key [data-shape="story-bar"] { border: 1px solid var(--warn); background: var(--warn-soft); }
-.story-key [data-shape="story-mark"] { width: 9px; height: 9px; border-radius: 50%; background: var(--ink-2); }
-.story-key [data-shape="story-outage"] { background: var(--bad-soft); }
-.story-key [data-shape="story-cut"] { border: 1px solid var(--line-strong); }
-.story-bar {
+.report-gap.is-partly { background: var(--warn); }
+.report-gap.is-unknown { background: var(--ink-3); }
+.report-other { --who: var(--ink-3); }
+.report-key { display: flex; flex-wrap: wrap; gap: 2px 16px; padding: 0 16px 10px; color: var(--ink-2); font-size: 12px; }
+.report-key i { display: inline-block; width: 18px; height: 11px; margin-right: 6px; border-radius: 3px; vertical-align: middle; }
+.report-key [data-shape="report-band"] { height: 4px; background: var(--good); }
+.report-key [data-shape="is-out"] { background: var(--bad); }
+.report-key [data-shape="is-partly"] { background: var(--warn); }
+.report-key [data-shape="is-unknown"] { background: var(--ink-3); }
+.report-key [data-shape="report-bar"] { border: 1px solid var(--warn); background: var(--warn-soft); }
+.report-key [data-shape="report-mark"] { width: 9px; height: 9px; border-radius: 50%; background: var(--ink-2); }
+.report-key [data-shape="report-outage"] { background: var(--bad-soft); }
+.report-key [data-shape="report-cut"] { border: 1px solid var(--line-strong); }
+.report-bar {
   position: absolute; top: 2px; height: 18px; min-width: 4px; padding: 0 4px; overflow: hidden;
   border: 1px solid color-mix(in srgb, var(--warn) 45%, transparent); border-radius: 5px;
   background: var(--warn-soft); color: var(--warn);
   font-size: 11px; line-height: 16px; text-align: center; text-overflow: ellipsis; white-space: nowrap;
 }
-.story-bar.is-narrow { padding: 0; overflow: visible; }
-.story-bar.is-narrow b { position: absolute; left: calc(100% + 6px); background: var(--surface); }
-.story-bar.is-narrow.is-late b { left: auto; right: calc(100% + 6px); }
-.story-bar.is-main { border-color: var(--warn); }
-.story-mark {
+.report-bar.is-narrow { padding: 0; overflow: visible; }
+.report-bar.is-narrow b { position: absolute; left: calc(100% + 6px); background: var(--surface); }
+.report-bar.is-narrow.is-late b { left: auto; right: calc(100% + 6px); }
+.report-bar.is-main { border-color: var(--warn); }
+.report-mark {
   position: absolute; top: 50%; width: 7px; height: 7px; transform: translate(-50%, -50%);
   border-radius: 50%; background: var(--who); opacity: 0.55;
 }
-.story-mark.is-main { z-index: 1; width: 11px; height: 11px; border: 1px solid var(--surface); opacity: 1; }
-.story-mark.is-failure { z-index: 2; background: var(--bad); }
-.story-mark:hover { opacity: 1; outline: 2px solid var(--accent); }
+.report-mark.is-main { z-index: 1; width: 11px; height: 11px; border: 1px solid var(--surface); opacity: 1; }
+.report-mark.is-failure { z-index: 2; background: var(--bad); }
+.report-mark:hover { opacity: 1; outline: 2px solid var(--accent); }
 `;
 
 /**
  * The CSS for the sequence diagram, which has a column ("lane") for each component and a row for each event.
  */
 const sequenceStyles = `
-.story-sequence { padding-bottom: 8px; }
-.story-sequence ol { list-style: none; }
-.story-lanes, .story-sequence li {
+.report-sequence { padding-bottom: 8px; }
+.report-sequence ol { list-style: none; }
+.report-lanes, .report-sequence li {
   display: grid; grid-template-columns: 96px calc(var(--lane) * var(--lanes)) 40px minmax(0, 1fr);
   padding-right: 16px;
 }
-.story-lanes {
+.report-lanes {
   position: sticky; top: 0; z-index: 3; height: 98px; overflow: hidden;
   border-bottom: 1px solid var(--line); border-radius: 12px 12px 0 0; background: var(--surface);
 }
-.story-lanes h2 { padding: 10px 16px; }
-.story-lanes > div { position: relative; }
-.story-lanes > div span {
+.report-lanes h2 { padding: 10px 16px; }
+.report-lanes > div { position: relative; }
+.report-lanes > div span {
   position: absolute; bottom: -2px; max-width: 148px; overflow: hidden;
   transform: rotate(-35deg); transform-origin: 0 50%;
   color: var(--who); font-size: 11.5px; font-weight: 600; text-overflow: ellipsis; white-space: nowrap;
 }
-.story-legend {
+.report-legend {
   grid-column: -2; display: flex; flex-wrap: wrap; gap: 0 14px; justify-content: end; align-content: start;
   padding-top: 12px; color: var(--ink-3); font-size: 12px;
 }
-.story-legend svg { margin-right: 6px; }
-.story-sequence li { break-inside: avoid; scroll-margin-top: 130px; }
-.story-step { min-height: 34px; color: var(--ink-2); }
-.story-step.is-main { color: var(--ink); }
-.story-step:hover { background: color-mix(in srgb, var(--sunken) 70%, transparent); }
-.story-step:target, .story-step.is-chosen { background: var(--accent-soft); }
-.story-time { padding: 8px 8px 0 0; color: var(--ink-3); font-size: 12px; font-variant-numeric: tabular-nums; text-align: right; }
-.is-main > .story-time { color: var(--ink); font-weight: 560; }
-.story-drawing {
+.report-legend svg { margin-right: 6px; }
+.report-sequence li { break-inside: avoid; scroll-margin-top: 130px; }
+.report-step { min-height: 34px; color: var(--ink-2); }
+.report-step.is-main { color: var(--ink); }
+.report-step:hover { background: color-mix(in srgb, var(--sunken) 70%, transparent); }
+.report-step:target, .report-step.is-chosen { background: var(--accent-soft); }
+.report-time { padding: 8px 8px 0 0; color: var(--ink-3); font-size: 12px; font-variant-numeric: tabular-nums; text-align: right; }
+.is-main > .report-time { color: var(--ink); font-weight: 560; }
+.report-drawing {
   position: relative;
   background: linear-gradient(90deg, transparent calc(50% - 1px), var(--line) 0 50%, transparent 0) 0 0 / var(--lane) 100%;
 }
-.story-drawing svg { position: absolute; width: 100%; height: calc(100% + 1px); overflow: visible; }
-.story-line { fill: none; stroke: color-mix(in srgb, var(--ink-3) 70%, var(--surface)); stroke-width: 1.2; }
-.story-line.is-main { stroke: var(--accent); stroke-width: 2.2; }
-.story-line.is-inferred { stroke-dasharray: 4 3; }
-.story-head { fill: color-mix(in srgb, var(--ink-3) 70%, var(--surface)); }
-.story-head.is-main { fill: var(--accent); }
-.story-dot { --dot: var(--who); fill: var(--dot); stroke: var(--dot); stroke-width: 0; }
-.is-failure .story-dot { --dot: var(--bad); }
-.story-dot.is-inferred { fill: var(--surface); stroke-width: 2; }
-.story-number {
+.report-drawing svg { position: absolute; width: 100%; height: calc(100% + 1px); overflow: visible; }
+.report-line { fill: none; stroke: color-mix(in srgb, var(--ink-3) 70%, var(--surface)); stroke-width: 1.2; }
+.report-line.is-main { stroke: var(--accent); stroke-width: 2.2; }
+.report-line.is-inferred { stroke-dasharray: 4 3; }
+.report-head { fill: color-mix(in srgb, var(--ink-3) 70%, var(--surface)); }
+.report-head.is-main { fill: var(--accent); }
+.report-dot { --dot: var(--who); fill: var(--dot); stroke: var(--dot); stroke-width: 0; }
+.is-failure .report-dot { --dot: var(--bad); }
+.report-dot.is-inferred { fill: var(--surface); stroke-width: 2; }
+.report-number {
   justify-self: center; min-width: 24px; height: 20px; margin-top: 7px; padding: 0 4px; border-radius: 10px;
   color: var(--ink-3); font-size: 11px; font-weight: 600; line-height: 20px; text-align: center;
 }
-.is-main > .story-number { background: var(--accent); color: var(--surface); }
-.is-failure > .story-number { background: var(--bad); color: var(--surface); }
-.story-text { padding: 7px 0; overflow-wrap: anywhere; }
-.is-main > .story-text > p:first-child { font-weight: 520; }
-.story-who { color: var(--who); font-weight: 500; }
-.is-main .story-who { font-weight: 650; }
-.story-text small { font-size: 11.5px; font-weight: 400; }
-.story-text small a { color: var(--ink-3); white-space: nowrap; }
-.story-text small .story-link { margin-left: 4px; color: var(--accent); }
-.story-text em {
+.is-main > .report-number { background: var(--accent); color: var(--surface); }
+.is-failure > .report-number { background: var(--bad); color: var(--surface); }
+.report-text { padding: 7px 0; overflow-wrap: anywhere; }
+.is-main > .report-text > p:first-child { font-weight: 520; }
+.report-who { color: var(--who); font-weight: 500; }
+.is-main .report-who { font-weight: 650; }
+.report-text small { font-size: 11.5px; font-weight: 400; }
+.report-text small a { color: var(--ink-3); white-space: nowrap; }
+.report-text small .report-link { margin-left: 4px; color: var(--accent); }
+.report-text em {
   padding: 0 6px; border: 1px dashed var(--ink-3); border-radius: 9px;
   color: var(--ink-3); font-size: 11px; font-style: normal; font-weight: 400; white-space: nowrap;
 }
-.story-wait {
+.report-wait {
   width: fit-content; margin-top: 4px; padding: 3px 9px; border-radius: 6px;
   background: var(--warn-soft); color: var(--warn); font-size: 12px;
 }
-.story-text details { margin-top: 2px; color: var(--ink-2); font-size: 12px; }
-.story-text summary { color: var(--accent); cursor: pointer; }
-.story-divider p { grid-column: 3 / -1; padding: 5px 0 5px 40px; font-size: 12px; }
-.story-pause { background: color-mix(in srgb, var(--sunken) 60%, transparent); color: var(--ink-3); font-style: italic; }
-.story-recovery { background: var(--good-soft); color: var(--good); }
-.story-recovery p { font-size: 13px; font-weight: 620; }
+.report-text details { margin-top: 2px; color: var(--ink-2); font-size: 12px; }
+.report-text summary { color: var(--accent); cursor: pointer; }
+.report-divider p { grid-column: 3 / -1; padding: 5px 0 5px 40px; font-size: 12px; }
+.report-pause { background: color-mix(in srgb, var(--sunken) 60%, transparent); color: var(--ink-3); font-style: italic; }
+.report-recovery { background: var(--good-soft); color: var(--good); }
+.report-recovery p { font-size: 13px; font-weight: 620; }
 @media screen and (max-width: 760px) {
-  .story-axis { --label: 104px; padding-right: 24px; }
-  .story-scale { right: 24px; }
-  .story-track > code:first-child { font-size: 9.5px; }
-  .story-tick:nth-child(odd) span, .story-drawing, .story-lanes > div, .story-legend, .story-divider > span { display: none; }
-  .story-lanes { position: static; height: auto; }
-  .story-sequence li { grid-template-columns: 78px 32px minmax(0, 1fr); padding-right: 8px; }
-  .story-divider p { grid-column: 1 / -1; padding-left: 16px; }
+  .report-axis { --label: 104px; padding-right: 24px; }
+  .report-scale { right: 24px; }
+  .report-track > code:first-child { font-size: 9.5px; }
+  .report-tick:nth-child(odd) span, .report-drawing, .report-lanes > div, .report-legend, .report-divider > span { display: none; }
+  .report-lanes { position: static; height: auto; }
+  .report-sequence li { grid-template-columns: 78px 32px minmax(0, 1fr); padding-right: 8px; }
+  .report-divider p { grid-column: 1 / -1; padding-left: 16px; }
 }
 @media print {
-  .story-body { display: block; }
-  .story-body > * { margin-bottom: 12px; }
-  .story-lanes { position: static; break-after: avoid; }
+  .report-body { display: block; }
+  .report-body > * { margin-bottom: 12px; }
+  .report-lanes { position: static; break-after: avoid; }
 }
 `;
 
 /**
- * The CSS of the incident report that incident-view.ts renders. Its class names start with `story`. The rules
- * use the variables of the dashboard's tokens.css.
+ * The CSS of the incident report that incident-view.ts renders. The rules use the variables of the
+ * dashboard's tokens.css.
  */
 export const incidentStyles = summaryStyles + axisStyles + sequenceStyles;

@@ -17,12 +17,12 @@ import { sequenceMarkup, type TimelineLinks } from './timeline-sequence.js';
 export function headingMarkup({ id, title, state, startMs }: Incident): Markup {
   return element(
     'header',
-    { class: 'story-heading' },
+    { class: 'report-heading' },
     element('h1', {}, title),
     element(
       'p',
       {},
-      element('span', { class: `story-state is-${state}` }, state),
+      element('span', { class: `report-state is-${state}` }, state),
       `Incident ${id} · ${dateText(startMs)}`,
     ),
   );
@@ -30,7 +30,7 @@ export function headingMarkup({ id, title, state, startMs }: Incident): Markup {
 
 /**
  * Renders the body of an incident report, for both the standalone HTML file and the dashboard.
- * incident-styles.ts has its CSS, in which the class prefix `story` means the incident report.
+ * incident-styles.ts has its CSS.
  */
 export function incidentMarkup(
   incident: Incident,
@@ -39,7 +39,7 @@ export function incidentMarkup(
 ): Markup {
   return element(
     'div',
-    { class: 'story-body' },
+    { class: 'report-body' },
     summaryMarkup(incident, links),
     keyFiguresMarkup(incident, rows),
     axisMarkup(incident, rows, links),
@@ -51,8 +51,8 @@ function summaryMarkup(incident: Incident, links: TimelineLinks): Markup {
   const renderEntry = (heading: string, paragraphs: readonly Markup[]) =>
     paragraphs.length === 0 ? [] : [element('dt', {}, heading), element('dd', {}, ...paragraphs)];
   const classByHeading: Partial<Record<SummarySection['heading'], string>> = {
-    Impact: 'story-effect',
-    'Next step': 'story-remedy',
+    Impact: 'report-effect',
+    'Next step': 'report-remedy',
   };
   const sections = summaryOf(incident).flatMap(({ heading, paragraphs }) =>
     renderEntry(
@@ -69,7 +69,7 @@ function summaryMarkup(incident: Incident, links: TimelineLinks): Markup {
   );
   return element(
     'dl',
-    { class: 'story-card story-summary story-postmortem' },
+    { class: 'report-card report-summary report-postmortem' },
     ...sections,
     ...renderEntry('Related', relatedLinks),
   );
@@ -84,7 +84,7 @@ function keyFiguresMarkup(incident: Incident, rows: readonly TimelineRow[]): Mar
   const componentCount = new Set(steps.map(({ instance }) => instance)).size;
   return element(
     'dl',
-    { class: 'story-facts' },
+    { class: 'report-facts' },
     recoveryTime === undefined
       ? undefined
       : renderFact(`${recoveryLabel(incident)} after`, recoveryTime, 'good'),

@@ -26,8 +26,7 @@ const rangeStyle = (from: number, to: number) => `left:${percent(from)};width:${
 /**
  * Renders the horizontal time chart of an incident report. It has tracks for the availability of the API and
  * of Services, for each timeout setting that caused a wait, and for each kind of component that acted. A step
- * is one timeline entry, and `isMain` marks the chain of causes from the failure to the recovery. The CSS
- * prefix `story` means the incident report.
+ * is one timeline entry, and `isMain` marks the chain of causes from the failure to the recovery.
  */
 export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], links: TimelineLinks): Markup {
   // A wait that took longer than its timeout explains gets no bar.
@@ -48,7 +47,7 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
   );
   const renderStepMark = (step: IncidentStep) =>
     element('a', {
-      class: classNames('story-mark', { 'is-main': step.isMain, 'is-failure': isFailure(step) }),
+      class: classNames('report-mark', { 'is-main': step.isMain, 'is-failure': isFailure(step) }),
       style: `left:${percent(scale.positionOf(step.timeMs))}`,
       href: links.step(rowNumberByStep.get(step) ?? step.number),
       title: `${offsetText(step.timeMs - incident.startMs)} ${step.instance} ${step.text}`,
@@ -61,7 +60,7 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
   });
   const chart = element(
     'div',
-    { class: 'story-axis' },
+    { class: 'report-axis' },
     element('h2', {}, 'Time'),
     renderBackground(incident, scale),
     ...availabilityTracks(incident, scale),
@@ -69,19 +68,19 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
     ...componentTracks,
     ...overlapTracks(incident, scale),
   );
-  return element('section', { class: 'story-card' }, chart, renderLegend(chart));
+  return element('section', { class: 'report-card' }, chart, renderLegend(chart));
 }
 
 /** The meaning of each shape, by its class. */
 const legendLabels = {
-  'story-band': 'no outage seen',
+  'report-band': 'no outage seen',
   'is-out': 'outage',
   'is-partly': 'partial outage',
   'is-unknown': 'unknown, or another incident',
-  'story-bar': 'waiting for a timer',
-  'story-mark': 'step',
-  'story-outage': 'failure not yet repaired',
-  'story-cut': 'compressed time',
+  'report-bar': 'waiting for a timer',
+  'report-mark': 'step',
+  'report-outage': 'failure not yet repaired',
+  'report-cut': 'compressed time',
 };
 
 /** Explains the shapes that the chart contains. */
@@ -94,7 +93,7 @@ function renderLegend(chart: Markup): Markup {
   const entries = Object.entries(legendLabels)
     .filter(([shape]) => usedClasses.has(shape))
     .map(([shape, text]) => element('span', {}, element('i', { 'data-shape': shape }), text));
-  return element('p', { class: 'story-key' }, ...entries);
+  return element('p', { class: 'report-key' }, ...entries);
 }
 
 function overlapTracks({ overlapping = [] }: Incident, scale: TimeScale): Markup[] {
@@ -102,11 +101,11 @@ function overlapTracks({ overlapping = [] }: Incident, scale: TimeScale): Markup
     .filter(({ fromMs }) => scale.positionOf(fromMs) < 1)
     .map((other) => {
       const attributes = {
-        class: 'story-gap is-unknown',
+        class: 'report-gap is-unknown',
         style: intervalStyle(other, scale),
         title: other.title,
       };
-      return renderTrack(element('span', { class: 'story-other' }, `Incident ${other.id}`), [
+      return renderTrack(element('span', { class: 'report-other' }, `Incident ${other.id}`), [
         element('span', attributes, other.title),
       ]);
     });
@@ -211,13 +210,13 @@ function renderBand(
       );
     return element(
       'span',
-      { class: `story-gap is-${tone}`, style: intervalStyle(interval, scale), title: text },
+      { class: `report-gap is-${tone}`, style: intervalStyle(interval, scale), title: text },
       isCovered ? undefined : text,
     );
   });
   return element(
     'div',
-    { class: 'story-track story-band' },
+    { class: 'report-track report-band' },
     element('span', { title }, name),
     element('div', {}, ...shapes),
   );
@@ -226,7 +225,7 @@ function renderBand(
 function renderTrack(label: Markup, shapes: readonly Markup[], componentKind?: string): Markup {
   return element(
     'div',
-    { class: 'story-track', 'data-family': componentKind },
+    { class: 'report-track', 'data-family': componentKind },
     label,
     element('div', {}, ...shapes),
   );
@@ -257,7 +256,7 @@ function waitBars(rows: readonly TimelineRow[], scale: TimeScale, links: Timelin
       const duration = formatTimeSpan(wait.toMs - wait.fromMs);
       const isNarrow = to - from < barWidthMin.duration;
       const attributes = {
-        class: classNames('story-bar', {
+        class: classNames('report-bar', {
           'is-main': step.isMain,
           'is-narrow': isNarrow,
           'is-late': from > 0.5,
@@ -282,29 +281,29 @@ function renderBackground(incident: Incident, scale: TimeScale): Markup {
   const recoveryPosition =
     recoveredMs === undefined ? Number(state === 'ongoing') : scale.positionOf(recoveredMs);
   const outageAttributes = {
-    class: 'story-outage',
+    class: 'report-outage',
     style:
       effect === undefined
         ? rangeStyle(scale.positionOf(startMs), Math.max(scale.positionOf(startMs), recoveryPosition))
         : intervalStyle({ fromMs: startMs, toMs: repairedMs }, scale),
   };
   const recoveryAttributes = {
-    class: classNames('story-flag', { 'is-late': recoveryPosition > 0.5 }),
+    class: classNames('report-flag', { 'is-late': recoveryPosition > 0.5 }),
     style: `left:${percent(recoveryPosition)}`,
   };
   return element(
     'div',
-    { class: 'story-scale' },
+    { class: 'report-scale' },
     element('div', outageAttributes),
     ...scale.cuts.map(({ from, to, ms }) =>
       element('div', {
-        class: 'story-cut',
+        class: 'report-cut',
         style: rangeStyle(from, to),
         title: `${formatTimeSpan(ms)}, drawn shorter`,
       }),
     ),
     ...scale.ticks.map(({ at, text }) =>
-      element('div', { class: 'story-tick', style: `left:${percent(at)}` }, element('span', {}, text)),
+      element('div', { class: 'report-tick', style: `left:${percent(at)}` }, element('span', {}, text)),
     ),
     recoveredMs === undefined
       ? undefined

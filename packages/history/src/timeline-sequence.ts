@@ -33,7 +33,7 @@ export interface TimelineLinks {
 /**
  * Renders an incident's steps (timeline entries) as a sequence diagram, with a lane (column) for each
  * component, an arrow from each cause to its effect, and a description of each step. `isMain` marks the "main
- * chain" of causes from the failure to the recovery. The CSS prefix `story` means the incident report.
+ * chain" of causes from the failure to the recovery.
  */
 export function sequenceMarkup(
   incident: Incident,
@@ -54,10 +54,10 @@ export function sequenceMarkup(
     return [
       renderStepRow(incident, row, laneRow, links),
       row === lastRowBeforeRecovery
-        ? renderDivider('story-recovery', recoveryCaption, strokesBelow)
+        ? renderDivider('report-recovery', recoveryCaption, strokesBelow)
         : undefined,
       pauseMs >= pauseDividerMinMs
-        ? renderDivider('story-pause', `${formatTimeSpan(pauseMs)} later`, strokesBelow)
+        ? renderDivider('report-pause', `${formatTimeSpan(pauseMs)} later`, strokesBelow)
         : undefined,
     ];
   });
@@ -70,10 +70,10 @@ export function sequenceMarkup(
   );
   return element(
     'section',
-    { class: 'story-card story-sequence', style: `--lane:${laneWidth}px;--lanes:${lanes.length}` },
+    { class: 'report-card report-sequence', style: `--lane:${laneWidth}px;--lanes:${lanes.length}` },
     element(
       'div',
-      { class: 'story-lanes' },
+      { class: 'report-lanes' },
       element('h2', {}, 'Steps'),
       element('div', {}, ...laneLabels),
       renderLegend(),
@@ -89,7 +89,7 @@ function renderLegend(): Markup {
   };
   return element(
     'p',
-    { class: 'story-legend' },
+    { class: 'report-legend' },
     renderEntry({ isMain: true, inferred: false }, 'main chain'),
     renderEntry({ isMain: false, inferred: false }, 'other cause'),
     renderEntry({ isMain: false, inferred: true }, 'inferred'),
@@ -112,7 +112,7 @@ function renderStepRow(
   );
   const relatedLinks = links
     .related(step)
-    .map(({ text, href }) => element('a', { class: 'story-link', href }, text));
+    .map(({ text, href }) => element('a', { class: 'report-link', href }, text));
   const remarks = [...causeLinks, ...relatedLinks].flatMap((remark) => [' ', remark]);
   const stateClasses = {
     'is-main': step.isMain,
@@ -123,20 +123,20 @@ function renderStepRow(
     'li',
     {
       id: `step-${step.number}`,
-      class: classNames('story-step', stateClasses),
+      class: classNames('report-step', stateClasses),
       'data-family': componentKindOf(step.instance),
     },
-    element('span', { class: 'story-time' }, offsetText(step.timeMs - startMs)),
+    element('span', { class: 'report-time' }, offsetText(step.timeMs - startMs)),
     svgCell(...stepShapes(step, laneRow)),
-    element('a', { class: 'story-number', href: links.step(step.number) }, String(step.number)),
+    element('a', { class: 'report-number', href: links.step(step.number) }, String(step.number)),
     element(
       'div',
-      { class: 'story-text' },
+      { class: 'report-text' },
       element('p', {}, ...renderSentence(step), element('small', {}, ...remarks)),
       wait &&
         element(
           'p',
-          { class: 'story-wait' },
+          { class: 'report-wait' },
           element('b', {}, `${waitText(wait)} `),
           element('code', {}, wait.setting),
           ` ${settingText(wait)}`,
@@ -148,7 +148,7 @@ function renderStepRow(
 
 function renderSentence({ instance, text, inferred }: IncidentStep): (Markup | undefined)[] {
   const inferredBadge = element('em', { title: 'Concluded from other observations' }, 'inferred');
-  return [element('b', { class: 'story-who' }, instance), ` ${text} `, inferred ? inferredBadge : undefined];
+  return [element('b', { class: 'report-who' }, instance), ` ${text} `, inferred ? inferredBadge : undefined];
 }
 
 function renderCollapsedSteps(folded: readonly IncidentStep[], startMs: number): Markup {
@@ -166,7 +166,7 @@ function renderCollapsedSteps(folded: readonly IncidentStep[], startMs: number):
 function renderDivider(className: string, text: string, strokes: readonly Stroke[]): Markup {
   return element(
     'li',
-    { class: `story-divider ${className}` },
+    { class: `report-divider ${className}` },
     element('span', {}),
     svgCell(...strokes.map((stroke) => verticalLine(stroke, 0))),
     element('p', {}, text),
@@ -174,7 +174,7 @@ function renderDivider(className: string, text: string, strokes: readonly Stroke
 }
 
 function svgCell(...shapes: readonly Markup[]): Markup {
-  return element('div', { class: 'story-drawing' }, element('svg', { 'aria-hidden': 'true' }, ...shapes));
+  return element('div', { class: 'report-drawing' }, element('svg', { 'aria-hidden': 'true' }, ...shapes));
 }
 
 function stepShapes(
@@ -183,7 +183,7 @@ function stepShapes(
 ): Markup[] {
   const radius = step.isMain ? 5.5 : 4;
   const dotAttributes = {
-    class: classNames('story-dot', { 'is-inferred': step.inferred }),
+    class: classNames('report-dot', { 'is-inferred': step.inferred }),
     cx: x,
     cy: dotY,
     r: radius,
@@ -204,7 +204,7 @@ function stepShapes(
 }
 
 function strokeClass({ isMain, inferred }: Omit<Stroke, 'x'>): string {
-  return classNames('story-line', { 'is-main': isMain, 'is-inferred': inferred });
+  return classNames('report-line', { 'is-main': isMain, 'is-inferred': inferred });
 }
 
 function verticalLine(stroke: Stroke, fromY: number): Markup {
@@ -221,7 +221,7 @@ function arrowStart(stroke: Stroke, dotX: number): Markup[] {
 function arrowEnd(stroke: Stroke, dotX: number, rimRadius: number): Markup[] {
   const shapes = (line: string, head: string) => [
     element('path', { class: strokeClass(stroke), d: line }),
-    element('path', { class: classNames('story-head', { 'is-main': stroke.isMain }), d: head }),
+    element('path', { class: classNames('report-head', { 'is-main': stroke.isMain }), d: head }),
   ];
   if (Math.abs(dotX - stroke.x) < rimRadius + 2 * cornerRadius - 4) {
     const tipY = dotY - rimRadius;

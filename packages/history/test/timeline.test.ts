@@ -107,8 +107,8 @@ t.test('the HTML file contains the whole report and loads no external resources'
     'leaves out 12 steps',
   ])
     t.match(text, expectedText);
-  t.match(html, /class="story-line is-main is-inferred"/);
-  t.match(html, /class="story-bar is-main"/);
+  t.match(html, /class="report-line is-main is-inferred"/);
+  t.match(html, /class="report-bar is-main"/);
   t.notMatch(html, /<script|<link|<img|src=|url\(|@import|https?:/);
   for (const [, target] of html.matchAll(/href="([^"]*)"/g)) t.match(html, `id="${target?.slice(1)}"`);
 });

@@ -16,7 +16,7 @@ import { chartMarkup } from './chart.js';
 import { detailsOf, formatTotals, legend, resultTableCells, resultTableHeadings } from './summary.js';
 
 /**
- * The report's own CSS. The `story*` classes come from the incident report, whose stylesheet this page
+ * The report's own CSS. The `report-*` classes come from the incident report, whose stylesheet this page
  * shares.
  */
 const styles = `
@@ -53,13 +53,13 @@ export function htmlReport(report: TestReport): string {
     {},
     element(
       'header',
-      { class: 'story-heading' },
+      { class: 'report-heading' },
       element('h1', {}, title),
       element('p', {}, `Failover test: ${formatTotals(report)}`),
     ),
     element(
       'section',
-      { class: 'story-card case' },
+      { class: 'report-card case' },
       element(
         'table',
         {},
@@ -100,7 +100,7 @@ function explanationMarkup({ title, caseIds, parts }: Explanation, index: number
   ];
   return element(
     'section',
-    { class: 'story-card case' },
+    { class: 'report-card case' },
     element('h2', {}, `${index + 1}. ${title}`),
     element(
       'dl',
@@ -119,7 +119,7 @@ function fixesMarkup(report: TestReport): Markup | undefined {
   );
   return element(
     'section',
-    { class: 'story-card case' },
+    { class: 'report-card case' },
     element('h2', {}, 'Patches'),
     rows.length === 0 ? undefined : element('table', {}, ...rows),
     ...renderParagraphs(patchRerunSummary(report)),
@@ -142,7 +142,7 @@ function caseMarkup(result: CaseResult): Markup {
   const limits = formatLimits(result.limits);
   return element(
     'section',
-    { class: 'story-card case', id },
+    { class: 'report-card case', id },
     element(
       'h2',
       {},
@@ -166,7 +166,11 @@ function caseMarkup(result: CaseResult): Markup {
 }
 
 function incidentMarkup(incident: Incident, prefix: string): Markup {
-  const report = element('div', { class: 'story' }, ...savedIncidentMarkup(incident, { all: false }));
+  const report = element(
+    'div',
+    { class: 'incident-report' },
+    ...savedIncidentMarkup(incident, { all: false }),
+  );
   return renderCollapsible(`Incident ${incident.id}: ${incident.title}`, withAnchorPrefix(report, prefix));
 }
 

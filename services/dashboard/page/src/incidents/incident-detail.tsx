@@ -72,7 +72,7 @@ function IncidentReport(props: {
     `${link('/incidents', routeId)}?${showAll ? 'all=1&' : ''}step=${stepNumber}`;
   const rows = showAll ? timelineRows(incident, { all: showAll }) : collapsedRows;
   return (
-    <article class="story incident">
+    <article class="incident-report incident">
       <div class="view-head">
         {renderMarkup(headingMarkup(incident))}
         <span class="spacer" />

@@ -125,20 +125,20 @@ function ActivityLine(props: {
 function IncidentLinks({ incidents, receivedAtMs, error }: RecentIncidents) {
   if (error !== '' && receivedAtMs.value === undefined)
     return (
-      <p class="stories muted" title={error}>
+      <p class="report-links muted" title={error}>
         Incidents could not be loaded: {error}
       </p>
     );
   return (
-    <nav class="stories" aria-label="Latest incidents">
+    <nav class="report-links" aria-label="Latest incidents">
       {incidents
         .toSorted((a, b) => Number(a.open.length > 0) - Number(b.open.length > 0))
         .slice(-incidentLinksMax)
         .reverse()
         .map((incident) => (
-          <a class="story-link" key={incident.id} href={incidentLink(incident)} title={incident.title}>
+          <a class="report-link" key={incident.id} href={incidentLink(incident)} title={incident.title}>
             <span class={`badge badge-${stateTones[incident.state]}`}>{incident.state}</span>
-            <span class="story-title">{incident.title}</span>
+            <span class="report-title">{incident.title}</span>
             <strong>Why? →</strong>
           </a>
         ))}

@@ -1,4 +1,4 @@
-import './plane.css';
+import './topology-diagram.css';
 import { parseInstanceName } from '@kubelab/topology';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { animationNowMs, clockSpeed } from '../../cluster-clock.js';

@@ -153,10 +153,8 @@ export class LeaderElector {
     let leaderWork: Promise<void> | undefined;
     while (!signal.aborted) {
       this.#wakeUp = new AbortController();
-      const startedAtMs = world.clock.monotonicMs();
       const holdsLease = await this.#tryAcquireOrRenew();
-      if (holdsLease) this.#renewedAtMs = startedAtMs;
-      const isPastDeadline = world.clock.monotonicMs() - this.#renewedAtMs >= electionTimes.renewDeadlineMs;
+      const isPastDeadline = this.#untilRenewDeadlineMs() <= 0;
       if (holdsLease && this.#termController === undefined) {
         log.info({ lease: this.#options.name, identity }, 'started leading');
         this.#hasLed = true;
@@ -175,7 +173,7 @@ export class LeaderElector {
       }
       await sleepUnlessAborted(
         world,
-        holdsLease ? this.#holderTimings().renewPeriodMs : this.#retryDelayMs(),
+        holdsLease ? this.#renewDelayMs() : this.#retryDelayMs(),
         this.#wakeUp.signal,
       );
     }
@@ -195,6 +193,16 @@ export class LeaderElector {
     const { shortensLeases, leaseRenewIntervalMs } = timingsOf(this.#options.world);
     if (shortensLeases && this.#options.isUrgent?.() === true) return urgentTimes;
     return { leaseDurationMs: electionTimes.leaseDurationMs, renewPeriodMs: leaseRenewIntervalMs };
+  }
+
+  #untilRenewDeadlineMs(): number {
+    return electionTimes.renewDeadlineMs - (this.#options.world.clock.monotonicMs() - this.#renewedAtMs);
+  }
+
+  /** After a slow write, the next renewal starts early, so that it can complete before the deadline. */
+  #renewDelayMs(): number {
+    const delayMaxMs = Math.max(0, this.#untilRenewDeadlineMs() - electionTimes.retryPeriodMs);
+    return Math.min(this.#holderTimings().renewPeriodMs, delayMaxMs);
   }
 
   /**
@@ -235,7 +243,7 @@ export class LeaderElector {
         expiredAfterMs,
       };
       const timeMs = this.#options.tracer?.nowMs();
-      this.#observe(await this.#leases.update(this.#withSelfAsHolder(lease), this.#callOptions()));
+      await this.#writeLease('update', lease);
       if (this.#termController === undefined)
         recordTakeover(this.#options, { ...takeover, timeMs, hasLed: this.#hasLed });
       return true;
@@ -256,7 +264,7 @@ export class LeaderElector {
   async #renewCachedLease(): Promise<boolean> {
     if (this.#lease === undefined || this.#isHeldByAnother()) return false;
     try {
-      this.#observe(await this.#leases.update(this.#withSelfAsHolder(this.#lease), this.#callOptions()));
+      await this.#writeLease('update', this.#lease);
       return true;
     } catch (error) {
       if (isConflict(error) || isNotFound(error)) return false;
@@ -275,10 +283,8 @@ export class LeaderElector {
 
   /** Sets the request's timeout, so that a holder learns of a failed renewal by the renew deadline. */
   #callOptions(): { readonly deadlineMs: number } {
-    const { renewDeadlineMs } = electionTimes;
-    const sinceRenewalMs =
-      this.#termController === undefined ? 0 : this.#options.world.clock.monotonicMs() - this.#renewedAtMs;
-    return { deadlineMs: Math.max(1, renewDeadlineMs - sinceRenewalMs) };
+    if (this.#termController === undefined) return { deadlineMs: electionTimes.renewDeadlineMs };
+    return { deadlineMs: Math.max(1, this.#untilRenewDeadlineMs()) };
   }
 
   async #getLease(): Promise<Lease | undefined> {
@@ -307,8 +313,15 @@ export class LeaderElector {
       // As in client-go, the first holder does not count as a transition.
       spec: { holderIdentity: this.#options.identity },
     };
-    this.#observe(await this.#leases.create(this.#withSelfAsHolder(lease), this.#callOptions()));
+    await this.#writeLease('create', lease);
     return true;
+  }
+
+  /** The renew deadline counts from the start of the write, because no standby can see it earlier. */
+  async #writeLease(verb: 'create' | 'update', lease: Lease): Promise<void> {
+    const startedAtMs = this.#options.world.clock.monotonicMs();
+    this.#observe(await this.#leases[verb](this.#withSelfAsHolder(lease), this.#callOptions()));
+    this.#renewedAtMs = startedAtMs;
   }
 
   #withSelfAsHolder(lease: Lease): Lease {

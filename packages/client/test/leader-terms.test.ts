@@ -20,6 +20,8 @@ class Election {
   readonly termChanges: string[] = [];
   /** The electors whose API requests fail with 503. */
   readonly disconnectedElectors = new Set<string>();
+  /** The durations of the next requests. Later requests take no time. */
+  readonly latenciesMs: number[] = [];
   lease: Lease | undefined;
   #version = 0;
 
@@ -28,8 +30,12 @@ class Election {
     const host = simulatedHost(identity, simulation);
     const { world, log, tls, telemetry, incidentSteps } = host;
     const transport = new ScriptedTransport();
-    transport.onRequest = (request) =>
-      this.disconnectedElectors.has(identity) ? jsonResponse('down', 503) : this.#respond(request);
+    transport.onRequest = async (request) => {
+      const latencyMs = this.latenciesMs.shift() ?? 0;
+      if (latencyMs > 0) await world.timers.sleep(latencyMs);
+      if (latencyMs > (request.deadlineMs ?? 0)) throw apiError('Timeout', 'no response');
+      return this.disconnectedElectors.has(identity) ? jsonResponse('down', 503) : this.#respond(request);
+    };
     await host.runUntilSettled(serveWire(host, { address: { host: identity, port: 1 }, tls, services: [] }));
     const elector = new LeaderElector({
       world,
@@ -140,6 +146,20 @@ t.test('a holder leads again after an outage if nobody has taken over', async (t
   await election.advanceTime(2_000);
   t.strictSame(election.termChanges, ['+a 0', '-a 11', '+a 13']);
   t.match(steps[1], { kind: 'lease.acquired', causes: [{ kind: 'lease.lost' }] });
+});
+
+t.test('a holder keeps leading after a slow request', async (t) => {
+  for (const [slowRequest, latenciesMs, expectedChange] of [
+    ['the first read', [9_900, 50, 200], '+a 9'],
+    ['the first write', [0, 6_000, 200], '+a 6'],
+    ['a renewal', [0, 0, 4_900, 200], '+a 0'],
+  ] as const) {
+    const election = new Election();
+    election.latenciesMs.push(...latenciesMs);
+    await election.startElector('a');
+    await election.advanceTime(30_000);
+    t.strictSame(election.termChanges, [expectedChange], slowRequest);
+  }
 });
 
 t.test('only the holder releases the Lease when it stops, after its work has finished', async (t) => {

@@ -40,8 +40,8 @@ export function essentialSpans(nodes: readonly TraceNode[]): SimplifiedNode[] {
 
 /**
  * Returns the chain of spans that passes through the most kinds of components, plus the internal leaf spans
- * along it. Length only breaks ties, because a controller that reacts to its own writes can form a longer chain
- * than the one that starts a pod.
+ * along it. Length only breaks ties, because a controller that reacts to its own writes can form a longer
+ * chain than the one that starts a pod.
  */
 export function mainPath(nodes: readonly SimplifiedNode[]): SimplifiedNode[] {
   return findMainPath(nodes, new Set()).nodes;

@@ -33,7 +33,8 @@ const cluster = await createComposeCluster({
   project: 'kubelab-incidents',
   checkout: root,
   version: 'current',
-  portPrefix: '4',
+  // With a higher prefix, the test's own clients can take the port of a container while it is down.
+  portPrefix: '2',
 });
 t.teardown(cluster.remove);
 
@@ -48,7 +49,8 @@ t.test('the cluster serves examples/echo.yaml', { bail: true }, async (t) => {
 for (const faultCase of selectedCases) t.test(faultCase.name, (t) => runFaultCase(t, faultCase));
 
 async function runFaultCase(t: Test, faultCase: FaultCase): Promise<void> {
-  await spreadPods();
+  // A cluster that has not recovered from the previous fault would time out in every remaining case.
+  await spreadPods().catch((error) => t.bailout(`the cluster is not usable: ${error}`));
   const clients = startClients(cluster);
   for (const client of clients) t.teardown(client.stop);
   await untilServed(clients);

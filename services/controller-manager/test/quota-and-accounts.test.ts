@@ -150,7 +150,10 @@ t.test(
     await cluster.runUntilDone(() => cluster.client.for(serviceAccountKind).delete(target));
     await cluster.waitUntil(
       'the default ServiceAccount is recreated',
-      async () => (await listTeamAccounts())[0]?.uid !== originalAccount?.uid,
+      async () =>
+        (await listTeamAccounts()).some(
+          ({ name, uid }) => name === 'default' && uid !== originalAccount?.uid,
+        ),
       10_000,
     );
 

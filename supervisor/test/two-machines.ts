@@ -47,8 +47,8 @@ export async function createTwoMachines(t: Test) {
     run(addresses.map((address) => `echo >/dev/udp/${address}/9 || :`).join('\n'));
     return readPacketCount() - countBefore;
   };
-  // The bridge's ports need a moment until they forward. A refused TCP connection proves that packets pass in
-  // both directions.
+  // The bridge's ports need a moment before they start forwarding. Each connection attempt waits for that,
+  // and is then refused.
   for (const [{ run }, lastOctet] of [
     [firstMachine, 2],
     [firstMachine, 254],

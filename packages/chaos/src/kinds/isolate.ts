@@ -17,11 +17,11 @@ import {
 import type { NetworkCut } from '../node-fault.js';
 import { requireValidTarget, selectsPods } from '../placement-target.js';
 
-/** A fault under which each selected node or pod keeps running, but no traffic enters or leaves it. */
+/** Isolates nodes or pods: they keep running, but no traffic enters or leaves them. */
 export interface IsolateFault extends WithDuration {
   readonly kind: 'isolate';
   readonly target: string;
-  /** Cuts only the access to the Kubernetes API. */
+  /** Isolates the target only from the Kubernetes API. The default is to block all traffic. */
   readonly from?: 'api';
   /** Drops only the packets that the target sends. */
   readonly oneWay?: boolean;
@@ -37,6 +37,7 @@ export const isolateFaultType: FaultType<IsolateFault> = {
   }),
   describe: ({ target, from, oneWay }) =>
     `isolate ${target}${from === 'api' ? ' from the API' : ''}${oneWay === true ? ' (outgoing only)' : ''}`,
+  // What the engine reads from the cluster before `effects`. With `from`, this includes the API's addresses.
   lookups: ({ target, from }) => ({ targets: [target], needsNodeFacts: true, services: from && [from] }),
   effects(fault, cluster) {
     // A cut tells a kubelet to drop packets. Without `peers`, it applies to all addresses.

@@ -105,7 +105,7 @@ function checkResources(
 
 /**
  * Compares requests with the free resources of a node, and scores nodes by their utilization
- * (KEP-2249 describes the strategies).
+ * (KEP-2458 describes the strategies).
  */
 export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
   const ignoredResources = new Set(args.ignoredResources ?? []);

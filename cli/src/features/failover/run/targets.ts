@@ -45,6 +45,7 @@ export class Targets {
   get replicas(): CaseResult['replicas'] {
     return [...this.#coverage].map(([workload, { testedPods, initialSelection }]) => ({
       workload: workloadText(workload),
+      // Replacement pods can be tested too, but the list must not exceed `total`.
       tested: [...testedPods].slice(0, initialSelection.pods.length),
       total: initialSelection.pods.length,
     }));
@@ -55,9 +56,9 @@ export class Targets {
   }
 
   /**
-   * Returns an untested pod that is not on `sparedNode`, or undefined if enough were tested. The pods are
-   * selected again each time, because the leader can change. Prefers Lease holders, then pods on the node
-   * with the most untested candidates.
+   * Returns the next pod to test, or undefined if enough were tested. Skips pods on `sparedNode`, which runs
+   * the test's client. The pods are selected again each time, because the leader can change. Prefers Lease
+   * holders, then pods on the node with the most untested candidates.
    */
   async chooseNext(sparedNode?: string): Promise<Pod | undefined> {
     for (const currentSelection of await this.#selectPods()) {
@@ -152,6 +153,7 @@ export class Targets {
     const pods = await listWorkloadPods(this.#session, workload);
     const matchingPods =
       target === undefined ? pods : await listWorkloadPods(this.#session, workload, target);
+    // Each result is the reason why the pod is not the leader, or undefined if the pod is a candidate.
     const leaderResults = await Promise.all(
       matchingPods.map((pod) => leader && runLeaderCheck(this.#session, pod, leader)),
     );
@@ -186,6 +188,7 @@ function isStateful({ initialSelection }: Coverage): boolean {
   return initialSelection.workload.kind.kind === 'StatefulSet';
 }
 
+/** Returns the candidates that have not been tested in their current role. */
 function untestedPods({ initialSelection, currentSelection, testedPods }: Coverage): Pod[] {
   const untestedCandidates = currentSelection.candidates.filter(
     ({ metadata }) => !testedPods.has(metadata.name),

@@ -46,6 +46,8 @@ steps:
     effect: both production pods were preempted because of one trial pod
   - wait: service new-priority/production fails
     symptom: production has no ready pod
+  # A preempted pod can still respond while it terminates, so wait for the replacement first.
+  - wait: pods new-priority/production ready 1
   - wait: service new-priority/production answers
     recovery: one production pod has started
   - expect: pods new-priority/production ready 1 for 3s

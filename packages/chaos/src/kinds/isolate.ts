@@ -37,7 +37,7 @@ export const isolateFaultType: FaultType<IsolateFault> = {
   }),
   describe: ({ target, from, oneWay }) =>
     `isolate ${target}${from === 'api' ? ' from the API' : ''}${oneWay === true ? ' (outgoing only)' : ''}`,
-  // What the engine reads from the cluster before `effects`. With `from`, this includes the API's addresses.
+  // The engine runs these lookups before `effects`. With `from`, they include the API's addresses.
   lookups: ({ target, from }) => ({ targets: [target], needsNodeFacts: true, services: from && [from] }),
   effects(fault, cluster) {
     // A cut tells a kubelet to drop packets. Without `peers`, it applies to all addresses.

@@ -56,7 +56,7 @@ if "%~1"=="scenario" if "%~2"=="run" goto scenario
 %compose% run %options% kubelab %*
 exit /b %ERRORLEVEL%
 
-rem A failover test needs programs that the container lacks: cli/src/features/failover/install/user-tools.ts.
+rem A failover test needs programs that the container lacks: failover/src/install/user-tools.ts.
 :scenario
 set "tools=%checkout%\.compose\tools-%RANDOM%%RANDOM%"
 mkdir "%tools%"

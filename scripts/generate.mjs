@@ -10,7 +10,7 @@ const { commandReference } = await import('../cli/dist/src/reference/command-ref
 const { generatedTables } = await import('../packages/api/dist/src/generated-tables.adapter.js');
 const { runtimeBehaviourPage } = await import('../services/kubelet/dist/test/runtime-suite/table.js');
 const { replaceContractTable } = await import('../e2e/dist/src/fault-contract/table.js');
-const { scenarioSchema } = await import('../cli/dist/src/features/failover/file/schema.js');
+const { scenarioSchema } = await import('../failover/dist/src/file/schema.js');
 const contentsByPath = {
   'examples/failover/scenario.schema.json': scenarioSchema(),
   ...generatedTables(),

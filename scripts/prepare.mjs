@@ -57,6 +57,7 @@ const productWorkspaces = [
   'kubectl',
   'library',
   'supervisor',
+  'failover',
   'cli',
   'tab',
 ];

@@ -2,6 +2,7 @@
 // field holds the settings of individual instances.
 
 import { type ClusterOptions, components, readCluster, writeCluster } from '@kubelab/supervisor/cluster';
+import { parseClusterConfig } from '@kubelab/supervisor/config-file';
 import { scalableKinds } from '@kubelab/supervisor/kinds';
 import {
   beginChange,
@@ -15,7 +16,6 @@ import type { RequestContext } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { parseAddArguments } from '../src/features/reconfigure/add-arguments.js';
-import { parseClusterConfig } from '../src/features/reconfigure/config-file.js';
 import { withConfig } from '../src/features/reconfigure/with-config.js';
 
 const baseCluster: ClusterOptions = { port: 6443, nodes: 2, hollowNodes: 0, dataDirectory: '/d' };

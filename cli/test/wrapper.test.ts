@@ -16,8 +16,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { toolCommands } from '@kubelab/failover';
 import t, { type Test } from 'tap';
-import { toolCommands } from '../src/features/failover/install/user-tools.js';
 import { toContainerPath } from '../src/host/shared-directory.js';
 
 const checkout = realpathSync(fileURLToPath(new URL('../../..', import.meta.url)));

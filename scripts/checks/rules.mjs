@@ -31,10 +31,11 @@ const ranks = [
   [/^packages\/(client|component|checker|network-policy)$/, 4],
   [/^services\//, 5],
   [/^(sim|kubectl|library|supervisor)$/, 6],
-  [/^cli$/, 7],
-  [/^tab$/, 8],
-  [/^e2e$/, 9],
-  [/^(bench|compare|conformance)$/, 10],
+  [/^failover$/, 7],
+  [/^cli$/, 8],
+  [/^tab$/, 9],
+  [/^e2e$/, 10],
+  [/^(bench|compare|conformance)$/, 11],
 ];
 
 /**
@@ -232,7 +233,7 @@ function packageName(workspace) {
 }
 
 function rankOf(workspace) {
-  return ranks.find(([pattern]) => pattern.test(workspace))?.[1] ?? 9;
+  return ranks.find(([pattern]) => pattern.test(workspace))?.[1] ?? 10;
 }
 
 function checkForbiddenPatterns(name, lines) {

@@ -201,7 +201,7 @@ function parseArgsOrExit() {
  */
 function sharedProcessKey(file) {
   const [, workspace, path = ''] =
-    /^((?:packages|services)\/[^/]+|kubectl|library|supervisor|cli|sim|tab)\/dist\/test\/(.+)\.js$/.exec(
+    /^((?:packages|services)\/[^/]+|kubectl|library|supervisor|failover|cli|sim|tab)\/dist\/test\/(.+)\.js$/.exec(
       file,
     ) ?? [];
   if (workspace === undefined || path.startsWith('runtime-suite/')) return undefined;

@@ -1,7 +1,7 @@
+import type { ClusterConfig } from '@kubelab/supervisor/config-file';
 import { UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
 import { type Command, InvalidArgumentError } from 'commander';
-import type { ClusterConfig } from '../features/reconfigure/config-file.js';
 import type { CommandHost } from '../host/command-host.js';
 
 /**
@@ -15,7 +15,7 @@ export async function readConfigInto(
 ): Promise<ClusterConfig> {
   const path = host.resolvePath(file);
   if (!(await host.world.disk.exists(path))) throw new UsageError(`--config: file not found: ${path}`, 2);
-  const { readClusterConfig } = await import('../features/reconfigure/config-file.js');
+  const { readClusterConfig } = await import('@kubelab/supervisor/config-file');
   const config = await readClusterConfig(host.world.disk, path);
   for (const { name, text, line } of config.options) {
     const option = command.options.find((candidate) => candidate.attributeName() === name);

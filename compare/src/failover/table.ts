@@ -2,12 +2,7 @@
  * Computes metrics and verdicts from saved failover runs, and checks whether kubelab's results lie within the
  * range that was measured on Kubernetes.
  */
-import {
-  ClientLog,
-  computeClientMetrics,
-  judgeOperations,
-  recoveredAfterMs,
-} from '@kubelab/cli/failover-rules';
+import { ClientLog, computeClientMetrics, judgeOperations, recoveredAfterMs } from '@kubelab/failover/rules';
 import { faultKinds, type Row, type Run, type SideName, sideNames } from './contract.js';
 
 /**

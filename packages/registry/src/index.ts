@@ -1,5 +1,6 @@
 export type { RegistryFolders } from './access.js';
 export { recordProcessedBytes } from './buffer-gc.js';
+export { shadowsPulledImage } from './built-in-image.js';
 export {
   type CacheEntries,
   type CacheSettings,

@@ -167,3 +167,5 @@ export const imageStorePath = (dataDirectory: string): string => `${dataDirector
 
 /** The folder of hosts.toml files for this cluster. */
 export const registryConfigPath = (dataDirectory: string): string => `${dataDirectory}/certs.d`;
+
+export const endpointDelayMsMax = 60_000;

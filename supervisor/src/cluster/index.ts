@@ -6,6 +6,7 @@ export {
   defaultMembers,
   defaultNodes,
   defaultPort,
+  endpointDelayMsMax,
   hollowNodesMax,
   imageStorePath,
   membersMax,

@@ -2,10 +2,11 @@
 // which tracks the open exercise (the one in progress).
 
 import { type ExerciseList, exerciseMethods, type OpenExercise } from '@kubelab/chaos';
+import { callChaos } from '@kubelab/chaos-engine/caller';
 import { styled } from '@kubelab/terminal';
 import { noBytes, type WireClient } from '@kubelab/wire';
 import { withWrapperScript } from '../../cluster/data-directory.js';
-import { callChaos, withChaosEngine } from '../../features/faults/engine.js';
+import { withChaosEngine } from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { formatExerciseTable, formatGoalResults, wrapParagraphs } from './lines.js';
 

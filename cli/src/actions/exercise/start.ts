@@ -7,13 +7,13 @@ import {
   startExercise,
 } from '@kubelab/chaos';
 import { readExerciseFile } from '@kubelab/chaos-engine';
+import { callChaos, createPatcher } from '@kubelab/chaos-engine/caller';
 import { connectApi } from '@kubelab/supervisor/api-client';
 import { LiveLine, styled, UsageError } from '@kubelab/terminal';
 import { noBytes, type WireClient } from '@kubelab/wire';
 import { DiskError, UserFileError } from '@kubelab/world';
 import { clusterOf } from '../../cluster/running-cluster.js';
-import { callChaos, withChaosEngine } from '../../features/faults/engine.js';
-import { createPatcher } from '../../features/faults/user-patch.js';
+import { withChaosEngine } from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
 import { wrapParagraphs } from './lines.js';

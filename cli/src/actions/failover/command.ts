@@ -2,18 +2,23 @@
 
 import { dirname, join } from 'node:path';
 import { humanDuration } from '@kubelab/chaos';
+import type { Renderer, TestSource } from '@kubelab/failover';
+import {
+  type AppFlags,
+  type Attachments,
+  derivePlanSource,
+  exitCodes,
+  type FailoverTest,
+  reportFiles,
+  reportLines,
+  type TestReport,
+} from '@kubelab/failover';
 import { redactFreeText } from '@kubelab/telemetry/redaction';
 import { shellQuote, UsageError } from '@kubelab/terminal';
 import { DiskError, readUserFile, UserFileError } from '@kubelab/world';
-import { exitCodes, type FailoverTest, type TestReport } from '../../features/failover/contract.js';
-import type { Renderer } from '../../features/failover/file/manifests.js';
-import type { TestSource } from '../../features/failover/file/read.js';
-import { type Attachments, reportFiles } from '../../features/failover/report/files.js';
-import { reportLines } from '../../features/failover/report/text.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
 import { invokedCommand } from '../../host/invoked-command.js';
-import { type AppFlags, derivePlanSource } from './app.js';
 
 export interface FailoverFlags extends AppFlags {
   /** The path of the scenario file. Undefined when `--app` is used. */

@@ -1,16 +1,22 @@
 import { toKebabCase } from '@kubelab/chaos';
+import {
+  appArguments,
+  createRenderer,
+  exitCodes,
+  type FailoverTest,
+  readFailoverTest,
+  resolveSourcePath,
+  TestRun,
+  withOverrides,
+  writePlan,
+} from '@kubelab/failover';
 import { waitForAbort } from '@kubelab/world';
-import { withOverrides } from '../../features/failover/cluster/config.js';
-import { exitCodes, type FailoverTest } from '../../features/failover/contract.js';
-import { readFailoverTest } from '../../features/failover/file/read.js';
-import { canPrepareImages } from '../../features/failover/install/image-preparation.adapter.js';
-import { createRenderer } from '../../features/failover/install/renderer.js';
-import { TemporaryCluster } from '../../features/failover/run/temporary-cluster.adapter.js';
-import { TestRun } from '../../features/failover/run/test-run.js';
+import { accessCluster } from '../../features/failover/cluster-access.js';
+import { canPrepareImages } from '../../features/failover/image-preparation.adapter.js';
+import { TemporaryCluster } from '../../features/failover/temporary-cluster.adapter.js';
 import { cacheSettings } from '../../features/images/image-cache.adapter.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withInterruptSignal } from '../../host/signals.adapter.js';
-import { appArguments, resolveSourcePath, writePlan } from './app.js';
 import {
   applyFlags,
   createProgressPrinter,
@@ -75,8 +81,8 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
     signal.addEventListener('abort', () => progress('interrupted; the cleanup takes a few seconds'));
     try {
       progress('starting a temporary cluster');
-      const report = await testRun.run((warn) =>
-        cluster.start(configuredTest, { parent, cache, signal, progress, warn }),
+      const report = await testRun.run(async (warn) =>
+        accessCluster(host, await cluster.start(configuredTest, { parent, cache, signal, progress, warn })),
       );
       const exitCode = await publishReport(host, report, testRun, flags);
       if (

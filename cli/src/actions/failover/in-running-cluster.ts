@@ -1,13 +1,18 @@
+import {
+  appArguments,
+  createRenderer,
+  exitCodes,
+  isFailoverTest,
+  readFailoverTest,
+  TestRun,
+  writePlan,
+} from '@kubelab/failover';
 import { UsageError } from '@kubelab/terminal';
 import { clusterFlag } from '../../cluster/data-directory.js';
-import { exitCodes } from '../../features/failover/contract.js';
-import { isFailoverTest, readFailoverTest } from '../../features/failover/file/read.js';
-import { createRenderer } from '../../features/failover/install/renderer.js';
-import { TestRun } from '../../features/failover/run/test-run.js';
+import { accessCluster } from '../../features/failover/cluster-access.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withInterruptSignal } from '../../host/signals.adapter.js';
 import { isLabName, runScenario, type ScenarioOptions } from '../faults/scenario.js';
-import { appArguments, writePlan } from './app.js';
 import {
   applyFlags,
   createProgressPrinter,
@@ -67,6 +72,11 @@ export async function runScenarioOrTest(
       command,
       isTemporary: false,
     });
-    return publishReport(host, await testRun.run(async () => dataDirectory), testRun, flags);
+    return publishReport(
+      host,
+      await testRun.run(async () => accessCluster(host, dataDirectory)),
+      testRun,
+      flags,
+    );
   });
 }

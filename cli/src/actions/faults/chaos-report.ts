@@ -1,10 +1,11 @@
 import { chaosMethods, type FailoverReport, type FaultRecord } from '@kubelab/chaos';
+import { lastsUntilHealed } from '@kubelab/chaos-engine/caller';
 import { dateText } from '@kubelab/history/incident-text';
 import { UsageError } from '@kubelab/terminal';
 import { noBytes, type WireClient } from '@kubelab/wire';
 import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { withHistory } from '../../cluster/history-client.js';
-import { type EngineOptions, lastsUntilHealed, withChaosEngine } from '../../features/faults/engine.js';
+import { type EngineOptions, withChaosEngine } from '../../features/faults/engine.js';
 import { type KillReport, latestKillReport } from '../../features/incidents/kill-report.js';
 import { withShortDeadline } from '../../features/incidents/short-deadline.js';
 import type { CommandHost } from '../../host/command-host.js';

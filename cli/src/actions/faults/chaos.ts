@@ -10,13 +10,9 @@ import {
   isTrafficFault,
   podKey,
 } from '@kubelab/chaos';
+import { callChaos, lastsUntilHealed } from '@kubelab/chaos-engine/caller';
 import { columns, styled, UsageError } from '@kubelab/terminal';
-import {
-  callChaos,
-  type EngineOptions,
-  lastsUntilHealed,
-  withChaosEngine,
-} from '../../features/faults/engine.js';
+import { type EngineOptions, withChaosEngine } from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 export async function chaosInject(

@@ -6,12 +6,12 @@ import {
   type ScenarioEvent,
 } from '@kubelab/chaos';
 import { readScenarioFile } from '@kubelab/chaos-engine';
+import { callChaos, parseScenarioEvent } from '@kubelab/chaos-engine/caller';
 import { columns, LiveLine, styled, type Terminal, UsageError } from '@kubelab/terminal';
 import { noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { DiskError, UserFileError } from '@kubelab/world';
 import { withWrapperScript } from '../../cluster/data-directory.js';
-import { callChaos, type EngineOptions, withChaosEngine } from '../../features/faults/engine.js';
-import { parseScenarioEvent } from '../../features/faults/scenario-events.js';
+import { type EngineOptions, withChaosEngine } from '../../features/faults/engine.js';
 import { patchAsUser } from '../../features/faults/user-patch.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';

@@ -4,11 +4,12 @@ import {
   openImageFile,
   type PullProgress,
   parseReference,
+  shadowsPulledImage,
   standardInput,
 } from '@kubelab/registry';
 import { columns, LiveLine, shellQuote, styled, UsageError } from '@kubelab/terminal';
 import { readRegistryCredentials } from '../../features/images/docker-login.js';
-import { shadowsPulledImage, withImages } from '../../features/images/image-access.js';
+import { withImages } from '../../features/images/image-access.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { commandName } from '../../host/invoked-command.js';
 

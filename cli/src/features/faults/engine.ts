@@ -1,15 +1,12 @@
 import { parseFirstDocument } from '@kubelab/api';
-import { type Fault, faultTypeOf } from '@kubelab/chaos';
 import { addressesOf } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
-import { noBytes, type WireClient, WireError } from '@kubelab/wire';
+import { type WireClient, WireError } from '@kubelab/wire';
 import { type Address, parseUserFile, readUserBytes, type TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import { dialComponent } from '../../cluster/dial-component.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
-
-const deadlineMs = 60_000;
 
 /**
  * How to reach the chaos engine (chaos-0). By default, the address and certificate come from the data
@@ -18,11 +15,6 @@ const deadlineMs = 60_000;
 export interface EngineOptions {
   readonly engine?: Address;
   readonly kubeconfig?: string;
-}
-
-/** Reports whether the fault lasts until it is healed. */
-export function lastsUntilHealed(fault: Fault): boolean {
-  return faultTypeOf(fault.kind).isInstant !== true || (fault.kind === 'kill' && fault.wholeNode === true);
 }
 
 /** Connects to the cluster's chaos-0 and runs the function. Errors from chaos-0 become one-line messages. */
@@ -85,8 +77,4 @@ async function readKubeconfigTls(host: CommandHost, file: string): Promise<TlsMa
     keyPem: decodePem(user['client-key-data'], 'client-key-data'),
     identity: { commonName: 'kubernetes-admin', organizations: [] },
   };
-}
-
-export async function callChaos<T>(client: WireClient, method: string, head: object): Promise<T> {
-  return (await client.request(method, { head, payload: noBytes }, { deadlineMs })).head as T;
 }

@@ -1,30 +1,9 @@
-import { isObject } from '@kubelab/api';
 import type { ExerciseCaller } from '@kubelab/chaos';
-import type { ApiTransport } from '@kubelab/client';
+import { createPatcher } from '@kubelab/chaos-engine/caller';
 import { connectApi } from '@kubelab/supervisor/api-client';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
 import type { EngineOptions } from './engine.js';
-
-/**
- * During a scenario or exercise, chaos-0 can ask the CLI to patch an object with the user's credentials.
- * Returns the function that sends such a patch to the apiserver.
- */
-export function createPatcher(api: ApiTransport): ExerciseCaller['patch'] {
-  return async ({ path, query, contentType, body }) => {
-    const headers = { 'content-type': contentType };
-    const response = await api.request({
-      method: 'PATCH',
-      path,
-      query,
-      headers,
-      body: new TextEncoder().encode(body),
-    });
-    if (response.code < 300) return;
-    const status: unknown = JSON.parse(new TextDecoder().decode(response.body));
-    throw new Error(isObject(status) ? String(status.message) : `status ${response.code}`);
-  };
-}
 
 /**
  * Like `createPatcher`, but connects to the apiserver only when a patch is needed, because most scenarios

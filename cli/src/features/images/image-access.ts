@@ -14,8 +14,7 @@ import {
   registryConfigPath,
 } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
-import { DiskError, parseJsonText, parseUserFile, readUserBytes, type World } from '@kubelab/world';
-import { propertiesOf } from '@kubelab/world/helpers';
+import { DiskError, type World } from '@kubelab/world';
 import { requireCluster, selectCluster } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { imageStoreVariable } from '../compose/compose-nodes.js';
@@ -110,16 +109,4 @@ function requireImageStore({ runtime, containers, containerRuntimeEndpoint }: Cl
     throw new UsageError(
       `this cluster's images are managed by ${containerRuntimeEndpoint}; for containerd, run: ctr -n k8s.io images`,
     );
-}
-
-/**
- * Whether the built-in image in this folder takes precedence over a pulled image of the same name. That is
- * true for an OCI layout, and for an image.json that does not set `standIn`, which marks a substitute for the
- * real image.
- */
-export async function shadowsPulledImage({ disk }: World, folder: string): Promise<boolean> {
-  if (await disk.exists(`${folder}/oci-layout`)) return true;
-  if (!(await disk.exists(`${folder}/image.json`))) return false;
-  const path = `${folder}/image.json`;
-  return propertiesOf(parseUserFile(path, await readUserBytes(disk, path), parseJsonText)).standIn !== true;
 }

@@ -1,8 +1,8 @@
 import type { Change } from '@kubelab/supervisor/control';
 import { findScalableKind } from '@kubelab/supervisor/kinds';
+import { validateNodeSettings } from '@kubelab/supervisor/node-settings';
 import { UsageError } from '@kubelab/terminal';
 import type { CommandHost } from '../../host/command-host.js';
-import { validateNodeSettings } from './node-settings.js';
 import { resolveProgramPath } from './program.js';
 
 export interface AddFlags {

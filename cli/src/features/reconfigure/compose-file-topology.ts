@@ -1,10 +1,10 @@
 import { defaultMembers, defaultNodes } from '@kubelab/supervisor/cluster';
+import { type ClusterConfig, readClusterConfig } from '@kubelab/supervisor/config-file';
 import { type InstanceOptions, pickInstances } from '@kubelab/supervisor/containers';
 import { withoutKinds } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
-import { type ClusterConfig, readClusterConfig } from './config-file.js';
 import { withConfig } from './with-config.js';
 
 export interface TopologyChoices {

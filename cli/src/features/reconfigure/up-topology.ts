@@ -1,4 +1,5 @@
 import { type ClusterOptions, defaultNodes, nodesMax } from '@kubelab/supervisor/cluster';
+import type { ClusterConfig } from '@kubelab/supervisor/config-file';
 import {
   instanceNames,
   resizedInstanceNumbers,
@@ -8,7 +9,6 @@ import {
 } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import type { CommandHost } from '../../host/command-host.js';
-import type { ClusterConfig } from './config-file.js';
 import { withConfig } from './with-config.js';
 
 export interface TopologyFlags {

@@ -1,4 +1,5 @@
 import { defaultMembers, defaultNodes } from '@kubelab/supervisor/cluster';
+import type { ClusterConfig } from '@kubelab/supervisor/config-file';
 import { optionalKinds, scalableKinds } from '@kubelab/supervisor/kinds';
 import {
   instanceNumbers,
@@ -12,7 +13,6 @@ import {
   withSettings,
 } from '@kubelab/supervisor/reconfigure';
 import { descriptionOf, type InstanceSettings, nameOf } from '@kubelab/topology';
-import type { ClusterConfig } from './config-file.js';
 
 const defaults: TopologyOptions = { nodes: defaultNodes, members: defaultMembers };
 

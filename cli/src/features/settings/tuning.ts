@@ -1,12 +1,11 @@
 import { historyHours, historyMiB } from '@kubelab/history/limits';
 import type { ClusterOptions } from '@kubelab/supervisor/cluster';
+import { endpointDelayMsMax } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { type TimingsName, timingsNames } from '@kubelab/world';
 import { InvalidArgumentError } from 'commander';
 import { numberWithin, parseBoolean, parseDurationMs } from '../../host/option-values.js';
 import { versionVariable } from './version-choice.js';
-
-export const endpointDelayMsMax = 60_000;
 
 /**
  * Cluster settings that can be given both as an option of `kubelab up` and as an environment variable for

@@ -1,0 +1,144 @@
+/**
+ * Checks that this machine has the programs and kernel features that a failover test needs, so that the test
+ * does not fail halfway.
+ */
+import type { Fault } from '@kubelab/chaos';
+import type { FailoverTest, TestCase } from '@kubelab/failover';
+import { findProgram, neededPackages } from '@kubelab/kubelet';
+import { UsageError } from '@kubelab/terminal';
+import { valueAt } from '@kubelab/world/helpers';
+import type { CommandHost } from '../../host/command-host.js';
+import { tryRules } from '../machine/nftables.js';
+
+const filterRuleset = (rule: string): string =>
+  `table inet check {\nchain forward {\ntype filter hook forward priority 0;\n${rule}\n}\n}\n`;
+
+/** A sample of the nftables rules that need each kernel feature. */
+const featureRulesets = {
+  CONFIG_NF_TABLES_INET: filterRuleset('counter drop'),
+  CONFIG_NFT_CT: filterRuleset('ct direction original drop'),
+  CONFIG_NFT_NUMGEN: filterRuleset('numgen random mod 2 == 0 drop'),
+  CONFIG_NFT_REJECT_INET: filterRuleset('meta l4proto tcp reject with tcp reset'),
+  CONFIG_NFT_FWD_NETDEV: 'table netdev check {\nchain deliver {\nfwd to lo\n}\n}\n',
+};
+type Feature = keyof typeof featureRulesets;
+
+const podNetworkFaults = ['podPartition', 'podDelay', 'podLink'];
+
+interface KernelRequirement {
+  readonly fault: string;
+  readonly feature: Feature;
+}
+
+/**
+ * Package managers, for the installation hint. `packages` maps Debian package names to the distribution's
+ * names where they differ.
+ */
+const installers: readonly { program: string; command: string; packages: Record<string, string> }[] = [
+  { program: 'apt-get', command: 'apt-get install --yes', packages: {} },
+  {
+    program: 'dnf',
+    command: 'dnf install --assumeyes',
+    packages: {
+      iproute2: 'iproute',
+      mount: 'util-linux',
+      'libc-bin': 'glibc-common',
+      uidmap: 'shadow-utils',
+    },
+  },
+  {
+    program: 'pacman',
+    command: 'pacman --sync',
+    packages: { mount: 'util-linux', 'libc-bin': 'glibc', uidmap: 'shadow' },
+  },
+  { program: 'apk', command: 'apk add', packages: { 'libc-bin': 'musl-utils', uidmap: 'shadow-subids' } },
+];
+
+type Host = Pick<CommandHost, 'world' | 'uid'>;
+
+/**
+ * Rejects with a UsageError that lists what is missing. Support for Linux namespaces is checked later, by
+ * `kubelab up`.
+ */
+export async function checkMachineRequirements(
+  host: Host,
+  { cases, cluster, isStrict }: Pick<FailoverTest, 'cases' | 'cluster' | 'isStrict'>,
+): Promise<void> {
+  if (!(await host.world.disk.exists('/proc/self/ns')))
+    throw new UsageError("a temporary cluster needs Linux; in Docker Compose, use './kubelab scenario run'");
+  // Unless the test runs with `--strict`, pod network faults do not require nftables. Without nftables, these
+  // faults affect only Service traffic, and print a warning.
+  const requirements = cases
+    .flatMap(kernelRequirementsOf)
+    .filter(({ fault }) => isStrict || !podNetworkFaults.includes(fault));
+  const reasonsForNft = [
+    ...requirements.map(({ fault }) => fault),
+    ...(cluster.proxyMode === 'nftables' ? ['the proxy mode'] : []),
+  ];
+  await requirePrograms(host, [...new Set(reasonsForNft)]);
+  const problems: string[] = [];
+  for (const feature of new Set(requirements.map((requirement) => requirement.feature))) {
+    const support = await tryRules(host.world, featureRulesets[feature]);
+    const faults = new Set(
+      requirements.filter((requirement) => requirement.feature === feature).map(({ fault }) => fault),
+    );
+    if (support.is === 'rejected')
+      problems.push(`${feature} for ${[...faults].join(', ')} (${support.reason})`);
+  }
+  if (problems.length > 0)
+    throw new UsageError(`the kernel needs ${problems.join('; ')}. Use another kernel, or omit these faults`);
+}
+
+async function requirePrograms({ world, uid }: Host, reasonsForNft: readonly string[]): Promise<void> {
+  const isInstalled = async (program: string) => (await findProgram(world, program)) !== undefined;
+  const missingPrograms: string[] = [];
+  const packages: string[] = [];
+  const packageByProgram = { ...neededPackages, ...(reasonsForNft.length > 0 && { nft: 'nftables' }) };
+  for (const [program, name] of Object.entries(packageByProgram)) {
+    if (await isInstalled(program)) continue;
+    missingPrograms.push(`${program} (for ${program === 'nft' ? reasonsForNft.join(', ') : 'containers'})`);
+    packages.push(name);
+  }
+  if (missingPrograms.length === 0) return;
+  // Also suggests the optional uidmap and slirp4netns, so that the user does not have to install packages
+  // twice.
+  if (uid !== 0 && !(await isInstalled('newuidmap'))) packages.push('uidmap');
+  if (uid !== 0 && !(await isInstalled('slirp4netns')) && !(await isInstalled('pasta')))
+    packages.push('slirp4netns');
+  const installerPresence = await Promise.all(installers.map(({ program }) => isInstalled(program)));
+  const installer = installers[installerPresence.indexOf(true)];
+  const packageList = [...new Set(packages.map((name) => installer?.packages[name] ?? name))].join(' ');
+  const advice = installer
+    ? `Run: ${uid === 0 ? '' : 'sudo '}${installer.command} ${packageList}`
+    : `Install your system's equivalent of these Debian packages: ${packageList}`;
+  throw new UsageError(`missing programs: ${missingPrograms.join(', ')}. ${advice}`);
+}
+
+function kernelRequirementsOf(testCase: TestCase): KernelRequirement[] {
+  if (testCase.name === 'power-off' || testCase.name === 'isolation')
+    return [{ fault: testCase.name, feature: 'CONFIG_NF_TABLES_INET' }];
+  // A 'steps' case runs the user's own scenario instead of a built-in fault.
+  if (testCase.name !== 'steps') return [];
+  return testCase.scenario.steps.flatMap((step) =>
+    step.do === 'fault'
+      ? requiredFeatures(step.fault).map((feature) => ({ fault: step.fault.kind, feature }))
+      : [],
+  );
+}
+
+function requiredFeatures(fault: Fault): Feature[] {
+  const hasField = (field: string) => Boolean(valueAt(fault, field));
+  const isBetweenPods = podNetworkFaults.includes(fault.kind);
+  const isolatesNodes =
+    ['powerOff', 'isolate'].includes(fault.kind) || (fault.kind === 'partition' && hasField('wholeNode'));
+  if (!isBetweenPods) return isolatesNodes ? ['CONFIG_NF_TABLES_INET'] : [];
+  const lossRate = Number(valueAt(fault, 'lossRate') ?? 0);
+  const featureUsage: [Feature, boolean][] = [
+    ['CONFIG_NF_TABLES_INET', true],
+    ['CONFIG_NFT_CT', fault.kind === 'podPartition' && hasField('oneWay')],
+    ['CONFIG_NFT_NUMGEN', lossRate > 0 && lossRate < 1],
+    ['CONFIG_NFT_REJECT_INET', hasField('reset')],
+    ['CONFIG_NFT_FWD_NETDEV', ['delayMs', 'jitterMs', 'bandwidthBytesPerSecond'].some(hasField)],
+  ];
+  return featureUsage.flatMap(([feature, isUsed]) => (isUsed ? feature : []));
+}

@@ -1,0 +1,199 @@
+/**
+ * Builds the evidence for a failed failover test case. Combines the recorded changes with workload specs, pod
+ * logs and the findings of `kubelab why`.
+ */
+import type { Deployment, PodDisruptionBudget } from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import { backendsOf, formatRef, isProblem, servicesNamedBy } from '@kubelab/history-service/diagnosis';
+import { describeOverload } from '@kubelab/supervisor/control';
+import { printable } from '@kubelab/telemetry';
+import { redactText } from '@kubelab/telemetry/redaction';
+import { clientLabelKey } from '../contract.js';
+import type { WhyAccess } from '../host.js';
+import { kindInfo, rolloutObstacle } from '../readiness.js';
+import { isSetupError, type Session } from '../session.js';
+import type {
+  BudgetRecord,
+  ContainerLog,
+  Evidence,
+  PodRecord,
+  ServiceRecord,
+  WorkloadRecord,
+} from './contract.js';
+import { readLogs } from './logs.js';
+import type { RecordedPod, Recorder } from './recorder.js';
+import { idOf, ownerOf, toWorkloadRecord } from './records.js';
+
+const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet'] as const;
+const podsWithLogsMax = 40;
+
+/** Collects as much as possible. Anything that cannot be read is noted in the evidence's `gaps`. */
+export async function collectEvidence(session: Session, recorder: Recorder): Promise<Evidence> {
+  const { host, access, signal } = session;
+  const { namespaces, endpoints, nodes, events } = recorder;
+  const pods = [...recorder.pods.values()];
+  const gaps = [...recorder.gaps];
+  const readOrRecordGap = <T>(subject: string, pendingRead: Promise<T[]>): Promise<T[]> =>
+    pendingRead.catch((error: unknown) => {
+      if (!isSetupError(error)) throw error;
+      // Drops the advice after the semicolon, because the cluster may be gone when the report is read.
+      gaps.push(`${subject} could not be read: ${redactText(error.message).split(';')[0]}`);
+      return [];
+    });
+  const readInNamespaces = async <T>(
+    subject: string,
+    read: (namespace: string) => Promise<T[]>,
+  ): Promise<T[]> =>
+    (await Promise.all(namespaces.map((name) => readOrRecordGap(subject, read(name))))).flat();
+  const logs = new Map<RecordedPod, ContainerLog[]>();
+  // Opens a session of `kubelab why`. Its `evidence` is a reader of the live cluster, not the record that
+  // this function builds.
+  const logsAndServicesRead = access.withWhy(async (why) => {
+    const { evidence, history } = why;
+    const applicationPods = pods
+      .filter((pod) => !isClient(pod))
+      .sort((a, b) => b.changes.length - a.changes.length);
+    if (applicationPods.length > podsWithLogsMax)
+      gaps.push(`Only the logs of the ${podsWithLogsMax} pods that changed most were saved.`);
+    for (const pod of applicationPods.slice(0, podsWithLogsMax)) {
+      signal.throwIfAborted();
+      logs.set(pod, await readOrRecordGap(`The logs of ${keyOf(pod.pod)}`, readLogs(session, history, pod)));
+    }
+    const services = await readInNamespaces('Services', (name) =>
+      readServices(session, evidence, pods, name),
+    );
+    return [{ services, why: await readInNamespaces('Findings', (name) => readFindings(why, name)) }];
+  });
+  const [liveEvidence = { services: [], why: [] }] = await readOrRecordGap(
+    'Logs and Services',
+    logsAndServicesRead,
+  );
+  return {
+    workloads: await readInNamespaces('Workloads', (name) => readWorkloads(session, name)),
+    budgets: await readInNamespaces('PodDisruptionBudgets', (name) => readBudgets(session, name)),
+    ...liveEvidence,
+    pods: pods.map((pod) => toPodRecord(pod, logs.get(pod) ?? [])),
+    endpoints,
+    nodes,
+    events,
+    overload: await describeOverload(host.world),
+    gaps,
+  };
+}
+
+function isClient({ pod }: RecordedPod): boolean {
+  return pod.metadata.labels?.[clientLabelKey] !== undefined;
+}
+
+function toPodRecord(recordedPod: RecordedPod, logs: readonly ContainerLog[]): PodRecord {
+  const { pod, changes, sockets, removedMs } = recordedPod;
+  return {
+    key: keyOf(pod),
+    uid: pod.metadata.uid ?? '',
+    isClient: isClient(recordedPod),
+    owner: ownerOf(pod),
+    node: pod.spec?.nodeName,
+    address: pod.status?.podIP,
+    changes,
+    sockets,
+    removedMs,
+    logs,
+  };
+}
+
+async function readWorkloads({ api }: Session, namespace: string): Promise<WorkloadRecord[]> {
+  const lists = workloadKinds.map(async (kind) => {
+    const resourceKind = kindInfo({ kind: { group: 'apps', version: 'v1', kind } });
+    const { items } = await api.for<Deployment>(resourceKind).list({ namespace });
+    return items.map((item) => toWorkloadRecord({ ...item, kind }));
+  });
+  return (await Promise.all(lists)).flat();
+}
+
+async function readBudgets({ api }: Session, namespace: string): Promise<BudgetRecord[]> {
+  const resourceKind = kindInfo({ kind: { group: 'policy', version: 'v1', kind: 'PodDisruptionBudget' } });
+  const { items } = await api.for<PodDisruptionBudget>(resourceKind).list({ namespace });
+  return items.map((budget) => ({
+    ...idOf(budget),
+    spec: budget.spec ?? {},
+    disruptionsAllowed: budget.status?.disruptionsAllowed,
+  }));
+}
+
+async function readServices(
+  { test }: Session,
+  evidence: WhyAccess['evidence'],
+  pods: readonly RecordedPod[],
+  namespace: string,
+): Promise<ServiceRecord[]> {
+  const callerServerPairs = (await evidence.dependencies(namespace)).map(({ clientPod, server }) => [
+    clientPod,
+    server,
+  ]);
+  for (const { pod, sockets } of pods) {
+    const referencedServices = (await servicesNamedBy(evidence, pod)).map(keyOf);
+    const servers = new Set([...referencedServices, ...sockets.flatMap(({ connected }) => connected)]);
+    callerServerPairs.push(...[...servers].map((server) => [keyOf(pod), server]));
+  }
+  const settingsText = JSON.stringify([
+    pods.map(({ pod }) => pod.spec?.containers),
+    test.objects.filter(({ kind }) => kind === 'ConfigMap'),
+  ]);
+  const [entryService, entryNamespace = test.namespace] =
+    test.client?.service?.split(':')[0]?.split('.') ?? [];
+  const ingressBackends = (await evidence.list('Ingress', namespace))
+    .flatMap(backendsOf)
+    .map(({ name }) => name);
+  return (await evidence.list('Service', namespace)).map((service) => {
+    const { metadata, spec } = service;
+    const key = keyOf(service);
+    return {
+      key,
+      selector: spec?.selector,
+      targetPorts: (spec?.ports ?? [])
+        .filter(({ protocol = 'TCP' }) => protocol === 'TCP')
+        .map(({ port, targetPort }) => targetPort ?? port),
+      isHeadless: spec?.clusterIP === 'None',
+      publishesNotReady: spec?.publishNotReadyAddresses === true,
+      isEntry: key === `${entryNamespace}/${entryService}` || ingressBackends.includes(metadata.name),
+      httpPath:
+        findHttpPath(metadata.name, settingsText) ??
+        (metadata.name === entryService
+          ? findHttpPath('[^/:]+', JSON.stringify(test.client?.template.spec?.containers[0]?.args ?? ''))
+          : undefined),
+      callers: [
+        ...new Set(callerServerPairs.flatMap(([caller = '', server]) => (server === key ? caller : []))),
+      ],
+    };
+  });
+}
+
+/**
+ * Finds a URL of the given host in `text`, and returns its path. Leaves out the query, and ignores long
+ * paths, because both may hold a token.
+ */
+function findHttpPath(hostPattern: string, text: string): string | undefined {
+  const urlMatch = new RegExp(
+    String.raw`http://${hostPattern}(?:\.[\w.-]+)?(?::\d+)?((?:/[\w.-]{0,15}){0,4})[\s"'\\?;,]`,
+  ).exec(text);
+  return urlMatch === null ? undefined : urlMatch[1] || '/';
+}
+
+async function readFindings(
+  { evidence, findingsOf }: WhyAccess,
+  namespace: string,
+): Promise<Evidence['why'][number][]> {
+  const problems: Evidence['why'][number][] = [];
+  for (const kind of workloadKinds) {
+    for (const object of await evidence.list(kind, namespace)) {
+      if (rolloutObstacle(object) === undefined) continue;
+      const workload = { ...idOf(object), kind };
+      const findings = await findingsOf(workload);
+      for (const { links: causeChain } of findings.filter(isProblem)) {
+        const sentences = causeChain.map((link) => printable(redactText(`${formatRef(link)} ${link.text}.`)));
+        problems.push({ workload, sentences });
+      }
+    }
+  }
+  return problems;
+}

@@ -1,0 +1,72 @@
+import type { YamlMap } from '@kubelab/api';
+import { toPlainValue } from '@kubelab/chaos-engine/scenario';
+import { endpointDelayMsMax, nodesMax } from '@kubelab/supervisor/cluster';
+import { parseClusterNode } from '@kubelab/supervisor/config-file';
+import { listOf, propertiesOf } from '@kubelab/world/helpers';
+import { clientNode } from '../cluster/client-node.js';
+import type { FailoverTest } from '../contract.js';
+import { clusterFormat, storageFormat, testFormat } from './format.js';
+import { fieldError } from './values.js';
+
+/**
+ * A test with a traffic-generating client pod checks the application rather than the control plane, so one
+ * replica of each component is enough.
+ */
+const minimalControlPlane = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
+const defaultNodeCount = 3;
+
+/**
+ * Converts the `cluster` section of a failover test file into a configuration for `kubelab up --config`.
+ * Paths are made absolute, because the configuration is saved in another directory.
+ */
+export function clusterOf(root: YamlMap, folder: string, isStrict: boolean): FailoverTest['cluster'] {
+  const map = testFormat.read(root, 'cluster');
+  const { options, instances, without } = parseClusterNode(map, folder);
+  // These values are only validated here, and passed on as they are.
+  for (const name of ['runtime', 'proxyMode', 'ipFamilies'] as const) clusterFormat.read(map, name);
+  validateTimingSettings(map, isStrict);
+  if (without.includes('chaos'))
+    throw fieldError(map, 'without', 'a test needs chaos-0, which injects the faults');
+  if (
+    Object.values(instances)
+      .flat()
+      .some(({ program }) => program !== undefined)
+  )
+    throw fieldError(
+      root,
+      'cluster',
+      "start a cluster that has your own components with 'kubelab up', then use 'kubelab scenario run'",
+    );
+  const hasClient = root.fields.has('client');
+  const cluster: Record<string, unknown> = {
+    ...(hasClient && minimalControlPlane),
+    ...propertiesOf(toPlainValue(map)),
+    ...Object.fromEntries(options.map(({ name, text }) => [name, text])),
+    runtime: 'namespace',
+  };
+  // cluster/config.ts chooses the nodes of a strict test (one that runs with `--strict`).
+  if (!hasClient || isStrict) return cluster;
+  cluster.nodes ??= defaultNodeCount;
+  const nodes = typeof cluster.nodes === 'number' ? Array(cluster.nodes).fill({}) : listOf(cluster.nodes);
+  // Built-in faults pick their target first, so the client can run on another node. Custom steps may hit any
+  // node, so the client needs a dedicated node.
+  const needsClientNode = root.fields.has('steps') || nodes.length === 1;
+  return needsClientNode && nodes.length < nodesMax ? { ...cluster, nodes: [...nodes, clientNode] } : cluster;
+}
+
+function validateTimingSettings(map: YamlMap, isStrictTest: boolean): void {
+  const isStrict = clusterFormat.read(map, 'strict') ?? isStrictTest;
+  if (isStrictTest && !isStrict)
+    throw fieldError(map, 'strict', 'a strict test needs a strict cluster; remove this field');
+  if (clusterFormat.read(map, 'timings') === 'kubelab' && isStrict)
+    throw fieldError(map, 'timings', "a strict cluster uses Kubernetes' timings; remove this field");
+  if ((clusterFormat.read(map, 'endpointDelay') ?? 0) > endpointDelayMsMax)
+    throw fieldError(map, 'endpointDelay', 'endpointDelay must be at most 60s');
+}
+
+export function readStorage(root: YamlMap): FailoverTest['storage'] {
+  if (!root.fields.has('storage')) return undefined;
+  const storage = testFormat.read(root, 'storage');
+  const classes = Object.fromEntries(storageFormat.read(storage, 'classes'));
+  return { default: storageFormat.read(storage, 'default'), classes };
+}

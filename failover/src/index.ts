@@ -1,0 +1,15 @@
+export { buildStrictConfig, withOverrides } from './cluster/config.js';
+export { exitCodes, type FailoverTest, type TestCase, type TestReport } from './contract.js';
+export type { Renderer } from './file/manifests.js';
+export { isFailoverTest, readFailoverTest, type TestSource } from './file/read.js';
+export type { ClusterAccess } from './host.js';
+export { normalizeImageName } from './install/image-names.js';
+export { type ImageSession, LocalImages } from './install/local-images.js';
+export { containersOf, isWorkload, podTemplateOf } from './install/objects.js';
+export { createRenderer } from './install/renderer.js';
+export { toolCommands } from './install/user-tools.js';
+export { type AppFlags, appArguments, derivePlanSource, resolveSourcePath, writePlan } from './plan/app.js';
+export { type Attachments, reportFiles } from './report/files.js';
+export { reportLines } from './report/text.js';
+export { TestRun } from './run/test-run.js';
+export type { Session } from './session.js';

@@ -1,0 +1,86 @@
+/**
+ * Implements the `--app` flag of `kubelab test` and `kubelab scenario run`, which generates a failover test
+ * (the "plan") from an application's manifests or chart.
+ */
+import { dirname, join } from 'node:path';
+import { redactFreeText } from '@kubelab/telemetry/redaction';
+import { UsageError } from '@kubelab/terminal';
+import { exitCodes } from '../contract.js';
+import type { Renderer } from '../file/manifests.js';
+import { readFailoverTest, type TestSource } from '../file/read.js';
+import type { TestHost } from '../host.js';
+import { createRenderer } from '../install/renderer.js';
+import { derivePlan } from './plan.js';
+
+export interface AppFlags {
+  readonly app?: string;
+  readonly entry?: string;
+  /** Helm values files. */
+  readonly values?: readonly string[];
+  /** Helm values, as with `helm --set`. */
+  readonly set?: readonly string[];
+  readonly namespace?: string;
+  /** The file in which the plan is saved, or '-' to print it. */
+  readonly plan?: string;
+  readonly manifests?: readonly string[];
+  readonly kubernetesVersion?: string;
+}
+
+export function resolveSourcePath(host: TestHost, path: string): string {
+  return path === '-' ? path : host.resolvePath(path);
+}
+
+/** Generates the plan's YAML text from the application's manifests or chart. */
+export async function derivePlanSource(
+  host: TestHost,
+  flags: AppFlags,
+  renderer: Renderer,
+): Promise<TestSource> {
+  const { app = '.', plan = '-', values = [], set = [], manifests = [], entry, namespace } = flags;
+  const workingDirectory = host.resolvePath('.');
+  const path = plan === '-' ? join(workingDirectory, '(plan)') : host.resolvePath(plan);
+  const text = await derivePlan(
+    { disk: host.world.disk, renderer },
+    {
+      app: resolveSourcePath(host, app),
+      manifests: manifests.map((name) => resolveSourcePath(host, name)),
+      values: values.map((name) => host.resolvePath(name)),
+      set,
+      entry,
+      namespace,
+      planFolder: dirname(path),
+      workingDirectory,
+    },
+  );
+  return { path, text, isDerived: true };
+}
+
+/** Prints or saves the plan for `--plan`. `command` is shown to the user as the way to run the saved file. */
+export async function writePlan(host: TestHost, flags: AppFlags, command: string): Promise<number> {
+  const { disk } = host.world;
+  const renderer = createRenderer(host, flags.kubernetesVersion);
+  const source = await derivePlanSource(host, flags, renderer);
+  await readFailoverTest(disk, source, { renderer });
+  if (flags.plan === '-') {
+    for (const line of source.text.trimEnd().split('\n')) host.terminal.print(line);
+    return 0;
+  }
+  if (await disk.exists(source.path))
+    throw new UsageError(
+      `${flags.plan} already exists; delete it, or choose another name`,
+      exitCodes.invalid,
+    );
+  await disk.makeDirectory(dirname(source.path));
+  await disk.writeFileAtomic(source.path, source.text, { mode: 0o644 });
+  host.terminal.progress(`Saved the plan. To run it: ${command}`);
+  return 0;
+}
+
+/** The arguments that derive the same plan again. They appear in reports, so credentials are masked. */
+export function appArguments(flags: AppFlags): string[] {
+  return (['app', 'values', 'set', 'namespace', 'entry'] as const).flatMap((name) =>
+    [flags[name] ?? []]
+      .flat()
+      .flatMap((value) => [`--${name}`, name === 'set' ? redactFreeText(value) : value]),
+  );
+}

@@ -1,0 +1,129 @@
+/**
+ * Injects one fault of a failover test and keeps it active for its duration or, in a strict test, until the
+ * verdict is certain. Then heals the fault.
+ */
+import { type Lease, leaseKind, type Pod, podKind } from '@kubelab/api';
+import { chaosMethods, type FaultRecord, type HealResponse, humanDuration } from '@kubelab/chaos';
+import { callChaos } from '@kubelab/chaos-engine/caller';
+import { UsageError } from '@kubelab/terminal';
+import {
+  delayedEffectsMs,
+  holdAfterDetectionMs,
+  livenessRestartMs,
+  recoveryState,
+  tolerationMs,
+} from '../rules/hold-time.js';
+import { nodeDetectionMs, recoveryDeadlineMs, recoveryWindowMs } from '../rules/judge.js';
+import { RuleFailure } from '../rules/rule-failure.js';
+import { pollUntilClear, type Session, withoutInterrupts } from '../session.js';
+import { hasRestarted, listApplicationPods, listReadyNodes } from './application.js';
+import { findFaultDefect } from './findings.js';
+import type { Round } from './round.js';
+
+/** Timers and the wall clock may disagree by this much. */
+const clockToleranceMs = 500;
+
+export async function holdFault(round: Round, fault: { kind: string; target: string }): Promise<void> {
+  const { session, findings, period, victim } = round;
+  const { engine, api, host, test, signal } = session;
+  const { clock, timers } = host.world;
+  const { items: pods } = await api.for<Pod>(podKind).list();
+  const minMs = Math.max(round.durationMs, test.isStrict ? await strictDurationMsMin(round) : 0);
+  const endsAtVerdict = test.isStrict && period.kind !== 'api';
+  const recoveryBudgetMs = recoveryDeadlineMs(period, round) - period.fromMs;
+  // Always set a duration, so that the fault expires even if this command is killed.
+  const durationMs = endsAtVerdict
+    ? Math.round(Math.max(minMs, recoveryBudgetMs, livenessRestartMs(victim))) + recoveryWindowMs
+    : minMs;
+  const request = { fault: { ...fault, durationMs }, reason: test.title };
+  const { id } = await callChaos<{ id: string }>(engine, chaosMethods.inject, request);
+  try {
+    // Read the injection error now. Any later error in the record concerns healing, which `heal` retries.
+    const { injectedAtMs, error } = await readFault(session, id);
+    const expiresAtMs = injectedAtMs + durationMs;
+    if (error === undefined) {
+      const remainingMs = Math.max(0, expiresAtMs - clock.nowMs());
+      await (endsAtVerdict
+        ? waitForOutcome(round, { leastMs: minMs, mostMs: remainingMs })
+        : timers.sleep(remainingMs, signal));
+    }
+    const holdEndMs = Math.min(expiresAtMs, clock.nowMs());
+    const record = await readFault(session, id);
+    // A violation of the rule `decided` means that the test is inconclusive.
+    if ((record.healedAtMs ?? holdEndMs) < holdEndMs - clockToleranceMs)
+      throw new RuleFailure('decided', `fault ${id} was healed early`);
+    period.healedMs = holdEndMs;
+    if (test.isStrict) period.text += ` for ${humanDuration(holdEndMs - injectedAtMs)}`;
+    findings.lastingFaults.push({ fromMs: injectedAtMs, toMs: holdEndMs });
+    findings.notes.push(...(record.warnings ?? []));
+    const defect = findFaultDefect({ ...record, error }, pods, test);
+    if (defect !== undefined) throw new RuleFailure('decided', defect);
+  } finally {
+    await heal(session, id);
+  }
+}
+
+async function strictDurationMsMin({ session, period }: Round): Promise<number> {
+  const leases = await session.api.for<Lease>(leaseKind).list({ namespace: session.test.namespace });
+  return delayedEffectsMs(period.kind, await listApplicationPods(session), leases.items);
+}
+
+/**
+ * Waits until the client has missed its recovery deadline, or has recovered and the fault has had time to
+ * take full effect.
+ */
+async function waitForOutcome(
+  round: Round,
+  { leastMs: minMs, mostMs: maxMs }: Record<'leastMs' | 'mostMs', number>,
+): Promise<void> {
+  const { session, period, victim, operations, findings } = round;
+  const { clock } = session.host.world;
+  const podsOnNode = (await listApplicationPods(session)).filter(
+    ({ spec }) => spec?.nodeName === period.node,
+  );
+  const currentRecoveryState = () => recoveryState(operations, { ...period, toMs: clock.nowMs() }, round);
+  const findObstacle = async (): Promise<string | undefined> => {
+    const elapsedMs = clock.nowMs() - period.fromMs;
+    if (currentRecoveryState() === 'overdue') return undefined;
+    if (period.kind === 'node') {
+      const isNodeReady = (await listReadyNodes(session)).some(
+        ({ metadata }) => metadata.name === period.node,
+      );
+      if (isNodeReady && elapsedMs > 2 * nodeDetectionMs)
+        throw new RuleFailure('decided', `the control plane did not mark ${period.node} NotReady`);
+      if (isNodeReady) return `Kubernetes has not noticed the failure of ${period.node} yet`;
+      period.detectedMs ??= clock.nowMs();
+      if (clock.nowMs() < period.detectedMs + holdAfterDetectionMs(podsOnNode))
+        return `${period.node} is NotReady`;
+    }
+    if (currentRecoveryState() === 'pending') return 'the client has not recovered yet';
+    const awaitsRestart =
+      period.kind === 'unresponsive' &&
+      elapsedMs < livenessRestartMs(victim) &&
+      !(await hasRestarted(session, victim));
+    return awaitsRestart || elapsedMs < minMs ? 'probes may still fail, and leases expire' : undefined;
+  };
+  const obstacle = await pollUntilClear(session, findObstacle, maxMs);
+  if (obstacle !== undefined)
+    throw new RuleFailure('decided', `the fault expired without a result: ${obstacle}`);
+  const evictionDelayMs = tolerationMs(victim);
+  if (period.kind === 'node' && currentRecoveryState() === 'overdue' && Number.isFinite(evictionDelayMs))
+    findings.notes.push(
+      `Kubernetes evicts this pod ${humanDuration(evictionDelayMs)} after its node becomes NotReady, and replaces a StatefulSet's pod only when the node returns or is removed.`,
+    );
+}
+
+async function readFault({ engine }: Session, id: string): Promise<FaultRecord> {
+  const { faults } = await callChaos<{ faults: FaultRecord[] }>(engine, chaosMethods.list, {});
+  const record = faults.find((known) => known.id === id);
+  if (record === undefined) throw new UsageError(`chaos-0 has no record of fault ${id}`);
+  return record;
+}
+
+async function heal(session: Session, id: string): Promise<void> {
+  const obstacle = await pollUntilClear(withoutInterrupts(session), async () => {
+    const { notHealed } = await callChaos<HealResponse>(session.engine, chaosMethods.heal, { id });
+    return notHealed[0]?.why;
+  });
+  if (obstacle !== undefined) throw new UsageError(`fault ${id} could not be healed: ${obstacle}`);
+}

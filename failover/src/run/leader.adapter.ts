@@ -1,0 +1,47 @@
+import { Readable, Writable } from 'node:stream';
+import { ApiError, objectPath, type Pod, podKind } from '@kubelab/api';
+import { ConnectionError, createHttpsConnection } from '@kubelab/kubectl';
+import { kubectlAddress } from '@kubelab/supervisor/cluster';
+import type { Session } from '../session.js';
+
+const commandTimeoutMs = 15_000;
+
+/**
+ * Checks whether a pod is the application's leader, by running the failover test's `suite.leader` command in
+ * the pod's default container. Returns undefined if the command exits with 0, and otherwise why it failed.
+ */
+export async function runLeaderCheck(
+  { access, signal }: Session,
+  { metadata, spec }: Pod,
+  command: readonly string[],
+): Promise<string | undefined> {
+  const { cluster, tls } = await access.read();
+  const address = kubectlAddress(cluster);
+  const nullOutput = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const apiConnection = createHttpsConnection(
+    { url: `https://${address.host}:${address.port}`, tls },
+    { stdin: Readable.from([]), stdout: nullOutput, stderr: nullOutput },
+  );
+  const container =
+    metadata.annotations?.['kubectl.kubernetes.io/default-container'] ?? spec?.containers[0]?.name;
+  const query = new URLSearchParams({ container: container ?? '', stdout: 'true' });
+  for (const word of command) query.append('command', word);
+  const timeoutSignal = AbortSignal.timeout(commandTimeoutMs);
+  try {
+    const { status, message, details } = await apiConnection.openStream({
+      url: `${objectPath(podKind, metadata.namespace, metadata.name)}/exec?${query}`,
+      headers: {},
+      stdin: false,
+      tty: false,
+      signal: AbortSignal.any([signal, timeoutSignal]),
+    });
+    if (status === 'Success') return undefined;
+    const exitCause = details?.causes?.find(({ reason }) => reason === 'ExitCode');
+    return exitCause === undefined ? (message ?? 'it did not run') : `exit code ${exitCause.message}`;
+  } catch (error) {
+    if (!(error instanceof ConnectionError || error instanceof ApiError)) throw error;
+    return timeoutSignal.aborted ? 'it timed out' : error.message;
+  } finally {
+    await apiConnection.transport.close();
+  }
+}

@@ -1,0 +1,5 @@
+// For the CLI's tests of its implementation of src/host.ts.
+export { readFailoverTest } from '../src/file/read.js';
+export { TestImages } from '../src/install/images.js';
+export { createHost, type Files, makeManifest } from './applications.js';
+export { withFakeSession } from './session.js';

@@ -1,0 +1,134 @@
+// Runs failover test cases against a fake cluster. `makeShopObjects()` has the workload under test (pod
+// web-0) and an unrelated workload with the same labels (pod mailer-0).
+
+import type { KubeObject, Pod } from '@kubelab/api';
+import type { IncidentState } from '@kubelab/history/incidents';
+import t from 'tap';
+import { findService } from '../src/client/observation-feed.js';
+import { readSettledIncidents } from '../src/run/history.js';
+import { SetupJobs } from '../src/run/jobs.js';
+import { Targets } from '../src/run/targets.js';
+import { labels, makeObject, makePod, makeShopObjects, runCase, withFakeSession } from './session.js';
+
+const killStepYaml = 'steps: [{ fault: { kind: kill, target: pod/any } }]';
+
+t.test('a fault targets a pod that the workload owns, not one that only matches its selector', (t) =>
+  withFakeSession({ objects: makeShopObjects() }, async (session) => {
+    const [firstCase] = session.test.cases.filter((testCase) => testCase.name !== 'steps');
+    t.equal(firstCase && (await new Targets(session, firstCase).chooseNext())?.metadata.name, 'web-0');
+  }),
+);
+
+t.test('a blocked eviction does not delay other evictions, and the node is uncordoned last', async (t) => {
+  const { writes, failures } = await runCase({ objects: makeShopObjects() });
+  // Each request is reduced to the evicted pod's name or the value of `unschedulable`: 'true' cordons, and
+  // 'null' uncordons.
+  const drainRequests = writes.flatMap(
+    (write) => /[\w-]+(?=\/eviction)|(?<="unschedulable":)\w+/.exec(write) ?? [],
+  );
+  t.strictSame([...drainRequests.slice(0, 3), drainRequests.at(-1)], ['true', 'mailer-0', 'web-0', 'null']);
+  t.match(failures.join(), /the drain did not complete/);
+});
+
+t.test('steps must hit the application, with or without a client', async (t) => {
+  for (const testYaml of [killStepYaml, `${killStepYaml}\nclient: { image: app }`]) {
+    const failuresFor = async (faultOverrides: object) =>
+      (await runCase({ objects: makeShopObjects(), testYaml, faultOverrides })).failures.join();
+    t.equal(await failuresFor({ targets: ['default/web-0'] }), '');
+    t.equal(await failuresFor({ targets: ['apiserver-0'] }), '');
+    t.match(await failuresFor({ targets: ['default/mailer-0'] }), /no pod of the application/);
+    t.match(await failuresFor({ hits: 0 }), /hit nothing/);
+  }
+  const record = { targets: ['default/mailer-0'], nodes: ['node-1'] };
+  t.strictSame(
+    (await runCase({ objects: makeShopObjects(), testYaml: killStepYaml, faultOverrides: record })).failures,
+    [],
+    'a fault on a node that also runs the application is valid',
+  );
+  const deletion = await runCase({
+    objects: makeShopObjects(),
+    testYaml: 'steps: [{ delete: pod/mailer-0 }]',
+  });
+  t.match(deletion.failures.join(), /no pod of the application/);
+});
+
+t.test('a test without a client still fails if the workload does not recover', async (t) => {
+  t.match(
+    (await runCase({ objects: makeShopObjects(0), testYaml: killStepYaml })).failures.join(),
+    /not ready.*0 of 1 pods/,
+  );
+});
+
+t.test('continuing errors yield no recovery time, whichever operation is last', async (t) => {
+  for (const parity of [0, 1]) {
+    // The client logs one line per 100 ms tick. After 4.5 s, every second operation fails.
+    const lineAt = (tick: number) => (tick > 45 && tick % 2 === parity ? 'fail' : 'ok');
+    const { figures: metrics, failures } = await runCase({
+      objects: makeShopObjects(),
+      testYaml: `${killStepYaml}\nclient: { image: app }`,
+      lineAt,
+    });
+    t.equal(metrics?.recoveryMs, null);
+    t.match(failures.join(), /^not recovered/);
+  }
+});
+
+t.test("a headless Service is chosen as the client's Service only if no other one matches", async (t) => {
+  const chosenService = async (...clusterIps: string[]) => {
+    const objects = clusterIps.map((clusterIP, index) =>
+      makeObject(`Service/s${index}`, { spec: { clusterIP, selector: labels } }),
+    );
+    return (
+      await withFakeSession({ objects }, (session) => findService(session, makePod('web-0', 'web') as Pod))
+    )?.service;
+  };
+  t.equal(await chosenService('None', '10.0.0.1'), 'default/s1');
+  t.equal(await chosenService('None'), 'default/s0');
+  t.equal(await chosenService('10.0.0.1', '10.0.0.2'), undefined);
+});
+
+t.test('a setup Job counts as successful only if its completion was observed', async (t) => {
+  const jobOutcome = (...objects: KubeObject[]) =>
+    withFakeSession({ objects: [makeObject('Job/slow'), ...objects] }, async (session, writes) => {
+      const jobs = new SetupJobs(session);
+      jobs.track(makeObject('Job/slow'));
+      t.strictSame(jobs.track(makeObject('Job/migrate', { spec: { ttlSecondsAfterFinished: 0 } })).spec, {});
+      const result = await jobs.findObstacle().catch((error: Error) => error.message);
+      await jobs.restoreTtls();
+      t.match(writes.join(), 'migrate {"spec":{"ttlSecondsAfterFinished":0}}');
+      return result;
+    });
+  const conditions = [{ type: 'Failed', status: 'True', reason: 'BackoffLimitExceeded' }];
+  t.equal(
+    await jobOutcome(makeObject('Job/migrate', { status: { conditions } })),
+    'Job migrate failed: BackoffLimitExceeded',
+  );
+  t.equal(await jobOutcome(), 'Job migrate was deleted, so its result is unknown');
+  t.equal(
+    await jobOutcome(makeObject('Job/migrate', { status: { completionTime: 'now' } })),
+    'Job slow: it has not completed',
+  );
+});
+
+t.test('the report waits for history-0 only while records may be missing', async (t) => {
+  // Records can take up to 2 s to reach history-0.
+  const measureWaitMs = (faultAgeMs: number, ...states: IncidentState[]) =>
+    withFakeSession({ objects: [] }, async (session) => {
+      const { clock } = session.host.world;
+      const toMs = clock.nowMs();
+      const readIncidents = async () => ({
+        incidents: states.map((state) => ({ state })),
+        atMs: clock.nowMs(),
+      });
+      const { atMs } = await readSettledIncidents(
+        session,
+        { toMs, faults: [{ toMs: toMs - faultAgeMs }] },
+        readIncidents,
+      );
+      return Math.round((atMs - toMs) / 100) * 100;
+    });
+  t.equal(await measureWaitMs(5_000, 'resolved'), 0);
+  t.equal(await measureWaitMs(500, 'resolved'), 1_500);
+  t.equal(await measureWaitMs(5_000, 'resolved', 'recovered'), 2_000);
+  t.equal(await measureWaitMs(5_000), 2_000);
+});

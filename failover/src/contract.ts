@@ -21,6 +21,7 @@ import type { ObjectName, ScenarioFile } from '@kubelab/chaos-engine/scenario';
 import type { Incident } from '@kubelab/history/incidents';
 import type { Cause } from './diagnosis/contract.js';
 import type { ObjectId } from './evidence/contract.js';
+import type { Decider, Scope } from './scope/contract.js';
 
 export const suiteFaults = [
   'rolling-restart',
@@ -59,6 +60,16 @@ export const clientLabelKey = 'kubelab.dev/client';
 
 export const exitCodes = { passed: 0, failed: 1, invalid: 2, 'setup-failed': 3, interrupted: 130 } as const;
 
+export interface ProbeEntry {
+  /** Has no credentials or query. */
+  readonly url: string;
+  /** Set for HTTP. */
+  readonly method: string | undefined;
+  readonly usesIngress: boolean;
+  /** The Service that gets the requests, as `NAME[.NAMESPACE][:PORT]`. */
+  readonly service: string | undefined;
+}
+
 export interface ClientSpec {
   /** The template has exactly one container. */
   readonly template: PodTemplateSpec;
@@ -73,6 +84,8 @@ export interface ClientSpec {
   readonly service: string | undefined;
   /** Set for a built-in probe. The URL has no credentials or query. */
   readonly probe?: { readonly url: string; readonly usesIngress: boolean };
+  /** All entry points of a built-in probe. `probe` and `service` describe the first. */
+  readonly entries?: readonly ProbeEntry[];
   /** Says which failures this client cannot detect. */
   readonly warning?: string | undefined;
 }
@@ -141,6 +154,10 @@ export interface FailoverTest {
   readonly skipsUnknownKinds?: boolean;
   /** The test comes from `--app`, so advice names flags instead of fields. */
   readonly isDerived?: boolean;
+  /** The field `probeTiers`: a tier that the client does not reach needs a direct probe to pass. */
+  readonly probesTiers?: boolean;
+  /** The cases that `--only` left out. */
+  readonly omittedCases?: readonly TestCase[];
   readonly cases: readonly TestCase[];
 }
 
@@ -196,6 +213,22 @@ export interface Bucket extends Period {
   readonly latencyMaxMs: number | null;
 }
 
+/** What one observer saw in a row. An observer is the client, or the direct probe of a tier. */
+export type Observation = Pick<CaseResult, 'violations' | 'failures' | 'figures' | 'timeline'>;
+
+/** The outcome of a row for one of its workloads. */
+export interface TierResult {
+  readonly workload: string;
+  readonly decidedBy: Decider;
+  /**
+   * `unreached`: nothing checked the tier, in a test without `probeTiers`. `untested`: the row ended before its
+   * fault hit the tier.
+   */
+  readonly verdict: 'passed' | 'failed' | 'undecided' | 'unreached' | 'untested';
+  /** The row's own `failures` and `violations` include these, with the workload's name in front. */
+  readonly direct?: Observation | undefined;
+}
+
 export interface CaseResult extends Period {
   readonly name: TestCase['name'];
   /** Unique in the report, and valid for `--only`: `crash`, or `crash.db` in a suite of several workloads. */
@@ -220,6 +253,13 @@ export interface CaseResult extends Period {
   /** Only for a failed row: its causes, and the folder of its evidence, relative to the report. */
   readonly causes?: readonly Cause[] | undefined;
   readonly evidence?: string | undefined;
+  /** Absent for a skipped row. */
+  readonly tiers?: readonly TierResult[] | undefined;
+  /**
+   * Sentences about damage that no observer can see, such as the restarts and downtime of a worker. They do
+   * not change the verdict, but every report shows them, also for a row that passed.
+   */
+  readonly sideEffects?: readonly string[] | undefined;
 }
 
 export interface Patch {
@@ -229,6 +269,18 @@ export interface Patch {
   /** A strategic merge patch, or a whole object if it `isNew`. */
   readonly object: KubeObject;
   readonly isNew: boolean;
+  /** Set by `--try-fixes`. */
+  readonly trial?: PatchTrial | undefined;
+}
+
+export interface PatchTrial {
+  /**
+   * `verified`: a row fails without this patch and passes with it, and the rows that it could make worse still
+   * pass. `harmful`: one of those rows fails with it. `unneeded`: its rows also pass without it.
+   */
+  readonly status: 'verified' | 'harmful' | 'unneeded' | 'unverified';
+  /** A lowercase clause that names the rows behind the status. */
+  readonly text: string;
 }
 
 export interface Fixes {
@@ -251,5 +303,6 @@ export interface TestReport {
   readonly error?: string | undefined;
   readonly cases: readonly CaseResult[];
   readonly fixes?: Fixes | undefined;
+  readonly scope?: Scope | undefined;
   readonly notes: readonly string[];
 }

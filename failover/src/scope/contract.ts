@@ -1,0 +1,58 @@
+/**
+ * The scope of a failover test: what its client reaches, and who decides about each tier. It is measured once,
+ * before the first fault. A workload's name has the form of the scenario's `workload` field: `deployment/api`,
+ * or `deployment/NAMESPACE/api` outside the test's namespace.
+ */
+import type { ObjectId } from '../evidence/contract.js';
+
+/** The caller's name for the test's own client. */
+export const clientName = 'client';
+
+/** TCP connections that were observed from one workload, or from the client, to another workload. */
+export interface Call {
+  readonly from: string;
+  readonly to: string;
+  /** The ports that the caller connected to. Empty for an entry point whose traffic was not observed. */
+  readonly ports: readonly number[];
+  /** `request`: the traffic rises with the client's. `background`: it does not, or the connection is idle. */
+  readonly kind: 'request' | 'background';
+}
+
+/** `none`: nothing checks whether the tier serves. */
+export type Decider = 'client' | 'direct' | 'none';
+
+export interface Tier {
+  readonly workload: string;
+  readonly id: ObjectId;
+  /** Whether `request` calls lead from the client to this tier. Null if that could not be measured. */
+  readonly isReached: boolean | null;
+  /** False if the test has no rows for this workload. Its restarts and downtime are still reported. */
+  readonly isTargeted: boolean;
+  readonly decidedBy: Decider;
+  /** The direct probe's address, such as `postgres://db:5432`. */
+  readonly probe?: string | undefined;
+  /** Why `decidedBy` is `none`, as a lowercase clause. */
+  readonly reason?: string | undefined;
+}
+
+export interface Scope {
+  /** What the client does, such as `GET http://web:80/`. There are no credentials or queries. */
+  readonly probed: readonly string[];
+  /** Every workload of the application. Empty if the test ended before the measurement. */
+  readonly tiers: readonly Tier[];
+  readonly calls: readonly Call[];
+  /** These three lists have whole sentences. `suggestions` say how to reach more tiers. */
+  readonly suggestions: readonly string[];
+  readonly assumed: readonly string[];
+  readonly notTested: readonly string[];
+}
+
+/** An item of the setting `direct` of images/kubelab/probe. An operation succeeds if any URL responds. */
+export interface DirectTarget {
+  /** The workload's name. */
+  readonly name: string;
+  readonly urls: readonly string[];
+  /** For a headless Service: try all addresses of each host. */
+  readonly anyAddress?: boolean;
+  readonly headers?: Readonly<Record<string, string>>;
+}

@@ -8,7 +8,7 @@
  */
 export { hiddenValue, redactFreeText, redactText } from './credentials.js';
 export { hiddenPlaceholder, withoutSecrets } from './live-messages.js';
-export { redactMessages } from './object-messages.js';
+export { redactMessage, redactMessages } from './object-messages.js';
 export { type OutputSource, secretNames } from './pod-secrets.js';
 export { createOutputRedactor, redactOutput } from './program-output.js';
 export { isHiddenInReports } from './report-fields.js';

@@ -45,7 +45,8 @@ function redactNested(value: unknown, parentField: string, source: OutputSource)
   return Object.fromEntries(entries);
 }
 
-function redactMessage(message: string, reason: unknown, source: OutputSource): string {
+/** Redacts the message of a waiting container or an Event. The kubelet's own messages stay readable. */
+export function redactMessage(message: string, reason: unknown, source: OutputSource): string {
   const mayContainOutput =
     programOutputReasons.test(String(reason)) ||
     (containerCreationReasons.test(String(reason)) && !podSpecErrors.test(message));

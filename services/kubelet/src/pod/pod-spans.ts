@@ -1,7 +1,8 @@
 import type { Pod } from '@kubelab/api';
 import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
-import { redactOutput } from '@kubelab/telemetry/redaction';
+import { redactMessage, redactOutput } from '@kubelab/telemetry/redaction';
 import { messageOf } from '@kubelab/world/helpers';
+import { ConfigError } from './sources/env.js';
 
 /**
  * How long the reconciliations of a pod that is not ready yet keep using the trace of the pod's latest API
@@ -57,6 +58,12 @@ export function startPodSpan(
     rename: (newName) => span.rename(newName),
     set: (attribute, value) => span.set(attribute, value),
     link: (cause) => span.link(cause),
-    end: (error) => span.end(error === undefined ? undefined : redactOutput(messageOf(error), { pod })),
+    end: (error) => span.end(error === undefined ? undefined : redactError(error, pod)),
   };
+}
+
+function redactError(error: unknown, pod: Pod): string {
+  return error instanceof ConfigError
+    ? redactMessage(error.message, 'CreateContainerConfigError', { pod })
+    : redactOutput(messageOf(error), { pod });
 }

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { type Facts, fixturesFolder, importFrom, jsonFacts } from './facts.js';
@@ -9,7 +9,11 @@ import { type Facts, fixturesFolder, importFrom, jsonFacts } from './facts.js';
  * earlier releases.
  */
 export async function collectScenarioFacts(checkout: string): Promise<Facts> {
-  const { readFailoverTest } = await importFrom(checkout, 'cli/dist/src/features/failover/file/read.js');
+  // Up to release 0.16.3, failover tests are a part of the CLI's workspace.
+  const failoverFolder = existsSync(join(checkout, 'failover/package.json'))
+    ? 'failover/dist/src'
+    : 'cli/dist/src/features/failover';
+  const { readFailoverTest } = await importFrom(checkout, `${failoverFolder}/file/read.js`);
   const { createRealWorld } = await importFrom(checkout, 'packages/world/dist/src/index.js');
   const { disk } = createRealWorld({ host: 'test' });
   const path = join(fixturesFolder, 'syntax.yaml');

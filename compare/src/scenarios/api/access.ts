@@ -7,8 +7,12 @@ import { runScript, unscheduledPodSpec } from './script.js';
 
 const rbacApi = 'rbac.authorization.k8s.io/v1';
 const authorizationPath = '/apis/authorization.k8s.io/v1';
+const clusterRolesPath = `/apis/${rbacApi}/clusterroles`;
+const clusterBindingsPath = `/apis/${rbacApi}/clusterrolebindings`;
+const asEditor = 'impersonate-user:$NS-editor';
 const asAda = 'impersonate-user:ada';
 const asNode = 'impersonate-user:system:node:$NS impersonate-group:system:nodes';
+const secretRules = `rules: [{apiGroups: [''], resources: [secrets], verbs: [get]}]`;
 
 export const accessScenarios: readonly Scenario[] = [
   {
@@ -52,6 +56,43 @@ export const accessScenarios: readonly Scenario[] = [
         kubectl auth can-i --list --as=ada
         kubectl auth can-i delete pods --as=ada --as-group=lost
         kubectl auth whoami`,
+      ),
+  },
+  {
+    name: 'api-role-escalation',
+    run: (session) =>
+      runScript(
+        session,
+        `
+        POST ${clusterRolesPath} quiet {metadata: {name: $NS}, rules:
+          [{apiGroups: [rbac.authorization.k8s.io],
+          resources: ['*'], verbs: [create, patch, update]}, {apiGroups: [rbac.authorization.k8s.io],
+          resources: [roles], resourceNames: [b, c], verbs: [escalate, deletecollection]}]}
+        POST ${clusterBindingsPath} quiet {metadata: {name: $NS}, roleRef: {kind: ClusterRole, name: $NS},
+          subjects: [{kind: User, name: $NS-editor}]}
+        POST ${clusterRolesPath} quiet {metadata: {name: $NS-sum}, aggregationRule: {clusterRoleSelectors:
+          [{matchLabels: {sum: $NS}}]}}
+        POST ${rbacApi}/roles quiet {metadata: {name: a}, ${secretRules}}
+        POST ${rbacApi}/rolebindings quiet {metadata: {name: a}, roleRef: {kind: Role, name: a}}
+        settle
+        MERGE ${clusterRolesPath}/cluster-admin?dryRun=All ${asEditor} {metadata: {labels: {a: b}}}
+        MERGE ${clusterBindingsPath}/cluster-admin?dryRun=All ${asEditor} {metadata: {annotations: {a: b}}}
+        MERGE ${clusterRolesPath}/$NS ${asEditor} quiet {metadata: {labels: {a: b}}}
+        MERGE ${clusterRolesPath}/$NS-sum ${asEditor} {metadata: {labels: {a: b}}}
+        MERGE ${clusterRolesPath}/$NS-sum ${asEditor} {aggregationRule: null}
+        MERGE ${clusterRolesPath}/$NS-sum ${asEditor} {${secretRules}}
+        MERGE ${rbacApi}/roles/a ${asEditor} {metadata: {labels: {a: b}}}
+        MERGE ${rbacApi}/rolebindings/a ${asEditor} {metadata: {annotations: {a: b}}}
+        MERGE ${rbacApi}/roles/a ${asEditor} quiet {}
+        MERGE ${rbacApi}/roles/a ${asEditor} quiet {metadata: {finalizers: [example.com/a]}}
+        MERGE ${rbacApi}/roles/a ${asEditor} quiet {metadata: {finalizers: null}}
+        MERGE ${rbacApi}/rolebindings/a?dryRun=All ${asEditor} quiet {metadata: {ownerReferences:
+          [{apiVersion: v1, kind: Pod, name: a, uid: u}]}}
+        POST ${rbacApi}/roles ${asEditor} {metadata: {name: b}, ${secretRules}}
+        PUT ${rbacApi}/roles/b ${asEditor} quiet {metadata: {name: b}, ${secretRules}}
+        APPLY ${rbacApi}/roles/c?fieldManager=a ${asEditor} quiet {apiVersion: ${rbacApi}, kind: Role,
+          metadata: {name: c}, ${secretRules}}
+        DELETE ${rbacApi}/roles?fieldSelector=metadata.name%3Db ${asEditor}`,
       ),
   },
   {

@@ -46,12 +46,12 @@ export function attributesOf(query: Query, info: RequestInfo): Attributes {
 
 function resourceAttributes(query: Query, info: ResourceInfo): ResourceAttributes {
   const { group, resourceName: resource, subresource, name, verb } = info;
-  // A collection request that selects one name is authorized like a request for the object of that name.
   const fieldSelector = collectionVerbs.includes(verb)
     ? parseSelectorOrEmpty(query.fieldSelector?.[0] ?? '')
     : [];
-  const selectedName =
-    fieldSelector.find(({ field, equal }) => field === 'metadata.name' && equal)?.value ?? '';
+  // A list or watch that selects one name is authorized like a request for the object of that name.
+  const nameRequirement = fieldSelector.find(({ field, equal }) => field === 'metadata.name' && equal);
+  const selectedName = verb === 'deletecollection' ? '' : (nameRequirement?.value ?? '');
   const namespace = resource === 'namespaces' && name !== '' ? name : info.namespace;
   return { verb, group, resource, subresource, namespace, name: name || selectedName, fieldSelector };
 }

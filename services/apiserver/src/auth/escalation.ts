@@ -8,7 +8,7 @@ import {
   roleBindingKind,
   statusErrors,
 } from '@kubelab/api';
-import type { UserInfo } from '../request/scope.js';
+import type { RequestScope, UserInfo } from '../request/scope.js';
 import { type Authorizer, mastersGroup } from './authorize.js';
 import { grantsPermissions } from './rbac.js';
 
@@ -25,38 +25,44 @@ const allPermissions: readonly PolicyRule[] = [
  */
 export function checkEscalation(
   authorizer: Authorizer,
-  user: UserInfo,
+  scope: RequestScope,
   kind: KindInfo,
   object: KubeObject,
   old: KubeObject | undefined,
 ): void {
+  const { user } = scope;
   if (!grantsPermissions(kind) || user.groups.includes(mastersGroup)) return;
-  if (old !== undefined && deepEqual(grantingFields(object), grantingFields(old))) return;
+  if (old !== undefined && deepEqual(checkedFields(object), checkedFields(old))) return;
   if (kind.kind.endsWith('Binding')) checkBinding(authorizer, user, kind, object as ClusterRoleBinding);
-  else checkRole(authorizer, user, kind, object as ClusterRole, old as ClusterRole | undefined);
+  else checkRole(authorizer, scope, kind, object as ClusterRole, old as ClusterRole | undefined);
 }
 
 function checkRole(
   authorizer: Authorizer,
-  user: UserInfo,
+  { user, request }: RequestScope,
   kind: KindInfo,
   role: ClusterRole,
   old: ClusterRole | undefined,
 ): void {
   const { name, namespace = '' } = role.metadata;
   // Copying the rules that an aggregationRule selects grants nothing new, because they were checked when the
-  // selected roles were written.
+  // selected roles were written. Nothing else may change: a new label could aggregate `admin` into `view`.
   const isOnlyAggregating =
-    deepEqual(role.aggregationRule, old?.aggregationRule) && authorizer.hasOnlyAggregatedRules(role);
+    old !== undefined &&
+    deepEqual(checkedFields({ ...role, rules: [] }), checkedFields({ ...old, rules: [] })) &&
+    authorizer.hasOnlyAggregatedRules(role);
   if (isOnlyAggregating) return;
   const attributes = { verb: 'escalate', group: rbacGroup, resource: kind.resource, subresource: '' };
-  if (authorizer.allows(user, { ...attributes, namespace, name })) return;
+  // `resourceNames` are compared with the name in the URL, which a POST does not have.
+  const urlName = request?.verb === 'create' ? '' : name;
+  if (authorizer.allows(user, { ...attributes, namespace, name: urlName })) return;
   const userRules = authorizer.rulesFor(user, namespace);
-  // Roles that get matching labels later will extend this role, so only users
-  // with all permissions may write it.
-  if (role.aggregationRule !== undefined && missingPermissions(userRules, allPermissions).length > 0)
-    throw statusErrors.forbidden(kind, name, 'must have cluster-admin privileges to use the aggregationRule');
   assertUserHasRules(userRules, role.rules ?? [], { user, kind, name });
+  // Roles that get matching labels later will extend an aggregated role, so only users with all permissions
+  // may write it, or remove its aggregationRule.
+  const isAggregated = (role.aggregationRule ?? old?.aggregationRule) !== undefined;
+  if (isAggregated && missingPermissions(userRules, allPermissions).length > 0)
+    throw statusErrors.forbidden(kind, name, 'must have cluster-admin privileges to use the aggregationRule');
 }
 
 function checkBinding(
@@ -98,9 +104,15 @@ function assertUserHasRules(
   );
 }
 
-/** The fields of an object that grant permissions. */
-function grantingFields({ rules, aggregationRule, roleRef, subjects }: KubeObject): unknown {
-  return { rules, aggregationRule, roleRef, subjects };
+/**
+ * The fields whose change needs the escalation check: all but those that the garbage collector changes. Other
+ * metadata can grant permissions, because an aggregationRule selects roles by their labels.
+ */
+function checkedFields(object: KubeObject): unknown {
+  return {
+    ...object,
+    metadata: { ...object.metadata, ownerReferences: [], finalizers: [], managedFields: [] },
+  };
 }
 
 /**

@@ -9,7 +9,7 @@ export function roleEscalation({ authorizer }: PluginDependencies): AdmissionPlu
   return {
     name: 'RoleEscalation',
     validate: ({ operation, scope, kind, object, old }) => {
-      if (operation !== 'DELETE') checkEscalation(authorizer, scope.user, kind, object, old);
+      if (operation !== 'DELETE') checkEscalation(authorizer, scope, kind, object, old);
     },
   };
 }

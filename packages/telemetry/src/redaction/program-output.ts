@@ -1,3 +1,4 @@
+import { createAddressFilter, parseConnectionString } from './connection-strings.js';
 import { hiddenValue, type Range, redactFreeText } from './credentials.js';
 import { listAt, type OutputSource, podContainers, podCredentials } from './pod-secrets.js';
 import { SecretIndex } from './value-index.js';
@@ -68,7 +69,19 @@ function createCredentialFinder(
   if (credentials === undefined || credentials.join('').length > credentialsLengthMax) return () => undefined;
   if (credentials.length === 0) return () => [];
   const index = new SecretIndex(credentials);
-  return (text) => findSecretRanges(text, index);
+  const connections = credentials.map(parseConnectionString);
+  const addressWords = connections.flatMap((connection) => connection?.addressWords ?? []);
+  if (addressWords.length === 0) return (text) => findSecretRanges(text, index);
+  const withoutAddresses = createAddressFilter(addressWords);
+  // A second search masks an address again if it is also a password, or the value of another Secret key.
+  const passwordIndex = new SecretIndex(
+    credentials.flatMap((value, position) => connections[position]?.credentials ?? value),
+  );
+  return (text) => {
+    const ranges = findSecretRanges(text, index);
+    if (ranges === undefined) return undefined;
+    return findSecretRanges(text, passwordIndex)?.concat(withoutAddresses(text, ranges));
+  };
 }
 
 function keepSystemPhrases(output: string, pod: unknown): string {

@@ -101,7 +101,7 @@ const cases: readonly (readonly [causes: string, scene: FailureFixture])[] = [
     },
   ],
   [
-    'no-shutdown-delay?',
+    'sidecar-exits-first?',
     {
       ...rolloutFailure,
       workloads: [makeWorkload('web', {}, { spec: { containers: [{ name: 'proxy' }] } })],

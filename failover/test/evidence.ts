@@ -5,12 +5,17 @@ import { ClientLog } from '../src/client/log.js';
 import { computeClientMetrics } from '../src/client/metrics.js';
 import { type CaseResult, nodeFaults, type RuleName, type SuiteFault } from '../src/contract.js';
 import { diagnose } from '../src/diagnosis/diagnose.js';
+import type { View } from '../src/diagnosis/row.js';
 import type { EventRecord, Evidence, PodRecord, WorkloadRecord } from '../src/evidence/contract.js';
 import { faultKinds } from '../src/run/suite.js';
 
 export interface FailureFixture extends Partial<Evidence> {
   readonly fault: SuiteFault;
   readonly rule: RuleName;
+  readonly view?: View;
+  readonly result?: Partial<CaseResult>;
+  /** Fields that every Service gets. */
+  readonly service?: Partial<Evidence['services'][number]>;
   /** The pods that the fault targets. Default: web-a. */
   readonly targetPods?: readonly string[];
   /**
@@ -115,6 +120,7 @@ function buildEvidence({
     isEntry: name === 'web',
     callers: name === 'web' ? [] : ['default/web-a'],
     httpPath: '/',
+    ...fixture.service,
   }));
   const endpoints = services.map(({ key }) => ({
     timeMs: 0,
@@ -160,6 +166,7 @@ export function diagnoseFixture(fixture: FailureFixture): CaseResult {
     failures: [rule],
     violations: [{ rule, text: rule }],
     figures: computeClientMetrics(log, faults, 100_000),
+    ...fixture.result,
   };
-  return { ...result, causes: diagnose(result, lines, buildEvidence(fixture)) };
+  return { ...result, causes: diagnose(result, lines, buildEvidence(fixture), fixture.view) };
 }

@@ -59,6 +59,35 @@ with-cache:
     Deployment/cache: { spec: { replicas: 1 } }
     scenario: { workload: [deployment/web, deployment/cache] }
 
+# Each request ends with a call to a sidecar, which outlives the server.
+with-sidecar:
+  patch:
+    container/web:
+      env: [{ name: RESPONSE_SECONDS, value: "1" }, { name: BACKEND_URL, value: "http://127.0.0.1:9090/" }]
+    pod/web:
+      containers:
+        - name: sidecar
+          image: kubelab/node
+          imagePullPolicy: IfNotPresent
+          args: [/programs/server.mjs]
+          env: [{ name: PORT, value: "9090" }]
+          volumeMounts: [{ name: programs, mountPath: /programs }]
+          lifecycle: { preStop: { sleep: { seconds: 8 } } }
+    scenario: { client: { timeout: 4s } }
+
+# The web tier calls the agent on its own node.
+with-node-agent:
+  tiers: [agent, web]
+  patch:
+    container/web: { env: [{ name: BACKEND_URL, value: "http://agent/" }] }
+    pod/agent: { topologySpreadConstraints: null }
+    Deployment/agent:
+      kind: DaemonSet
+      spec: { replicas: null, updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } }
+    PodDisruptionBudget/agent: { spec: { maxUnavailable: null, minAvailable: 1 } }
+    Service/agent: { spec: { internalTrafficPolicy: Local } }
+    scenario: { workload: [deployment/web, daemonset/agent] }
+
 replicated-store:
   tiers: [store]
   patch:

@@ -4,75 +4,132 @@ import { truncateLine } from '../client/output.js';
 import type { CaseResult } from '../contract.js';
 import type { Evidence, WorkloadRecord } from '../evidence/contract.js';
 import { isUnplannedFailure } from '../rules/judge.js';
+import { resolveConflicts } from './conflicts.js';
 import type { Cause } from './contract.js';
-import { type Attempt, buildRow, type Finding, type Row } from './row.js';
-import { detectBlockedDrain, detectBlockedReplacement, detectBlockedRollout } from './rules/blocked.js';
+import { loggedErrors, quote } from './logged-errors.js';
+import { suspectOf, withSuspects } from './paths.js';
+import { type Attempt, buildRow, type Finding, type Row, type View } from './row.js';
+import {
+  detectBlockedDrain,
+  detectBlockedReplacement,
+  detectBlockedRollout,
+  detectBlockingWebhook,
+} from './rules/blocked.js';
 import { detectApiDependency, detectHungClient, detectPersistentErrors } from './rules/callers.js';
 import { detectExitingContainer, detectProbeKill, detectStuckContainer } from './rules/containers.js';
 import { detectAppliedFailedWrites, detectLostWrites } from './rules/data.js';
 import { detectPartialOutage, detectTotalOutage, detectUnreadyBystanders } from './rules/outages.js';
 import { detectOverload, downgradeTimeoutFindings, unlessOverloaded } from './rules/overload.js';
 import { detectFrozenEndpoint, detectPrematureEndpoint, detectUnreadyEndpoint } from './rules/readiness.js';
-import { detectAbruptShutdown, detectEarlySidecar, detectLingeringConnections } from './rules/shutdown.js';
-import { dependenciesOf } from './timeline.js';
+import { detectClosedEndpoint, detectMissingLocalEndpoint } from './rules/services.js';
+import {
+  detectAbruptShutdown,
+  detectEarlySidecar,
+  detectLeaderShutdown,
+  detectLingeringConnections,
+  detectReplacedStore,
+} from './rules/shutdown.js';
+import { podsOf } from './timeline.js';
+import { isSingleStore } from './workload-settings.js';
 
 type Rule = (row: Row) => Finding[];
+type WorkloadRule = (row: Row, workload: WorkloadRecord) => Finding[];
 
-function perWorkload(...rules: ((row: Row, workload: WorkloadRecord) => Finding[])[]): Rule {
-  return (row) => rules.flatMap((rule) => row.workloads.flatMap((workload) => rule(row, workload)));
+/** Runs rules for each workload, with only the symptoms that the workload could have caused (paths.ts). */
+function perWorkload(...rules: WorkloadRule[]): Rule {
+  return (row) =>
+    row.workloads.flatMap((workload) => {
+      const symptoms = row.symptoms.filter((symptom) => suspectOf(symptom, workload));
+      return rules.flatMap((rule) => rule({ ...row, symptoms }, workload));
+    });
 }
+
+function unlessSingleStore(...rules: WorkloadRule[]): WorkloadRule {
+  return (row, workload) =>
+    isSingleStore(row, workload) ? [] : rules.flatMap((rule) => rule(row, workload));
+}
+
+/** For rules whose findings are alternative explanations of the same errors. */
+function competing(rule: Rule): Rule {
+  return (row) => resolveConflicts(applyRule(rule, row));
+}
+
+function applyRule(rule: Rule, row: Row): Finding[] {
+  return mergeRepeated(
+    rule(row)
+      .filter(({ explainedSymptoms }) => explainedSymptoms?.length !== 0)
+      .sort((a, b) => (b.explainedSymptoms?.length ?? 0) - (a.explainedSymptoms?.length ?? 0)),
+  );
+}
+
+const shutdownAndStartupRules = unlessSingleStore(detectAbruptShutdown, detectPrematureEndpoint);
 
 /**
  * The rules, ordered from the most direct evidence to the weakest. Each rule gets the failed test case
- * (`row`), with only those client errors (symptoms) that earlier rules have not explained. `resolveConflicts`
- * decides between the findings of one rule.
+ * (`row`), with only those errors (symptoms) that earlier rules have not explained.
  */
 const causeRules: readonly Rule[] = [
   detectLostWrites,
   detectAppliedFailedWrites,
-  perWorkload(detectBlockedDrain, detectBlockedRollout, detectBlockedReplacement),
+  perWorkload(detectClosedEndpoint),
+  perWorkload(detectBlockedDrain, detectBlockedRollout, detectBlockedReplacement, detectBlockingWebhook),
   perWorkload(detectProbeKill, detectExitingContainer, detectStuckContainer),
   perWorkload(detectUnreadyBystanders),
-  perWorkload(detectTotalOutage),
-  perWorkload(detectUnreadyEndpoint),
+  competing(perWorkload(detectTotalOutage)),
+  competing(perWorkload(unlessSingleStore(detectUnreadyEndpoint, detectMissingLocalEndpoint))),
   detectHungClient,
   perWorkload(detectFrozenEndpoint),
-  unlessOverloaded(perWorkload(detectAbruptShutdown, detectPrematureEndpoint)),
-  unlessOverloaded(perWorkload(detectPartialOutage)),
+  competing(unlessOverloaded(perWorkload(unlessSingleStore(detectEarlySidecar, detectLeaderShutdown)))),
+  competing(unlessOverloaded(perWorkload(shutdownAndStartupRules, detectPartialOutage, detectReplacedStore))),
   detectOverload,
-  perWorkload(detectEarlySidecar),
-  perWorkload(detectPersistentErrors),
-  perWorkload(detectLingeringConnections),
+  competing(perWorkload(detectPersistentErrors)),
+  competing(perWorkload(unlessSingleStore(detectLingeringConnections))),
   detectApiDependency,
 ];
+const rulesWithoutFault: readonly Rule[] = [perWorkload(detectClosedEndpoint), detectOverload];
 
 /**
- * Returns at least one cause for a failed failover test case (a "row" of the report). `lines` is the client's
- * log.
+ * Returns at least one cause for what one observer saw in a failed test case (a "row" of the report). `lines`
+ * is that observer's log.
  */
-export function diagnose(result: CaseResult, lines: readonly string[], evidence: Evidence): Cause[] {
-  const fullRow = buildRow(result, lines, evidence);
+export function diagnose(
+  result: CaseResult,
+  lines: readonly string[],
+  evidence: Evidence,
+  view?: View,
+): Cause[] {
+  const fullRow = withSuspects({ ...buildRow(result, lines, evidence), ...view });
   const findings: Finding[] = [];
   let row = fullRow;
-  for (const rule of causeRules) {
-    const candidates = rule(row)
-      .filter(({ explainedSymptoms }) => explainedSymptoms?.length !== 0)
-      .sort((a, b) => (b.explainedSymptoms?.length ?? 0) - (a.explainedSymptoms?.length ?? 0));
-    const ruleFindings = resolveConflicts(row, mergeRepeated(candidates));
+  for (const rule of result.faults.length === 0 ? rulesWithoutFault : causeRules) {
+    const ruleFindings = applyRule(rule, row);
     const resolvedSymptoms = new Set(ruleFindings.flatMap(({ explainedSymptoms = [] }) => explainedSymptoms));
     findings.push(...ruleFindings);
     row = { ...row, symptoms: row.symptoms.filter((symptom) => !resolvedSymptoms.has(symptom)) };
   }
-  if (findings.length === 0 || row.symptoms.length > fullRow.symptoms.length / 2)
+  if (findings.every(({ isSideEffect }) => isSideEffect) || row.symptoms.length > fullRow.symptoms.length / 2)
     findings.push(fallbackFinding(row));
-  return downgradeTimeoutFindings(mergeRepeated(findings)).map(
-    ({ explainedSymptoms = [], workload, symptom, changes = [], ...finding }) => ({
+  const observer = view?.tier === undefined ? '' : `Direct probe of ${view.tier}: `;
+  return downgradeTimeoutFindings(mergeRepeated(findings))
+    .toSorted((a, b) => Number(a.isSideEffect ?? false) - Number(b.isSideEffect ?? false))
+    .map(({ explainedSymptoms = [], workload, symptom, changes = [], isSideEffect: _, ...finding }) => ({
       ...finding,
       workload: workload && { kind: workload.kind, namespace: workload.namespace, name: workload.name },
-      symptom: symptom ?? describeSymptom(fullRow, explainedSymptoms),
+      symptom: symptom ?? `${observer}${describeSymptom(fullRow, explainedSymptoms)}`,
       changes,
-    }),
-  );
+    }));
+}
+
+/** Lists each cause of several observers once, with the text of the first observer that was most certain. */
+export function mergeCauses(lists: readonly (readonly Cause[])[]): Cause[] {
+  const causes = new Map<string, Cause>();
+  for (const cause of lists.flat())
+    causes.set(causeKey(cause), moreCertain(causes.get(causeKey(cause)) ?? cause, cause));
+  return [...causes.values()];
+}
+
+function moreCertain<T extends Finding>(first: T, second: T): T {
+  return first.certainty !== 'observed' && second.certainty === 'observed' ? second : first;
 }
 
 export function causeKey({ id, workload }: Pick<Cause, 'id' | 'workload'>): string {
@@ -87,60 +144,39 @@ function mergeRepeated(findings: readonly Finding[]): Finding[] {
   const findingsByCause = new Map<string, Finding>();
   for (const finding of findings) {
     const earlierFinding = findingsByCause.get(causeKey(finding)) ?? finding;
-    const bestFinding =
-      earlierFinding.certainty !== 'observed' && finding.certainty === 'observed' ? finding : earlierFinding;
+    const bestFinding = moreCertain(earlierFinding, finding);
     const explainedSymptoms = [
       ...new Set([...(earlierFinding.explainedSymptoms ?? []), ...(finding.explainedSymptoms ?? [])]),
     ];
-    findingsByCause.set(causeKey(finding), { ...bestFinding, explainedSymptoms });
+    findingsByCause.set(
+      causeKey(finding),
+      explainedSymptoms.length === 0 ? bestFinding : { ...bestFinding, explainedSymptoms },
+    );
   }
   return [...findingsByCause.values()];
 }
 
-/**
- * Resolves findings that explain the same errors. A likely cause is dropped in favour of an observed cause,
- * or of the same cause in a dependency, because a dependency's errors propagate to its callers. Two
- * conflicting observed causes are both downgraded to likely.
- */
-function resolveConflicts(row: Row, findings: readonly Finding[]): Finding[] {
-  const dependsOn = ({ workload: caller }: Finding, { workload: callee }: Finding): boolean =>
-    row.workloads.some(
-      (item) => item === caller && dependenciesOf(row, item).some((other) => other === callee),
-    );
-  return findings.flatMap((finding): Finding[] => {
-    const { explainedSymptoms = [], certainty, workload } = finding;
-    const competingFindings = findings.filter((other) =>
-      other.certainty === 'observed'
-        ? certainty === 'likely' || other.workload !== workload
-        : certainty === 'likely' &&
-          other.id === finding.id &&
-          dependsOn(finding, other) &&
-          !dependsOn(other, finding),
-    );
-    const contestedSymptoms = new Set(competingFindings.flatMap((other) => other.explainedSymptoms ?? []));
-    // A finding stays unchanged unless competing findings explain more than 80% of its errors.
-    if (
-      explainedSymptoms.filter((symptom) => contestedSymptoms.has(symptom)).length <=
-      0.8 * explainedSymptoms.length
-    )
-      return [finding];
-    return certainty === 'observed' ? [{ ...finding, certainty: 'likely' }] : [];
-  });
+/** Says where the unexplained operations could have failed, and what was logged there. */
+function describePath(row: Row): string[] {
+  const { symptoms } = row;
+  const path = [
+    ...new Set(symptoms.flatMap(({ suspects = [] }) => suspects.map(({ workload }) => workload))),
+  ];
+  if (path.length === 0) return [];
+  const period = { fromMs: symptoms[0]?.fromMs ?? 0, toMs: symptoms.at(-1)?.toMs ?? 0 };
+  const pods = path.flatMap((workload) => podsOf(row, workload));
+  const names = path.map(({ name }) => name).join(', ');
+  return [`The failed operations could have reached ${names}.${quote(loggedErrors(pods, period).at(-1))}`];
 }
 
-function fallbackFinding({
-  result,
-  symptoms,
-  services,
-  why: whyResults,
-  gaps: missingEvidenceNotes,
-  overload,
-}: Row): Finding {
+function fallbackFinding(row: Row): Finding {
+  const { result, symptoms, services, why: whyResults, gaps: missingEvidenceNotes, overload } = row;
   // A test case violates the rule 'decided' if it could neither pass nor prove a weakness.
   const undecidedTexts = result.violations.filter(({ rule }) => rule === 'decided').map(({ text }) => text);
   const isUndecided = result.failures.every((text) => undecidedTexts.includes(text));
   const impact = result.incidents.flatMap(({ effect }) => effect?.impact ?? []);
   const contextSentences = [
+    ...describePath(row),
     ...(whyResults[0]?.sentences ??
       impact
         .filter((line) => services.some(({ key }) => line.includes(` ${key.replace(/^default\//, '')} `)))
@@ -154,11 +190,12 @@ function fallbackFinding({
   return {
     id: isUndecided ? 'undecided' : 'unknown',
     certainty: 'unknown',
-    explainedSymptoms: symptoms,
+    workload: row.scope?.tiers.find(({ workload }) => workload === row.tier)?.id,
+    explainedSymptoms: isUndecided ? undefined : symptoms,
     evidence: [openingSentence, ...contextSentences].join(' '),
     advice: isUndecided
       ? 'Remove that obstacle, and rerun the row.'
-      : "Compare the client's log with the pod logs and the Events, which --report saves.",
+      : 'Compare the failed operations with the pod logs and the Events, which --report saves.',
   };
 }
 

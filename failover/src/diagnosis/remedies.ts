@@ -8,6 +8,7 @@ import {
   findServingContainer,
   graceSeconds,
   hasPersistentVolume,
+  isSingleStore,
   preStopSeconds,
   statefulReason,
 } from './workload-settings.js';
@@ -61,6 +62,27 @@ export function suggestShutdownDelay(row: Row, workload: WorkloadRecord, hasHook
   return { advice: [...advice, 'On SIGTERM, finish open requests before exiting.'].join(' '), changes };
 }
 
+/** Keeps sidecars running until the server has had its shutdown delay, and has finished its requests. */
+export function sidecarDelayChanges(
+  row: Row,
+  workload: WorkloadRecord,
+  sidecars: readonly Container[],
+): Change[] {
+  const serverSeconds = preStopSeconds(findServingContainer(row, workload).container);
+  if (serverSeconds === undefined) return [];
+  const seconds = Math.ceil(
+    Math.max(serverSeconds, shutdownDelaySeconds) + shutdownDelaySeconds + slowestRequestSeconds(row),
+  );
+  const changes = sidecars.map((sidecar) => {
+    const preStop = replaceHandler(sidecar.lifecycle?.preStop, { sleep: { seconds } });
+    return containerChange(workload, sidecar, { lifecycle: { preStop } });
+  });
+  const terminationGracePeriodSeconds = seconds + exitAllowanceSeconds;
+  return graceSeconds(workload) < terminationGracePeriodSeconds
+    ? [...changes, podChange(workload, { terminationGracePeriodSeconds })]
+    : changes;
+}
+
 /** Returns a request that the server is known to handle, taken from another probe or from its callers. */
 export function findKnownRequest(
   row: Row,
@@ -88,9 +110,13 @@ export function readinessProbeChanges(
   workload: WorkloadRecord,
   handler: Probe | undefined,
 ): Change[] {
-  if (handler === undefined) return [];
+  if (handler === undefined || isSingleStore(row, workload)) return [];
   const { container } = findServingContainer(row, workload);
-  const timing = { periodSeconds: 3, timeoutSeconds: 2 + slowestRequestSeconds(row) };
+  const timeoutSeconds = Math.max(
+    container.readinessProbe?.timeoutSeconds ?? 0,
+    2 + slowestRequestSeconds(row),
+  );
+  const timing = { periodSeconds: 3, timeoutSeconds };
   const readinessProbe = replaceHandler(container.readinessProbe, { ...handler, ...timing });
   return [containerChange(workload, container, { readinessProbe })];
 }
@@ -124,6 +150,13 @@ export function suggestReadinessProbe(row: Row, workload: WorkloadRecord): Remed
   };
 }
 
+/** Whether moving a pod to another node could separate it from its data. */
+export function mayHaveLocalData(workload: WorkloadRecord): boolean {
+  const { mounts, spec } = workload;
+  const isPinned = (spec.nodeName ?? spec.nodeSelector?.[hostnameKey]) !== undefined;
+  return mounts.some(({ type }) => type === 'hostPath') || (isPinned && hasPersistentVolume(workload));
+}
+
 /**
  * Returns a patch that adds a topology spread constraint, and removes placement rules that would contradict
  * it.
@@ -132,6 +165,7 @@ export function topologySpreadChanges(workload: WorkloadRecord, topologyKey: str
   const { kind, selector, labels, spec } = workload;
   // The replicas of a Deployment share their volumes, which may attach to only one node.
   if (kind === 'DaemonSet' || (kind === 'Deployment' && hasPersistentVolume(workload))) return [];
+  if (mayHaveLocalData(workload)) return [];
   const constraint = {
     topologyKey,
     maxSkew: 1,

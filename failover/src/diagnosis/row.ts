@@ -3,8 +3,9 @@
 import { ClientLog } from '../client/log.js';
 import { findGaps, healthyAfterMs, stallThresholdMs } from '../client/metrics.js';
 import type { CaseResult, FaultPeriod, Period, RuleName } from '../contract.js';
-import type { Evidence } from '../evidence/contract.js';
+import type { Evidence, PodRecord, Timed, WorkloadRecord } from '../evidence/contract.js';
 import { isUnplannedFailure } from '../rules/judge.js';
+import type { Scope } from '../scope/contract.js';
 import type { Cause } from './contract.js';
 
 /** If the client did not recover, only errors from this long before the end of the fault are diagnosed. */
@@ -17,13 +18,35 @@ const finalWindowMs = 15_000;
 export interface Attempt extends Period {
   readonly result: 'ok' | 'refused' | 'timeout' | 'error' | 'stall';
   readonly message: string;
+  /** Set for the row's symptoms (paths.ts). */
+  readonly suspects?: readonly Suspect[];
+}
+
+export interface LogLine extends Timed {
+  readonly pod: PodRecord;
+  readonly text: string;
+}
+
+/** A workload that could have made an operation fail. */
+export interface Suspect {
+  readonly workload: WorkloadRecord;
+  /** Whether the observer connects to this workload itself, without an Ingress or another tier in between. */
+  readonly isFirstHop: boolean;
+  /** An error that a caller on the path logged about this workload during the operation. */
+  readonly callerError?: LogLine | undefined;
+}
+
+/** Whose operations are diagnosed: those of the direct probe of `tier`, or else the client's. */
+export interface View {
+  readonly scope: Scope;
+  readonly tier?: string | undefined;
 }
 
 /** One test case (a row of the report), with its evidence and its parsed client log. */
-export interface Row extends Evidence {
+export interface Row extends Evidence, Partial<View> {
   readonly result: CaseResult;
   readonly log: ClientLog;
-  /** The start of the first fault. */
+  /** The start of the first fault, or the end of a row without faults. */
   readonly startMs: number;
   readonly attempts: readonly Attempt[];
   /** The errors and stalls that made the row fail, without those that earlier rules have explained. */
@@ -38,6 +61,8 @@ export interface Finding
    * the list is empty, the finding is dropped.
    */
   readonly explainedSymptoms?: readonly Attempt[] | undefined;
+  /** The finding is damage that the fault did, but it is not the reason why the row failed. */
+  readonly isSideEffect?: boolean;
 }
 
 export function buildRow(result: CaseResult, lines: readonly string[], evidence: Evidence): Row {
@@ -81,6 +106,7 @@ function classifyError(message: string): Attempt['result'] {
  */
 function failedPeriods(result: CaseResult, endMs: number): Period[] {
   const { faults, failures, violations, name } = result;
+  if (faults.length === 0) return [result];
   const hasOtherFailure = failures.some((failure) => !violations.some(({ text }) => text === failure));
   return faults.flatMap((fault, index): Period[] => {
     const wholePeriod = { fromMs: fault.fromMs, toMs: faults[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY };
@@ -90,7 +116,12 @@ function failedPeriods(result: CaseResult, endMs: number): Period[] {
     // A built-in test case stops at its first failed round, so only its last fault matters.
     if (name !== 'steps' && index < faults.length - 1) return [];
     const toMs = fault.healedMs ?? Math.min(wholePeriod.toMs, endMs);
-    const finalPeriod = { fromMs: Math.max(fault.fromMs, toMs - finalWindowMs), toMs };
+    // A full accept queue ends the errors early, by failing a TCP readiness probe.
+    const hasFilledQueue = violations.some(({ text }) => text.includes('accept queue'));
+    const finalPeriod = {
+      fromMs: hasFilledQueue ? fault.fromMs : Math.max(fault.fromMs, toMs - finalWindowMs),
+      toMs,
+    };
     const laterPeriod = { ...wholePeriod, fromMs: fault.toMs + healthyAfterMs };
     // The rule 'recovers' requires the client to work again after a fault, and 'stays-up' forbids a relapse
     // afterwards.

@@ -13,7 +13,8 @@ import type {
   WorkloadRecord,
 } from '../evidence/contract.js';
 import { isSameObject } from '../evidence/records.js';
-import type { Row } from './row.js';
+import type { Tier } from '../scope/contract.js';
+import { faultAt, overlaps, type Row } from './row.js';
 
 /** The time in which a change of a pod normally reaches the API and every kube-proxy. */
 export const endpointPropagationMs = 2_500;
@@ -116,43 +117,54 @@ export function findOutages(row: Row, workload: WorkloadRecord): Period[] {
   return isDown(row.startMs - 1) ? [] : periodsWhere(row, pods, isDown);
 }
 
-/**
- * Whether the test's client, an Ingress (both `isEntry`) or another pod calls the workload, or the workload
- * was the only workload that the faults targeted.
- */
-export function isInUse(row: Row, workload: WorkloadRecord): boolean {
-  const podKeys = podsOf(row, workload).map(({ key }) => key);
-  const targetedPods = row.result.faults.flatMap(({ pods = [] }) => pods);
-  return (
-    servicesOf(row, workload).some(
-      ({ isEntry, callers }) => isEntry || callers.some((key) => !podKeys.includes(key)),
-    ) ||
-    (targetedPods.length > 0 && targetedPods.every((key) => podKeys.includes(key)))
+export function hasOutageIn(row: Row, workload: WorkloadRecord, period: Period): boolean {
+  return findOutages(row, workload).some((outage) => overlaps(outage, period));
+}
+
+/** Whether the latest fault hit a pod of the workload. Custom steps record no pods, so any change counts. */
+export function isHit(row: Row, workload: WorkloadRecord, timeMs: number): boolean {
+  const fault = faultAt(row, timeMs);
+  if (fault === undefined) return false;
+  // A drain leaves the pods of DaemonSets running.
+  if (row.result.name === 'drain' && workload.kind === 'DaemonSet') return false;
+  return podsOf(row, workload).some((pod) =>
+    fault.pods === undefined && fault.kind !== 'api'
+      ? pod.changes.some((change) => change.timeMs >= fault.fromMs)
+      : isTargeted(fault, pod),
   );
 }
 
-/** Quotes the last error logged in the period, as a sentence with a leading space, or returns ''. */
-export function quoteLoggedError(pod: PodRecord, { fromMs, toMs }: Period): string {
-  const logMessages = pod.logs
-    .flatMap(({ lines }) => lines)
-    .flatMap((line) => {
-      const [time = '', ...words] = line.split(' ');
-      return Date.parse(time) >= fromMs && Date.parse(time) <= toMs ? words.join(' ') : [];
-    })
-    // Indented lines belong to stack traces.
-    .filter((text) => !/^(\s|\\t)/.test(text));
-  const text =
-    logMessages.findLast((line) => /fatal|panic/i.test(line)) ??
-    logMessages.findLast((line) => /error|exception|fail|cannot|refused|timeout/i.test(line));
-  return text === undefined ? '' : ` ${nameOf(pod)} logged "${text}".`;
+export function tierOf({ scope }: Row, workload: WorkloadRecord): Tier | undefined {
+  return scope?.tiers.find(({ id }) => isSameObject(id, workload));
 }
 
-/** The other workloads whose Services this workload calls. */
+/** The names under which the workload appears in the sockets of its callers. */
+export function peerKeysOf(row: Row, workload: WorkloadRecord): string[] {
+  return [...servicesOf(row, workload), ...podsOf(row, workload)].map(({ key }) => key);
+}
+
+/** The other workloads that this workload calls for any reason, or names in its settings. */
 export function dependenciesOf(row: Row, workload: WorkloadRecord): WorkloadRecord[] {
-  const podKeys = podsOf(row, workload).map(({ key }) => key);
+  const pods = podsOf(row, workload);
+  const peerKeys = new Set([
+    ...pods.flatMap(({ sockets }) => sockets.flatMap(({ connected }) => connected)),
+    ...row.services
+      .filter(({ callers }) => pods.some(({ key }) => callers.includes(key)))
+      .map(({ key }) => key),
+  ]);
+  const calls = row.scope?.calls.filter(({ from }) => from === tierOf(row, workload)?.workload) ?? [];
   return row.workloads.filter(
     (other) =>
       other !== workload &&
-      servicesOf(row, other).some(({ callers }) => callers.some((key) => podKeys.includes(key))),
+      (calls.some(({ to }) => to === tierOf(row, other)?.workload) ||
+        peerKeysOf(row, other).some((key) => peerKeys.has(key))),
   );
+}
+
+/** The pods that call the workload, and that are on the path of one of the row's symptoms. */
+export function callersOf(row: Row, workload: WorkloadRecord): PodRecord[] {
+  const path = new Set(row.symptoms.flatMap(({ suspects = [] }) => suspects.map((item) => item.workload)));
+  return [...path]
+    .filter((other) => dependenciesOf(row, other).includes(workload))
+    .flatMap((other) => podsOf(row, other));
 }

@@ -6,9 +6,13 @@ import type { BudgetRecord, Evidence, WorkloadRecord } from '../evidence/contrac
 import type { Row } from './row.js';
 import { podsOf, servicesOf } from './timeline.js';
 
-const dataStorePattern =
-  /redis|valkey|memcache|postgres|mysql|maria|mongo|etcd|zookeeper|kafka|nats|rabbit|elastic|opensearch|cassandra|minio|consul|vault|clickhouse|(db|mq|sql)\b|\b(data(base)?|store|storage|cache|queue|broker|kv|sessions?)\b/;
-const dataStorePorts = [
+const dataStoreProductPattern =
+  /redis|valkey|memcache|postgres|mysql|maria|mongo|etcd|zookeeper|kafka|nats|rabbit|elastic|opensearch|cassandra|minio|consul|vault|clickhouse/;
+const dataStoreWordPattern = /(db|mq|sql)\b|\b(data(base)?|store|storage|cache|queue|broker|kv|sessions?)\b/;
+/** Stateless programs that share a name or a port with a data store. */
+const companionPattern =
+  /bouncer|pgpool|proxy|exporter|express|admin|commander|postgrest|\b(ui|api|app|web)\b/;
+export const dataStorePorts = [
   1433, 1883, 2181, 2379, 3306, 4222, 5432, 5672, 6379, 9042, 9092, 9200, 11_211, 27_017,
 ];
 const httpPorts = [80, 443, 3000, 5000, 8000, 8080, 8443];
@@ -37,6 +41,25 @@ export function hasPersistentVolume({ mounts }: WorkloadRecord): boolean {
   return mounts.some(({ type }) => type !== 'emptyDir' && type !== 'ephemeral');
 }
 
+/** Whether the workload is a known database, cache or broker. Unlike `statefulReason`, it needs evidence. */
+export function isDataStore(evidence: Evidence, workload: WorkloadRecord): boolean {
+  const { container, port = 0 } = findServingContainer(evidence, workload);
+  const program = container.image?.split('/').at(-1) ?? '';
+  return (
+    !companionPattern.test(program) &&
+    (dataStoreProductPattern.test(program) || dataStorePorts.includes(port))
+  );
+}
+
+export function keepsData(evidence: Evidence, workload: WorkloadRecord): boolean {
+  return workload.kind === 'StatefulSet' || isDataStore(evidence, workload);
+}
+
+/** No hook, probe or rollout strategy can keep such a workload available. */
+export function isSingleStore(evidence: Evidence, workload: WorkloadRecord): boolean {
+  return workload.replicas === 1 && keepsData(evidence, workload);
+}
+
 /**
  * Returns why the workload may hold state. If in doubt, it assumes state, because adding a replica to a
  * stateful workload would split its data.
@@ -48,7 +71,7 @@ export function statefulReason(row: Row, workload: WorkloadRecord): string | und
   if (mount !== undefined) return `it has a writable volume at ${mount.path}`;
   const nameAndImages = [name, ...spec.containers.map(({ image = '' }) => image)];
   if (
-    nameAndImages.some((text) => dataStorePattern.test(text)) ||
+    nameAndImages.some((text) => dataStoreProductPattern.test(text) || dataStoreWordPattern.test(text)) ||
     dataStorePorts.includes(findServingContainer(row, workload).port ?? 0)
   )
     return 'its name, image or port is that of a data store';

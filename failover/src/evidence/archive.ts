@@ -24,13 +24,13 @@ export class EvidenceArchive {
   async record<T>(
     session: Session,
     folderName: string,
-    work: () => Promise<T>,
+    work: (recorder: Recorder) => Promise<T>,
     hasFailed: (result: T) => boolean = () => false,
   ): Promise<T> {
     const recorder = new Recorder(session);
     let shouldSave = false;
     try {
-      const result = await work();
+      const result = await work(recorder);
       shouldSave = hasFailed(result);
       return result;
     } catch (error) {

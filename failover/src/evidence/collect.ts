@@ -15,6 +15,7 @@ import { isSetupError, type Session } from '../session.js';
 import type {
   BudgetRecord,
   ContainerLog,
+  EntryRecord,
   Evidence,
   PodRecord,
   ServiceRecord,
@@ -69,6 +70,7 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
     logsAndServicesRead,
   );
   return {
+    entries: entriesOf(session.test),
     workloads: await readInNamespaces('Workloads', (name) => readWorkloads(session, name)),
     budgets: await readInNamespaces('PodDisruptionBudgets', (name) => readBudgets(session, name)),
     ...liveEvidence,
@@ -79,6 +81,22 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
     overload: await describeOverload(host.world),
     gaps,
   };
+}
+
+/** Converts `NAME[.NAMESPACE][:PORT]` to `NAMESPACE/NAME`. */
+function serviceKey(test: Session['test'], service: string | undefined): string | undefined {
+  const [name, namespace = test.namespace] = service?.split(':')[0]?.split('.') ?? [];
+  return name && `${namespace}/${name}`;
+}
+
+function entriesOf(test: Session['test']): EntryRecord[] {
+  const { client } = test;
+  const entries = client?.entries ?? (client?.probe ? [{ ...client.probe, service: client.service }] : []);
+  return entries.map(({ url, usesIngress, service }) => ({
+    url,
+    usesIngress,
+    service: serviceKey(test, service),
+  }));
 }
 
 function isClient({ pod }: RecordedPod): boolean {
@@ -123,9 +141,11 @@ async function readBudgets({ api }: Session, namespace: string): Promise<BudgetR
 async function readServices(
   { test }: Session,
   evidence: WhyAccess['evidence'],
-  pods: readonly RecordedPod[],
+  recordedPods: readonly RecordedPod[],
   namespace: string,
 ): Promise<ServiceRecord[]> {
+  const pods = recordedPods.filter(({ pod }) => pod.metadata.labels?.[clientLabelKey] !== 'direct');
+  const directKeys = recordedPods.filter((item) => !pods.includes(item)).map(({ pod }) => keyOf(pod));
   const callerServerPairs = (await evidence.dependencies(namespace)).map(({ clientPod, server }) => [
     clientPod,
     server,
@@ -139,8 +159,9 @@ async function readServices(
     pods.map(({ pod }) => pod.spec?.containers),
     test.objects.filter(({ kind }) => kind === 'ConfigMap'),
   ]);
-  const [entryService, entryNamespace = test.namespace] =
-    test.client?.service?.split(':')[0]?.split('.') ?? [];
+  const entryKey = serviceKey(test, test.client?.service);
+  const entryKeys = entriesOf(test).map(({ service }) => service);
+  const areEntriesKnown = entryKeys.length > 0 && !entryKeys.includes(undefined);
   const ingressBackends = (await evidence.list('Ingress', namespace))
     .flatMap(backendsOf)
     .map(({ name }) => name);
@@ -155,15 +176,19 @@ async function readServices(
         .map(({ port, targetPort }) => targetPort ?? port),
       isHeadless: spec?.clusterIP === 'None',
       publishesNotReady: spec?.publishNotReadyAddresses === true,
-      isEntry: key === `${entryNamespace}/${entryService}` || ingressBackends.includes(metadata.name),
+      address: spec?.clusterIP === 'None' ? undefined : spec?.clusterIP,
+      isNodeLocal: spec?.internalTrafficPolicy === 'Local',
+      isEntry:
+        [entryKey, ...entryKeys].includes(key) ||
+        (!areEntriesKnown && ingressBackends.includes(metadata.name)),
       httpPath:
         findHttpPath(metadata.name, settingsText) ??
-        (metadata.name === entryService
+        (key === entryKey
           ? findHttpPath('[^/:]+', JSON.stringify(test.client?.template.spec?.containers[0]?.args ?? ''))
           : undefined),
       callers: [
         ...new Set(callerServerPairs.flatMap(([caller = '', server]) => (server === key ? caller : []))),
-      ],
+      ].filter((caller) => !directKeys.includes(caller)),
     };
   });
 }

@@ -78,11 +78,15 @@ export interface ServiceRecord {
   readonly key: string;
   readonly selector: Readonly<Record<string, string>> | undefined;
   readonly targetPorts: readonly (number | string)[];
+  /** The cluster IP. */
+  readonly address?: string | undefined;
+  /** The Service has `internalTrafficPolicy: Local`. */
+  readonly isNodeLocal?: boolean;
   readonly isHeadless: boolean;
   readonly publishesNotReady: boolean;
   /** The client calls this Service, or an Ingress routes to it. */
   readonly isEntry: boolean;
-  /** The pods that connected to this Service, or that name it in their settings. */
+  /** The pods that connected to this Service, or that name it in their settings, except direct probes. */
   readonly callers: readonly string[];
   /** The path of an http:// URL with which a caller is configured. */
   readonly httpPath: string | undefined;
@@ -114,7 +118,15 @@ export interface BudgetRecord extends ObjectId {
   readonly disruptionsAllowed: number | undefined;
 }
 
+/** An entry point of a built-in probe. */
+export interface EntryRecord {
+  readonly url: string;
+  readonly usesIngress: boolean;
+  readonly service: string | undefined;
+}
+
 export interface Evidence {
+  readonly entries?: readonly EntryRecord[];
   readonly workloads: readonly WorkloadRecord[];
   readonly services: readonly ServiceRecord[];
   readonly budgets: readonly BudgetRecord[];

@@ -4,16 +4,17 @@ import { createRedactor, redactLines, truncateLine } from '../client/output.js';
 import type { HistoryClient } from '../host.js';
 import type { Session } from '../session.js';
 import type { ContainerLog } from './contract.js';
+import { excerptLog } from './log-excerpt.js';
 import type { RecordedPod } from './recorder.js';
 
-const linesMax = 200;
-const bytesMax = 2 ** 20;
+const linesMax = 4_000;
+const bytesMax = 2 ** 23;
 const deadlineMs = 10_000;
 
 type LogSource = Pick<ContainerLog, 'container' | 'run'>;
 
 /**
- * Returns the redacted tail of each container log of a pod, for a failover test report. Reads from the
+ * Returns a redacted excerpt of each container log of a pod, for a failover test report. Reads from the
  * kubelet, and falls back to the history service (history-0).
  */
 export async function readLogs(
@@ -35,7 +36,8 @@ export async function readLogs(
     // The previous run needs no fallback, because the history query for the current run also returns its
     // lines.
     lines ??= source.run === 'previous' ? [] : await readFromHistory(history, recordedPod, source);
-    if (lines.length > 0) logs.push({ ...source, lines: redactLines(lines, redact).map(truncateLine) });
+    if (lines.length > 0)
+      logs.push({ ...source, lines: redactLines(excerptLog(lines), redact).map(truncateLine) });
   }
   return logs;
 }

@@ -46,6 +46,7 @@ export function toWorkloadRecord(workload: Deployment): WorkloadRecord {
     spec: {
       containers: podSpec.containers.map(pickContainerSettings),
       terminationGracePeriodSeconds: podSpec.terminationGracePeriodSeconds,
+      hostNetwork: podSpec.hostNetwork,
       nodeName: podSpec.nodeName,
       nodeSelector: podSpec.nodeSelector,
       affinity: podSpec.affinity,

@@ -26,6 +26,16 @@ tcp-probe:
   patch:
     container/web: { readinessProbe: { httpGet: null, tcpSocket: { port: 8080 } } }
 
+full-accept-queue:
+  title: A TCP readiness probe fails only after the client has filled the accept queue
+  twin: hardened
+  row: freeze
+  rule: recovers
+  cause: probe-misses-hang
+  patch:
+    container/web: { readinessProbe: { httpGet: null, tcpSocket: { port: 8080 } } }
+    scenario: { client: { rate: 40 } }
+
 liveness-checks-api:
   title: The liveness probe depends on the Kubernetes API
   source: https://github.com/passmower/passmower/issues/265

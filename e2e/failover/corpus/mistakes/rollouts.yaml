@@ -26,3 +26,12 @@ no-room-to-surge:
   cause: no-room-to-surge
   patch:
     Deployment/web: { spec: { strategy: null } }
+
+no-local-endpoint:
+  title: A rollout leaves a node without an endpoint of a node-local Service
+  twin: with-node-agent
+  row: rolling-restart.agent
+  rule: no-errors
+  cause: no-local-endpoint
+  patch:
+    DaemonSet/agent: { spec: { updateStrategy: null } }

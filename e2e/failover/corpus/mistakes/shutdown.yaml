@@ -39,3 +39,12 @@ stale-lock-file:
     container/web:
       env: [{ name: LOCK_FILE, value: /lock/server.pid }]
       volumeMounts: [{ name: lock, mountPath: /lock }]
+
+sidecar-exits-first:
+  title: A sidecar exits while the server still needs it
+  twin: with-sidecar
+  row: rolling-restart
+  rule: no-errors
+  cause: sidecar-exits-first
+  patch:
+    pod/web: { containers: [{ name: sidecar, lifecycle: null }] }

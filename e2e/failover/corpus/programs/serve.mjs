@@ -13,7 +13,8 @@ export function serve(handle) {
       response.writeHead(503).end(error.message);
     }
   });
-  server.listen(8080, () => console.log('listening on port 8080'));
+  const port = Number(process.env.PORT ?? 8080);
+  server.listen(port, () => console.log(`listening on port ${port}`));
   process.removeAllListeners('SIGTERM').on('SIGTERM', () => {
     if (process.env.ON_SIGTERM === 'exit') process.exit(0);
     server.close(() => process.exit(0));

@@ -3,19 +3,27 @@
  * `row` is the failed test case.
  */
 import type { BudgetRecord, WorkloadRecord } from '../../evidence/contract.js';
-import { hostnameKey, specChange, suggestSecondReplica, topologySpreadChanges } from '../remedies.js';
+import {
+  hostnameKey,
+  mayHaveLocalData,
+  type Remedy,
+  specChange,
+  suggestSecondReplica,
+  topologySpreadChanges,
+} from '../remedies.js';
 import { type Finding, type Row, symptomsIn, violates } from '../row.js';
 import {
   eventsOf,
   findOutages,
-  isInUse,
+  isAvailable,
   isTargeted,
   nameOf,
   periodsWhere,
   podsOf,
+  servicesOf,
   stateAt,
 } from '../timeline.js';
-import { budgetsOf, hasPersistentVolume, resolveIntOrPercent } from '../workload-settings.js';
+import { budgetsOf, hasPersistentVolume, keepsData, resolveIntOrPercent } from '../workload-settings.js';
 
 /** A pod must stay unschedulable for this long to be reported. */
 const pendingMsMin = 10_000;
@@ -39,18 +47,31 @@ export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Finding[
   }
   return budgets
     .filter((budget) => budget.disruptionsAllowed === 0 && allowedDisruptions(budget, workload) <= 0)
-    .map((budget) => {
-      const replicaRemedy = workload.replicas === 1 ? suggestSecondReplica(row, workload) : undefined;
-      return {
-        ...baseFinding,
-        evidence: `${notEvictedText} PodDisruptionBudget ${budget.name} has ${budgetText(budget)}, and replicas is ${workload.replicas}.`,
-        advice: `Set maxUnavailable: 1 in the budget. ${replicaRemedy?.advice ?? ''}`.trim(),
-        changes: [
-          specChange(budget, { minAvailable: null, maxUnavailable: 1 }),
-          ...(replicaRemedy?.changes ?? []),
-        ],
-      };
-    });
+    .map((budget) => ({
+      ...baseFinding,
+      evidence: `${notEvictedText} PodDisruptionBudget ${budget.name} has ${budgetText(budget)}, and replicas is ${workload.replicas}.`,
+      ...suggestEviction(row, workload, budget),
+    }));
+}
+
+function suggestEviction(row: Row, workload: WorkloadRecord, budget: BudgetRecord): Remedy {
+  if (workload.replicas === 1) {
+    const { advice, changes } = suggestSecondReplica(row, workload);
+    const isEnough = allowedDisruptions(budget, { ...workload, replicas: 2 }) > 0;
+    return {
+      advice: `The budget protects the only replica, so relaxing it would turn the blocked drain into an outage. ${advice}`,
+      changes: isEnough ? changes : [],
+    };
+  }
+  if (budget.spec.maxUnavailable !== undefined || keepsData(row, workload))
+    return {
+      advice: `The budget may be deliberate. If ${workload.name} can lose a replica, set maxUnavailable: 1.`,
+      changes: [],
+    };
+  return {
+    advice: 'Set maxUnavailable: 1 in the budget.',
+    changes: [specChange(budget, { minAvailable: null, maxUnavailable: 1 })],
+  };
 }
 
 function allowedDisruptions(
@@ -93,7 +114,11 @@ export function detectBlockedRollout(row: Row, workload: WorkloadRecord): Findin
       workload,
       evidence: `With maxUnavailable: ${maxUnavailable}, no old pod stops before a new one is ready. The new pod could not start: "${stripPreemptionText(blockingMessage)}"`,
       advice: `Set maxSurge: 0 and maxUnavailable: 1, or ${alternative}.`,
-      changes: [specChange(workload, { strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } })],
+      // With one replica, the patch would turn a blocked rollout into an outage.
+      changes:
+        workload.replicas === 1
+          ? []
+          : [specChange(workload, { strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } })],
     },
   ];
 }
@@ -112,22 +137,47 @@ export function detectBlockedReplacement(row: Row, workload: WorkloadRecord): Fi
       .filter(({ fromMs, toMs }) => toMs - fromMs >= pendingMsMin)
       .map(({ fromMs }): Finding => {
         const message = stripPreemptionText(stateAt(pod.changes, fromMs)?.unschedulable ?? '');
-        const isVolumeProblem = /volume/i.test(message);
+        const isVolumeProblem = /volume/i.test(message) || mayHaveLocalData(workload);
         const isPinned =
           !isVolumeProblem &&
           (/pod affinity/.test(message) || workload.spec.nodeSelector?.[hostnameKey] !== undefined);
         return {
           id: 'cannot-reschedule',
-          certainty: mayBlockDrain || isInUse(row, workload) ? 'observed' : 'likely',
+          certainty: 'observed',
           workload,
           evidence: `${nameOf(pod)} stayed Pending: "${message}"`,
           advice: isVolumeProblem
-            ? 'Use a StorageClass whose volumes can move between nodes.'
+            ? 'Its data may exist on only one node. Move the data to a StorageClass whose volumes can move between nodes before you change any placement rule.'
             : 'Relax the placement rules or the resource requests, or add a node that meets them.',
           changes: isPinned ? topologySpreadChanges(workload, hostnameKey) : [],
         };
       }),
   );
+}
+
+export function detectBlockingWebhook(row: Row, workload: WorkloadRecord): Finding[] {
+  const { kind, name, namespace, replicas } = workload;
+  const pattern = /failed calling webhook "([^"]+)"/;
+  const event = row.events.findLast(
+    ({ object, message }) =>
+      object.replace(/^ReplicaSet(.*)-\w+$/, 'Deployment$1') === `${kind}/${name}` && pattern.test(message),
+  );
+  const availablePods = podsOf(row, workload).filter((pod) => isAvailable(row, pod, row.result.toMs));
+  if (event === undefined || (availablePods.length >= replicas && !violates(row.result, 'completes')))
+    return [];
+  const servesWebhook = servicesOf(row, workload)
+    .flatMap((service) => [`//${nameOf(service)}.${namespace}.svc`, `service "${nameOf(service)}"`])
+    .some((text) => event.message.includes(text));
+  return [
+    {
+      id: 'webhook-blocks-pods',
+      certainty: 'observed',
+      workload,
+      evidence: `New pods of ${name} need the webhook ${pattern.exec(event.message)?.[1]}${servesWebhook ? `, which ${name} itself serves` : ''}: "${event.message}"`,
+      advice:
+        "Exclude the webhook's own pods with its namespaceSelector or objectSelector, and keep one of its replicas available.",
+    },
+  ];
 }
 
 function stripPreemptionText(message: string): string {

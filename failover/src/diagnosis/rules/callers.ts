@@ -4,25 +4,32 @@
  * its symptoms are the client errors and stalls that are still unexplained.
  */
 import { humanDuration } from '@kubelab/chaos';
+import type { Period } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';
+import { hostPattern, loggedErrors, quote, quoteLoggedError } from '../logged-errors.js';
+import { callerErrorAbout, suspectOf } from '../paths.js';
 import { type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
 import {
+  callersOf,
   isAvailable,
-  isTargeted,
+  isHit,
   isUnresponsive,
+  nameOf,
+  peerKeysOf,
   periodsWhere,
   podsOf,
-  quoteLoggedError,
-  servicesOf,
   stateAt,
 } from '../timeline.js';
-import { statefulReason } from '../workload-settings.js';
+import { keepsData } from '../workload-settings.js';
 
 const hangMsMin = 20_000;
 /** Errors count as persistent if they last this long, while at most 85% of the operations succeed. */
 const persistentMsMin = 8_000;
+const staleConnectionPattern =
+  /\bclosed\b|broken pipe|EPIPE|gone away|not connected|not queryable|(bad|invalid|lost) connection|connection (lost|terminated)/i;
 
 export function detectHungClient(row: Row): Finding[] {
+  if (row.tier !== undefined) return [];
   return row.symptoms
     .filter(({ fromMs, toMs }) => toMs - fromMs >= hangMsMin)
     .map((hang) => ({
@@ -47,23 +54,21 @@ export function detectPersistentErrors(row: Row, workload: WorkloadRecord): Find
       toMs: explainedSymptoms.at(-1)?.toMs ?? 0,
     };
     const fault = faultAt(row, errorPeriod.fromMs);
-    const isAffected = pods.some((pod) => (fault?.pods ? isTargeted(fault, pod) : pod.changes.length > 1));
     if (
-      !isAffected ||
+      !isHit(row, workload, errorPeriod.fromMs) ||
       errorPeriod.toMs - errorPeriod.fromMs < persistentMsMin ||
       (successRate(row, errorPeriod) ?? 0) > 0.85
     )
       return [];
     const evidence = `Operations still failed ${humanDuration(errorPeriod.toMs - (fault?.fromMs ?? row.startMs))} after the fault began, although ${workload.name} had a ready pod.`;
     const baseFinding = { certainty: 'likely', workload, explainedSymptoms } as const;
-    const callerKeys = servicesOf(row, workload).flatMap(({ callers }) => callers);
-    const callers = row.pods.filter((pod) => callerKeys.includes(pod.key) && !pods.includes(pod));
-    const logExcerpt =
-      [...callers, ...pods].map((pod) => quoteLoggedError(pod, errorPeriod)).find(Boolean) ?? '';
+    const logExcerpt = quote(
+      callerErrorAbout(explainedSymptoms, workload) ?? loggedErrors(pods, errorPeriod).at(-1),
+    );
     const availableCount = pods.filter((pod) =>
       isAvailable(row, pod, (errorPeriod.fromMs + errorPeriod.toMs) / 2),
     ).length;
-    if (availableCount < workload.replicas && statefulReason(row, workload) !== undefined) {
+    if (availableCount < workload.replicas && keepsData(row, workload)) {
       const quorumNote =
         availableCount * 2 <= workload.replicas ? ' The remaining replicas were no majority.' : '';
       const advice = 'Check that another replica is promoted automatically, and that callers switch to it.';
@@ -71,9 +76,46 @@ export function detectPersistentErrors(row: Row, workload: WorkloadRecord): Find
         { ...baseFinding, id: 'no-failover', evidence: `${evidence}${quorumNote}${logExcerpt}`, advice },
       ];
     }
+    // Every caller sees broken connections at first, so only the second half of the period counts.
+    const latePeriod = { ...errorPeriod, fromMs: (errorPeriod.fromMs + errorPeriod.toMs) / 2 };
+    const staleConnection = describeStaleConnection(row, workload, latePeriod);
+    if (staleConnection === undefined) return [];
     const advice = `After an error or a timeout, the callers of ${workload.name} must close the connection, resolve the name again and reconnect.`;
-    return [{ ...baseFinding, id: 'no-reconnect', evidence: `${evidence}${logExcerpt}`, advice }];
+    return [{ ...baseFinding, id: 'no-reconnect', evidence: `${evidence}${staleConnection}`, advice }];
   });
+}
+
+/** Returns a sentence, with a leading space, that shows a caller using an old connection or address. */
+function describeStaleConnection(row: Row, workload: WorkloadRecord, period: Period): string | undefined {
+  const symptoms = symptomsIn(row, period);
+  const pods = podsOf(row, workload);
+  const lostPods = pods.filter((pod) => !isAvailable(row, pod, period.fromMs));
+  const oldAddressPattern = hostPattern(lostPods.map(({ address }) => address));
+  const isStale = (text: string): boolean =>
+    staleConnectionPattern.test(text) || oldAddressPattern.test(text);
+  const callers = callersOf(row, workload);
+  const line = loggedErrors(callers, period).findLast(({ text }) => isStale(text));
+  if (line !== undefined) return quote(line);
+  // A direct probe opens a new connection for each operation.
+  if (row.tier === undefined) {
+    if (symptoms.some(({ message }) => isStale(message)))
+      return ' The errors name a closed connection or an old address.';
+    if (symptoms.some((symptom) => suspectOf(symptom, workload)?.isFirstHop))
+      callers.push(...row.pods.filter(({ isClient }) => isClient));
+  }
+  // The kernel of a frozen pod still acknowledges data, so connections to that pod do not count as stalled.
+  const isHanging =
+    lostPods.some((pod) => isUnresponsive(row, pod, period.fromMs)) &&
+    symptoms.some(({ result }) => result === 'timeout');
+  const peerKeys = peerKeysOf(row, workload);
+  const caller = callers.find((pod) => {
+    const { connected = [], stalled = [] } = stateAt(pod.sockets, period.fromMs) ?? {};
+    return (
+      isAvailable(row, pod, period.fromMs) &&
+      (isHanging ? connected : stalled).some((key) => peerKeys.includes(key))
+    );
+  });
+  return caller && ` ${nameOf(caller)} held a connection to ${workload.name} while requests got no response.`;
 }
 
 export function detectApiDependency(row: Row): Finding[] {

@@ -6,17 +6,21 @@
 import type { Container } from '@kubelab/api';
 import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, Timed, WorkloadRecord } from '../../evidence/contract.js';
-import { containerChange, replaceHandler, suggestReadinessProbe } from '../remedies.js';
-import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
+import { linesNaming, loggedErrors, quote, quoteLoggedError } from '../logged-errors.js';
+import { suspectOf } from '../paths.js';
+import { containerChange, suggestReadinessProbe } from '../remedies.js';
+import { type Attempt, type Finding, faultAt, overlaps, type Row, successRate, symptomsIn } from '../row.js';
 import {
   canServe,
+  dependenciesOf,
   endpointPropagationMs,
   eventsOf,
   findOutages,
+  hasOutageIn,
+  isHit,
   isTargeted,
   nameOf,
   podsOf,
-  quoteLoggedError,
   stateAt,
 } from '../timeline.js';
 import { describeProbe, findServingContainer } from '../workload-settings.js';
@@ -27,6 +31,9 @@ const faultExitCodes = [137, 255];
 /** Exit codes after a handled SIGTERM, SIGKILL, and an unhandled SIGTERM. */
 const signalExitCodes = [0, 137, 143];
 const stuckMsMin = 15_000;
+/** A restart appears in the pod's status up to this long after the error that caused it. */
+const restartDelayMsMax = 15_000;
+const startupSecondsMin = 300;
 
 /**
  * Returns the client errors since `fromMs`, or undefined if there are none. An empty list would discard the
@@ -82,17 +89,70 @@ export function detectExitingContainer(row: Row, workload: WorkloadRecord): Find
       (other) => other === workload || findOutages(row, other).length === 0,
     );
     const symptoms = hasFailedTest ? symptomsSince(row, firstExit.timeMs) : symptomsIn(row, period);
+    const exitText = `Container ${lastExitEvent.name} of ${nameOf(pod)} ${isOom ? 'was OOMKilled' : `exited with code ${lastExitEvent.code}`} (restarts: ${lastExitEvent.count}).`;
+    const exit = { pod, timeMs: firstExit.timeMs, text: exitText, symptoms, hasFailedTest };
+    const dependencyFinding = isOom ? undefined : explainByDependency(row, workload, exit);
     return [
-      {
+      dependencyFinding ?? {
         id: isOom ? 'out-of-memory' : 'crash-loop',
         certainty: hasFailedTest || (fault?.kind === 'api' && isOnlyOutage) ? 'observed' : 'likely',
         workload,
         explainedSymptoms: isOnlyOutage || isTargeted(fault, pod) ? symptoms : undefined,
-        evidence: `Container ${lastExitEvent.name} of ${nameOf(pod)} ${isOom ? 'was OOMKilled' : `exited with code ${lastExitEvent.code}`} (restarts: ${lastExitEvent.count}).${quoteLoggedError(pod, { fromMs: row.startMs, toMs: Number.POSITIVE_INFINITY })}`,
+        evidence: `${exitText}${quoteLoggedError(pod, { fromMs: row.startMs, toMs: Number.POSITIVE_INFINITY })}`,
         advice: isOom ? 'Raise its memory limit, or reduce its memory use.' : advice,
       },
     ];
   });
+}
+
+interface Exit extends Timed {
+  readonly pod: PodRecord;
+  readonly text: string;
+  readonly symptoms: readonly Attempt[] | undefined;
+  readonly hasFailedTest: boolean;
+}
+
+function explainByDependency(row: Row, workload: WorkloadRecord, exit: Exit): Finding | undefined {
+  const { pod, timeMs, symptoms = [] } = exit;
+  const fault = faultAt(row, timeMs);
+  if (fault === undefined) return undefined;
+  const period = { fromMs: timeMs - restartDelayMsMax, toMs: timeMs };
+  const disrupted = row.workloads.filter(
+    (other) =>
+      other !== workload &&
+      (hasOutageIn(row, other, period) || (isHit(row, other, timeMs) && overlaps(fault, period))),
+  );
+  const errors = loggedErrors([pod], { fromMs: fault.fromMs, toMs: row.result.toMs });
+  const named = disrupted.filter((other) => linesNaming(row, other, errors).length > 0);
+  const called = isTargeted(fault, pod) ? [] : dependenciesOf(row, workload);
+  const dependencies = named.length > 0 ? named : disrupted.filter((other) => called.includes(other));
+  if (dependencies.length === 0) return undefined;
+  const names = dependencies.map(({ name }) => name).join(' or ');
+  const line = named.flatMap((other) => linesNaming(row, other, errors)).at(-1) ?? errors.at(-1);
+  // The errors during the dependency's outage are left to the rules for that outage.
+  const outages = dependencies.flatMap((other) => findOutages(row, other));
+  const ownSymptoms = symptoms.filter(
+    (symptom) =>
+      !dependencies.some((other) => suspectOf(symptom, other)) ||
+      !outages.some((outage) => overlaps(outage, symptom)),
+  );
+  return {
+    id: 'exits-without-dependency',
+    certainty: named.length > 0 ? 'observed' : 'likely',
+    workload,
+    ...(ownSymptoms.length > 0
+      ? { explainedSymptoms: ownSymptoms }
+      : { symptom: `${workload.name} went down together with ${names}.`, isSideEffect: !exit.hasFailedTest }),
+    evidence: `${exit.text} At that time, a pod of ${names} was down.${quote(line)}`,
+    advice: `Reconnect to ${names} and retry instead of exiting. Each exit doubles the delay before the next restart, up to five minutes.`,
+  };
+}
+
+/** A container that waits for a dependency is neither slow nor stuck. */
+function lacksDependency(row: Row, workload: WorkloadRecord, timeMs: number): boolean {
+  return dependenciesOf(row, workload).some((other) =>
+    hasOutageIn(row, other, { fromMs: timeMs, toMs: timeMs }),
+  );
 }
 
 interface ProbeKill {
@@ -142,7 +202,8 @@ export function detectProbeKill(row: Row, workload: WorkloadRecord): Finding[] {
     );
     const fault = faultAt(row, event.timeMs);
     if (fault?.kind === 'api') return reportApiOutageKill(row, workload, kill);
-    if (startedAtMs > (fault?.fromMs ?? 0) && !(wasReady && container.readinessProbe))
+    const isStarting = startedAtMs > (fault?.fromMs ?? 0) && !(wasReady && container.readinessProbe);
+    if (isStarting && !lacksDependency(row, workload, event.timeMs))
       return [reportStartupKill(row, workload, kill, startedAtMs)];
     const isBystander = fault?.pods !== undefined && !isTargeted(fault, pod);
     return isBystander ? reportBystanderKill(row, workload, kill) : [];
@@ -156,9 +217,24 @@ function reportStartupKill(
   startedAtMs: number,
 ): Finding {
   const { startupProbe, livenessProbe } = container;
-  const { httpGet, tcpSocket, grpc, exec } = startupProbe ? {} : (livenessProbe ?? {});
-  // The suggested startup probe allows five minutes.
-  const probe = { httpGet, tcpSocket, grpc, exec, periodSeconds: 2, failureThreshold: 150 };
+  const { httpGet, tcpSocket, grpc, exec, timeoutSeconds } = livenessProbe ?? {};
+  const {
+    initialDelaySeconds = 0,
+    periodSeconds = 10,
+    failureThreshold = 3,
+  } = startupProbe ?? livenessProbe ?? {};
+  const budgetSeconds = Math.max(
+    startupSecondsMin,
+    2 * (initialDelaySeconds + periodSeconds * failureThreshold),
+  );
+  const timing = {
+    timeoutSeconds,
+    periodSeconds,
+    failureThreshold: Math.ceil(budgetSeconds / periodSeconds),
+  };
+  const probe = startupProbe
+    ? { failureThreshold: timing.failureThreshold }
+    : { httpGet, tcpSocket, grpc, exec, ...timing };
   return {
     id: 'probe-kills-startup',
     // Not certain, because the container might not have started even with more time.
@@ -192,7 +268,6 @@ function reportBystanderKill(
   const { livenessProbe } = container;
   // A TCP handshake cannot depend on another service.
   if (fault === undefined || livenessProbe?.tcpSocket) return [];
-  const port = livenessProbe?.httpGet?.port ?? findServingContainer(row, workload).port;
   const hasErrorStatus = eventsOf(row, pod, /Liveness probe failed.*statuscode/).length > 0;
   const bystanders = podsOf(row, workload).filter(
     (item) => !isTargeted(fault, item) && canServe(row, item, fault.fromMs),
@@ -207,7 +282,6 @@ function reportBystanderKill(
   // Checks whether at least 90% of the requests succeeded shortly before the first kill.
   const wasServing =
     (successRate(row, { fromMs: firstKillAtMs - 3_000, toMs: firstKillAtMs - 500 }) ?? 0) >= 0.9;
-  const probe = replaceHandler(livenessProbe, { tcpSocket: { port } });
   return [
     {
       id: 'liveness-checks-dependency',
@@ -217,8 +291,9 @@ function reportBystanderKill(
       workload,
       explainedSymptoms: wasServing ? symptomsSince(row, firstKillAtMs) : undefined,
       evidence: `The fault (${fault.text}) did not hit ${nameOf(pod)}, but it was restarted after ${humanDuration(event.timeMs - fault.fromMs)}. Its liveness probe is ${describeProbe(livenessProbe)}.${wasServing ? ' Requests had succeeded until the first restart.' : ''}`,
-      advice: 'Let the liveness probe check only the process itself. A restart cannot repair a dependency.',
-      changes: port === undefined ? [] : [containerChange(workload, container, { livenessProbe: probe })],
+      // There is no patch, because no such endpoint is known, and a TCP probe would not detect a hang.
+      advice:
+        'Point the liveness probe at an endpoint that checks only the process itself. A restart cannot repair a dependency.',
     },
   ];
 }
@@ -238,6 +313,7 @@ export function detectStuckContainer(row: Row, workload: WorkloadRecord): Findin
     );
     if (
       !isRunning ||
+      lacksDependency(row, workload, period.toMs) ||
       lastChange?.isTerminating ||
       period.fromMs < row.startMs ||
       period.toMs - period.fromMs < stuckMsMin

@@ -5,6 +5,8 @@
 import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod, Period } from '../../contract.js';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
+import { quote } from '../logged-errors.js';
+import { callerErrorAbout, isSoleSuspect } from '../paths.js';
 import {
   findKnownRequest,
   hostnameKey,
@@ -20,18 +22,18 @@ import {
   eventsOf,
   findOutages,
   isAvailable,
-  isInUse,
   isTargeted,
   nameOf,
   periodsWhere,
   podsOf,
-  servicesOf,
   stateAt,
 } from '../timeline.js';
 import {
   budgetsOf,
   describeProbe,
   findServingContainer,
+  hasPersistentVolume,
+  isSingleStore,
   resolveIntOrPercent,
   statefulReason,
 } from '../workload-settings.js';
@@ -71,7 +73,7 @@ function symptomsUntilRecovery(row: Row, { fromMs, toMs }: Period): Attempt[] {
 /** Finds pods that became unready although no fault hit them, and although they handled requests. */
 export function detectUnreadyBystanders(row: Row, workload: WorkloadRecord): Finding[] {
   const probe = findServingContainer(row, workload).container.readinessProbe;
-  if (probe === undefined || probe.tcpSocket || !isInUse(row, workload)) return [];
+  if (probe === undefined || probe.tcpSocket) return [];
   return describeOutages(row, workload).flatMap((outage): Finding[] => {
     const { fault, pods, fromMs } = outage;
     const bystanders = pods.filter((pod) => !isTargeted(fault, pod));
@@ -110,13 +112,21 @@ export function detectUnreadyBystanders(row: Row, workload: WorkloadRecord): Fin
 export function detectTotalOutage(row: Row, workload: WorkloadRecord): Finding[] {
   return describeOutages(row, workload)
     .filter((outage) => successRateWithoutPods(row, outage) <= 0.2)
-    .flatMap((outage) => explainOutage(row, outage, isInUse(row, workload) ? 'observed' : 'likely'));
+    .flatMap((outage) => explainOutage(row, outage, 'observed'));
 }
 
 /** Explains the other outages: some operations do not need the workload, or the outage was very short. */
 export function detectPartialOutage(row: Row, workload: WorkloadRecord): Finding[] {
   return describeOutages(row, workload)
-    .filter((outage) => (successRate(row, outage) ?? 0) < 0.95)
+    .filter((outage) => {
+      const symptoms = symptomsUntilRecovery(row, outage);
+      const isSole = symptoms.every((symptom) => isSoleSuspect(row, symptom, workload));
+      if (isSole && isSingleStore(row, workload)) return true;
+      // Errors that stopped long before the workload returned may come from another tier.
+      const fromMs = isSole ? outage.fromMs : (outage.fromMs + outage.toMs) / 2;
+      const period = { fromMs, toMs: outage.toMs };
+      return symptomsIn(row, period).length > 0 && (successRate(row, period) ?? 0) < 0.95;
+    })
     .flatMap((outage) => explainOutage(row, outage, 'likely'));
 }
 
@@ -141,10 +151,10 @@ function successRateWithoutPods(row: Row, outage: Outage): number {
 
 function explainOutage(row: Row, outage: Outage, certainty: Finding['certainty']): Finding[] {
   const { workload } = outage;
-  if (servicesOf(row, workload).length === 0 && outage.fault.node && !isInUse(row, workload)) return [];
   const explainedSymptoms = symptomsUntilRecovery(row, outage);
   return findOutageReasons(row, outage).map((reason) => ({
     ...reason,
+    evidence: `${reason.evidence}${quote(callerErrorAbout(explainedSymptoms, workload))}`,
     certainty,
     workload,
     explainedSymptoms,
@@ -161,7 +171,11 @@ function findOutageReasons(row: Row, outage: Outage): OutageReason[] {
     item.changes.some(({ isTerminating }) => isTerminating) ||
     row.nodes.some(({ node, isReady }) => node === item.node && !isReady);
   if (pod === undefined || !pods.every(isLost)) return [];
-  if (row.result.name === 'rolling-restart' && workload.kind === 'Deployment')
+  if (
+    row.result.name === 'rolling-restart' &&
+    workload.kind === 'Deployment' &&
+    !isSingleStore(row, workload)
+  )
     return rolloutReasons(row, outage);
   if (workload.replicas === 1) {
     const evidence = `${summary} The fault hit its only replica, ${nameOf(pod)}.`;
@@ -194,7 +208,9 @@ function placementReasons({ nodes }: Row, { workload, pods, summary }: Outage): 
 function rolloutReasons(row: Row, { workload, summary }: Outage): OutageReason[] {
   const { type, rollingUpdate: { maxUnavailable = 0 } = {} } = workload.strategy ?? {};
   if (type !== 'Recreate' && resolveIntOrPercent(maxUnavailable, workload) < workload.replicas) return [];
-  const statefulEvidence = statefulReason(row, workload);
+  // Old and new pods never share a volume that is deleted with its pod.
+  const mounts = workload.mounts.filter((mount) => hasPersistentVolume({ ...workload, mounts: [mount] }));
+  const statefulEvidence = statefulReason(row, { ...workload, mounts });
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
   const setting = type === 'Recreate' ? 'the Recreate strategy' : `maxUnavailable: ${maxUnavailable}`;
   const advice = 'Use the RollingUpdate strategy with maxUnavailable: 0';

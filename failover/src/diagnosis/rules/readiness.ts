@@ -5,6 +5,8 @@
 import { humanDuration } from '@kubelab/chaos';
 import { socketSampleIntervalMs } from '@kubelab/history/sockets';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
+import { quoteLoggedError } from '../logged-errors.js';
+import { isConnectionFailure, isOwnConnectionError, isSoleSuspect } from '../paths.js';
 import {
   containerChange,
   findKnownRequest,
@@ -17,17 +19,17 @@ import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn 
 import {
   endpointPropagationMs,
   eventsOf,
+  isAvailable,
   isEndpoint,
-  isInUse,
   isUnresponsive,
   nameOf,
   periodsWhere,
   podsOf,
-  quoteLoggedError,
   servicesOf,
   stateAt,
 } from '../timeline.js';
 import { describeProbe, findServingContainer } from '../workload-settings.js';
+import { coincidesWithShutdown } from './shutdown.js';
 
 /** A readiness probe that detects a failure within this time is not reported as too slow. */
 const fastProbeSeconds = 10;
@@ -79,7 +81,8 @@ export function detectFrozenEndpoint(row: Row, workload: WorkloadRecord): Findin
       services.some((service) => isEndpoint(row, service, pod, timeMs));
     return periodsWhere(row, [pod], getsRequests).flatMap((period): Finding[] => {
       const defect = findProbeDefect(row, workload, pod, period.toMs - period.fromMs);
-      if (defect === undefined) return [];
+      const hasOtherReplica = podsOf(row, workload).some((other) => isAvailable(row, other, period.fromMs));
+      if (defect === undefined || !hasOtherReplica) return [];
       // The cause is certain only if some requests succeeded. Otherwise the other replicas also failed, and a
       // better probe would not be enough.
       const doOthersServe =
@@ -121,9 +124,8 @@ function findProbeDefect(
     };
   if (detectionSeconds <= fastProbeSeconds) return undefined;
   const readinessProbe = {
-    periodSeconds: 3,
-    timeoutSeconds: Math.min(timeoutSeconds, 3),
-    failureThreshold: 3,
+    periodSeconds: Math.min(periodSeconds, 3),
+    failureThreshold: Math.min(failureThreshold, 3),
   };
   return {
     id: 'probe-too-slow',
@@ -166,10 +168,11 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Fin
       // Requires a longer delay if the pod has a probe, because a passing probe suggests that the port was
       // already open.
       const isPortLate = closedMs > (probe ? socketSampleIntervalMs : 500);
+      if (!isPortLate && !fitsStartup(row, workload, errorBurst, logExcerpt !== '')) return [];
       const observation = isPortLate
         ? `${nameOf(pod)} became ready at least ${humanDuration(closedMs)} before it listened on port ${port}.`
         : `The errors came in the ${humanDuration(period.toMs - readyAtMs)} after ${nameOf(pod)} became ready.${logExcerpt}`;
-      const certainty = isPortLate && isInUse(row, workload) ? 'observed' : 'likely';
+      const certainty = isPortLate ? 'observed' : 'likely';
       const baseFinding = { certainty, workload, explainedSymptoms: errorBurst } as const;
       if (probe === undefined) {
         const evidence = `${observation} Container ${container.name} has no readiness probe.`;
@@ -187,6 +190,24 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Fin
       ];
     }),
   );
+}
+
+/** In a rollout or a drain, other pods stop just when a new pod becomes ready, so timing is not enough. */
+function fitsStartup(
+  row: Row,
+  workload: WorkloadRecord,
+  errors: readonly Attempt[],
+  hasLoggedError: boolean,
+): boolean {
+  const probe = findServingContainer(row, workload).container.readinessProbe;
+  return errors.some((error) => {
+    if (probe === undefined && isConnectionFailure(error, workload)) return true;
+    // A probe that connected has shown that the port is open.
+    if (probe && !probe.exec && isOwnConnectionError(error)) return false;
+    return (
+      isSoleSuspect(row, error, workload) && (hasLoggedError || !coincidesWithShutdown(row, workload, error))
+    );
+  });
 }
 
 /** When the pod first became ready after its creation, and after each restart. */

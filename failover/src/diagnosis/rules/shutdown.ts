@@ -4,22 +4,31 @@
  */
 import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
-import { containerChange, suggestShutdownDelay } from '../remedies.js';
-import { type Attempt, type Finding, type Row, symptomsIn } from '../row.js';
+import { loggedErrors, loggedLines, quote } from '../logged-errors.js';
 import {
-  canServe,
-  endpointPropagationMs,
-  eventsOf,
-  isInUse,
-  nameOf,
-  podsOf,
-  servicesOf,
-} from '../timeline.js';
-import { findServingContainer, graceSeconds, preStopSeconds } from '../workload-settings.js';
+  callerErrorAbout,
+  isConnectionFailure,
+  isOwnConnectionError,
+  isSoleSuspect,
+  suspectOf,
+} from '../paths.js';
+import { sidecarDelayChanges, suggestSecondReplica, suggestShutdownDelay } from '../remedies.js';
+import { type Attempt, type Finding, overlaps, type Row, symptomsIn } from '../row.js';
+import { canServe, endpointPropagationMs, eventsOf, nameOf, podsOf, servicesOf } from '../timeline.js';
+import {
+  findServingContainer,
+  graceSeconds,
+  isSingleStore,
+  keepsData,
+  preStopSeconds,
+} from '../workload-settings.js';
 
 /** The client may notice an exit this long before the pod's status shows it. */
 const statusDelayMs = 1_500;
 const timestampToleranceMs = 300;
+const electionMsMax = 15_000;
+const electionPattern = /leader|\belect(ion|ed)|(no|not|new) (writable ?)?(primary|master)|read-?only/i;
+const loopbackPattern = /(localhost|127\.0\.0\.1|::1\]?)(:|\W+port\W)\d+|unix:/;
 
 interface Shutdown {
   readonly pod: PodRecord;
@@ -34,7 +43,7 @@ interface Shutdown {
 
 function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
   const { container } = findServingContainer(row, workload);
-  if (servicesOf(row, workload).length === 0 && !isInUse(row, workload)) return [];
+  if (servicesOf(row, workload).length === 0) return [];
   return podsOf(row, workload).flatMap((pod) => {
     // `changes` lists the pod's recorded states, and `removedMs` is the time at which it left the API.
     const deletedAtMs = pod.changes.find(({ isTerminating }) => isTerminating)?.timeMs ?? pod.removedMs ?? 0;
@@ -66,13 +75,34 @@ function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
   });
 }
 
+export function coincidesWithShutdown(row: Row, workload: WorkloadRecord, symptom: Attempt): boolean {
+  return findShutdowns(row, workload)
+    .flatMap(({ deletedAtMs, exitedAtMs }) => [deletedAtMs, exitedAtMs])
+    .some((timeMs) =>
+      overlaps(symptom, { fromMs: timeMs - statusDelayMs, toMs: timeMs + endpointPropagationMs }),
+    );
+}
+
+/**
+ * A pod that stops breaks connections. Other errors count only if they cannot come from another tier, or from
+ * an election among the remaining replicas.
+ */
+function shutdownSymptoms(row: Row, workload: WorkloadRecord): Attempt[] {
+  const isStateless = !keepsData(row, workload);
+  return row.symptoms.filter(
+    (symptom) =>
+      isConnectionFailure(symptom, workload) || (isStateless && isSoleSuspect(row, symptom, workload)),
+  );
+}
+
 export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
+  const symptoms = shutdownSymptoms(row, workload);
   const { container } = findServingContainer(row, workload);
   return findShutdowns(row, workload).map((shutdown): Finding => {
     const { pod, deletedAtMs, exitedAtMs, sigtermDelayMs, wasKilled, hasHookFailed } = shutdown;
     // Selects errors that began before the endpoint removal had propagated. Later requests reach the pod only
     // over existing connections.
-    const routedErrors = row.symptoms.filter(
+    const routedErrors = symptoms.filter(
       ({ fromMs, toMs }) =>
         fromMs <= deletedAtMs + endpointPropagationMs &&
         toMs >= deletedAtMs + sigtermDelayMs - timestampToleranceMs,
@@ -81,7 +111,9 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
     const isRejected = ({ fromMs, result }: Attempt): boolean =>
       fromMs >= deletedAtMs || result === 'refused';
     const shutdownDuration = humanDuration(exitedAtMs - deletedAtMs);
-    const certainty = isInUse(row, workload) ? 'observed' : 'likely';
+    const certainty = routedErrors.some((error) => isConnectionFailure(error, workload))
+      ? 'observed'
+      : 'likely';
     const baseFinding = {
       certainty,
       workload,
@@ -106,7 +138,7 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
         id: 'no-shutdown-delay',
         certainty: exitedAtMs - deletedAtMs <= statusDelayMs || isRefused ? certainty : 'likely',
         explainedSymptoms: routedErrors,
-        evidence: `Requests failed right after ${nameOf(pod)} was deleted, while its endpoint was still being removed. It exited after ${shutdownDuration}. ${container.lifecycle?.preStop ? hookText : 'It has no preStop hook.'}`,
+        evidence: `Requests failed right after ${nameOf(pod)} was deleted, while its endpoint was still being removed. It exited after ${shutdownDuration}. ${container.lifecycle?.preStop ? hookText : 'It has no preStop hook.'}${quote(callerErrorAbout(routedErrors, workload))}`,
       };
     }
     const explainedSymptoms = errorsAtExit.filter(
@@ -127,37 +159,107 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
  * independently, each after its own preStop hook.
  */
 export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Finding[] {
-  const hooklessContainers = workload.spec.containers.filter(
-    ({ lifecycle }) => lifecycle?.preStop === undefined,
+  const { container } = findServingContainer(row, workload);
+  const sidecars = workload.spec.containers.filter(
+    (item) =>
+      item !== container &&
+      (preStopSeconds(item) ?? Number.POSITIVE_INFINITY) <= (preStopSeconds(container) ?? 0),
   );
-  return findShutdowns(row, workload)
-    .filter(({ sigtermDelayMs }) => sigtermDelayMs > 0 && hooklessContainers.length > 0)
-    .map(({ pod, deletedAtMs, sigtermDelayMs }) => {
-      const lifecycle = { preStop: { sleep: { seconds: Math.ceil(sigtermDelayMs / 1_000) } } };
-      const containerNames = hooklessContainers.map(({ name }) => name).join(', ');
-      return {
-        id: 'no-shutdown-delay',
+  if (sidecars.length === 0) return [];
+  return findShutdowns(row, workload).flatMap(
+    ({ pod, deletedAtMs, exitedAtMs, sigtermDelayMs }): Finding[] => {
+      const period = { fromMs: deletedAtMs - timestampToleranceMs, toMs: exitedAtMs };
+      const server = { ...pod, logs: pod.logs.filter((log) => log.container === container.name) };
+      const line = loggedErrors([server], period).find(({ text }) => loopbackPattern.test(text));
+      const symptoms = symptomsIn(row, period).filter((symptom) => !isOwnConnectionError(symptom));
+      // Without a log line, all errors must come between the sidecar's SIGTERM and the endpoint's removal.
+      const endMs = deletedAtMs + Math.min(sigtermDelayMs, endpointPropagationMs);
+      const fitsTiming =
+        sigtermDelayMs > 0 &&
+        sidecars.some((sidecar) => preStopSeconds(sidecar) === 0) &&
+        symptoms.every((symptom) => symptom.toMs <= endMs && isSoleSuspect(row, symptom, workload));
+      if (line === undefined && !fitsTiming) return [];
+      const named = sidecars.filter(({ ports }) =>
+        ports?.some(({ containerPort }) => line?.text.includes(`:${containerPort}`)),
+      );
+      const stopped = named.length > 0 ? named : sidecars;
+      return [
+        {
+          id: 'sidecar-exits-first',
+          certainty: line === undefined ? 'likely' : 'observed',
+          workload,
+          explainedSymptoms: symptoms,
+          evidence: `In ${nameOf(pod)}, ${stopped.map(({ name }) => name).join(' and ')} got SIGTERM while container ${container.name} still handled requests.${quote(line)}`,
+          advice:
+            'Use a native sidecar (an init container with restartPolicy: Always), or delay its shutdown with a preStop sleep.',
+          changes: sidecarDelayChanges(row, workload, stopped),
+        },
+      ];
+    },
+  );
+}
+
+export function detectLeaderShutdown(row: Row, workload: WorkloadRecord): Finding[] {
+  if (workload.replicas === 1) return [];
+  return findShutdowns(row, workload).flatMap(({ pod, deletedAtMs, exitedAtMs }): Finding[] => {
+    const period = { fromMs: deletedAtMs, toMs: exitedAtMs + electionMsMax };
+    const symptoms = symptomsIn(row, period).filter((symptom) => !isConnectionFailure(symptom, workload));
+    const peers = keepsData(row, workload) ? podsOf(row, workload).filter(({ key }) => key !== pod.key) : [];
+    const line = loggedLines(peers, period).find(({ text }) => electionPattern.test(text));
+    const isReported = symptoms.some(
+      (symptom) =>
+        electionPattern.test(symptom.message) && (peers.length > 0 || isSoleSuspect(row, symptom, workload)),
+    );
+    if (line === undefined && !isReported) return [];
+    return [
+      {
+        id: 'no-leader-handover',
         certainty: 'likely',
         workload,
-        explainedSymptoms: symptomsIn(row, { fromMs: deletedAtMs, toMs: deletedAtMs + sigtermDelayMs }),
-        evidence: `Requests failed while ${nameOf(pod)} ran its preStop hook. These containers have none, and got SIGTERM at once: ${containerNames}.`,
-        advice: 'Delay their shutdown too, or make them init containers with restartPolicy: Always.',
-        changes: hooklessContainers.map((container) => containerChange(workload, container, { lifecycle })),
-      };
-    });
+        explainedSymptoms: symptoms,
+        evidence: `After ${nameOf(pod)} was deleted, requests failed during a change of leader.${quote(line)}`,
+        advice:
+          'Hand over leadership before the leader exits, for example in a preStop hook, and let callers retry. A preStop sleep only postpones the election.',
+      },
+    ];
+  });
+}
+
+/** A rollout with a surge always has a ready pod, but still replaces the only instance of a data store. */
+export function detectReplacedStore(row: Row, workload: WorkloadRecord): Finding[] {
+  if (!isSingleStore(row, workload)) return [];
+  return findShutdowns(row, workload).map(({ pod, deletedAtMs, exitedAtMs }) => {
+    const period = { fromMs: deletedAtMs - timestampToleranceMs, toMs: exitedAtMs + endpointPropagationMs };
+    const symptoms = symptomsIn(row, period).filter((symptom) => isSoleSuspect(row, symptom, workload));
+    return {
+      id: 'single-replica',
+      certainty: 'likely',
+      workload,
+      explainedSymptoms: symptoms,
+      evidence: `Requests failed when the only replica, ${nameOf(pod)}, was replaced.${quote(callerErrorAbout(symptoms, workload))}`,
+      ...suggestSecondReplica(row, workload),
+    };
+  });
 }
 
 export function detectLingeringConnections(row: Row, workload: WorkloadRecord): Finding[] {
+  // A direct probe opens a new connection for each operation.
+  const symptoms = shutdownSymptoms(row, workload).filter(
+    (symptom) => row.tier === undefined || !suspectOf(symptom, workload)?.isFirstHop,
+  );
   return findShutdowns(row, workload)
     .filter(({ deletedAtMs, exitedAtMs }) => exitedAtMs - deletedAtMs > endpointPropagationMs)
     .map(({ pod, deletedAtMs, exitedAtMs, wasKilled }) => ({
       id: 'connections-not-drained',
       certainty: 'likely',
       workload,
-      explainedSymptoms: symptomsIn(row, {
-        fromMs: exitedAtMs - statusDelayMs,
-        toMs: exitedAtMs + statusDelayMs,
-      }),
+      explainedSymptoms: symptomsIn(
+        { ...row, symptoms },
+        {
+          fromMs: exitedAtMs - statusDelayMs,
+          toMs: exitedAtMs + statusDelayMs,
+        },
+      ),
       evidence: `Requests failed when ${nameOf(pod)} ${wasKilled ? 'was killed' : 'exited'}, although it had been terminating for ${humanDuration(exitedAtMs - deletedAtMs)}.`,
       advice: `${wasKilled ? 'Make sure that the server gets SIGTERM and handles it. ' : ''}Close keep-alive connections between requests before exiting. Let callers resolve the name again and retry.`,
     }));

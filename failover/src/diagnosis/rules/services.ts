@@ -1,0 +1,87 @@
+/** Diagnosis rules for Services that route requests to the wrong pods, or to none. */
+import { humanDuration } from '@kubelab/chaos';
+import type { PodRecord, ServiceRecord, WorkloadRecord } from '../../evidence/contract.js';
+import { isSameObject } from '../../evidence/records.js';
+import { isConnectionFailure, suspectOf } from '../paths.js';
+import { specChange } from '../remedies.js';
+import { type Finding, type Row, symptomsIn } from '../row.js';
+import {
+  callersOf,
+  canServe,
+  endpointPropagationMs,
+  isEndpoint,
+  nameOf,
+  periodsWhere,
+  podsOf,
+  servicesOf,
+} from '../timeline.js';
+import { hasPersistentVolume } from '../workload-settings.js';
+
+/** Undefined without socket samples, and for a named port: only pods that declare it get traffic. */
+function hasListened({ sockets }: PodRecord, { targetPorts }: ServiceRecord): boolean | undefined {
+  if (
+    sockets.length === 0 ||
+    targetPorts.length === 0 ||
+    targetPorts.some((port) => typeof port === 'string')
+  )
+    return undefined;
+  return sockets.some(({ listening }) => listening.some((port) => targetPorts.includes(port)));
+}
+
+/** Finds an endpoint from before the first fault that never listened on the Service's port. */
+export function detectClosedEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
+  const explainedSymptoms = row.symptoms.filter((symptom) => isConnectionFailure(symptom, workload));
+  const usedServices = servicesOf(row, workload).filter(
+    ({ isEntry, callers }) => isEntry || callers.length > 0,
+  );
+  return usedServices.flatMap((service): Finding[] => {
+    const endpoints = row.pods.filter((pod) => isEndpoint(row, service, pod, row.startMs));
+    const closedPod = endpoints.find((pod) => hasListened(pod, service) === false);
+    if (closedPod === undefined) return [];
+    const selector = Object.entries(service.selector ?? {}).map(([key, value]) => `${key}=${value}`);
+    const evidence = `The selector of Service ${nameOf(service)} (${selector.join(',')}) makes ${nameOf(closedPod)} a ready endpoint, but that pod does not listen on port ${service.targetPorts.join(' or ')}.`;
+    const baseFinding = { certainty: 'observed', workload, explainedSymptoms, evidence } as const;
+    const servers = endpoints.filter((pod) => hasListened(pod, service));
+    if (isSameObject(closedPod.owner, workload)) {
+      const advice = "Set the Service's targetPort to the port on which the server listens.";
+      const hasNeverServed = servers.length === 0 && row.result.faults.length === 0;
+      return hasNeverServed ? [{ ...baseFinding, id: 'wrong-target-port', advice }] : [];
+    }
+    if (!servers.some(({ owner }) => isSameObject(owner, workload))) return [];
+    const advice = `Add a label to the selector that only the pods of ${workload.name} have.`;
+    return [{ ...baseFinding, id: 'selector-too-broad', advice }];
+  });
+}
+
+export function detectMissingLocalEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
+  const service = servicesOf(row, workload).find(({ isNodeLocal }) => isNodeLocal);
+  if (service === undefined) return [];
+  const pods = podsOf(row, workload);
+  const { kind, spec } = workload;
+  const usesHostPort =
+    spec.hostNetwork || spec.containers.some(({ ports }) => ports?.some(({ hostPort }) => hostPort));
+  const canSurge = kind === 'DaemonSet' && !usesHostPort && !hasPersistentVolume(workload);
+  const surges = canSurge && row.result.name === 'rolling-restart';
+  const updateStrategy = { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
+  const isFirstHop = row.symptoms.some((symptom) => suspectOf(symptom, workload)?.isFirstHop);
+  const callers = isFirstHop ? row.pods.filter(({ isClient }) => isClient) : callersOf(row, workload);
+  return callers.flatMap((caller) => {
+    const isCutOff = (timeMs: number): boolean =>
+      canServe(row, caller, timeMs) &&
+      !pods.some((pod) => pod.node === caller.node && canServe(row, pod, timeMs));
+    return periodsWhere(row, [caller, ...pods], isCutOff).map(
+      ({ fromMs, toMs }): Finding => ({
+        id: 'no-local-endpoint',
+        certainty: 'observed',
+        workload,
+        explainedSymptoms: symptomsIn(row, {
+          fromMs: fromMs - endpointPropagationMs,
+          toMs: toMs + endpointPropagationMs,
+        }),
+        evidence: `Service ${nameOf(service)} has internalTrafficPolicy: Local, and had no working endpoint on ${caller.node}, the node of ${nameOf(caller)}, for ${humanDuration(toMs - fromMs)}.`,
+        advice: `Use internalTrafficPolicy: Cluster if any replica can serve a caller.${canSurge ? ' For rollouts, maxSurge: 1 and maxUnavailable: 0 keep a pod on each node.' : ''}`,
+        changes: surges ? [specChange(workload, { updateStrategy })] : [],
+      }),
+    );
+  });
+}

@@ -281,6 +281,8 @@ export interface PatchTrial {
   readonly status: 'verified' | 'harmful' | 'unneeded' | 'unverified';
   /** A lowercase clause that names the rows behind the status. */
   readonly text: string;
+  /** For a verified patch: the rows with its causes that now pass, entirely or for the patch's tier. */
+  readonly fixedRows?: readonly string[] | undefined;
 }
 
 export interface Fixes {
@@ -289,6 +291,8 @@ export interface Fixes {
   readonly reruns: readonly CaseResult[];
   /** Intermediate reruns that still failed, because fixing one problem exposed another. */
   readonly masked: readonly CaseResult[];
+  /** The remaining runs, such as rows at risk and runs without one patch. `patches` has file names. */
+  readonly otherRuns?: readonly { patches: readonly string[]; result: CaseResult }[] | undefined;
   /** Why the reruns could not be completed. */
   readonly error?: string | undefined;
 }

@@ -1,121 +1,127 @@
-// Tests the manifest patches that a failed failover test suggests, and their verification with `--try-fixes`.
-
+// Tests which rows `--try-fixes` runs, and which status each patch gets.
+import { deploymentKind } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
-import { valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
-import type { CaseResult, Fixes, TestReport } from '../src/contract.js';
-import { applyPatches, buildPatches, withApplicableChanges } from '../src/fixes/patches.js';
-import { suggestFixes, tryFixes } from '../src/fixes/trial.js';
+import type { CaseResult, SuiteCase } from '../src/contract.js';
+import type { Cause } from '../src/diagnosis/contract.js';
+import { tryFixes } from '../src/fixes/trial.js';
 import { markdownReport } from '../src/report/markdown.js';
-import { diagnoseFixture, failsBetween, makePod, makeWorkload } from './evidence.js';
+import { faultOf, makeRow, shopReport } from './shop-report.js';
 
-const web = makeWorkload('web', { readinessProbe: { tcpSocket: { port: 8080 } } });
-const deployment = {
+const namespace = 'default';
+const objects = ['web', 'db'].map((name) => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
-  metadata: { name: 'web' },
-  spec: { template: { spec: web.spec } },
-};
-const manifests = { namespace: 'default', objects: [deployment] };
-const singleReplica = {
-  rule: 'recovers',
-  workloads: [{ ...web, replicas: 1 }],
-  pods: [makePod('web-a')],
-  client: failsBetween(10, 70),
-} as const;
-const failedCases = [
-  diagnoseFixture({ ...singleReplica, fault: 'power-off' }),
-  diagnoseFixture({ ...singleReplica, fault: 'freeze' }),
-];
-/**
- * A second problem, a TCP readiness probe that misses a hang, which appears only after the single replica is
- * fixed.
- */
-const maskedFailure = diagnoseFixture({
-  fault: 'freeze',
-  rule: 'recovers',
-  workloads: [web],
-  client: failsBetween(10, 70, 'timeout', 2),
-});
-const passedResult = (id: string): CaseResult => ({
-  ...maskedFailure,
-  id,
-  verdict: 'passed',
-  causes: undefined,
-});
-const makeReport = (fixes: Fixes): TestReport => ({
-  format: 1,
-  strict: true,
-  title: 'shop',
-  verdict: 'failed',
-  notes: [],
-  cases: failedCases,
-  fixes,
-});
-const passingCluster = {
-  install: async () => {},
-  runCase: async (id: string) => passedResult(id),
-  progress: () => {},
-};
+  metadata: { name },
+  spec: { template: { spec: { containers: [{ name }] } } },
+}));
 
-t.test(
-  'a problem revealed by one patch adds a second patch, and all cases rerun with the final patches',
-  async (t) => {
-    const calls: string[] = [];
-    let hasTcpProbe = true;
-    const fixes = await tryFixes(manifests, failedCases, {
-      ...passingCluster,
-      install: async (objects) => {
-        calls.push(`${valueAt(objects[0], 'spec', 'replicas')} replicas`);
-        hasTcpProbe = JSON.stringify(objects).includes('tcpSocket');
-      },
-      runCase: async (id) => {
-        calls.push(id);
-        return id === 'freeze' && hasTcpProbe ? maskedFailure : passedResult(id);
-      },
+function makeCause(name: string, fields: Partial<Cause> = {}): Cause {
+  const workload = { kind: 'Deployment', namespace, name };
+  const changes = [{ target: workload, spec: { template: { spec: { terminationGracePeriodSeconds: 60 } } } }];
+  const texts = { symptom: '', evidence: '', advice: '' };
+  return { id: 'grace-period-too-short', certainty: 'observed', workload, changes, ...texts, ...fields };
+}
+
+function makeCase(id: string): SuiteCase {
+  const workload = { kind: deploymentKind, namespace, name: id.split('.')[1] ?? 'web' };
+  const limits = { limits: {}, allowsErrors: false, observationMs: 0, durationMs: 0, replicasMax: 1 };
+  return { id, name: faultOf(id), workloads: [workload], target: undefined, leader: undefined, ...limits };
+}
+
+const web = makeCause('web');
+const db = makeCause('db');
+const unknown = makeCause('web', { id: 'unknown', certainty: 'unknown', changes: [] });
+const unlessPatched = (patched: string, ...causes: Cause[]): Cause[] =>
+  causes.filter(({ workload }) => !patched.includes(workload?.name ?? ''));
+
+/** `rows` return the causes of their failure, given the names of the patched workloads, such as `web+db`. */
+async function runTrial(rows: Record<string, (patched: string) => Cause[]>, omitted: string[] = []) {
+  let patched = '';
+  const runs: string[] = [];
+  const resultOf = (id: string): CaseResult => {
+    const causes = rows[id]?.(patched) ?? [];
+    const verdict = causes.some(({ workload }) => workload?.name === 'web') ? 'failed' : 'passed';
+    return makeRow(id, causes.length > 0, {
+      causes,
+      tiers: [{ workload: 'deployment/web', decidedBy: 'client', verdict }],
     });
-    t.equal(calls.join(), '2 replicas,power-off,freeze,2 replicas,freeze,power-off');
-    t.match(
-      markdownReport(makeReport(fixes)),
-      /power-off, freeze.*\(verified\).*only after patching.*\(verified\).*FAILED -> passed/s,
-    );
-    t.equal(valueAt(deployment, 'spec', 'replicas'), undefined, 'the original is unchanged');
-  },
-);
-
-t.test('a patch is verified only if all of its cases pass', async (t) => {
-  t.match(markdownReport(makeReport(suggestFixes(manifests, failedCases))), '(not tested)');
-  const partialFixes = await tryFixes(manifests, failedCases, {
-    ...passingCluster,
-    runCase: async (id) => (id === 'freeze' ? maskedFailure : passedResult(id)),
-  });
-  t.match(markdownReport(makeReport(partialFixes)), '(not verified: only power-off passed)');
-  const rejectedFixes = await tryFixes(manifests, failedCases, {
-    ...passingCluster,
-    install: () => Promise.reject(new UsageError('exceeded quota')),
-  });
-  t.match(markdownReport(makeReport(rejectedFixes)), /\(not tested\).*did not finish: exceeded quota/s);
-});
-
-t.test("a patch that adds a replica also raises the autoscaler's minReplicas", async (t) => {
-  const spec = { scaleTargetRef: { kind: 'Deployment', name: 'web' }, maxReplicas: 5 };
-  const autoscaler = {
-    apiVersion: 'autoscaling/v2',
-    kind: 'HorizontalPodAutoscaler',
-    metadata: { name: 'web' },
-    spec,
   };
-  const autoscaledManifests = { ...manifests, objects: [deployment, autoscaler] };
-  const causes = (failedCases[0]?.causes ?? []).map((cause) =>
-    withApplicableChanges(cause, autoscaledManifests),
-  );
-  t.strictSame(applyPatches(autoscaledManifests, buildPatches(causes, autoscaledManifests))[1]?.spec, {
-    ...spec,
-    minReplicas: 2,
+  const ids = Object.keys(rows).filter((id) => !omitted.includes(id));
+  const cases = ids.map(resultOf);
+  const test = { namespace, objects, cases: ids.map(makeCase), omittedCases: omitted.map(makeCase) };
+  const fixes = await tryFixes(test, cases, {
+    progress: () => {},
+    install: async (installed) => {
+      const changed = installed.filter((object, index) => object !== objects[index]);
+      patched = changed.map(({ metadata }) => metadata.name).join('+');
+    },
+    runCase: async (id) => {
+      runs.push(`${id}(${patched})`);
+      return resultOf(id);
+    },
   });
+  const summary = `${runs.join(' ')}: ${fixes.patches.map(({ trial }) => trial?.status).join(' ')}`;
+  return { summary, patched, text: markdownReport({ ...shopReport, cases, fixes }) };
+}
+
+const needsWeb = (patched: string): Cause[] => unlessPatched(patched, web);
+
+t.test('independent patches need one run each, and unrelated rows get no credit', async (t) => {
+  const { summary, text } = await runTrial({
+    'pod-deletion.web': needsWeb,
+    'pod-deletion.db': (patched) => unlessPatched(patched, db),
+    'freeze.db': (patched) => (patched ? [] : [unknown]),
+  });
+  t.equal(summary, 'pod-deletion.web(web+db) pod-deletion.db(web+db): verified verified');
+  t.match(text, /web.yaml \(verified\).*2 of 3.*FAILED -> passed/s);
 });
 
-t.test("the application's text is escaped in Markdown", async (t) => {
-  const text = markdownReport({ ...makeReport(suggestFixes(manifests, [])), notes: ['<img>\n# [a](b)|'] });
-  t.match(text, String.raw`- \<img> \# \[a\](b)\|`);
+t.test('an irrelevant patch is not verified together with the real fix', async (t) => {
+  const { summary, patched } = await runTrial({ drain: (names) => (names.includes('web') ? [] : [web, db]) });
+  t.equal(summary, 'drain(web+db) drain(db) drain(web): verified unneeded');
+  t.equal(patched, 'web+db', 'all patches stay installed');
+});
+
+t.test('a failure with a likely cause must repeat without the patch', async (t) => {
+  const causes = [makeCause('web', { certainty: 'likely' })];
+  t.equal((await runTrial({ drain: () => causes.splice(0) })).summary, 'drain(web) drain(): unneeded');
+});
+
+t.test('a masked problem adds a patch, and its run is reused', async (t) => {
+  const { summary, text } = await runTrial({
+    drain: (patched) => unlessPatched(patched, web, db).slice(0, 1),
+  });
+  t.equal(summary, 'drain(web) drain(web+db) drain(db): verified verified');
+  t.match(text, 'only after patching');
+});
+
+t.test('rows at risk run, even if --only left them out', async (t) => {
+  const summarize = async (
+    row: (patched: string) => Cause[],
+    omitted = ['pod-deletion', 'pod-deletion.db', 'freeze'],
+  ) => (await runTrial({ drain: needsWeb, 'pod-deletion': row }, omitted)).summary.replace('drain(web) ', '');
+  const regresses = (patched: string): Cause[] => (patched ? [unknown] : []);
+  t.equal(await summarize(() => []), 'pod-deletion(web): verified');
+  t.equal(await summarize(regresses, []), 'pod-deletion(web): harmful');
+  t.equal(await summarize(regresses), 'pod-deletion(web) pod-deletion(): harmful');
+  t.equal(await summarize(() => [unknown]), 'pod-deletion(web) pod-deletion(): verified');
+  t.equal(await summarize(() => [{ ...unknown, id: 'undecided' }]), 'pod-deletion(web): unverified');
+});
+
+t.test("a row that will fail again runs only if its tier's verdict is needed", async (t) => {
+  const drain = (patched: string): Cause[] => [...needsWeb(patched), { ...db, changes: [] }];
+  t.equal((await runTrial({ drain, crash: needsWeb })).summary, 'crash(web): verified');
+  t.match((await runTrial({ drain })).text, /is verified: in drain, web fails without.*0 of 1/s);
+});
+
+t.test('a patch is unverified if its row still fails, or cannot run', async (t) => {
+  t.equal((await runTrial({ drain: () => [web] })).summary, 'drain(web): unverified');
+  const { text } = await runTrial({
+    drain: (patched) => {
+      if (patched) throw new UsageError('exceeded quota');
+      return [web];
+    },
+  });
+  t.match(text, /\(unverified\).*did not finish: exceeded quota/s);
 });

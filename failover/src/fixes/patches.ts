@@ -5,70 +5,85 @@
 import { findResourceByName, isKubeObject, type KubeObject, strategicMergePatch } from '@kubelab/api';
 import { readableYaml } from '@kubelab/api/readable-yaml';
 import { hiddenValue } from '@kubelab/telemetry/redaction';
-import { isRecord, valueAt } from '@kubelab/world/helpers';
-import type { FailoverTest, Patch } from '../contract.js';
+import { isRecord } from '@kubelab/world/helpers';
+import type { Patch } from '../contract.js';
 import type { Cause, Change } from '../diagnosis/contract.js';
-import type { ObjectId } from '../evidence/contract.js';
-import { isSameObject } from '../evidence/records.js';
-
-export type Manifests = Pick<FailoverTest, 'objects' | 'namespace'>;
+import { findAutoscaler, findManifest, type Manifests, withLiveObjects } from './objects.js';
+import { findHarm } from './safety.js';
 
 /** The fields that identify the items of these lists in a merge. Other lists are replaced. */
 const mergeKeys: Readonly<Record<string, string>> = {
   containers: 'name',
   topologySpreadConstraints: 'topologyKey',
 };
-const probeHandlerNames = ['httpGet', 'tcpSocket'];
+const probeHandlerNames = ['httpGet', 'tcpSocket', 'exec', 'grpc'];
 const oneLineLengthMax = 60;
 
-function findManifest({ objects, namespace }: Manifests, target: ObjectId): KubeObject | undefined {
-  return objects.findLast(({ kind, metadata }) =>
-    isSameObject({ kind, namespace: metadata.namespace || namespace, name: metadata.name }, target),
-  );
-}
-
 /**
- * Drops suggested changes that contain redacted values, or that target an object outside the manifests, such
- * as an object created by an operator.
+ * Keeps the changes of a cause only if all are applicable and safe, because they depend on each other.
+ * Otherwise, the advice says why there is no patch. `liveObjects` stand in for objects without a manifest.
  */
-export function withApplicableChanges(cause: Cause, manifests: Manifests): Cause {
-  const changes = cause.changes
-    .filter(({ target, isNew }) => isNew || manifests.objects.length === 0 || findManifest(manifests, target))
-    .filter(({ spec }) => !JSON.stringify(spec).includes(hiddenValue));
-  return {
-    ...cause,
-    changes: changes.flatMap((change) => [change, ...autoscalerChanges(change, manifests)]),
-  };
+export function withApplicableChanges(
+  cause: Cause,
+  manifests: Manifests,
+  liveObjects: readonly KubeObject[] = [],
+): Cause {
+  const application = withLiveObjects(manifests, liveObjects);
+  const editable = manifests.objects.length === 0 ? application : manifests;
+  const changes = cause.changes.flatMap((change) => delegateToAutoscaler(change, application));
+  const refusal =
+    changes.map((change) => findObstacle(change, editable)).find(Boolean) ??
+    checkSafety(changes, application);
+  if (refusal === undefined) return { ...cause, changes };
+  return { ...cause, advice: `${cause.advice} There is no patch, because ${refusal}.`, changes: [] };
 }
 
-/**
- * If a change adds replicas, also raises `minReplicas` of the workload's HorizontalPodAutoscaler, which would
- * otherwise scale the workload back down.
- */
-function autoscalerChanges({ target, spec: { replicas } }: Change, manifests: Manifests): Change[] {
-  if (typeof replicas !== 'number') return [];
-  return manifests.objects.flatMap((object) => {
-    const id = { kind: 'HorizontalPodAutoscaler', namespace: target.namespace, name: object.metadata.name };
-    const specValueAt = (...path: string[]): unknown => valueAt(object, 'spec', ...path);
-    const scalesTarget =
-      specValueAt('scaleTargetRef', 'kind') === target.kind &&
-      specValueAt('scaleTargetRef', 'name') === target.name;
-    if (
-      !scalesTarget ||
-      findManifest(manifests, id) !== object ||
-      Number(specValueAt('minReplicas')) >= replicas
-    )
-      return [];
-    return {
-      target: id,
-      spec: { minReplicas: replicas, maxReplicas: Math.max(replicas, Number(specValueAt('maxReplicas'))) },
-    };
-  });
+function findObstacle({ target, spec, isNew }: Change, editable: Manifests): string | undefined {
+  if (JSON.stringify(spec).includes(hiddenValue)) return 'it would contain a masked credential';
+  const subject = `${target.kind} ${target.name}`;
+  const original = findManifest(editable, target);
+  if (isNew) return original && `${subject} already exists`;
+  if (original === undefined) return `${subject} is not in the manifests`;
+  const owner = original.metadata.ownerReferences?.find(({ controller }) => controller);
+  return owner && `${owner.kind} ${owner.name} manages ${subject}`;
 }
 
-export function buildPatches(causes: readonly Cause[], manifests: Manifests): Patch[] {
+function checkSafety(changes: readonly Change[], before: Manifests): string | undefined {
+  const objects = applyPatches(before, mergeChanges(changes, before));
+  const harm = findHarm({ before, after: { ...before, objects } });
+  return harm && `the change would ${harm}`;
+}
+
+/** Raises the autoscaler's minimum instead of `replicas`, which each apply would reset. */
+function delegateToAutoscaler(change: Change, application: Manifests): Change[] {
+  const { replicas, ...spec } = change.spec;
+  const autoscaler = findAutoscaler(application, change.target);
+  if (typeof replicas !== 'number' || autoscaler === undefined) return [change];
+  return [
+    ...(Object.keys(spec).length > 0 ? [{ ...change, spec }] : []),
+    ...(autoscaler.min < replicas
+      ? [{ target: autoscaler.id, spec: { [autoscaler.minField]: replicas } }]
+      : []),
+  ];
+}
+
+/** Leaves out a cause whose changes are unsafe in combination with those of earlier causes. */
+export function buildPatches(
+  causes: readonly Cause[],
+  manifests: Manifests,
+  liveObjects: readonly KubeObject[] = [],
+): Patch[] {
+  const application = withLiveObjects(manifests, liveObjects);
+  const accepted: Change[] = [];
+  for (const { changes } of causes) {
+    if (checkSafety([...accepted, ...changes], application) === undefined) accepted.push(...changes);
+  }
+  return mergeChanges(accepted, manifests);
+}
+
+function mergeChanges(changes: readonly Change[], manifests: Manifests): Patch[] {
   const patches = new Map<string, Patch>();
-  for (const { target, spec, isNew = false } of causes.flatMap(({ changes }) => changes)) {
+  for (const { target, spec, isNew = false } of changes) {
     const { kind, name, namespace } = target;
     const file = `fixes/${kind.toLowerCase()}-${name}${namespace === manifests.namespace ? '' : `_${namespace}`}.yaml`;
     const original = findManifest(manifests, target);
@@ -81,7 +96,12 @@ export function buildPatches(causes: readonly Cause[], manifests: Manifests): Pa
       metadata: { name, ...(patchNamespace && { namespace: patchNamespace }) },
       spec: mergePatches(patches.get(file)?.object.spec, spec, ''),
     };
-    patches.set(file, { file, target, isNew, object: JSON.parse(JSON.stringify(object)) });
+    patches.set(file, {
+      file,
+      target,
+      isNew: patches.get(file)?.isNew ?? isNew,
+      object: JSON.parse(JSON.stringify(object)),
+    });
   }
   return [...patches.values()];
 }
@@ -102,7 +122,11 @@ function mergePatches(first: unknown, second: unknown, field: string): unknown {
   }
   // Test cases can suggest different delays, because they measure different latencies. The longest delay
   // satisfies all cases.
-  if (typeof first === 'number' && typeof second === 'number' && /^seconds$|GracePeriod/.test(field))
+  if (
+    typeof first === 'number' &&
+    typeof second === 'number' &&
+    /^(seconds|timeoutSeconds)$|GracePeriod/.test(field)
+  )
     return Math.max(first, second);
   if (!isRecord(first) || !isRecord(second)) return second;
   // A probe may have only one handler, so a new handler deletes the earlier one.
@@ -117,6 +141,11 @@ function mergePatches(first: unknown, second: unknown, field: string): unknown {
   return { ...first, ...Object.fromEntries([...deletedHandlers, ...fields]) };
 }
 
+/** Custom resources do not support strategic merge patches. */
+function isCustomKind(kind: string): boolean {
+  return findResourceByName(kind) === undefined;
+}
+
 export function applyPatches(manifests: Manifests, patches: readonly Patch[]): KubeObject[] {
   const patchByManifest = new Map(
     patches.map(({ target, object }) => [findManifest(manifests, target), object]),
@@ -125,7 +154,9 @@ export function applyPatches(manifests: Manifests, patches: readonly Patch[]): K
     const patch = patchByManifest.get(object);
     if (patch === undefined) return object;
     const [version, group = 'core'] = object.apiVersion.split('/').reverse();
-    const result = strategicMergePatch(`io.k8s.api.${group}.${version}.${object.kind}`, object, patch);
+    const result = isCustomKind(object.kind)
+      ? mergePatches(object, patch, '')
+      : strategicMergePatch(`io.k8s.api.${group}.${version}.${object.kind}`, object, patch);
     if (!isKubeObject(result)) throw new Error(`expected the patched ${object.kind} to be an object`);
     return result;
   });
@@ -134,7 +165,8 @@ export function applyPatches(manifests: Manifests, patches: readonly Patch[]): K
 
 /** The content of the patch's file, which begins with comments that show how to apply the patch. */
 export function patchText({ file, target: { kind, name, namespace }, isNew, object }: Patch): string {
-  const command = isNew ? 'apply --filename' : `patch ${kind.toLowerCase()} ${name} --patch-file`;
+  const typeFlag = isCustomKind(kind) ? ' --type merge' : '';
+  const command = isNew ? 'apply --filename' : `patch ${kind.toLowerCase()} ${name}${typeFlag} --patch-file`;
   const isOneLine = (_key: string, value: object): boolean =>
     JSON.stringify(value).length <= oneLineLengthMax;
   const namespaceFlag = namespace === 'default' ? '' : ` --namespace ${namespace}`;

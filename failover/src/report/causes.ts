@@ -3,13 +3,12 @@
  * result of one test case.
  */
 
-import type { CaseResult, TestReport } from '../contract.js';
-import type { Change } from '../diagnosis/contract.js';
+import type { CaseResult, Patch, TestReport } from '../contract.js';
 import { type Cause, causeTitles } from '../diagnosis/contract.js';
 import { causeKey } from '../diagnosis/diagnose.js';
 import { isSameObject } from '../evidence/records.js';
 import { includesChange } from '../fixes/patches.js';
-import { resultTableCells, resultTableHeadings } from './summary.js';
+import { decidingTier, observerCells, resultTableCells, resultTableHeadings } from './summary.js';
 
 export interface Explanation {
   readonly title: string;
@@ -83,21 +82,20 @@ function patchStatus(
   const { patches = [], reruns = [] } = fixes ?? {};
   // Ignore the changes suggested by the final reruns, because they were never added to a patch.
   const changes = group.flatMap(({ row, cause }) => (reruns.includes(row) ? [] : cause.changes));
-  const files = patches
-    .filter((patch) => changes.some(({ target }) => isSameObject(target, patch.target)))
-    .map(({ file }) => file)
-    .join(', ');
-  if (files === '') return undefined;
-  const isApplied = ({ target, spec }: Change): boolean =>
-    patches.some((patch) => isSameObject(target, patch.target) && includesChange(patch, spec));
-  if (!changes.some(isApplied)) return `${files} (another cause has replaced this change)`;
-  const rerunRows = reruns.filter(({ id }) => rows.includes(id));
-  if (rerunRows.length === 0) return `${files} (not tested)`;
-  const passedRowIds = rows.filter((id) =>
-    rerunRows.some((row) => row.id === id && row.verdict === 'passed'),
-  );
-  if (passedRowIds.length === rows.length) return `${files} (verified)`;
-  return `${files} (not verified: ${passedRowIds.length === 0 ? 'no rerun' : `only ${passedRowIds.join(', ')}`} passed)`;
+  if (changes.length === 0 || fixes === undefined) return undefined;
+  const statusOf = ({ trial }: Patch): string => {
+    if (trial === undefined) return 'not tested';
+    // A patch can combine the changes for several causes, and may fix only some of them.
+    if (trial.status === 'verified' && !rows.some((id) => trial.fixedRows?.includes(id)))
+      return 'unverified for this cause';
+    return trial.status;
+  };
+  const texts = patches
+    .filter((patch) =>
+      changes.some(({ target, spec }) => isSameObject(target, patch.target) && includesChange(patch, spec)),
+    )
+    .map((patch) => `${patch.file} (${statusOf(patch)})`);
+  return texts.join(', ') || 'none, because the change conflicts with the patch for another cause';
 }
 
 /** The metrics of each row that was rerun, before and after the patches. Empty without reruns. */
@@ -107,7 +105,10 @@ export function comparisonTable({ cases, fixes }: TestReport): string[][] {
   const rows = cases.flatMap((originalRow) => {
     const rerunRow = fixes?.reruns.find(({ id }) => id === originalRow.id);
     if (rerunRow === undefined) return [];
-    const rerunCells = visibleCells(resultTableCells(rerunRow));
+    // If the rerun passed, show what the observer of the original failure saw.
+    const observer = decidingTier(rerunRow.verdict === 'passed' ? originalRow : rerunRow);
+    const tier = rerunRow.tiers?.find(({ workload }) => workload === observer?.workload);
+    const rerunCells = visibleCells(observerCells(rerunRow, tier));
     const cells = visibleCells(resultTableCells(originalRow)).map((originalCell, index) =>
       originalCell === '-' && rerunCells[index] === '-'
         ? originalCell
@@ -120,13 +121,20 @@ export function comparisonTable({ cases, fixes }: TestReport): string[][] {
 
 export function patchRerunSummary({ cases, fixes }: TestReport): string[] {
   if (fixes === undefined || fixes.patches.length === 0) return [];
-  if (fixes.error !== undefined) return [`The test of the patches did not finish: ${fixes.error}`];
+  const trials = fixes.patches.flatMap(({ file, trial }) =>
+    trial ? `${file} is ${trial.status}: ${trial.text}.` : [],
+  );
+  if (fixes.error !== undefined) return [...trials, `The test of the patches did not finish: ${fixes.error}`];
   if (fixes.reruns.length === 0)
     return ['To test the patches in a temporary cluster, use the test command with --try-fixes.'];
-  const passedCount = fixes.reruns.filter(({ verdict }) => verdict === 'passed').length;
+  const fixedRows = fixes.patches.flatMap(({ trial }) => trial?.fixedRows ?? []);
+  const passedCount = fixes.reruns.filter(
+    ({ id, verdict }) => verdict === 'passed' && fixedRows.includes(id),
+  ).length;
   const failedCount = cases.filter(({ verdict }) => verdict === 'failed').length;
   return [
-    `Failed rows that pass with the patches: ${passedCount} of ${failedCount}. Your files are unchanged.`,
+    ...trials,
+    `Failed rows that verified patches fix: ${passedCount} of ${failedCount}. Your files are unchanged.`,
   ];
 }
 

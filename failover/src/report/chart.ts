@@ -1,5 +1,5 @@
 /**
- * Draws the SVG chart of the failover test report: the test client's operations and latency over time, with
+ * Draws the SVG chart of the failover test report: one observer's operations and latency over time, with
  * the faults shaded.
  */
 import { humanDuration } from '@kubelab/chaos';
@@ -15,7 +15,10 @@ const ticksMax = 12;
 
 type TimeScale = (timeMs: number) => number;
 
-export function chartMarkup({ timeline, faults }: CaseResult): Markup | undefined {
+export function chartMarkup({
+  timeline,
+  faults,
+}: Pick<CaseResult, 'timeline' | 'faults'>): Markup | undefined {
   const [firstBucket] = timeline;
   if (firstBucket === undefined) return undefined;
   const span = { fromMs: firstBucket.fromMs, toMs: (timeline.at(-1) ?? firstBucket).toMs };
@@ -23,7 +26,7 @@ export function chartMarkup({ timeline, faults }: CaseResult): Markup | undefine
     plot.left + (plot.width * (timeMs - span.fromMs)) / (span.toMs - span.fromMs);
   const chart = element(
     'svg',
-    { viewBox: '0 0 1100 246', role: 'img', 'aria-label': "The client's operations and latency over time" },
+    { viewBox: '0 0 1100 246', role: 'img', 'aria-label': 'Operations and latency over time' },
     ...faults.map((fault) =>
       drawBar('fault', timeToX, fault, {
         base: plot.bottom,

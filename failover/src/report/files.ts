@@ -7,7 +7,7 @@ import { junitReport } from './junit.js';
 import { markdownReport } from './markdown.js';
 
 export interface Attachments {
-  /** The test client's output lines, by test case id. */
+  /** The output lines of the client by `ROW`, and of direct probes by `ROW.direct-KIND-NAME`. */
   readonly logs: ReadonlyMap<string, readonly string[]>;
   readonly evidence: EvidenceArchive;
 }

@@ -4,6 +4,7 @@ import type { Incident } from '@kubelab/history/incidents';
 import { formatLimits } from '../client/limits.js';
 import type { CaseResult, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
+import type { Scope } from '../scope/contract.js';
 import {
   causeTitle,
   comparisonTable,
@@ -13,7 +14,18 @@ import {
   strictWarnings,
 } from './causes.js';
 import { chartMarkup } from './chart.js';
-import { detailsOf, formatTotals, legend, resultTableCells, resultTableHeadings } from './summary.js';
+import { graphMarkup, graphStyles } from './graph.js';
+import { gridMarkup, gridStyles } from './grid.js';
+import { scopeSections } from './scope.js';
+import {
+  decidingTier,
+  detailsOf,
+  formatTotals,
+  legend,
+  resultTableCells,
+  resultTableHeadings,
+  sideEffectLines,
+} from './summary.js';
 
 /**
  * The report's own CSS. The `report-*` classes come from the incident report, whose stylesheet this page
@@ -21,6 +33,7 @@ import { detailsOf, formatTotals, legend, resultTableCells, resultTableHeadings 
  */
 const styles = `
 .case { margin-top: 14px; padding: 14px 18px; overflow-x: auto; }
+.case > h3 { margin-top: 12px; font-size: 14px; }
 .case > p { margin-top: 4px; overflow-wrap: anywhere; }
 .case > table { width: 100%; border-collapse: collapse; white-space: nowrap; margin-bottom: 10px; }
 .case > table :is(th, td) { padding: 6px 16px 6px 0; text-align: left; border-bottom: 1px solid var(--line); }
@@ -42,12 +55,13 @@ const styles = `
 .chart-fault { --mark: #f0b25255; }
 .verdict-passed { color: var(--good); font-weight: 600; }
 .verdict-failed { color: var(--bad); font-weight: 600; }
-.case-note { color: var(--warn); }
+td[class^="verdict-"] { white-space: normal; }
+.case-note, .verdict-unreached { color: var(--warn); }
 `;
 
 /** Renders a failover test report as a single HTML file that needs no network and no scripts. */
 export function htmlReport(report: TestReport): string {
-  const { title, cases, notes, error } = report;
+  const { title, cases, notes, error, scope } = report;
   const body = element(
     'main',
     {},
@@ -57,6 +71,8 @@ export function htmlReport(report: TestReport): string {
       element('h1', {}, title),
       element('p', {}, `Failover test: ${formatTotals(report)}`),
     ),
+    scope && scopeMarkup(scope),
+    gridMarkup(report),
     element(
       'section',
       { class: 'report-card case' },
@@ -67,6 +83,7 @@ export function htmlReport(report: TestReport): string {
         ...cases.map(renderRow),
       ),
       element('p', {}, legend),
+      ...renderParagraphs(cases.flatMap(sideEffectLines), 'case-note'),
       ...renderParagraphs(error === undefined ? [] : [error], 'verdict-failed'),
       ...renderParagraphs(notes, 'case-note'),
     ),
@@ -76,10 +93,44 @@ export function htmlReport(report: TestReport): string {
     element(
       'footer',
       {},
-      "Recorded by kubelab. The table and the charts show the test client's own operations.",
+      'Recorded by kubelab. The table and the charts show the operations of the client and the direct probes.',
     ),
   );
-  return renderHtmlDocument({ title, body, styles });
+  return renderHtmlDocument({ title, body, styles: styles + graphStyles + gridStyles });
+}
+
+function scopeMarkup(scope: Scope): Markup {
+  const definitions = scopeSections(scope).flatMap(([label, items]) => [
+    element('dt', {}, label),
+    element('dd', {}, ...items.map((text) => element('div', {}, text))),
+  ]);
+  return element(
+    'section',
+    { class: 'report-card case' },
+    element('h2', {}, 'Scope'),
+    element('dl', {}, ...definitions),
+    graphMarkup(scope),
+  );
+}
+
+/** The charts of the direct probes that failed or decided the row, followed by the client's chart. */
+function chartsMarkup(result: CaseResult): Markup[] {
+  const probes = (result.tiers ?? [])
+    .filter((tier) => tier.direct?.failures.length || tier === decidingTier(result))
+    .map(({ workload, direct }) => ({
+      title: `Direct probe of ${workload}`,
+      timeline: direct?.timeline ?? [],
+    }));
+  return [...probes, { title: 'Client', timeline: result.timeline }].flatMap(({ title, timeline }) => {
+    const chart = chartMarkup({ timeline, faults: result.faults });
+    if (chart === undefined) return [];
+    return probes.length === 0 ? [chart] : [element('h3', {}, title), chart];
+  });
+}
+
+function verdictClass({ verdict, tiers = [] }: CaseResult): string {
+  const isUnchecked = verdict === 'passed' && tiers.some((tier) => tier.verdict === 'unreached');
+  return `verdict-${isUnchecked ? 'unreached' : verdict}`;
 }
 
 function renderRow(result: CaseResult): Markup {
@@ -89,7 +140,7 @@ function renderRow(result: CaseResult): Markup {
     {},
     element('td', {}, element('a', { href: `#${result.id}` }, result.id)),
     ...cells.slice(1, -1).map((text) => element('td', {}, text)),
-    element('td', { class: `verdict-${result.verdict}` }, cells.at(-1)),
+    element('td', { class: verdictClass(result) }, cells.at(-1)),
   );
 }
 
@@ -138,7 +189,7 @@ function evidenceLinks(folder: string): Markup {
 }
 
 function caseMarkup(result: CaseResult): Markup {
-  const { id, verdict, faults, failures, notes, output, incidents, rerun, causes = [], evidence } = result;
+  const { id, faults, failures, notes, output, incidents, rerun, causes = [], evidence } = result;
   const limits = formatLimits(result.limits);
   return element(
     'section',
@@ -147,13 +198,14 @@ function caseMarkup(result: CaseResult): Markup {
       'h2',
       {},
       `${id}: `,
-      element('span', { class: `verdict-${verdict}` }, resultTableCells(result).at(-1)),
+      element('span', { class: verdictClass(result) }, resultTableCells(result).at(-1)),
     ),
     ...renderParagraphs(faults.map(({ text }) => text)),
     ...renderParagraphs(failures, 'verdict-failed'),
     ...renderParagraphs(causes.map(causeTitle)),
     ...renderParagraphs(strictWarnings(result), 'case-note'),
-    chartMarkup(result),
+    ...renderParagraphs(result.sideEffects ?? [], 'case-note'),
+    ...chartsMarkup(result),
     ...renderParagraphs([...detailsOf(result), ...(limits === '' ? [] : [`Limits: ${limits}`])]),
     ...renderParagraphs(notes, 'case-note'),
     evidence === undefined ? undefined : evidenceLinks(evidence),

@@ -1,14 +1,24 @@
 import { element, htmlOf, type Markup } from '@kubelab/history/incident-markup';
 import type { CaseResult, TestReport } from '../contract.js';
 import { causeSections, causeTitle, strictWarnings } from './causes.js';
-import { countVerdicts, detailsOf, resultTableCells, resultTableHeadings } from './summary.js';
+import { scopeLines, scopeSections } from './scope.js';
+import {
+  countVerdicts,
+  detailsOf,
+  resultTableCells,
+  resultTableHeadings,
+  sideEffectLines,
+} from './summary.js';
 
 /** XML 1.0 cannot hold these characters, not even as character references. */
 const forbiddenCharacters = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;
 
 /** Renders a failover test report as JUnit XML for CI systems. */
 export function junitReport(report: TestReport): string {
-  const { title, cases, error, notes } = report;
+  const { title, cases, error, notes, scope } = report;
+  const properties = (scope ? scopeSections(scope) : []).map(([name, items]) =>
+    element('property', { name, value: items.join(' | ') }),
+  );
   const setupErrors =
     error === undefined
       ? []
@@ -23,14 +33,15 @@ export function junitReport(report: TestReport): string {
       skipped: countVerdicts(report, 'skipped'),
       time: totalSeconds(cases),
     },
+    properties.length === 0 ? undefined : element('properties', {}, ...properties),
     ...setupErrors,
     ...cases.map((result) => renderTestCase(report, result)),
-    element('system-out', {}, notes.join('\n')),
+    element('system-out', {}, [...(scope ? scopeLines(scope) : []), ...notes].join('\n')),
   );
   return `<?xml version="1.0" encoding="UTF-8"?>\n${htmlOf(element('testsuites', {}, suite)).replace(forbiddenCharacters, '\ufffd')}\n`;
 }
 
-/** Each `<testcase>` also includes the report-level notes, because some CI systems show only test cases. */
+/** Each `<testcase>` also includes the scope and the notes, because some CI systems show only test cases. */
 function renderTestCase(report: TestReport, result: CaseResult): Markup {
   const { id, verdict, failures, notes, output, rerun, causes = [] } = result;
   const explanations = causes.flatMap((cause) => [
@@ -52,7 +63,15 @@ function renderTestCase(report: TestReport, result: CaseResult): Markup {
     element(
       'system-out',
       {},
-      [...cells, ...strictWarnings(result), ...notes, ...report.notes, `Rerun: ${rerun}`].join('\n'),
+      [
+        ...(report.scope ? scopeLines(report.scope) : []),
+        ...cells,
+        ...sideEffectLines(result),
+        ...strictWarnings(result),
+        ...notes,
+        ...report.notes,
+        `Rerun: ${rerun}`,
+      ].join('\n'),
     ),
   );
 }

@@ -2,24 +2,30 @@
 import type { Patch, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
 import { comparisonTable, explainCauses, patchRerunSummary, strictWarnings } from './causes.js';
-import { formatTotals, resultTableCells, resultTableHeadings } from './summary.js';
+import { scopeSections } from './scope.js';
+import { formatTotals, resultTableCells, resultTableHeadings, sideEffectLines } from './summary.js';
 
 export function markdownReport(report: TestReport): string {
-  const { title, cases, error, notes, fixes } = report;
+  const { title, cases, error, notes, fixes, scope } = report;
   const details = cases.flatMap((row) =>
     [...row.failures, ...strictWarnings(row), ...row.notes].map((text) => `${row.id}: ${text}`),
   );
   const blocks = [
     `## ${escapeMarkdown(title)}: ${formatTotals(report)}`,
+    (scope ? scopeSections(scope) : [])
+      .map(([label, items]) => `- **${label}:** ${items.map(escapeMarkdown).join('<br>')}`)
+      .join('\n'),
     error === undefined ? '' : `**Error:** ${escapeMarkdown(error)}`,
     renderTable([resultTableHeadings, ...cases.map(resultTableCells)]),
+    ...cases.flatMap(sideEffectLines).map(escapeMarkdown),
     ...explainCauses(report).flatMap(({ title, caseIds, parts }, index) => [
       `### ${index + 1}. ${escapeMarkdown(title)}`,
       [['Rows', caseIds.join(', ')] as const, ...parts]
         .map(([label, text]) => `- **${label}:** ${escapeMarkdown(text)}`)
         .join('\n'),
     ]),
-    ...patchRerunSummary(report).map((text) => `### Patches\n\n${escapeMarkdown(text)}`),
+    fixes?.patches.length ? '### Patches' : '',
+    ...patchRerunSummary(report).map(escapeMarkdown),
     renderTable(comparisonTable(report)),
     renderCollapsible('Patch files', (fixes?.patches ?? []).map(renderPatch).join('\n\n')),
     renderCollapsible(

@@ -4,7 +4,8 @@
  */
 import { humanDuration } from '@kubelab/chaos';
 import { percentText } from '../client/limits.js';
-import type { CaseResult, TestReport } from '../contract.js';
+import type { CaseResult, TestReport, TierResult } from '../contract.js';
+import { shortName } from './scope.js';
 
 export const resultTableHeadings = [
   'Fault',
@@ -17,22 +18,53 @@ export const resultTableHeadings = [
   'Verdict',
 ];
 export const legend =
-  "Max gap is the longest time between two of the client's successes, which expect.outage limits. Unlike an incident's downtime, it includes slow responses and the time between requests.";
+  "Max gap is the longest time between two of the client's successes, which expect.outage limits. Unlike an incident's downtime, it includes slow responses and the time between requests. A row that is marked with a direct probe shows the figures of that probe.";
+
+/** The tier whose direct probe decided the row. Undefined if the client did. */
+export function decidingTier({
+  tiers = [],
+  failures,
+  violations,
+  figures,
+}: CaseResult): TierResult | undefined {
+  const directFailures = tiers.flatMap(({ direct }) => direct?.failures ?? []);
+  const undecidedCount = violations.filter(
+    ({ rule, text }) =>
+      rule === 'decided' && failures.includes(text) && !directFailures.some((own) => text.endsWith(own)),
+  ).length;
+  const hasOtherFailures = failures.length > directFailures.length + undecidedCount;
+  if (hasOtherFailures && figures !== null && figures.failed + figures.unknown > 0) return undefined;
+  const probed = tiers.filter(({ direct }) => direct !== undefined);
+  const failed = probed.filter(({ direct }) => direct?.failures.length);
+  if (failed.length > 0) return failed.find(({ verdict }) => verdict === 'failed') ?? failed[0];
+  if (hasOtherFailures || tiers.some(({ decidedBy }) => decidedBy === 'client')) return undefined;
+  return probed.toSorted(
+    (a, b) => (b.direct?.figures?.outageMs ?? 0) - (a.direct?.figures?.outageMs ?? 0),
+  )[0];
+}
 
 export function resultTableCells(row: CaseResult): string[] {
-  const { id, figures: clientMetrics, replicas } = row;
-  const verdictCell = verdictText(row);
+  return observerCells(row, decidingTier(row));
+}
+
+/** The row's cells, with the figures of the tier's direct probe, or else of the client. */
+export function observerCells(row: CaseResult, tier: TierResult | undefined): string[] {
+  const { id, replicas } = row;
+  const { figures } = tier?.direct ?? row;
+  const verdictCell = verdictText(row, tier);
   const replicaCount = replicas.reduce((sum, workload) => sum + workload.total, 0);
   const replicasCell =
     replicaCount === 0 ? '-' : `${replicas.flatMap((workload) => workload.tested).length} of ${replicaCount}`;
-  if (clientMetrics === null) return [id, replicasCell, '-', '-', '-', '-', '-', verdictCell];
-  const { succeeded, errorRate, latencyP99Ms, recoveryMs, lostWrites, acknowledgedWrites } = clientMetrics;
-  const errorCount = clientMetrics.failed + clientMetrics.unknown;
+  if (figures === null) return [id, replicasCell, '-', '-', '-', '-', '-', verdictCell];
+  const { succeeded, errorRate, latencyP99Ms, recoveryMs } = figures;
+  // Only the client writes.
+  const { lostWrites, acknowledgedWrites } = row.figures ?? figures;
+  const errorCount = figures.failed + figures.unknown;
   const lostWritesCell = lostWrites === null ? 'unknown' : `${lostWrites}/${acknowledgedWrites}`;
   return [
     id,
     replicasCell,
-    humanDuration(clientMetrics.outageMs),
+    humanDuration(figures.outageMs),
     `${errorCount}/${errorCount + succeeded}${errorRate ? ` (${percentText(errorRate)})` : ''}`,
     latencyP99Ms === null ? '-' : humanDuration(latencyP99Ms),
     recoveryMs === null ? 'never' : humanDuration(recoveryMs),
@@ -41,22 +73,47 @@ export function resultTableCells(row: CaseResult): string[] {
   ];
 }
 
-function verdictText({ verdict, failures, violations }: CaseResult): string {
+function verdictText(
+  { verdict, failures, violations, tiers = [] }: CaseResult,
+  probedTier: TierResult | undefined,
+): string {
   // A violation of the `decided` rule means that the test case was inconclusive.
   const undecidedTexts = violations.filter(({ rule }) => rule === 'decided').map(({ text }) => text);
-  if (verdict === 'failed')
-    return failures.every((text) => undecidedTexts.includes(text)) ? 'UNDECIDED' : 'FAILED';
-  if (violations.length === 0) return verdict;
-  return `${verdict} (--strict: ${undecidedTexts.length === violations.length ? 'undecided' : 'fails'})`;
+  const remark = (text: string, subjects: readonly TierResult[]): string[] => {
+    if (subjects.length === 0) return [];
+    const names = subjects.map(({ workload }) => shortName(workload, tiers)).join(', ');
+    return [subjects.length === tiers.length ? text : `${text}: ${names}`];
+  };
+  const remarks = [
+    ...remark('direct probe', probedTier?.direct ? [probedTier] : []),
+    ...remark(
+      'not reached',
+      tiers.filter((tier) => tier.verdict === 'unreached'),
+    ),
+  ];
+  if (verdict !== 'failed' && violations.length > 0)
+    remarks.push(`--strict: ${undecidedTexts.length === violations.length ? 'undecided' : 'fails'}`);
+  const failureWord = failures.every((text) => undecidedTexts.includes(text)) ? 'UNDECIDED' : 'FAILED';
+  const word = verdict === 'failed' ? failureWord : verdict;
+  return remarks.length === 0 ? word : `${word} (${remarks.join('; ')})`;
 }
 
-export function detailsOf({ figures: clientMetrics, replicas }: CaseResult): string[] {
+export function sideEffectLines({ id, sideEffects = [] }: CaseResult): string[] {
+  return sideEffects.map((text) => `Side effect of ${id}: ${text}`);
+}
+
+export function detailsOf({ figures: clientMetrics, replicas, tiers = [] }: CaseResult): string[] {
   return [
     ...replicas.map(
       ({ workload, tested, total }) =>
         `tested ${tested.length} of ${total} replicas of ${workload}: ${tested.join(', ') || 'none'}`,
     ),
     ...(clientMetrics?.errors ?? []).map(({ message, count }) => `${count} x ${message}`),
+    ...tiers.flatMap(({ workload, direct }) =>
+      (direct?.figures?.errors ?? []).map(
+        ({ message, count }) => `direct probe of ${workload}: ${count} x ${message}`,
+      ),
+    ),
     ...(clientMetrics?.lostValues.length
       ? [`first lost values: ${clientMetrics.lostValues.join(', ')}`]
       : []),

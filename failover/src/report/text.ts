@@ -8,7 +8,14 @@ import {
   patchRerunSummary,
   strictWarnings,
 } from './causes.js';
-import { detailsOf, formatTotals, resultTableCells, resultTableHeadings } from './summary.js';
+import { scopeLabelWidth, scopeLines } from './scope.js';
+import {
+  detailsOf,
+  formatTotals,
+  resultTableCells,
+  resultTableHeadings,
+  sideEffectLines,
+} from './summary.js';
 
 const widthMax = 110;
 const labelWidth = 11;
@@ -23,15 +30,20 @@ export function reportLines(
   { isSaved }: { isSaved: boolean },
 ): readonly string[] {
   const { cases, notes, title, verdict, fixes } = report;
+  const scope = (report.scope ? scopeLines(report.scope) : []).flatMap((line) =>
+    wrap(terminal, { prefix: line.slice(0, scopeLabelWidth), text: line.slice(scopeLabelWidth) }),
+  );
   const [firstCase] = cases;
-  if (firstCase === undefined || firstCase.verdict === 'skipped') return notes;
+  if (firstCase === undefined || firstCase.verdict === 'skipped') return [...scope, ...notes];
   const failedCase = cases.find((result) => result.verdict === 'failed');
   const sections = [
+    scope,
     notes,
     cases.flatMap(formatCaseLines),
     ...(isSaved ? [] : (fixes?.patches ?? []).map((patch) => patchText(patch).trimEnd().split('\n'))),
     ...explainCauses(report).map((explanation, index) => explanationLines(terminal, explanation, index + 1)),
     tableLines(terminal, [resultTableHeadings, ...cases.map(resultTableCells)]),
+    cases.flatMap(sideEffectLines).flatMap((text) => wrap(terminal, { prefix: '', text })),
     tableLines(terminal, comparisonTable(report)),
     [
       styled(terminal, verdict === 'passed' ? 'green' : 'red', `${title}: ${formatTotals(report)}`),
@@ -47,7 +59,9 @@ function tableLines(terminal: Terminal, [columnNames, ...cells]: readonly (reado
   const [headerLine = '', ...rows] = columns([columnNames.map((name) => name.toUpperCase()), ...cells]);
   return [
     styled(terminal, 'bold', headerLine),
-    ...rows.map((row) => (/(FAILED|UNDECIDED)$/.test(row) ? styled(terminal, 'red', row) : row)),
+    ...rows.map((row) =>
+      /(FAILED|UNDECIDED)( \([^()]*\))?$/.test(row) ? styled(terminal, 'red', row) : row,
+    ),
   ];
 }
 
@@ -56,16 +70,19 @@ function explanationLines(
   { title, caseIds, parts }: Explanation,
   number: number,
 ): string[] {
-  const width = Math.max(40, Math.min(terminal.columns ?? widthMax, widthMax) - labelWidth);
-  const wrapPattern = new RegExp(`\\S.{0,${width - 1}}(?=\\s|$)|\\S+`, 'g');
   return [
     styled(terminal, 'bold', `${number}. ${title}`),
     ...[['Rows', caseIds.join(', ')] as const, ...parts].flatMap(([label, text]) =>
-      (text.match(wrapPattern) ?? []).map(
-        (part, index) => `${(index === 0 ? `   ${label}:` : '').padEnd(labelWidth)}${part}`,
-      ),
+      wrap(terminal, { prefix: `   ${label}:`.padEnd(labelWidth), text }),
     ),
   ];
+}
+
+function wrap(terminal: Terminal, { prefix, text }: Record<'prefix' | 'text', string>): string[] {
+  const width = Math.max(40, Math.min(terminal.columns ?? widthMax, widthMax) - prefix.length);
+  const parts =
+    text.replace(/\p{Cc}+/gu, ' ').match(new RegExp(`\\S.{0,${width - 1}}(?=\\s|$)|\\S+`, 'g')) ?? [];
+  return parts.map((part, index) => (index === 0 ? prefix : ' '.repeat(prefix.length)) + part);
 }
 
 /**

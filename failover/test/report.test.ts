@@ -1,0 +1,48 @@
+// Tests how the reports show the scope, and the verdicts of tiers.
+import t from 'tap';
+import { htmlReport } from '../src/report/html.js';
+import { junitReport } from '../src/report/junit.js';
+import { markdownReport } from '../src/report/markdown.js';
+import { reachLines } from '../src/report/scope.js';
+import { makeCalls, makeTier, shopReport, shopScope } from './shop-report.js';
+
+const formats = [htmlReport, markdownReport, junitReport];
+
+t.test('reports start with the scope, and show the side effects of a passed row', async (t) => {
+  for (const render of formats) {
+    const text = render(shopReport);
+    t.match(text.split('rolling-restart')[0], /Probed.*Reached.*Not reached.*Assumed.*Not tested/s);
+    t.match(text, 'Side effect of crash.redis: worker restarted');
+  }
+  t.strictSame(reachLines(shopScope).slice(0, 4), [
+    'Requests:    client -> frontend; frontend -> api',
+    'Background:  api -> postgres, redis; worker -> redis, postgres',
+    'Reached:     frontend, api: the client decides',
+    'Not reached: postgres: a direct probe decides (postgres://postgres:5432)',
+  ]);
+});
+
+t.test('a row shows the figures of the observer that decided it', async (t) => {
+  const text = markdownReport(shopReport);
+  t.match(text, /freeze.postgres .* 300\/600 .* FAILED \(direct probe\)/);
+  t.match(text, /drain .* 300\/600 .* FAILED \(direct probe: postgres; not reached: worker\)/);
+  t.match(text, /freeze.worker .* passed \(not reached\)/);
+  t.match(text, /freeze.api .* passed \|/);
+  t.match(htmlReport(shopReport), /href="#freeze.redis"[^>]*>FAILED.*Direct probe of deployment\/redis/s);
+});
+
+t.test('every tier has its own place in a graph with cycles and unconnected parts', async (t) => {
+  const tiers = [...'abcdefg'].map((name) => makeTier(name, 'client'));
+  const calls = makeCalls('client>a a>b b>c c>a c~c d~e e~d');
+  const html = htmlReport({ ...shopReport, scope: { ...shopScope, tiers, calls } });
+  t.equal(new Set(html.match(/transform="translate\(\d+ \d+\)"/g)).size, tiers.length + 1);
+});
+
+t.test("the application's text stays text", async (t) => {
+  const text = '<img>\n# [a](b)|';
+  const scope = { ...shopScope, probed: [text], tiers: [makeTier(text, 'direct', text)] };
+  const cases = shopReport.cases.map((row) => ({ ...row, sideEffects: [text] }));
+  const report = { ...shopReport, scope, cases, notes: [text] };
+  for (const render of formats) t.notMatch(render(report), /(?<!\\)<img/);
+  t.match(markdownReport(report), String.raw`- \<img> \# \[a\](b)\|`);
+});

@@ -52,9 +52,10 @@ t.test('the plan of a repository lists the entry point first, and ignores unrela
   t.strictSame(plan, {
     title: 'web',
     strict: true,
+    probeTiers: true,
     manifests: ['k8s', 'k8s/data/db.yml'],
     workload: ['deployment/web', 'deployment/api', 'deployment/db'],
-    client: { http: 'http://web:80/', timeout: '2s' },
+    client: { http: 'http://web:80/', followRedirects: true, timeout: '2s' },
   });
   t.strictSame((await planAndReadTest(t, {}, { app: '-' })).plan, { ...plan, manifests: ['-'] });
   t.strictSame(
@@ -79,17 +80,17 @@ t.test("the probe's address and protocol are derived from the manifests and --en
   const cases: readonly (readonly [object[], string | undefined, object])[] = [
     [shopObjects, '/cart?a=b', { http: 'http://web:80/cart?a=b' }],
     [shopObjects, 'https://api:80', { http: 'https://api:80/' }],
-    [shopObjects, 'service/db', { tcp: 'db:6379', send: 'EXISTS kubelab\r\n', response: ':0' }],
+    [shopObjects, 'service/db', { tcp: 'db:6379', protocol: 'redis' }],
     [shopObjects, 'tcp://db', { tcp: 'db:6379' }],
     [
       [...shopObjects, ingress],
       undefined,
-      { http: 'http://api:80/v1', headers: { Host: 'shop.example.com' } },
+      { http: 'http://api:80/v1', headers: { Host: 'shop.example.com' }, allowClientErrors: true },
     ],
     [
       [...shopObjects, ingress],
       'ingress/shop',
-      { http: 'http://shop.example.com/v1', ingress: true, service: 'api:80' },
+      { http: 'http://shop.example.com/v1', ingress: true, service: 'api:80', allowClientErrors: true },
     ],
     [
       [...shopObjects, ...makeTier('lb', { service: { type: 'LoadBalancer' } })],
@@ -104,10 +105,14 @@ t.test("the probe's address and protocol are derived from the manifests and --en
     [makeTier('a', { service: headlessSpec }), undefined, { http: 'http://a:3000/' }],
   ];
   for (const [objects, entry, client] of cases)
-    t.strictSame((await planAndReadTest(t, { 'a.yaml': objects }, { entry })).plan.client, {
-      ...client,
-      timeout: '2s',
-    });
+    t.strictSame(
+      (await planAndReadTest(t, { 'a.yaml': objects }, { entry: entry ? [entry] : [] })).plan.client,
+      {
+        ...client,
+        ...('http' in client && { followRedirects: true }),
+        timeout: '2s',
+      },
+    );
 });
 
 t.test('an error names the flag or the file to change', async (t) => {
@@ -119,7 +124,7 @@ t.test('an error names the flag or the file to change', async (t) => {
       {},
       /several entry points.*--entry a:80.*--entry b:80/s,
     ],
-    [{ 'a.yaml': shopObjects }, { entry: 'web:81' }, /matches nothing.*--entry web:80/s],
+    [{ 'a.yaml': shopObjects }, { entry: ['web:81'] }, /matches nothing.*--entry web:80/s],
     [{ 'a.yaml': shopObjects }, { values: ['a.yaml'] }, /need a Helm chart/],
     [{ 'a.yaml': shopObjects, 'b.yaml': 'kind: Pod\nspec: [' }, {}, /b.yaml, line/],
     [{ 'a/a.yaml': shopObjects, 'b/a.yaml': makeTier('web') }, {}, /--app a\/a.yaml\n.*--app b\/a.yaml/],

@@ -13,7 +13,8 @@ export function addFailoverOptions(command: Command): Command {
     )
     .option(
       '--entry <address>',
-      'with --app: what to probe, such as web, web:8080/cart, tcp://db or ingress/shop',
+      'with --app: what to probe, such as web, web:8080/cart, postgres://db or ingress/shop; can be repeated',
+      collectValues,
     )
     .option('--values <file>', 'with --app: a values file for the chart; can be repeated', collectValues)
     .option('--set <key=value>', 'with --app: a value for the chart; can be repeated', collectValues)

@@ -66,11 +66,44 @@ const commonClientFields = {
     "NAME[:PORT] of the Service that the client calls. Incident reports use the client's operations as evidence for it.",
   ),
 };
-const probeFields = {
-  rate: withDefault(count('Requests per second.', { min: 1, max: 200 }), 20),
-  timeout: withDefault(duration('The timeout of a request.'), 1_000, '1s'),
+const exchangeFields = {
   keepAlive: withDefault(booleanField('Reuse connections.'), false),
   response: exactText('A text that the response must contain.'),
+  service: commonClientFields.service,
+};
+/** The protocols that the probe can check without credentials. */
+export const probeProtocols = ['amqp', 'grpc', 'mongodb', 'mysql', 'postgres', 'redis'] as const;
+export const entriesMax = 8;
+export const entryKinds = ['http', 'tcp'] as const;
+/** The fields of one entry point of a built-in probe. */
+export const entryFields = {
+  http: {
+    http: nonEmptyText('The URL for the built-in HTTP probe.'),
+    ...requestFields,
+    allowClientErrors: booleanField(
+      'Accept 4xx statuses other than 408 and 429, unless the URL has responded with a lower status before.',
+    ),
+    followRedirects: withDefault(booleanField('Follow redirects within the application.'), false),
+    ingress: booleanField(
+      "Send requests through the ingress controller. Default: true if an Ingress has the URL's host.",
+    ),
+    ...exchangeFields,
+  },
+  tcp: {
+    tcp: nonEmptyText('HOST:PORT for the built-in TCP probe.'),
+    protocol: oneOf(probeProtocols, 'Check in this protocol that the server is serving.'),
+    send: exactText('The text that a TCP probe sends.'),
+    ...exchangeFields,
+  },
+};
+const furtherEntries = list('Further entry points. An operation succeeds only if all entry points respond.', {
+  ...section({ ...entryFields.http, ...entryFields.tcp }).schema('An entry point.'),
+  oneOf: entryKinds.map((kind) => ({ required: [kind] })),
+});
+const probeFields = {
+  also: { ...furtherEntries, schema: { ...furtherEntries.schema, maxItems: entriesMax - 1 } },
+  rate: withDefault(count('Requests per second.', { min: 1, max: 200 }), 20),
+  timeout: withDefault(duration('The timeout of a request.'), 1_000, '1s'),
   ...commonClientFields,
 };
 const customClientFields = {
@@ -85,19 +118,8 @@ const customClientFields = {
 /** A client has exactly one of these fields, which determines its other fields. */
 export const clientKinds = ['http', 'tcp', 'image', 'job'] as const;
 export const clientFields = {
-  http: {
-    http: nonEmptyText('The URL for the built-in HTTP probe.'),
-    ...requestFields,
-    ingress: booleanField(
-      "Send requests through the ingress controller. Default: true if an Ingress has the URL's host.",
-    ),
-    ...probeFields,
-  },
-  tcp: {
-    tcp: nonEmptyText('HOST:PORT for the built-in TCP probe.'),
-    send: exactText('The text that a TCP probe sends.'),
-    ...probeFields,
-  },
+  http: { ...entryFields.http, ...probeFields },
+  tcp: { ...entryFields.tcp, ...probeFields },
   image: {
     image: nonEmptyText('The image of your own client.'),
     command: textList("Replaces the image's entrypoint."),
@@ -179,6 +201,12 @@ export const testFormat = section({
   title: text('The name in reports.'),
   strict: withDefault(
     booleanField('Apply the strict rules, in a cluster that behaves like Kubernetes.'),
+    false,
+  ),
+  probeTiers: withDefault(
+    booleanField(
+      'Tiers that the client does not reach are probed directly or are undecided. Autoscalers are held at their minimum. Needs strict.',
+    ),
     false,
   ),
   cluster: {

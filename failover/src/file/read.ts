@@ -67,7 +67,7 @@ export function readFailoverTest(
     const folder = { disk, path: dirname(path) };
     const setup = await readSetup(folder, root, options);
     const client = root.fields.has('client')
-      ? await readClient(folder, testFormat.read(root, 'client'), setup.objects)
+      ? await readClient(folder, testFormat.read(root, 'client'), setup)
       : undefined;
     const test = {
       ...setup,
@@ -107,8 +107,11 @@ async function readSetup(folder: TestFolder, root: YamlMap, options: ReadOptions
   const workloads = readWorkloads(root, namespace);
   for (const workload of options.isNewCluster ? workloads : []) requireWorkload(root, workload, objects);
   const isStrict = testFormat.read(root, 'strict') || options.isStrict === true;
+  const probesTiers = testFormat.read(root, 'probeTiers');
+  if (probesTiers && !isStrict) throw fieldError(root, 'probeTiers', 'probeTiers needs strict: true');
   return {
     isStrict,
+    probesTiers,
     cluster: clusterOf(root, folder.path, isStrict),
     storage: readStorage(root),
     images: await readImages(folder, root),

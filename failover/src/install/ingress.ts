@@ -11,13 +11,19 @@ export interface IngressRoute {
   readonly ingress: Ingress;
   readonly host: string | undefined;
   readonly path: string;
+  readonly isExact: boolean;
   readonly service: string;
   readonly port: string;
 }
 
 export function ingressRoutes(objects: readonly KubeObject[]): IngressRoute[] {
   return ofKind(objects, 'Ingress').flatMap((ingress) => {
-    const toRoutes = (backend: IngressBackend | undefined, host?: string, path?: string): IngressRoute[] => {
+    const toRoutes = (
+      backend: IngressBackend | undefined,
+      host?: string,
+      path?: string,
+      pathType?: string,
+    ): IngressRoute[] => {
       if (!backend?.service) return [];
       const { name, port } = backend.service;
       return [
@@ -25,13 +31,14 @@ export function ingressRoutes(objects: readonly KubeObject[]): IngressRoute[] {
           ingress,
           host: host || undefined,
           path: path || '/',
+          isExact: pathType === 'Exact',
           service: name,
           port: String(port?.number ?? port?.name),
         },
       ];
     };
     const ruleRoutes = (ingress.spec?.rules ?? []).flatMap(({ host, http }) =>
-      (http?.paths ?? []).flatMap(({ backend, path }) => toRoutes(backend, host, path)),
+      (http?.paths ?? []).flatMap(({ backend, path, pathType }) => toRoutes(backend, host, path, pathType)),
     );
     return [...ruleRoutes, ...toRoutes(ingress.spec?.defaultBackend)];
   });

@@ -14,7 +14,7 @@ import { derivePlan } from './plan.js';
 
 export interface AppFlags {
   readonly app?: string;
-  readonly entry?: string;
+  readonly entry?: readonly string[];
   /** Helm values files. */
   readonly values?: readonly string[];
   /** Helm values, as with `helm --set`. */
@@ -36,7 +36,7 @@ export async function derivePlanSource(
   flags: AppFlags,
   renderer: Renderer,
 ): Promise<TestSource> {
-  const { app = '.', plan = '-', values = [], set = [], manifests = [], entry, namespace } = flags;
+  const { app = '.', plan = '-', values = [], set = [], manifests = [], entry = [], namespace } = flags;
   const workingDirectory = host.resolvePath('.');
   const path = plan === '-' ? join(workingDirectory, '(plan)') : host.resolvePath(plan);
   const text = await derivePlan(
@@ -46,7 +46,7 @@ export async function derivePlanSource(
       manifests: manifests.map((name) => resolveSourcePath(host, name)),
       values: values.map((name) => host.resolvePath(name)),
       set,
-      entry,
+      entries: entry,
       namespace,
       planFolder: dirname(path),
       workingDirectory,

@@ -8,11 +8,12 @@ import { readableYaml } from '@kubelab/api/readable-yaml';
 import { shellQuote, UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
 import { exitCodes } from '../contract.js';
+import { entriesMax } from '../file/format.js';
 import { builtInKind, type ManifestContext, readObjects } from '../file/manifests.js';
 import type { ManifestSource } from '../install/manifest-source.js';
 import { isWorkload, titleOf, withDefaultNamespace } from '../install/objects.js';
 import { objectsWithoutCrd } from '../install/unknown-kinds.js';
-import { chooseEntry } from './entry.js';
+import { chooseEntries, listEntryPoints } from './entry.js';
 import { buildProbe, buildProbePolicies } from './probe.js';
 import { findSources } from './sources.js';
 import { findBackends, orderWorkloads, runningWorkloads } from './topology.js';
@@ -31,8 +32,8 @@ export interface PlanRequest {
   readonly values: readonly string[];
   /** Helm values, as with `helm --set`. */
   readonly set: readonly string[];
-  /** The value of `--entry`, which selects the Service or Ingress that the probe calls. */
-  readonly entry?: string | undefined;
+  /** The values of `--entry`, which select the Services or Ingresses that the probe calls. */
+  readonly entries: readonly string[];
   readonly namespace?: string | undefined;
   /** Paths in the plan are relative to `planFolder`, and those in messages to `workingDirectory`. */
   readonly planFolder: string;
@@ -58,8 +59,11 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
   const namespace = request.namespace ?? chooseNamespace(manifestObjects, selectedSources);
   const objects = manifestObjects.map((object) => withDefaultNamespace(object, namespace));
   const backends = findBackends(objects);
-  const entry = chooseEntry(objects, backends, request.entry);
-  const workloads = orderWorkloads(entry, backends);
+  const entries = chooseEntries(objects, backends, request.entries);
+  const probes = entries.map((entry) => buildProbe(entry, namespace));
+  const [firstProbe, ...also] = probes.slice(0, entriesMax);
+  const omittedProbes = probes.slice(entriesMax).map(({ http, tcp }) => String(http ?? tcp));
+  const workloads = orderWorkloads(entries, backends);
   const unknownObjects = objectsWithoutCrd(objects);
   const toPlanPath = (path: string): string =>
     path === '-' ? path : relative(request.planFolder, path) || '.';
@@ -67,10 +71,14 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
     ...(request.values.length > 0 && { values: request.values.map(toPlanPath) }),
     ...(request.set.length > 0 && { set: request.set }),
   };
-  const policies = buildProbePolicies(entry, objects, namespace);
+  const redirectTargets = listEntryPoints(objects, backends)
+    .filter(({ route }) => route !== undefined)
+    .flatMap((target) => entries.map(({ usesIngress }) => ({ ...target, usesIngress })));
+  const policies = buildProbePolicies([...entries, ...redirectTargets], objects, namespace);
   const plan = {
-    title: entry.service.metadata.name,
+    title: entries[0]?.service.metadata.name,
     strict: true,
+    probeTiers: true,
     ...(namespace !== 'default' && { namespace }),
     manifests: [
       ...selectedSources.map(({ type, path }) =>
@@ -80,21 +88,17 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
       ...policies,
     ],
     ...(unknownObjects.length > 0 && { skipUnknownKinds: true }),
-    workload: unique(
-      workloads.map(({ kind, metadata }) =>
-        [
-          kind.toLowerCase(),
-          ...(metadata.namespace === namespace ? [] : [metadata.namespace]),
-          metadata.name,
-        ].join('/'),
-      ),
-    ),
-    client: { ...buildProbe(entry, namespace), timeout: probeTimeout },
+    workload: unique(workloads.map((workload) => formatWorkload(workload, namespace))),
+    client: { ...firstProbe, timeout: probeTimeout, ...(also.length > 0 && { also }) },
   };
   const untestedWorkloads = runningWorkloads(objects).filter((workload) => !workloads.includes(workload));
   return [
     readableYaml(plan, { isOneLine: (key, value) => key !== '' && JSON.stringify(value).length < 90 }),
-    formatComment('Not targeted, because no Service selects them', untestedWorkloads.map(titleOf)),
+    formatComment(`Not requested, because a probe has at most ${entriesMax} entry points`, omittedProbes),
+    formatComment(
+      'Not targeted, because no Service for clients selects them',
+      untestedWorkloads.map(titleOf),
+    ),
     formatComment('Skipped unless the cluster has their CRDs', unknownObjects.map(titleOf)),
     formatComment(
       'Not installed, because they are patches or variants',
@@ -156,6 +160,11 @@ function requireNoConflicts(sources: readonly Source[], request: PlanRequest): v
     if (conflicts.some((other) => other.object.metadata.namespace === object.metadata.namespace))
       throw new UserFileError({ file: path }, `${problem}; pass only one version to --app`);
   }
+}
+
+function formatWorkload({ kind, metadata }: KubeObject, namespace: string): string {
+  const prefix = metadata.namespace === namespace ? '' : `${metadata.namespace}/`;
+  return `${kind.toLowerCase()}/${prefix}${metadata.name}`;
 }
 
 function unique(texts: readonly string[]): string[] {

@@ -4,49 +4,36 @@
  */
 import { type KubeObject, matchesSelector, type NetworkPolicy } from '@kubelab/api';
 import { clientLabelKey } from '../contract.js';
-import { containersOf, ofKind, podTemplateOf } from '../install/objects.js';
-import type { EntryPoint } from './entry.js';
-import { podLabelsOf } from './topology.js';
+import { ofKind } from '../install/objects.js';
+import { type EntryPoint, speaksHttp } from './entry.js';
+import { dialedPortOf } from './ports.js';
+import { hostOf, podLabelsOf } from './topology.js';
 
 const clientLabels = { [clientLabelKey]: 'true' };
 const ingressLabels = { 'app.kubernetes.io/name': 'kubelab-ingress' };
 
 /** By default, the probe bypasses the Ingress, because kubelab's controller ignores Ingress annotations. */
 export function buildProbe(entry: EntryPoint, namespace: string): Record<string, unknown> {
-  const { metadata } = entry.service;
-  const name = metadata.namespace === namespace ? metadata.name : `${metadata.name}.${metadata.namespace}`;
-  const address = `${name}:${portOf(entry)}`;
+  const { route, usesIngress } = entry;
+  const name = hostOf(entry.service, namespace);
+  const address = `${name}:${dialedPortOf(entry)}`;
   const { scheme = 'http', exchange } = entry.protocol ?? {};
-  if (scheme === 'tcp') return { tcp: address, ...exchange };
-  const host = entry.route?.host?.replace('*', 'kubelab');
-  const path = entry.path ?? pathOf(entry);
-  if (entry.usesIngress)
-    return { http: `${scheme}://${host ?? name}${path}`, ingress: true, service: address };
-  return { http: `${scheme}://${address}${path}`, ...(host && { headers: { Host: host } }) };
-}
-
-/**
- * Returns the port to connect to. For a headless Service that is the target port, because clients connect
- * directly to the pods.
- */
-function portOf({ service, port, workloads }: EntryPoint): number {
-  if (service.spec?.clusterIP !== 'None' || !port.targetPort) return port.port;
-  if (typeof port.targetPort === 'number') return port.targetPort;
-  const containerPorts = workloads
-    .map(podTemplateOf)
-    .flatMap(containersOf)
-    .flatMap(({ ports }) => ports ?? []);
-  return containerPorts.find(({ name }) => name === port.targetPort)?.containerPort ?? port.port;
-}
-
-/** The path that users request. A health path would succeed without the application's dependencies. */
-function pathOf({ route, usesIngress }: EntryPoint): string {
-  const isRewritten = Object.keys(route?.ingress.metadata.annotations ?? {}).some((key) =>
-    /rewrite|strip/.test(key),
-  );
-  if (route === undefined || (isRewritten && !usesIngress)) return '/';
-  // An Ingress path may be a regular expression, so keep only its literal prefix.
-  return route.path.replace(/\.?[(*?[$+].*/, '');
+  if (!speaksHttp(entry)) return { tcp: address, ...(scheme === 'tcp' ? exchange : { protocol: scheme }) };
+  const host = route?.host?.replace('*', 'kubelab');
+  // The default is not a health path, which would succeed without the application's dependencies.
+  const routePath = route?.request
+    ? (usesIngress ? route.path : route.backendPath) + route.request.query
+    : '/';
+  const path = entry.path ?? routePath;
+  const headers = { ...(host && { Host: host }), ...route?.request?.headers };
+  return {
+    http: `${scheme}://${usesIngress ? (host ?? name) : address}${path}`,
+    ...(route?.request?.method === 'HEAD' && { method: 'HEAD' }),
+    ...(usesIngress ? { ingress: true, service: address } : Object.keys(headers).length > 0 && { headers }),
+    followRedirects: true,
+    // A healthy backend often has no page at a bare prefix such as /api.
+    ...(route && path === routePath && { allowClientErrors: true }),
+  };
 }
 
 /**
@@ -54,7 +41,7 @@ function pathOf({ route, usesIngress }: EntryPoint): string {
  * isolated.
  */
 export function buildProbePolicies(
-  entry: EntryPoint,
+  entries: readonly EntryPoint[],
   objects: readonly KubeObject[],
   namespace: string,
 ): NetworkPolicy[] {
@@ -71,15 +58,21 @@ export function buildProbePolicies(
         matchesSelector(spec?.podSelector ?? {}, labels)
       );
     });
-  const from = [
-    { namespaceSelector: {}, podSelector: { matchLabels: entry.usesIngress ? ingressLabels : clientLabels } },
-  ];
-  const policies = entry.workloads
+  const peersOf = (workload: KubeObject) => {
+    const labels = entries
+      .filter(({ workloads }) => workloads.includes(workload))
+      .map(({ usesIngress }) => (usesIngress ? ingressLabels : clientLabels));
+    return [...new Set(labels)].map((matchLabels) => ({
+      namespaceSelector: {},
+      podSelector: { matchLabels },
+    }));
+  };
+  const policies = [...new Set(entries.flatMap(({ workloads }) => workloads))]
     .filter((workload) => isIsolated('Ingress', workload.metadata.namespace, podLabelsOf(workload)))
     .map((workload) =>
       buildPolicy(
         { name: `kubelab-client-to-${workload.metadata.name}`, namespace: workload.metadata.namespace },
-        { podSelector: { matchLabels: podLabelsOf(workload) }, ingress: [{ from }] },
+        { podSelector: { matchLabels: podLabelsOf(workload) }, ingress: [{ from: peersOf(workload) }] },
       ),
     );
   if (!isIsolated('Egress', namespace, clientLabels)) return policies;

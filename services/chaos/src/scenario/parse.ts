@@ -81,6 +81,7 @@ export const scenarioFields = ['title', 'goal', 'look', 'steps', 'verdict', 'tab
  */
 export const failoverFields = [
   'strict',
+  'probeTiers',
   'cluster',
   'storage',
   'images',

@@ -1,0 +1,71 @@
+// The probe's settings, and the interface that each protocol implements.
+
+/**
+ * @typedef {object} EntryPoint
+ * @property {string} url
+ * @property {boolean} [keepAlive] Applies only to HTTP and TCP.
+ * @property {string} [send] The text to write to a TCP connection.
+ * @property {string} [response] Text that the HTTP or TCP response must contain.
+ * @property {string} [method]
+ * @property {Record<string, string>} [headers]
+ * @property {string} [body]
+ * @property {number[]} [statuses] The expected statuses. By default, all below 400.
+ * @property {string} [via] The address of the ingress controller.
+ * @property {string[]} [viaHosts] The hosts behind `via`. By default, the host of `url`.
+ * @property {string[]} [followRedirects] The application's other hosts. If absent, no redirect is followed.
+ */
+
+/**
+ * @typedef {object} DirectItem
+ * @property {string} name The prefix of the item's output lines.
+ * @property {string[]} urls An operation succeeds if any of these is serving.
+ * @property {boolean} [anyAddress] Whether to try all addresses of each host.
+ * @property {Record<string, string>} [headers]
+ */
+
+/**
+ * `rate` is in operations per second.
+ * @typedef {{ rate: number, timeoutMs: number }} Timing
+ * @typedef {Timing & ((EntryPoint & { also?: EntryPoint[] }) | { direct: DirectItem[] })} Settings
+ */
+
+/**
+ * `host` is the name or address to connect to, which can differ from the host of `url`.
+ * @typedef {{ url: URL, host: string, port: number, headers?: Record<string, string> }} Target
+ */
+
+/**
+ * Opens one connection, and resolves if the server is serving. It rejects as soon as the signal aborts.
+ * @typedef {(target: Target, signal: AbortSignal) => Promise<void>} Check
+ */
+
+const reasonLengthMax = 80;
+
+/** The server responded in the expected protocol that it cannot serve requests. */
+export class NotServingError extends Error {
+  /** @param {string} reason */
+  constructor(reason) {
+    super(
+      `not serving: ${reason
+        .replace(/[^!-~]+/g, ' ')
+        .slice(0, reasonLengthMax)
+        .trim()}`,
+    );
+  }
+}
+
+export const unexpectedResponse = () => new Error('unexpected response');
+export const closedEarly = () => new Error('ECONNRESET');
+
+/** @type {(error: NodeJS.ErrnoException, signal: AbortSignal) => string} */
+export const failureMessage = (error, signal) => (signal.aborted ? 'timeout' : (error.code ?? error.message));
+
+/** @type {(url: URL) => Target} */
+export const targetOf = (url) => ({
+  url,
+  host: url.hostname.replace(/^\[|\]$/g, ''),
+  port: Number(url.port || (url.protocol === 'https:' ? 443 : 80)),
+});
+
+/** @type {(url: URL) => string} */
+export const protocolOf = (url) => url.protocol.slice(0, -1);

@@ -1,0 +1,41 @@
+// DNS lookups, which all requests to a host share.
+import dns from 'node:dns';
+
+const lookupIntervalMs = 500;
+/**
+ * The limit for each host. libuv cannot cancel lookups, and runs them on at most half of its threads. With
+ * the 128 threads that image.json sets, the lookups of 31 hosts can hang without delaying another host.
+ */
+const pendingLookupsMax = 2;
+/** @type {Map<string, { pending: number, startedMs: number, latest?: Promise<dns.LookupAddress[]> }>} */
+const hosts = new Map();
+
+/** @param {string} host */
+function latestLookup(host) {
+  const lookups = hosts.get(host) ?? { pending: 0, startedMs: -Infinity };
+  hosts.set(host, lookups);
+  if (performance.now() - lookups.startedMs >= lookupIntervalMs && lookups.pending < pendingLookupsMax) {
+    lookups.startedMs = performance.now();
+    lookups.pending += 1;
+    lookups.latest = dns.promises.lookup(host, { all: true, hints: dns.ADDRCONFIG }).finally(() => {
+      lookups.pending -= 1;
+    });
+  }
+  return lookups.latest;
+}
+
+/** @type {import('node:net').LookupFunction} */
+export function lookup(host, { all }, callback) {
+  latestLookup(host).then(
+    (found) => setImmediate(callback, null, ...(all ? [found] : [found[0].address, found[0].family])),
+    (error) => setImmediate(callback, error),
+  );
+}
+
+/** @type {(host: string, signal: AbortSignal) => Promise<string[]>} */
+export function addressesOf(host, signal) {
+  return new Promise((resolve, reject) => {
+    signal.addEventListener('abort', () => reject(signal.reason), { once: true });
+    latestLookup(host).then((found) => resolve(found.map(({ address }) => address)), reject);
+  });
+}

@@ -43,6 +43,8 @@ export class ClientLog {
   /** The first reason why the log cannot be trusted. */
   defect: string | undefined;
   receivedBytes = 0;
+  /** Receives the lines that this class does not interpret. */
+  onOtherLine: ((line: string) => void) | undefined;
   readonly #decoder = new TextDecoder();
   #partialLine = '';
   /** The number of the first line that mentions an error, but not in the form of an operation. */
@@ -86,6 +88,7 @@ export class ClientLog {
     const [time = '', marker, verb, ...words] = visibleText.split(/\s+/);
     this.lines.push(marker === 'kubelab' ? visibleText : line);
     if (marker !== 'kubelab') {
+      this.onOtherLine?.(visibleText);
       if (this.operations.length > 0 && errorMentionPattern.test(visibleText))
         this.#strayErrorLine ??= this.lines.length;
       return;

@@ -26,6 +26,7 @@ const sigtermExitCode = 143;
  */
 export class RunningClient {
   readonly log = new ClientLog();
+  readonly node: string;
   /** The pod as it was last read from the API. */
   pod: Pod;
   /** When the client got SIGTERM, or was found to have exited. */
@@ -39,6 +40,7 @@ export class RunningClient {
     const runId = session.host.world.clock.nowMs().toFixed(0);
     this.#session = session;
     this.#spec = spec;
+    this.node = node;
     this.pod = buildClientPod(spec, { namespace: session.test.namespace, node, runId });
   }
 

@@ -37,11 +37,15 @@ export function probeResources(
 }
 
 /** Raises a quota by what the probe uses. Otherwise the probe could use up the quota that a rollout needs. */
-export function withProbeQuota(object: KubeObject, { objects, namespace, client }: FailoverTest): KubeObject {
+export function withProbeQuota(
+  object: KubeObject,
+  { objects, namespace, client, probesTiers }: FailoverTest,
+): KubeObject {
   const isInTestNamespace = (item: KubeObject): boolean =>
     withDefaultNamespace(item, namespace).metadata.namespace === namespace;
   const [quota] = ofKind([object], 'ResourceQuota').filter(isInTestNamespace);
-  if (!quota?.spec?.hard || client?.probe === undefined) return object;
+  const probeCount = Number(client?.probe !== undefined) + Number(probesTiers === true);
+  if (!quota?.spec?.hard || probeCount === 0) return object;
   const scopes = quota.spec.scopes ?? [];
   if (quota.spec.scopeSelector || !scopes.every((scope) => ['Terminating', 'NotBestEffort'].includes(scope)))
     return object;
@@ -54,7 +58,9 @@ export function withProbeQuota(object: KubeObject, { objects, namespace, client 
     const probeUsage = probeUsageOf(key);
     return [
       key,
-      probeUsage && amountOf(amount) > 0 ? quantityOf(amountOf(amount) + amountOf(probeUsage)) : amount,
+      probeUsage && amountOf(amount) > 0
+        ? quantityOf(amountOf(amount) + probeCount * amountOf(probeUsage))
+        : amount,
     ];
   });
   return { ...quota, spec: { ...quota.spec, hard: Object.fromEntries(hard) } };

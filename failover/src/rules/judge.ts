@@ -9,6 +9,7 @@ import { describeUnmetLimits, effectiveLimits } from '../client/limits.js';
 import type { Operation } from '../client/log.js';
 import { findGaps, type Gap, healthyAfterMs, stallThresholdMs } from '../client/metrics.js';
 import type { ClientMetrics, Expectations, FaultKind, FaultPeriod, Period, Violation } from '../contract.js';
+import { type Freeze, judgeAcceptQueue } from './accept-queue.js';
 
 /** Kubernetes checks every 5 s for nodes that have sent no heartbeat for 50 s. */
 export const nodeDetectionMs = 55_000;
@@ -36,6 +37,7 @@ export interface CaseRecording extends Expectations {
    * healthy.
    */
   readonly observations: readonly Period[];
+  readonly freezes?: readonly Freeze[];
 }
 
 /** The client's errors from the start of one fault to the start of the next. */
@@ -53,7 +55,9 @@ export function judgeOperations(recording: CaseRecording): Violation[] {
   return effectsOf(recording).flatMap(
     (effect) =>
       checkNoErrors(effect, recording) ??
+      checkNotBlocked(effect, recording) ??
       checkRecovers(effect, recording) ??
+      checkAcceptQueue(effect, recording) ??
       checkStaysUp(effect, recording) ??
       [],
   );
@@ -77,25 +81,39 @@ function effectsOf({ operations, endMs, faults, observations }: CaseRecording): 
 }
 
 function checkNoErrors(
-  { fault, errorCount, gapsDuringFault }: FaultEffect,
-  recording: CaseRecording,
+  { fault, errorCount }: FaultEffect,
+  { allowsErrors }: CaseRecording,
 ): Violation | undefined {
-  if (isUnplannedFailure(fault) || recording.allowsErrors) return undefined;
-  const subject = fault.kind === 'api' ? 'an API outage' : 'a planned operation';
-  if (errorCount > 0)
-    return {
-      rule: 'no-errors',
-      text: `${operationsText(errorCount)} failed; ${subject} must cause no errors`,
-    };
-  const stall = gapsDuringFault.find(
-    (gap) => durationMsOf(gap) > (recording.limits.outage ?? interruptionMsMax),
+  if (isUnplannedFailure(fault) || allowsErrors || errorCount === 0) return undefined;
+  return {
+    rule: 'no-errors',
+    text: `${operationsText(errorCount)} failed; ${subjectOf(fault)} must cause no errors`,
+  };
+}
+
+/** Also applies if errors are allowed. Only a longer `outage` or `recovery` limit allows longer stalls. */
+function checkNotBlocked(
+  { fault, gapsDuringFault }: FaultEffect,
+  { limits }: CaseRecording,
+): Violation | undefined {
+  if (isUnplannedFailure(fault)) return undefined;
+  const { outage = 0, recovery = 0 } = limits;
+  const gapMsMax = Math.max(interruptionMsMax, outage, recovery);
+  // A longer outage is allowed once for each pod that the operation replaces.
+  const totalMsMax = Math.max(
+    gapMsMax,
+    outage > interruptionMsMax ? outage * (fault.pods?.length ?? gapsDuringFault.length) : 0,
   );
-  return (
-    stall && {
-      rule: 'no-errors',
-      text: `${subject} blocked the client for ${humanDuration(durationMsOf(stall))}`,
-    }
-  );
+  const stalls = gapsDuringFault.filter(({ firstErrorAtMs }) => firstErrorAtMs === undefined);
+  const stalledMs = stalls.reduce((sum, gap) => sum + durationMsOf(gap), 0);
+  const longGap = gapsDuringFault.find((gap) => durationMsOf(gap) > gapMsMax);
+  if (longGap === undefined && stalledMs <= totalMsMax) return undefined;
+  const duration = longGap ? humanDuration(durationMsOf(longGap)) : `${humanDuration(stalledMs)} in total`;
+  return { rule: 'no-errors', text: `${subjectOf(fault)} blocked the client for ${duration}` };
+}
+
+function subjectOf({ kind }: FaultPeriod): string {
+  return kind === 'api' ? 'an API outage' : 'a planned operation';
 }
 
 function checkRecovers(
@@ -105,6 +123,18 @@ function checkRecovers(
   const countsErrors = isUnplannedFailure(fault) || recording.limits.errorRate === undefined;
   const lastGap = gapsDuringFault.findLast((gap) => countsErrors || durationMsOf(gap) > stallThresholdMs);
   return lastGap && recoveryViolation(fault, lastGap, recording);
+}
+
+function checkAcceptQueue(
+  { fault, gapsDuringFault }: FaultEffect,
+  recording: CaseRecording,
+): Violation | undefined {
+  const freeze = recording.freezes?.find(({ fromMs }) => fromMs === fault.fromMs);
+  const times = {
+    recoveredMs: gapsDuringFault.at(-1)?.toMs ?? 0,
+    deadlineMs: recoveryDeadlineMs(fault, recording),
+  };
+  return freeze && judgeAcceptQueue(freeze, times);
 }
 
 function checkStaysUp(

@@ -25,7 +25,7 @@ import {
   kindInfo,
   rolloutObstacle,
 } from '../readiness.js';
-import type { Session } from '../session.js';
+import { pollUntilClear, type Session } from '../session.js';
 
 const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job'];
 
@@ -69,7 +69,7 @@ export async function listApplicationPods(session: Session): Promise<Pod[]> {
   return (await Promise.all(workloadNames.map((name) => listWorkloadPods(session, name)))).flat();
 }
 
-function requiredWorkloads({ test }: Session): ObjectName[] {
+export function requiredWorkloads({ test }: Session): ObjectName[] {
   const manifestWorkloads = test.objects.flatMap((object): ObjectName[] => {
     const kind = builtInKind(object);
     const { name, namespace = test.namespace } = object.metadata;
@@ -117,6 +117,27 @@ export async function refetchPod({ api }: Session, { metadata }: Pod): Promise<P
 
 export function restartCountOf({ status }: Pod): number {
   return (status?.containerStatuses ?? []).reduce((sum, { restartCount }) => sum + restartCount, 0);
+}
+
+/**
+ * Deletes the pods one by one, and waits for each replacement. A new pod has no restart back-off. Rejects
+ * with UsageError.
+ */
+export async function replacePods(
+  session: Session,
+  pods: readonly Pod[],
+  options: { readonly gracePeriodSeconds?: number } = {},
+): Promise<void> {
+  for (const pod of pods) {
+    await session.api.for(podKind).delete(pod.metadata, options).catch(ignoreNotFound);
+    const obstacle = await pollUntilClear(
+      session,
+      () => applicationObstacle(session),
+      session.test.setupTimeoutMs,
+    );
+    if (obstacle !== undefined)
+      throw new UsageError(`the replacement of a restarted pod failed: ${obstacle}`);
+  }
 }
 
 /** Also true if the pod was replaced. */

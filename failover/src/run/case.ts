@@ -1,6 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import { formatDuration } from '@kubelab/chaos';
 import { redactText } from '@kubelab/telemetry/redaction';
+import { DirectProbes } from '../client/direct-probes.js';
 import { describeUnmetLimits, effectiveLimits } from '../client/limits.js';
 import {
   buildTimeline,
@@ -12,11 +13,29 @@ import {
 import { findService, ObservationFeed } from '../client/observation-feed.js';
 import { createRedactor, excerptOf, type Redact, redactLines, truncateLine } from '../client/output.js';
 import { RunningClient } from '../client/running-client.js';
-import type { CaseResult, ClientMetrics, ClientSpec, TestCase } from '../contract.js';
+import type {
+  CaseResult,
+  ClientMetrics,
+  ClientSpec,
+  Observation,
+  TestCase,
+  TierResult,
+} from '../contract.js';
+import type { Cause } from '../diagnosis/contract.js';
+import { isSameObject } from '../evidence/records.js';
 import { detectionNotes, judgeData, judgeOperations } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
+import { combineObservations, judgeDirectProbe, tierResults, uncheckedViolations } from '../rules/tiers.js';
+import type { Tier } from '../scope/contract.js';
+import { tierName, toObjectId } from '../scope/inventory.js';
+import type { Survey } from '../scope/survey.js';
 import { pollUntilClear, type Session, TestFailure } from '../session.js';
-import { applicationObstacle, chooseClientNode, listWorkloadPods } from './application.js';
+import {
+  applicationObstacle,
+  chooseClientNode,
+  listApplicationPods,
+  listWorkloadPods,
+} from './application.js';
 import { FaultPhase } from './fault-phase.js';
 import {
   emptyFindings,
@@ -37,6 +56,11 @@ import { Targets } from './targets.js';
 export class CaseRun {
   /** The client's output, redacted. */
   log: readonly string[] = [];
+  /** What each direct probe saw, by workload. */
+  readonly direct = new Map<string, Observation>();
+  readonly #survey: Survey | undefined;
+  #probes: DirectProbes | undefined;
+  #initialPods: readonly Pod[] = [];
   readonly #session: Session;
   readonly #case: TestCase;
   readonly #findings = emptyFindings();
@@ -48,44 +72,82 @@ export class CaseRun {
   /** Set once the client is healthy. */
   #faultPhase: FaultPhase | undefined;
 
-  constructor(session: Session, testCase: TestCase) {
+  constructor(session: Session, testCase: TestCase, survey?: Survey) {
+    this.#survey = survey;
     this.#session = { ...session, progress: (text) => session.progress(`${testCase.id}: ${text}`) };
     this.#case = testCase;
   }
 
   /** Rejects if the setup fails, and after Ctrl-C. */
   async run(): Promise<Omit<CaseResult, 'incidents' | 'rerun'>> {
-    const { client, isStrict } = this.#session.test;
+    const { client, probesTiers } = this.#session.test;
     const fromMs = this.#nowMs();
     await recordFailures(this.#findings, () =>
       client === undefined ? this.#runWithoutClient() : this.#runWithClient(client),
     );
-    const { figures } = this.#measurements;
-    const limits = effectiveLimits(figures, this.#case.limits);
-    const { violations, replicas } = this.#findings;
-    const failures = [
-      ...(figures === null ? [] : describeUnmetLimits(figures, limits)),
-      ...this.#findings.failures,
-      ...(isStrict ? violations.map(({ text }) => text) : []),
-      ...unnoticedMisses(this.#findings.missedFaults, this.#gapsBetweenSuccesses),
-    ];
+    const observation = combineObservations(this.clientObservation, this.direct);
+    const unchecked =
+      probesTiers && observation.failures.length === 0 ? uncheckedViolations(this.#tiers) : [];
+    const failures = [...observation.failures, ...unchecked.map(({ text }) => text)];
     const verdict = failures.length === 0 ? 'passed' : 'failed';
     this.#session.progress(verdict);
     return {
       name: this.#case.name,
       id: this.#case.id,
-      violations: violations.map(({ rule, text }) => ({ rule, text: redactText(text) })),
-      replicas,
+      violations: [...observation.violations, ...unchecked],
+      replicas: this.#findings.replicas,
       verdict,
       fromMs,
       toMs: this.#nowMs(),
       faults: this.#findings.faults,
       notes: [...new Set(this.#findings.notes)],
-      failures: [...new Set(failures)].map((text) => redactText(text)),
-      limits,
+      failures,
+      limits: effectiveLimits(observation.figures, this.#case.limits),
       ...this.#measurements,
       output: excerptOf(this.log),
     };
+  }
+
+  /** Includes the failures that concern the application as a whole, such as a pod that never became ready. */
+  get clientObservation(): Observation {
+    const { figures } = this.#measurements;
+    const { violations } = this.#findings;
+    const failures = [
+      ...(figures === null ? [] : describeUnmetLimits(figures, effectiveLimits(figures, this.#case.limits))),
+      ...this.#findings.failures,
+      ...(this.#session.test.isStrict ? violations.map(({ text }) => text) : []),
+      ...unnoticedMisses(this.#findings.missedFaults, this.#gapsBetweenSuccesses),
+    ];
+    return {
+      ...this.#measurements,
+      violations: violations.map(({ rule, text }) => ({ rule, text: redactText(text) })),
+      failures: [...new Set(failures)].map((text) => redactText(text)),
+    };
+  }
+
+  directLog(workload: string): readonly string[] {
+    return this.#probes?.logs.get(workload)?.lines ?? [];
+  }
+
+  tierResults(verdict: CaseResult['verdict'], clientCauses: readonly Cause[]): TierResult[] {
+    const { test } = this.#session;
+    return tierResults({
+      verdict,
+      clientCauses,
+      tiers: this.#tiers,
+      client: this.clientObservation,
+      direct: this.direct,
+      completed: this.#findings.completed.map((workload) => tierName(test, toObjectId(workload))),
+      probesTiers: test.probesTiers === true,
+    });
+  }
+
+  /** The tiers that this case targets. */
+  get #tiers(): Tier[] {
+    const { workloads } = this.#case.name === 'steps' ? this.#session.test : this.#case;
+    return (this.#survey?.reach.tiers ?? []).filter(({ id }) =>
+      workloads.some((workload) => isSameObject(toObjectId(workload), id)),
+    );
   }
 
   /** False if the client or the application did not work even before the fault. */
@@ -93,11 +155,16 @@ export class CaseRun {
     return this.#faultPhase !== undefined;
   }
 
-  /** Restores the application if this case has damaged it. Returns whether another case can run. */
+  /** Undoes the effects of this case on the application. Returns whether another case can run. */
   async prepareNextCase(installation: Installation): Promise<boolean> {
     if (this.#faultPhase === undefined) return false;
-    if (this.#faultPhase.hasRecovered || this.#findings.faults.length === 0) return true;
-    return restoreApplication(this.#session, installation, this.#findings);
+    if (this.#findings.faults.length === 0) return true;
+    const { hasRecovered } = this.#faultPhase;
+    return restoreApplication(this.#session, installation, {
+      ...this.#findings,
+      hasRecovered,
+      initialPods: this.#initialPods,
+    });
   }
 
   async #runWithoutClient(): Promise<void> {
@@ -119,12 +186,18 @@ export class CaseRun {
       testCase.name === 'steps'
         ? testCase.scenario.steps.some((step) => step.do === 'fault' && step.text.includes(node))
         : node === victim?.spec?.nodeName;
+    await this.#survey?.measureWithoutClient();
     const client = new RunningClient(this.#session, spec, await chooseClientNode(this.#session, isAtRisk));
     try {
       const redact = await createRedactor(this.#session.api, client.pod);
       await client.start();
       await recordFailures(this.#findings, () => this.#runFaultPhase(client, victim));
-      await recordFailures(this.#findings, () => client.stop());
+      await Promise.all(
+        [client, this.#probes].map((observer) =>
+          recordFailures(this.#findings, async () => observer?.stop()),
+        ),
+      );
+      this.#judgeProbes();
       this.log = redactLines(client.log.lines, redact);
       if (spec.printsOperations) this.#measure(client, redact);
     } finally {
@@ -135,24 +208,47 @@ export class CaseRun {
       );
       if (failure !== undefined)
         this.#findings.notes.push(`Incident reports lack some of the client's operations: ${failure}`);
-      await client.remove();
+      await Promise.all([client.remove(), this.#probes?.remove()]);
     }
   }
 
   async #runFaultPhase(client: RunningClient, victim: Pod | undefined): Promise<void> {
     const startedAtMs = this.#nowMs();
+    if (this.#survey?.isComplete === false) {
+      await this.#awaitHealth(client, startedAtMs);
+      await this.#survey.measureWithClient(client);
+    }
+    const targets = (this.#survey?.directTargets ?? []).filter(({ name }) =>
+      this.#tiers.some(({ workload }) => workload === name),
+    );
+    const probes = new DirectProbes(this.#session, targets, client.node);
+    this.#probes = probes;
+    await probes.start();
+    await this.#awaitHealth(client, startedAtMs);
+    this.#initialPods = await listApplicationPods(this.#session);
+    await this.#startObservationFeed(client, victim);
+    this.#faultPhase = new FaultPhase(this.#session, this.#case, { client, probes }, this.#findings);
+    await this.#faultPhase.run();
+  }
+
+  async #awaitHealth(client: RunningClient, sinceMs: number): Promise<void> {
     // The application is checked again, because a kubelet may be late in reporting the effects of the
     // previous case's fault.
-    const unhealthyReason = await pollUntilClear(
+    const reason = await pollUntilClear(
       this.#session,
-      async () => (await client.whyUnhealthy(startedAtMs)) ?? applicationObstacle(this.#session),
+      async () =>
+        (await client.whyUnhealthy(sinceMs)) ??
+        this.#probes?.whyUnhealthy(sinceMs) ??
+        applicationObstacle(this.#session),
     );
-    // Violating the rule 'decided' marks the case as inconclusive.
-    if (unhealthyReason !== undefined)
-      throw new RuleFailure('decided', `not healthy before the fault: ${unhealthyReason}`);
-    await this.#startObservationFeed(client, victim);
-    this.#faultPhase = new FaultPhase(this.#session, this.#case, client, this.#findings);
-    await this.#faultPhase.run();
+    if (reason !== undefined) throw new RuleFailure('decided', `not healthy before the fault: ${reason}`);
+  }
+
+  #judgeProbes(): void {
+    if (this.#probes === undefined || this.#findings.faults.length === 0) return;
+    const recording = { ...this.#case, ...this.#findings, endMs: this.#probes.endedAtMs ?? this.#nowMs() };
+    for (const [workload, log] of this.#probes.logs)
+      this.direct.set(workload, judgeDirectProbe(log, recording));
   }
 
   async #startObservationFeed({ log }: RunningClient, victim: Pod | undefined): Promise<void> {

@@ -1,5 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/chaos';
+import type { DirectProbes } from '../client/direct-probes.js';
+import type { Operation } from '../client/log.js';
 import { healthyAfterMs, isHealthy } from '../client/metrics.js';
 import type { RunningClient } from '../client/running-client.js';
 import type { SuiteCase, TestCase } from '../contract.js';
@@ -32,15 +34,25 @@ export class FaultPhase {
   readonly #session: Session;
   readonly #case: TestCase;
   readonly #client: RunningClient;
+  readonly #probes: DirectProbes;
+  /** The operations of the client and of each direct probe. */
+  readonly #observers: readonly (readonly Operation[])[];
   readonly #findings: Findings;
   /** The nodes that the last fault may have taken down. */
   #faultedNodes: readonly string[] = [];
   #servedPorts: ServedPorts = new Map();
 
-  constructor(session: Session, testCase: TestCase, client: RunningClient, findings: Findings) {
+  constructor(
+    session: Session,
+    testCase: TestCase,
+    { client, probes }: { client: RunningClient; probes: DirectProbes },
+    findings: Findings,
+  ) {
     this.#session = session;
     this.#case = testCase;
     this.#client = client;
+    this.#probes = probes;
+    this.#observers = [client.log, ...probes.logs.values()].map(({ operations }) => operations);
     this.#findings = findings;
   }
 
@@ -68,7 +80,13 @@ export class FaultPhase {
     let victim = await targets.chooseNext(clientNodeToAvoid);
     while (victim !== undefined) {
       this.hasRecovered = false;
-      const period = await runSuiteFault({ ...suiteCase, session, findings, operations, victim });
+      const period = await runSuiteFault({
+        ...suiteCase,
+        session,
+        findings,
+        observers: this.#observers,
+        victim,
+      });
       this.#faultedNodes = period.node === undefined ? [] : [period.node];
       // Record whether the fault affected the client. If not, another replica may be serving the client or be
       // the leader.
@@ -77,6 +95,7 @@ export class FaultPhase {
         period.healedMs !== undefined && this.#wasDisturbedSince(period.fromMs),
       );
       if (name !== 'api-outage') findings.replicas = targets.replicas;
+      findings.completed = name === 'api-outage' ? suiteCase.workloads : targets.completed;
       // `rollBack` is set if a rollout is stuck and must be undone, so no recovery can be expected.
       if (findings.rollBack !== undefined) return;
       await this.#awaitRecovery();
@@ -127,7 +146,9 @@ export class FaultPhase {
         : await applicationObstacle(session);
       readySinceMs = notReadyReason === undefined ? (readySinceMs ?? this.#nowMs()) : undefined;
       const currentObstacle =
-        readySinceMs === undefined ? notReadyReason : await this.#client.whyUnhealthy(readySinceMs);
+        readySinceMs === undefined
+          ? notReadyReason
+          : ((await this.#client.whyUnhealthy(readySinceMs)) ?? this.#probes.whyUnhealthy(readySinceMs));
       if (currentObstacle !== undefined && session.test.isStrict && (await shouldGiveUp()))
         throw this.#recoveryFailure(currentObstacle, startedAtMs);
       return currentObstacle;
@@ -173,14 +194,17 @@ export class FaultPhase {
    * for a stall.
    */
   #hasFailed(): boolean {
-    const { operations } = this.#client.log;
     if (this.#findings.failures.length > 0) return true;
-    const recording = { ...this.#case, ...this.#findings, operations, endMs: operations.at(-1)?.timeMs ?? 0 };
-    return this.#session.test.isStrict && judgeOperations(recording).length > 0;
+    const breaksRule = (operations: readonly Operation[]): boolean =>
+      judgeOperations({ ...this.#case, ...this.#findings, operations, endMs: operations.at(-1)?.timeMs ?? 0 })
+        .length > 0;
+    return this.#session.test.isStrict && this.#observers.some(breaksRule);
   }
 
   #wasDisturbedSince(sinceMs: number): boolean {
-    return disturbancesOf(this.#client.log.operations, this.#nowMs()).some(({ toMs }) => toMs > sinceMs);
+    return this.#observers.some((operations) =>
+      disturbancesOf(operations, this.#nowMs()).some(({ toMs }) => toMs > sinceMs),
+    );
   }
 
   #nowMs(): number {

@@ -17,6 +17,7 @@ import {
   type Violation,
 } from '../contract.js';
 import { builtInKind } from '../file/manifests.js';
+import type { Freeze } from '../rules/accept-queue.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { TestFailure } from '../session.js';
 
@@ -33,6 +34,9 @@ export interface Findings {
   readonly violations: Violation[];
   readonly notes: string[];
   readonly observations: Period[];
+  readonly freezes: Freeze[];
+  /** The workloads in which the faults have hit enough replicas. */
+  completed: FailoverTest['workloads'];
   replicas: CaseResult['replicas'];
   /** Undoes the current rollout. Set only while a rollout is incomplete. */
   rollBack?: (() => Promise<unknown>) | undefined;
@@ -47,6 +51,8 @@ export function emptyFindings(): Findings {
     violations: [],
     notes: [],
     observations: [],
+    freezes: [],
+    completed: [],
     replicas: [],
   };
 }

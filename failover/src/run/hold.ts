@@ -6,6 +6,8 @@ import { type Lease, leaseKind, type Pod, podKind } from '@kubelab/api';
 import { chaosMethods, type FaultRecord, type HealResponse, humanDuration } from '@kubelab/chaos';
 import { callChaos } from '@kubelab/chaos-engine/caller';
 import { UsageError } from '@kubelab/terminal';
+import { isReady } from '../readiness.js';
+import type { Freeze } from '../rules/accept-queue.js';
 import {
   delayedEffectsMs,
   holdAfterDetectionMs,
@@ -16,7 +18,7 @@ import {
 import { nodeDetectionMs, recoveryDeadlineMs, recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session, withoutInterrupts } from '../session.js';
-import { hasRestarted, listApplicationPods, listReadyNodes } from './application.js';
+import { listApplicationPods, listReadyNodes, refetchPod, restartCountOf } from './application.js';
 import { findFaultDefect } from './findings.js';
 import type { Round } from './round.js';
 
@@ -44,7 +46,7 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
     if (error === undefined) {
       const remainingMs = Math.max(0, expiresAtMs - clock.nowMs());
       await (endsAtVerdict
-        ? waitForOutcome(round, { leastMs: minMs, mostMs: remainingMs })
+        ? waitForOutcome(round, { minMs, maxMs: remainingMs })
         : timers.sleep(remainingMs, signal));
     }
     const holdEndMs = Math.min(expiresAtMs, clock.nowMs());
@@ -74,16 +76,24 @@ async function strictDurationMsMin({ session, period }: Round): Promise<number> 
  */
 async function waitForOutcome(
   round: Round,
-  { leastMs: minMs, mostMs: maxMs }: Record<'leastMs' | 'mostMs', number>,
+  { minMs, maxMs }: Record<'minMs' | 'maxMs', number>,
 ): Promise<void> {
-  const { session, period, victim, operations, findings } = round;
+  const { session, period, victim, observers, findings } = round;
   const { clock } = session.host.world;
   const podsOnNode = (await listApplicationPods(session)).filter(
     ({ spec }) => spec?.nodeName === period.node,
   );
-  const currentRecoveryState = () => recoveryState(operations, { ...period, toMs: clock.nowMs() }, round);
+  const currentRecoveryState = () => {
+    const states = observers.map((operations) =>
+      recoveryState(operations, { ...period, toMs: clock.nowMs() }, round),
+    );
+    return (['pending', 'overdue'] as const).find((state) => states.includes(state)) ?? 'recovered';
+  };
+  const freeze: Freeze = { fromMs: period.fromMs, pod: victim };
+  if (period.kind === 'unresponsive') findings.freezes.push(freeze);
   const findObstacle = async (): Promise<string | undefined> => {
     const elapsedMs = clock.nowMs() - period.fromMs;
+    if (period.kind === 'unresponsive') await recordReactions(session, freeze);
     if (currentRecoveryState() === 'overdue') return undefined;
     if (period.kind === 'node') {
       const isNodeReady = (await listReadyNodes(session)).some(
@@ -96,11 +106,11 @@ async function waitForOutcome(
       if (clock.nowMs() < period.detectedMs + holdAfterDetectionMs(podsOnNode))
         return `${period.node} is NotReady`;
     }
-    if (currentRecoveryState() === 'pending') return 'the client has not recovered yet';
+    if (currentRecoveryState() === 'pending') return 'requests have not recovered yet';
     const awaitsRestart =
       period.kind === 'unresponsive' &&
       elapsedMs < livenessRestartMs(victim) &&
-      !(await hasRestarted(session, victim));
+      freeze.restartedMs === undefined;
     return awaitsRestart || elapsedMs < minMs ? 'probes may still fail, and leases expire' : undefined;
   };
   const obstacle = await pollUntilClear(session, findObstacle, maxMs);
@@ -111,6 +121,13 @@ async function waitForOutcome(
     findings.notes.push(
       `Kubernetes evicts this pod ${humanDuration(evictionDelayMs)} after its node becomes NotReady, and replaces a StatefulSet's pod only when the node returns or is removed.`,
     );
+}
+
+async function recordReactions(session: Session, freeze: Freeze): Promise<void> {
+  const pod = await refetchPod(session, freeze.pod);
+  const nowMs = session.host.world.clock.nowMs();
+  if (pod === undefined || restartCountOf(pod) > restartCountOf(freeze.pod)) freeze.restartedMs ??= nowMs;
+  else if (!isReady(pod)) freeze.unreadyMs ??= nowMs;
 }
 
 async function readFault({ engine }: Session, id: string): Promise<FaultRecord> {

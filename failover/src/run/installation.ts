@@ -1,22 +1,33 @@
-import { findResourceByName, type KindInfo, type KubeObject } from '@kubelab/api';
+import { findResourceByName, type KindInfo, type KubeObject, podKind } from '@kubelab/api';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { listOf, valueAt } from '@kubelab/world/helpers';
 import { ManifestError } from 'kubelab';
 import { applyAll, resolveKind } from 'kubelab/for-commands';
+import { ownerOf } from '../evidence/records.js';
+import { atMinimumScale } from '../install/autoscalers.js';
 import { TestImages } from '../install/images.js';
 import { substituteClasses } from '../install/ingress.js';
-import { titleOf } from '../install/objects.js';
+import { podTemplateOf, titleOf } from '../install/objects.js';
 import { groupIntoPhases, isDeletedOnSuccess } from '../install/order.js';
 import { withProbeQuota } from '../install/quota.js';
 import { awaitSetup } from '../install/setup-wait.js';
 import { requireSkippable } from '../install/unknown-kinds.js';
+import { kindInfo } from '../readiness.js';
 import { pollUntilClear, retryWhileUnavailable, type Session, withoutInterrupts } from '../session.js';
-import { applicationObstacle } from './application.js';
+import {
+  applicationObstacle,
+  listApplicationPods,
+  listWorkloadPods,
+  replacePods,
+  restartCountOf,
+} from './application.js';
 import { hookPodObstacle, SetupJobs } from './jobs.js';
 
 /** More pods than the largest cluster can run. */
 const replicasMax = 2_200;
+/** With 0, a pod would disappear from the API while its containers still run. */
+const quickDeletion = { gracePeriodSeconds: 1 };
 
 interface ObjectRef {
   readonly kind: KindInfo;
@@ -37,9 +48,34 @@ export class Installation {
   readonly #raisedQuotas = new Map<ObjectRef, KubeObject>();
   readonly #skippedObjectNames = new Set<string>();
 
-  constructor(session: Session) {
+  readonly #isTemporary: boolean;
+
+  constructor(session: Session, { isTemporary = false } = {}) {
+    this.#isTemporary = isTemporary;
     this.#session = session;
     this.images = new TestImages(session);
+  }
+
+  /**
+   * Whether each row gets a new installation. This needs a removal that leaves no state behind: an operator may
+   * keep volumes, and a Job may fail if it finds the data of its earlier run.
+   */
+  get isPerRow(): boolean {
+    const { isStrict, probesTiers, objects, workloads } = this.#session.test;
+    const has = (kind: string): boolean => objects.some((object) => object.kind === kind);
+    const keepsData =
+      has('PersistentVolume') ||
+      objects.some((object) => podTemplateOf(object).spec?.volumes?.some(({ hostPath }) => hostPath));
+    if (has('CustomResourceDefinition') || (keepsData && has('Job'))) return false;
+    const isCreated = ({ kind, namespace, name }: ObjectRef): boolean =>
+      this.#createdObjects.some(
+        (item) => item.kind.kind === kind.kind && item.namespace === namespace && item.name === name,
+      );
+    return (
+      isStrict &&
+      (this.#isTemporary ||
+        (probesTiers === true && workloads.every((item) => isCreated({ ...item, kind: kindInfo(item) }))))
+    );
   }
 
   /** Resolves when the application is ready. Rejects with UsageError or ApiError. */
@@ -52,7 +88,7 @@ export class Installation {
     try {
       for (const object of phases.first) await this.#apply(object);
       await this.#runHooks(phases.preInstall, async () => true);
-      if (test.client?.probe?.usesIngress) await this.#addIngressClasses();
+      if (test.client?.entries?.some(({ usesIngress }) => usesIngress)) await this.#addIngressClasses();
       for (const object of phases.main) {
         const adjustedObject = withProbeQuota(object, test);
         await this.#apply(adjustedObject, jobs);
@@ -79,14 +115,22 @@ export class Installation {
     } finally {
       await jobs.restoreTtls();
     }
+    if (!this.isPerRow) return;
+    // A pod that exited while its dependencies were starting would begin the row with a random back-off.
+    const restartedPods = (await listApplicationPods(session)).filter(
+      (pod) => restartCountOf(pod) > 0 && ownerOf(pod)?.kind !== 'StatefulSet',
+    );
+    await replacePods(session, restartedPods, quickDeletion);
   }
 
   /** Waits until the objects are gone, so that the test can run again. Returns the reason if some remain. */
   async remove(): Promise<string | undefined> {
     const session = withoutInterrupts(this.#session);
+    const { isPerRow } = this;
     // Delete the objects one by one in reverse order, because an operator has to outlive the custom resources
     // that it finalizes.
     return pollUntilClear(session, async () => {
+      if (isPerRow) await this.#stopWorkloads();
       for (const target of this.#createdObjects.toReversed()) {
         const object = await this.#read(target);
         if (object !== undefined && object.metadata.deletionTimestamp === undefined) {
@@ -105,6 +149,20 @@ export class Installation {
       this.#raisedQuotas.clear();
       return undefined;
     });
+  }
+
+  /** Deletes all workloads at once, without waiting for grace periods, because their data is discarded. */
+  async #stopWorkloads(): Promise<void> {
+    const { api } = this.#session;
+    // A webhook's server has to outlive its configuration, which could reject the other deletions.
+    if (this.#createdObjects.some(({ kind }) => kind.kind.endsWith('WebhookConfiguration'))) return;
+    for (const target of this.#createdObjects.filter(({ kind }) => kind.group === 'apps')) {
+      await api.for(target.kind).delete(target, { propagationPolicy: 'Foreground' }).catch(ignoreNotFound);
+      for (const { metadata } of await listWorkloadPods(this.#session, target)) {
+        if ((metadata.deletionGracePeriodSeconds ?? 0) > quickDeletion.gracePeriodSeconds)
+          await api.for(podKind).delete(metadata, quickDeletion).catch(ignoreNotFound);
+      }
+    }
   }
 
   #describeUnreadyWorkload(): Promise<string | undefined> {
@@ -194,8 +252,11 @@ export class Installation {
         await this.#awaitDeletion(reference);
     }
     const namespacedObject = { ...manifest, metadata: { ...manifest.metadata, namespace: target.namespace } };
-    const object = jobs?.track(namespacedObject) ?? namespacedObject;
-    if ((await this.#read(target)) === undefined) {
+    const isNew = (await this.#read(target)) === undefined;
+    // Changes to an existing object would outlast the test.
+    const scaledObject = isNew ? atMinimumScale(namespacedObject, this.#session.test) : namespacedObject;
+    const object = jobs?.track(scaledObject) ?? scaledObject;
+    if (isNew) {
       for (const pvc of statefulSetPvcs(object)) {
         if ((await this.#read(pvc)) === undefined) this.#createdObjects.push(pvc);
       }

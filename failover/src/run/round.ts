@@ -12,8 +12,8 @@ export interface Round extends SuiteCase {
   readonly session: Session;
   readonly findings: Findings;
   readonly victim: Pod;
-  /** The test client's operations so far. New operations are appended while the client runs. */
-  readonly operations: readonly Operation[];
+  /** The operations of the client and of each direct probe. New ones are appended while the fault runs. */
+  readonly observers: readonly (readonly Operation[])[];
   /**
    * The round's entry in the report. It is mutable, because the code that runs the fault fills in the
    * details.

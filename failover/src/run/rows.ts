@@ -1,21 +1,39 @@
 // Runs single failover test cases. Each case is one row of the report.
 
+import { findResourceByName, type KubeObject } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import type { CaseResult, TestCase } from '../contract.js';
-import { diagnose } from '../diagnosis/diagnose.js';
+import { diagnose, mergeCauses } from '../diagnosis/diagnose.js';
 import type { EvidenceArchive } from '../evidence/archive.js';
 import { withApplicableChanges } from '../fixes/patches.js';
 import type { TrialCluster } from '../fixes/trial.js';
-import type { Session } from '../session.js';
+import type { Scope } from '../scope/contract.js';
+import { namespacesOf } from '../scope/inventory.js';
+import type { Survey } from '../scope/survey.js';
+import { retryWhileUnavailable, type Session } from '../session.js';
 import { CaseRun } from './case.js';
 import { withIncidents } from './history.js';
 import { Installation } from './installation.js';
+import { describeSideEffects } from './side-effects.js';
+
+const patchContextKinds = [
+  'deployments',
+  'statefulsets',
+  'daemonsets',
+  'hpa',
+  'pdb',
+  'services',
+  'pvc',
+  'pv',
+].flatMap((name) => findResourceByName(name) ?? []);
 
 export interface TestCaseContext {
   readonly session: Session;
   readonly logs: Map<string, readonly string[]>;
   readonly evidence: EvidenceArchive;
   readonly isTemporary: boolean;
+  readonly survey: Survey;
+  readonly readScope: () => Scope;
   readonly rerunCommandFor: (testCase: TestCase) => string;
 }
 
@@ -24,26 +42,64 @@ export interface TestCaseContext {
  * case's log file and evidence folder.
  */
 export async function runTestCase(
-  { session, logs, evidence, isTemporary, rerunCommandFor }: TestCaseContext,
+  { session, logs, evidence, isTemporary, survey, readScope, rerunCommandFor }: TestCaseContext,
   testCase: TestCase,
   name = testCase.id,
 ): Promise<{ run: CaseRun; result: CaseResult }> {
-  const run = new CaseRun(session, testCase);
+  const run = new CaseRun(session, testCase, survey);
   const caseResult = await evidence.record(
     session,
     name,
-    () => run.run(),
+    async (recorder) => {
+      const row = await run.run();
+      return {
+        ...row,
+        sideEffects: describeSideEffects(row, recorder, { test: session.test, tiers: survey.reach.tiers }),
+      };
+    },
     ({ verdict }) => verdict === 'failed',
   );
   if (session.test.client !== undefined) logs.set(name, run.log);
-  const baseResult = { ...caseResult, incidents: [], rerun: rerunCommandFor(testCase) };
+  for (const workload of run.direct.keys())
+    logs.set(`${name}.direct-${workload.replaceAll('/', '-')}`, run.directLog(workload));
+  const baseResult = {
+    ...caseResult,
+    tiers: run.tierResults(caseResult.verdict, []),
+    incidents: [],
+    rerun: rerunCommandFor(testCase),
+  };
   const savedEvidence = evidence.entries.get(name);
   if (savedEvidence === undefined) return { run, result: baseResult };
   const result = await withIncidents(session, baseResult, { isTemporary });
-  const causes = diagnose(result, run.log, savedEvidence).map((cause) =>
-    withApplicableChanges(cause, session.test),
+  const scope = readScope();
+  const directCauses = [...run.direct]
+    .filter(([, { failures }]) => failures.length > 0)
+    .map(([tier, observation]) =>
+      diagnose({ ...result, ...observation }, run.directLog(tier), savedEvidence, { scope, tier }),
+    );
+  const clientRow = directCauses.length === 0 ? result : { ...result, ...run.clientObservation };
+  const clientCauses =
+    clientRow.failures.length === 0 ? [] : diagnose(clientRow, run.log, savedEvidence, { scope });
+  const liveObjects = await readLiveObjects(session);
+  const causes = mergeCauses([clientCauses, ...directCauses]).map((cause) =>
+    withApplicableChanges(cause, session.test, liveObjects),
   );
-  return { run, result: { ...result, causes, evidence: `evidence/${name}` } };
+  const tiers = run.tierResults(result.verdict, clientCauses);
+  return { run, result: { ...result, tiers, causes, evidence: `evidence/${name}` } };
+}
+
+/** Reads the objects that decide whether a patch is safe. */
+export async function readLiveObjects(session: Session): Promise<KubeObject[]> {
+  const objects: KubeObject[] = [];
+  for (const namespace of namespacesOf(session.test)) {
+    for (const kind of patchContextKinds)
+      await retryWhileUnavailable(session, async () => {
+        const { items } = await session.api.for(kind).list(kind.namespaced ? { namespace } : {});
+        const apiVersion = [kind.group, kind.version].filter(Boolean).join('/');
+        objects.push(...items.map((item) => ({ ...item, apiVersion, kind: kind.kind })));
+      });
+  }
+  return objects;
 }
 
 /**
@@ -66,12 +122,18 @@ export function createTrialCluster(
       if (removalError !== undefined) throw new UsageError(removalError);
       installCount += 1;
       previousRun = undefined;
-      session = { ...session, test, progress: (text) => context.session.progress(`patched: ${text}`) };
-      installation = new Installation(session);
+      session = {
+        ...session,
+        test,
+        progress: (text) => context.session.progress(`trial ${installCount}: ${text}`),
+      };
+      installation = new Installation(session, context);
       await context.evidence.record(session, `patched-${installCount}-setup`, () => installation.install());
     },
     runCase: async (id) => {
-      const testCase = session.test.cases.find((known) => known.id === id);
+      const testCase = [...session.test.cases, ...(session.test.omittedCases ?? [])].find(
+        (known) => known.id === id,
+      );
       if (testCase === undefined) throw new Error(`expected the test to have a row ${id}`);
       if (previousRun !== undefined && !(await previousRun.prepareNextCase(installation)))
         throw new UsageError('the patched application does not work');

@@ -51,6 +51,12 @@ export class Targets {
     }));
   }
 
+  get completed(): ObjectName[] {
+    return [...this.#coverage].flatMap(([workload, { remainingCount }]) =>
+      remainingCount <= 0 ? workload : [],
+    );
+  }
+
   get isComplete(): boolean {
     return [...this.#coverage.values()].every(({ remainingCount }) => remainingCount <= 0);
   }

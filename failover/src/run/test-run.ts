@@ -8,10 +8,14 @@ import { suggestFixes, tryFixes } from '../fixes/trial.js';
 import type { ClusterAccess } from '../host.js';
 import { checkProbe } from '../install/probe-check.js';
 import { requireKnownKinds } from '../install/unknown-kinds.js';
+import { reachLines } from '../report/scope.js';
+import type { Scope } from '../scope/contract.js';
+import { describeScope } from '../scope/statements.js';
+import { Survey } from '../scope/survey.js';
 import { isSetupError, type Session } from '../session.js';
 import { readSettledIncidents, withIncidents } from './history.js';
 import { Installation } from './installation.js';
-import { createTrialCluster, runTestCase, type TestCaseContext } from './rows.js';
+import { createTrialCluster, readLiveObjects, runTestCase, type TestCaseContext } from './rows.js';
 
 interface RunOptions extends Pick<Session, 'host' | 'test' | 'signal' | 'progress' | 'hasLocalImages'> {
   /** The command line that runs this test. */
@@ -33,6 +37,8 @@ export class TestRun {
   readonly #notes: string[] = [];
   #results: CaseResult[] = [];
   #fixes: Fixes | undefined;
+  #survey: Survey | undefined;
+  #reinstalls = true;
 
   constructor(options: RunOptions) {
     this.#options = options;
@@ -83,14 +89,19 @@ export class TestRun {
     const objects = await setup.prepare();
     const { isTemporary, triesFixes } = this.#options;
     const { logs, evidence } = this;
+    this.#survey = new Survey(session, () => {
+      for (const line of reachLines(this.#describeScope())) session.progress(line);
+    });
     const context: TestCaseContext = {
+      survey: this.#survey,
+      readScope: () => this.#describeScope(),
       session,
       logs,
       evidence,
       isTemporary,
       rerunCommandFor: (testCase) => this.#rerunCommand(testCase),
     };
-    const installation = new Installation({ ...session, test: { ...session.test, objects } });
+    const installation = new Installation({ ...session, test: { ...session.test, objects } }, context);
     if (session.test.client?.warning !== undefined) this.#warn(session.test.client.warning);
     try {
       await this.evidence.record(session, 'setup', async () => {
@@ -98,6 +109,7 @@ export class TestRun {
         await checkProbe(session);
       });
       this.#notes.push(...clusterDifferences);
+      this.#reinstalls = installation.isPerRow;
       for (const testCase of session.test.cases) {
         const { run, result } = await runTestCase(context, testCase);
         this.#results.push(result);
@@ -112,6 +124,8 @@ export class TestRun {
             : readSettledIncidents(session, result, () => withIncidents(session, result, context)),
         ),
       );
+      if (this.#results.some(({ causes }) => causes?.some(({ changes }) => changes.length > 0)))
+        this.#fixes = suggestFixes(session.test, this.#results, await readLiveObjects(session));
       if (triesFixes && isTemporary)
         this.#fixes = await tryFixes(
           { ...session.test, objects },
@@ -125,6 +139,12 @@ export class TestRun {
         if (cleanupError !== undefined) this.#notes.push(`The cleanup is incomplete: ${cleanupError}`);
       }
     }
+  }
+
+  #describeScope(): Scope {
+    const { test, isTemporary } = this.#options;
+    const reach = this.#survey?.reach ?? { tiers: [], calls: [], suggestions: [] };
+    return describeScope(test, { reach, isTemporary, results: this.#results, reinstalls: this.#reinstalls });
   }
 
   #warn(text: string): void {
@@ -166,6 +186,7 @@ export class TestRun {
       title: test.title,
       verdict,
       error,
+      scope: this.#describeScope(),
       cases: [...this.#results, ...skippedResults],
       fixes: this.#fixes ?? suggestFixes(test, this.#results),
       notes: this.#notes,

@@ -13,6 +13,8 @@
  * @property {string} [via] The address of the ingress controller.
  * @property {string[]} [viaHosts] The hosts behind `via`. By default, the host of `url`.
  * @property {string[]} [followRedirects] The application's other hosts. If absent, no redirect is followed.
+ * @property {import('./gateway.mjs').Route[]} [routes] Routes redirects if there is no `via`.
+ * @property {boolean} [allowClientErrors] Accept 4xx statuses until the first status below 400.
  */
 
 /**

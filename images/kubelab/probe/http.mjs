@@ -3,12 +3,15 @@ import http from 'node:http';
 import https from 'node:https';
 import { unexpectedResponse } from './contract.mjs';
 import { CookieJar } from './cookies.mjs';
+import { createGateway } from './gateway.mjs';
 import { lookup } from './lookup.mjs';
 import { noticePrinter, printableUrl } from './output.mjs';
 import { includesHost, redirectedRequest, redirectTarget } from './redirects.mjs';
 import { responseMatcher } from './response-matcher.mjs';
 
 const redirectsMax = 10;
+/** These client errors report a slow or overloaded server. */
+const overloadStatuses = [408, 429];
 const printRedirect = noticePrinter('redirected to');
 const printExternalRedirect = noticePrinter('redirect leaves the application:');
 
@@ -60,17 +63,27 @@ export function httpClient(entryPoint) {
   const { method = 'GET', body, statuses, followRedirects, via, viaHosts = [url.hostname] } = entryPoint;
   const headers = Object.entries(entryPoint.headers ?? {});
   const lowerCaseHeaders = Object.fromEntries(headers.map(([name, value]) => [name.toLowerCase(), value]));
-  const first = { url, method: method.toUpperCase(), headers: lowerCaseHeaders, body };
+  const gateway = createGateway(entryPoint, lowerCaseHeaders.host);
+  const first = { url: gateway.publicUrl, method: method.toUpperCase(), headers: lowerCaseHeaders, body };
   const spellings = new Map(headers.map(([name]) => [name.toLowerCase(), name]));
   const agents = createAgents(entryPoint.keepAlive);
+  let allowsClientErrors = entryPoint.allowClientErrors === true;
+
+  /** Once the URL has served a page, a client error is a failure. */
+  function acceptStatus(status) {
+    if (statuses !== undefined) return statuses.includes(status);
+    if (status < 400) allowsClientErrors = false;
+    return status < 400 || (allowsClientErrors && status < 500 && !overloadStatuses.includes(status));
+  }
 
   async function sendWithCookies(request, cookies, signal) {
     const cookie = cookies.headerFor(request.url, request.headers.cookie);
-    const pairs = Object.entries({ ...request.headers, ...(cookie && { cookie }) });
+    const sent = request === first ? { ...first, url } : (gateway.forward(request) ?? request);
+    const pairs = Object.entries({ ...sent.headers, ...(cookie && { cookie }) });
     const spelled = Object.fromEntries(pairs.map(([name, value]) => [spellings.get(name) ?? name, value]));
     const usesIngress = via !== undefined && includesHost(viaHosts, request.url);
-    const options = { signal, agent: agents[request.url.protocol], ...(usesIngress && { hostname: via }) };
-    const reply = await send({ ...request, headers: spelled }, options);
+    const options = { signal, agent: agents[sent.url.protocol], ...(usesIngress && { hostname: via }) };
+    const reply = await send({ ...sent, headers: spelled }, options);
     for (const header of reply.headers['set-cookie'] ?? []) cookies.store(request.url, header);
     return reply;
   }
@@ -79,7 +92,8 @@ export function httpClient(entryPoint) {
     if (followRedirects === undefined || statuses?.includes(reply.statusCode)) return undefined;
     const target = redirectTarget(previous, reply);
     if (target === undefined) return undefined;
-    if (!(target.protocol in agents) || !includesHost([url.hostname, ...followRedirects], target)) {
+    const isInside = includesHost([url.hostname, ...followRedirects], target) || gateway.serves(target);
+    if (!(target.protocol in agents) || !isInside) {
       printExternalRedirect(`${target.protocol}//${target.host}`);
       return undefined;
     }
@@ -96,8 +110,7 @@ export function httpClient(entryPoint) {
       for await (const chunk of reply.setEncoding('utf8')) matches(chunk);
       request = nextRequest(request, reply);
       if (request !== undefined) continue;
-      const isExpected = statuses?.includes(reply.statusCode) ?? reply.statusCode < 400;
-      if (!isExpected) throw new Error(`status ${reply.statusCode}`);
+      if (!acceptStatus(reply.statusCode)) throw new Error(`status ${reply.statusCode}`);
       if (!matches('')) throw unexpectedResponse();
       return;
     }

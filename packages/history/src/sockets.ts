@@ -84,3 +84,18 @@ export interface ObservedPod extends PodSockets, Omit<SocketSample, 'pods'> {
 export interface SocketsResponse {
   readonly pods: readonly ObservedPod[];
 }
+
+/** The kubelet endpoint that measures its pods' traffic for `trafficSeconds`, and returns `PodTraffic[]`. */
+export const trafficPath = '/stats/traffic';
+export const trafficSeconds = 5;
+
+/** All TCP connections that a pod has opened to one address and port, including short and idle ones. */
+export interface TrafficFlow extends Pick<SocketFlow, 'peerAddress' | 'port'> {
+  /** For each second: the new connections, plus the segments with data that the pod sent. */
+  readonly segments: readonly number[];
+}
+
+export interface PodTraffic {
+  readonly uid: string;
+  readonly flows: readonly TrafficFlow[];
+}

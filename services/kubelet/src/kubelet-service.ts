@@ -47,7 +47,7 @@ export function createKubeletService(
         () => dependencies.pods.pods(),
         getSnapshot,
         dependencies.metrics,
-        dependencies.stats.cadvisorText,
+        dependencies.stats,
         readLog,
       ),
       'kubelet.stats': async () => ({

@@ -77,10 +77,10 @@ export async function applyFlags(
       exitCodes.invalid,
     );
   if (report !== undefined) await host.world.disk.makeDirectory(host.resolvePath(report));
-  return {
-    ...test,
-    cases: test.cases.filter(({ name, id }) => selectedNames.includes(name) || selectedNames.includes(id)),
-  };
+  const cases = test.cases.filter(
+    ({ name, id }) => selectedNames.includes(name) || selectedNames.includes(id),
+  );
+  return { ...test, cases, omittedCases: test.cases.filter((testCase) => !cases.includes(testCase)) };
 }
 
 export function formatCommandLine(host: CommandHost, args: readonly string[]): string {

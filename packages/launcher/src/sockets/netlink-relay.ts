@@ -19,10 +19,11 @@ const headerBytes = 128;
 const pathOffset = 8;
 const endMessageBytes = 24;
 /** The kernel sends no larger datagrams. */
-const bufferBytes = 32_768;
+export const bufferBytes = 32_768;
 const AF_NETLINK = 16;
 const SOCK_RAW = 3;
 const NETLINK_SOCK_DIAG = 4;
+export const diagSocketArguments = [AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG] as const;
 const MSG = { PEEK: 2, DONTWAIT: 0x40, WAITALL: 0x100 };
 
 /** An empty `namespacePath` selects the relay's own network namespace. */
@@ -82,8 +83,7 @@ function openSocket(
   plan: Plan,
   { socket, path, ownNamespace }: { socket: Variable; path: number; ownNamespace: Variable },
 ): void {
-  const createSocket = () =>
-    plan.set(socket, plan.tryCall('socket', AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG));
+  const createSocket = () => plan.set(socket, plan.tryCall('socket', ...diagSocketArguments));
   plan.when({ address: path }, 'zero', createSocket, () => {
     const namespace = plan.tryCall('openat', AT.FDCWD, path, O.RDONLY);
     plan.set(socket, namespace);

@@ -34,6 +34,7 @@ export interface KernelSocket extends SocketPair {
   /** Includes one byte for the SYN of a client, and one for a FIN. */
   readonly ackedBytes: number;
   readonly receivedBytes: number;
+  readonly sentDataSegments: number;
 }
 
 export const netlinkHeaderBytes = 16;
@@ -63,7 +64,7 @@ const stateNames: Readonly<Record<number, KernelSocket['state']>> = {
   [TCP.LISTEN]: 'listening',
 };
 const diagMessageBytes = 72;
-const emptyTcpInfo = Buffer.alloc(136);
+const emptyTcpInfo = Buffer.alloc(160);
 
 const maskOf = (bits: readonly number[]) => bits.reduce((mask, bit) => mask | (1 << bit), 0);
 
@@ -118,6 +119,7 @@ export function decodeSocket(body: Buffer): KernelSocket {
     retransmits: tcpInfo.readUInt32LE(100),
     ackedBytes: tcpInfo.readUIntLE(120, 6),
     receivedBytes: tcpInfo.readUIntLE(128, 6) - finBytes,
+    sentDataSegments: tcpInfo.readUInt32LE(156),
     ...(finBytes > 0 && { hasPeerClosed: true }),
   };
 }

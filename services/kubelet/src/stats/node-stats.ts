@@ -1,3 +1,4 @@
+import type { PodTraffic } from '@kubelab/history/sockets';
 import type { Telemetry } from '@kubelab/telemetry';
 import { createInterfaceStatsReader } from '../machine/interfaces.adapter.js';
 import type { Machine } from '../machine/machine.adapter.js';
@@ -6,6 +7,7 @@ import { Cadvisor } from './cadvisor.js';
 import { StatsCollector, type StatsDependencies } from './collector.js';
 import type { StatsSnapshot } from './snapshot.js';
 import { SocketSampler } from './sockets/socket-sampler.js';
+import { TrafficMeter } from './sockets/traffic-meter.js';
 import { type SamplerDependencies, UsageSampler } from './usage-sampler.js';
 
 /** Everything that a kubelet measures about its node and its pods. */
@@ -14,6 +16,7 @@ export interface NodeStats {
   snapshot(): Promise<StatsSnapshot>;
   /** Returns the body of `/metrics/cadvisor`. */
   cadvisorText(): Promise<string>;
+  measureTraffic(): Promise<PodTraffic[]>;
   /** Measures newly started containers at once, so that even short-lived containers get a sample. */
   onContainersStarted(ids: readonly string[]): void;
   start(): void;
@@ -44,9 +47,11 @@ export function createNodeStats(
     telemetry,
     nodeName,
   });
+  const trafficMeter = new TrafficMeter(dependencies.world.timers, dependencies.runtime);
   return {
     snapshot: () => collector.snapshot(),
     cadvisorText: () => cadvisor.scrape(),
+    measureTraffic: () => trafficMeter.measure(),
     onContainersStarted: (ids) => void usageSampler.onContainersStarted(ids),
     start: () => {
       socketSampler.start();

@@ -1,8 +1,10 @@
 import type { Pod } from '@kubelab/api';
+import { trafficPath } from '@kubelab/history/sockets';
 import type { UnaryHandler } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { buildStatsSummary, formatKubeletMetrics, formatResourceMetrics } from '../stats/endpoints.js';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
+import type { NodeStats } from '../stats/node-stats.js';
 import type { StatsSnapshot } from '../stats/snapshot.js';
 
 const plainTextType = 'text/plain; charset=utf-8';
@@ -31,7 +33,7 @@ export function httpEndpointHandler(
   listPods: () => readonly Pod[],
   getSnapshot?: () => Promise<StatsSnapshot>,
   metrics?: KubeletMetrics,
-  scrapeCadvisor?: () => Promise<string>,
+  stats?: Pick<NodeStats, 'cadvisorText' | 'measureTraffic'>,
   readLog?: VarLogReader,
 ): UnaryHandler {
   return async ({ head }) => {
@@ -45,8 +47,10 @@ export function httpEndpointHandler(
       const podList = { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: listPods() };
       return respond(200, 'application/json', JSON.stringify(podList));
     }
-    if (endpoint === '/metrics/cadvisor' && scrapeCadvisor !== undefined)
-      return respond(200, prometheusTextType, await scrapeCadvisor());
+    if (endpoint === '/metrics/cadvisor' && stats !== undefined)
+      return respond(200, prometheusTextType, await stats.cadvisorText());
+    if (endpoint === trafficPath && stats !== undefined)
+      return respond(200, 'application/json', JSON.stringify(await stats.measureTraffic()));
     const render = Object.hasOwn(statsEndpoints, endpoint) ? statsEndpoints[endpoint] : undefined;
     if (render === undefined || getSnapshot === undefined)
       return respond(404, plainTextType, '404 page not found\n');

@@ -1,0 +1,102 @@
+/** Describes damage that a row caused, but that neither the client nor a direct probe can see. */
+import { humanDuration } from '@kubelab/chaos';
+import type { CaseResult, FailoverTest, Period } from '../contract.js';
+import type { PodChange, Timed } from '../evidence/contract.js';
+import type { RecordedPod, Recorder } from '../evidence/recorder.js';
+import { isSameObject, ownerOf } from '../evidence/records.js';
+import { ingressRoutes } from '../install/ingress.js';
+import { isUnplannedFailure } from '../rules/judge.js';
+import type { Tier } from '../scope/contract.js';
+import { podKey } from './findings.js';
+
+type Row = Pick<CaseResult, 'faults' | 'toMs'>;
+
+export function describeSideEffects(
+  row: Row,
+  { pods, endpoints }: Pick<Recorder, 'pods' | 'endpoints'>,
+  {
+    test,
+    tiers,
+  }: { readonly test: Pick<FailoverTest, 'objects' | 'namespace'>; readonly tiers: readonly Tier[] },
+): string[] {
+  if (row.faults[0] === undefined) return [];
+  const period = { fromMs: row.faults[0].fromMs, toMs: row.toMs };
+  const sentences = tiers.flatMap((tier) =>
+    describeTier(
+      tier,
+      [...pods.values()].filter(({ pod }) => isSameObject(ownerOf(pod), tier.id)),
+      { ...row, ...period },
+    ),
+  );
+  if (row.faults.some(isUnplannedFailure)) return sentences;
+  // kube-proxy falls back to terminating pods, so the client may not notice such a gap.
+  const backends = new Set(
+    ingressRoutes(test.objects).map(
+      ({ ingress, service }) => `${ingress.metadata.namespace || test.namespace}/${service}`,
+    ),
+  );
+  for (const key of backends) {
+    const changes = endpoints.filter(({ service }) => service === key);
+    const emptyMs = totalMs(period, changes, (timeMs) => stateAt(changes, timeMs)?.ready.length === 0);
+    if (emptyMs > 0)
+      sentences.push(
+        `Service ${key} had no ready endpoint for ${humanDuration(emptyMs)}. An ingress controller that ignores terminating pods, such as ingress-nginx, fails all requests in that time.`,
+      );
+  }
+  return sentences;
+}
+
+function describeTier(
+  { workload, isTargeted }: Tier,
+  pods: readonly RecordedPod[],
+  row: Row & Period,
+): string[] {
+  // The report of the fault itself covers a targeted workload's pods that the fault hit.
+  const isHit = ({ pod }: RecordedPod): boolean =>
+    row.faults.some((fault) => fault.pods?.includes(podKey(pod.metadata)) ?? true);
+  const restarts = pods
+    .filter((pod) => !(isTargeted && isHit(pod)))
+    .reduce(
+      (sum, { changes }) => sum + restartsOf(changes.at(-1)) - restartsOf(stateAt(changes, row.fromMs)),
+      0,
+    );
+  const isReadyAt = ({ changes, removedMs = row.toMs }: RecordedPod, timeMs: number): boolean =>
+    timeMs < removedMs && stateAt(changes, timeMs)?.isReady === true;
+  const changeTimes = pods.flatMap(({ changes, removedMs = row.toMs }) => [
+    ...changes,
+    { timeMs: removedMs },
+  ]);
+  const downMs =
+    pods.length === 0 || (isTargeted && pods.some(isHit))
+      ? 0
+      : totalMs(row, changeTimes, (timeMs) => !pods.some((pod) => isReadyAt(pod, timeMs)));
+  const effects = [
+    ...(restarts > 0 ? [`restarted ${restarts === 1 ? 'once' : `${restarts} times`}`] : []),
+    ...(downMs > 0 ? [`had no ready pod for ${humanDuration(downMs)}`] : []),
+  ];
+  return effects.length === 0 ? [] : [`${workload} ${effects.join(', and ')}.`];
+}
+
+function restartsOf(change: PodChange | undefined): number {
+  return (change?.containers ?? []).reduce((sum, { restarts }) => sum + restarts, 0);
+}
+
+function stateAt<T extends Timed>(changes: readonly T[], timeMs: number): T | undefined {
+  return changes.findLast((change) => change.timeMs <= timeMs);
+}
+
+/** How long a condition held within the period. It can change only at the times of `changes`. */
+function totalMs(
+  { fromMs, toMs }: Period,
+  changes: readonly Timed[],
+  holdsAt: (timeMs: number) => boolean,
+): number {
+  const times = [
+    fromMs,
+    ...changes.map(({ timeMs }) => timeMs).filter((ms) => ms > fromMs && ms < toMs),
+  ].sort((a, b) => a - b);
+  return times.reduce(
+    (sum, timeMs, index) => sum + (holdsAt(timeMs) ? (times[index + 1] ?? toMs) - timeMs : 0),
+    0,
+  );
+}

@@ -1,0 +1,58 @@
+/** The application's running pods and its Services, and the names of their workloads. */
+import { matchesSelector, type Pod, podKind, type Service, serviceKind } from '@kubelab/api';
+import type { ObjectName } from '@kubelab/chaos-engine/scenario';
+import { clientLabelKey, type FailoverTest } from '../contract.js';
+import type { ObjectId } from '../evidence/contract.js';
+import { idOf, ownerOf } from '../evidence/records.js';
+import { hasFinished } from '../readiness.js';
+import type { Session } from '../session.js';
+
+export interface Member {
+  readonly pod: Pod;
+  readonly id: ObjectId;
+  readonly workload: string;
+}
+
+export interface Inventory {
+  /** Without the pods of test clients. */
+  readonly members: readonly Member[];
+  readonly services: readonly Service[];
+}
+
+export function toObjectId({ kind, namespace = '', name }: ObjectName): ObjectId {
+  return { kind: kind.kind, namespace, name };
+}
+
+export function tierName(test: Pick<FailoverTest, 'namespace'>, { kind, namespace, name }: ObjectId): string {
+  return [kind.toLowerCase(), ...(namespace === test.namespace ? [] : [namespace]), name].join('/');
+}
+
+export function namespacesOf({ namespace, objects, workloads }: FailoverTest): string[] {
+  const items = [...objects.map(({ metadata }) => metadata), ...workloads];
+  return [...new Set([namespace, ...items.flatMap((item) => item.namespace || [])])];
+}
+
+export async function readInventory({ api, test }: Session): Promise<Inventory> {
+  const members: Member[] = [];
+  const services: Service[] = [];
+  for (const namespace of namespacesOf(test)) {
+    services.push(...(await api.for<Service>(serviceKind).list({ namespace })).items);
+    const { items } = await api.for<Pod>(podKind).list({ namespace, labelSelector: `!${clientLabelKey}` });
+    for (const pod of items.filter((item) => !hasFinished(item) && !item.metadata.deletionTimestamp)) {
+      const id = ownerOf(pod) ?? { ...idOf(pod), kind: 'Pod' };
+      members.push({ pod, id, workload: tierName(test, id) });
+    }
+  }
+  return { members, services };
+}
+
+export function workloadsBehind({ members }: Inventory, { metadata, spec }: Service): string[] {
+  const matchLabels = spec?.selector ?? {};
+  if (Object.keys(matchLabels).length === 0) return [];
+  const selected = members.filter(
+    ({ pod }) =>
+      pod.metadata.namespace === metadata.namespace &&
+      matchesSelector({ matchLabels }, pod.metadata.labels ?? {}),
+  );
+  return [...new Set(selected.map(({ workload }) => workload))];
+}

@@ -1,0 +1,107 @@
+/** Says what a failover test probes, what it assumes, and what it leaves out. */
+import { topologyKeysOf } from '../cluster/placement.js';
+import { type CaseResult, type FailoverTest, suiteFaults } from '../contract.js';
+import { autoscalersOf } from '../install/autoscalers.js';
+import { containersOf, isWorkload, podTemplateOf, titleOf } from '../install/objects.js';
+import type { Scope } from './contract.js';
+import type { Reach } from './survey.js';
+
+interface RunFacts {
+  readonly reach: Reach;
+  readonly results: readonly CaseResult[];
+  readonly isTemporary: boolean;
+  /** Whether each row gets a new installation. */
+  readonly reinstalls: boolean;
+}
+
+export function describeScope(test: FailoverTest, facts: RunFacts): Scope {
+  return {
+    probed: describeClient(test),
+    ...facts.reach,
+    assumed: listAssumptions(test, facts),
+    notTested: listOmissions(test, facts),
+  };
+}
+
+function describeClient({ client }: FailoverTest): string[] {
+  if (client === undefined) return [];
+  return (
+    client.entries?.map(({ method, url, usesIngress }) =>
+      [method, url, usesIngress && 'through the Ingress'].filter(Boolean).join(' '),
+    ) ?? [`your own client (image ${containersOf(client.template).at(-1)?.image})`]
+  );
+}
+
+function listAssumptions(test: FailoverTest, { isTemporary, reinstalls }: RunFacts): string[] {
+  const { objects, cluster, isStrict, probesTiers, cases } = test;
+  const plansNodes = isTemporary && isStrict && cluster.nodes === undefined;
+  const domainKeys = new Set(
+    objects
+      .filter(isWorkload)
+      .flatMap((object) => topologyKeysOf(podTemplateOf(object).spec ?? { containers: [] }).apart),
+  );
+  const autoscalers =
+    probesTiers && (isTemporary || reinstalls)
+      ? autoscalersOf(objects).map(({ metadata }) => metadata.name)
+      : [];
+  return sentencesThatApply([
+    [plansNodes, 'The cluster has a spare node for new and evicted pods.'],
+    [
+      plansNodes && domainKeys.size > 0,
+      `Each node, including the spare, has its own ${[...domainKeys].join(' and ')} where the placement rules allow it. Without a spare zone, a rollout or drain can get stuck; set cluster.nodes to test your layout.`,
+    ],
+    [autoscalers.length > 0, `Autoscalers stay at their minimum (${autoscalers.join(', ')}).`],
+    [
+      isStrict && routesOf(test).length > 0 && cluster.endpointDelay === undefined,
+      'Endpoint changes take effect within 1 s. ingress-nginx can take over 4 s; set cluster.endpointDelay to test that.',
+    ],
+    [
+      !reinstalls && cases.length > 1,
+      'The rows share one installation, so data and pod placement carry over.',
+    ],
+  ]);
+}
+
+function listOmissions(test: FailoverTest, { reach, results }: RunFacts): string[] {
+  const { client, cases, omittedCases = [] } = test;
+  const untargeted = reach.tiers.filter(({ isTargeted }) => !isTargeted).map(({ workload }) => workload);
+  const probedDirectly = reach.tiers
+    .filter(({ decidedBy }) => decidedBy === 'direct')
+    .map(({ workload }) => workload);
+  const isSuite = cases.every(({ name }) => name !== 'steps');
+  const omittedFaults: string[] = suiteFaults.filter((fault) => !cases.some(({ name }) => name === fault));
+  const omittedRows = [
+    ...omittedFaults,
+    ...omittedCases.filter(({ name }) => !omittedFaults.includes(name)).map(({ id }) => id),
+  ];
+  const bypassesRoutes = client?.entries?.every(({ usesIngress }) => !usesIngress) === true;
+  return sentencesThatApply([
+    [
+      probedDirectly.length > 0,
+      `Whether callers recover after a failure of ${probedDirectly.join(', ')}. A direct probe checks only that the tier responds.`,
+    ],
+    [
+      isSuite && untargeted.length > 0,
+      `Pod faults in ${untargeted.join(', ')}. Restarts and downtime there are reported in the other rows.`,
+    ],
+    [
+      !results.some(({ figures }) => typeof figures?.lostWrites === 'number'),
+      'Lost writes, because no client wrote values and read them back.',
+    ],
+    [
+      bypassesRoutes && routesOf(test).length > 0,
+      `${routesOf(test).join(', ')}, because the client calls the Service directly.`,
+    ],
+    [isSuite && omittedRows.length > 0, `These rows: ${omittedRows.join(', ')}.`],
+  ]);
+}
+
+function routesOf({ objects }: FailoverTest): string[] {
+  return objects.filter(({ kind }) => kind === 'Ingress' || kind === 'HTTPRoute').map(titleOf);
+}
+
+function sentencesThatApply(
+  candidates: readonly (readonly [applies: boolean, sentence: string])[],
+): string[] {
+  return candidates.flatMap(([applies, sentence]) => (applies ? sentence : []));
+}

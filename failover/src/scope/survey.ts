@@ -1,0 +1,151 @@
+import { trafficSeconds } from '@kubelab/history/sockets';
+import { DirectProbes } from '../client/direct-probes.js';
+import type { RunningClient } from '../client/running-client.js';
+import { withDefaultNamespace } from '../install/objects.js';
+import { planDirectProbe } from '../plan/direct.js';
+import { suggestEntries } from '../plan/suggest.js';
+import { readWorkload, requiredWorkloads } from '../run/application.js';
+import type { Session } from '../session.js';
+import { buildCallGraph, type CallGraph, type Traffic } from './call-graph.js';
+import { clientName, type DirectTarget, type Scope, type Tier } from './contract.js';
+import { type Inventory, readInventory, tierName, toObjectId, workloadsBehind } from './inventory.js';
+import { measureTraffic } from './traffic.js';
+
+export type Reach = Pick<Scope, 'tiers' | 'calls' | 'suggestions'>;
+
+/**
+ * Measures what the client reaches, and chooses who decides about each tier. It uses the client of the first
+ * row, because an additional run of a user's client could leave data behind.
+ */
+export class Survey {
+  isComplete = false;
+  reach: Reach = { tiers: [], calls: [], suggestions: [] };
+  /** The direct probes that worked before the first fault. */
+  directTargets: readonly DirectTarget[] = [];
+  readonly #session: Session;
+  readonly #onComplete: () => void;
+  #idle: Traffic | undefined;
+
+  constructor(session: Session, onComplete: () => void) {
+    this.#session = session;
+    this.#onComplete = onComplete;
+  }
+
+  async measureWithoutClient(): Promise<void> {
+    // The measurement would use up the time of a client that exits by itself.
+    if (this.isComplete || this.#session.test.client?.runsForMs !== undefined) return;
+    const inventory = await readInventory(this.#session);
+    const workloads = new Set(inventory.members.map(({ workload }) => workload));
+    if (workloads.size === 1 && this.#entryWorkloads(inventory).length === 1) return;
+    this.#session.progress('measuring the traffic without and with the client');
+    this.#idle = await measureTraffic(this.#session, inventory);
+  }
+
+  /** The client must be healthy. */
+  async measureWithClient(client: RunningClient): Promise<void> {
+    const { test } = this.#session;
+    const inventory = await readInventory(this.#session);
+    const graph = await this.#measureGraph(inventory, client);
+    let tiers = this.#listTiers(inventory, graph);
+    if (test.probesTiers) tiers = await this.#addDirectProbes(tiers, { inventory, graph, client });
+    const names = [clientName, ...tiers.map(({ workload }) => workload)];
+    const unreached = tiers.filter(({ isTargeted, isReached }) => isTargeted && isReached === false);
+    this.reach = {
+      tiers,
+      calls: graph.calls.filter(({ from, to }) => names.includes(from) && names.includes(to)),
+      suggestions:
+        unreached.length === 0
+          ? []
+          : suggestEntries(
+              test,
+              unreached.map(({ id }) => id),
+            ),
+    };
+    this.isComplete = true;
+    this.#onComplete();
+  }
+
+  async #measureGraph(inventory: Inventory, client: RunningClient): Promise<CallGraph> {
+    const unmeasured = { links: [], unobserved: [clientName] };
+    const { operations } = client.log;
+    const countBefore = operations.length;
+    const loaded = this.#idle ? await measureTraffic(this.#session, inventory, client.pod) : unmeasured;
+    return buildCallGraph({
+      idle: this.#idle ?? unmeasured,
+      loaded,
+      operationsPerSecond: (operations.length - countBefore) / trafficSeconds,
+      entryWorkloads: this.#entryWorkloads(inventory),
+    });
+  }
+
+  #entryWorkloads(inventory: Inventory): string[] {
+    const { test } = this.#session;
+    const workloads = (test.client?.entries ?? []).flatMap(({ service }) => {
+      const [name, namespace = test.namespace] = service?.split(':')[0]?.split('.') ?? [];
+      return inventory.services
+        .filter(({ metadata }) => metadata.name === name && metadata.namespace === namespace)
+        .flatMap((item) => workloadsBehind(inventory, item));
+    });
+    return [...new Set(workloads)];
+  }
+
+  #listTiers({ members }: Inventory, graph: CallGraph): Tier[] {
+    const { test } = this.#session;
+    const targeted = test.workloads.map((workload) => tierName(test, toObjectId(workload)));
+    const ids = [
+      ...requiredWorkloads(this.#session)
+        .map(toObjectId)
+        .filter(({ kind }) => kind !== 'Job'),
+      ...members.filter(({ workload }) => graph.isReached(workload)).map(({ id }) => id),
+    ];
+    return [...new Map(ids.map((id) => [tierName(test, id), id]))].map(([workload, id]): Tier => {
+      const tier = {
+        workload,
+        id,
+        isReached: graph.isReached(workload),
+        isTargeted: targeted.includes(workload),
+      };
+      if (tier.isReached ?? (tier.isTargeted && !test.probesTiers)) return { ...tier, decidedBy: 'client' };
+      const reason = tier.isTargeted ? 'the scenario does not set probeTiers' : 'the test does not target it';
+      return { ...tier, decidedBy: 'none', reason };
+    });
+  }
+
+  async #addDirectProbes(
+    tiers: readonly Tier[],
+    { inventory, graph, client }: { inventory: Inventory; graph: CallGraph; client: RunningClient },
+  ): Promise<Tier[]> {
+    const { test } = this.#session;
+    const changes = new Map<string, Partial<Tier>>();
+    const targets: DirectTarget[] = [];
+    for (const workload of test.workloads) {
+      const name = tierName(test, toObjectId(workload));
+      if (graph.isReached(name)) continue;
+      const plan = planDirectProbe({
+        name,
+        workload: await readWorkload(this.#session, workload),
+        pods: inventory.members.filter((member) => member.workload === name).map(({ pod }) => pod),
+        services: inventory.services,
+        objects: test.objects.map((object) => withDefaultNamespace(object, test.namespace)),
+        calledPorts: graph.calls.flatMap(({ to, ports }) => (to === name ? ports : [])),
+      });
+      if (typeof plan === 'string') changes.set(name, { reason: plan });
+      else targets.push(plan);
+    }
+    const probes = new DirectProbes(this.#session, targets, client.node);
+    try {
+      await probes.start();
+      for (const { name, address, error } of await probes.awaitResponses())
+        changes.set(
+          name,
+          error === undefined
+            ? { decidedBy: 'direct', probe: address, reason: undefined }
+            : { reason: `a direct probe of ${address} fails even without a fault (${error})` },
+        );
+    } finally {
+      await probes.remove();
+    }
+    this.directTargets = targets.filter(({ name }) => changes.get(name)?.decidedBy === 'direct');
+    return tiers.map((tier) => ({ ...tier, ...changes.get(tier.workload) }));
+  }
+}

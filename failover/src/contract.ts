@@ -1,17 +1,7 @@
 /**
  * A failover test runs the user's client during faults, and judges what that client saw
  * (docs/tasks/failover.md). It runs in the CLI process, so manifests and logs need only the user's own
- * permissions. chaos-0 injects the faults and runs the steps.
- *
- *     plan/     derives a scenario from an application, for --app
- *     install/  renders manifests, orders them, and provides their images
- *     file/     reads and validates the test
- *     cluster/  checks the machine, and fits nodes and storage to the application
- *     client/   runs the client, and computes figures from its lines
- *     rules/    the strict rules, and how long to hold a fault
- *     run/      sets up the cluster, and runs each case with a new client
- *     evidence/, diagnosis/, fixes/   record a failed row, name its causes, and patch them
- *     report/   renders the result
+ * permissions. chaos-0 injects the faults and runs the steps. ../README.md lists the stages.
  *
  * A "row" is one test case in the report. A metric that could not be measured is null, and null never meets a
  * limit. Times are milliseconds since the epoch.
@@ -221,8 +211,8 @@ export interface TierResult {
   readonly workload: string;
   readonly decidedBy: Decider;
   /**
-   * `unreached`: nothing checked the tier, in a test without `probeTiers`. `untested`: the row ended before its
-   * fault hit the tier.
+   * `unreached`: nothing checked the tier, in a test without `probeTiers`. `untested`: the row ended before
+   * its fault hit the tier.
    */
   readonly verdict: 'passed' | 'failed' | 'undecided' | 'unreached' | 'untested';
   /** The row's own `failures` and `violations` include these, with the workload's name in front. */
@@ -275,8 +265,8 @@ export interface Patch {
 
 export interface PatchTrial {
   /**
-   * `verified`: a row fails without this patch and passes with it, and the rows that it could make worse still
-   * pass. `harmful`: one of those rows fails with it. `unneeded`: its rows also pass without it.
+   * `verified`: a row fails without this patch and passes with it, and the rows that it could make worse
+   * still pass. `harmful`: one of those rows fails with it. `unneeded`: its rows also pass without it.
    */
   readonly status: 'verified' | 'harmful' | 'unneeded' | 'unverified';
   /** A lowercase clause that names the rows behind the status. */

@@ -1,11 +1,13 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import type { Deployment, KubeObject, Node, Pod, Service } from '@kubelab/api';
 import { type Connection, patchTypes, versionPath } from '@kubelab/e2e/connection';
 import { applyPatches, renderApplication } from '@kubelab/e2e/corpus';
 import { until } from '@kubelab/e2e/run';
 import type { FailoverCluster } from './contract.js';
 
-const readRepoFile = (path: string) => readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8');
+const probeFolder = 'images/kubelab/probe';
+const repoUrl = (path: string): URL => new URL(`../../../../${path}`, import.meta.url);
+const readRepoFile = (path: string) => readFileSync(repoUrl(path), 'utf8');
 export const pollOptions = { timeoutMs: 180_000, everyMs: 1_000 };
 
 export function isReady({ status }: Pod | Node): boolean {
@@ -77,7 +79,9 @@ export class Application {
       kind: 'ConfigMap',
       metadata: { name },
       data: {
-        'probe.mjs': readRepoFile('images/kubelab/probe/probe.mjs'),
+        ...Object.fromEntries(
+          readdirSync(repoUrl(probeFolder)).map((file) => [file, readRepoFile(`${probeFolder}/${file}`)]),
+        ),
         'ports.mjs': readRepoFile('compare/source-ports.mjs'),
       },
     });

@@ -60,7 +60,7 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
   const objects = manifestObjects.map((object) => withDefaultNamespace(object, namespace));
   const backends = findBackends(objects);
   const entries = chooseEntries(objects, backends, request.entries);
-  const probes = entries.map((entry) => buildProbe(entry, namespace));
+  const probes = entries.map((entry) => buildProbe(entry, namespace, entries.length === 1));
   const [firstProbe, ...also] = probes.slice(0, entriesMax);
   const omittedProbes = probes.slice(entriesMax).map(({ http, tcp }) => String(http ?? tcp));
   const workloads = orderWorkloads(entries, backends);

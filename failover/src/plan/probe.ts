@@ -13,7 +13,11 @@ const clientLabels = { [clientLabelKey]: 'true' };
 const ingressLabels = { 'app.kubernetes.io/name': 'kubelab-ingress' };
 
 /** By default, the probe bypasses the Ingress, because kubelab's controller ignores Ingress annotations. */
-export function buildProbe(entry: EntryPoint, namespace: string): Record<string, unknown> {
+export function buildProbe(
+  entry: EntryPoint,
+  namespace: string,
+  isOnlyEntry: boolean,
+): Record<string, unknown> {
   const { route, usesIngress } = entry;
   const name = hostOf(entry.service, namespace);
   const address = `${name}:${dialedPortOf(entry)}`;
@@ -31,8 +35,9 @@ export function buildProbe(entry: EntryPoint, namespace: string): Record<string,
     ...(route?.request?.method === 'HEAD' && { method: 'HEAD' }),
     ...(usesIngress ? { ingress: true, service: address } : Object.keys(headers).length > 0 && { headers }),
     followRedirects: true,
-    // A healthy backend often has no page at a bare prefix such as /api.
-    ...(route && path === routePath && { allowClientErrors: true }),
+    // A healthy backend often has no page at a bare prefix such as /api. If the only entry is / and has no
+    // page, the user should choose a path.
+    ...(route && path === routePath && !(isOnlyEntry && path === '/') && { allowClientErrors: true }),
   };
 }
 

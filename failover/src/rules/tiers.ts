@@ -8,7 +8,7 @@ import { isSameObject } from '../evidence/records.js';
 import type { Tier } from '../scope/contract.js';
 import { type CaseRecording, judgeOperations } from './judge.js';
 
-/** Applies the rules about the client to a direct probe. Limits on latency and writes concern only the client. */
+/** Applies the client's rules to a direct probe, except for the limits on latency and writes. */
 export function judgeDirectProbe(log: ClientLog, recording: Omit<CaseRecording, 'operations'>): Observation {
   const {
     faults,

@@ -26,6 +26,7 @@ import { hookPodObstacle, SetupJobs } from './jobs.js';
 
 /** More pods than the largest cluster can run. */
 const replicasMax = 2_200;
+const jobDeferralMsMax = 60_000;
 /** With 0, a pod would disappear from the API while its containers still run. */
 const quickDeletion = { gracePeriodSeconds: 1 };
 
@@ -49,6 +50,11 @@ export class Installation {
   readonly #skippedObjectNames = new Set<string>();
 
   readonly #isTemporary: boolean;
+  /**
+   * Set once the workloads have become ready while all Jobs were failing. Later installations then create
+   * the Jobs last, because a migration that starts before its database loses time in its back-off.
+   */
+  #defersJobs = false;
 
   constructor(session: Session, { isTemporary = false } = {}) {
     this.#isTemporary = isTemporary;
@@ -57,8 +63,8 @@ export class Installation {
   }
 
   /**
-   * Whether each row gets a new installation. This needs a removal that leaves no state behind: an operator may
-   * keep volumes, and a Job may fail if it finds the data of its earlier run.
+   * Whether each row gets a new installation. This needs a removal that leaves no state behind: an operator
+   * may keep volumes, and a Job may fail if it finds the data of its earlier run.
    */
   get isPerRow(): boolean {
     const { isStrict, probesTiers, objects, workloads } = this.#session.test;
@@ -89,7 +95,8 @@ export class Installation {
       for (const object of phases.first) await this.#apply(object);
       await this.#runHooks(phases.preInstall, async () => true);
       if (test.client?.entries?.some(({ usesIngress }) => usesIngress)) await this.#addIngressClasses();
-      for (const object of phases.main) {
+      const deferredJobs = phases.main.filter(({ kind }) => kind === 'Job' && this.#defersJobs);
+      for (const object of phases.main.filter((item) => !deferredJobs.includes(item))) {
         const adjustedObject = withProbeQuota(object, test);
         await this.#apply(adjustedObject, jobs);
         const quota = adjustedObject === object ? undefined : await this.#resolveTarget(object);
@@ -101,6 +108,9 @@ export class Installation {
           `These objects were skipped, because the cluster lacks their CRDs: ${[...this.#skippedObjectNames].join(', ')}.`,
         );
       await this.images.pullForClient();
+      if (deferredJobs.length > 0)
+        await pollUntilClear(session, () => this.#describeUnreadyWorkload(), jobDeferralMsMax);
+      for (const job of deferredJobs) await this.#apply(job, jobs);
       // Like `helm install` without `--wait`, run post-install hooks before the workloads are ready, because
       // such a hook may be what makes the workloads ready.
       await this.#runHooks(
@@ -110,6 +120,7 @@ export class Installation {
       await awaitSetup(session, this.images, async () => {
         const workloadProblem = await this.#describeUnreadyWorkload();
         const jobProblem = await jobs.findObstacle({ areWorkloadsReady: workloadProblem === undefined });
+        this.#defersJobs ||= workloadProblem === undefined && jobs.haveAllFailedEarly;
         return [workloadProblem, jobProblem].filter(Boolean).join('; ') || undefined;
       });
     } finally {
@@ -126,11 +137,12 @@ export class Installation {
   /** Waits until the objects are gone, so that the test can run again. Returns the reason if some remain. */
   async remove(): Promise<string | undefined> {
     const session = withoutInterrupts(this.#session);
-    const { isPerRow } = this;
+    let stopsWorkloads = this.isPerRow;
     // Delete the objects one by one in reverse order, because an operator has to outlive the custom resources
     // that it finalizes.
     return pollUntilClear(session, async () => {
-      if (isPerRow) await this.#stopWorkloads();
+      if (stopsWorkloads) await this.#stopWorkloads();
+      stopsWorkloads = false;
       for (const target of this.#createdObjects.toReversed()) {
         const object = await this.#read(target);
         if (object !== undefined && object.metadata.deletionTimestamp === undefined) {
@@ -157,11 +169,13 @@ export class Installation {
     // A webhook's server has to outlive its configuration, which could reject the other deletions.
     if (this.#createdObjects.some(({ kind }) => kind.kind.endsWith('WebhookConfiguration'))) return;
     for (const target of this.#createdObjects.filter(({ kind }) => kind.group === 'apps')) {
-      await api.for(target.kind).delete(target, { propagationPolicy: 'Foreground' }).catch(ignoreNotFound);
-      for (const { metadata } of await listWorkloadPods(this.#session, target)) {
-        if ((metadata.deletionGracePeriodSeconds ?? 0) > quickDeletion.gracePeriodSeconds)
-          await api.for(podKind).delete(metadata, quickDeletion).catch(ignoreNotFound);
-      }
+      const pods = await listWorkloadPods(this.#session, target);
+      // The first deletion of a pod decides its grace period, so this must precede the garbage collector's.
+      const deletions = [
+        api.for(target.kind).delete(target, { propagationPolicy: 'Foreground' }),
+        ...pods.map(({ metadata }) => api.for(podKind).delete(metadata, quickDeletion)),
+      ];
+      await Promise.all(deletions.map((deletion) => deletion.catch(ignoreNotFound)));
     }
   }
 

@@ -38,6 +38,10 @@ export class SetupJobs {
     return { ...object, spec };
   }
 
+  get haveAllFailedEarly(): boolean {
+    return this.#completedJobs.size === 0 && this.#jobs.every((job) => this.#earlyFailures.get(job));
+  }
+
   /** Names a Job that has not completed. Rejects with UsageError if a Job has failed or was deleted. */
   async findObstacle({ areWorkloadsReady = false } = {}): Promise<string | undefined> {
     let firstObstacle: string | undefined;

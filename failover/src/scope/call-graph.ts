@@ -50,7 +50,7 @@ export function buildCallGraph({
     .map(({ from, to }): Call => {
       const linksIn = ({ links }: Traffic): Link[] =>
         links.filter((link) => link.from === from && link.to === to);
-      const ports = [...new Set([idle, loaded].flatMap(linksIn).map(({ port }) => port))];
+      const ports = [...new Set([idle, loaded].flatMap(linksIn).flatMap(({ port }) => port || []))];
       const isRequest =
         (from === clientName && entryWorkloads.includes(to)) ||
         (!idle.unobserved.includes(from) &&

@@ -1,7 +1,7 @@
 /**
- * The scope of a failover test: what its client reaches, and who decides about each tier. It is measured once,
- * before the first fault. A workload's name has the form of the scenario's `workload` field: `deployment/api`,
- * or `deployment/NAMESPACE/api` outside the test's namespace.
+ * The scope of a failover test: what its client reaches, and who decides about each tier. It is measured
+ * once, before the first fault. A workload's name has the form of the scenario's `workload` field:
+ * `deployment/api`, or `deployment/NAMESPACE/api` outside the test's namespace.
  */
 import type { ObjectId } from '../evidence/contract.js';
 

@@ -89,7 +89,10 @@ export interface SocketsResponse {
 export const trafficPath = '/stats/traffic';
 export const trafficSeconds = 5;
 
-/** All TCP connections that a pod has opened to one address and port, including short and idle ones. */
+/**
+ * All TCP connections that a pod has opened to one address and port, including short and idle ones. The port
+ * is 0 for connections that the pod has aborted.
+ */
 export interface TrafficFlow extends Pick<SocketFlow, 'peerAddress' | 'port'> {
   /** For each second: the new connections, plus the segments with data that the pod sent. */
   readonly segments: readonly number[];

@@ -83,7 +83,8 @@ class SegmentCounter {
 
   add(socket: KernelSocket, second: number): void {
     const { local, remote, cookie, ackedBytes } = socket;
-    const hasConnected = remote.port !== 0 && ackedBytes > 0;
+    // Closing with SO_LINGER 0, as HAProxy does, clears the counters and the port, but not the address.
+    const hasConnected = remote.port === 0 ? !['0.0.0.0', '::'].includes(remote.address) : ackedBytes > 0;
     if (!hasConnected || this.#serverPorts.has(local.port) || this.isFull) return;
     const key = `${remote.address} ${remote.port}`;
     const flow = this.flows.get(key) ?? {

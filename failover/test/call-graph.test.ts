@@ -1,0 +1,43 @@
+import t from 'tap';
+import { buildCallGraph } from '../src/scope/call-graph.js';
+
+type Links = Record<string, number | number[]>;
+
+/** A key is `FROM TO`. A value has the segments of each second. The client calls web 20 times per second. */
+function measure(idle: Links, loaded: Links, unobserved: string[] = []) {
+  const toTraffic = (links: Links) => ({
+    unobserved,
+    links: Object.entries(links).map(([key, value]) => {
+      const [from = '', to = ''] = key.split(' ');
+      return { from, to, port: 80, segments: Array.isArray(value) ? value : Array(5).fill(value) };
+    }),
+  });
+  return buildCallGraph({
+    idle: toTraffic(idle),
+    loaded: toTraffic(loaded),
+    operationsPerSecond: 20,
+    entryWorkloads: ['web'],
+  });
+}
+
+const cases: [name: string, idle: Links, loaded: Links, isReached: boolean][] = [
+  ['a chain of requests', {}, { 'web api': 40, 'api db': 20 }, true],
+  ['requests next to health checks', { 'web db': [1, 0, 1, 0, 1] }, { 'web db': 21 }, true],
+  ['requests next to a periodic job', { 'web db': [0, 900, 0, 0, 0] }, { 'web db': 20 }, true],
+  ['an idle pooled connection', { 'web db': 0 }, { 'web db': 0 }, false],
+  ['busy polling', { 'web db': 500 }, { 'web db': 560 }, false],
+  ['a periodic job that runs only under load', {}, { 'web db': [0, 900, 300, 0, 0] }, false],
+  ['a worker behind a queue', {}, { 'web queue': 20, 'worker queue': 20, 'worker db': 20 }, false],
+];
+for (const [name, idle, loaded, isReached] of cases)
+  t.equal(
+    measure(idle, loaded).isReached('db'),
+    isReached,
+    `${name}: the database is ${isReached ? '' : 'not '}reached`,
+  );
+
+t.test('only an unobserved caller that the client reaches makes the result unknown', async (t) => {
+  t.equal(measure({}, {}, ['web']).isReached('db'), null);
+  t.equal(measure({}, {}, ['web']).isReached('web'), true);
+  t.equal(measure({}, {}, ['worker']).isReached('db'), false);
+});

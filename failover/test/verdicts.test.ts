@@ -185,6 +185,7 @@ t.test("a row reports a worker's new restarts, and an Ingress backend without en
       {
         faults: [{ text: '', kind: 'planned', fromMs: 5_000, toMs: 9_000, pods: ['default/web-0'] }],
         toMs: 30_000,
+        verdict: 'passed',
       },
       { pods: new Map([['1', { pod: makePod(), changes, sockets: [] }]]), endpoints },
       { test: { namespace: 'default', objects: [ingress] }, tiers: [makeTier('worker', 'none')] },
@@ -194,6 +195,17 @@ t.test("a row reports a worker's new restarts, and an Ingress backend without en
       /^Service default\/web had no ready endpoint for 7/,
     ],
   );
+});
+
+t.test('a row that passes through a fallback says that the tier was down', async (t) => {
+  const describe = (hitPod: string) =>
+    describeSideEffects(
+      { faults: [{ text: '', fromMs: 0, toMs: 9, healedMs: 9, pods: [hitPod] }], toMs: 9, verdict: 'passed' },
+      { pods: new Map([['1', { pod: makePod(), changes: [], sockets: [] }]]), endpoints: [] },
+      { test: { namespace: 'default', objects: [] }, tiers: [makeTier('worker', 'client')] },
+    ).join();
+  t.match(describe('default/worker-0'), /down for the whole fault/);
+  t.notMatch(describe('default/other-0'), /whole fault/);
 });
 
 t.test('with probeTiers, the load of the probe cannot add replicas', async (t) => {

@@ -1,6 +1,6 @@
 /** Describes damage that a row caused, but that neither the client nor a direct probe can see. */
 import { humanDuration } from '@kubelab/chaos';
-import type { CaseResult, FailoverTest, Period } from '../contract.js';
+import type { CaseResult, FailoverTest, FaultPeriod, Period } from '../contract.js';
 import type { PodChange, Timed } from '../evidence/contract.js';
 import type { RecordedPod, Recorder } from '../evidence/recorder.js';
 import { isSameObject, ownerOf } from '../evidence/records.js';
@@ -9,7 +9,7 @@ import { isUnplannedFailure } from '../rules/judge.js';
 import type { Tier } from '../scope/contract.js';
 import { podKey } from './findings.js';
 
-type Row = Pick<CaseResult, 'faults' | 'toMs'>;
+type Row = Pick<CaseResult, 'faults' | 'toMs' | 'verdict'>;
 
 export function describeSideEffects(
   row: Row,
@@ -21,13 +21,10 @@ export function describeSideEffects(
 ): string[] {
   if (row.faults[0] === undefined) return [];
   const period = { fromMs: row.faults[0].fromMs, toMs: row.toMs };
-  const sentences = tiers.flatMap((tier) =>
-    describeTier(
-      tier,
-      [...pods.values()].filter(({ pod }) => isSameObject(ownerOf(pod), tier.id)),
-      { ...row, ...period },
-    ),
-  );
+  const sentences = tiers.flatMap((tier) => {
+    const tierPods = [...pods.values()].filter(({ pod }) => isSameObject(ownerOf(pod), tier.id));
+    return [...describeTier(tier, tierPods, { ...row, ...period }), ...describeFallback(tier, tierPods, row)];
+  });
   if (row.faults.some(isUnplannedFailure)) return sentences;
   // kube-proxy falls back to terminating pods, so the client may not notice such a gap.
   const backends = new Set(
@@ -75,6 +72,24 @@ function describeTier(
     ...(downMs > 0 ? [`had no ready pod for ${humanDuration(downMs)}`] : []),
   ];
   return effects.length === 0 ? [] : [`${workload} ${effects.join(', and ')}.`];
+}
+
+/** A pass without the tier holds only for the probed paths. Other paths may have no fallback. */
+function describeFallback(
+  { workload, isReached }: Tier,
+  pods: readonly RecordedPod[],
+  { verdict, faults }: Row,
+): string[] {
+  const wasDownThroughout = ({ fromMs, healedMs, pods: hitPods = [] }: FaultPeriod): boolean =>
+    healedMs !== undefined &&
+    pods.every(({ pod, changes }) => {
+      const [before, after] = [fromMs, healedMs].map((timeMs) => stateAt(changes, timeMs));
+      return hitPods.includes(podKey(pod.metadata)) && restartsOf(before) === restartsOf(after);
+    });
+  if (verdict !== 'passed' || !isReached || pods.length === 0 || !faults.some(wasDownThroughout)) return [];
+  return [
+    `${workload} was down for the whole fault. The client's requests work without it, but other paths may not; probe one that needs it.`,
+  ];
 }
 
 function restartsOf(change: PodChange | undefined): number {

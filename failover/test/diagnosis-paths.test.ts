@@ -114,6 +114,10 @@ const cases: Record<string, readonly [causes: string, fixture: FailureFixture]> 
     drain(['web', 'api', 'redis'], failsBetween(10.1, 10.6, 'status 502')),
   ],
   'a single database gets no patch': ['single-replica@db', drain(['web', 'db'], serverErrors)],
+  'a busy machine does not explain timeouts while a cache is gone': [
+    'single-replica?@redis',
+    { ...drain(['redis'], failsBetween(11, 11.3, 'timeout')), overload: 'load 19' },
+  ],
   'two stores fit equally': ['unknown?@', drain(['db', 'redis'], serverErrors)],
   "the caller's log separates two stores": [
     'single-replica@db',

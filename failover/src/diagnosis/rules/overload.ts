@@ -3,7 +3,9 @@
  * machine instead of blaming the application.
  */
 import { healthyAfterMs } from '../../client/metrics.js';
+import { suspectOf } from '../paths.js';
 import { type Attempt, type Finding, overlaps, type Row, successRate } from '../row.js';
+import { endpointPropagationMs, findOutages, isHit, podsOf } from '../timeline.js';
 
 /**
  * Returns whether over 60% of the client's failed operations (symptoms) are timeouts or stalls. Some error
@@ -12,6 +14,27 @@ import { type Attempt, type Finding, overlaps, type Row, successRate } from '../
 function areMostlyTimeouts(symptoms: readonly Attempt[]): boolean {
   return (
     symptoms.filter(({ result }) => result === 'timeout' || result === 'stall').length > 0.6 * symptoms.length
+  );
+}
+
+/**
+ * Whether each failed operation began while a workload on its path had no pod, or had just lost one. Packets
+ * to a removed pod get no response, so these operations also time out on an idle machine.
+ */
+function beganInOutages(row: Row): boolean {
+  const outages = row.workloads.flatMap((workload) => {
+    const removals = podsOf(row, workload).flatMap(({ removedMs }) =>
+      removedMs === undefined ? [] : { fromMs: removedMs, toMs: removedMs + endpointPropagationMs },
+    );
+    return [...findOutages(row, workload), ...removals]
+      .filter(({ fromMs }) => isHit(row, workload, fromMs))
+      .map((period) => ({ workload, ...period }));
+  });
+  return row.symptoms.every((symptom) =>
+    outages.some(
+      ({ workload, fromMs, toMs }) =>
+        suspectOf(symptom, workload) && symptom.fromMs >= fromMs && symptom.fromMs <= toMs,
+    ),
   );
 }
 
@@ -27,6 +50,7 @@ export function detectOverload(row: Row): Finding[] {
       (successRate(row, { fromMs: fault.toMs + healthyAfterMs, toMs: result.toMs }) ?? 0) > 0.9,
   );
   if (overloadReport === undefined || coincidesWithFault || !areMostlyTimeouts(symptoms)) return [];
+  if (beganInOutages(row)) return [];
   return [
     {
       id: 'overload',

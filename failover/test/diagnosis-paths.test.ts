@@ -124,6 +124,10 @@ const cases: Record<string, readonly [causes: string, fixture: FailureFixture]> 
     drain(['db', 'redis'], serverErrors, dbError),
   ],
   'an unreached tier is not blamed': ['unknown?@', { ...drain(['db'], serverErrors), view: cachedPage }],
+  'a log line shows no path if the fault also hit the caller': [
+    'unknown?@',
+    { ...drain(['api', 'db'], failsBetween(13, 13.3, 'timeout'), dbError), view: cachedPage },
+  ],
   'a log line shows a path': [
     'single-replica@db',
     { ...drain(['db'], serverErrors, dbError), view: cachedPage },

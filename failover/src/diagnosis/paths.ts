@@ -192,7 +192,9 @@ function followLinks(row: Row, caller: WorkloadRecord, links: readonly Link[], s
         ({ timeMs }) => timeMs >= fromMs - logToleranceMs && timeMs <= loggedByMs,
       );
       const isConnected = connections.some((period) => period.fromMs <= toMs && period.toMs >= fromMs);
-      return carriesRequests || callerError || isConnected || (hasFollowed && isDependency)
+      // The caller's logs and connections also cover other users' requests, so they show a path only if the
+      // caller's own fault cannot explain the error.
+      return carriesRequests || (!wasHit && (callerError || isConnected)) || (hasFollowed && isDependency)
         ? { workload: callee, isFirstHop: false, callerError }
         : [];
     });

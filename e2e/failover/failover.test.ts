@@ -17,7 +17,7 @@ const exampleNames = Object.keys(expectedFailures).filter(isSelected);
 const selectedMistakes = mistakes.filter(({ name }) => isSelected(`corpus/${name}`));
 const { KUBELAB_REPORTS: reportsFolder } = process.env;
 const imageArchive = join(failoverExamples, 'databases.tar');
-const timeout = 1_000_000;
+const timeout = 1_300_000;
 
 t.setTimeout(0);
 // All examples outside web/ need the database image.

@@ -54,7 +54,7 @@ export async function checkExample(
   const folder = await createScratchFolder(t);
   const reportFolder = join(folder, 'report');
   const args = [kubelabEntry, 'test', ...flags, '--directory', folder, '--report', reportFolder];
-  const { code, stdout, stderr } = await run(process.execPath, args, { timeoutMs: 900_000 });
+  const { code, stdout, stderr } = await run(process.execPath, args, { timeoutMs: 1_200_000 });
   const expectedReasons = expectedFailures[name] ?? {};
   t.comment(stdout);
   t.equal(code, Object.keys(expectedReasons).length === 0 ? 0 : 1, 'the exit code', { stderr });

@@ -203,7 +203,7 @@ export interface Bucket extends Period {
   readonly latencyMaxMs: number | null;
 }
 
-/** What one observer saw in a row. An observer is the client, or the direct probe of a tier. */
+/** The result of one observer in a row. An observer is the client, or the direct probe of a tier. */
 export type Observation = Pick<CaseResult, 'violations' | 'failures' | 'figures' | 'timeline'>;
 
 /** The outcome of a row for one of its workloads. */

@@ -1,4 +1,4 @@
-/** What a failover test needs from the program that runs it. The CLI implements these interfaces. */
+/** The interfaces through which a failover test reaches its host and cluster. The CLI implements them. */
 import type { Evidence, Finding } from '@kubelab/history-service/diagnosis';
 import type { Credentials, ImageManager, ImageReference } from '@kubelab/registry';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';

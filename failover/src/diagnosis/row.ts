@@ -36,7 +36,7 @@ export interface Suspect {
   readonly callerError?: LogLine | undefined;
 }
 
-/** Whose operations are diagnosed: those of the direct probe of `tier`, or else the client's. */
+/** The observer to diagnose: the direct probe of `tier`, or else the client. */
 export interface View {
   readonly scope: Scope;
   readonly tier?: string | undefined;

@@ -64,7 +64,7 @@ export function hasPort({ name, port }: ServicePort, text: string): boolean {
   return name === text || String(port) === text;
 }
 
-/** Whom a port serves. Its number counts only if the Service has other ports, since any server may use it. */
+/** The port role. Its number counts only if the Service has other ports, since any server may use it. */
 export function roleOf(served: ServedPort): 'client' | (typeof roles)[number][0] {
   const { service, port } = served;
   if (/-(metrics|exporter)$/.test(service.metadata.name)) return 'metrics';

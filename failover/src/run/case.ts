@@ -56,7 +56,7 @@ import { Targets } from './targets.js';
 export class CaseRun {
   /** The client's output, redacted. */
   log: readonly string[] = [];
-  /** What each direct probe saw, by workload. */
+  /** The result of each direct probe, by workload. */
   readonly direct = new Map<string, Observation>();
   readonly #survey: Survey | undefined;
   #probes: DirectProbes | undefined;

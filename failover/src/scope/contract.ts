@@ -36,7 +36,7 @@ export interface Tier {
 }
 
 export interface Scope {
-  /** What the client does, such as `GET http://web:80/`. There are no credentials or queries. */
+  /** The requests of the client, such as `GET http://web:80/`. There are no credentials or queries. */
   readonly probed: readonly string[];
   /** Every workload of the application. Empty if the test ended before the measurement. */
   readonly tiers: readonly Tier[];

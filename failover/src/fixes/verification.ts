@@ -1,6 +1,7 @@
 /** Decides whether one patch is verified, and asks only for the runs that the decision needs. */
 import type { CaseResult, Patch, PatchTrial, TestCase } from '../contract.js';
 import { isSameObject } from '../evidence/records.js';
+import { tierName } from '../scope/inventory.js';
 import { type Candidate, mayAffect, mayWorsen } from './effects.js';
 
 export interface Experiment {
@@ -121,9 +122,7 @@ function tierVerdicts(
   { workloads }: Candidate,
   { tiers = [] }: CaseResult,
 ): string[] {
-  const names = workloads.map((id) =>
-    [id.kind.toLowerCase(), ...(id.namespace === namespace ? [] : [id.namespace]), id.name].join('/'),
-  );
+  const names = workloads.map((id) => tierName({ namespace }, id));
   return tiers.filter(({ workload }) => names.includes(workload)).map(({ verdict }) => verdict);
 }
 

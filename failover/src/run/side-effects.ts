@@ -1,6 +1,7 @@
 /** Describes damage that a row caused, but that neither the client nor a direct probe can see. */
 import { humanDuration } from '@kubelab/chaos';
 import type { CaseResult, FailoverTest, FaultPeriod, Period } from '../contract.js';
+import { stateAt } from '../diagnosis/timeline.js';
 import type { PodChange, Timed } from '../evidence/contract.js';
 import type { RecordedPod, Recorder } from '../evidence/recorder.js';
 import { isSameObject, ownerOf } from '../evidence/records.js';
@@ -94,10 +95,6 @@ function describeFallback(
 
 function restartsOf(change: PodChange | undefined): number {
   return (change?.containers ?? []).reduce((sum, { restarts }) => sum + restarts, 0);
-}
-
-function stateAt<T extends Timed>(changes: readonly T[], timeMs: number): T | undefined {
-  return changes.findLast((change) => change.timeMs <= timeMs);
 }
 
 /** How long a condition held within the period. It can change only at the times of `changes`. */

@@ -133,6 +133,8 @@ export interface FailoverTest {
   readonly images: readonly { readonly path: string; readonly name: string | undefined }[];
   readonly namespace: string;
   readonly objects: readonly KubeObject[];
+  /** Where each object is defined, by `KIND/NAMESPACE/NAME`. */
+  readonly origins?: ReadonlyMap<string, { file: string; chart?: string | undefined }> | undefined;
   readonly workloads: readonly ObjectName[];
   /** The first of `workloads`, which the client is assumed to call. */
   readonly workload: ObjectName | undefined;
@@ -250,6 +252,8 @@ export interface CaseResult extends Period {
    * not change the verdict, but every report shows them, also for a row that passed.
    */
   readonly sideEffects?: readonly string[] | undefined;
+  /** The failed attempt of a row that was repeated alone, because overload may explain the failure. */
+  readonly firstAttempt?: CaseResult | undefined;
 }
 
 export interface Patch {
@@ -259,6 +263,8 @@ export interface Patch {
   /** A strategic merge patch, or a whole object if it `isNew`. */
   readonly object: KubeObject;
   readonly isNew: boolean;
+  /** A sentence that names the source file or chart template to edit. */
+  readonly advice?: string | undefined;
   /** Set by `--try-fixes`. */
   readonly trial?: PatchTrial | undefined;
 }
@@ -287,6 +293,16 @@ export interface Fixes {
   readonly error?: string | undefined;
 }
 
+interface Shard {
+  /** One-based. */
+  readonly index: number;
+  readonly count: number;
+  /** A hash that identifies the whole test. */
+  readonly fingerprint: string;
+  /** The row IDs of all shards, in report order. */
+  readonly rows: readonly string[];
+}
+
 /** The content of report.json. */
 export interface TestReport {
   readonly format: 1;
@@ -296,6 +312,11 @@ export interface TestReport {
   /** Why the test could not be completed. */
   readonly error?: string | undefined;
   readonly cases: readonly CaseResult[];
+  /** The report was written while the test ran. Its verdict is then `interrupted`. */
+  readonly incomplete?: boolean | undefined;
+  /** How many rows this run has when it is complete. */
+  readonly plannedRows?: number | undefined;
+  readonly shard?: Shard | undefined;
   readonly fixes?: Fixes | undefined;
   readonly scope?: Scope | undefined;
   readonly notes: readonly string[];

@@ -1,3 +1,4 @@
+// Own process: it exits if the machine cannot create network namespaces.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';

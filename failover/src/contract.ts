@@ -90,6 +90,8 @@ interface CommonCase extends Expectations {
   readonly id: string;
   /** How long the application must stay up after its recovery. */
   readonly observationMs: number;
+  /** The workloads of `allowDowntime` and `--allow-downtime`, named as in the scope. */
+  readonly allowedDowntime?: readonly string[] | undefined;
 }
 
 /** A test case that injects one of the built-in faults in `suiteFaults`. */
@@ -172,6 +174,21 @@ export interface FaultPeriod extends Period {
   readonly detectedMs?: number | undefined;
 }
 
+/** A time in which a fault left a workload without a serving replica. */
+export interface Downtime extends Period {
+  readonly workload: string;
+}
+
+/**
+ * A time in which an allowed downtime explains the errors and stalls of one observer (rules/downtime.ts). It
+ * ends at most 15 s after that downtime. It never excuses lost writes, a blocked operation, or a failure
+ * after the recovery.
+ */
+export interface Excuse extends Period {
+  /** False if the fault also hit the tier to which the observer connects. */
+  readonly coversRefusals: boolean;
+}
+
 /** The client's results from the first fault on. Writes count from the client's start. */
 export interface ClientMetrics {
   readonly succeeded: number;
@@ -206,7 +223,7 @@ export interface Bucket extends Period {
 }
 
 /** The result of one observer in a row. An observer is the client, or the direct probe of a tier. */
-export type Observation = Pick<CaseResult, 'violations' | 'failures' | 'figures' | 'timeline'>;
+export type Observation = Pick<CaseResult, 'violations' | 'failures' | 'figures' | 'timeline' | 'excuses'>;
 
 /** The outcome of a row for one of its workloads. */
 export interface TierResult {
@@ -219,6 +236,8 @@ export interface TierResult {
   readonly verdict: 'passed' | 'failed' | 'undecided' | 'unreached' | 'untested';
   /** The row's own `failures` and `violations` include these, with the workload's name in front. */
   readonly direct?: Observation | undefined;
+  /** The client decided, although it is unknown whether its requests reach the tier. */
+  readonly isReachUnknown?: boolean | undefined;
 }
 
 export interface CaseResult extends Period {
@@ -252,6 +271,12 @@ export interface CaseResult extends Period {
    * not change the verdict, but every report shows them, also for a row that passed.
    */
   readonly sideEffects?: readonly string[] | undefined;
+  /** When the workloads whose downtime is allowed were down. */
+  readonly downtimes?: readonly Downtime[] | undefined;
+  /** When the client's errors and stalls did not count. `figures` and `timeline` still include them. */
+  readonly excuses?: readonly Excuse[] | undefined;
+  /** Set if the row passed only because the downtime of these workloads is allowed. */
+  readonly accepted?: readonly string[] | undefined;
   /** The failed attempt of a row that was repeated alone, because overload may explain the failure. */
   readonly firstAttempt?: CaseResult | undefined;
 }
@@ -314,8 +339,6 @@ export interface TestReport {
   readonly cases: readonly CaseResult[];
   /** The report was written while the test ran. Its verdict is then `interrupted`. */
   readonly incomplete?: boolean | undefined;
-  /** How many rows this run has when it is complete. */
-  readonly plannedRows?: number | undefined;
   readonly shard?: Shard | undefined;
   readonly fixes?: Fixes | undefined;
   readonly scope?: Scope | undefined;

@@ -41,3 +41,31 @@ t.test('only an unobserved caller that the client reaches makes the result unkno
   t.equal(measure({}, {}, ['web']).isReached('web'), true);
   t.equal(measure({}, {}, ['worker']).isReached('db'), false);
 });
+
+t.test('a call to a Service with several workloads proves the reach of none', async (t) => {
+  const link = (from: string, to: string, isShared: boolean) => ({
+    from,
+    to,
+    isShared,
+    port: 80,
+    segments: Array(5).fill(20),
+  });
+  const { isReached } = buildCallGraph({
+    idle: { links: [], unobserved: [] },
+    loaded: {
+      links: [link('web', 'a', true), link('web', 'b', true), link('a', 'db', false)],
+      unobserved: [],
+    },
+    operationsPerSecond: 20,
+    entryWorkloads: ['web', 'blue', 'green'],
+    sharedEntries: ['blue', 'green'],
+  });
+  t.strictSame(['web', 'blue', 'a', 'b', 'db', 'other'].map(isReached), [
+    true,
+    null,
+    null,
+    null,
+    true,
+    false,
+  ]);
+});

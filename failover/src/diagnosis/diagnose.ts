@@ -29,7 +29,7 @@ import {
   detectLingeringConnections,
   detectReplacedStore,
 } from './rules/shutdown.js';
-import { podsOf } from './timeline.js';
+import { allowedDowntimesOf, podsOf } from './timeline.js';
 import { isSingleStore } from './workload-settings.js';
 
 type Rule = (row: Row) => Finding[];
@@ -58,6 +58,10 @@ function applyRule(rule: Rule, row: Row): Finding[] {
   return mergeRepeated(
     rule(row)
       .filter(({ explainedSymptoms }) => explainedSymptoms?.length !== 0)
+      .filter(
+        ({ id, workload }) =>
+          !(id === 'single-replica' && workload && allowedDowntimesOf(row, workload).length > 0),
+      )
       .sort((a, b) => (b.explainedSymptoms?.length ?? 0) - (a.explainedSymptoms?.length ?? 0)),
   );
 }
@@ -211,7 +215,10 @@ function describeSymptom(row: Row, explainedSymptoms: readonly Attempt[]): strin
   // For an unplanned failure, `explainedSymptoms` holds only the final errors. The text reports all errors
   // that the client saw.
   const isPersistent =
-    fault !== undefined && isUnplannedFailure(fault) && explainedSymptoms.length > row.symptoms.length / 2;
+    !result.excuses?.length &&
+    fault !== undefined &&
+    isUnplannedFailure(fault) &&
+    explainedSymptoms.length > row.symptoms.length / 2;
   const reportedErrors = isPersistent
     ? attempts.filter((item) => item.toMs >= row.startMs && item.result !== 'ok' && item.result !== 'stall')
     : errors;

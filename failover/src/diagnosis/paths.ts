@@ -10,10 +10,12 @@
  */
 import type { Period } from '../contract.js';
 import type { WorkloadRecord } from '../evidence/contract.js';
+import { includesTime } from '../rules/periods.js';
 import { clientName } from '../scope/contract.js';
 import { linesNaming, loggedErrors } from './logged-errors.js';
 import { type Attempt, faultAt, type LogLine, type Row, type Suspect } from './row.js';
 import {
+  allowedDowntimesOf,
   canServe,
   dependenciesOf,
   endpointPropagationMs,
@@ -45,7 +47,9 @@ export function withSuspects(row: Row): Row {
   const links = row.workloads.flatMap((caller) => findLinks(row, caller));
   const symptoms = row.symptoms.map((symptom) => ({
     ...symptom,
-    suspects: findSuspects(row, links, symptom),
+    suspects: findSuspects(row, links, symptom).filter(
+      ({ workload }) => !includesTime(allowedDowntimesOf(row, workload), symptom.toMs),
+    ),
   }));
   return { ...row, symptoms };
 }

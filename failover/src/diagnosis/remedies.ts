@@ -197,7 +197,7 @@ export function suggestSecondReplica(row: Row, workload: WorkloadRecord): Remedy
   const statefulEvidence = statefulReason(row, workload);
   if (statefulEvidence !== undefined)
     return {
-      advice: `${workload.name} may hold state (${statefulEvidence}), so do not just add replicas. Set up its replication and failover, or allow the outage with expect in a scenario file.`,
+      advice: `${workload.name} may hold state (${statefulEvidence}), so do not just add replicas. Set up its replication and failover, or accept its downtime.`,
       changes: [],
     };
   if (workload.kind === 'DaemonSet') return { advice: 'Let the DaemonSet run on more nodes.', changes: [] };

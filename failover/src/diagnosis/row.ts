@@ -1,9 +1,10 @@
 /** The input (`Row`) and output (`Finding`) of the rules that diagnose why a failover test case failed. */
 
-import { ClientLog } from '../client/log.js';
+import { ClientLog, type Operation } from '../client/log.js';
 import { findGaps, healthyAfterMs, stallThresholdMs } from '../client/metrics.js';
 import type { CaseResult, FaultPeriod, Period, RuleName } from '../contract.js';
 import type { Evidence, PodRecord, Timed, WorkloadRecord } from '../evidence/contract.js';
+import { applyExcuses } from '../rules/excuses.js';
 import { isUnplannedFailure } from '../rules/judge.js';
 import type { Scope } from '../scope/contract.js';
 import type { Cause } from './contract.js';
@@ -70,18 +71,21 @@ export function buildRow(result: CaseResult, lines: readonly string[], evidence:
   log.append(new TextEncoder().encode(lines.join('\n')));
   log.end();
   const endMs = result.timeline.at(-1)?.toMs ?? result.toMs;
-  const attempts = attemptsOf(log, endMs);
+  const attempts = attemptsOf(log.operations, endMs);
   const periods = failedPeriods(result, endMs);
   // Stalls are not symptoms if the case failed only the no-errors rule.
   const countsStalls =
     result.failures.length > result.violations.filter(({ rule }) => rule === 'no-errors').length;
-  const symptoms = attempts
+  const { excuses = [] } = result;
+  const judgedAttempts =
+    excuses.length === 0 ? attempts : attemptsOf(applyExcuses(log.operations, excuses, endMs), endMs);
+  const symptoms = judgedAttempts
     .filter((attempt) => attempt.result !== 'ok' && (countsStalls || attempt.result !== 'stall'))
     .filter((attempt) => periods.some((period) => overlaps(attempt, period)));
   return { ...evidence, result, log, startMs: result.faults[0]?.fromMs ?? result.toMs, attempts, symptoms };
 }
 
-function attemptsOf({ operations }: ClientLog, endMs: number): Attempt[] {
+function attemptsOf(operations: readonly Operation[], endMs: number): Attempt[] {
   const finishedAttempts = operations.map(({ timeMs, outcome, latencyMs, message }, index): Attempt => {
     // A client that reports no latency is assumed to run one operation at a time.
     const fromMs = latencyMs === undefined ? (operations[index - 1]?.timeMs ?? timeMs) : timeMs - latencyMs;

@@ -7,12 +7,14 @@ import type { FaultPeriod, Period } from '../contract.js';
 import type {
   EventRecord,
   Evidence,
+  ObjectId,
   PodRecord,
   ServiceRecord,
   Timed,
   WorkloadRecord,
 } from '../evidence/contract.js';
 import { isSameObject } from '../evidence/records.js';
+import { partsWhere } from '../rules/periods.js';
 import type { Tier } from '../scope/contract.js';
 import { faultAt, overlaps, type Row } from './row.js';
 
@@ -97,17 +99,9 @@ export function periodsWhere(
     ...[...row.endpoints, ...pods.flatMap(({ changes }) => changes)].map(({ timeMs }) => timeMs),
     ...pods.flatMap(({ removedMs }) => removedMs ?? []),
   ];
-  const periods: Period[] = [];
-  let fromMs: number | undefined;
-  for (const timeMs of timesMs.filter((ms) => ms >= row.startMs).sort((a, b) => a - b)) {
-    if (condition(timeMs)) {
-      fromMs ??= timeMs;
-    } else if (fromMs !== undefined) {
-      periods.push({ fromMs, toMs: timeMs });
-      fromMs = undefined;
-    }
-  }
-  return fromMs === undefined ? periods : [...periods, { fromMs, toMs: row.result.toMs }];
+  return row.result.faults.length === 0
+    ? []
+    : partsWhere({ fromMs: row.startMs, toMs: row.result.toMs }, timesMs, condition);
 }
 
 /** The periods in which a workload that was available before had no available pod. */
@@ -134,8 +128,12 @@ export function isHit(row: Row, workload: WorkloadRecord, timeMs: number): boole
   );
 }
 
-export function tierOf({ scope }: Row, workload: WorkloadRecord): Tier | undefined {
+export function tierOf({ scope }: Row, workload: ObjectId): Tier | undefined {
   return scope?.tiers.find(({ id }) => isSameObject(id, workload));
+}
+
+export function allowedDowntimesOf(row: Row, workload: ObjectId): Period[] {
+  return row.result.downtimes?.filter((item) => item.workload === tierOf(row, workload)?.workload) ?? [];
 }
 
 /** The names under which the workload appears in the sockets of its callers. */

@@ -4,8 +4,10 @@
 import { ApiError, parseLabelSelector, type YamlMap } from '@kubelab/api';
 import { lastsUntilHealed } from '@kubelab/chaos-engine/caller';
 import { errorAt, type ObjectName, type ScenarioFile, type Step } from '@kubelab/chaos-engine/scenario';
+import { UsageError } from '@kubelab/terminal';
 import { stallThresholdMs } from '../client/metrics.js';
 import {
+  exitCodes,
   type FailoverTest,
   type Limits,
   limitNames,
@@ -15,9 +17,12 @@ import {
   type SuiteCase,
   type SuiteFault,
   suiteFaults,
+  type TestCase,
 } from '../contract.js';
-import { faultLimits, limitsFormat, suiteFormat, testFormat } from './format.js';
-import { fieldError, mapOf } from './values.js';
+import { tierName, toObjectId } from '../scope/inventory.js';
+import { expectFormat, faultLimits, limitsFormat, suiteFormat, testFormat } from './format.js';
+import { fieldError, mapOf, stringOf } from './values.js';
+import { resolveWorkload } from './workload-names.js';
 
 const defaultLimits: Limits = { outage: 30_000 };
 /** Longer than the 40 to 55 s after which an unresponsive node becomes NotReady. */
@@ -32,15 +37,33 @@ const strictReplicasMax = 5;
 /** How long a strict test keeps observing the application after it has recovered. */
 const observationDurationsMs = { afterFailure: 20_000, otherwise: 5_000 };
 
-type TestSettings = Pick<FailoverTest, 'isStrict' | 'workloads' | 'client'>;
+type TestSettings = Pick<FailoverTest, 'isStrict' | 'workloads' | 'client' | 'namespace' | 'objects'>;
+type Row = Pick<SuiteCase, 'name' | 'id' | 'workloads'>;
+
+const needsOperations = 'needs a client that prints its operations';
 
 export function buildSuiteCases(root: YamlMap, test: TestSettings): SuiteCase[] {
   const { isStrict, client } = test;
   const suite = testFormat.read(root, 'suite');
   const expect = testFormat.read(root, 'expect');
   const sharedLimits = readCommonLimits(root, expect, test);
-  const allCases = suiteFaults.flatMap((name): SuiteCase[] => {
-    const specificLimits = readLimits(faultLimits.read(expect, name));
+  const rows = suiteFaults.flatMap((name) =>
+    casesForFault(name, test, suite).map((row) => ({ name, ...row })),
+  );
+  const overrides = [...expect.fields.keys()]
+    .filter((key) => !limitsFormat.names.includes(key))
+    .map((key) => ({
+      ...selectRows(expect, key, rows, test),
+      limits: readLimits(faultLimits.read(expect, key)),
+    }))
+    .sort((a, b) => a.specificity - b.specificity);
+  const allowedDowntime = readAllowedDowntime(root, test);
+  const allCases = rows.map((row): SuiteCase => {
+    const { name } = row;
+    const specificLimits: Limits = Object.assign(
+      {},
+      ...overrides.filter((item) => item.rows.includes(row)).map((item) => item.limits),
+    );
     const isUnplannedFailure = !plannedFaults.includes(name) && name !== 'api-outage';
     const limits = {
       ...(client?.printsOperations && !isStrict && defaultLimits),
@@ -51,8 +74,9 @@ export function buildSuiteCases(root: YamlMap, test: TestSettings): SuiteCase[] 
     const observationMs = isUnplannedFailure
       ? observationDurationsMs.afterFailure
       : observationDurationsMs.otherwise;
-    const settings = {
-      name,
+    return {
+      ...row,
+      allowedDowntime,
       limits,
       allowsErrors: sharedLimits.errorRate !== undefined || allowsErrors(specificLimits),
       target: readTargetSelector(suite),
@@ -63,11 +87,68 @@ export function buildSuiteCases(root: YamlMap, test: TestSettings): SuiteCase[] 
         suiteFormat.read(suite, 'duration') ??
         (isStrict && isUnplannedFailure ? 0 : Math.max(defaultDurationMs, durationMsMin)),
     };
-    return casesForFault(name, test, suite).map((caseScope) => ({ ...settings, ...caseScope }));
   });
   return suiteFormat
     .read(suite, 'faults')
     .flatMap((name) => allCases.filter((suiteCase) => suiteCase.name === name));
+}
+
+/**
+ * Finds the rows for a key of `expect`: a fault, a workload, or `FAULT.WORKLOAD`. A workload's limits do not
+ * apply to rows that it shares, because they would hide the defects of the other workloads.
+ */
+function selectRows(
+  expect: YamlMap,
+  key: string,
+  rows: readonly Row[],
+  test: TestSettings,
+): { rows: Row[]; specificity: number } {
+  const fault = suiteFaults.find((name) => name === key.split('.')[0]);
+  const candidates = rows.filter(({ name }) => name === (fault ?? name));
+  if (key === fault) return { rows: candidates, specificity: 0 };
+  const namedRow = rows.find(({ id }) => id === key);
+  if (namedRow !== undefined) return { rows: [namedRow], specificity: 2 };
+  const workload = resolveWorkload(test, fault ? key.slice(fault.length + 1) : key, (reason) =>
+    fieldError(
+      expect,
+      key,
+      `expect has no field '${key}'; valid fields are ${expectFormat.names.join(', ')}, WORKLOAD and FAULT.WORKLOAD, but ${reason}`,
+    ),
+  );
+  const ownRows = candidates.filter(({ workloads }) =>
+    workloads.every((item) => tierName(test, toObjectId(item)) === workload),
+  );
+  if (ownRows.length > 0) return { rows: ownRows, specificity: fault ? 2 : 1 };
+  throw fieldError(
+    expect,
+    key,
+    `${workload} has no ${fault ? `${fault} ` : ''}row of its own; set limits for a whole fault, or use allowDowntime: [${workload}]`,
+  );
+}
+
+function readAllowedDowntime(root: YamlMap, test: TestSettings): string[] {
+  const workloads = testFormat.read(root, 'allowDowntime').map((item) => {
+    if (!test.client?.printsOperations) throw errorAt(item, `allowDowntime ${needsOperations}`);
+    return resolveWorkload(test, stringOf(item, 'an item of allowDowntime'), (reason) =>
+      errorAt(item, `allowDowntime: ${reason}`),
+    );
+  });
+  return [...new Set(workloads)];
+}
+
+/** Adds the workloads of `--allow-downtime` to those of the scenario. Throws UsageError. */
+export function withAllowedDowntime(test: FailoverTest, names: readonly string[]): FailoverTest {
+  if (names.length === 0) return test;
+  if (!test.client?.printsOperations)
+    throw new UsageError(`--allow-downtime ${needsOperations}`, exitCodes.invalid);
+  const workloads = names.map((name) =>
+    resolveWorkload(test, name, (reason) => new UsageError(`--allow-downtime: ${reason}`, exitCodes.invalid)),
+  );
+  const allow = (testCase: TestCase): TestCase => ({
+    ...testCase,
+    allowedDowntime: [...new Set([...(testCase.allowedDowntime ?? []), ...workloads])],
+  });
+  return { ...test, cases: test.cases.map(allow), omittedCases: test.omittedCases?.map(allow) };
 }
 
 /**
@@ -134,6 +215,7 @@ export function buildStepsCase(root: YamlMap, file: ScenarioFile, test: TestSett
     ...file,
     name: 'steps',
     id: 'steps',
+    allowedDowntime: readAllowedDowntime(root, test),
     limits: { ...(client?.printsOperations && !isStrict && defaultLimits), ...explicitLimits },
     allowsErrors: allowsErrors(explicitLimits),
     observationMs: isStrict ? observationDurationsMs.afterFailure : 0,
@@ -171,8 +253,7 @@ function isOpenEnded(step: Step): boolean {
 function readCommonLimits(root: YamlMap, expect: YamlMap, { client, isStrict }: TestSettings): Limits {
   if (client?.printsOperations) return readLimits(expect);
   if (isStrict) throw fieldError(root, 'client', 'the strict rules need a client that prints its operations');
-  if (root.fields.has('expect'))
-    throw fieldError(root, 'expect', 'expect needs a client that prints its operations');
+  if (root.fields.has('expect')) throw fieldError(root, 'expect', `expect ${needsOperations}`);
   return {};
 }
 

@@ -54,8 +54,8 @@ const limitFields = {
   duplicates: count('Extra copies of values in the final read.', countRange),
 };
 export const limitsFormat = section(limitFields);
-export const faultLimits = nested('Limits for this fault only.', limitsFormat);
-const expectFormat = section({
+export const faultLimits = nested('Limits for one fault, workload or row.', limitsFormat);
+export const expectFormat = section({
   ...limitFields,
   ...fromKeys(suiteFaults, { ...faultLimits, schema: { $ref: '#/definitions/limits' } }),
 });
@@ -236,14 +236,21 @@ export const testFormat = section({
     },
     read: mapOf,
   },
-  expect: nested('Upper limits for what the client sees.', expectFormat),
+  expect: {
+    schema: {
+      ...expectFormat.schema('Upper limits for what the client sees, also by fault, workload or row.'),
+      additionalProperties: { $ref: '#/definitions/limits' },
+    },
+    read: mapOf,
+  },
+  allowDowntime: textOrList('Errors are allowed while one of these workloads is down.'),
   suite: nested('Settings of the standard suite.', suiteFormat),
   timeout: withDefault(
     duration('The longest wait for the application, the client or a recovery.', { minMs: 5_000 }),
     180_000,
     '3m',
   ),
-} satisfies Record<'title' | (typeof failoverFields)[number], unknown>);
+} satisfies Record<'title' | 'allowDowntime' | (typeof failoverFields)[number], unknown>);
 
 function nonEmptyText(description: string): Field<string> {
   return { ...text(description), read: requireString };

@@ -144,3 +144,19 @@ export function strictWarnings({ violations, failures }: CaseResult): string[] {
     .filter(({ text }) => !failures.includes(text))
     .map(({ text }) => `with --strict: ${text}`);
 }
+
+export function patchAdvice({ fixes }: TestReport): string[] {
+  return (fixes?.patches ?? []).flatMap(({ file, advice, trial }) =>
+    advice && trial?.status !== 'harmful' && trial?.status !== 'unneeded' ? `${file}: ${advice}` : [],
+  );
+}
+
+export function firstAttemptLines({ id, firstAttempt }: CaseResult): string[] {
+  if (firstAttempt === undefined) return [];
+  const { failures, causes = [], evidence } = firstAttempt;
+  return [
+    `${id} was repeated alone, because overload may explain its first attempt: ${failures.join('; ')}.`,
+    ...causes.map((cause) => `First attempt of ${id}: ${causeTitle(cause)}. ${cause.evidence}`),
+    ...(evidence === undefined ? [] : [`First attempt of ${id}: see ${evidence} in the report folder.`]),
+  ];
+}

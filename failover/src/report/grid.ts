@@ -3,7 +3,11 @@ import { element, type Markup } from '@kubelab/history/incident-markup';
 import type { CaseResult, TestReport, TierResult } from '../contract.js';
 import { shortName } from './scope.js';
 
-const verdictLabels: Readonly<Record<TierResult['verdict'], string>> = {
+type CellVerdict = TierResult['verdict'] | 'accepted' | 'unmeasured';
+
+const verdictLabels: Readonly<Record<CellVerdict, string>> = {
+  accepted: 'accepted',
+  unmeasured: 'reach unknown',
   passed: 'passed',
   failed: 'FAILED',
   undecided: 'UNDECIDED',
@@ -51,12 +55,21 @@ export function gridMarkup({ cases, scope }: TestReport): Markup | undefined {
 }
 
 function cellMarkup(workload: string, rows: readonly CaseResult[]): Markup {
-  const links = rows.flatMap(({ id, tiers = [] }) =>
+  const links = rows.flatMap(({ id, tiers = [], accepted = [] }) =>
     tiers
       .filter((tier) => tier.workload === workload)
-      .map(({ verdict }) =>
+      .map((tier) => cellVerdict(tier, accepted))
+      .map((verdict) =>
         element('a', { class: `verdict-${verdict}`, href: `#${id}`, title: id }, verdictLabels[verdict]),
       ),
   );
   return element('td', {}, ...(links.length === 0 ? ['-'] : links));
+}
+
+function cellVerdict(
+  { workload, verdict, isReachUnknown }: TierResult,
+  accepted: readonly string[],
+): CellVerdict {
+  if (accepted.includes(workload)) return 'accepted';
+  return verdict === 'passed' && isReachUnknown ? 'unmeasured' : verdict;
 }

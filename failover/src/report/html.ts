@@ -5,11 +5,14 @@ import { formatLimits } from '../client/limits.js';
 import type { CaseResult, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
 import type { Scope } from '../scope/contract.js';
+import { acceptanceSummary, acceptingLines } from './acceptance.js';
 import {
   causeTitle,
   comparisonTable,
   type Explanation,
   explainCauses,
+  firstAttemptLines,
+  patchAdvice,
   patchRerunSummary,
   strictWarnings,
 } from './causes.js';
@@ -18,6 +21,7 @@ import { graphMarkup, graphStyles } from './graph.js';
 import { gridMarkup, gridStyles } from './grid.js';
 import { scopeSections } from './scope.js';
 import {
+  acceptedLines,
   decidingTier,
   detailsOf,
   formatTotals,
@@ -56,12 +60,13 @@ const styles = `
 .verdict-passed { color: var(--good); font-weight: 600; }
 .verdict-failed { color: var(--bad); font-weight: 600; }
 td[class^="verdict-"] { white-space: normal; }
-.case-note, .verdict-unreached { color: var(--warn); }
+.case-note, .verdict-accepted, .verdict-unreached { color: var(--warn); }
 `;
 
 /** Renders a failover test report as a single HTML file that needs no network and no scripts. */
 export function htmlReport(report: TestReport): string {
   const { title, cases, notes, error, scope } = report;
+  const totals = `Failover test: ${formatTotals(report)}`;
   const body = element(
     'main',
     {},
@@ -69,7 +74,7 @@ export function htmlReport(report: TestReport): string {
       'header',
       { class: 'report-heading' },
       element('h1', {}, title),
-      element('p', {}, `Failover test: ${formatTotals(report)}`),
+      element('p', {}, report.incomplete ? element('strong', { class: 'verdict-failed' }, totals) : totals),
     ),
     scope && scopeMarkup(scope),
     gridMarkup(report),
@@ -83,6 +88,7 @@ export function htmlReport(report: TestReport): string {
         ...cases.map(renderRow),
       ),
       element('p', {}, legend),
+      ...renderParagraphs(acceptanceSummary(report)),
       ...renderParagraphs(cases.flatMap(sideEffectLines), 'case-note'),
       ...renderParagraphs(error === undefined ? [] : [error], 'verdict-failed'),
       ...renderParagraphs(notes, 'case-note'),
@@ -128,8 +134,10 @@ function chartsMarkup(result: CaseResult): Markup[] {
   });
 }
 
-function verdictClass({ verdict, tiers = [] }: CaseResult): string {
-  const isUnchecked = verdict === 'passed' && tiers.some((tier) => tier.verdict === 'unreached');
+function verdictClass({ verdict, tiers = [], accepted }: CaseResult): string {
+  if (accepted) return 'verdict-accepted';
+  const isUnchecked =
+    verdict === 'passed' && tiers.some((tier) => tier.verdict === 'unreached' || tier.isReachUnknown);
   return `verdict-${isUnchecked ? 'unreached' : verdict}`;
 }
 
@@ -173,7 +181,7 @@ function fixesMarkup(report: TestReport): Markup | undefined {
     { class: 'report-card case' },
     element('h2', {}, 'Patches'),
     rows.length === 0 ? undefined : element('table', {}, ...rows),
-    ...renderParagraphs(patchRerunSummary(report)),
+    ...renderParagraphs([...patchAdvice(report), ...patchRerunSummary(report)]),
     ...patches.map((patch) => renderCollapsible(patch.file, element('pre', {}, patchText(patch)))),
   );
 }
@@ -202,13 +210,15 @@ function caseMarkup(result: CaseResult): Markup {
     ),
     ...renderParagraphs(faults.map(({ text }) => text)),
     ...renderParagraphs(failures, 'verdict-failed'),
-    ...renderParagraphs(causes.map(causeTitle)),
+    ...renderParagraphs([...causes.map(causeTitle), ...acceptingLines(result), ...acceptedLines(result)]),
     ...renderParagraphs(strictWarnings(result), 'case-note'),
     ...renderParagraphs(result.sideEffects ?? [], 'case-note'),
     ...chartsMarkup(result),
     ...renderParagraphs([...detailsOf(result), ...(limits === '' ? [] : [`Limits: ${limits}`])]),
     ...renderParagraphs(notes, 'case-note'),
     evidence === undefined ? undefined : evidenceLinks(evidence),
+    ...renderParagraphs(firstAttemptLines(result), 'case-note'),
+    result.firstAttempt?.evidence && evidenceLinks(result.firstAttempt.evidence),
     element('p', {}, 'Rerun: ', element('code', {}, rerun)),
     output.length === 0
       ? undefined

@@ -1,12 +1,16 @@
 import { element, htmlOf, type Markup } from '@kubelab/history/incident-markup';
 import type { CaseResult, TestReport } from '../contract.js';
-import { causeSections, causeTitle, strictWarnings } from './causes.js';
+import { acceptanceSummary, acceptingLines } from './acceptance.js';
+import { causeSections, causeTitle, firstAttemptLines, patchAdvice, strictWarnings } from './causes.js';
 import { scopeLines, scopeSections } from './scope.js';
 import {
+  acceptedLines,
   countVerdicts,
   detailsOf,
+  incompleteText,
   resultTableCells,
   resultTableHeadings,
+  shardText,
   sideEffectLines,
 } from './summary.js';
 
@@ -19,53 +23,60 @@ export function junitReport(report: TestReport): string {
   const properties = (scope ? scopeSections(scope) : []).map(([name, items]) =>
     element('property', { name, value: items.join(' | ') }),
   );
-  const setupErrors =
-    error === undefined
-      ? []
-      : [element('testcase', { classname: title, name: 'setup' }, element('error', { message: error }))];
+  const message = [incompleteText(report), error].filter(Boolean).join(': ');
+  const errorCase = { classname: title, name: report.incomplete ? 'incomplete' : 'setup' };
+  const runErrors = message === '' ? [] : [element('testcase', errorCase, element('error', { message }))];
   const suite = element(
     'testsuite',
     {
-      name: title,
-      tests: cases.length + setupErrors.length,
+      name: [title, shardText(report)].filter(Boolean).join(', '),
+      tests: cases.length + runErrors.length,
       failures: countVerdicts(report, 'failed'),
-      errors: setupErrors.length,
+      errors: runErrors.length,
       skipped: countVerdicts(report, 'skipped'),
       time: totalSeconds(cases),
     },
     properties.length === 0 ? undefined : element('properties', {}, ...properties),
-    ...setupErrors,
+    ...runErrors,
     ...cases.map((result) => renderTestCase(report, result)),
-    element('system-out', {}, [...(scope ? scopeLines(scope) : []), ...notes].join('\n')),
+    element(
+      'system-out',
+      {},
+      [
+        ...(scope ? scopeLines(scope) : []),
+        ...notes,
+        ...patchAdvice(report),
+        ...acceptanceSummary(report),
+      ].join('\n'),
+    ),
   );
   return `<?xml version="1.0" encoding="UTF-8"?>\n${htmlOf(element('testsuites', {}, suite)).replace(forbiddenCharacters, '\ufffd')}\n`;
 }
 
 /** Each `<testcase>` also includes the scope and the notes, because some CI systems show only test cases. */
 function renderTestCase(report: TestReport, result: CaseResult): Markup {
-  const { id, verdict, failures, notes, output, rerun, causes = [] } = result;
-  const explanations = causes.flatMap((cause) => [
-    causeTitle(cause),
-    ...causeSections(cause).map((part) => `  ${part.join(': ')}`),
-  ]);
+  const { id, verdict, failures, notes, rerun, firstAttempt } = result;
   const cells = resultTableCells(result).map((cell, index) => `${resultTableHeadings[index]}: ${cell}`);
   return element(
     'testcase',
     { classname: report.title, name: id, time: totalSeconds([result]) },
     verdict === 'skipped' ? element('skipped', {}) : undefined,
-    verdict === 'failed'
-      ? element(
-          'failure',
-          { message: failures[0] },
-          [...failures, ...explanations, ...detailsOf(result), ...output].join('\n'),
-        )
-      : undefined,
+    verdict === 'failed' ? element('failure', { message: failures[0] }, failureText(result)) : undefined,
+    // Maven Surefire's elements for repeated tests.
+    firstAttempt &&
+      element(
+        verdict === 'failed' ? 'rerunFailure' : 'flakyFailure',
+        { message: firstAttempt.failures[0], type: 'overload' },
+        element('stackTrace', {}, failureText(firstAttempt)),
+      ),
     element(
       'system-out',
       {},
       [
         ...(report.scope ? scopeLines(report.scope) : []),
         ...cells,
+        ...acceptedLines(result),
+        ...firstAttemptLines(result),
         ...sideEffectLines(result),
         ...strictWarnings(result),
         ...notes,
@@ -73,6 +84,17 @@ function renderTestCase(report: TestReport, result: CaseResult): Markup {
         `Rerun: ${rerun}`,
       ].join('\n'),
     ),
+  );
+}
+
+function failureText(result: CaseResult): string {
+  const { failures, output, causes = [] } = result;
+  const explanations = causes.flatMap((cause) => [
+    causeTitle(cause),
+    ...causeSections(cause).map((part) => `  ${part.join(': ')}`),
+  ]);
+  return [...failures, ...explanations, ...acceptingLines(result), ...detailsOf(result), ...output].join(
+    '\n',
   );
 }
 

@@ -1,14 +1,30 @@
 /** Renders a failover test report as a CI job summary, in GitHub Flavored Markdown. */
 import type { Patch, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
-import { comparisonTable, explainCauses, patchRerunSummary, strictWarnings } from './causes.js';
+import { acceptanceSummary } from './acceptance.js';
+import {
+  comparisonTable,
+  explainCauses,
+  firstAttemptLines,
+  patchAdvice,
+  patchRerunSummary,
+  strictWarnings,
+} from './causes.js';
 import { scopeSections } from './scope.js';
-import { formatTotals, resultTableCells, resultTableHeadings, sideEffectLines } from './summary.js';
+import {
+  acceptedLines,
+  formatTotals,
+  resultTableCells,
+  resultTableHeadings,
+  sideEffectLines,
+} from './summary.js';
 
 export function markdownReport(report: TestReport): string {
   const { title, cases, error, notes, fixes, scope } = report;
   const details = cases.flatMap((row) =>
-    [...row.failures, ...strictWarnings(row), ...row.notes].map((text) => `${row.id}: ${text}`),
+    [...row.failures, ...strictWarnings(row), ...acceptedLines(row), ...row.notes].map(
+      (text) => `${row.id}: ${text}`,
+    ),
   );
   const blocks = [
     `## ${escapeMarkdown(title)}: ${formatTotals(report)}`,
@@ -17,7 +33,11 @@ export function markdownReport(report: TestReport): string {
       .join('\n'),
     error === undefined ? '' : `**Error:** ${escapeMarkdown(error)}`,
     renderTable([resultTableHeadings, ...cases.map(resultTableCells)]),
-    ...cases.flatMap(sideEffectLines).map(escapeMarkdown),
+    ...[
+      ...cases.flatMap(sideEffectLines),
+      ...cases.flatMap(firstAttemptLines),
+      ...acceptanceSummary(report),
+    ].map(escapeMarkdown),
     ...explainCauses(report).flatMap(({ title, caseIds, parts }, index) => [
       `### ${index + 1}. ${escapeMarkdown(title)}`,
       [['Rows', caseIds.join(', ')] as const, ...parts]
@@ -25,7 +45,7 @@ export function markdownReport(report: TestReport): string {
         .join('\n'),
     ]),
     fixes?.patches.length ? '### Patches' : '',
-    ...patchRerunSummary(report).map(escapeMarkdown),
+    ...[...patchAdvice(report), ...patchRerunSummary(report)].map(escapeMarkdown),
     renderTable(comparisonTable(report)),
     renderCollapsible('Patch files', (fixes?.patches ?? []).map(renderPatch).join('\n\n')),
     renderCollapsible(

@@ -24,7 +24,7 @@ export function deciderText({ decidedBy, isTargeted, probe, reason }: Tier): str
   }[decidedBy];
 }
 
-function reachSections({ calls, tiers, suggestions }: Scope): Section[] {
+function reachSections({ calls, tiers, suggestions, unobserved = [] }: Scope): Section[] {
   const names = (workloads: readonly string[]): string =>
     workloads.map((workload) => shortName(workload, tiers)).join(', ');
   const describeCalls = (kind: Call['kind']): string[] => {
@@ -52,7 +52,15 @@ function reachSections({ calls, tiers, suggestions }: Scope): Section[] {
     ['Background', describeCalls('background')],
     ['Reached', describeTiers(true)],
     ['Not reached', describeTiers(false)],
-    ['Unmeasured', describeTiers(null)],
+    [
+      'Unmeasured',
+      [
+        ...describeTiers(null),
+        ...(unobserved.length === 0
+          ? []
+          : [`The traffic from ${names(unobserved)} is unknown, so calls may be missing.`]),
+      ],
+    ],
     ['Reach more', suggestions],
   ];
 }
@@ -61,6 +69,7 @@ export function scopeSections(scope: Scope): Section[] {
   const sections: Section[] = [
     ['Probed', scope.probed],
     ...reachSections(scope),
+    ['Allowed', (scope.allowedDowntime ?? []).map((workload) => `Errors while ${workload} is down.`)],
     ['Assumed', scope.assumed],
     ['Not tested', scope.notTested],
   ];

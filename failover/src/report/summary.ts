@@ -5,6 +5,7 @@
 import { humanDuration } from '@kubelab/chaos';
 import { percentText } from '../client/limits.js';
 import type { CaseResult, TestReport, TierResult } from '../contract.js';
+import { totalDurationMs } from '../rules/periods.js';
 import { shortName } from './scope.js';
 
 export const resultTableHeadings = [
@@ -74,7 +75,7 @@ export function observerCells(row: CaseResult, tier: TierResult | undefined): st
 }
 
 function verdictText(
-  { verdict, failures, violations, tiers = [] }: CaseResult,
+  { verdict, failures, violations, tiers = [], accepted, firstAttempt }: CaseResult,
   probedTier: TierResult | undefined,
 ): string {
   // A violation of the `decided` rule means that the test case was inconclusive.
@@ -90,16 +91,28 @@ function verdictText(
       'not reached',
       tiers.filter((tier) => tier.verdict === 'unreached'),
     ),
+    ...remark(
+      'reach unknown',
+      tiers.filter((tier) => verdict === 'passed' && tier.isReachUnknown),
+    ),
+    ...(firstAttempt ? ['second attempt'] : []),
   ];
   if (verdict !== 'failed' && violations.length > 0)
     remarks.push(`--strict: ${undecidedTexts.length === violations.length ? 'undecided' : 'fails'}`);
   const failureWord = failures.every((text) => undecidedTexts.includes(text)) ? 'UNDECIDED' : 'FAILED';
-  const word = verdict === 'failed' ? failureWord : verdict;
+  const word = { failed: failureWord, passed: accepted ? 'accepted' : 'passed', skipped: 'skipped' }[verdict];
   return remarks.length === 0 ? word : `${word} (${remarks.join('; ')})`;
 }
 
 export function sideEffectLines({ id, sideEffects = [] }: CaseResult): string[] {
   return sideEffects.map((text) => `Side effect of ${id}: ${text}`);
+}
+
+export function acceptedLines({ accepted = [], downtimes = [] }: CaseResult): string[] {
+  return accepted.map((workload) => {
+    const downMs = totalDurationMs(downtimes.filter((item) => item.workload === workload));
+    return `Accepted: ${workload} was down for ${humanDuration(downMs)}, and the application recovered.`;
+  });
 }
 
 export function detailsOf({ figures: clientMetrics, replicas, tiers = [] }: CaseResult): string[] {
@@ -126,5 +139,16 @@ export function countVerdicts({ cases }: TestReport, verdict: CaseResult['verdic
 
 export function formatTotals(report: TestReport): string {
   const skippedCount = countVerdicts(report, 'skipped');
-  return `${countVerdicts(report, 'passed')} passed, ${countVerdicts(report, 'failed')} failed${skippedCount > 0 ? `, ${skippedCount} skipped` : ''}`;
+  const acceptedCount = report.cases.filter(({ accepted }) => accepted).length;
+  const counts = `${countVerdicts(report, 'passed')} passed${acceptedCount > 0 ? ` (${acceptedCount} accepted)` : ''}, ${countVerdicts(report, 'failed')} failed${skippedCount > 0 ? `, ${skippedCount} skipped` : ''}`;
+  return [incompleteText(report), shardText(report), counts].filter(Boolean).join('; ');
+}
+
+export function incompleteText({ incomplete, cases }: TestReport): string | undefined {
+  const finishedCount = cases.filter(({ verdict }) => verdict !== 'skipped').length;
+  return incomplete ? `INCOMPLETE, ${finishedCount} of ${cases.length} rows finished` : undefined;
+}
+
+export function shardText({ shard }: TestReport): string | undefined {
+  return shard && `shard ${shard.index} of ${shard.count}`;
 }

@@ -1,10 +1,13 @@
 import { columns, styled, type Terminal } from '@kubelab/terminal';
 import type { CaseResult, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
+import { acceptanceSummary } from './acceptance.js';
 import {
   comparisonTable,
   type Explanation,
   explainCauses,
+  firstAttemptLines,
+  patchAdvice,
   patchRerunSummary,
   strictWarnings,
 } from './causes.js';
@@ -33,8 +36,8 @@ export function reportLines(
   const scope = (report.scope ? scopeLines(report.scope) : []).flatMap((line) =>
     wrap(terminal, { prefix: line.slice(0, scopeLabelWidth), text: line.slice(scopeLabelWidth) }),
   );
-  const [firstCase] = cases;
-  if (firstCase === undefined || firstCase.verdict === 'skipped') return [...scope, ...notes];
+  if (cases.every((result) => result.verdict === 'skipped'))
+    return [...scope, ...notes, ...(report.incomplete ? [`${title}: ${formatTotals(report)}`] : [])];
   const failedCase = cases.find((result) => result.verdict === 'failed');
   const sections = [
     scope,
@@ -43,11 +46,15 @@ export function reportLines(
     ...(isSaved ? [] : (fixes?.patches ?? []).map((patch) => patchText(patch).trimEnd().split('\n'))),
     ...explainCauses(report).map((explanation, index) => explanationLines(terminal, explanation, index + 1)),
     tableLines(terminal, [resultTableHeadings, ...cases.map(resultTableCells)]),
-    cases.flatMap(sideEffectLines).flatMap((text) => wrap(terminal, { prefix: '', text })),
+    [...cases.flatMap(sideEffectLines), ...cases.flatMap(firstAttemptLines)].flatMap((text) =>
+      wrap(terminal, { prefix: '', text }),
+    ),
     tableLines(terminal, comparisonTable(report)),
     [
       styled(terminal, verdict === 'passed' ? 'green' : 'red', `${title}: ${formatTotals(report)}`),
+      ...patchAdvice(report),
       ...patchRerunSummary(report),
+      ...acceptanceSummary(report),
       ...(failedCase !== undefined && cases.length > 1 ? [`To rerun one row: ${failedCase.rerun}`] : []),
     ],
   ];

@@ -8,8 +8,18 @@ import { humanDuration } from '@kubelab/chaos';
 import { describeUnmetLimits, effectiveLimits } from '../client/limits.js';
 import type { Operation } from '../client/log.js';
 import { findGaps, type Gap, healthyAfterMs, stallThresholdMs } from '../client/metrics.js';
-import type { ClientMetrics, Expectations, FaultKind, FaultPeriod, Period, Violation } from '../contract.js';
+import type {
+  ClientMetrics,
+  Excuse,
+  Expectations,
+  FaultKind,
+  FaultPeriod,
+  Period,
+  Violation,
+} from '../contract.js';
 import { type Freeze, judgeAcceptQueue } from './accept-queue.js';
+import { applyExcuses } from './excuses.js';
+import { includesTime } from './periods.js';
 
 /** Kubernetes checks every 5 s for nodes that have sent no heartbeat for 50 s. */
 export const nodeDetectionMs = 55_000;
@@ -38,6 +48,7 @@ export interface CaseRecording extends Expectations {
    */
   readonly observations: readonly Period[];
   readonly freezes?: readonly Freeze[];
+  readonly excuses?: readonly Excuse[] | undefined;
 }
 
 /** The client's errors from the start of one fault to the start of the next. */
@@ -52,7 +63,8 @@ interface FaultEffect {
 
 /** Returns at most one violation for each fault. */
 export function judgeOperations(recording: CaseRecording): Violation[] {
-  return effectsOf(recording).flatMap(
+  const operations = applyExcuses(recording.operations, recording.excuses ?? [], recording.endMs);
+  return effectsOf({ ...recording, operations }).flatMap(
     (effect) =>
       checkNoErrors(effect, recording) ??
       checkNotBlocked(effect, recording) ??
@@ -139,7 +151,7 @@ function checkAcceptQueue(
 
 function checkStaysUp(
   { fault, gapsAfterHealing, lateGaps }: FaultEffect,
-  { limits }: CaseRecording,
+  { limits, excuses = [] }: CaseRecording,
 ): Violation | undefined {
   const deadlineMs = fault.toMs + Math.max(interruptionMsMax, limits.outage ?? 0);
   const gap = [...gapsAfterHealing.filter(({ toMs }) => toMs > deadlineMs), ...lateGaps].findLast(
@@ -147,6 +159,11 @@ function checkStaysUp(
   );
   if (gap === undefined) return undefined;
   const delay = humanDuration(gap.toMs - fault.toMs);
+  if (includesTime(excuses, gap.fromMs - 1) && !lateGaps.includes(gap))
+    return {
+      rule: 'stays-up',
+      text: `the allowed downtime had ended, but the client failed or stalled until ${delay} after the fault`,
+    };
   return {
     rule: 'stays-up',
     text: `the client had recovered, but failed or stalled again until ${delay} after the fault`,

@@ -6,6 +6,7 @@ import type { CaseResult, Observation, TierResult, Violation } from '../contract
 import type { Cause } from '../diagnosis/contract.js';
 import { isSameObject } from '../evidence/records.js';
 import type { Tier } from '../scope/contract.js';
+import { excuseMetrics } from './excuses.js';
 import { type CaseRecording, judgeOperations } from './judge.js';
 
 /** Applies the client's rules to a direct probe, except for the limits on latency and writes. */
@@ -23,10 +24,15 @@ export function judgeDirectProbe(log: ClientLog, recording: Omit<CaseRecording, 
   return {
     violations,
     failures: [
-      ...describeUnmetLimits(figures, { outage, errorRate, recovery }),
+      ...describeUnmetLimits(excuseMetrics(figures, { ...recording, operations: log.operations }), {
+        outage,
+        errorRate,
+        recovery,
+      }),
       ...violations.map(({ text }) => text),
     ],
     figures,
+    excuses: recording.excuses,
     timeline: buildTimeline(log.operations, endMs),
   };
 }
@@ -66,11 +72,15 @@ interface RowOutcome extends Pick<CaseResult, 'verdict'> {
 }
 
 export function tierResults(row: RowOutcome): TierResult[] {
+  const hasNoticedFault = row.tiers.length === 1 && Boolean(row.client.figures?.errorRate);
   return row.tiers.map((tier) => ({
     workload: tier.workload,
     decidedBy: tier.decidedBy,
     verdict: tierVerdict(tier, row),
     direct: row.direct.get(tier.workload),
+    ...(tier.decidedBy === 'client' &&
+      tier.isReached === null &&
+      !hasNoticedFault && { isReachUnknown: true }),
   }));
 }
 

@@ -23,13 +23,15 @@ import type {
 } from '../contract.js';
 import type { Cause } from '../diagnosis/contract.js';
 import { isSameObject } from '../evidence/records.js';
+import { applyExcuses, excuseMetrics } from '../rules/excuses.js';
 import { detectionNotes, judgeData, judgeOperations } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { combineObservations, judgeDirectProbe, tierResults, uncheckedViolations } from '../rules/tiers.js';
-import type { Tier } from '../scope/contract.js';
+import { clientName, type Tier } from '../scope/contract.js';
 import { tierName, toObjectId } from '../scope/inventory.js';
 import type { Survey } from '../scope/survey.js';
 import { pollUntilClear, type Session, TestFailure } from '../session.js';
+import { Allowance, type ClusterChanges } from './allowance.js';
 import {
   applicationObstacle,
   chooseClientNode,
@@ -65,7 +67,11 @@ export class CaseRun {
   readonly #case: TestCase;
   readonly #findings = emptyFindings();
   /** `figures` holds the client's metrics, such as its longest outage. */
-  #measurements: Pick<CaseResult, 'figures' | 'timeline'> = { figures: null, timeline: [] };
+  #measurements: Pick<CaseResult, 'figures' | 'timeline' | 'excuses'> = { figures: null, timeline: [] };
+  #unmetLimits: readonly string[] = [];
+  #allowance: Allowance | undefined;
+  /** An observer would have failed without its excuses. */
+  #needsAllowance = false;
   /** Sends the client's successes and failures to the history service, for incident reports. */
   #observationFeed: ObservationFeed | undefined;
   #gapsBetweenSuccesses: readonly Gap[] = [];
@@ -78,10 +84,18 @@ export class CaseRun {
     this.#case = testCase;
   }
 
-  /** Rejects if the setup fails, and after Ctrl-C. */
-  async run(): Promise<Omit<CaseResult, 'incidents' | 'rerun'>> {
+  /** Rejects if the setup fails, and after Ctrl-C. Without `changes`, no downtime is observed or excused. */
+  async run(changes?: ClusterChanges): Promise<Omit<CaseResult, 'incidents' | 'rerun'>> {
     const { client, probesTiers } = this.#session.test;
     const fromMs = this.#nowMs();
+    const { allowedDowntime = [] } = this.#case;
+    if (changes !== undefined && allowedDowntime.length > 0)
+      this.#allowance = new Allowance(allowedDowntime, {
+        session: this.#session,
+        findings: this.#findings,
+        survey: this.#survey,
+        changes,
+      });
     await recordFailures(this.#findings, () =>
       client === undefined ? this.#runWithoutClient() : this.#runWithClient(client),
     );
@@ -90,13 +104,16 @@ export class CaseRun {
       probesTiers && observation.failures.length === 0 ? uncheckedViolations(this.#tiers) : [];
     const failures = [...observation.failures, ...unchecked.map(({ text }) => text)];
     const verdict = failures.length === 0 ? 'passed' : 'failed';
-    this.#session.progress(verdict);
+    const downtimes = this.#allowance?.downtimes;
+    const isAccepted = verdict === 'passed' && this.#needsAllowance;
     return {
       name: this.#case.name,
       id: this.#case.id,
       violations: [...observation.violations, ...unchecked],
       replicas: this.#findings.replicas,
       verdict,
+      downtimes,
+      accepted: isAccepted ? [...new Set(downtimes?.map(({ workload }) => workload))] : undefined,
       fromMs,
       toMs: this.#nowMs(),
       faults: this.#findings.faults,
@@ -110,10 +127,9 @@ export class CaseRun {
 
   /** Includes the failures that concern the application as a whole, such as a pod that never became ready. */
   get clientObservation(): Observation {
-    const { figures } = this.#measurements;
     const { violations } = this.#findings;
     const failures = [
-      ...(figures === null ? [] : describeUnmetLimits(figures, effectiveLimits(figures, this.#case.limits))),
+      ...this.#unmetLimits,
       ...this.#findings.failures,
       ...(this.#session.test.isStrict ? violations.map(({ text }) => text) : []),
       ...unnoticedMisses(this.#findings.missedFaults, this.#gapsBetweenSuccesses),
@@ -190,7 +206,10 @@ export class CaseRun {
     const client = new RunningClient(this.#session, spec, await chooseClientNode(this.#session, isAtRisk));
     try {
       const redact = await createRedactor(this.#session.api, client.pod);
-      await client.start();
+      // Both must settle before the cleanup, which could otherwise miss a pod.
+      const starts = [client.start(), this.#survey?.isComplete && this.#startProbes(client)];
+      await Promise.allSettled(starts);
+      await Promise.all(starts);
       await recordFailures(this.#findings, () => this.#runFaultPhase(client, victim));
       await Promise.all(
         [client, this.#probes].map((observer) =>
@@ -218,17 +237,27 @@ export class CaseRun {
       await this.#awaitHealth(client, startedAtMs);
       await this.#survey.measureWithClient(client);
     }
+    const probes = this.#probes ?? (await this.#startProbes(client));
+    await this.#awaitHealth(client, startedAtMs);
+    this.#initialPods = await listApplicationPods(this.#session);
+    await this.#startObservationFeed(client, victim);
+    this.#faultPhase = new FaultPhase(
+      this.#session,
+      this.#case,
+      { client, probes, allowance: this.#allowance },
+      this.#findings,
+    );
+    await this.#faultPhase.run();
+  }
+
+  async #startProbes(client: RunningClient): Promise<DirectProbes> {
     const targets = (this.#survey?.directTargets ?? []).filter(({ name }) =>
       this.#tiers.some(({ workload }) => workload === name),
     );
     const probes = new DirectProbes(this.#session, targets, client.node);
     this.#probes = probes;
     await probes.start();
-    await this.#awaitHealth(client, startedAtMs);
-    this.#initialPods = await listApplicationPods(this.#session);
-    await this.#startObservationFeed(client, victim);
-    this.#faultPhase = new FaultPhase(this.#session, this.#case, { client, probes }, this.#findings);
-    await this.#faultPhase.run();
+    return probes;
   }
 
   async #awaitHealth(client: RunningClient, sinceMs: number): Promise<void> {
@@ -247,8 +276,12 @@ export class CaseRun {
   #judgeProbes(): void {
     if (this.#probes === undefined || this.#findings.faults.length === 0) return;
     const recording = { ...this.#case, ...this.#findings, endMs: this.#probes.endedAtMs ?? this.#nowMs() };
-    for (const [workload, log] of this.#probes.logs)
-      this.direct.set(workload, judgeDirectProbe(log, recording));
+    for (const [workload, log] of this.#probes.logs) {
+      const excuses = this.#allowance?.excusesFor(workload);
+      this.direct.set(workload, judgeDirectProbe(log, { ...recording, excuses }));
+      if (excuses?.length && judgeDirectProbe(log, recording).failures.length > 0)
+        this.#needsAllowance = true;
+    }
   }
 
   async #startObservationFeed({ log }: RunningClient, victim: Pod | undefined): Promise<void> {
@@ -280,15 +313,26 @@ export class CaseRun {
     // Discard the recovery time if the client never recovered, because its last operation may have succeeded
     // by chance.
     if (metrics !== null && neverRecovered) metrics = { ...metrics, recoveryMs: null };
-    this.#measurements = { figures: metrics, timeline: buildTimeline(log.operations, endedAtMs) };
+    const excuses = this.#allowance?.excusesFor(clientName);
+    this.#measurements = { excuses, figures: metrics, timeline: buildTimeline(log.operations, endedAtMs) };
     this.#gapsBetweenSuccesses = findGaps(log.operations, endedAtMs);
-    if (!neverRecovered) notes.push(...healingNotes(this.#gapsBetweenSuccesses, this.#findings));
+    if (!neverRecovered && !excuses?.length)
+      notes.push(...healingNotes(this.#gapsBetweenSuccesses, this.#findings));
     if (metrics === null) return;
     const recording = { ...this.#case, ...this.#findings, operations: log.operations, endMs: endedAtMs };
-    violations.push(...judgeOperations(recording), ...judgeData(metrics, this.#case));
+    const limits = effectiveLimits(metrics, this.#case.limits);
+    this.#unmetLimits = describeUnmetLimits(excuseMetrics(metrics, { ...recording, excuses }), limits);
+    if (
+      excuses?.length &&
+      [...judgeOperations(recording), ...describeUnmetLimits(metrics, limits)].length > 0
+    )
+      this.#needsAllowance = true;
+    violations.push(...judgeOperations({ ...recording, excuses }), ...judgeData(metrics, this.#case));
     notes.push(
       ...unexpectedValueNotes(metrics),
-      ...(this.#session.test.isStrict ? detectionNotes(recording) : []),
+      ...(this.#session.test.isStrict
+        ? detectionNotes({ faults, operations: applyExcuses(log.operations, excuses ?? [], endedAtMs) })
+        : []),
     );
   }
 

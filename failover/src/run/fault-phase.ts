@@ -8,7 +8,9 @@ import type { SuiteCase, TestCase } from '../contract.js';
 import { rolloutCount } from '../rules/hold-time.js';
 import { disturbancesOf, isUnplannedFailure, judgeOperations, recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
+import { clientName } from '../scope/contract.js';
 import { pollUntilClear, type Session } from '../session.js';
+import type { Allowance } from './allowance.js';
 import { applicationObstacle, listApplicationPods, listReadyNodes } from './application.js';
 import { type Findings, recordFailures } from './findings.js';
 import {
@@ -36,7 +38,8 @@ export class FaultPhase {
   readonly #client: RunningClient;
   readonly #probes: DirectProbes;
   /** The operations of the client and of each direct probe. */
-  readonly #observers: readonly (readonly Operation[])[];
+  readonly #observers: ReadonlyMap<string, readonly Operation[]>;
+  readonly #allowance: Allowance | undefined;
   readonly #findings: Findings;
   /** The nodes that the last fault may have taken down. */
   #faultedNodes: readonly string[] = [];
@@ -45,14 +48,20 @@ export class FaultPhase {
   constructor(
     session: Session,
     testCase: TestCase,
-    { client, probes }: { client: RunningClient; probes: DirectProbes },
+    {
+      client,
+      probes,
+      allowance,
+    }: { client: RunningClient; probes: DirectProbes; allowance: Allowance | undefined },
     findings: Findings,
   ) {
     this.#session = session;
     this.#case = testCase;
     this.#client = client;
     this.#probes = probes;
-    this.#observers = [client.log, ...probes.logs.values()].map(({ operations }) => operations);
+    const logs = [[clientName, client.log] as const, ...probes.logs];
+    this.#observers = new Map(logs.map(([name, { operations }]) => [name, operations]));
+    this.#allowance = allowance;
     this.#findings = findings;
   }
 
@@ -85,6 +94,7 @@ export class FaultPhase {
         session,
         findings,
         observers: this.#observers,
+        allowance: this.#allowance,
         victim,
       });
       this.#faultedNodes = period.node === undefined ? [] : [period.node];
@@ -92,7 +102,7 @@ export class FaultPhase {
       // the leader.
       targets.markTested(
         period.pods ?? [],
-        period.healedMs !== undefined && this.#wasDisturbedSince(period.fromMs),
+        period.healedMs !== undefined && this.#isRepresentative(period.fromMs),
       );
       if (name !== 'api-outage') findings.replicas = targets.replicas;
       findings.completed = name === 'api-outage' ? suiteCase.workloads : targets.completed;
@@ -195,15 +205,33 @@ export class FaultPhase {
    */
   #hasFailed(): boolean {
     if (this.#findings.failures.length > 0) return true;
-    const breaksRule = (operations: readonly Operation[]): boolean =>
-      judgeOperations({ ...this.#case, ...this.#findings, operations, endMs: operations.at(-1)?.timeMs ?? 0 })
-        .length > 0;
-    return this.#session.test.isStrict && this.#observers.some(breaksRule);
+    const breaksRule = ([name, operations]: [string, readonly Operation[]]): boolean =>
+      judgeOperations({
+        ...this.#case,
+        ...this.#findings,
+        operations,
+        excuses: this.#allowance?.excusesFor(name),
+        endMs: operations.at(-1)?.timeMs ?? 0,
+      }).length > 0;
+    return this.#session.test.isStrict && [...this.#observers].some(breaksRule);
+  }
+
+  /** Excused errors may have masked those of another tier, whose other replicas must then be tested too. */
+  #isRepresentative(sinceMs: number): boolean {
+    const observers = this.#disturbedObservers(sinceMs).filter(
+      (name) => !this.#case.allowedDowntime?.includes(name),
+    );
+    const isMasked = (name: string) => this.#allowance?.excusesFor(name).some(({ toMs }) => toMs > sinceMs);
+    return observers.length > 0 && !observers.some(isMasked);
   }
 
   #wasDisturbedSince(sinceMs: number): boolean {
-    return this.#observers.some((operations) =>
-      disturbancesOf(operations, this.#nowMs()).some(({ toMs }) => toMs > sinceMs),
+    return this.#disturbedObservers(sinceMs).length > 0;
+  }
+
+  #disturbedObservers(sinceMs: number): string[] {
+    return [...this.#observers].flatMap(([name, operations]) =>
+      disturbancesOf(operations, this.#nowMs()).some(({ toMs }) => toMs > sinceMs) ? name : [],
     );
   }
 

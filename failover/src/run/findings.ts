@@ -35,6 +35,8 @@ export interface Findings {
   readonly notes: string[];
   readonly observations: Period[];
   readonly freezes: Freeze[];
+  /** The pods that a scenario step froze, powered off or isolated. */
+  readonly stoppedPods: Map<FaultPeriod, readonly string[]>;
   /** The workloads in which the faults have hit enough replicas. */
   completed: FailoverTest['workloads'];
   replicas: CaseResult['replicas'];
@@ -52,6 +54,7 @@ export function emptyFindings(): Findings {
     notes: [],
     observations: [],
     freezes: [],
+    stoppedPods: new Map(),
     completed: [],
     replicas: [],
   };

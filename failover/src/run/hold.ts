@@ -8,6 +8,7 @@ import { callChaos } from '@kubelab/chaos-engine/caller';
 import { UsageError } from '@kubelab/terminal';
 import { isReady } from '../readiness.js';
 import type { Freeze } from '../rules/accept-queue.js';
+import { applyExcuses } from '../rules/excuses.js';
 import {
   delayedEffectsMs,
   holdAfterDetectionMs,
@@ -78,23 +79,20 @@ async function waitForOutcome(
   round: Round,
   { minMs, maxMs }: Record<'minMs' | 'maxMs', number>,
 ): Promise<void> {
-  const { session, period, victim, observers, findings } = round;
+  const { session, period, victim, findings } = round;
   const { clock } = session.host.world;
   const podsOnNode = (await listApplicationPods(session)).filter(
     ({ spec }) => spec?.nodeName === period.node,
   );
-  const currentRecoveryState = () => {
-    const states = observers.map((operations) =>
-      recoveryState(operations, { ...period, toMs: clock.nowMs() }, round),
-    );
-    return (['pending', 'overdue'] as const).find((state) => states.includes(state)) ?? 'recovered';
-  };
   const freeze: Freeze = { fromMs: period.fromMs, pod: victim };
   if (period.kind === 'unresponsive') findings.freezes.push(freeze);
   const findObstacle = async (): Promise<string | undefined> => {
     const elapsedMs = clock.nowMs() - period.fromMs;
     if (period.kind === 'unresponsive') await recordReactions(session, freeze);
-    if (currentRecoveryState() === 'overdue') return undefined;
+    const state = currentRecoveryState(round);
+    // An allowance never makes the fault last longer, except to complete `suite.duration`.
+    const strictState = round.allowance ? currentRecoveryState({ ...round, allowance: undefined }) : state;
+    if (state === 'overdue' || (strictState === 'overdue' && elapsedMs >= round.durationMs)) return undefined;
     if (period.kind === 'node') {
       const isNodeReady = (await listReadyNodes(session)).some(
         ({ metadata }) => metadata.name === period.node,
@@ -106,7 +104,7 @@ async function waitForOutcome(
       if (clock.nowMs() < period.detectedMs + holdAfterDetectionMs(podsOnNode))
         return `${period.node} is NotReady`;
     }
-    if (currentRecoveryState() === 'pending') return 'requests have not recovered yet';
+    if (state === 'pending' && strictState !== 'recovered') return 'requests have not recovered yet';
     const awaitsRestart =
       period.kind === 'unresponsive' &&
       elapsedMs < livenessRestartMs(victim) &&
@@ -117,10 +115,19 @@ async function waitForOutcome(
   if (obstacle !== undefined)
     throw new RuleFailure('decided', `the fault expired without a result: ${obstacle}`);
   const evictionDelayMs = tolerationMs(victim);
-  if (period.kind === 'node' && currentRecoveryState() === 'overdue' && Number.isFinite(evictionDelayMs))
+  if (period.kind === 'node' && currentRecoveryState(round) === 'overdue' && Number.isFinite(evictionDelayMs))
     findings.notes.push(
       `Kubernetes evicts this pod ${humanDuration(evictionDelayMs)} after its node becomes NotReady, and replaces a StatefulSet's pod only when the node returns or is removed.`,
     );
+}
+
+function currentRecoveryState({ session, observers, allowance, period, limits }: Round) {
+  const toMs = session.host.world.clock.nowMs();
+  const states = [...observers].map(([name, operations]) => {
+    const excuses = allowance?.excusesFor(name, period) ?? [];
+    return recoveryState(applyExcuses(operations, excuses, toMs), { ...period, toMs }, { limits });
+  });
+  return (['pending', 'overdue'] as const).find((state) => states.includes(state)) ?? 'recovered';
 }
 
 async function recordReactions(session: Session, freeze: Freeze): Promise<void> {

@@ -2,6 +2,7 @@ import type { Pod } from '@kubelab/api';
 import type { Operation } from '../client/log.js';
 import type { FaultKind, FaultPeriod, SuiteCase } from '../contract.js';
 import type { Session } from '../session.js';
+import type { Allowance } from './allowance.js';
 import type { Findings } from './findings.js';
 
 /**
@@ -12,8 +13,9 @@ export interface Round extends SuiteCase {
   readonly session: Session;
   readonly findings: Findings;
   readonly victim: Pod;
-  /** The operations of the client and of each direct probe. New ones are appended while the fault runs. */
-  readonly observers: readonly (readonly Operation[])[];
+  /** The operations of the client and of each direct probe, by name. They grow while the fault runs. */
+  readonly observers: ReadonlyMap<string, readonly Operation[]>;
+  readonly allowance: Allowance | undefined;
   /**
    * The round's entry in the report. It is mutable, because the code that runs the fault fills in the
    * details.

@@ -7,10 +7,11 @@ import type { RecordedPod, Recorder } from '../evidence/recorder.js';
 import { isSameObject, ownerOf } from '../evidence/records.js';
 import { ingressRoutes } from '../install/ingress.js';
 import { isUnplannedFailure } from '../rules/judge.js';
+import { partsWhere, totalDurationMs } from '../rules/periods.js';
 import type { Tier } from '../scope/contract.js';
 import { podKey } from './findings.js';
 
-type Row = Pick<CaseResult, 'faults' | 'toMs' | 'verdict'>;
+type Row = Pick<CaseResult, 'faults' | 'toMs' | 'verdict' | 'accepted'>;
 
 export function describeSideEffects(
   row: Row,
@@ -79,8 +80,9 @@ function describeTier(
 function describeFallback(
   { workload, isReached }: Tier,
   pods: readonly RecordedPod[],
-  { verdict, faults }: Row,
+  { verdict, faults, accepted }: Row,
 ): string[] {
+  if (accepted !== undefined) return [];
   const wasDownThroughout = ({ fromMs, healedMs, pods: hitPods = [] }: FaultPeriod): boolean =>
     healedMs !== undefined &&
     pods.every(({ pod, changes }) => {
@@ -98,17 +100,7 @@ function restartsOf(change: PodChange | undefined): number {
 }
 
 /** How long a condition held within the period. It can change only at the times of `changes`. */
-function totalMs(
-  { fromMs, toMs }: Period,
-  changes: readonly Timed[],
-  holdsAt: (timeMs: number) => boolean,
-): number {
-  const times = [
-    fromMs,
-    ...changes.map(({ timeMs }) => timeMs).filter((ms) => ms > fromMs && ms < toMs),
-  ].sort((a, b) => a - b);
-  return times.reduce(
-    (sum, timeMs, index) => sum + (holdsAt(timeMs) ? (times[index + 1] ?? toMs) - timeMs : 0),
-    0,
-  );
+function totalMs(period: Period, changes: readonly Timed[], holdsAt: (timeMs: number) => boolean): number {
+  const timesMs = changes.map(({ timeMs }) => timeMs);
+  return totalDurationMs(partsWhere(period, timesMs, holdsAt));
 }

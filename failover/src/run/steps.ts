@@ -138,11 +138,19 @@ function recordFaults(
     const lastedMs = Math.min(period.toMs - period.fromMs, faultDurationsMs[index] ?? 0);
     const expiresAtMs = period.fromMs + (record.fault.durationMs ?? Number.POSITIVE_INFINITY);
     const healedMs = needsHealing(record) ? Math.min(period.toMs, expiresAtMs) : undefined;
-    findings.faults.push({ text: record.text, kind: stepFaultKind(record), healedMs, ...period });
+    const fault = { text: record.text, kind: stepFaultKind(record), healedMs, ...period };
+    findings.faults.push(fault);
     if (healedMs !== undefined) findings.lastingFaults.push({ ...period, toMs: healedMs });
     findings.notes.push(...(record.warnings ?? []));
     if (!hasClient && (!identifiesPods(application) || (assertsHitCount && record.hits === 0))) continue;
     const podsAtFault = podsAtFaults[index] ?? [];
+    if (['pause', 'powerOff', 'isolate'].includes(record.fault.kind)) {
+      const podsOnNodes = podsAtFault.filter(({ spec }) => record.nodes?.includes(spec?.nodeName ?? ''));
+      findings.stoppedPods.set(
+        fault,
+        [...(record.pods ?? []), ...podsOnNodes.map(({ metadata }) => metadata)].map(podKey),
+      );
+    }
     const defect =
       findFaultDefect(record, podsAtFault, application) ??
       (hasClient ? findStepFaultDefect(record, podsAtFault, lastedMs) : undefined);

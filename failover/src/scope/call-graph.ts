@@ -12,6 +12,8 @@ export interface Link {
   readonly port: number;
   /** The caller's TCP segments in each second. */
   readonly segments: readonly number[];
+  /** The address is a Service that also selects other workloads, which may get all of the traffic. */
+  readonly isShared?: boolean;
 }
 
 export interface Traffic {
@@ -26,11 +28,13 @@ export interface Measurement {
   readonly operationsPerSecond: number;
   /** The workloads to which a built-in probe sends its requests. */
   readonly entryWorkloads: readonly string[];
+  /** The entry workloads that share their Service with another workload. */
+  readonly sharedEntries?: readonly string[];
 }
 
 export interface CallGraph {
   readonly calls: readonly Call[];
-  /** Null if an unobserved caller might reach the workload. */
+  /** Null if an unobserved caller or a shared Service might reach the workload. */
   isReached(workload: string): boolean | null;
 }
 
@@ -39,6 +43,7 @@ export function buildCallGraph({
   loaded,
   operationsPerSecond,
   entryWorkloads,
+  sharedEntries = [],
 }: Measurement): CallGraph {
   const unobserved = [...idle.unobserved, ...loaded.unobserved];
   const entries = entryWorkloads.map((to) => ({ from: clientName, to }));
@@ -62,7 +67,18 @@ export function buildCallGraph({
     for (const { from, to, kind } of calls) if (from === caller && kind === 'request') reached.add(to);
   }
   const isComplete = !unobserved.some((caller) => reached.has(caller));
-  return { calls, isReached: (workload) => reached.has(workload) || (isComplete ? false : null) };
+  const isCertain = ({ from, to, kind }: Call): boolean => {
+    if (kind !== 'request' || !reached.has(from)) return false;
+    if (from === clientName && entryWorkloads.includes(to)) return !sharedEntries.includes(to);
+    const ownLinks = ({ links }: Traffic): Link[] =>
+      links.filter((link) => link.from === from && link.to === to && !link.isShared);
+    return hasRisen({ idle: ownLinks(idle), loaded: ownLinks(loaded) }, operationsPerSecond);
+  };
+  const certain = new Set(calls.filter(isCertain).map(({ to }) => to));
+  return {
+    calls,
+    isReached: (workload) => certain.has(workload) || (isComplete && !reached.has(workload) ? false : null),
+  };
 }
 
 /**

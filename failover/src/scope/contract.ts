@@ -41,6 +41,9 @@ export interface Scope {
   /** Every workload of the application. Empty if the test ended before the measurement. */
   readonly tiers: readonly Tier[];
   readonly calls: readonly Call[];
+  /** The workloads, or the client, with a pod whose traffic its kubelet did not report. */
+  readonly unobserved?: readonly string[] | undefined;
+  readonly allowedDowntime?: readonly string[] | undefined;
   /** These three lists have whole sentences. `suggestions` say how to reach more tiers. */
   readonly suggestions: readonly string[];
   readonly assumed: readonly string[];

@@ -18,6 +18,7 @@ export function describeScope(test: FailoverTest, facts: RunFacts): Scope {
   return {
     probed: describeClient(test),
     ...facts.reach,
+    allowedDowntime: test.cases[0]?.allowedDowntime,
     assumed: listAssumptions(test, facts),
     notTested: listOmissions(test, facts),
   };

@@ -11,7 +11,7 @@ import { clientName, type DirectTarget, type Scope, type Tier } from './contract
 import { type Inventory, readInventory, tierName, toObjectId, workloadsBehind } from './inventory.js';
 import { measureTraffic } from './traffic.js';
 
-export type Reach = Pick<Scope, 'tiers' | 'calls' | 'suggestions'>;
+export type Reach = Pick<Scope, 'tiers' | 'calls' | 'suggestions' | 'unobserved'>;
 
 /**
  * Measures what the client reaches, and chooses who decides about each tier. It uses the client of the first
@@ -36,7 +36,7 @@ export class Survey {
     if (this.isComplete || this.#session.test.client?.runsForMs !== undefined) return;
     const inventory = await readInventory(this.#session);
     const workloads = new Set(inventory.members.map(({ workload }) => workload));
-    if (workloads.size === 1 && this.#entryWorkloads(inventory).length === 1) return;
+    if (workloads.size === 1 && this.#entryBackends(inventory).flat().length > 0) return;
     this.#session.progress('measuring the traffic without and with the client');
     this.#idle = await measureTraffic(this.#session, inventory);
   }
@@ -45,13 +45,14 @@ export class Survey {
   async measureWithClient(client: RunningClient): Promise<void> {
     const { test } = this.#session;
     const inventory = await readInventory(this.#session);
-    const graph = await this.#measureGraph(inventory, client);
+    const { graph, unobserved } = await this.#measureGraph(inventory, client);
     let tiers = this.#listTiers(inventory, graph);
     if (test.probesTiers) tiers = await this.#addDirectProbes(tiers, { inventory, graph, client });
     const names = [clientName, ...tiers.map(({ workload }) => workload)];
     const unreached = tiers.filter(({ isTargeted, isReached }) => isTargeted && isReached === false);
     this.reach = {
       tiers,
+      unobserved,
       calls: graph.calls.filter(({ from, to }) => names.includes(from) && names.includes(to)),
       suggestions:
         unreached.length === 0
@@ -65,28 +66,38 @@ export class Survey {
     this.#onComplete();
   }
 
-  async #measureGraph(inventory: Inventory, client: RunningClient): Promise<CallGraph> {
+  async #measureGraph(
+    inventory: Inventory,
+    client: RunningClient,
+  ): Promise<{ graph: CallGraph; unobserved: string[] }> {
     const unmeasured = { links: [], unobserved: [clientName] };
     const { operations } = client.log;
     const countBefore = operations.length;
     const loaded = this.#idle ? await measureTraffic(this.#session, inventory, client.pod) : unmeasured;
-    return buildCallGraph({
+    const backends = this.#entryBackends(inventory);
+    const soleBackends = backends.filter(({ length }) => length === 1).flat();
+    const graph = buildCallGraph({
       idle: this.#idle ?? unmeasured,
       loaded,
       operationsPerSecond: (operations.length - countBefore) / trafficSeconds,
-      entryWorkloads: this.#entryWorkloads(inventory),
+      entryWorkloads: backends.flat(),
+      sharedEntries: backends.flat().filter((workload) => !soleBackends.includes(workload)),
     });
+    return {
+      graph,
+      unobserved: this.#idle ? [...new Set([...this.#idle.unobserved, ...loaded.unobserved])] : [],
+    };
   }
 
-  #entryWorkloads(inventory: Inventory): string[] {
+  /** The workloads behind each entry point. */
+  #entryBackends(inventory: Inventory): string[][] {
     const { test } = this.#session;
-    const workloads = (test.client?.entries ?? []).flatMap(({ service }) => {
+    return (test.client?.entries ?? []).map(({ service }) => {
       const [name, namespace = test.namespace] = service?.split(':')[0]?.split('.') ?? [];
       return inventory.services
         .filter(({ metadata }) => metadata.name === name && metadata.namespace === namespace)
         .flatMap((item) => workloadsBehind(inventory, item));
     });
-    return [...new Set(workloads)];
   }
 
   #listTiers({ members }: Inventory, graph: CallGraph): Tier[] {

@@ -15,7 +15,13 @@ export async function measureTraffic(session: Session, inventory: Inventory, cli
   );
   const links = callers.flatMap(({ pod, workload: from }) =>
     (flowsByUid.get(pod.metadata.uid) ?? []).flatMap(({ peerAddress, port, segments }): Link[] =>
-      workloadsAt(inventory, peerAddress).map((to) => ({ from, to, port, segments })),
+      workloadsAt(inventory, peerAddress).map((to, _, all) => ({
+        from,
+        to,
+        port,
+        segments,
+        isShared: all.length > 1,
+      })),
     ),
   );
   return {

@@ -1,0 +1,17 @@
+import type { CaseResult } from '../contract.js';
+import { acceptingLines } from './acceptance.js';
+import { causeTitle } from './causes.js';
+import { acceptedLines } from './summary.js';
+
+/** What to print below the verdict of a row that has just ended. */
+export function rowProgressLines(result: CaseResult): string[] {
+  const { causes = [], failures } = result;
+  const known = causes.filter(({ certainty }) => certainty !== 'unknown');
+  const isExplained = known.length > 0 && known.length === causes.length;
+  return [
+    ...(isExplained ? [] : failures.slice(0, 1)),
+    ...known.map(causeTitle),
+    ...acceptingLines(result),
+    ...acceptedLines(result),
+  ].map((line) => line.replace(/\p{Cc}+/gu, ' '));
+}

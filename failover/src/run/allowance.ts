@@ -1,0 +1,79 @@
+import type { Downtime, Excuse, FaultPeriod } from '../contract.js';
+import type { Recorder } from '../evidence/recorder.js';
+import { ownerOf } from '../evidence/records.js';
+import { findAllowedDowntimes, findExcuses, type RowHistory } from '../rules/downtime.js';
+import { clientName } from '../scope/contract.js';
+import { tierName } from '../scope/inventory.js';
+import type { Survey } from '../scope/survey.js';
+import type { Session } from '../session.js';
+import { type Findings, podKey } from './findings.js';
+
+export type ClusterChanges = Pick<Recorder, 'pods' | 'endpoints'>;
+
+interface Sources {
+  readonly session: Session;
+  readonly findings: Findings;
+  readonly survey: Pick<Survey, 'reach'> | undefined;
+  readonly changes: ClusterChanges;
+}
+
+/** Applies rules/downtime.ts to what a running row has recorded so far. */
+export class Allowance {
+  readonly #allowed: readonly string[];
+  readonly #sources: Sources;
+
+  constructor(allowed: readonly string[], sources: Sources) {
+    this.#allowed = allowed;
+    this.#sources = sources;
+  }
+
+  get downtimes(): Downtime[] {
+    return findAllowedDowntimes(this.#readHistory());
+  }
+
+  /** The findings do not include a fault that is still active. */
+  excusesFor(observer: string, activeFault?: FaultPeriod): Excuse[] {
+    return findExcuses(this.#readHistory(activeFault), observer);
+  }
+
+  #readHistory(activeFault?: FaultPeriod): RowHistory {
+    const { session, findings, survey, changes } = this.#sources;
+    const { calls = [], tiers = [] } = survey?.reach ?? {};
+    const endMs = session.host.world.clock.nowMs();
+    const replicas = [...changes.pods.values()].flatMap(({ pod, removedMs, ...record }) => {
+      const owner = ownerOf(pod);
+      if (owner === undefined || owner.kind === 'Job') return [];
+      const services = changes.endpoints
+        .filter(({ ready }) => ready.includes(pod.metadata.uid ?? ''))
+        .map(({ service }) => service);
+      return {
+        ...record,
+        removedMs,
+        services,
+        key: podKey(pod.metadata),
+        node: pod.spec?.nodeName,
+        workload: tierName(session.test, owner),
+      };
+    });
+    const connections = replicas.flatMap(({ workload: from, sockets }) => {
+      const peers = new Set(sockets.flatMap(({ connected }) => connected));
+      return replicas
+        .filter(({ key, services }) => [key, ...services].some((peer) => peers.has(peer)))
+        .map(({ workload: to }) => ({ from, to, kind: 'background' as const }));
+    });
+    const assumedCalls = tiers
+      .filter(({ isReached }) => isReached === null)
+      .map(({ workload: to }) => ({ from: clientName, to, kind: 'request' as const }));
+    return {
+      allowed: this.#allowed,
+      replicas,
+      calls: [...calls, ...connections, ...assumedCalls],
+      faults: [
+        ...findings.faults.map((fault) => ({ pods: findings.stoppedPods.get(fault), ...fault })),
+        ...(activeFault ? [{ ...activeFault, toMs: endMs }] : []),
+      ],
+      observations: findings.observations,
+      endMs,
+    };
+  }
+}

@@ -22,7 +22,7 @@ jobs:
       - run: npm pack
       - name: The tag names the version of the package
         run: ls "kubelab-${GITHUB_REF_NAME#v}.tgz"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: package
           path: kubelab-*.tgz
@@ -41,7 +41,7 @@ jobs:
       - run: docker build --tag kubelab/kubelab .
       - run: docker run --rm kubelab/kubelab dist/kubelab.mjs --version
       - run: docker save kubelab/kubelab | gzip >kubelab-image-${{ matrix.architecture }}.tar.gz
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: image-${{ matrix.architecture }}
           path: kubelab-image-*.tar.gz
@@ -52,7 +52,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes 'CHANGELOG.md lists the changes.' kubelab-*

@@ -71,3 +71,8 @@ t.test('invalid inputs start no test', async (t) => {
   ];
   for (const inputs of invalidInputs) t.match(runStep(t, inputs, ':'), { status: 2, lines: [/^::error::/] });
 });
+
+t.test('a job runs a shard, or merges the reports', async (t) => {
+  t.strictSame(runStep(t, { app: 'a', shard: '1/4' }, ':').lines.slice(2), ['--app=a', '--shard=1/4']);
+  t.strictSame(runStep(t, { 'merge-reports': 'all' }, ':').lines.slice(2), ['--merge-reports=all']);
+});

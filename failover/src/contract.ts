@@ -318,7 +318,7 @@ export interface Fixes {
   readonly error?: string | undefined;
 }
 
-interface Shard {
+export interface Shard {
   /** One-based. */
   readonly index: number;
   readonly count: number;

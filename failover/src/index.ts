@@ -1,5 +1,7 @@
 export { buildStrictConfig, withOverrides } from './cluster/config.js';
 export { exitCodes, type FailoverTest, type TestCase, type TestReport } from './contract.js';
+export { EvidenceArchive } from './evidence/archive.js';
+export { withAllowedDowntime } from './file/cases.js';
 export type { Renderer } from './file/manifests.js';
 export { isFailoverTest, readFailoverTest, type TestSource } from './file/read.js';
 export type { ClusterAccess } from './host.js';
@@ -12,4 +14,6 @@ export { type AppFlags, appArguments, derivePlanSource, resolveSourcePath, write
 export { type Attachments, reportFiles } from './report/files.js';
 export { reportLines } from './report/text.js';
 export { TestRun } from './run/test-run.js';
+export { mergeReports, type ShardReport } from './schedule/merge.js';
+export { selectRows } from './schedule/selection.js';
 export type { Session } from './session.js';

@@ -6,22 +6,25 @@ import type { NewClusterFlags } from '../actions/failover/in-new-cluster.js';
 import type { TestFlags } from '../actions/test-run/run.adapter.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { addClusterFlags } from '../flags/cluster-options.js';
-import { addFailoverOptions, appFlags, requireAppOrScenario } from '../flags/failover-options.js';
-import { examples } from '../flags/help.js';
+import { addFailoverOptions, appFlags, requireAppOrScenario, runFlags } from '../flags/failover-options.js';
+import { examples, groupOptions } from '../flags/help.js';
+import { numberWithin } from '../host/option-values.js';
 
 /** Flags that are valid only for a failover test (--scenario or --app). */
-const failoverFlags = [
-  ...appFlags,
-  'scenario',
-  'strict',
-  'only',
-  'report',
-  'tryFixes',
-  'timings',
-  'proxyMode',
-];
+const failoverFlags = [...appFlags, 'scenario', ...runFlags, 'jobs', 'tryFixes', 'timings', 'proxyMode'];
 /** Flags that are valid both for a failover test and for `kubelab test -- COMMAND`. */
 const sharedFlags = ['manifests', 'keep', 'directory', 'port', 'kubernetesVersion'];
+
+const flagGroups = {
+  'What to test': [...appFlags, 'scenario', 'manifests'],
+  'What passes': ['strict', 'allowDowntime'],
+  'Which rows run': ['only', 'lastFailed', 'failFast', 'shard', 'jobs'],
+  'Reports and fixes': ['report', 'tryFixes', 'mergeReports'],
+  'The temporary cluster': [...sharedFlags, 'timings', 'proxyMode'],
+  Help: ['help'],
+};
+/** Each cluster takes one of the machine's 31 subnets. */
+const jobsMax = 16;
 
 export const addTestCommand: AddCommand = (program, host, _getDataDirectory, withExitCode) => {
   const testCommand = program
@@ -45,7 +48,17 @@ export const addTestCommand: AddCommand = (program, host, _getDataDirectory, wit
         proxyModes,
       ),
     );
+  groupOptions(testCommand, flagGroups, 'Only with a command');
   addClusterFlags(addFailoverOptions(testCommand))
+    .option(
+      '-j, --jobs <count>',
+      'run this many rows at once, each in its own cluster; the default follows the idle CPUs and free memory',
+      numberWithin({ min: 1, max: jobsMax }),
+    )
+    .option(
+      '--merge-reports <dirs...>',
+      "merge the shards' report folders instead of running a test; fails if a shard is missing",
+    )
     .option(
       '--try-fixes',
       'after a failed failover test, apply the suggested patches in the temporary cluster and rerun the failed rows',
@@ -60,7 +73,9 @@ export const addTestCommand: AddCommand = (program, host, _getDataDirectory, wit
       'after',
       examples(
         'kubelab test --app k8s --report report',
+        'kubelab test --app k8s --allow-downtime statefulset/postgres --last-failed',
         'kubelab test --scenario failover.yaml --report report',
+        'kubelab test --merge-reports shard-1 shard-2 --report report',
         'kubelab test --crds config/crd -- pytest',
         'kubelab test --simulated-nodes 3 --keep -- npm test',
         'kubelab test --simulated-nodes 1 -- bash',
@@ -73,6 +88,14 @@ export const addTestCommand: AddCommand = (program, host, _getDataDirectory, wit
           '--data does not apply to a test cluster; use --directory to choose its location',
           2,
         );
+      const { mergeReports } = testCommand.opts<{ mergeReports?: string[] }>();
+      if (mergeReports !== undefined) {
+        const given = Object.keys(flags).filter((flag) => testCommand.getOptionValueSource(flag) === 'cli');
+        if (command.length > 0 || given.some((flag) => flag !== 'mergeReports' && flag !== 'report'))
+          throw new UsageError('--merge-reports can be combined only with --report', 2);
+        const { mergeReportFolders } = await import('../actions/failover/merge.adapter.js');
+        return withExitCode(mergeReportFolders(host, mergeReports, flags));
+      }
       const isFailoverTest = (flags.scenario ?? flags.app) !== undefined;
       requireAppOrScenario(testCommand, flags.scenario);
       requireCompatibleArguments(testCommand, isFailoverTest);

@@ -1,9 +1,29 @@
 import { UsageError } from '@kubelab/terminal';
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { collectValues } from '../host/option-values.js';
 
 /** `--app`, followed by the flags that require it. */
 export const appFlags = ['app', 'entry', 'values', 'set', 'namespace', 'plan'];
+
+/** The other flags of `addFailoverOptions`. */
+export const runFlags = [
+  'strict',
+  'allowDowntime',
+  'only',
+  'lastFailed',
+  'shard',
+  'failFast',
+  'report',
+] as const;
+export const shardsMax = 1_000;
+
+function parseShard(text: string): { index: number; count: number } {
+  const [index = 0, count = 0] = /^(\d+)\/(\d+)$/.exec(text)?.slice(1).map(Number) ?? [];
+  if (index >= 1 && index <= count && count <= shardsMax) return { index, count };
+  throw new InvalidArgumentError(
+    `expected INDEX/COUNT, such as 1/4 to 4/4, with at most ${shardsMax} shards.`,
+  );
+}
 
 export function addFailoverOptions(command: Command): Command {
   return command
@@ -24,7 +44,15 @@ export function addFailoverOptions(command: Command): Command {
       'with --app: save the plan as a scenario file, or print it with -, instead of running it',
     )
     .option('--strict', 'judge a failover test by the strict rules, as with strict: true in its file')
+    .option(
+      '--allow-downtime <workload>',
+      'accept errors while this workload is down, such as statefulset/postgres; can be repeated',
+      collectValues,
+    )
     .option('--only <faults>', 'run only these faults of a failover test, such as drain,power-off')
+    .option('--last-failed', 'run only the rows that did not pass last time')
+    .option('--shard <index/count>', 'run one part of the rows, such as 1/4', parseShard)
+    .option('--fail-fast', 'start no further row after a failure')
     .option(
       '--report <dir>',
       "save a failover test's report as HTML, JSON and JUnit XML, with the client's logs",
@@ -32,6 +60,9 @@ export function addFailoverOptions(command: Command): Command {
 }
 
 export function requireAppOrScenario(command: Command, scenario: string | undefined): void {
+  // Each machine has its own record of failures, so the shards would split different lists.
+  if (command.getOptionValue('shard') && command.getOptionValue('lastFailed'))
+    throw new UsageError('specify either --shard or --last-failed', 2);
   const firstAppFlag = appFlags.find((name) => command.getOptionValue(name) !== undefined);
   if (firstAppFlag === undefined) return;
   if (firstAppFlag !== 'app') throw new UsageError(`--${firstAppFlag} needs --app`, 2);

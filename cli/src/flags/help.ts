@@ -25,3 +25,29 @@ export function pointToHelp(command: Command, path: string): void {
   command.showHelpAfterError(`(see '${path} --help')`);
   for (const subcommand of command.commands) pointToHelp(subcommand, `${path} ${subcommand.name()}`);
 }
+
+/** Lists a command's flags under headings. The flags that no group names come last, under `otherTitle`. */
+export function groupOptions(
+  command: Command,
+  groups: Readonly<Record<string, readonly string[]>>,
+  otherTitle: string,
+): Command {
+  const formatHelp = (_: Command, help: Help): string => {
+    const titleOf = (option: Option): string =>
+      Object.keys(groups).find((title) => groups[title]?.includes(option.attributeName())) ?? otherTitle;
+    const width = help.padWidth(command, help);
+    const sections = [...Object.keys(groups), otherTitle].map((title) => {
+      const items = help
+        .visibleOptions(command)
+        .filter((option) => titleOf(option) === title)
+        .map((option) =>
+          help.formatItem(help.optionTerm(option), width, help.optionDescription(option), help),
+        );
+      return [`${title}:`, ...items].join('\n');
+    });
+    return Help.prototype.formatHelp
+      .call(help, command, help)
+      .replace(/^Options:(\n.+)+/m, () => sections.join('\n\n'));
+  };
+  return command.configureHelp({ ...command.configureHelp(), formatHelp });
+}

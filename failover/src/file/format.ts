@@ -250,7 +250,7 @@ export const testFormat = section({
     180_000,
     '3m',
   ),
-} satisfies Record<'title' | 'allowDowntime' | (typeof failoverFields)[number], unknown>);
+} satisfies Record<'title' | (typeof failoverFields)[number], unknown>);
 
 function nonEmptyText(description: string): Field<string> {
   return { ...text(description), read: requireString };

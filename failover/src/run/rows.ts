@@ -51,7 +51,7 @@ export async function runTestCase(
     session,
     name,
     async (recorder) => {
-      const row = await run.run();
+      const row = await run.run(recorder);
       return {
         ...row,
         sideEffects: describeSideEffects(row, recorder, { test: session.test, tiers: survey.reach.tiers }),
@@ -145,5 +145,46 @@ export function createTrialCluster(
       previousRun = run;
       return result;
     },
+  };
+}
+
+/** Renames the logs and the evidence of a row's first attempt, so that the second does not replace them. */
+export function setAside(
+  { logs, evidence }: Pick<TestCaseContext, 'logs' | 'evidence'>,
+  result: CaseResult,
+): CaseResult {
+  const rename = <T>(entries: Map<string, T>): void => {
+    for (const [name, value] of [...entries]) {
+      if (name !== result.id && !name.startsWith(`${result.id}.direct-`)) continue;
+      entries.set(`first-attempt-${name}`, value);
+      entries.delete(name);
+    }
+  };
+  rename(logs);
+  rename(evidence.entries);
+  return { ...result, evidence: result.evidence && `evidence/first-attempt-${result.id}` };
+}
+
+export function skippedResult(
+  { name, id, limits }: Pick<TestCase, 'name' | 'id' | 'limits'>,
+  { atMs, rerun }: { atMs: number; rerun: string },
+): CaseResult {
+  return {
+    name,
+    id,
+    violations: [],
+    replicas: [],
+    verdict: 'skipped',
+    fromMs: atMs,
+    toMs: atMs,
+    faults: [],
+    failures: [],
+    notes: [],
+    limits,
+    figures: null,
+    timeline: [],
+    output: [],
+    incidents: [],
+    rerun,
   };
 }

@@ -1,21 +1,25 @@
-import { withApiClient } from '@kubelab/supervisor/api-client';
+import { readMachineLoad } from '@kubelab/supervisor/control';
 import { redactText } from '@kubelab/telemetry/redaction';
-import { UsageError } from '@kubelab/terminal';
-import { ClusterSetup } from '../cluster/setup.js';
-import type { CaseResult, Fixes, TestCase, TestReport } from '../contract.js';
+import type { CaseResult, FailoverTest, Fixes, Shard, TestCase, TestReport } from '../contract.js';
 import { EvidenceArchive } from '../evidence/archive.js';
 import { suggestFixes, tryFixes } from '../fixes/trial.js';
 import type { ClusterAccess } from '../host.js';
-import { checkProbe } from '../install/probe-check.js';
 import { requireKnownKinds } from '../install/unknown-kinds.js';
+import { rowProgressLines } from '../report/progress.js';
 import { reachLines } from '../report/scope.js';
+import { type Job, runJobs } from '../schedule/jobs.js';
+import { mayBeOverload } from '../schedule/overload.js';
+import { RowQueue } from '../schedule/queue.js';
+import { otherShardsPrefix, selectShard } from '../schedule/selection.js';
 import type { Scope } from '../scope/contract.js';
 import { describeScope } from '../scope/statements.js';
 import { Survey } from '../scope/survey.js';
 import { isSetupError, type Session } from '../session.js';
 import { readSettledIncidents, withIncidents } from './history.js';
-import { Installation } from './installation.js';
-import { createTrialCluster, readLiveObjects, runTestCase, type TestCaseContext } from './rows.js';
+import { createTrialCluster, readLiveObjects, setAside, skippedResult } from './rows.js';
+import { type Testbed, withTestbed } from './testbed.js';
+
+type Output = Pick<Session, 'signal' | 'progress' | 'warn'>;
 
 interface RunOptions extends Pick<Session, 'host' | 'test' | 'signal' | 'progress' | 'hasLocalImages'> {
   /** The command line that runs this test. */
@@ -24,6 +28,16 @@ interface RunOptions extends Pick<Session, 'host' | 'test' | 'signal' | 'progres
   readonly isTemporary: boolean;
   /** Set by `--try-fixes`. Ignored unless the cluster is temporary. */
   readonly triesFixes?: boolean | undefined;
+  readonly failsFast?: boolean | undefined;
+  readonly shard?: Pick<Shard, 'index' | 'count'> | undefined;
+  readonly jobs?: {
+    /** Called when the application runs in the first cluster, so that its size is known. */
+    count(): Promise<number>;
+    /** Starts another cluster, and removes it after `work`. */
+    withCluster(output: Output, work: (access: ClusterAccess) => Promise<void>): Promise<void>;
+  };
+  /** Gets an incomplete report at the start, and after each row. Calls may overlap. */
+  readonly onUpdate: (report: TestReport, run: TestRun) => Promise<void>;
 }
 
 /**
@@ -34,38 +48,40 @@ export class TestRun {
   readonly logs = new Map<string, readonly string[]>();
   readonly evidence = new EvidenceArchive();
   readonly #options: RunOptions;
-  readonly #notes: string[] = [];
-  #results: CaseResult[] = [];
+  /** Has only the rows of this shard. */
+  readonly #test: FailoverTest;
+  readonly #shard: Shard | undefined;
+  readonly #queue: RowQueue;
+  readonly #notes = new Set<string>();
+  readonly #failure = new AbortController();
+  readonly #output: Output;
   #fixes: Fixes | undefined;
   #survey: Survey | undefined;
+  #onSurveyed: (() => void) | undefined;
   #reinstalls = true;
 
   constructor(options: RunOptions) {
+    const { host, test, shard, failsFast, signal, progress } = options;
+    const selection = shard && selectShard(test, shard);
     this.#options = options;
+    this.#test = selection?.test ?? test;
+    this.#shard = selection?.shard;
+    this.#queue = new RowQueue(this.#test, { failsFast, nowMs: () => host.world.clock.monotonicMs() });
+    signal.addEventListener('abort', () => this.#failure.abort(signal.reason));
+    this.#output = { signal: this.#failure.signal, progress, warn: (text) => this.#warn(text) };
   }
 
   async run(openCluster: (warn: Session['warn']) => Promise<ClusterAccess>): Promise<TestReport> {
-    const { host, signal } = this.#options;
+    const { signal, isTemporary } = this.#options;
     try {
-      if (this.#options.isTemporary) requireKnownKinds(this.#options.test);
-      const access = await openCluster((text) => this.#warn(text));
-      signal.throwIfAborted();
-      const cluster = await access.read();
-      await access.requireRunning();
-      await withApiClient(host.createWireContext('kubelab'), cluster, (api) =>
-        access.withChaosEngine((engine) =>
-          this.#runWithSetup({
-            ...this.#options,
-            access,
-            api,
-            engine,
-            warn: (text) => this.#warn(text),
-          }),
-        ),
-      );
-      return this.#buildReport(
-        this.#results.every(({ verdict }) => verdict === 'passed') ? 'passed' : 'failed',
-      );
+      await this.#publishProgress();
+      if (isTemporary) requireKnownKinds(this.#test);
+      if (this.#test.cases.length === 0)
+        this.#warn('There are more shards than rows, so a shard has no rows.');
+      else
+        await this.#withTestbed(await openCluster(this.#output.warn), 1, (testbed) => this.#runRows(testbed));
+      const passed = this.#queue.results.filter(({ verdict }) => verdict === 'passed');
+      return this.#buildReport(passed.length === this.#test.cases.length ? 'passed' : 'failed');
     } catch (error) {
       if (signal.aborted) return this.#buildReport('interrupted', 'the test was interrupted');
       if (!isSetupError(error)) throw error;
@@ -73,84 +89,116 @@ export class TestRun {
     }
   }
 
-  async #runWithSetup(session: Session): Promise<void> {
-    const setup = new ClusterSetup(session, this.#options);
-    try {
-      await this.#runCases(session, setup);
-    } finally {
-      const cleanupError = this.#options.isTemporary ? undefined : await setup.restore();
-      if (cleanupError !== undefined)
-        this.#notes.push(`The StorageClasses were not restored: ${cleanupError}`);
-    }
+  #withTestbed(access: ClusterAccess, job: number, work: (testbed: Testbed) => Promise<void>): Promise<void> {
+    const { logs, evidence } = this;
+    const createContext = (session: Session): Testbed['context'] => {
+      this.#survey ??= new Survey(session, () => {
+        for (const line of reachLines(this.#describeScope())) session.progress(line);
+        this.#onSurveyed?.();
+      });
+      return {
+        survey: this.#survey,
+        readScope: () => this.#describeScope(),
+        session,
+        logs,
+        evidence,
+        isTemporary: this.#options.isTemporary,
+        rerunCommandFor: (testCase) => this.#rerunCommand(testCase),
+      };
+    };
+    const setupName = job === 1 ? 'setup' : `setup-${job}`;
+    const note = (text: string) => this.#notes.add(text);
+    return withTestbed(
+      { ...this.#options, ...this.#output, test: this.#test, access, setupName, createContext, note },
+      work,
+    );
   }
 
-  async #runCases(session: Session, setup: ClusterSetup): Promise<void> {
-    const clusterDifferences = await setup.check();
-    const objects = await setup.prepare();
-    const { isTemporary, triesFixes } = this.#options;
-    const { logs, evidence } = this;
-    this.#survey = new Survey(session, () => {
-      for (const line of reachLines(this.#describeScope())) session.progress(line);
-    });
-    const context: TestCaseContext = {
-      survey: this.#survey,
-      readScope: () => this.#describeScope(),
-      session,
-      logs,
-      evidence,
-      isTemporary,
-      rerunCommandFor: (testCase) => this.#rerunCommand(testCase),
-    };
-    const installation = new Installation({ ...session, test: { ...session.test, objects } }, context);
-    if (session.test.client?.warning !== undefined) this.#warn(session.test.client.warning);
-    try {
-      await this.evidence.record(session, 'setup', async () => {
-        await installation.install().catch((error) => setup.rethrowWithHint(error));
-        await checkProbe(session);
-      });
-      this.#notes.push(...clusterDifferences);
-      this.#reinstalls = installation.isPerRow;
-      for (const testCase of session.test.cases) {
-        const { run, result } = await runTestCase(context, testCase);
-        this.#results.push(result);
-        if (session.test.isStrict && !run.hasStarted && testCase === session.test.cases[0])
-          throw new UsageError(result.failures.join('; '));
-        if (testCase === session.test.cases.at(-1) || !(await run.prepareNextCase(installation))) break;
-      }
-      this.#results = await Promise.all(
-        this.#results.map((result) =>
-          result.verdict === 'failed'
-            ? result
-            : readSettledIncidents(session, result, () => withIncidents(session, result, context)),
-        ),
-      );
-      if (this.#results.some(({ causes }) => causes?.some(({ changes }) => changes.length > 0)))
-        this.#fixes = suggestFixes(session.test, this.#results, await readLiveObjects(session));
-      if (triesFixes && isTemporary)
-        this.#fixes = await tryFixes(
-          { ...session.test, objects },
-          this.#results,
-          createTrialCluster(context, installation),
+  async #runRows(testbed: Testbed): Promise<void> {
+    const { jobs, isTemporary, triesFixes, progress } = this.#options;
+    const { context, installation } = testbed;
+    const { cases, isStrict } = this.#test;
+    const queue = this.#queue;
+    this.#reinstalls = installation.isPerRow;
+    const count = Math.min(cases.length, (await jobs?.count()) ?? 1);
+    // Rows that share an installation may depend on the order that their scenario gives.
+    if (installation.isPerRow || count > 1) queue.reorder(count);
+    if (jobs && cases.length > 1) progress(`running ${cases.length} rows, ${count} at a time (--jobs)`);
+    await runJobs({
+      queue,
+      isStrict,
+      first: this.#jobOf(testbed),
+      others: Array.from(
+        { length: count - 1 },
+        (_, index) => async (work) =>
+          jobs?.withCluster(this.#output, (access) =>
+            this.#withTestbed(access, index + 2, (other) => work(this.#jobOf(other))),
+          ),
+      ),
+      surveyed: new Promise((resolve) => {
+        this.#onSurveyed = resolve;
+      }),
+      abort: (reason) => this.#failure.abort(reason),
+      warn: (text) => this.#warn(redactText(text)),
+      onResult: (result, { isProvisional }) => {
+        progress(
+          `${result.id}: ${result.accepted ? 'accepted' : result.verdict} (${queue.describeProgress()})`,
         );
-    } finally {
-      if (!isTemporary) {
-        session.progress('removing the objects that the test created');
-        const cleanupError = (await installation.remove()) ?? (await installation.images.removePinned());
-        if (cleanupError !== undefined) this.#notes.push(`The cleanup is incomplete: ${cleanupError}`);
-      }
-    }
+        for (const line of rowProgressLines(result)) progress(`  ${line}`);
+        if (isProvisional) progress('  The machine was busy, so this row will be repeated alone.');
+        return this.#publishProgress();
+      },
+    });
+    const { results } = queue;
+    if (results.some(({ causes }) => causes?.some(({ changes }) => changes.length > 0)))
+      this.#fixes = suggestFixes(this.#test, results, await readLiveObjects(context.session));
+    if (triesFixes && isTemporary)
+      this.#fixes = await tryFixes(testbed.test, results, createTrialCluster(context, installation));
+  }
+
+  #jobOf(testbed: Testbed): Job {
+    const { context, installation } = testbed;
+    const { session } = context;
+    return {
+      run: async (row, failure) => {
+        const firstAttempt = failure && setAside(context, failure);
+        if (firstAttempt !== undefined) {
+          this.#queue.update(firstAttempt);
+          session.progress(`${row.id}: second attempt, alone`);
+        }
+        const attempt = await testbed.run(row);
+        if (attempt === undefined) return undefined;
+        const { load = 0, cpus = 1 } = (await readMachineLoad(session.host.world)) ?? {};
+        // The user's own steps may need the application's initial state.
+        const isRepeatable = session.test.isStrict && (row.name !== 'steps' || installation.isPerRow);
+        return {
+          ...attempt,
+          result: { ...attempt.result, ...(firstAttempt && { firstAttempt }) },
+          mayBeOverload: isRepeatable && mayBeOverload(attempt.result, { wasMachineBusy: load > cpus }),
+        };
+      },
+      settle: (result) =>
+        readSettledIncidents(session, result, () => withIncidents(session, result, context)),
+    };
+  }
+
+  #publishProgress(): Promise<void> {
+    return this.#options.onUpdate(this.#buildReport('interrupted', 'the test has not finished'), this);
   }
 
   #describeScope(): Scope {
     const { test, isTemporary } = this.#options;
     const reach = this.#survey?.reach ?? { tiers: [], calls: [], suggestions: [] };
-    return describeScope(test, { reach, isTemporary, results: this.#results, reinstalls: this.#reinstalls });
+    const { results } = this.#queue;
+    const scope = describeScope(test, { reach, isTemporary, results, reinstalls: this.#reinstalls });
+    const otherRows = test.cases.filter((row) => !this.#test.cases.includes(row)).map(({ id }) => id);
+    if (otherRows.length === 0) return scope;
+    return { ...scope, notTested: [...scope.notTested, `${otherShardsPrefix}${otherRows.join(', ')}.`] };
   }
 
   #warn(text: string): void {
-    if (this.#notes.includes(text)) return;
-    this.#notes.push(text);
-    this.#options.progress(`warning: ${text}`);
+    if (!this.#notes.has(text)) this.#options.progress(`warning: ${text}`);
+    this.#notes.add(text);
   }
 
   #rerunCommand({ name, id }: TestCase): string {
@@ -158,38 +206,23 @@ export class TestRun {
   }
 
   #buildReport(verdict: TestReport['verdict'], error?: string): TestReport {
-    const { test, host } = this.#options;
-    const nowMs = host.world.clock.nowMs();
-    const skippedResults = test.cases.slice(this.#results.length).map(
-      (testCase): CaseResult => ({
-        name: testCase.name,
-        id: testCase.id,
-        violations: [],
-        replicas: [],
-        verdict: 'skipped',
-        fromMs: nowMs,
-        toMs: nowMs,
-        faults: [],
-        failures: [],
-        notes: [],
-        limits: testCase.limits,
-        figures: null,
-        timeline: [],
-        output: [],
-        incidents: [],
-        rerun: this.#rerunCommand(testCase),
-      }),
-    );
+    const test = this.#test;
+    const { results } = this.#queue;
+    const atMs = this.#options.host.world.clock.nowMs();
+    const resultOf = (row: TestCase): CaseResult =>
+      results.find(({ id }) => id === row.id) ?? skippedResult(row, { atMs, rerun: this.#rerunCommand(row) });
     return {
       format: 1,
       strict: test.isStrict,
       title: test.title,
       verdict,
       error,
+      ...(verdict === 'interrupted' && { incomplete: true }),
+      ...(this.#shard && { shard: this.#shard }),
       scope: this.#describeScope(),
-      cases: [...this.#results, ...skippedResults],
-      fixes: this.#fixes ?? suggestFixes(test, this.#results),
-      notes: this.#notes,
+      cases: test.cases.map(resultOf),
+      fixes: this.#fixes ?? suggestFixes(test, results),
+      notes: [...this.#notes],
     };
   }
 }

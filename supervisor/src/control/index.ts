@@ -25,6 +25,6 @@ export {
   wipeWithDockerAdvice,
 } from './docker-advice.js';
 export type { SupervisorHost } from './host.js';
-export { describeOverload, LoadAwareDeadline } from './overload.js';
+export { describeOverload, LoadAwareDeadline, readMachineLoad } from './overload.js';
 export type { Change } from './reconfigure-contract.js';
 export { resolveTargets } from './targets.js';

@@ -6,7 +6,7 @@ const overloadFactor = 3;
 const slowdownMax = 20;
 
 /** Returns the one-minute load average and the number of CPUs, or undefined without Linux's /proc. */
-async function readMachineLoad({ disk }: Pick<World, 'disk'>) {
+export async function readMachineLoad({ disk }: Pick<World, 'disk'>) {
   const readText = async (path: string) => new TextDecoder().decode(await disk.readFile(path));
   try {
     const load = Number.parseFloat(await readText('/proc/loadavg')) || 0;

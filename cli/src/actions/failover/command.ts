@@ -1,21 +1,18 @@
 /** The flags that `kubelab test --scenario` and `kubelab scenario run` share. */
 
-import { dirname, join } from 'node:path';
 import { humanDuration } from '@kubelab/chaos';
 import type { Renderer, TestSource } from '@kubelab/failover';
 import {
   type AppFlags,
-  type Attachments,
   derivePlanSource,
-  exitCodes,
   type FailoverTest,
-  reportFiles,
-  reportLines,
-  type TestReport,
+  selectRows,
+  withAllowedDowntime,
 } from '@kubelab/failover';
 import { redactFreeText } from '@kubelab/telemetry/redaction';
 import { shellQuote, UsageError } from '@kubelab/terminal';
 import { DiskError, readUserFile, UserFileError } from '@kubelab/world';
+import { readFailedRows } from '../../features/failover/last-run.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
 import { invokedCommand } from '../../host/invoked-command.js';
@@ -25,6 +22,9 @@ export interface FailoverFlags extends AppFlags {
   readonly scenario?: string;
   readonly strict?: boolean;
   readonly only?: string;
+  readonly lastFailed?: boolean;
+  readonly failFast?: boolean;
+  readonly shard?: { readonly index: number; readonly count: number };
   readonly report?: string;
   readonly output?: 'text' | 'json';
 }
@@ -60,27 +60,31 @@ export async function readSource(
 }
 
 /**
- * Applies `--only`, and creates the folder of `--report` early, so that a bad path fails before the test
+ * Selects the rows, and creates the folder of `--report` early, so that a bad path fails before the test
  * runs.
  */
 export async function applyFlags(
   host: CommandHost,
   test: FailoverTest,
-  { only, report }: FailoverFlags,
+  flags: FailoverFlags,
 ): Promise<FailoverTest> {
-  const caseNames: readonly string[] = [...new Set(test.cases.flatMap(({ name, id }) => [name, id]))];
-  const selectedNames = only?.split(',') ?? caseNames;
-  const unknownName = selectedNames.find((name) => !caseNames.includes(name));
-  if (unknownName !== undefined)
-    throw new UsageError(
-      `--only: this test has no '${unknownName}'; it has ${caseNames.join(', ')}`,
-      exitCodes.invalid,
-    );
+  const { only, report, lastFailed, allowDowntime = [] } = flags;
+  const fullTest = withAllowedDowntime(test, allowDowntime);
+  const selection = only === undefined ? fullTest : selectRows(fullTest, only.split(','));
   if (report !== undefined) await host.world.disk.makeDirectory(host.resolvePath(report));
-  const cases = test.cases.filter(
-    ({ name, id }) => selectedNames.includes(name) || selectedNames.includes(id),
+  if (!lastFailed) return selection;
+  const ids = (await readFailedRows(host, flags)).filter((id) =>
+    selection.cases.some((row) => row.id === id),
   );
-  return { ...test, cases, omittedCases: test.cases.filter((testCase) => !cases.includes(testCase)) };
+  host.terminal.progress(`--last-failed: ${ids.join(', ') || 'no failed row is recorded, so all rows run'}`);
+  return ids.length === 0 ? selection : selectRows(selection, ids);
+}
+
+/** The flags of a scenario file's run that change its verdicts, for the commands that a report suggests. */
+export function verdictArguments({ scenario, strict, allowDowntime = [] }: FailoverFlags): string[] {
+  const allowances =
+    scenario === undefined ? [] : allowDowntime.flatMap((name) => ['--allow-downtime', name]);
+  return [...(strict ? ['--strict'] : []), ...allowances];
 }
 
 export function formatCommandLine(host: CommandHost, args: readonly string[]): string {
@@ -91,30 +95,4 @@ export function createProgressPrinter({ world, terminal }: CommandHost): (text: 
   const startedAtMs = world.clock.monotonicMs();
   return (text) =>
     terminal.progress(`${humanDuration(world.clock.monotonicMs() - startedAtMs).padStart(7)}  ${text}`);
-}
-
-/** Prints and saves the report. Returns the exit code. */
-export async function publishReport(
-  host: CommandHost,
-  report: TestReport,
-  attachments: Attachments,
-  flags: FailoverFlags,
-): Promise<number> {
-  const { terminal, world } = host;
-  for (const line of flags.output === 'json'
-    ? [JSON.stringify(report)]
-    : reportLines(terminal, report, { isSaved: flags.report !== undefined }))
-    terminal.print(line);
-  if (report.error !== undefined) terminal.progress(`kubelab: ${report.error}`);
-  if (flags.report !== undefined) {
-    for (const [name, text] of reportFiles(report, attachments)) {
-      const path = host.resolvePath(join(flags.report, name));
-      await world.disk
-        .makeDirectory(dirname(path))
-        .then(() => world.disk.writeFileAtomic(path, text, { mode: 0o644 }))
-        .catch(rethrowWithExitCode(exitCodes['setup-failed']));
-    }
-    terminal.progress(`Report: ${join(flags.report, 'report.html')}`);
-  }
-  return exitCodes[report.verdict];
 }

@@ -10,7 +10,9 @@ import {
   withOverrides,
   writePlan,
 } from '@kubelab/failover';
+import { UsageError } from '@kubelab/terminal';
 import { waitForAbort } from '@kubelab/world';
+import { countJobs, measureCapacity, readFreeBytes } from '../../features/failover/capacity.adapter.js';
 import { accessCluster } from '../../features/failover/cluster-access.js';
 import { canPrepareImages } from '../../features/failover/image-preparation.adapter.js';
 import { TemporaryCluster } from '../../features/failover/temporary-cluster.adapter.js';
@@ -22,10 +24,11 @@ import {
   createProgressPrinter,
   type FailoverFlags,
   formatCommandLine,
-  publishReport,
   readSource,
   rethrowWithExitCode,
+  verdictArguments,
 } from './command.js';
+import { Publisher } from './publisher.js';
 
 /** These flags override the fields of the same names in the scenario file's `cluster` section. */
 const clusterFlags = ['timings', 'proxyMode', 'kubernetesVersion', 'port'] as const;
@@ -42,6 +45,7 @@ export interface NewClusterFlags
   readonly directory?: string;
   readonly keep: boolean;
   readonly tryFixes?: boolean;
+  readonly jobs?: number;
 }
 
 /** Runs `kubelab test --scenario` or `--app` in a temporary cluster, and returns its exit code. */
@@ -58,14 +62,20 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
   const command = formatCommandLine(host, [
     'test',
     ...(flags.scenario === undefined ? appArguments(flags) : ['--scenario', flags.scenario]),
-    ...(flags.strict ? ['--strict'] : []),
+    ...verdictArguments(flags),
     ...(flags.manifests ?? []).flatMap((path) => ['--manifests', path]),
     ...overrides.flatMap(([name, value]) => [`--${toKebabCase(name)}`, value]),
   ]);
   const configuredTest = withOverrides(test, Object.fromEntries(overrides));
   const parent = host.resolvePath(flags.directory ?? (host.env.TMPDIR || defaultDirectory));
   const cache = cacheSettings(host);
+  const count = await createJobCounter(configuredTest, flags);
   const progress = createProgressPrinter(host);
+  const remove = async (cluster: TemporaryCluster): Promise<void> => {
+    const failure = await cluster.remove();
+    if (failure !== undefined) progress(`warning: the cluster was not removed: ${failure}`);
+  };
+  const publisher = new Publisher(host, flags);
   return withInterruptSignal(async (signal) => {
     const cluster = new TemporaryCluster(host);
     const testRun = new TestRun({
@@ -74,9 +84,23 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
       signal,
       progress,
       command,
+      failsFast: flags.failFast,
+      shard: flags.shard,
+      onUpdate: publisher.update,
       isTemporary: true,
       hasLocalImages: canPrepareImages(test),
       triesFixes: flags.tryFixes,
+      jobs: {
+        count,
+        withCluster: async (output, work) => {
+          const other = new TemporaryCluster(host);
+          try {
+            await work(accessCluster(host, await other.start(configuredTest, { parent, cache, ...output })));
+          } finally {
+            await remove(other);
+          }
+        },
+      },
     });
     signal.addEventListener('abort', () => progress('interrupted; the cleanup takes a few seconds'));
     try {
@@ -84,7 +108,7 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
       const report = await testRun.run(async (warn) =>
         accessCluster(host, await cluster.start(configuredTest, { parent, cache, signal, progress, warn })),
       );
-      const exitCode = await publishReport(host, report, testRun, flags);
+      const exitCode = await publisher.publish(report, testRun);
       if (
         flags.keep &&
         exitCode !== exitCodes.passed &&
@@ -99,10 +123,26 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
       return exitCode;
     } finally {
       progress('removing the cluster');
-      const removalError = await cluster.remove();
-      if (removalError !== undefined) progress(`warning: the cluster was not removed: ${removalError}`);
+      await remove(cluster);
     }
   });
+}
+
+async function createJobCounter(
+  { cluster, isStrict, cases }: FailoverTest,
+  { jobs, keep }: NewClusterFlags,
+): Promise<() => Promise<number>> {
+  const exclusiveSetting = ['port', 'containerRuntimeEndpoint'].find((name) => cluster[name] !== undefined);
+  if (exclusiveSetting !== undefined && (jobs ?? 1) > 1)
+    throw new UsageError(
+      `each job has its own cluster, so --jobs cannot be combined with the cluster setting ${exclusiveSetting}`,
+      exitCodes.invalid,
+    );
+  // Without the strict rules, rows share their data. --keep can show only one cluster.
+  if (jobs !== undefined || exclusiveSetting !== undefined || !isStrict || keep || cases.length === 1)
+    return async () => jobs ?? 1;
+  const capacity = await measureCapacity();
+  return async () => countJobs(capacity, readFreeBytes());
 }
 
 async function readTest(host: CommandHost, flags: NewClusterFlags): Promise<FailoverTest> {

@@ -10,6 +10,7 @@ import {
 import { UsageError } from '@kubelab/terminal';
 import { clusterFlag } from '../../cluster/data-directory.js';
 import { accessCluster } from '../../features/failover/cluster-access.js';
+import { runFlags } from '../../flags/failover-options.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withInterruptSignal } from '../../host/signals.adapter.js';
 import { isLabName, runScenario, type ScenarioOptions } from '../faults/scenario.js';
@@ -18,10 +19,11 @@ import {
   createProgressPrinter,
   type FailoverFlags,
   formatCommandLine,
-  publishReport,
   readSource,
   rethrowWithExitCode,
+  verdictArguments,
 } from './command.js';
+import { Publisher } from './publisher.js';
 
 /**
  * Runs `kubelab scenario run`, and returns its exit code. A failover test runs in this process, against the
@@ -38,11 +40,11 @@ export async function runScenarioOrTest(
     `${formatCommandLine(host, ['scenario', 'run', ...args])}${clusterFlag(host.dataDirectory, dataDirectory)}`;
   // `--plan` only writes the test that `--app` generates, without running it.
   if (plan !== undefined) return writePlan(host, flags, formatRunCommand(plan)).catch(exitAsInvalid);
-  const hasTestFlags = (flags.only ?? flags.report ?? flags.strict) !== undefined;
+  const hasTestFlags = runFlags.some((name) => flags[name] !== undefined);
   if (scenario !== undefined && (await isLabName(host, scenario))) {
     if (hasTestFlags)
       throw new UsageError(
-        '--strict, --only and --report need a file, not the name of a lab',
+        '--strict, --only, --report and the other flags of a failover test need a file, not the name of a lab',
         exitCodes.invalid,
       );
     return runScenario(host, dataDirectory, { ...flags, scenario });
@@ -61,8 +63,9 @@ export async function runScenarioOrTest(
     .catch(exitAsInvalid);
   const command = formatRunCommand(
     ...(scenario === undefined ? appArguments(flags) : [scenario]),
-    ...(flags.strict ? ['--strict'] : []),
+    ...verdictArguments(flags),
   );
+  const publisher = new Publisher(host, flags);
   return withInterruptSignal(async (signal) => {
     const testRun = new TestRun({
       host,
@@ -70,13 +73,11 @@ export async function runScenarioOrTest(
       signal,
       progress: createProgressPrinter(host),
       command,
+      failsFast: flags.failFast,
+      shard: flags.shard,
+      onUpdate: publisher.update,
       isTemporary: false,
     });
-    return publishReport(
-      host,
-      await testRun.run(async () => accessCluster(host, dataDirectory)),
-      testRun,
-      flags,
-    );
+    return publisher.publish(await testRun.run(async () => accessCluster(host, dataDirectory)), testRun);
   });
 }

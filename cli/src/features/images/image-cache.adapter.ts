@@ -16,7 +16,8 @@ export function cacheSettings(host: Host): CacheSettings | undefined {
   if (configuredPath === 'off') return undefined;
   if (size && (parseQuantity(size) === undefined || quantityValue(size) < 0))
     throw new UsageError(`KUBELAB_IMAGE_CACHE_SIZE must be a size such as 500Mi or 20Gi, not '${size}'`, 2);
-  const directory = configuredPath ? host.resolvePath(configuredPath) : defaultDirectory(host);
+  const parent = userCacheDirectory(host);
+  const directory = configuredPath ? host.resolvePath(configuredPath) : parent && join(parent, 'images');
   if (directory === undefined) return undefined;
   return { directory, bytesMax: size ? quantityValue(size) : defaultCacheBytesMax };
 }
@@ -25,12 +26,15 @@ export function openImageCache(host: CommandHost, settings: CacheSettings): Prom
   return openCache(host.world.disk, settings, (path) => removeImageFiles(host, path, undefined));
 }
 
-function defaultDirectory({ env: { XDG_CACHE_HOME = '', HOME = '' }, uid }: Host): string | undefined {
+export function userCacheDirectory({
+  env: { XDG_CACHE_HOME = '', HOME = '' },
+  uid,
+}: Host): string | undefined {
   // Check the owners, because sudo may preserve XDG_CACHE_HOME and HOME. A root-owned cache in another user's
   // folder would lock that user out.
   if (isAbsolute(XDG_CACHE_HOME) && (uid !== 0 || nearestOwnerOf(XDG_CACHE_HOME) === 0))
-    return join(XDG_CACHE_HOME, 'kubelab/images');
-  return isAbsolute(HOME) && ownerOf(HOME) === uid ? join(HOME, '.cache/kubelab/images') : undefined;
+    return join(XDG_CACHE_HOME, 'kubelab');
+  return isAbsolute(HOME) && ownerOf(HOME) === uid ? join(HOME, '.cache/kubelab') : undefined;
 }
 
 /** Returns the owner of the path, or of its closest existing parent. */

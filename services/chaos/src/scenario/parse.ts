@@ -82,6 +82,7 @@ export const scenarioFields = ['title', 'goal', 'look', 'steps', 'verdict', 'tab
 export const failoverFields = [
   'strict',
   'probeTiers',
+  'allowDowntime',
   'cluster',
   'storage',
   'images',

@@ -1,0 +1,54 @@
+import { join } from 'node:path';
+import { type Attachments, exitCodes, reportFiles, reportLines, type TestReport } from '@kubelab/failover';
+import { messageOf } from '@kubelab/world/helpers';
+import { saveFailedRows } from '../../features/failover/last-run.js';
+import { ReportFolder } from '../../features/failover/report-folder.js';
+import type { CommandHost } from '../../host/command-host.js';
+import { type FailoverFlags, rethrowWithExitCode } from './command.js';
+
+/** Prints and saves the report of a failover test. */
+export class Publisher {
+  readonly #host: CommandHost;
+  readonly #flags: FailoverFlags;
+  readonly #folder: ReportFolder | undefined;
+
+  constructor(host: CommandHost, flags: FailoverFlags) {
+    this.#host = host;
+    this.#flags = flags;
+    if (flags.report !== undefined)
+      this.#folder = new ReportFolder(host.world.disk, host.resolvePath(flags.report));
+  }
+
+  /** Saves the report of a running test. If that fails, the test continues. */
+  readonly update = async (report: TestReport, attachments: Attachments): Promise<void> => {
+    await this.#folder
+      ?.write(reportFiles(report, attachments))
+      .catch(this.#warn('the report was not updated'));
+  };
+
+  /** Returns the exit code. */
+  async publish(report: TestReport, attachments: Attachments): Promise<number> {
+    await saveFailedRows(this.#host, this.#flags, report).catch(
+      this.#warn('--last-failed will not know this run'),
+    );
+    return this.publishFiles(report, this.#folder ? reportFiles(report, attachments) : new Map());
+  }
+
+  async publishFiles(report: TestReport, files: ReadonlyMap<string, string | Uint8Array>): Promise<number> {
+    const { terminal } = this.#host;
+    const { output, report: path } = this.#flags;
+    const lines =
+      output === 'json'
+        ? [JSON.stringify(report)]
+        : reportLines(terminal, report, { isSaved: path !== undefined });
+    for (const line of lines) terminal.print(line);
+    if (report.error !== undefined) terminal.progress(`kubelab: ${report.error}`);
+    await this.#folder?.write(files).catch(rethrowWithExitCode(exitCodes['setup-failed']));
+    if (path !== undefined) terminal.progress(`Report: ${join(path, 'report.html')}`);
+    return exitCodes[report.verdict];
+  }
+
+  #warn(text: string): (error: unknown) => void {
+    return (error) => this.#host.terminal.progress(`warning: ${text}: ${messageOf(error)}`);
+  }
+}

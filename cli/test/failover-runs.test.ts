@@ -1,0 +1,77 @@
+// Tests the parts of `kubelab test` that need no cluster: the default of --jobs, and the files between runs.
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { countJobs, readCgroupLimits } from '../src/features/failover/capacity.adapter.js';
+import { ReportFolder } from '../src/features/failover/report-folder.js';
+
+const root = fileURLToPath(new URL('../../..', import.meta.url));
+const gib = 2 ** 30;
+
+t.test('the default number of jobs follows the scarcer resource', async (t) => {
+  t.equal(countJobs({ cpus: 0, memoryBytes: 16 * gib }, 15 * gib), 1, 'a busy machine');
+  t.equal(countJobs({ cpus: 32, memoryBytes: 16 * gib }, 10 * gib), 2, 'a large application');
+  t.equal(countJobs({ cpus: 32, memoryBytes: 64 * gib }, 63 * gib), 8);
+});
+
+t.test('the limits of a parent cgroup count, in both versions', async (t) => {
+  const limited = {
+    'cpu.max': '150000 100000\n',
+    'memory.max': '1000\n',
+    'memory.stat': 'anon 300\nfile 600\n',
+  };
+  const v1 = {
+    'cpu,cpuacct': { 'cpu.cfs_quota_us': '150000\n', 'cpu.cfs_period_us': '100000\n' },
+    memory: { 'memory.limit_in_bytes': '1000\n', 'memory.stat': 'total_rss 300\n' },
+  };
+  const v2 = { a: { ...limited, b: { 'cpu.max': 'max 100000\n', 'memory.max': 'max\n' } } };
+  const folder = t.testdir({
+    v1: { proc: { self: { cgroup: '2:cpu,cpuacct:/a\n1:memory:/a\n' } }, sys: { fs: { cgroup: v1 } } },
+    v2: { proc: { self: { cgroup: '0::/a/b\n' } }, sys: { fs: { cgroup: v2 } } },
+  });
+  for (const version of ['v1', 'v2'])
+    t.strictSame(readCgroupLimits(join(folder, version)), { cpus: 1.5, memoryBytes: 700 });
+});
+
+t.test("the report folder ends with the last update, and keeps the user's files", async (t) => {
+  const path = t.testdir({ mine: '' });
+  const folder = new ReportFolder(createRealWorld({ host: 'test' }).disk, path);
+  await Promise.all([
+    folder.write(
+      new Map([
+        ['a', '1'],
+        ['b', '1'],
+      ]),
+    ),
+    folder.write(new Map([['a', '2']])),
+  ]);
+  t.strictSame([readdirSync(path), readFileSync(join(path, 'a'), 'utf8')], [['a', 'mine'], '2']);
+});
+
+t.test('reports of shards are merged, and their rows are remembered', async (t) => {
+  const cwd = t.testdir({ file: '' });
+  const run = (...args: string[]) =>
+    spawnSync(process.execPath, [join(root, 'dist/kubelab.mjs'), 'test', ...args], {
+      cwd,
+      env: { ...process.env, XDG_CACHE_HOME: cwd },
+      encoding: 'utf8',
+    });
+  // No cluster can start below a file.
+  const app = ['--app', join(root, 'examples/failover/web/naive-app.yaml'), '--directory', 'file/x'];
+  const runShard = (index: number) =>
+    run(...app, '--only=crash', `--shard=${index}/2`, `--report=all/${index}`).status;
+  const merge = () => run('--merge-reports', 'all', '--report', 'merged');
+  t.equal(runShard(2), 0, 'this shard has no rows');
+  t.match(merge(), { status: 1, stderr: /shard 1\/2 is missing/ });
+  t.equal(runShard(1), 3);
+  writeFileSync(join(cwd, 'all/1/client-crash.log'), 'a log');
+  writeFileSync(join(cwd, 'all/.DS_Store'), '');
+  t.match(merge(), { status: 3, stderr: /shard 1\/2: the setup failed/ });
+  t.equal(readFileSync(join(cwd, 'merged/client-crash.log'), 'utf8'), 'a log');
+  t.match(run(...app, '--last-failed').stderr, /^--last-failed: crash$/m);
+  writeFileSync(join(cwd, 'all/1/report.json'), '{"format": 1');
+  t.match(merge(), { status: 2, stderr: /all\/1\/report.json cannot be merged/ });
+});

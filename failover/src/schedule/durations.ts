@@ -1,0 +1,57 @@
+/**
+ * Estimates the durations of rows, and balances them. The estimates depend only on the test, because shards
+ * on different machines have to compute the same split.
+ */
+import { valueAt } from '@kubelab/world/helpers';
+import type { FailoverTest, SuiteFault, TestCase } from '../contract.js';
+
+type Application = Pick<FailoverTest, 'objects'>;
+
+/** One round with its recovery, for a small application with Kubernetes' timeouts. */
+const roundSeconds: Readonly<Record<SuiteFault, number>> = {
+  'rolling-restart': 8,
+  'pod-deletion': 8,
+  crash: 8,
+  freeze: 25,
+  drain: 20,
+  'power-off': 75,
+  isolation: 75,
+  'api-outage': 45,
+};
+const installationMs = 10_000;
+
+export function expectedDurationMs({ objects }: Application, row: TestCase): number {
+  const fixedMs = installationMs + row.observationMs;
+  if (row.name === 'steps') return fixedMs;
+  // The replicas of a StatefulSet may have different roles, so each gets a round.
+  const rounds = row.workloads.map(({ kind, name }) => {
+    if (kind.kind !== 'StatefulSet' || row.name === 'api-outage') return 1;
+    const manifest = objects.find((object) => object.kind === kind.kind && object.metadata.name === name);
+    return Math.min(Number(valueAt(manifest, 'spec', 'replicas')) || 1, row.replicasMax);
+  });
+  return fixedMs + Math.max(...rounds) * Math.max(roundSeconds[row.name] * 1_000, row.durationMs);
+}
+
+/** Gives each row, longest first, to the part with the least work. Each part lists its short rows first. */
+export function balance<Row>(rows: readonly Row[], count: number, durationOf: (row: Row) => number): Row[][] {
+  const parts = Array.from({ length: count }, (): { rows: Row[]; total: number } => ({ rows: [], total: 0 }));
+  for (const row of rows.toSorted((a, b) => durationOf(a) - durationOf(b)).reverse()) {
+    const part = parts.reduce((least, other) => (other.total < least.total ? other : least));
+    part.rows.unshift(row);
+    part.total += durationOf(row);
+  }
+  return parts.map((part) => part.rows);
+}
+
+/** Short rows come first, but long rows start early enough for all jobs to end at about the same time. */
+export function orderRows<Row>(rows: readonly Row[], jobs: number, durationOf: (row: Row) => number): Row[] {
+  const starts = balance(rows, jobs, durationOf).flatMap((part) => {
+    let end = 0;
+    return part.map((row) => {
+      const start = end;
+      end += durationOf(row);
+      return { row, start, end };
+    });
+  });
+  return starts.sort((a, b) => a.start - b.start || a.end - b.end).map(({ row }) => row);
+}

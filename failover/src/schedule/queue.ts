@@ -1,0 +1,91 @@
+/**
+ * Hands out the rows of a test to its jobs, and collects their results. Each row is handed out once. A failure
+ * that overload may explain is provisional: that row gets a second attempt when no other row runs.
+ */
+import type { CaseResult, FailoverTest, TestCase } from '../contract.js';
+import { expectedDurationMs, orderRows } from './durations.js';
+
+interface QueueOptions {
+  readonly nowMs: () => number;
+  readonly failsFast?: boolean | undefined;
+}
+
+export class RowQueue {
+  readonly #test: Pick<FailoverTest, 'cases' | 'objects'>;
+  readonly #options: QueueOptions;
+  readonly #results = new Map<string, CaseResult>();
+  readonly #startTimesMs = new Map<TestCase, number>();
+  readonly #repeats: TestCase[] = [];
+  #waiting: TestCase[];
+  #jobs = 1;
+  /** The actual and the expected durations of the finished rows. The initial values damp early estimates. */
+  readonly #finished = { actualMs: 60_000, expectedMs: 60_000 };
+  #isClosed = false;
+
+  constructor(test: Pick<FailoverTest, 'cases' | 'objects'>, options: QueueOptions) {
+    this.#test = test;
+    this.#options = options;
+    this.#waiting = [...test.cases];
+  }
+
+  /** In the test's order, however the rows were run. */
+  get results(): CaseResult[] {
+    return this.#test.cases.flatMap(({ id }) => this.#results.get(id) ?? []);
+  }
+
+  reorder(jobs: number): void {
+    this.#jobs = jobs;
+    this.#waiting = orderRows(this.#waiting, jobs, (row) => expectedDurationMs(this.#test, row));
+  }
+
+  take(): TestCase | undefined {
+    return this.#start(this.#waiting);
+  }
+
+  takeRepeat(): TestCase | undefined {
+    return this.#start(this.#repeats);
+  }
+
+  /** Running rows can still finish. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  finish(row: TestCase, result: CaseResult, { isProvisional = false } = {}): void {
+    const nowMs = this.#options.nowMs();
+    this.#finished.actualMs += nowMs - (this.#startTimesMs.get(row) ?? nowMs);
+    this.#finished.expectedMs += expectedDurationMs(this.#test, row);
+    this.#startTimesMs.delete(row);
+    this.update(result);
+    if (isProvisional) this.#repeats.push(row);
+    else if (result.verdict === 'failed' && this.#options.failsFast) this.close();
+  }
+
+  update(result: CaseResult): void {
+    this.#results.set(result.id, result);
+  }
+
+  /** For example `row 3 of 20, about 6 min left`. */
+  describeProgress(): string {
+    const position = `row ${this.#results.size} of ${this.#test.cases.length}`;
+    const minutes = Math.ceil(this.#remainingMs() / 60_000);
+    return minutes === 0 || this.#isClosed ? position : `${position}, about ${minutes} min left`;
+  }
+
+  #remainingMs(): number {
+    const pace = this.#finished.actualMs / this.#finished.expectedMs;
+    const estimate = (row: TestCase): number => pace * expectedDurationMs(this.#test, row);
+    const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
+    const open = [
+      ...this.#waiting.map(estimate),
+      ...[...this.#startTimesMs].map(([row, ms]) => Math.max(1, ms + estimate(row) - this.#options.nowMs())),
+    ];
+    return Math.max(sum(open) / this.#jobs, ...open) + sum(this.#repeats.map(estimate));
+  }
+
+  #start(rows: TestCase[]): TestCase | undefined {
+    const row = this.#isClosed ? undefined : rows.shift();
+    if (row !== undefined) this.#startTimesMs.set(row, this.#options.nowMs());
+    return row;
+  }
+}

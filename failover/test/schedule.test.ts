@@ -1,0 +1,212 @@
+// Tests how rows are spread over jobs and shards, when a row is repeated, and how shards are merged.
+import { setImmediate as tick } from 'node:timers/promises';
+import { deploymentKind } from '@kubelab/api';
+import { UsageError } from '@kubelab/terminal';
+import t from 'tap';
+import type { CaseResult, FailoverTest, Patch, SuiteCase } from '../src/contract.js';
+import type { Cause } from '../src/diagnosis/contract.js';
+import { expectedDurationMs, orderRows } from '../src/schedule/durations.js';
+import { type Attempt, type Job, runJobs } from '../src/schedule/jobs.js';
+import { mergeReports, type ShardReport } from '../src/schedule/merge.js';
+import { mayBeOverload } from '../src/schedule/overload.js';
+import { RowQueue } from '../src/schedule/queue.js';
+import { selectShard } from '../src/schedule/selection.js';
+import { faultOf, makeRow, shopReport } from './shop-report.js';
+
+const ids = ['crash.a', 'crash.b', 'freeze.a', 'drain', 'power-off', 'isolation'];
+const workload = { kind: deploymentKind, namespace: 'default', name: 'a' };
+const settings = { limits: {}, allowsErrors: false, observationMs: 0, durationMs: 0, replicasMax: 1 };
+const test: FailoverTest = {
+  title: 'shop',
+  isStrict: true,
+  cluster: {},
+  images: [],
+  namespace: 'default',
+  objects: [],
+  workloads: [workload],
+  workload,
+  client: undefined,
+  timeoutMs: 1,
+  cases: ids.map(
+    (id): SuiteCase => ({
+      id,
+      name: faultOf(id),
+      workloads: [workload],
+      target: undefined,
+      leader: undefined,
+      ...settings,
+    }),
+  ),
+};
+
+type Outcome = Partial<Attempt> & { fails?: boolean };
+
+/** `runs` lists each attempt with the number of clusters that existed. */
+async function simulate(
+  outcomeOf: (id: string, isRepeat: boolean) => Outcome,
+  { jobs = 3, failsFast = false, canStart = true } = {},
+) {
+  const queue = new RowQueue(test, { failsFast, nowMs: () => 0 });
+  const state = { clusters: 1, running: 0, runningMax: 0, isAborted: false };
+  const runs: string[] = [];
+  const warnings: string[] = [];
+  const createJob = (): Job => ({
+    settle: async (result) => result,
+    run: async ({ id }, firstAttempt) => {
+      state.runningMax = Math.max(state.runningMax, ++state.running);
+      await tick();
+      state.running -= 1;
+      runs.push(`${id}@${state.clusters}`);
+      const { fails = false, ...outcome } = outcomeOf(id, firstAttempt !== undefined);
+      return {
+        result: makeRow(id, fails, { firstAttempt }),
+        hasStarted: true,
+        mayBeOverload: false,
+        ...outcome,
+      };
+    },
+  });
+  const withJob = async (work: (job: Job) => Promise<void>) => {
+    if (!canStart) throw new UsageError('no memory');
+    state.clusters += 1;
+    await work(createJob());
+    await tick();
+    state.clusters -= 1;
+  };
+  const error = await runJobs({
+    queue,
+    isStrict: true,
+    first: createJob(),
+    others: Array(jobs - 1).fill(withJob),
+    surveyed: Promise.resolve(),
+    abort: () => Object.assign(state, { isAborted: true }),
+    warn: (text) => warnings.push(text),
+    onResult: async () => {},
+  }).catch((reason) => reason);
+  return { ...state, runs, warnings, error, results: queue.results };
+}
+
+t.test('jobs run each row once, and the results keep the order of the test', async (t) => {
+  const { runs, results, runningMax } = await simulate(() => ({}));
+  t.strictSame([runs.length, runningMax, results.map(({ id }) => id)], [6, 3, ids]);
+});
+
+t.test('a row is repeated once, after the other clusters are gone', async (t) => {
+  for (const failsAgain of [false, true]) {
+    const { runs, results } = await simulate(
+      (id, isRepeat) =>
+        id === 'crash.b' && (failsAgain || !isRepeat) ? { fails: true, mayBeOverload: true } : {},
+      { failsFast: true },
+    );
+    t.strictSame(runs.slice(6), ['crash.b@1']);
+    t.match(results[1], { verdict: failsAgain ? 'failed' : 'passed', firstAttempt: { verdict: 'failed' } });
+  }
+});
+
+t.test('--fail-fast starts no row after a failure', async (t) => {
+  const { runs } = await simulate((id) => ({ fails: id === 'crash.b' }), { jobs: 1, failsFast: true });
+  t.strictSame(runs, ['crash.a@1', 'crash.b@1']);
+});
+
+t.test('a job that does not start leaves its rows to the others', async (t) => {
+  const { results, warnings } = await simulate(() => ({}), { jobs: 2, canStart: false });
+  t.strictSame([results.length, warnings], [6, ['Job 2 did not start: no memory']]);
+});
+
+t.test('an error in any job stops the test and removes the other clusters', async (t) => {
+  const outcome = await simulate((id) => {
+    if (id === 'crash.b') throw new UsageError('chaos-0 is gone');
+    return {};
+  });
+  t.match(outcome, { error: { message: 'chaos-0 is gone' }, clusters: 1, isAborted: true });
+  t.type((await simulate(() => ({ fails: true, hasStarted: false }))).error, UsageError);
+});
+
+t.test('only a failure without a known cause is attributed to a busy machine', async (t) => {
+  const cause = (id: Cause['id'], certainty: Cause['certainty']): Cause => ({
+    id,
+    certainty,
+    symptom: '',
+    evidence: '',
+    advice: '',
+    changes: [],
+  });
+  const repeats = (fields: Partial<CaseResult>, wasMachineBusy = true) =>
+    mayBeOverload(makeRow('drain', true, fields), { wasMachineBusy });
+  const overload = cause('overload', 'likely');
+  t.ok(repeats({ causes: [cause('unknown', 'unknown')] }));
+  t.notOk(repeats({ causes: [cause('unknown', 'unknown')] }, false));
+  t.ok(repeats({ causes: [overload] }, false));
+  t.notOk(repeats({ causes: [overload, cause('single-replica', 'observed')] }));
+  t.notOk(repeats({ causes: [overload], violations: [{ rule: 'keeps-data', text: '' }] }));
+});
+
+t.test('short rows run first, unless a long row would end last', async (t) => {
+  t.strictSame(orderRows([9, 1, 3, 2], 1, Number), [1, 2, 3, 9]);
+  t.strictSame(orderRows([9, 1, 3, 2], 2, Number), [1, 9, 2, 3]);
+});
+
+t.test(
+  'for any count, the shards cover each row once and differ by at most one row in duration',
+  async (t) => {
+    const longestMs = Math.max(...test.cases.map((row) => expectedDurationMs(test, row)));
+    for (let count = 1; count <= 8; count += 1) {
+      const parts = Array.from(
+        { length: count },
+        (_, index) => selectShard(test, { index: index + 1, count }).test.cases,
+      );
+      t.strictSame(
+        parts
+          .flat()
+          .map(({ id }) => id)
+          .sort(),
+        ids.toSorted(),
+      );
+      const totalsMs = parts.map((rows) => rows.reduce((sum, row) => sum + expectedDurationMs(test, row), 0));
+      t.ok(Math.max(...totalsMs) - Math.min(...totalsMs) <= longestMs);
+    }
+  },
+);
+
+function reportOf(index: number, fields: Partial<ShardReport> = {}, count = 2): ShardReport {
+  const { shard, test: part } = selectShard(test, { index, count });
+  const cases = part.cases.map(({ id }) => makeRow(id, false));
+  return {
+    ...shopReport,
+    verdict: 'passed',
+    fixes: undefined,
+    shard,
+    cases,
+    path: `${index}.json`,
+    ...fields,
+  };
+}
+
+t.test('a merge passes only with all shards complete', async (t) => {
+  t.match(mergeReports([reportOf(2), reportOf(1)]), { verdict: 'passed', cases: ids.map((id) => ({ id })) });
+  t.match(mergeReports([reportOf(2)]), { verdict: 'failed', error: 'shard 1/2 is missing' });
+  t.equal(mergeReports([reportOf(1), reportOf(2, { verdict: 'interrupted' })]).verdict, 'failed');
+  t.equal(mergeReports([reportOf(1), reportOf(2, { cases: [] })]).verdict, 'failed');
+  t.equal(mergeReports([reportOf(1), reportOf(2, { verdict: 'setup-failed' })]).verdict, 'setup-failed');
+  t.throws(() => mergeReports([reportOf(1), reportOf(1)]), /are both shard 1/);
+  t.throws(() => mergeReports([reportOf(1), reportOf(2, {}, 3)]), /different tests/);
+});
+
+t.test('a merge drops a repeated patch, and keeps a different one', async (t) => {
+  const withPatch = (index: number, spec: object) => {
+    const object = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'a' }, spec };
+    const patch: Patch = {
+      file: 'fixes/a.yaml',
+      target: { ...workload, kind: 'Deployment' },
+      isNew: false,
+      object,
+    };
+    return reportOf(index, { fixes: { patches: [patch], reruns: [], masked: [] } });
+  };
+  const filesWith = (spec: object) =>
+    mergeReports([withPatch(1, { minReadySeconds: 2 }), withPatch(2, spec)]).fixes?.patches.map(
+      ({ file }) => file,
+    );
+  t.strictSame(filesWith({ minReadySeconds: 2 }), ['fixes/a.yaml']);
+  t.strictSame(filesWith({ replicas: 2 }), ['fixes/a.yaml', 'fixes/a.shard-2.yaml']);
+});

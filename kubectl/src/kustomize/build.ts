@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto';
-import { goJson, type KubeObject, parseManifests, parseYaml } from '@kubelab/api';
+import { ApiError, goJson, type KubeObject, parseFirstDocument, parseManifests } from '@kubelab/api';
 import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { parseFile } from '../user-files.js';
 import {
-  applyPatches,
   type BuildSession,
   type Layer,
   requireKnownKeys,
@@ -12,6 +11,7 @@ import {
   setMetadata,
   setReplicasAndImages,
 } from './layer.js';
+import { applyPatches } from './patches.js';
 import { type Resource, rename, updateNameReferences } from './transformers.js';
 
 /**
@@ -45,7 +45,18 @@ export async function buildKustomization(session: BuildSession, folder: string):
   const objects = resources.map(({ object }) => object).sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
   if (new Set(objects.map(sortKey)).size < objects.length)
     throw new KubectlError('the kustomization defines an object twice');
+  for (const object of objects) normalizeAnnotations(object);
   return objects;
+}
+
+/** kustomize drops an empty map. It also quotes values and obeys its own annotations, which is refused. */
+function normalizeAnnotations({ kind, metadata }: KubeObject): void {
+  const entries = Object.entries(metadata.annotations ?? {});
+  if (entries.length === 0) delete metadata.annotations;
+  for (const [key, value] of entries) {
+    if (typeof value !== 'string' || /config\.(kubernetes|k8s)\.io\//.test(key))
+      throw new UnsupportedUsageError(`the annotation ${key} of ${kind} ${metadata.name}`);
+  }
 }
 
 async function loadResources(
@@ -53,17 +64,18 @@ async function loadResources(
   path: string,
   visitedPaths: string[],
 ): Promise<Resource[]> {
-  const [file] = (await session.context.readFiles(path, /\/(kustomization\.ya?ml|Kustomization)$/)) ?? [];
+  const [file, otherFile] =
+    (await session.context.readFiles(path, /\/(kustomization\.ya?ml|Kustomization)$/)) ?? [];
   if (file?.path === path && visitedPaths.length > 0)
-    return parseFile(file, parseManifests).map((object) => ({ object, previousNames: [] }));
+    return parseFile(file, parseManifests).map((object) => ({ object, previousIds: [] }));
   if (file === undefined || file.path === path)
     throw new KubectlError(`unable to find ${path}, or a kustomization.yaml in it`);
+  if (otherFile !== undefined) throw new KubectlError(`${path} has several kustomization files`);
   if (visitedPaths.push(path) > kustomizationsMax)
     throw new UnsupportedUsageError(`more than ${kustomizationsMax} kustomizations`);
-  const settings = requireKnownKeys(
-    parseFile(file, (text) => parseYaml(text)),
-    supportedFields,
-  );
+  const settings = requireKnownKeys(parseFile(file, parseFirstDocument), supportedFields);
+  if ((settings.kind ?? 'Kustomization') !== 'Kustomization')
+    throw new UnsupportedUsageError(`the kind ${settings.kind} in ${file.path}`);
   for (const [deprecatedField, successor] of Object.entries(deprecatedFields))
     if (deprecatedField in settings)
       session.warn(
@@ -84,6 +96,15 @@ async function loadResources(
         visitedPaths,
       )),
     );
+  await transform(layer).catch((error: unknown) => {
+    const isMistake = error instanceof ApiError || error instanceof KubectlError;
+    throw isMistake ? new KubectlError(`${file.path}: ${error.message}`) : error;
+  });
+  return layer.resources;
+}
+
+async function transform(layer: Layer): Promise<void> {
+  const { settings } = layer;
   await runGenerators(layer, 'ConfigMap', settings.configMapGenerator);
   await runGenerators(layer, 'Secret', settings.secretGenerator);
   await applyPatches(
@@ -94,7 +115,6 @@ async function loadResources(
   setMetadata(layer);
   setReplicasAndImages(layer);
   updateNameReferences(layer.resources);
-  return layer.resources;
 }
 
 /**

@@ -1,24 +1,17 @@
-// Applies the generators, patches and other settings of one kustomization.yaml to its objects.
+// Applies the generators and other settings of one kustomization.yaml to its objects.
 
-import {
-  isKubeObject,
-  isObject,
-  type JsonObject,
-  jsonPatch,
-  mergePatch,
-  parseYaml,
-  strategicMergePatch,
-} from '@kubelab/api';
+import { isObject, type JsonObject } from '@kubelab/api';
 import { KubectlError, UnsupportedUsageError } from '../contract.js';
 import { readData, toBase64Data } from '../data-sources.js';
-import { type FileContext, readText } from '../user-files.js';
+import type { FileContext } from '../user-files.js';
 import {
   addLabels,
+  hasId,
+  idOf,
   mergeAt,
   type Resource,
   rename,
   requireSupportedKinds,
-  schemaOf,
   setImage,
   templatePathsOf,
 } from './transformers.js';
@@ -54,10 +47,16 @@ export function requireKnownKeys(value: unknown, allowedKeys: string): JsonObjec
   return value;
 }
 
-const parseEntries = (list: unknown, allowedKeys: string) =>
+function requireStrings(pairs: unknown): void {
+  const map = pairs ?? {};
+  if (!isObject(map) || Object.values(map).some((value) => typeof (value ?? '') !== 'string'))
+    throw new KubectlError(`invalid Kustomization: a map of strings is expected, not ${JSON.stringify(map)}`);
+}
+
+export const parseEntries = (list: unknown, allowedKeys: string) =>
   requireList(list).map((entry) => requireKnownKeys(entry, allowedKeys));
-const hasName = ({ object, previousNames }: Resource, name: unknown) =>
-  [object.metadata.name, ...previousNames].includes(String(name));
+const hasName = ({ object, previousIds }: Resource, name: unknown) =>
+  [idOf(object), ...previousIds].some((id) => id.name === name);
 
 export async function runGenerators(
   layer: Layer,
@@ -81,20 +80,32 @@ export async function runGenerators(
     const textData = Object.fromEntries(pairs.map(([key, bytes]) => [key, Buffer.from(bytes).toString()]));
     if (pairs.length === 0 || (kind === 'ConfigMap' && Object.values(textData).join().includes('\ufffd')))
       throw new UnsupportedUsageError('a generator without data, or a ConfigMap with binary data');
-    const existingResource = resources.find((other) => other.object.kind === kind && hasName(other, name));
-    if ((existingResource === undefined) !== (behavior === 'create'))
+    const id = { name: String(name), namespace: String(namespace || 'default') };
+    const matches = resources.filter((other) => other.object.kind === kind && hasId(other, id));
+    const [existingResource] = matches;
+    if (matches.length !== (behavior === 'merge' || behavior === 'replace' ? 1 : 0))
       throw new KubectlError(`the behavior ${behavior} does not fit ${kind} ${name}`);
     const metadata = { name: String(name), ...(typeof namespace === 'string' && { namespace }) };
     const resource: Resource = existingResource ?? {
       object: { apiVersion: 'v1', kind, metadata, ...(kind === 'Secret' && { type }) },
-      previousNames: [],
+      previousIds: [],
       needsHashSuffix: true,
     };
     if (existingResource === undefined) resources.push(resource);
+    else requirePlainData(existingResource, type);
     if (behavior === 'replace') resource.object.data = {};
     mergeAt(resource.object, 'data', kind === 'Secret' ? wrapBase64(toBase64Data(pairs)) : textData);
     applyOptions(resource, [settings.generatorOptions, entry.options].filter(Boolean));
   }
+}
+
+/** kustomize keeps only the data and metadata of an object that a generator changes. */
+function requirePlainData({ object }: Resource, generatedType: unknown): void {
+  const { apiVersion: _version, kind, metadata, data: _data, type, ...otherFields } = object;
+  if (Object.keys(otherFields).length > 0 || (kind === 'Secret' && type !== generatedType))
+    throw new UnsupportedUsageError(
+      `a generator that changes more than the data of ${kind} ${metadata.name}`,
+    );
 }
 
 /** kustomize breaks base64 into lines, and the line breaks affect the name's hash suffix. */
@@ -118,51 +129,16 @@ function applyOptions(resource: Resource, list: unknown): void {
   }
 }
 
-export async function applyPatches({ session, resources, resolvePath }: Layer, list: unknown): Promise<void> {
-  for (const { path, patch, target } of parseEntries(list, 'path patch target')) {
-    const text = path === undefined ? String(patch) : await readText(session.context, resolvePath(path));
-    for (const patchDocument of text
-      .split(/^---\s*$/m)
-      .map((document) => parseYaml(document))
-      .filter(Boolean)) {
-      const defaultTarget = isKubeObject(patchDocument)
-        ? { kind: patchDocument.kind, name: patchDocument.metadata.name }
-        : undefined;
-      const {
-        kind,
-        name,
-        group = '',
-        version = '',
-      } = requireKnownKeys(target ?? defaultTarget, 'group version kind name');
-      const matchingResources = resources
-        .filter(
-          ({ object }) =>
-            object.apiVersion.startsWith(`${group}`) && object.apiVersion.endsWith(`${version}`),
-        )
-        .filter((other) => (!kind || other.object.kind === kind) && (!name || hasName(other, name)));
-      if (matchingResources.length === 0)
-        throw new UnsupportedUsageError(`a patch for ${kind} ${name}, which matches no object`);
-      for (const resource of matchingResources) patchResource(resource, patchDocument);
-    }
-  }
-}
-
-function patchResource(resource: Resource, patchDocument: unknown): void {
-  const { object } = resource;
-  const schema = schemaOf(object);
-  const applyMergePatch = () =>
-    schema ? strategicMergePatch(schema, object, patchDocument) : mergePatch(object, patchDocument);
-  const result = Array.isArray(patchDocument) ? jsonPatch(object, patchDocument) : applyMergePatch();
-  if (!isKubeObject(result)) throw new UnsupportedUsageError('a patch that deletes its object');
-  const { name } = (Array.isArray(patchDocument) ? result : object).metadata;
-  resource.object = { ...result, metadata: { ...result.metadata, name } };
-  if (name !== object.metadata.name) resource.previousNames.push(object.metadata.name);
-}
-
 export function setMetadata({ settings, resources }: Layer): void {
-  const { namespace, namePrefix = '', nameSuffix = '', commonLabels, commonAnnotations } = settings;
+  const { namespace, namePrefix, nameSuffix, commonLabels, commonAnnotations } = settings;
   const labels = parseEntries(settings.labels, 'pairs includeSelectors includeTemplates');
   if (commonLabels) labels.push({ pairs: commonLabels, includeSelectors: true });
+  for (const pairs of [
+    { namespace, namePrefix, nameSuffix },
+    commonAnnotations,
+    ...labels.map((entry) => entry.pairs),
+  ])
+    requireStrings(pairs);
   for (const field of [
     'namespace',
     'namePrefix',
@@ -174,8 +150,12 @@ export function setMetadata({ settings, resources }: Layer): void {
     if (settings[field]) requireSupportedKinds(resources, field);
   for (const resource of resources) {
     const { object } = resource;
-    if (namespace) object.metadata[object.kind === 'Namespace' ? 'name' : 'namespace'] = String(namespace);
-    if (object.kind !== 'Namespace') rename(resource, `${namePrefix}${object.metadata.name}${nameSuffix}`);
+    if (namespace) {
+      resource.previousIds.push(idOf(object));
+      object.metadata[object.kind === 'Namespace' ? 'name' : 'namespace'] = String(namespace);
+    }
+    if (object.kind !== 'Namespace' && (namePrefix || nameSuffix))
+      rename(resource, `${namePrefix ?? ''}${object.metadata.name}${nameSuffix ?? ''}`);
     for (const entry of labels) addLabels(object, entry);
     for (const prefix of commonAnnotations ? ['', ...templatePathsOf(object)] : [])
       mergeAt(object, `${prefix}metadata.annotations`, commonAnnotations);
@@ -184,13 +164,21 @@ export function setMetadata({ settings, resources }: Layer): void {
 
 export function setReplicasAndImages({ settings, resources }: Layer): void {
   for (const { name, count } of parseEntries(settings.replicas, 'name count')) {
+    if (!Number.isInteger(count))
+      throw new KubectlError(`the replicas of ${name} need a number as their count`);
     const matchingResources = resources.filter(
-      (other) => /^(Deployment|StatefulSet|Replica)/.test(other.object.kind) && hasName(other, name),
+      (other) =>
+        /^(Deployment|StatefulSet|ReplicaSet|ReplicationController)$/.test(other.object.kind) &&
+        hasName(other, name),
     );
     if (matchingResources.length === 0)
       throw new KubectlError(`no object with replicas has the name ${name}`);
     for (const { object } of matchingResources) mergeAt(object, 'spec', { replicas: count });
   }
-  for (const entry of parseEntries(settings.images, 'name newName newTag digest'))
+  for (const entry of parseEntries(settings.images, 'name newName newTag digest')) {
+    requireStrings(entry);
+    if (!/^([\w.-]+:\d+\/)?[\w./-]+$/.test(String(entry.name)))
+      throw new UnsupportedUsageError(`the image name ${entry.name}, which has a tag or a pattern`);
     for (const { object } of resources) setImage(object, entry);
+  }
 }

@@ -1,12 +1,14 @@
 /** The transformers of kustomize. They change objects in place. */
-import { findKind, isObject, type JsonObject, jsonText, type KubeObject } from '@kubelab/api';
+import { deepEqual, findKind, isObject, type JsonObject, jsonText, type KubeObject } from '@kubelab/api';
 import { valueAt } from '@kubelab/world/helpers';
 import { UnsupportedUsageError } from '../contract.js';
+
+type ResourceId = Readonly<Record<'name' | 'namespace', string>>;
 
 export interface Resource {
   object: KubeObject;
   /** The earlier names, by which an overlay may still refer to the object. */
-  readonly previousNames: string[];
+  readonly previousIds: ResourceId[];
   needsHashSuffix?: boolean;
 }
 
@@ -23,16 +25,18 @@ const supportedKinds = [
 /** For each kind, matches the field paths that refer to such an object by name. */
 const referencePathsByKind: Readonly<Record<string, RegExp>> = {
   ConfigMap: /\.configMap(Ref|KeyRef)?\.name$/,
-  Secret: /\.((secret(Ref|KeyRef)?|imagePullSecrets)\.name|secretName)$/,
+  Secret: /\.((secret|envFrom\.secretRef|secretKeyRef|imagePullSecrets)\.name|(secret|tls)\.secretName)$/,
   Service: /\.(serviceName|service\.name)$/,
   ServiceAccount: /\.serviceAccountName$/,
   PersistentVolumeClaim: /\.claimName$/,
-  Deployment: /\.scaleTargetRef\.name$/,
-  StatefulSet: /\.scaleTargetRef\.name$/,
 };
 
+/** A custom kind, such as Knative's Service, can have the name of a built-in one. */
+const isSupported = (object: KubeObject) =>
+  supportedKinds.includes(object.kind) && schemaOf(object) !== undefined;
+
 export function requireSupportedKinds(resources: readonly Resource[], field: string): void {
-  const unsupportedResource = resources.find(({ object }) => !supportedKinds.includes(object.kind));
+  const unsupportedResource = resources.find(({ object }) => !isSupported(object));
   if (unsupportedResource !== undefined)
     throw new UnsupportedUsageError(`${field} in a kustomization with a ${unsupportedResource.object.kind}`);
 }
@@ -57,38 +61,64 @@ function rewriteStrings(
       rewriteStrings(child, pathPattern, change, `${path}.${key}`);
 }
 
-export function rename({ object: { metadata }, previousNames }: Resource, name: string): void {
-  previousNames.push(metadata.name);
-  metadata.name = name;
+export function idOf({ metadata }: KubeObject): ResourceId {
+  return { name: metadata.name, namespace: metadata.namespace || 'default' };
+}
+
+export function hasId({ object, previousIds }: Resource, { name, namespace }: ResourceId): boolean {
+  return [idOf(object), ...previousIds].some((id) => id.name === name && id.namespace === namespace);
+}
+
+export function rename({ object, previousIds }: Resource, name: string): void {
+  previousIds.push(idOf(object));
+  object.metadata.name = name;
 }
 
 export function updateNameReferences(resources: readonly Resource[]): void {
-  const namespaceOf = ({ metadata }: KubeObject) => metadata.namespace ?? 'default';
-  for (const { object } of resources)
-    for (const [kind, pathPattern] of Object.entries(referencePathsByKind)) {
-      const candidates = resources.filter(
-        (candidate) =>
-          candidate.object.kind === kind && namespaceOf(candidate.object) === namespaceOf(object),
-      );
-      rewriteStrings(
-        object,
-        pathPattern,
-        (name) =>
-          candidates.find(({ previousNames }) => previousNames.includes(name))?.object.metadata.name ?? name,
-      );
+  for (const { object } of resources) {
+    if (!isSupported(object)) {
+      requireNoStaleNames({ ...object, metadata: undefined }, object, resources);
+      continue;
     }
+    if (object.kind === 'Ingress') requireNoStaleNames(object.metadata.annotations, object, resources);
+    const scaledKind = String(valueAt(object, 'spec', 'scaleTargetRef', 'kind'));
+    const pathsByKind = { ...referencePathsByKind, [scaledKind]: /\.scaleTargetRef\.name$/ };
+    for (const [kind, pathPattern] of Object.entries(pathsByKind)) {
+      const candidates = resources.filter(
+        (other) => other.object.kind === kind && idOf(other.object).namespace === idOf(object).namespace,
+      );
+      rewriteStrings(object, pathPattern, (name) => {
+        const matches = candidates.filter(({ previousIds }) => previousIds.some((id) => id.name === name));
+        if (matches.length > 1) throw new UnsupportedUsageError(`an ambiguous reference to ${kind} ${name}`);
+        return matches[0]?.object.metadata.name ?? name;
+      });
+    }
+  }
 }
 
-export function setImage(object: KubeObject, { name, newName = name, newTag, digest }: JsonObject): void {
+/** Refuses fields that mention a renamed or moved object, because kustomize may or may not update them. */
+function requireNoStaleNames(fields: unknown, owner: KubeObject, resources: readonly Resource[]): void {
+  const text = jsonText(fields ?? {});
+  for (const { object, previousIds } of resources.filter((other) => other.object !== owner)) {
+    const stale = previousIds.find((id) => !deepEqual(id, idOf(object)) && text.includes(`"${id.name}"`));
+    if (stale !== undefined)
+      throw new UnsupportedUsageError(
+        `a ${owner.kind} that may refer to the renamed ${object.kind} ${stale.name}`,
+      );
+  }
+}
+
+export function setImage(object: KubeObject, { name, newName, newTag, digest }: JsonObject): void {
   rewriteStrings(object, /\.(initC|c)ontainers\.image$/, (image) => {
-    const tagAndDigest = /(:[\w.-]+)?(@.*)?$/.exec(image)?.[0] ?? '';
+    const tagAndDigest = /(:[\w.{}-]*)?(@sha256:[\w.{}-]*)?$/.exec(image)?.[0] ?? '';
     if (image !== `${name}${tagAndDigest}`) return image;
-    return `${newName}${`${newTag ? `:${newTag}` : ''}${digest ? `@${digest}` : ''}` || tagAndDigest}`;
+    return `${newName || name}${`${newTag ? `:${newTag}` : ''}${digest ? `@${digest}` : ''}` || tagAndDigest}`;
   });
 }
 
 /** Merges `pairs` into the map at a dotted path, and creates any missing maps along the path. */
 export function mergeAt(object: JsonObject, path: string, pairs: unknown): void {
+  if (Object.keys(pairs ?? {}).length === 0) return;
   const map = path.split('.').reduce((parent, key) => {
     const child = parent[key];
     const copy = isObject(child) ? { ...child } : {};
@@ -110,6 +140,8 @@ export function addLabels(
   const appliesToTemplates = Boolean(includeSelectors || includeTemplates);
   if (appliesToTemplates && /"(labelSelector|volumeClaimTemplates)"/.test(jsonText(object)))
     throw new UnsupportedUsageError('labels for templates that have label selectors or claims');
+  if (includeSelectors && object.kind.endsWith('Job') && jsonText(object).includes('"matchLabels"'))
+    throw new UnsupportedUsageError('labels for a Job with a selector');
   for (const prefix of ['', ...(appliesToTemplates ? templatePathsOf(object) : [])])
     mergeAt(object, `${prefix}metadata.labels`, pairs);
   if (includeSelectors && object.kind === 'Service') mergeAt(object, 'spec.selector', pairs);

@@ -14,6 +14,9 @@ import type { CommandHost } from '../../host/command-host.js';
 import { findOnPath } from '../../host/find-on-path.js';
 import { commandName } from '../../host/invoked-command.js';
 
+/** For `kustomize`, which sends no requests. */
+const noServer: Server = { url: 'https://cluster.invalid', tls: { caPem: '', certPem: '', keyPem: '' } };
+
 /**
  * Runs the installed kubectl with this cluster's kubeconfig, or the built-in client if there is no
  * kubectl. Returns the exit code.
@@ -23,10 +26,18 @@ export async function kubectl(
   dataDirectory: string,
   args: readonly string[],
 ): Promise<number> {
+  if (args[0] === 'kustomize') return runKubectl(host, noServer, {}, args);
   const knownCluster = await requireCluster(host.world, dataDirectory);
-  const exitCode = await runKubectl(host, knownCluster, args);
-  if (exitCode !== 0 && knownCluster.cluster.containers === true)
-    await explainEndpointDown(host, knownCluster);
+  const { cluster, tls } = knownCluster;
+  const endpoint = kubectlAddress(cluster);
+  const server = { url: `https://${endpoint.host}:${endpoint.port}`, tls };
+  const exitCode = await runKubectl(
+    host,
+    server,
+    { KUBECONFIG: clusterPaths(cluster.dataDirectory).kubeconfig },
+    args,
+  );
+  if (exitCode !== 0 && cluster.containers === true) await explainEndpointDown(host, knownCluster);
   return exitCode;
 }
 
@@ -46,7 +57,8 @@ async function explainEndpointDown(host: CommandHost, knownCluster: KnownCluster
 
 async function runKubectl(
   host: CommandHost,
-  { cluster, tls }: KnownCluster,
+  server: Server,
+  variables: Readonly<Record<string, string>>,
   args: readonly string[],
 ): Promise<number> {
   const installedKubectl = await findOnPath(host, 'kubectl');
@@ -56,11 +68,10 @@ async function runKubectl(
     );
     return host.runForeground(installedKubectl, args, {
       ...Object.fromEntries(environment),
-      KUBECONFIG: clusterPaths(cluster.dataDirectory).kubeconfig,
+      ...variables,
     });
   }
-  const endpoint = kubectlAddress(cluster);
-  return runBuiltInKubectl(host, { url: `https://${endpoint.host}:${endpoint.port}`, tls }, args);
+  return runBuiltInKubectl(host, server, args);
 }
 
 export function runBuiltInKubectl(

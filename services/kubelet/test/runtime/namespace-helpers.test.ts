@@ -6,7 +6,7 @@ import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { mapsSingleId } from '../../src/machine/user-ids.adapter.js';
 import { toLinuxContainerConfig, toLinuxSandboxConfig } from '../../src/pod/containers/linux-config.js';
-import { findPrivateFiles } from '../../src/runtime/namespace/host/host-layout.js';
+import { findPrivateFiles, planInstallationParts } from '../../src/runtime/namespace/host/host-layout.js';
 import { chooseManifest, imageTag } from '../../src/runtime/namespace/image/oci.js';
 import { nodeResourceNames } from '../../src/runtime/namespace/records.js';
 import { scriptPath } from '../../src/runtime/namespace/shell.js';
@@ -86,18 +86,44 @@ t.test('references select a manifest of an OCI layout', async (t) => {
 
 t.test('files that other users cannot read are hidden, except those that containers need', async (t) => {
   const root = t.testdir({
-    etc: { public: '', 'a key': '', link: t.fixture('symlink', 'a key'), ssl: { key: '' } },
-    opt: { 'a key': '', app: { public: '' }, secrets: { key: '' }, node: { bin: { node: '' } } },
+    etc: {
+      public: '',
+      'a key': '',
+      link: t.fixture('symlink', 'a key'),
+      ssl: { key: '' },
+      node: { bin: {} },
+    },
   });
-  for (const path of ['etc/a key', 'etc/ssl', 'opt/a key', 'opt/secrets', 'opt/node'])
-    chmodSync(`${root}/${path}`, 0o700);
+  for (const path of ['etc/a key', 'etc/ssl', 'etc/node']) chmodSync(`${root}/${path}`, 0o700);
   const hiddenPaths = await findPrivateFiles(world, {
     configuration: `${root}/etc`,
-    programs: [`${root}/opt`, `${root}/missing`],
-    neededPaths: [`${root}/opt/node/bin`],
+    neededPaths: [`${root}/etc/node/bin`],
   });
   t.strictSame(hiddenPaths.files, [`${root}/etc/a key`]);
-  t.strictSame(hiddenPaths.directories, [`${root}/etc/ssl`, `${root}/opt/secrets`]);
+  t.strictSame(hiddenPaths.directories, [`${root}/etc/ssl`]);
+});
+
+t.test('containers see only Node.js and the built-in images in /opt and /usr/local', async (t) => {
+  const link = 'link /usr/local/bin/node';
+  const cases = [
+    ['/usr/bin/node', '/usr/lib/k/images', [link]],
+    ['/srv/node', '/opt/k/images', ['readOnly /opt/k/images', 'readOnly /srv/node', link]],
+    ['/opt/bin/node', '/usr/k/images', ['readOnly /opt/bin/node', link]],
+    ['/opt/node/bin/node', '/opt/node/lib/k/images', ['readOnly /opt/node', link]],
+    [
+      '/usr/local/bin/node',
+      '/usr/local/k/images',
+      ['readOnly /usr/local/k/images', 'readOnly /usr/local/bin/node'],
+    ],
+  ] as const;
+  for (const [nodePath, imageDirectory, expected] of cases) {
+    const machine = { npmFolder: undefined, libraries: ['/usr/lib/libc.so.6'], hasLocalFolder: true };
+    const parts = planInstallationParts({ nodePath, imageDirectory, ...machine });
+    t.strictSame(
+      parts.map(({ exposure, path }) => `${exposure} ${path}`),
+      ['empty /usr/local', ...expected],
+    );
+  }
 });
 
 t.test('each node has distinct interface and cgroup names', async (t) => {

@@ -79,8 +79,8 @@ export async function setUpNode(options: NamespaceRuntimeOptions): Promise<NodeR
     inspectHostLayout(world, {
       scratchFolder: `${dataDirectory}/overlay-probe`,
       launcher,
-      // `/opt/node/bin/node` needs `/opt/node`.
-      extraFolders: [options.imageDirectory, options.nodePath.split('/').slice(0, -2).join('/') || '/usr'],
+      imageDirectory: options.imageDirectory,
+      nodePath: options.nodePath,
     }),
     Cgroups.open({ name: resourceNames.cgroup, parent: cgroupRoot, sleep }),
     copyTools(world, `${dataDirectory}/tools`),

@@ -12,6 +12,7 @@ export const rootfsName = 'rootfs';
 const emptyFolders = [
   '/home',
   '/mnt',
+  '/opt',
   '/root',
   '/run',
   '/srv',
@@ -73,18 +74,22 @@ function planHostRootfs(options: RootfsOptions): Rootfs {
   const pathInRootfs = (path: string) => `${rootfsName}${path}`;
   const pathsExposedAs = (kind: string) =>
     parts.filter(({ exposure }) => exposure === kind).map(({ path }) => path);
-  const folders = new Set(
-    [...emptyFolders, ...parts.map(({ path }) => posix.dirname(path))].flatMap(withParents),
-  );
   // Every user must be able to run Node.js, even if it is installed below /root.
   const modeOf = (path: string) =>
     path === '/root' && parts.some((part) => isWithin(part.path, path)) ? undefined : folderModes[path];
+  const existingPaths = new Set(parts.map(({ path }) => path));
+  const createFolder = (folder: string): StageStep[] => {
+    const missingPaths = withParents(folder).filter((path) => !existingPaths.has(path));
+    for (const path of missingPaths) existingPaths.add(path);
+    return missingPaths.map((path) => folderStep(pathInRootfs(path), modeOf(path)));
+  };
   const stepsForPart = (
     { path, exposure, target }: HostLayout['parts'][number],
     index: number,
   ): StageStep[] => {
     const at = pathInRootfs(path);
     if (exposure === 'overlay') return overlaySteps(options, { lower: path, at, index });
+    if (exposure === 'empty') return folderMountSteps(options, { source: `layers/${index}`, at });
     if (exposure === 'readOnly')
       return [
         { type: 'bind', at, source: path },
@@ -97,15 +102,19 @@ function planHostRootfs(options: RootfsOptions): Rootfs {
     steps: [
       folderStep('layers'),
       ...rootfsMountSteps(options),
-      ...[...folders].map((path) => folderStep(pathInRootfs(path), modeOf(path))),
+      ...emptyFolders.flatMap(createFolder),
       { type: 'link', at: pathInRootfs('/var/run'), target: '../run' },
-      ...parts.flatMap(stepsForPart),
+      // A part's parent folder may be inside an earlier part.
+      ...parts.flatMap((part, index) => [
+        ...createFolder(posix.dirname(part.path)),
+        ...stepsForPart(part, index),
+      ]),
       ...privatePaths.files.map(
         (path): StageStep => ({ type: 'bind', at: pathInRootfs(path), source: '/dev/null' }),
       ),
       ...privatePaths.directories.map((path): StageStep => ({ type: 'hideFolder', at: pathInRootfs(path) })),
     ],
-    overlayFolders: pathsExposedAs('overlay'),
+    overlayFolders: ['overlay', 'empty'].flatMap(pathsExposedAs),
   };
 }
 
@@ -116,10 +125,16 @@ const withParents = (path: string): string[] =>
   path === '/' ? [] : [...withParents(posix.dirname(path)), path];
 
 /** Bind-mounts the folder onto itself, so that it can have its own mount options. */
-const rootfsMountSteps = ({ allowsDevices }: RootfsOptions): StageStep[] => [
-  folderStep(rootfsName),
-  { type: 'bind', at: rootfsName, source: rootfsName },
-  ...(allowsDevices ? [] : [{ type: 'noDevices' as const, at: rootfsName }]),
+const rootfsMountSteps = (options: RootfsOptions): StageStep[] =>
+  folderMountSteps(options, { source: rootfsName, at: rootfsName });
+
+const folderMountSteps = (
+  { allowsDevices }: RootfsOptions,
+  { source, at }: Readonly<Record<'source' | 'at', string>>,
+): StageStep[] => [
+  folderStep(source),
+  { type: 'bind', at, source },
+  ...(allowsDevices ? [] : [{ type: 'noDevices' as const, at }]),
 ];
 
 function overlaySteps(

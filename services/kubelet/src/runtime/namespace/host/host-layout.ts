@@ -1,23 +1,26 @@
+import { posix } from 'node:path';
 import type { World } from '@kubelab/world';
 import { isWithin, type MountEntry, readMountTable } from '../../../machine/mount-table.adapter.js';
 import { isInUserNamespace } from '../../../machine/user-ids.adapter.js';
 import { runScriptFile } from '../shell.js';
-import { type FolderEntry, listFolderEntries } from './host.adapter.js';
+import { type FolderEntry, listFolderEntries, listLoadedLibraries } from './host.adapter.js';
 import type { Launcher } from './launcher.js';
 
 /**
  * The folders of this machine that a container sees if its image has no files of its own: programs and their
  * configuration.
  */
-const sharedFolders = ['/bin', '/etc', '/lib', '/lib32', '/lib64', '/libx32', '/opt', '/sbin', '/usr'];
+const sharedFolders = ['/bin', '/etc', '/lib', '/lib32', '/lib64', '/libx32', '/sbin', '/usr'];
+/** Hidden, like /opt, because it can hold private files, and a search for them can take minutes. */
+const localFolder = '/usr/local';
 
 /**
- * How a host path appears in a container without an image: with a writable layer, copied, read-only, or as a
- * link.
+ * How a host path appears in a container without an image: with a writable layer, copied, read-only, as a
+ * link, or as an empty writable folder.
  */
 export interface HostPart {
   readonly path: string;
-  readonly exposure: 'overlay' | 'copy' | 'readOnly' | 'link';
+  readonly exposure: 'overlay' | 'copy' | 'readOnly' | 'link' | 'empty';
   /** The symlink's target. Empty for other entries. */
   readonly target: string;
 }
@@ -38,26 +41,32 @@ export interface HostLayout {
 
 /**
  * Inspects the machine. `scratchFolder` is a temporary folder for testing overlayfs, on the disk that holds
- * the containers' layers. `extraFolders` are further folders that containers need: the catalogue of images,
- * Node.js.
+ * the containers' layers.
  */
 export async function inspectHostLayout(
   world: World,
   options: {
     readonly launcher: Launcher;
     readonly scratchFolder: string;
-    readonly extraFolders: readonly string[];
+    readonly imageDirectory: string;
+    readonly nodePath: string;
   },
 ): Promise<HostLayout> {
-  const { launcher, scratchFolder, extraFolders } = options;
+  const { launcher, scratchFolder, imageDirectory, nodePath } = options;
+  const npmFolder = posix.join(nodePath, '../../lib/node_modules/npm');
+  const installation = {
+    imageDirectory,
+    nodePath,
+    npmFolder: (await world.disk.exists(npmFolder)) ? npmFolder : undefined,
+    libraries: await listLoadedLibraries(),
+    hasLocalFolder: (await listFolderEntries('/usr')).some(
+      ({ path, type }) => path === localFolder && type === 'folder',
+    ),
+  };
   const [overlayOptions, privatePaths, mounts, rootEntries] = await Promise.all([
     tryOverlay(world, launcher, scratchFolder),
-    // Skip the rest of /usr: it takes seconds to search, and contains only public files from packages.
-    findPrivateFiles(world, {
-      configuration: '/etc',
-      programs: ['/opt', '/usr/local'],
-      neededPaths: extraFolders,
-    }),
+    // Skip /usr: it takes seconds to search, and contains only public files from packages.
+    findPrivateFiles(world, { configuration: '/etc', neededPaths: [imageDirectory, nodePath] }),
     readMountTable(),
     listFolderEntries('/'),
   ]);
@@ -65,10 +74,48 @@ export async function inspectHostLayout(
   const parts = await Promise.all(
     sharedEntries.map((entry) => planHostParts(entry, mounts, overlayOptions !== undefined)),
   );
-  const extraParts = extraFolders
-    .filter((path) => !sharedEntries.some((entry) => isWithin(path, entry.path)))
+  const sharedParts = parts.flat().filter(({ path }) => path !== localFolder);
+  return { overlayOptions, privatePaths, parts: [...sharedParts, ...planInstallationParts(installation)] };
+}
+
+/** Where the built-in images and Node.js are on this machine. */
+interface Installation {
+  readonly imageDirectory: string;
+  readonly nodePath: string;
+  readonly npmFolder: string | undefined;
+  /** The shared libraries of Node.js. */
+  readonly libraries: readonly string[];
+  readonly hasLocalFolder: boolean;
+}
+
+/** Hides /usr/local, and adds what built-in images need from outside the shared folders. Pure. */
+export function planInstallationParts(installation: Installation): HostPart[] {
+  const { imageDirectory, nodePath, npmFolder, libraries, hasLocalFolder } = installation;
+  // `/opt/node/bin/node` may need all of `/opt/node`. A prefix such as `/opt` also holds other software.
+  const [, prefix] = /^(\/[^/]+\/.+)\/bin\/[^/]+$/.exec(nodePath) ?? [];
+  const neededPaths = new Set([
+    imageDirectory,
+    prefix === undefined || prefix === localFolder ? nodePath : prefix,
+    ...(npmFolder === undefined ? [] : [npmFolder]),
+    // The loader finds a library through a link in the same folder.
+    ...libraries.map((path) => (/\/lib(64)?\//.test(path) ? posix.dirname(path) : path)),
+  ]);
+  const isHidden = (path: string) =>
+    isWithin(path, localFolder) || !sharedFolders.some((folder) => isWithin(path, folder));
+  const hiddenPaths = [...neededPaths].filter(isHidden);
+  const mounts = hiddenPaths
+    .filter((path) => !hiddenPaths.some((other) => other !== path && isWithin(path, other)))
     .map((path): HostPart => ({ path, exposure: 'readOnly', target: '' }));
-  return { overlayOptions, privatePaths, parts: [...parts.flat(), ...extraParts] };
+  if (!hasLocalFolder) return mounts;
+  // These links put Node.js on the containers' PATH.
+  const programs = {
+    node: nodePath,
+    ...(npmFolder && { npm: `${npmFolder}/bin/npm-cli.js`, npx: `${npmFolder}/bin/npx-cli.js` }),
+  };
+  const links = Object.entries(programs)
+    .map(([name, target]): HostPart => ({ path: `${localFolder}/bin/${name}`, exposure: 'link', target }))
+    .filter(({ path }) => !hiddenPaths.some((other) => isWithin(path, other)));
+  return [{ path: localFolder, exposure: 'empty', target: '' }, ...mounts, ...links];
 }
 
 /**
@@ -117,21 +164,20 @@ async function tryOverlay(world: World, launcher: Launcher, scratch: string): Pr
 
 /**
  * Finds the paths that are not world-readable: files and folders in `configuration`, such as /etc/shadow and
- * servers' keys, and folders in `programs`. The paths in `neededPaths` stay visible.
+ * servers' keys. The paths in `neededPaths` stay visible.
  */
 export async function findPrivateFiles(
   world: World,
   searchPaths: {
     readonly configuration: string;
-    readonly programs: readonly string[];
     readonly neededPaths: readonly string[];
   },
 ): Promise<PrivateFiles> {
-  const { configuration, programs, neededPaths } = searchPaths;
+  const { configuration, neededPaths } = searchPaths;
   const text = await runScriptFile(
     world,
     'find-private-files.sh',
-    [configuration, ...programs],
+    [configuration],
     'looking for private files',
   );
   // The output is cut at a limit, so the text after the last zero byte may be an incomplete path.

@@ -14,6 +14,11 @@ export async function readBoundingCapabilities(): Promise<string[]> {
   return capabilityNames.filter((_, bitIndex) => ((BigInt(`0x${hexMask}`) >> BigInt(bitIndex)) & 1n) === 1n);
 }
 
+/** Returns the paths of the shared libraries that this process has loaded. */
+export async function listLoadedLibraries(): Promise<string[]> {
+  return (await readFile('/proc/self/maps', 'utf8')).match(/\/.*\.so[.\d]*$/gm) ?? [];
+}
+
 export interface FolderEntry {
   readonly path: string;
   readonly type: 'folder' | 'link' | 'other';

@@ -71,6 +71,15 @@ t.test('a damaged blob is reported and replaced', async (t) => {
   t.strictSame([(await pullIntoNewStore()).warning, layerDownloadCount()], [undefined, 2]);
 });
 
+t.test('a full destination does not discard an entry', async (t) => {
+  const root = t.testdir({ downloaded: { a: {} }, scratch: {} });
+  const entries = cacheEntries({ root, scratch: `${root}/scratch`, bytesMax: 1 });
+  for (const message of ['ENOSPC: write', 'cp: error writing: No space left on device']) {
+    t.equal(await entries.restore('downloaded/a', () => Promise.reject(new Error(message))), false);
+    t.ok(await entries.touch('downloaded/a'));
+  }
+});
+
 t.test('concurrent pulls share entries, and emptying the cache does not affect their stores', async (t) => {
   const { directory, root, layer, pullIntoNewStore, openTestCache } = await setUpCache(t);
   const runs = await Promise.all([pullIntoNewStore(), pullIntoNewStore(), pullIntoNewStore()]);

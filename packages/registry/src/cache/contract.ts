@@ -42,7 +42,7 @@ export interface CacheEntries {
   readonly root: string;
   /**
    * Calls `read` with the entry's folder, or returns false on a cache miss. `read` must reject if the entry
-   * is damaged, and the entry is then discarded.
+   * is damaged, and the entry is then discarded. A lack of resources, such as a full disk, is only a miss.
    */
   restore(key: EntryKey, read: (folder: string) => Promise<void>): Promise<boolean>;
   /**

@@ -10,6 +10,9 @@ export const sizeFile = 'size';
  * command that opened the cache.
  */
 export const warningFile = 'warning';
+/** Failures of the destination or the machine, as Node.js and programs such as cp report them. */
+const resourceErrors =
+  /\bE(NOSPC|DQUOT|ROFS|MFILE|NFILE|NOMEM)\b|no space left|quota exceeded|read-only file|too many open|cannot allocate|timed out/i;
 
 /**
  * Restores and saves the entries of the on-disk image layer cache. contract.ts describes the cache's
@@ -34,6 +37,10 @@ export function cacheEntries(binding: CacheBinding): CacheEntries {
         await read(`${root}/${key}`);
         return true;
       } catch (error) {
+        if (resourceErrors.test(`${codeOf(error)} ${messageOf(error)}`)) {
+          await warn(`a cached layer was not restored: ${messageOf(error)}`);
+          return false;
+        }
         await warn(`a cached layer was discarded: ${messageOf(error)}`);
         await discard(binding, key).catch((failure) => warn(messageOf(failure)));
         return false;

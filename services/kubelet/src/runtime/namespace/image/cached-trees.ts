@@ -15,6 +15,8 @@ import { linkTree, treeTimeoutMs } from './link-tree.adapter.js';
 
 /** An upper estimate of the disk space that a file needs in addition to its content. */
 const entryOverheadBytes = 4096;
+/** Increase this number whenever the same layers would be unpacked into different files. */
+const unpackerVersion = 1;
 
 interface Tree {
   readonly cache: CacheEntries;
@@ -30,7 +32,11 @@ interface Tree {
  * owners of the files on disk.
  */
 export function treeKey(layers: readonly Layer[]): EntryKey {
-  const identity = JSON.stringify([readIdMaps(), layers.map(({ digest, diffId }) => [digest, diffId])]);
+  const identity = JSON.stringify([
+    unpackerVersion,
+    readIdMaps(),
+    layers.map(({ digest, diffId }) => [digest, diffId]),
+  ]);
   return `unpacked/${createHash('sha256').update(identity).digest('hex')}`;
 }
 

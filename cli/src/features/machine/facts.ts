@@ -31,6 +31,8 @@ export type MachineFacts =
       /** Whether this user may listen on ports below 1024. */
       readonly canUseLowPorts: boolean;
       readonly kubectl: string | undefined;
+      /** Set if the checks ran in the folder of temporary clusters instead of the data directory. */
+      readonly dataDirectoryProblem?: string | undefined;
     };
 
 export interface ContainerFacts extends WorkingRuntime, NodeCapabilities {
@@ -57,24 +59,37 @@ export async function examineMachine(host: CommandHost, dataDirectory: string): 
   const cluster = await readCluster(host.world, dataDirectory);
   const previousOptions =
     cluster?.runtime === 'namespace' && cluster.containerRuntimeEndpoint === undefined ? cluster : undefined;
-  const folder = `${await findExistingAncestor(host, dataDirectory)}/.kubelab-doctor.${host.pid}`;
-  try {
-    await host.world.disk.makeDirectory(folder, { private: true });
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
-    return {
-      unsupported: `the data directory ${dataDirectory} is not writable (${error.message}); choose another with --data DIR`,
-    };
-  }
+  const folderIn = (parent: string): string => `${parent}/.kubelab-doctor.${host.pid}`;
+  const dataFolder = folderIn(await findExistingAncestor(host, dataDirectory));
+  const failure = await tryCreateFolder(host, dataFolder);
+  const dataDirectoryProblem =
+    failure &&
+    `the data directory ${dataDirectory} is not writable (${failure}); choose another with --data DIR`;
+  // `kubelab test` needs no data directory, so it also works in a read-only installation.
+  const folder = failure ? folderIn(host.resolvePath(host.env.TMPDIR || '/var/tmp')) : dataFolder;
+  if (dataDirectoryProblem && (await tryCreateFolder(host, folder)))
+    return { unsupported: dataDirectoryProblem };
   try {
     return {
       containers: await examineContainers(host, folder, previousOptions),
       usesProcessRuntime: cluster?.runtime === 'process' && cluster.containers !== true,
       canUseLowPorts: await mayListenAt(80),
       kubectl: await findOnPath(host, 'kubectl'),
+      dataDirectoryProblem,
     };
   } finally {
     await host.world.disk.remove(folder);
+  }
+}
+
+/** Returns the reason if the folder cannot be created. */
+async function tryCreateFolder({ world }: CommandHost, folder: string): Promise<string | undefined> {
+  try {
+    await world.disk.makeDirectory(folder, { private: true });
+    return undefined;
+  } catch (error) {
+    if (error instanceof DiskError) return error.message;
+    throw error;
   }
 }
 

@@ -65,6 +65,15 @@ export function findingsOf(facts: MachineFacts): Finding[] {
         ];
   return [
     ...containerFindings,
+    ...(facts.dataDirectoryProblem
+      ? [
+          failedCheck(
+            'data',
+            "'kubelab up' cannot save a cluster; 'kubelab test' is not affected",
+            facts.dataDirectoryProblem,
+          ),
+        ]
+      : []),
     canUseLowPorts
       ? passedCheck('low ports', 'load balancers and Ingresses can listen on ports 80 and 443')
       : failedCheck(

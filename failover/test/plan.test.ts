@@ -22,7 +22,7 @@ const shopObjects = [
 ];
 const backend = { service: { name: 'api', port: { number: 80 } } };
 const ingress = makeManifest('networking.k8s.io/v1/Ingress/shop', {
-  rules: [{ host: 'shop.example.com', http: { paths: [{ path: '/v1', backend }] } }],
+  rules: [{ host: 'shop.example.com', http: { paths: [{ path: '/v1', pathType: 'Prefix', backend }] } }],
 });
 const scriptPrinting = (text: string): string => `#!/bin/sh\necho "$*" >>calls\nprintf %s '${text}'`;
 
@@ -73,7 +73,7 @@ t.test("the probe's address and protocol are derived from the manifests and --en
     clusterIP: 'None',
     ports: [
       { name: 'metrics', port: 80 },
-      { port: 81, targetPort: 3000 },
+      { name: 'main', port: 81, targetPort: 3000 },
     ],
   };
   /** Each case has the manifests, the value of --entry, and the expected client. */
@@ -142,8 +142,13 @@ t.test('an error names the flag or the file to change', async (t) => {
 });
 
 t.test('a chart is rendered once, and the saved plan yields the same test', async (t) => {
+  const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'a', image: 'a' }] } };
   const makeHookJob = (phase: string) =>
-    makeManifest('batch/v1/Job/', {}, { generateName: 'migrate-', annotations: { 'helm.sh/hook': phase } });
+    makeManifest(
+      'batch/v1/Job/',
+      { template },
+      { generateName: 'migrate-', annotations: { 'helm.sh/hook': phase } },
+    );
   const objects = [...shopObjects, makeHookJob('pre-install'), { ...makeHookJob('pre-upgrade'), unknown: 1 }];
   const files = {
     'chart/Chart.yaml': 'name: My_Shop',
@@ -171,12 +176,11 @@ t.test('a chart is rendered once, and the saved plan yields the same test', asyn
   t.notMatch(appArguments({ set: ['db.password=hunter2'] }).join(), 'hunter2');
 });
 
-t.test('kubectl builds only the kustomizations that the built-in kustomize rejects', async (t) => {
-  const files = { 'a.yaml': shopObjects, 'bin/kubectl': scriptPrinting(toYamlDocuments(makeTier('other'))) };
-  const planOf = async (field: string) =>
-    (await planAndReadTest(t, { ...files, 'kustomization.yaml': `resources: [a.yaml]\n${field}` })).plan;
-  t.has(await planOf('namespace: shop'), { title: 'web', namespace: 'shop' });
-  t.has(await planOf('replacements: []'), { title: 'other' });
+t.test('the built-in kustomize runs only if kubectl is not installed', async (t) => {
+  const files = { 'a.yaml': shopObjects, 'kustomization.yaml': 'resources: [a.yaml]\nnamespace: shop' };
+  const kubectl = scriptPrinting(toYamlDocuments(makeTier('other')));
+  t.has((await planAndReadTest(t, files)).plan, { title: 'web', namespace: 'shop' });
+  t.has((await planAndReadTest(t, { ...files, 'bin/kubectl': kubectl })).plan, { title: 'other' });
 });
 
 t.test('an unknown custom kind can be skipped, but a removed built-in API version is an error', async (t) => {

@@ -11,6 +11,7 @@ import {
 } from '@kubelab/api';
 import { valueAt } from '@kubelab/world/helpers';
 import { builtInKind } from '../file/manifests.js';
+import { findAutoscaler, idOf, type Manifests } from '../fixes/objects.js';
 
 export const hostnameLabel = 'kubernetes.io/hostname';
 const templateKinds = [
@@ -44,23 +45,18 @@ export function normalizedCopy(object: KubeObject): KubeObject {
   return kind === undefined ? object : decodeObject(kind, structuredClone(object)).object;
 }
 
-export function podGroupsOf(objects: readonly KubeObject[]): PodGroup[] {
+export function podGroupsOf(objects: readonly KubeObject[], namespace = 'default'): PodGroup[] {
   return objects.flatMap((object) => {
     const template = podTemplateOf(normalizedCopy(object));
-    const replicas = replicasOf(object, objects);
+    const replicas = replicasOf(object, { objects, namespace });
     if (!template?.spec?.containers || replicas < 1) return [];
     return { kind: object.kind, replicas, labels: template.metadata?.labels ?? {}, spec: template.spec };
   });
 }
 
-function replicasOf({ kind, metadata, spec }: KubeObject, objects: readonly KubeObject[]): number {
-  const autoscaler = objects.find(
-    (other) =>
-      valueAt(other, 'spec', 'scaleTargetRef', 'kind') === kind &&
-      valueAt(other, 'spec', 'scaleTargetRef', 'name') === metadata.name,
-  );
-  const replicas = Number(valueAt(spec, 'replicas') ?? valueAt(spec, 'parallelism') ?? 1);
-  return Math.max(replicas, Number(valueAt(autoscaler, 'spec', 'minReplicas') ?? 0));
+function replicasOf(object: KubeObject, manifests: Manifests): number {
+  const replicas = Number(valueAt(object.spec, 'replicas') ?? valueAt(object.spec, 'parallelism') ?? 1);
+  return Math.max(replicas, findAutoscaler(manifests, idOf(manifests, object))?.min ?? 0);
 }
 
 /** Returns the number of eligible nodes that the group needs, with a spare for surge and evicted pods. */

@@ -12,7 +12,7 @@ import {
 } from '../session.js';
 import { excludeClientNode, hideFromTopology } from './client-node.js';
 import { describeDifferences, hasShortTolerations, requireStrict } from './fidelity.js';
-import { isStorageClass, planStorage } from './storage-plan.js';
+import { isStorageClass, planStorage, storageRemedy } from './storage-plan.js';
 
 const storageClassKind = knownKind('storage.k8s.io', 'v1', 'StorageClass');
 const storageKinds = [
@@ -100,6 +100,7 @@ export class ClusterSetup {
    */
   rethrowWithHint(error: unknown): never {
     if (this.#missingClassesHint === undefined || !(error instanceof UsageError)) throw error;
+    if (error.message.includes('needs StorageClass')) throw error;
     throw new UsageError(`${error.message.replace(/\.$/, '')}. ${this.#missingClassesHint}`);
   }
 
@@ -153,8 +154,7 @@ export class ClusterSetup {
     for (const name of isCompose ? sharedClasses : [])
       warn(`In Compose, pods that share a PVC of StorageClass ${name} have to run on the same node.`);
     if (missingClasses.length === 0) return;
-    const mapping = missingClasses.map((name) => `${name}: disk`).join(', ');
-    this.#missingClassesHint = `The cluster has no StorageClass ${missingClasses.join(', ')}. Use --strict, or add 'storage: { classes: { ${mapping} } }' to the scenario.`;
+    this.#missingClassesHint = `The cluster has no StorageClass ${missingClasses.join(', ')}. ${storageRemedy(missingClasses, test)}.`;
     warn(this.#missingClassesHint);
   }
 

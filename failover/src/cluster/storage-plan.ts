@@ -91,6 +91,14 @@ export function planStorage(
   };
 }
 
+export function storageRemedy(
+  classNames: readonly string[],
+  { isStrict }: Pick<FailoverTest, 'isStrict'>,
+): string {
+  const mapping = classNames.map((name) => `${name}: disk`).join(', ');
+  return `${isStrict ? 'Add' : 'Use --strict, or add'} 'storage: { classes: { ${mapping} } }' to the scenario`;
+}
+
 function hasStaticVolume(className: string, allObjects: readonly KubeObject[]): boolean {
   return allObjects.some(
     ({ kind, spec }) => kind === 'PersistentVolume' && valueAt(spec, 'storageClassName') === className,

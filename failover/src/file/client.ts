@@ -49,7 +49,8 @@ function readImageContainer(map: YamlMap): Container {
 
 async function readJobTemplate(folder: TestFolder, map: YamlMap): Promise<PodTemplateSpec> {
   const isJob = (object: KubeObject): object is Job => object.kind === 'Job';
-  const [job, extraObject] = await readManifestItem(folder, clientFormat.read(map, 'job') ?? map);
+  const manifests = await readManifestItem(folder, clientFormat.read(map, 'job') ?? map);
+  const [job, extraObject] = manifests.map(({ object }) => object);
   if (job === undefined || extraObject !== undefined || !isJob(job))
     throw fieldError(map, 'job', 'job must be a single Job; list other objects under manifests');
   const template = job.spec?.template;

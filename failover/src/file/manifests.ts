@@ -26,13 +26,24 @@ import {
   toPlainValue,
 } from '@kubelab/chaos-engine/scenario';
 import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
-import { valueAt } from '@kubelab/world/helpers';
+import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import { detectSource, listManifestFiles } from '../install/manifest-source.js';
+import type { Manifest } from '../install/origins.js';
+import { placeholderAdvice } from '../install/placeholders.js';
 import { existingPath, optionalItems, stringOf, type TestFolder } from './values.js';
 
 const chartFields = ['chart', 'release', 'values', 'set'];
 /** The lengths of a Helm release's name, and of the prefix and the suffix of a generated name. */
 const lengthsMax = { release: 53, prefix: 58, suffix: 5 };
+/** An object that was exported from a cluster has these fields. Server-side apply rejects some of them. */
+const serverFields = [
+  'uid',
+  'resourceVersion',
+  'generation',
+  'creationTimestamp',
+  'managedFields',
+  'selfLink',
+];
 
 export interface Chart {
   readonly path: string;
@@ -48,9 +59,10 @@ export interface Chart {
  * with UserFileError.
  */
 export interface Renderer {
-  renderChart(chart: Chart): Promise<KubeObject[]>;
-  renderKustomization(path: string): Promise<KubeObject[]>;
-  readStandardInput(): Promise<KubeObject[]>;
+  readonly workingDirectory: string;
+  renderChart(chart: Chart): Promise<Manifest[]>;
+  renderKustomization(path: string): Promise<Manifest[]>;
+  readStandardInput(): Promise<Manifest[]>;
 }
 
 export interface ManifestContext {
@@ -68,26 +80,26 @@ export function builtInKind({ apiVersion, kind }: KubeObject): KindInfo | undefi
   return findKind({ group, version, kind });
 }
 
-/** Reads an item of `manifests`: a path, a chart with its values, or an inline object. */
+/** Reads an item of `manifests`: a path, a chart with its values, or an inline object, whose file is ''. */
 export async function readManifestItem(
   folder: TestFolder & ManifestContext,
   node: YamlNode,
-): Promise<KubeObject[]> {
+): Promise<Manifest[]> {
   if (node.is === 'scalar')
-    return readObjects(folder, node.value === '-' ? '-' : await existingPath(folder, node));
+    return readManifests(folder, node.value === '-' ? '-' : await existingPath(folder, node));
   if (node.is === 'map' && node.fields.has('chart')) return readChartObjects(folder, node);
   const object = toKubeObject(node);
   if (!isKubeObject(object))
     throw errorAt(node, 'expected a path, a chart, or an object with apiVersion, kind and metadata');
-  return objectsToInstall([object], undefined, () => node);
+  return toManifests([object], { file: '', findNode: () => node });
 }
 
-async function readChartObjects(folder: TestFolder & ManifestContext, map: YamlMap): Promise<KubeObject[]> {
+async function readChartObjects(folder: TestFolder & ManifestContext, map: YamlMap): Promise<Manifest[]> {
   rejectUnknownFields(map, chartFields, 'a chart');
   const path = await existingPath(folder, fieldOf(map, 'chart') ?? map);
   if ((await detectSource(folder.disk, path)).type !== 'chart')
     throw errorAt(map, `${path} has no Chart.yaml`);
-  return readObjects(folder, path, {
+  return readManifests(folder, path, {
     release: readString(map, 'release'),
     values: await Promise.all(optionalItems(map, 'values').map((item) => existingPath(folder, item))),
     set: optionalItems(map, 'set').map((item) => stringOf(item, 'an item of set')),
@@ -95,26 +107,27 @@ async function readChartObjects(folder: TestFolder & ManifestContext, map: YamlM
 }
 
 /** Reads a file, a folder without its subfolders, a kustomization, a chart, or standard input (`-`). */
-export async function readObjects(
+export async function readManifests(
   context: ManifestContext,
   sourcePath: string,
   chart: ChartSettings = {},
-): Promise<KubeObject[]> {
+): Promise<Manifest[]> {
   const { disk, renderer, namespace = 'default', kubernetesVersion } = context;
   const { type, path } = await detectSource(disk, sourcePath);
   if (type === 'file' || type === 'folder') {
-    const objects: KubeObject[] = [];
+    const manifests: Manifest[] = [];
     let parsedCount = 0;
     for (const file of type === 'file' ? [path] : await listManifestFiles(disk, path)) {
-      const parse = (text: string): KubeObject[] => {
+      const parse = (text: string): Manifest[] => {
         const parsedObjects = parseManifests(withoutHelmPreamble(text));
         parsedCount += parsedObjects.length;
-        return objectsToInstall(parsedObjects, file, createNodeFinder(text));
+        return toManifests(parsedObjects, { file, findNode: createNodeFinder(text) });
       };
-      objects.push(...parseUserFile(file, await readUserBytes(disk, file), parse));
+      manifests.push(...parseUserFile(file, await readUserBytes(disk, file), parse));
     }
-    if (parsedCount === 0) throw new UserFileError({ file: path }, 'there is no object');
-    return objects;
+    if (parsedCount > 0) return manifests;
+    const advice = type === 'folder' ? ' in this folder. Subfolders are not read, so list each of them' : '';
+    throw new UserFileError({ file: path }, `there is no object${advice}`);
   }
   if (renderer === undefined) throw new UserFileError({ file: path }, 'expected a plain manifest');
   if (type === 'input') return renderer.readStandardInput();
@@ -138,8 +151,8 @@ async function defaultReleaseName(disk: Disk, chart: string): Promise<string> {
   );
 }
 
-export function parseObjects(text: string): KubeObject[] {
-  return objectsToInstall(parseManifests(withoutHelmPreamble(text)), undefined, createNodeFinder(text));
+export function parseRendered(text: string): KubeObject[] {
+  return parseManifests(withoutHelmPreamble(text));
 }
 
 /**
@@ -150,27 +163,32 @@ function withoutHelmPreamble(text: string): string {
   return text.replace(/^(?:(?:Pulled|Digest): .*\r?\n)+/, (lines) => lines.replace(/.+/g, ''));
 }
 
+interface ObjectSource {
+  readonly file: string;
+  readonly findNode?: (object: KubeObject) => YamlNode | undefined;
+  /** If set, unknown fields are dropped with a warning, as in Helm 3. */
+  readonly warn?: ((text: string) => void) | undefined;
+}
+
 /**
  * Resolves `generateName` and validates the objects. Drops the Helm hooks for tests, upgrades and deletion,
  * which `helm template` prints but `helm install` skips.
  */
-export function objectsToInstall(
-  objects: readonly KubeObject[],
-  file: string | undefined,
-  findNode?: (object: KubeObject) => YamlNode | undefined,
-): KubeObject[] {
+export function toManifests(objects: readonly KubeObject[], source: ObjectSource): Manifest[] {
   return objects
     .filter(
       (object) => hooksOf(object).length === 0 || hooksOf(object).some((name) => name.endsWith('-install')),
     )
-    .map((original) => {
-      const object = withGeneratedName(original);
-      requireValid(object, (path, reason) => {
-        const node = findNode?.(original);
-        return new UserFileError({ file, line: node && lineOfField(node, path) }, reason);
-      });
-      return object;
-    });
+    .map((object) => ({ file: source.file, object: withoutServerFields(checkFields(object, source)) }));
+}
+
+function withoutServerFields(object: KubeObject): KubeObject {
+  const fields = Object.entries(object.metadata).filter(([field]) => !serverFields.includes(field));
+  const metadata = { ...Object.fromEntries(fields), name: object.metadata.name };
+  const { clusterIP, clusterIPs: _allocated, ...spec } = propertiesOf(object.spec);
+  // The address of an exported Service belongs to the other cluster's range.
+  const hasForeignAddress = object.kind === 'Service' && object.metadata.uid && clusterIP !== 'None';
+  return { ...object, metadata, ...(hasForeignAddress && { spec }) };
 }
 
 export function hooksOf(object: KubeObject): string[] {
@@ -192,7 +210,7 @@ function withGeneratedName(object: KubeObject): KubeObject {
   };
 }
 
-function createNodeFinder(text: string): (object: KubeObject) => YamlNode | undefined {
+export function createNodeFinder(text: string): (object: KubeObject) => YamlNode | undefined {
   return ({ kind, metadata }) =>
     parseYamlNodes(text).find((node) => {
       const value = toPlainValue(node);
@@ -200,19 +218,29 @@ function createNodeFinder(text: string): (object: KubeObject) => YamlNode | unde
     });
 }
 
-/** Checks field names and types. The values are left to the apiserver, because admission may change them. */
-function requireValid(object: KubeObject, createError: (path: string, reason: string) => Error): void {
+/** Checks field names and types, but not values. Returns the object to install. */
+function checkFields(original: KubeObject, { file, findNode, warn }: ObjectSource): KubeObject {
+  const createError = (path: string, reason: string): Error => {
+    const node = findNode?.(original);
+    return new UserFileError({ file: file || undefined, line: node && lineOfField(node, path) }, reason);
+  };
+  const object = withGeneratedName(original);
   if (!object.metadata.name) throw createError('metadata', `this ${object.kind} needs metadata.name`);
   const kind = builtInKind(object);
-  if (kind === undefined) return;
+  if (kind === undefined) return object;
   try {
-    const [unknownField] = decodeObject(kind, object).unknownFields;
-    if (unknownField !== undefined)
-      throw createError(
-        unknownField,
-        `${object.kind} ${object.metadata.name}: unknown field "${unknownField}"`,
-      );
+    const decoded = decodeObject(kind, object);
+    for (const field of decoded.unknownFields) {
+      const problem = `${object.kind} ${object.metadata.name}: unknown field "${field}"`;
+      if (warn === undefined) throw createError(field, problem);
+      warn(`warning: ${file}: ${problem} is ignored`);
+    }
+    return decoded.unknownFields.length === 0 ? object : decoded.object;
   } catch (error) {
-    throw error instanceof ApiError ? createError('', error.message) : error;
+    if (!(error instanceof ApiError)) throw error;
+    const [, field = '[^"]*'] = /(\w+) of type /.exec(error.message) ?? [];
+    const [, value = ''] =
+      new RegExp(`"${field}":"(\\$\\{\\w+\\}|\\$[A-Z_]+)"`).exec(JSON.stringify(object)) ?? [];
+    throw createError('', error.message + placeholderAdvice(value));
   }
 }

@@ -12,11 +12,13 @@ import {
 } from '@kubelab/chaos-engine/scenario';
 import { type Disk, withFileName } from '@kubelab/world';
 import type { FailoverTest } from '../contract.js';
+import { rejectMistakes } from '../install/mistakes.js';
+import { indexOrigins, type Manifest } from '../install/origins.js';
 import { buildStepsCase, buildSuiteCases } from './cases.js';
 import { readClient } from './client.js';
 import { clusterOf, readStorage } from './cluster.js';
 import { imageFormat, testFormat } from './format.js';
-import { builtInKind, type Renderer, readManifestItem, readObjects } from './manifests.js';
+import { builtInKind, type Renderer, readManifestItem, readManifests } from './manifests.js';
 import { existingPath, fieldError, stringOf, type TestFolder } from './values.js';
 
 const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet'];
@@ -65,7 +67,7 @@ export function readFailoverTest(
   return withDocument(source, async (root) => {
     rejectUnknownFields(root, [...failoverFields, ...scenarioFields], 'a scenario');
     const folder = { disk, path: dirname(path) };
-    const setup = await readSetup(folder, root, options);
+    const setup = await readSetup(folder, root, path, options);
     const client = root.fields.has('client')
       ? await readClient(folder, testFormat.read(root, 'client'), setup)
       : undefined;
@@ -93,17 +95,24 @@ async function withDocument<T>({ path, text }: TestSource, read: (root: YamlMap)
   }
 }
 
-async function readSetup(folder: TestFolder, root: YamlMap, options: ReadOptions) {
+async function readSetup(folder: TestFolder, root: YamlMap, file: string, options: ReadOptions) {
   const namespace = testFormat.read(root, 'namespace');
   if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(namespace))
     throw fieldError(root, 'namespace', "namespace must consist of lowercase letters, digits and '-'");
   const version = fieldOf(testFormat.read(root, 'cluster'), 'kubernetesVersion');
   const kubernetesVersion = version?.is === 'scalar' ? String(version.value) : undefined;
   const context = { ...folder, namespace, kubernetesVersion, renderer: options.renderer };
-  const objects: KubeObject[] = [];
+  const manifests: Manifest[] = [];
   for (const item of testFormat.read(root, 'manifests'))
-    objects.push(...(await readManifestItem(context, item)));
-  for (const path of options.manifests ?? []) objects.push(...(await readObjects(context, path)));
+    manifests.push(
+      ...(await readManifestItem(context, item)).map((manifest) => ({
+        ...manifest,
+        file: manifest.file || file,
+      })),
+    );
+  for (const path of options.manifests ?? []) manifests.push(...(await readManifests(context, path)));
+  if (options.isNewCluster) rejectMistakes(manifests);
+  const objects = manifests.map(({ object }) => object);
   const workloads = readWorkloads(root, namespace);
   for (const workload of options.isNewCluster ? workloads : []) requireWorkload(root, workload, objects);
   const isStrict = testFormat.read(root, 'strict') || options.isStrict === true;
@@ -120,6 +129,10 @@ async function readSetup(folder: TestFolder, root: YamlMap, options: ReadOptions
     skipsUnknownKinds: testFormat.read(root, 'skipUnknownKinds'),
     namespace,
     objects,
+    origins: indexOrigins(manifests, {
+      namespace,
+      folder: options.renderer?.workingDirectory ?? folder.path,
+    }),
     workloads,
     workload: workloads[0],
   };

@@ -5,7 +5,7 @@ import type { FailoverTest } from '../contract.js';
 import type { ObjectId } from '../evidence/contract.js';
 import { isSameObject } from '../evidence/records.js';
 
-export type Manifests = Pick<FailoverTest, 'objects' | 'namespace'>;
+export type Manifests = Pick<FailoverTest, 'objects' | 'namespace' | 'origins'>;
 
 interface Autoscaler {
   readonly id: ObjectId;

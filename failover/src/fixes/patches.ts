@@ -8,6 +8,7 @@ import { hiddenValue } from '@kubelab/telemetry/redaction';
 import { isRecord } from '@kubelab/world/helpers';
 import type { Patch } from '../contract.js';
 import type { Cause, Change } from '../diagnosis/contract.js';
+import { adviceFor } from '../install/origins.js';
 import { findAutoscaler, findManifest, type Manifests, withLiveObjects } from './objects.js';
 import { findHarm } from './safety.js';
 
@@ -78,7 +79,10 @@ export function buildPatches(
   for (const { changes } of causes) {
     if (checkSafety([...accepted, ...changes], application) === undefined) accepted.push(...changes);
   }
-  return mergeChanges(accepted, manifests);
+  return mergeChanges(accepted, manifests).map((patch) => {
+    const advice = adviceFor(patch, manifests.origins);
+    return advice === undefined ? patch : { ...patch, advice };
+  });
 }
 
 function mergeChanges(changes: readonly Change[], manifests: Manifests): Patch[] {

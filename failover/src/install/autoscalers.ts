@@ -1,6 +1,7 @@
 import type { KubeObject } from '@kubelab/api';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { FailoverTest } from '../contract.js';
+import { findAutoscaler, idOf } from '../fixes/objects.js';
 
 export function autoscalersOf(objects: readonly KubeObject[]): KubeObject[] {
   return objects.filter(({ kind }) => kind === 'HorizontalPodAutoscaler');
@@ -15,21 +16,17 @@ export function atMinimumScale(
   object: KubeObject,
   { objects, namespace, probesTiers }: Pick<FailoverTest, 'objects' | 'namespace' | 'probesTiers'>,
 ): KubeObject {
-  const withMinimum = (field: string, { spec }: KubeObject): KubeObject => ({
+  const withCount = (field: string, count: unknown): KubeObject => ({
     ...object,
-    spec: { ...propertiesOf(object.spec), [field]: valueAt(spec, 'minReplicas') || 1 },
+    spec: { ...propertiesOf(object.spec), [field]: count },
   });
   if (object.kind === 'HorizontalPodAutoscaler')
-    return probesTiers ? withMinimum('maxReplicas', object) : object;
+    return probesTiers ? withCount('maxReplicas', valueAt(object, 'spec', 'minReplicas') || 1) : object;
   const replicas = valueAt(object, 'spec', 'replicas');
   if (replicas !== undefined && !probesTiers) return object;
   // An autoscaler ignores a workload that is scaled to zero.
   if (!object.apiVersion.startsWith('apps/') || replicas === 0) return object;
-  const autoscaler = autoscalersOf(objects).find(
-    ({ metadata, spec }) =>
-      (metadata.namespace || namespace) === (object.metadata.namespace || namespace) &&
-      valueAt(spec, 'scaleTargetRef', 'kind') === object.kind &&
-      valueAt(spec, 'scaleTargetRef', 'name') === object.metadata.name,
-  );
-  return autoscaler === undefined ? object : withMinimum('replicas', autoscaler);
+  const manifests = { objects, namespace };
+  const autoscaler = findAutoscaler(manifests, idOf(manifests, object));
+  return autoscaler === undefined ? object : withCount('replicas', autoscaler.min);
 }

@@ -10,7 +10,7 @@ import type { StoreAccess } from '../host.js';
 import { isSetupError, type Session } from '../session.js';
 import { imagesOf, normalizeImageName, similarImages } from './image-names.js';
 import { LocalImages } from './local-images.js';
-import { runTool, ToolError, usesWrapper } from './user-tools.js';
+import { runTool, ToolError } from './user-tools.js';
 
 export class TestImages {
   readonly #session: Session;
@@ -92,14 +92,12 @@ export class TestImages {
       await this.#localImages.withProgress(`pulling image ${name}`, () => this.#pullWithLogin(name));
       this.#pulledImages.add(name);
     } catch (error) {
-      if (!(error instanceof UsageError || error instanceof ToolError)) throw error;
-      // Strip the advice from the registry client's message, because it applies only to a long-lived cluster.
-      throw await this.#unavailableError(name, error.message.replace(/; without a network.*/, ''));
+      if (!(error instanceof UsageError)) throw error;
+      throw await this.#unavailableError(name, error.message);
     }
   }
 
   async #pullWithLogin(name: string): Promise<void> {
-    const { host, signal } = this.#session;
     const credentials = await this.#session.access.readCredentials(parseReference(name));
     // Pin a private image. Otherwise, with imagePullPolicy Always, the kubelet would contact the registry
     // again without credentials.
@@ -108,15 +106,30 @@ export class TestImages {
       await this.#store.use((images) => images.pull(name, credentials, { pin }));
       if (pin) this.#localImages.pinnedImages.add(name);
     } catch (error) {
-      if (!(error instanceof UsageError && usesWrapper(host))) throw error;
-      // This command runs in a container that lacks the user's registry login, so let the host's Docker pull
-      // the image.
-      await runTool(host, { tool: 'docker-pull', parameters: [name], signal });
-      if (!(await this.#localImages.copyFromDockerOrPodman(name))) throw error;
+      if (!(error instanceof UsageError)) throw error;
+      // Strip the advice from the registry client's message, because it applies only to a long-lived cluster.
+      await this.#pullWithDocker(name, error.message.replace(/; without a network.*/, ''));
     }
   }
 
+  /** Docker can use logins that this command cannot: identity tokens and, in Compose, all of the host's. */
+  async #pullWithDocker(name: string, earlierFailure: string): Promise<void> {
+    const { host, signal } = this.#session;
+    try {
+      await runTool(host, { tool: 'docker-pull', parameters: [name], signal });
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error;
+      throw new UsageError(error.isInstalled ? `${earlierFailure}; ${error.message}` : earlierFailure);
+    }
+    if (!(await this.#localImages.copyFromDockerOrPodman(name))) throw new UsageError(earlierFailure);
+  }
+
   async #unavailableError(name: string, cause: string): Promise<UsageError> {
+    const [, platform] = /the image is for .*?(linux\/[\w/]+).*, this machine/.exec(cause) ?? [];
+    if (platform !== undefined)
+      return new UsageError(
+        `image ${name} is not available: ${cause}. Build it for this machine. With emulation, as in Docker Desktop, you can instead run: docker pull --platform ${platform} ${name}`,
+      );
     const builtInFolders = await this.#session.host.world.disk.list(
       this.#localImages.builtInImageFolder('kubelab'),
     );

@@ -37,7 +37,9 @@ export function ingressRoutes(objects: readonly KubeObject[]): IngressRoute[] {
         },
       ];
     };
-    const ruleRoutes = (ingress.spec?.rules ?? []).flatMap(({ host, http }) =>
+    // An empty list item in YAML is null.
+    const rules = (ingress.spec?.rules ?? []).filter(Boolean);
+    const ruleRoutes = rules.flatMap(({ host, http }) =>
       (http?.paths ?? []).flatMap(({ backend, path, pathType }) => toRoutes(backend, host, path, pathType)),
     );
     return [...ruleRoutes, ...toRoutes(ingress.spec?.defaultBackend)];

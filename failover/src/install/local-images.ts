@@ -81,6 +81,13 @@ export class LocalImages {
           await this.#store.use((images) => images.load(file, name)).finally(() => output.return(undefined));
         });
       } catch (error) {
+        // With the containerd image store, `docker save` can omit layers (moby/moby#49473).
+        if (error instanceof UsageError && error.message.includes(`${name} lacks `)) {
+          this.#session.warn(
+            `The local image ${name} is not used, because '${engine} save' omitted a part of it.`,
+          );
+          continue;
+        }
         if (!(error instanceof ToolError)) throw error;
         if (hasImage) throw new UsageError(error.message);
         if (/permission denied/i.test(error.message))

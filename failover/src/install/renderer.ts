@@ -1,8 +1,18 @@
+import { join } from 'node:path';
 import { kinds as builtInKinds, type KubeObject, oldestVersion } from '@kubelab/api';
 import { buildKustomization, createFileReader, KubectlError } from '@kubelab/kubectl';
+import { shellQuote } from '@kubelab/terminal';
 import { parseUserFile, UserFileError } from '@kubelab/world';
-import { type Chart, objectsToInstall, parseObjects, type Renderer } from '../file/manifests.js';
+import {
+  type Chart,
+  createNodeFinder,
+  parseRendered,
+  type Renderer,
+  toManifests,
+} from '../file/manifests.js';
 import type { TestHost } from '../host.js';
+import { kustomizationFile } from './manifest-source.js';
+import { locateTemplate, type Manifest, type Origin, standardInput } from './origins.js';
 import { runTool, type ToolCall, ToolError } from './user-tools.js';
 
 /**
@@ -10,24 +20,22 @@ import { runTool, type ToolCall, ToolError } from './user-tools.js';
  * planning and running the test use the same objects.
  */
 export function createRenderer(host: TestHost, versionFlag?: string): Renderer {
-  const renderCache = new Map<string, Promise<KubeObject[]>>();
-  const renderOnce = (key: string, render: () => Promise<KubeObject[]>): Promise<KubeObject[]> => {
+  const renderCache = new Map<string, Promise<Manifest[]>>();
+  const renderOnce = (key: string, render: () => Promise<Manifest[]>): Promise<Manifest[]> => {
     const result = renderCache.get(key) ?? render();
     renderCache.set(key, result);
     return result;
   };
   return {
-    readStandardInput: () =>
-      renderOnce('-', async () => parseUserFile('standard input', await host.readStdin(), parseObjects)),
+    workingDirectory: host.resolvePath('.'),
+    readStandardInput: () => renderOnce('-', async () => readOutput(host, await host.readStdin(), undefined)),
     renderKustomization: (path) => renderOnce(path, () => renderKustomization(host, path)),
     renderChart: (chart) => {
       const toolCall = buildHelmCall(
         chart,
         versionFlag ?? chart.kubernetesVersion ?? `1.${oldestVersion.minor}`,
       );
-      return renderOnce(JSON.stringify(toolCall), () =>
-        renderWithTool(host, toolCall, chart.path, 'cannot render the chart'),
-      );
+      return renderOnce(JSON.stringify(toolCall), () => renderChart(host, toolCall, chart.path));
     },
   };
 }
@@ -43,31 +51,82 @@ function buildHelmCall({ release, path, namespace, values, set }: Chart, version
   };
 }
 
-/**
- * Tries kubelab's built-in kustomize first. If that fails, for example on a field that it does not implement,
- * falls back to the user's `kubectl kustomize`.
- */
-async function renderKustomization(host: TestHost, path: string): Promise<KubeObject[]> {
-  const context = { readFiles: createFileReader(host.world.disk, (name) => name) };
+async function renderChart(host: TestHost, toolCall: ToolCall, chart: string): Promise<Manifest[]> {
   try {
-    return objectsToInstall(await buildKustomization({ context, warn: host.terminal.progress }, path), path);
+    return await readOutput(host, await runTool(host, toolCall), chart);
   } catch (error) {
-    if (!(error instanceof KubectlError)) throw error;
-    return renderWithTool(host, { tool: 'kustomize', parameters: [path] }, path, error.message);
+    if (!(error instanceof ToolError)) throw error;
+    const advice = error.message.includes('missing in charts/')
+      ? `\nTo download the subcharts, run: helm dependency build ${shellQuote(chart)}`
+      : '';
+    throw new UserFileError({ file: chart }, `cannot render the chart; ${error.message}${advice}`);
   }
 }
 
-async function renderWithTool(
+/** Reads a rendered chart or standard input. Helm names each document's template in a comment. */
+async function readOutput(
   host: TestHost,
-  toolCall: ToolCall,
-  file: string,
-  errorPrefix: string,
-): Promise<KubeObject[]> {
-  try {
-    return parseUserFile(`the rendered ${file}`, await runTool(host, toolCall), parseObjects);
-  } catch (error) {
-    throw error instanceof ToolError
-      ? new UserFileError({ file }, `${errorPrefix}; ${error.message}`)
-      : error;
+  output: Uint8Array,
+  chart: string | undefined,
+): Promise<Manifest[]> {
+  const name = chart === undefined ? standardInput : `the rendered ${chart}`;
+  const { text, objects } = parseUserFile(name, output, (text) => ({ text, objects: parseRendered(text) }));
+  if (chart === undefined && objects.length === 0)
+    throw new UserFileError({ file: name }, 'there is no object');
+  const locate = async (source: string | undefined): Promise<Origin> => {
+    if (source === undefined) return { file: chart ?? standardInput, chart };
+    if (chart === undefined) return { file: source, chart: source.split('/')[0] };
+    return locateTemplate(host.world.disk, chart, source);
+  };
+  const manifests: Manifest[] = [];
+  for (const part of text.split(/^(?=---\r?\n# Source: )/m)) {
+    const origin = await locate(/^---\r?\n# Source: (.+)/.exec(part)?.[1]);
+    const checks = origin.chart ? { warn: host.terminal.progress } : { findNode: createNodeFinder(part) };
+    for (const { object } of toManifests(part === text ? objects : parseRendered(part), {
+      file: origin.file,
+      ...checks,
+    }))
+      manifests.push({ object, ...origin });
   }
+  return manifests;
+}
+
+async function renderKustomization(host: TestHost, path: string): Promise<Manifest[]> {
+  const file = join(
+    path,
+    (await host.world.disk.list(path)).find((name) => kustomizationFile.test(name)) ?? '',
+  );
+  try {
+    return toManifests(await runKustomize(host, path), { file });
+  } catch (error) {
+    if (error instanceof ToolError) throw new UserFileError({ file }, error.message);
+    if (!(error instanceof KubectlError)) throw error;
+    throw new UserFileError(
+      error.message.includes(file) ? {} : { file },
+      `${error.message}. If the kustomization is valid, install kubectl or kustomize`,
+    );
+  }
+}
+
+/**
+ * The built-in kustomize runs only if the user has neither program. kustomize also runs if kubectl fails,
+ * because kubectl often embeds an older version.
+ */
+async function runKustomize(host: TestHost, path: string): Promise<KubeObject[]> {
+  let failure: ToolError | undefined;
+  for (const tool of ['kustomize', 'kustomize-build'] as const) {
+    try {
+      return parseUserFile(
+        `the rendered ${path}`,
+        await runTool(host, { tool, parameters: [path] }),
+        parseRendered,
+      );
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error;
+      if (error.isInstalled) failure = error;
+    }
+  }
+  if (failure !== undefined) throw failure;
+  const context = { readFiles: createFileReader(host.world.disk, (name) => name) };
+  return buildKustomization({ context, warn: host.terminal.progress }, path);
 }

@@ -2,12 +2,14 @@ import { type ContainerStateWaiting, type Pod, podKind } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import { hooksOf } from '../file/manifests.js';
 import { pollMs, pollUntilClear, type Session } from '../session.js';
+import { type Blocker, findBlockers } from './blockers.js';
 import type { TestImages } from './images.js';
 import { containersOf, isWorkload, podTemplateOf, titleOf } from './objects.js';
 
 /** The most time that pulling and unpacking images may add to the setup timeout. */
 const imageWaitMsMax = 30 * 60_000;
 const pollMsMin = 100;
+const blockerCheckIntervalMs = 3_000;
 
 /** Polls often at first, because a pod with a cached image can be ready within a second. */
 const intervalMsAfter = (waitedMs: number): number => Math.min(pollMs, Math.max(pollMsMin, waitedMs / 10));
@@ -15,7 +17,7 @@ const intervalMsAfter = (waitedMs: number): number => Math.min(pollMs, Math.max(
 /**
  * Waits for a setup step of a failover test. `findObstacle` returns what is not ready yet, or undefined when
  * the step is done. Time spent pulling and unpacking images does not count towards the timeout, and an
- * unavailable image fails the wait. Rejects with UsageError.
+ * unavailable image or a permanent blocker fails the wait. Rejects with UsageError.
  */
 export async function awaitSetup(
   session: Session,
@@ -26,9 +28,17 @@ export async function awaitSetup(
   const timeoutMs = session.test.setupTimeoutMs ?? session.test.timeoutMs;
   let remainingMs = timeoutMs;
   let checkedAtMs = clock.monotonicMs();
+  let blockers: readonly Blocker[] = [];
+  let blockersCheckedAtMs = checkedAtMs;
   const check = async (): Promise<string | undefined> => {
     const obstacle = await findObstacle();
     if (obstacle === undefined) return undefined;
+    if (clock.monotonicMs() - blockersCheckedAtMs >= blockerCheckIntervalMs) {
+      const earlierBlockers = blockers;
+      blockers = await findBlockers(session, obstacle);
+      blockersCheckedAtMs = clock.monotonicMs();
+      rejectConfirmed(blockers, earlierBlockers);
+    }
     const waitingStates = await listWaitingContainers(session, obstacle);
     const imageTransfer = waitingStates.find(({ message = '' }) =>
       /^(Still pulling|Unpacking) image/.test(message),
@@ -36,7 +46,7 @@ export async function awaitSetup(
     if (imageTransfer === undefined) remainingMs -= clock.monotonicMs() - checkedAtMs;
     for (const state of waitingStates) await images.handleWaitingState(state.image, state);
     checkedAtMs = clock.monotonicMs();
-    if (remainingMs <= 0) throw notReadyError(obstacle);
+    if (remainingMs <= 0) throw notReadyError(obstacle, blockers);
     return imageTransfer?.message ?? obstacle;
   };
   const startedAtMs = checkedAtMs;
@@ -46,14 +56,22 @@ export async function awaitSetup(
     const nowMs = clock.monotonicMs();
     // Enforce the timeout here too, because `check` never completes while the API is unavailable.
     if (nowMs - checkedAtMs >= remainingMs || nowMs - startedAtMs >= timeoutMs + imageWaitMsMax)
-      throw notReadyError(obstacle);
+      throw notReadyError(obstacle, blockers);
   }
 }
 
-function notReadyError(obstacle: string): UsageError {
-  return new UsageError(
-    `the application did not become ready: ${obstacle}. If it needs more time, set setupTimeout`,
-  );
+/** A blocker must be seen twice, because a Job can create an object and complete during one check. */
+function rejectConfirmed(blockers: readonly Blocker[], earlierBlockers: readonly Blocker[]): void {
+  const permanentTexts = (list: readonly Blocker[]): string[] =>
+    list.filter(({ isPermanent }) => isPermanent).map(({ text }) => text);
+  const texts = permanentTexts(blockers);
+  if (permanentTexts(earlierBlockers).some((text) => texts.includes(text)))
+    throw new UsageError(['the application cannot start:', ...texts].join('\n  '));
+}
+
+function notReadyError(obstacle: string, blockers: readonly Blocker[]): UsageError {
+  const problem = `the application did not become ready: ${obstacle}. If it needs more time, set setupTimeout`;
+  return new UsageError([problem, ...blockers.map(({ text }) => text)].join('\n  '));
 }
 
 /**

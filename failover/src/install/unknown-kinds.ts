@@ -28,22 +28,27 @@ export function requireKnownKinds(test: FailoverTest): void {
   for (const object of objectsWithoutCrd(test.objects)) requireSkippable(test, object);
 }
 
-/**
- * Throws UsageError unless the object is a custom resource and the test sets `skipUnknownKinds`. A misspelled
- * or removed built-in kind fails on Kubernetes too.
- */
+/** Throws UsageError unless the object is a custom resource and the test sets `skipUnknownKinds`. */
 export function requireSkippable({ skipsUnknownKinds }: FailoverTest, object: KubeObject): void {
-  const group = groupOf(object);
-  const problem = `${titleOf(object)}: no matches for kind "${object.kind}" in version "${object.apiVersion}"`;
-  if (!group.includes('.') || builtInKinds.some((info) => info.group === group)) {
-    const servedKind = builtInKinds.find(({ kind }) => kind === object.kind);
-    const apiVersion = [servedKind?.group, servedKind?.version].filter(Boolean).join('/');
-    throw new UsageError(`${problem}; ${servedKind ? `use ${apiVersion}` : 'correct or remove the object'}`);
-  }
+  const mistake = describeInvalidType(object);
+  if (mistake !== undefined) throw new UsageError(`${titleOf(object)}: ${mistake}`);
   if (!skipsUnknownKinds)
     throw new UsageError(
-      `${problem}; add its CRD to manifests, remove the object, or set skipUnknownKinds: true`,
+      `${titleOf(object)}: ${noMatchText(object)}; add its CRD to manifests, remove the object, or set skipUnknownKinds: true`,
     );
+}
+
+/** Describes an unknown kind that cannot be a custom resource, and so is misspelled or was removed. */
+export function describeInvalidType(object: KubeObject): string | undefined {
+  const group = groupOf(object);
+  if (group.includes('.') && !builtInKinds.some((info) => info.group === group)) return undefined;
+  const servedKind = builtInKinds.find(({ kind }) => kind === object.kind);
+  const apiVersion = [servedKind?.group, servedKind?.version].filter(Boolean).join('/');
+  return `${noMatchText(object)}; ${servedKind ? `use ${apiVersion}` : 'correct or remove the object'}`;
+}
+
+function noMatchText({ kind, apiVersion }: KubeObject): string {
+  return `no matches for kind "${kind}" in version "${apiVersion}"`;
 }
 
 function groupOf({ apiVersion }: KubeObject): string {

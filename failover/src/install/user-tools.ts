@@ -16,6 +16,7 @@ import type { TestHost } from '../host.js';
 export const toolCommands = {
   helm: 'helm template --include-crds --skip-tests --namespace=$3 --values=$4 --set=$5 --kube-version=$6 --api-versions=$7 -- $1 $2',
   kustomize: 'kubectl kustomize -- $1',
+  'kustomize-build': 'kustomize build -- $1',
   'docker-pull': 'docker pull --quiet -- $1',
   'docker-save': 'docker save -- $1',
   'podman-save': 'podman save -- $1',
@@ -34,18 +35,21 @@ export interface ToolCall {
 
 export class ToolError extends Error {
   override readonly name = 'ToolError';
+  readonly isInstalled: boolean;
 
   constructor({ tool }: ToolCall, code: number | null, stderr: string) {
     const [program, verb] = toolCommands[tool].split(' ');
-    const detail = stderr.trim().slice(-errorLengthMax) || `exit code ${code}`;
+    // Some builds of kubectl print errors as log records.
+    const detail =
+      stderr
+        .replace(/^E\d{4} .*"command failed" err=/m, '')
+        .trim()
+        .slice(-errorLengthMax) || `exit code ${code}`;
     super(
       code === notInstalledCode ? `${program} is not on your PATH` : `${program} ${verb} failed: ${detail}`,
     );
+    this.isInstalled = code !== notInstalledCode;
   }
-}
-
-export function usesWrapper({ env }: TestHost): boolean {
-  return env.KUBELAB_TOOLS !== undefined;
 }
 
 /** Yields the standard output. Throws ToolError. Only one call may run at a time. */

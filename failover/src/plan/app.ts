@@ -3,6 +3,7 @@
  * (the "plan") from an application's manifests or chart.
  */
 import { dirname, join } from 'node:path';
+import { toKebabCase } from '@kubelab/chaos';
 import { redactFreeText } from '@kubelab/telemetry/redaction';
 import { UsageError } from '@kubelab/terminal';
 import { exitCodes } from '../contract.js';
@@ -20,6 +21,8 @@ export interface AppFlags {
   /** Helm values, as with `helm --set`. */
   readonly set?: readonly string[];
   readonly namespace?: string;
+  /** The workloads whose downtime is accepted, such as `statefulset/db`. */
+  readonly allowDowntime?: readonly string[];
   /** The file in which the plan is saved, or '-' to print it. */
   readonly plan?: string;
   readonly manifests?: readonly string[];
@@ -48,6 +51,7 @@ export async function derivePlanSource(
       set,
       entries: entry,
       namespace,
+      allowDowntime: flags.allowDowntime,
       planFolder: dirname(path),
       workingDirectory,
     },
@@ -78,9 +82,9 @@ export async function writePlan(host: TestHost, flags: AppFlags, command: string
 
 /** The arguments that derive the same plan again. They appear in reports, so credentials are masked. */
 export function appArguments(flags: AppFlags): string[] {
-  return (['app', 'values', 'set', 'namespace', 'entry'] as const).flatMap((name) =>
+  return (['app', 'values', 'set', 'namespace', 'entry', 'allowDowntime'] as const).flatMap((name) =>
     [flags[name] ?? []]
       .flat()
-      .flatMap((value) => [`--${name}`, name === 'set' ? redactFreeText(value) : value]),
+      .flatMap((value) => [`--${toKebabCase(name)}`, name === 'set' ? redactFreeText(value) : value]),
   );
 }

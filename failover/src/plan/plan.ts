@@ -3,16 +3,19 @@
  * text like any other scenario.
  */
 import { dirname, relative } from 'node:path';
-import { deepEqual, type KubeObject } from '@kubelab/api';
+import type { KubeObject } from '@kubelab/api';
 import { readableYaml } from '@kubelab/api/readable-yaml';
-import { shellQuote, UsageError } from '@kubelab/terminal';
+import { UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
 import { exitCodes } from '../contract.js';
 import { entriesMax } from '../file/format.js';
-import { builtInKind, type ManifestContext, readObjects } from '../file/manifests.js';
+import { builtInKind, type ManifestContext, readManifests } from '../file/manifests.js';
 import type { ManifestSource } from '../install/manifest-source.js';
+import { rejectMistakes } from '../install/mistakes.js';
 import { isWorkload, titleOf, withDefaultNamespace } from '../install/objects.js';
 import { objectsWithoutCrd } from '../install/unknown-kinds.js';
+import { ambiguousSourceError, requireNoConflicts, type Source } from './conflicts.js';
+import { rejectCustomWorkloads } from './custom-workloads.js';
 import { chooseEntries, listEntryPoints } from './entry.js';
 import { buildProbe, buildProbePolicies } from './probe.js';
 import { findSources } from './sources.js';
@@ -35,30 +38,23 @@ export interface PlanRequest {
   /** The values of `--entry`, which select the Services or Ingresses that the probe calls. */
   readonly entries: readonly string[];
   readonly namespace?: string | undefined;
+  readonly allowDowntime?: readonly string[] | undefined;
   /** Paths in the plan are relative to `planFolder`, and those in messages to `workingDirectory`. */
   readonly planFolder: string;
   readonly workingDirectory: string;
 }
 
-interface Source extends ManifestSource {
-  readonly objects: readonly KubeObject[];
-}
-
 /** Rejects with UsageError, UserFileError or DiskError. */
 export async function derivePlan(context: ManifestContext, request: PlanRequest): Promise<string> {
-  const { sources: foundSources, patches, alternatives } = await findSources(context.disk, request.app);
-  if (alternatives.length > 0)
-    throw ambiguousSourceError('the folder has several overlays', alternatives, request);
-  const sources = await readSources({ ...context, namespace: request.namespace }, foundSources, request);
-  const selectedSources = sources.filter((source) => !isVariant(source, sources, request.app));
-  requireNoConflicts(selectedSources, request);
-  const manifestObjects = selectedSources.flatMap((source) => source.objects);
-  for (const path of request.manifests)
-    manifestObjects.push(...(await readObjects({ ...context, namespace: request.namespace }, path)));
-  const variants = sources.filter((source) => !selectedSources.includes(source)).map(({ path }) => path);
+  const { selectedSources, manifests, omittedPaths } = await readApplication(
+    { ...context, namespace: request.namespace },
+    request,
+  );
+  const manifestObjects = manifests.map(({ object }) => object);
   const namespace = request.namespace ?? chooseNamespace(manifestObjects, selectedSources);
   const objects = manifestObjects.map((object) => withDefaultNamespace(object, namespace));
   const backends = findBackends(objects);
+  if (backends.length === 0) rejectCustomWorkloads(manifests);
   const entries = chooseEntries(objects, backends, request.entries);
   const probes = entries.map((entry) => buildProbe(entry, namespace, entries.length === 1));
   const [firstProbe, ...also] = probes.slice(0, entriesMax);
@@ -89,6 +85,7 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
     ],
     ...(unknownObjects.length > 0 && { skipUnknownKinds: true }),
     workload: unique(workloads.map((workload) => formatWorkload(workload, namespace))),
+    ...(request.allowDowntime?.length && { allowDowntime: unique(request.allowDowntime) }),
     client: { ...firstProbe, timeout: probeTimeout, ...(also.length > 0 && { also }) },
   };
   const untestedWorkloads = runningWorkloads(objects).filter((workload) => !workloads.includes(workload));
@@ -100,12 +97,23 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
       untestedWorkloads.map(titleOf),
     ),
     formatComment('Skipped unless the cluster has their CRDs', unknownObjects.map(titleOf)),
-    formatComment(
-      'Not installed, because they are patches or variants',
-      [...patches, ...variants].map(toPlanPath),
-    ),
+    formatComment('Not installed, because they are patches or variants', omittedPaths.map(toPlanPath)),
     formatComment('Added so that the probe can connect', policies.map(titleOf)),
   ].join('');
+}
+
+async function readApplication(context: ManifestContext, request: PlanRequest) {
+  const { sources: foundSources, patches, alternatives } = await findSources(context.disk, request.app);
+  const overlays = alternatives.map((path) => [path]);
+  if (overlays.length > 0) throw ambiguousSourceError('the folder has several overlays', overlays, request);
+  const sources = await readSources(context, foundSources, request);
+  const selectedSources = sources.filter((source) => !isVariant(source, sources, request.app));
+  requireNoConflicts(selectedSources, request);
+  const manifests = selectedSources.flatMap((source) => source.manifests);
+  for (const path of request.manifests) manifests.push(...(await readManifests(context, path)));
+  rejectMistakes(manifests);
+  const variants = sources.filter((source) => !selectedSources.includes(source)).map(({ path }) => path);
+  return { selectedSources, manifests, omittedPaths: [...patches, ...variants] };
 }
 
 async function readSources(
@@ -123,7 +131,7 @@ async function readSources(
   const { values, set } = request;
   const sources: Source[] = [];
   for (const source of selectedSources)
-    sources.push({ ...source, objects: await readObjects(context, source.path, { values, set }) });
+    sources.push({ ...source, manifests: await readManifests(context, source.path, { values, set }) });
   return sources;
 }
 
@@ -134,32 +142,13 @@ async function readSources(
 function isVariant(source: Source, sources: readonly Source[], app: string): boolean {
   const isTopLevel = ({ type, path }: Source): boolean =>
     path === app || (type === 'file' && dirname(path) === app);
-  const workloadNames = ({ objects }: Source): string[] =>
-    objects
+  const workloadNames = ({ manifests }: Source): string[] =>
+    manifests
+      .map(({ object }) => object)
       .filter((object) => isWorkload(object) || object.kind.startsWith('Replica'))
       .map(({ metadata }) => metadata.name);
   const topLevelNames = sources.filter(isTopLevel).flatMap(workloadNames);
   return !isTopLevel(source) && workloadNames(source).some((name) => topLevelNames.includes(name));
-}
-
-/**
- * Throws if a workload has conflicting definitions. Within one source, only the same name in the same
- * namespace is a conflict.
- */
-function requireNoConflicts(sources: readonly Source[], request: PlanRequest): void {
-  const workloads = sources.flatMap(({ path, objects }) =>
-    objects.filter(isWorkload).map((object) => ({ path, object })),
-  );
-  for (const { path, object } of workloads) {
-    const conflicts = workloads.filter(
-      (other) => titleOf(other.object) === titleOf(object) && !deepEqual(other.object, object),
-    );
-    const problem = `${titleOf(object)} is defined more than once`;
-    if (conflicts.some((other) => other.path !== path))
-      throw ambiguousSourceError(problem, [path, ...conflicts.map((other) => other.path)], request);
-    if (conflicts.some((other) => other.object.metadata.namespace === object.metadata.namespace))
-      throw new UserFileError({ file: path }, `${problem}; pass only one version to --app`);
-  }
 }
 
 function formatWorkload({ kind, metadata }: KubeObject, namespace: string): string {
@@ -180,15 +169,6 @@ function chooseNamespace(objects: readonly KubeObject[], selectedSources: readon
     selectedSources.some(({ type }) => type === 'chart') ||
     objects.some((object) => builtInKind(object)?.namespaced && !object.metadata.namespace);
   return (!dependsOnDefault && objects.find(isWorkload)?.metadata.namespace) || 'default';
-}
-
-function ambiguousSourceError(
-  problem: string,
-  paths: readonly string[],
-  { workingDirectory }: PlanRequest,
-): UsageError {
-  const flags = paths.map((path) => `  --app ${shellQuote(relative(workingDirectory, path) || '.')}`);
-  return new UsageError([`${problem}; select one:`, ...unique(flags)].join('\n'), exitCodes.invalid);
 }
 
 function formatComment(label: string, items: readonly string[]): string {

@@ -11,6 +11,8 @@ const helperTimeoutMs = 120_000;
 const responseBytesMax = 64 * 1024;
 /** The user name with which a helper returns an OAuth refresh token instead of a password. */
 const identityTokenUser = '<token>';
+const identityTokenProblem =
+  "it has an identity token, which only 'docker pull' can use; kubelab's own pulls need a password or an access token";
 
 interface DockerConfig {
   readonly credsStore?: string;
@@ -48,7 +50,12 @@ async function readConfigCredentials(
   if (config === undefined) throw new UsageError(`${path} is not valid JSON; 'docker login' needs it, too`);
   const server = reference.registry === 'docker.io' ? dockerHub : reference.registry;
   const helper = config.credHelpers?.[server] || config.credsStore;
-  const [fileCredentials] = credentialsFor(reference, [{ '.dockerconfigjson': text }]);
+  const [storedLogin] = credentialsFor(reference, [{ '.dockerconfigjson': text }]);
+  // `az acr login` stores an identity token next to an empty password.
+  const isToken = storedLogin?.password === '' && text.includes('"identitytoken"');
+  if (isToken)
+    terminal.progress(`warning: the login for ${server} in ${path} is skipped: ${identityTokenProblem}`);
+  const fileCredentials = isToken ? undefined : storedLogin;
   if (helper === undefined || helper === '') return fileCredentials;
   const program = `docker-credential-${helper}`;
   try {
@@ -104,10 +111,7 @@ function parseHelperOutput(response: string, exitCode: number | null): Credentia
     parseObject(response) ?? {};
   if (typeof username !== 'string' || typeof password !== 'string')
     throw new Error('its output cannot be parsed');
-  if (username === identityTokenUser)
-    throw new Error(
-      'it has an identity token, which kubelab cannot use; log in with a password or an access token',
-    );
+  if (username === identityTokenUser) throw new Error(identityTokenProblem);
   return username === '' && password === '' ? undefined : { username, password };
 }
 

@@ -10,7 +10,7 @@ import type { StoreAccess } from '../host.js';
 import { isSetupError, type Session } from '../session.js';
 import { imagesOf, normalizeImageName, similarImages } from './image-names.js';
 import { LocalImages } from './local-images.js';
-import { runTool, ToolError } from './user-tools.js';
+import { runTool, ToolError, usesWrapper } from './user-tools.js';
 
 export class TestImages {
   readonly #session: Session;
@@ -119,7 +119,8 @@ export class TestImages {
       await runTool(host, { tool: 'docker-pull', parameters: [name], signal });
     } catch (error) {
       if (!(error instanceof ToolError)) throw error;
-      throw new UsageError(error.isInstalled ? `${earlierFailure}; ${error.message}` : earlierFailure);
+      // Outside Compose, Docker's error usually repeats the earlier one.
+      throw new UsageError(usesWrapper(host) ? `${earlierFailure}; ${error.message}` : earlierFailure);
     }
     if (!(await this.#localImages.copyFromDockerOrPodman(name))) throw new UsageError(earlierFailure);
   }

@@ -52,6 +52,10 @@ export class ToolError extends Error {
   }
 }
 
+export function usesWrapper({ env }: TestHost): boolean {
+  return env.KUBELAB_TOOLS !== undefined;
+}
+
 /** Yields the standard output. Throws ToolError. Only one call may run at a time. */
 export function streamTool(host: TestHost, toolCall: ToolCall): AsyncGenerator<Uint8Array> {
   const folder = host.env.KUBELAB_TOOLS;

@@ -181,7 +181,7 @@ export interface Downtime extends Period {
 
 /**
  * A time in which an allowed downtime explains the errors and stalls of one observer (rules/downtime.ts). It
- * ends at most 15 s after that downtime. It never excuses lost writes, a blocked operation, or a failure
+ * ends at most 60 s after that downtime. It never excuses lost writes, a blocked operation, or a failure
  * after the recovery.
  */
 export interface Excuse extends Period {
@@ -337,7 +337,7 @@ export interface TestReport {
   /** Why the test could not be completed. */
   readonly error?: string | undefined;
   readonly cases: readonly CaseResult[];
-  /** The report was written while the test ran. Its verdict is then `interrupted`. */
+  /** The test was still running or was interrupted, or a merge lacks a complete shard. */
   readonly incomplete?: boolean | undefined;
   readonly shard?: Shard | undefined;
   readonly fixes?: Fixes | undefined;

@@ -52,7 +52,8 @@ const freeze = makeHistory('unresponsive', { 'db-a': '0 ready' });
 const rows: [name: string, history: RowHistory, state: string, untilSecond: number, rule: string][] = [
   ['errors during the downtime', deletion, 'status 500', 40, ''],
   ['a stall during the downtime', freeze, 'stall', 135, ''],
-  ['a slow reconnection', deletion, 'status 500', 50, 'no-errors'],
+  ['a slow reconnection', deletion, 'status 500', 50, ''],
+  ['no reconnection within a minute', deletion, 'status 500', 95, 'no-errors'],
   ['no reconnection after a freeze', freeze, 'timeout', 200, 'stays-up'],
   [
     'an error in the observation period',
@@ -114,7 +115,7 @@ for (const [name, history, state, untilSecond, expected] of rows) {
   const violations = judgeOperations({
     ...history,
     operations: toOperations(states),
-    excuses: findExcuses(history, 'client'),
+    excuses: findExcuses(history, 'client', toOperations(states)),
     limits: {},
     allowsErrors: false,
   });
@@ -130,9 +131,9 @@ t.test('an allowance changes nothing outside the downtime and its margins', asyn
   const property = fc.property(anyStates, anySeconds, anySeconds, (states, from, duration) => {
     const history = makeHistory('planned', { 'db-a': `0 ready, ${from} down, ${from + duration} ready` });
     const isOutside = ({ timeMs }: Operation): boolean =>
-      timeMs / 1_000 < Math.max(10, from - 2.5) || timeMs / 1_000 > from + duration + 15;
+      timeMs / 1_000 < Math.max(10, from - 2.5) || timeMs / 1_000 > from + duration + 60;
     const operations = toOperations(states);
-    const judged = applyExcuses(operations, findExcuses(history, 'client'), history.endMs);
+    const judged = applyExcuses(operations, findExcuses(history, 'client', operations), history.endMs);
     return JSON.stringify(judged.filter(isOutside)) === JSON.stringify(operations.filter(isOutside));
   });
   t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 200 }));
@@ -238,4 +239,15 @@ t.test('allowances and limits name workloads and rows', async (t) => {
   );
   t.throws(() => build('expect: { outge: 1s }'), /no field 'outge'/);
   t.throws(() => build('expect: { drain.db: { outage: 1s } }'), /no drain row of its own/);
+});
+
+t.test("in a shared drain, the excuse ends with the client's recovery", async (t) => {
+  const operations = toOperations(
+    Array.from({ length: 200 }, (_, second) => (second === 20 || second === 38 ? 'status 502' : 'ok')),
+  );
+  const judged = applyExcuses(operations, findExcuses(drain, 'client', operations), drain.endMs);
+  t.strictSame(
+    judged.filter(({ outcome }) => outcome !== 'ok').map(({ timeMs }) => timeMs),
+    [38_000],
+  );
 });

@@ -110,12 +110,21 @@ t.test('--fail-fast starts no row after a failure', async (t) => {
 
 t.test('a job that does not start leaves its rows to the others', async (t) => {
   const { results, warnings } = await simulate(() => ({}), { jobs: 2, canStart: false });
-  t.strictSame([results.length, warnings], [6, ['Job 2 did not start: no memory']]);
+  t.strictSame([results.length, warnings], [6, ['The test continued without job 2: no memory']]);
 });
 
-t.test('an error in any job stops the test and removes the other clusters', async (t) => {
+t.test("a broken job's row runs in another job", async (t) => {
+  let failures = 0;
+  const { results, warnings } = await simulate((id) => {
+    if (id === 'crash.b' && failures++ === 0) throw new UsageError('chaos-0 is gone');
+    return {};
+  });
+  t.strictSame([results.length, warnings.length], [6, 1]);
+});
+
+t.test('an error in the first job stops the test and removes the other clusters', async (t) => {
   const outcome = await simulate((id) => {
-    if (id === 'crash.b') throw new UsageError('chaos-0 is gone');
+    if (id === 'crash.a') throw new UsageError('chaos-0 is gone');
     return {};
   });
   t.match(outcome, { error: { message: 'chaos-0 is gone' }, clusters: 1, isAborted: true });
@@ -137,6 +146,11 @@ t.test('only a failure without a known cause is attributed to a busy machine', a
   t.ok(repeats({ causes: [cause('unknown', 'unknown')] }));
   t.notOk(repeats({ causes: [cause('unknown', 'unknown')] }, false));
   t.ok(repeats({ causes: [overload] }, false));
+  const { figures } = makeRow('drain', true);
+  const withError = (message: string) => ({
+    figures: figures && { ...figures, errors: [{ message, count: 1 }] },
+  });
+  t.strictSame([repeats(withError('ECONNRESET')), repeats(withError('timeout'))], [false, true]);
   t.notOk(repeats({ causes: [overload, cause('single-replica', 'observed')] }));
   t.notOk(repeats({ causes: [overload], violations: [{ rule: 'keeps-data', text: '' }] }));
 });

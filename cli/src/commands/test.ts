@@ -4,9 +4,10 @@ import { timingsNames } from '@kubelab/world';
 import { type Command, Option } from 'commander';
 import type { NewClusterFlags } from '../actions/failover/in-new-cluster.js';
 import type { TestFlags } from '../actions/test-run/run.adapter.js';
+import { runFlags } from '../features/failover/run-flags.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { addClusterFlags } from '../flags/cluster-options.js';
-import { addFailoverOptions, appFlags, requireAppOrScenario, runFlags } from '../flags/failover-options.js';
+import { addFailoverOptions, appFlags, requireAppOrScenario } from '../flags/failover-options.js';
 import { examples, groupOptions } from '../flags/help.js';
 import { numberWithin } from '../host/option-values.js';
 

@@ -1,29 +1,10 @@
 import { UsageError } from '@kubelab/terminal';
-import { type Command, InvalidArgumentError } from 'commander';
+import type { Command } from 'commander';
+import { parseShard } from '../features/failover/run-flags.js';
 import { collectValues } from '../host/option-values.js';
 
 /** `--app`, followed by the flags that require it. */
 export const appFlags = ['app', 'entry', 'values', 'set', 'namespace', 'plan'];
-
-/** The other flags of `addFailoverOptions`. */
-export const runFlags = [
-  'strict',
-  'allowDowntime',
-  'only',
-  'lastFailed',
-  'shard',
-  'failFast',
-  'report',
-] as const;
-export const shardsMax = 1_000;
-
-function parseShard(text: string): { index: number; count: number } {
-  const [index = 0, count = 0] = /^(\d+)\/(\d+)$/.exec(text)?.slice(1).map(Number) ?? [];
-  if (index >= 1 && index <= count && count <= shardsMax) return { index, count };
-  throw new InvalidArgumentError(
-    `expected INDEX/COUNT, such as 1/4 to 4/4, with at most ${shardsMax} shards.`,
-  );
-}
 
 export function addFailoverOptions(command: Command): Command {
   return command

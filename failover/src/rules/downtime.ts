@@ -8,14 +8,18 @@
  *     db and all replicas of web   count
  *     only web                     count
  */
+
+import type { Operation } from '../client/log.js';
+import { healthyAfterMs, stallThresholdMs } from '../client/metrics.js';
 import type { Downtime, Excuse, FaultPeriod, Period } from '../contract.js';
 import { endpointPropagationMs, stateAt } from '../diagnosis/timeline.js';
 import type { PodRecord } from '../evidence/contract.js';
 import { type Call, clientName } from '../scope/contract.js';
+import { recoveryWindowMs } from './judge.js';
 import { includesTime, partsWhere } from './periods.js';
 
 /** Covers a caller's readiness probe with the default period, and the endpoint changes of both tiers. */
-const reconnectionMsMax = 15_000;
+const lateEffectsMs = 15_000;
 
 export interface Replica extends Pick<PodRecord, 'key' | 'node' | 'changes' | 'removedMs'> {
   readonly workload: string;
@@ -44,7 +48,11 @@ export function findAllowedDowntimes(history: RowHistory): Downtime[] {
 }
 
 /** `observer` is the client's name, or the workload of a direct probe. */
-export function findExcuses(history: RowHistory, observer: string): Excuse[] {
+export function findExcuses(
+  history: RowHistory,
+  observer: string,
+  operations: readonly Operation[],
+): Excuse[] {
   const { allowed, calls } = history;
   const requests = calls.filter(({ kind }) => kind === 'request');
   const entries =
@@ -71,7 +79,12 @@ export function findExcuses(history: RowHistory, observer: string): Excuse[] {
       (followers.length > 0 || !othersHit.some((workload) => dependencies.has(workload)));
     const allowances = allowedIn(impact, history)
       .filter(({ workload }) => dependencies.has(workload) || hasNoOtherExplanation)
-      .map((period) => withMargins(period, reconnectionMsMax));
+      .map((period) =>
+        withMargins(
+          period,
+          Math.max(reconnectionMs(operations, period), othersHit.length === 0 ? lateEffectsMs : 0),
+        ),
+      );
     const exclusions = othersDown
       .filter(({ workload }) => path.has(workload))
       .map((period) => withMargins(period, endpointPropagationMs));
@@ -90,6 +103,18 @@ export function findExcuses(history: RowHistory, observer: string): Excuse[] {
       ).map((period) => ({ ...period, coversRefusals })),
     );
   });
+}
+
+/** The time from the end of a downtime until the observer has been healthy for a while. */
+function reconnectionMs(operations: readonly Operation[], { toMs }: Period): number {
+  let healthySinceMs = toMs;
+  let previousMs = toMs;
+  for (const { timeMs, outcome } of operations.filter((operation) => operation.timeMs > toMs)) {
+    if (outcome !== 'ok' || timeMs - previousMs > stallThresholdMs) healthySinceMs = timeMs;
+    if (timeMs - healthySinceMs >= healthyAfterMs) return Math.min(timeMs - toMs, recoveryWindowMs);
+    previousMs = timeMs;
+  }
+  return recoveryWindowMs;
 }
 
 function allowedIn({ downtimes, hitWorkloads }: Impact, { allowed }: RowHistory): Downtime[] {

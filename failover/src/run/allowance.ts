@@ -1,3 +1,4 @@
+import type { Operation } from '../client/log.js';
 import type { Downtime, Excuse, FaultPeriod } from '../contract.js';
 import type { Recorder } from '../evidence/recorder.js';
 import { ownerOf } from '../evidence/records.js';
@@ -32,8 +33,8 @@ export class Allowance {
   }
 
   /** The findings do not include a fault that is still active. */
-  excusesFor(observer: string, activeFault?: FaultPeriod): Excuse[] {
-    return findExcuses(this.#readHistory(activeFault), observer);
+  excusesFor(observer: string, operations: readonly Operation[], activeFault?: FaultPeriod): Excuse[] {
+    return findExcuses(this.#readHistory(activeFault), observer, operations);
   }
 
   #readHistory(activeFault?: FaultPeriod): RowHistory {

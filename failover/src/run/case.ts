@@ -277,7 +277,7 @@ export class CaseRun {
     if (this.#probes === undefined || this.#findings.faults.length === 0) return;
     const recording = { ...this.#case, ...this.#findings, endMs: this.#probes.endedAtMs ?? this.#nowMs() };
     for (const [workload, log] of this.#probes.logs) {
-      const excuses = this.#allowance?.excusesFor(workload);
+      const excuses = this.#allowance?.excusesFor(workload, log.operations);
       this.direct.set(workload, judgeDirectProbe(log, { ...recording, excuses }));
       if (excuses?.length && judgeDirectProbe(log, recording).failures.length > 0)
         this.#needsAllowance = true;
@@ -313,7 +313,7 @@ export class CaseRun {
     // Discard the recovery time if the client never recovered, because its last operation may have succeeded
     // by chance.
     if (metrics !== null && neverRecovered) metrics = { ...metrics, recoveryMs: null };
-    const excuses = this.#allowance?.excusesFor(clientName);
+    const excuses = this.#allowance?.excusesFor(clientName, log.operations);
     this.#measurements = { excuses, figures: metrics, timeline: buildTimeline(log.operations, endedAtMs) };
     this.#gapsBetweenSuccesses = findGaps(log.operations, endedAtMs);
     if (!neverRecovered && !excuses?.length)

@@ -210,7 +210,7 @@ export class FaultPhase {
         ...this.#case,
         ...this.#findings,
         operations,
-        excuses: this.#allowance?.excusesFor(name),
+        excuses: this.#allowance?.excusesFor(name, operations),
         endMs: operations.at(-1)?.timeMs ?? 0,
       }).length > 0;
     return this.#session.test.isStrict && [...this.#observers].some(breaksRule);
@@ -221,7 +221,8 @@ export class FaultPhase {
     const observers = this.#disturbedObservers(sinceMs).filter(
       (name) => !this.#case.allowedDowntime?.includes(name),
     );
-    const isMasked = (name: string) => this.#allowance?.excusesFor(name).some(({ toMs }) => toMs > sinceMs);
+    const isMasked = (name: string) =>
+      this.#allowance?.excusesFor(name, this.#observers.get(name) ?? []).some(({ toMs }) => toMs > sinceMs);
     return observers.length > 0 && !observers.some(isMasked);
   }
 

@@ -124,7 +124,7 @@ async function waitForOutcome(
 function currentRecoveryState({ session, observers, allowance, period, limits }: Round) {
   const toMs = session.host.world.clock.nowMs();
   const states = [...observers].map(([name, operations]) => {
-    const excuses = allowance?.excusesFor(name, period) ?? [];
+    const excuses = allowance?.excusesFor(name, operations, period) ?? [];
     return recoveryState(applyExcuses(operations, excuses, toMs), { ...period, toMs }, { limits });
   });
   return (['pending', 'overdue'] as const).find((state) => states.includes(state)) ?? 'recovered';

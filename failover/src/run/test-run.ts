@@ -1,9 +1,11 @@
 import { readMachineLoad } from '@kubelab/supervisor/control';
 import { redactText } from '@kubelab/telemetry/redaction';
+import { valueAt } from '@kubelab/world/helpers';
 import type { CaseResult, FailoverTest, Fixes, Shard, TestCase, TestReport } from '../contract.js';
 import { EvidenceArchive } from '../evidence/archive.js';
 import { suggestFixes, tryFixes } from '../fixes/trial.js';
 import type { ClusterAccess } from '../host.js';
+import { podTemplateOf } from '../install/objects.js';
 import { requireKnownKinds } from '../install/unknown-kinds.js';
 import { rowProgressLines } from '../report/progress.js';
 import { reachLines } from '../report/scope.js';
@@ -32,7 +34,7 @@ interface RunOptions extends Pick<Session, 'host' | 'test' | 'signal' | 'progres
   readonly shard?: Pick<Shard, 'index' | 'count'> | undefined;
   readonly jobs?: {
     /** Called when the application runs in the first cluster, so that its size is known. */
-    count(): Promise<number>;
+    count(rows: { areIndependent: boolean }): Promise<number>;
     /** Starts another cluster, and removes it after `work`. */
     withCluster(output: Output, work: (access: ClusterAccess) => Promise<void>): Promise<void>;
   };
@@ -79,7 +81,10 @@ export class TestRun {
       if (this.#test.cases.length === 0)
         this.#warn('There are more shards than rows, so a shard has no rows.');
       else
-        await this.#withTestbed(await openCluster(this.#output.warn), 1, (testbed) => this.#runRows(testbed));
+        await this.#withTestbed(
+          { ...this.#output, access: await openCluster(this.#output.warn), setupName: 'setup' },
+          (testbed) => this.#runRows(testbed),
+        );
       const passed = this.#queue.results.filter(({ verdict }) => verdict === 'passed');
       return this.#buildReport(passed.length === this.#test.cases.length ? 'passed' : 'failed');
     } catch (error) {
@@ -89,7 +94,10 @@ export class TestRun {
     }
   }
 
-  #withTestbed(access: ClusterAccess, job: number, work: (testbed: Testbed) => Promise<void>): Promise<void> {
+  #withTestbed(
+    job: Output & { access: ClusterAccess; setupName: string },
+    work: (testbed: Testbed) => Promise<void>,
+  ): Promise<void> {
     const { logs, evidence } = this;
     const createContext = (session: Session): Testbed['context'] => {
       this.#survey ??= new Survey(session, () => {
@@ -106,12 +114,9 @@ export class TestRun {
         rerunCommandFor: (testCase) => this.#rerunCommand(testCase),
       };
     };
-    const setupName = job === 1 ? 'setup' : `setup-${job}`;
+
     const note = (text: string) => this.#notes.add(text);
-    return withTestbed(
-      { ...this.#options, ...this.#output, test: this.#test, access, setupName, createContext, note },
-      work,
-    );
+    return withTestbed({ ...this.#options, ...job, test: this.#test, createContext, note }, work);
   }
 
   async #runRows(testbed: Testbed): Promise<void> {
@@ -120,7 +125,15 @@ export class TestRun {
     const { cases, isStrict } = this.#test;
     const queue = this.#queue;
     this.#reinstalls = installation.isPerRow;
-    const count = Math.min(cases.length, (await jobs?.count()) ?? 1);
+    // Clusters on one machine share the directories of hostPath volumes.
+    const usesHost = this.#test.objects.some(
+      (object) =>
+        valueAt(object, 'spec', 'hostPath') ??
+        valueAt(object, 'spec', 'local') ??
+        podTemplateOf(object).spec?.volumes?.some(({ hostPath }) => hostPath),
+    );
+    const areIndependent = installation.isPerRow && !usesHost;
+    const count = Math.min(cases.length, (await jobs?.count({ areIndependent })) ?? 1);
     // Rows that share an installation may depend on the order that their scenario gives.
     if (installation.isPerRow || count > 1) queue.reorder(count);
     if (jobs && cases.length > 1) progress(`running ${cases.length} rows, ${count} at a time (--jobs)`);
@@ -128,13 +141,14 @@ export class TestRun {
       queue,
       isStrict,
       first: this.#jobOf(testbed),
-      others: Array.from(
-        { length: count - 1 },
-        (_, index) => async (work) =>
-          jobs?.withCluster(this.#output, (access) =>
-            this.#withTestbed(access, index + 2, (other) => work(this.#jobOf(other))),
+      others: Array.from({ length: count - 1 }, (_, index) => async (work, cancellation) => {
+        const output = { ...this.#output, signal: AbortSignal.any([this.#failure.signal, cancellation]) };
+        await jobs?.withCluster(output, (access) =>
+          this.#withTestbed({ ...output, access, setupName: `setup-${index + 2}` }, (other) =>
+            work(this.#jobOf(other)),
           ),
-      ),
+        );
+      }),
       surveyed: new Promise((resolve) => {
         this.#onSurveyed = resolve;
       }),
@@ -170,7 +184,8 @@ export class TestRun {
         if (attempt === undefined) return undefined;
         const { load = 0, cpus = 1 } = (await readMachineLoad(session.host.world)) ?? {};
         // The user's own steps may need the application's initial state.
-        const isRepeatable = session.test.isStrict && (row.name !== 'steps' || installation.isPerRow);
+        const isRepeatable =
+          session.test.isStrict && (installation.isPerRow || (row.name !== 'steps' && attempt.hasStarted));
         return {
           ...attempt,
           result: { ...attempt.result, ...(firstAttempt && { firstAttempt }) },

@@ -1,4 +1,4 @@
-/** Runs the rows of a queue on one or more clusters. A job is a cluster that takes rows until none is left. */
+/** Runs the rows of a queue in jobs. A job is a cluster that takes rows until none is left. */
 import { UsageError } from '@kubelab/terminal';
 import type { CaseResult, TestCase } from '../contract.js';
 import { isSetupError } from '../session.js';
@@ -22,8 +22,8 @@ export interface Schedule {
   readonly queue: RowQueue;
   readonly isStrict: boolean;
   readonly first: Job;
-  /** Each function starts another job, runs `work`, and removes the job's cluster. */
-  readonly others: readonly ((work: (job: Job) => Promise<void>) => Promise<void>)[];
+  /** Each function starts another job, runs `work`, and removes its cluster. `signal` cancels the start. */
+  readonly others: readonly ((work: (job: Job) => Promise<void>, signal: AbortSignal) => Promise<void>)[];
   /** Resolves when the first row has measured the call graph, which all other rows need. */
   readonly surveyed: Promise<void>;
   /** Makes all jobs reject soon. */
@@ -32,7 +32,10 @@ export interface Schedule {
   onResult(result: CaseResult, state: { isProvisional: boolean }): Promise<void>;
 }
 
-/** Settles only after the other jobs' clusters are gone. Rejects with the first error of any row. */
+/**
+ * Settles only after the other jobs' clusters are gone. A setup error in the first job ends the test. Any
+ * other job with such an error leaves its rows to the rest.
+ */
 export async function runJobs(schedule: Schedule): Promise<void> {
   const { queue, first, others } = schedule;
   const errors: unknown[] = [];
@@ -42,18 +45,26 @@ export async function runJobs(schedule: Schedule): Promise<void> {
     schedule.abort(error);
   };
   const firstRun = drain(schedule, first, () => queue.take()).catch(fail);
-  const otherRuns = others.map((withJob, index) =>
-    withJob(async (job) => {
+  const startingJobs = new Set<AbortController>();
+  const otherRuns = others.map((withJob, index) => {
+    const start = new AbortController();
+    startingJobs.add(start);
+    const work = async (job: Job): Promise<void> => {
+      startingJobs.delete(start);
       await Promise.race([schedule.surveyed, firstRun]);
-      await drain(schedule, job, () => queue.take()).catch(fail);
-    }).catch((error) => {
-      if (!isSetupError(error)) fail(error);
-      else if (errors.length === 0) schedule.warn(`Job ${index + 2} did not start: ${error.message}`);
-    }),
-  );
-  await Promise.all([firstRun, ...otherRuns]);
+      await drain(schedule, job, () => queue.take());
+    };
+    return withJob(work, start.signal).catch((error) => {
+      if (start.signal.aborted || errors.length > 0) return;
+      if (isSetupError(error)) schedule.warn(`The test continued without job ${index + 2}: ${error.message}`);
+      else fail(error);
+    });
+  });
+  await firstRun;
+  for (const start of startingJobs) start.abort();
+  await Promise.all(otherRuns);
   if (errors.length > 0) throw errors[0];
-  await drain(schedule, first, () => queue.takeRepeat());
+  await drain(schedule, first, () => queue.take() ?? queue.takeRepeat());
 }
 
 async function drain(schedule: Schedule, job: Job, take: () => TestCase | undefined): Promise<void> {
@@ -63,11 +74,14 @@ async function drain(schedule: Schedule, job: Job, take: () => TestCase | undefi
     const { id } = row;
     const isFirstRow = job === schedule.first && queue.results.length === 0;
     const firstAttempt = queue.results.find((result) => result.id === id);
-    const attempt = await job.run(row, firstAttempt);
-    if (attempt === undefined) {
-      queue.close();
-      break;
+    let attempt: Attempt | undefined;
+    try {
+      attempt = await job.run(row, firstAttempt);
+    } finally {
+      if (attempt === undefined && job === schedule.first) queue.close();
+      else if (attempt === undefined) queue.putBack(row);
     }
+    if (attempt === undefined) break;
     const { result } = attempt;
     const isProvisional = attempt.mayBeOverload && firstAttempt === undefined;
     queue.finish(row, result, { isProvisional });

@@ -56,6 +56,7 @@ export function mergeReports(unsorted: readonly [ShardReport, ...ShardReport[]])
     title,
     verdict: hasPassed ? 'passed' : failure,
     error: errors.join('; ') || undefined,
+    ...((missing.length > 0 || reports.some(({ incomplete }) => incomplete)) && { incomplete: true }),
     scope: mergeScopes(reports.flatMap(({ scope, cases: rows }) => (rows.length > 0 && scope) || [])),
     cases,
     fixes: mergeFixes(reports),

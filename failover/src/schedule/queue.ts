@@ -1,6 +1,6 @@
 /**
- * Hands out the rows of a test to its jobs, and collects their results. Each row is handed out once. A failure
- * that overload may explain is provisional: that row gets a second attempt when no other row runs.
+ * Hands out the rows of a test to its jobs, and collects their results. A failure that overload may explain
+ * is provisional: that row gets a second attempt when no other row runs.
  */
 import type { CaseResult, FailoverTest, TestCase } from '../contract.js';
 import { expectedDurationMs, orderRows } from './durations.js';
@@ -44,6 +44,12 @@ export class RowQueue {
 
   takeRepeat(): TestCase | undefined {
     return this.#start(this.#repeats);
+  }
+
+  /** Returns a row that its job could not run. */
+  putBack(row: TestCase): void {
+    this.#startTimesMs.delete(row);
+    this.#waiting.unshift(row);
   }
 
   /** Running rows can still finish. */

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { UsageError } from '@kubelab/terminal';
 import { exitCodes, type FailoverTest, type Shard, type TestCase } from '../contract.js';
-import { titleOf } from '../install/objects.js';
+import { containersOf, podTemplateOf, titleOf } from '../install/objects.js';
 import { balance, expectedDurationMs } from './durations.js';
 
 /** Starts the one sentence of a shard's scope that a merge removes. */
@@ -33,11 +33,13 @@ export function selectShard(
   const parts = balance(test.cases, count, (row) => expectedDurationMs(test, row)).map((part) =>
     part.map(idOf),
   );
-  // The objects' contents are left out, because a chart may generate other passwords in each job.
+  // The objects' other fields are left out, because a chart may generate other passwords in each job.
   const identity = [
     parts,
     test.title,
     test.isStrict,
+    test.cluster,
+    test.objects.map((object) => containersOf(podTemplateOf(object)).map(({ image }) => image)),
     test.client?.entries,
     test.objects.map(titleOf).sort(),
     test.cases.map(({ limits, allowedDowntime }) => [limits, allowedDowntime]),

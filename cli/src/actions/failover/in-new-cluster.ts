@@ -129,20 +129,21 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
 }
 
 async function createJobCounter(
-  { cluster, isStrict, cases }: FailoverTest,
+  { cluster, cases }: FailoverTest,
   { jobs, keep }: NewClusterFlags,
-): Promise<() => Promise<number>> {
+): Promise<(rows: { areIndependent: boolean }) => Promise<number>> {
   const exclusiveSetting = ['port', 'containerRuntimeEndpoint'].find((name) => cluster[name] !== undefined);
   if (exclusiveSetting !== undefined && (jobs ?? 1) > 1)
     throw new UsageError(
       `each job has its own cluster, so --jobs cannot be combined with the cluster setting ${exclusiveSetting}`,
       exitCodes.invalid,
     );
-  // Without the strict rules, rows share their data. --keep can show only one cluster.
-  if (jobs !== undefined || exclusiveSetting !== undefined || !isStrict || keep || cases.length === 1)
+  if (keep && (jobs ?? 1) > 1)
+    throw new UsageError('--keep keeps only one cluster; omit --jobs', exitCodes.invalid);
+  if (jobs !== undefined || exclusiveSetting !== undefined || keep || cases.length === 1)
     return async () => jobs ?? 1;
   const capacity = await measureCapacity();
-  return async () => countJobs(capacity, readFreeBytes());
+  return async ({ areIndependent }) => (areIndependent ? countJobs(capacity, readFreeBytes()) : 1);
 }
 
 async function readTest(host: CommandHost, flags: NewClusterFlags): Promise<FailoverTest> {

@@ -10,7 +10,7 @@ import {
 import { UsageError } from '@kubelab/terminal';
 import { clusterFlag } from '../../cluster/data-directory.js';
 import { accessCluster } from '../../features/failover/cluster-access.js';
-import { runFlags } from '../../flags/failover-options.js';
+import { runFlags } from '../../features/failover/run-flags.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withInterruptSignal } from '../../host/signals.adapter.js';
 import { isLabName, runScenario, type ScenarioOptions } from '../faults/scenario.js';

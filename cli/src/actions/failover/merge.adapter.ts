@@ -4,7 +4,7 @@ import { EvidenceArchive, exitCodes, mergeReports, reportFiles, type ShardReport
 import { UsageError } from '@kubelab/terminal';
 import { readUserFile } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
-import { shardsMax } from '../../flags/failover-options.js';
+import { shardsMax } from '../../features/failover/run-flags.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { rethrowWithExitCode } from './command.js';
 import { Publisher } from './publisher.js';

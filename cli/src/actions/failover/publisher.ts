@@ -11,6 +11,7 @@ export class Publisher {
   readonly #host: CommandHost;
   readonly #flags: FailoverFlags;
   readonly #folder: ReportFolder | undefined;
+  #canRemember = Promise.resolve(true);
 
   constructor(host: CommandHost, flags: FailoverFlags) {
     this.#host = host;
@@ -21,6 +22,7 @@ export class Publisher {
 
   /** Saves the report of a running test. If that fails, the test continues. */
   readonly update = async (report: TestReport, attachments: Attachments): Promise<void> => {
+    await this.#remember(report);
     await this.#folder
       ?.write(reportFiles(report, attachments))
       .catch(this.#warn('the report was not updated'));
@@ -28,9 +30,7 @@ export class Publisher {
 
   /** Returns the exit code. */
   async publish(report: TestReport, attachments: Attachments): Promise<number> {
-    await saveFailedRows(this.#host, this.#flags, report).catch(
-      this.#warn('--last-failed will not know this run'),
-    );
+    await this.#remember(report);
     return this.publishFiles(report, this.#folder ? reportFiles(report, attachments) : new Map());
   }
 
@@ -46,6 +46,20 @@ export class Publisher {
     await this.#folder?.write(files).catch(rethrowWithExitCode(exitCodes['setup-failed']));
     if (path !== undefined) terminal.progress(`Report: ${join(path, 'report.html')}`);
     return exitCodes[report.verdict];
+  }
+
+  /** Follows each row, because the process may be killed. Stops after the first error. */
+  #remember(report: TestReport): Promise<boolean> {
+    this.#canRemember = this.#canRemember.then(async (isPossible) => {
+      try {
+        if (isPossible) await saveFailedRows(this.#host, this.#flags, report);
+        return isPossible;
+      } catch (error) {
+        this.#warn('--last-failed will not know this run')(error);
+        return false;
+      }
+    });
+    return this.#canRemember;
   }
 
   #warn(text: string): (error: unknown) => void {

@@ -1,4 +1,4 @@
-/** Chooses the default of `--jobs` from the CPU time and memory that other programs and cgroup limits leave. */
+/** Chooses the default of `--jobs` from the CPU time and memory that are available to this process. */
 import { readFileSync } from 'node:fs';
 import { availableParallelism, cpus, freemem } from 'node:os';
 import { dirname, join } from 'node:path';

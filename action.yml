@@ -68,6 +68,10 @@ runs:
         esac
         while read -r line; do [ -z "$line" ] || args+=("$line"); done <<<"$INPUT_ARGS"
 
+        if [ -f "$INPUT_APP/Chart.yaml" ] && grep -qw missing <<<"$(helm dependency list -- "$INPUT_APP")"; then
+          helm dependency build -- "$INPUT_APP" || invalid "the chart's dependencies were not downloaded; run 'helm repo add' in an earlier step"
+        fi
+
         summary=$INPUT_REPORT/summary.md
         rm -f -- "$summary"
         code=0

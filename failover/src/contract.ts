@@ -136,7 +136,12 @@ export interface FailoverTest {
   readonly namespace: string;
   readonly objects: readonly KubeObject[];
   /** Where each object is defined, by `KIND/NAMESPACE/NAME`. */
-  readonly origins?: ReadonlyMap<string, { file: string; chart?: string | undefined }> | undefined;
+  readonly origins?:
+    | ReadonlyMap<
+        string,
+        { file: string; chart?: string | undefined; values?: Readonly<Record<string, string>> | undefined }
+      >
+    | undefined;
   readonly workloads: readonly ObjectName[];
   /** The first of `workloads`, which the client is assumed to call. */
   readonly workload: ObjectName | undefined;

@@ -29,7 +29,7 @@ export function withOverrides(test: FailoverTest, overrides: ClusterConfig): Fai
 export function buildStrictConfig(test: FailoverTest, machine: Machine): ClusterConfig {
   const config = test.cluster;
   const requestedNodes =
-    config.nodes ?? planNodes(podGroupsOf(test.objects), machine, minimumWorkerCount(test));
+    config.nodes ?? planNodes(podGroupsOf(test.objects, test.namespace), machine, minimumWorkerCount(test));
   const nodes = typeof requestedNodes === 'number' ? Array(requestedNodes).fill({}) : listOf(requestedNodes);
   if (
     test.client === undefined ||

@@ -1,12 +1,13 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { measureFailoverMs } from './cluster.js';
 import { BenchProject } from './containers/project.js';
 import { measureComposeWaits } from './containers/waits.js';
 import { cloneCommit, measureFirstStart } from './first-start.js';
+import { measureSeconds, runKubelab } from './images/commands.js';
 import { measureLibrary } from './library/main.js';
 import { describeMachine } from './machine.js';
 import { median } from './median.js';
@@ -27,7 +28,7 @@ interface Options {
   readonly root: string;
   readonly commit: string;
   readonly rounds: number;
-  /** A key of `benchmarks`, to run only that benchmark. Default: all benchmarks. */
+  /** A key of `benchmarks`, to run only that benchmark. Default: all except the slow `failover-test`. */
   readonly only: string | undefined;
   /** Builds each checkout's base image with its scripts/build-base.sh, for machines without a registry. */
   readonly buildsBase: boolean;
@@ -43,9 +44,12 @@ type Benchmark = (checkout: string, options: Options) => Promise<() => Promise<M
 const benchmarks: Readonly<Record<string, Benchmark>> = {
   'first-start': async (checkout) => async () => new Map(measureFirstStart(checkout)),
   processes: async (checkout) => {
-    execFileSync('npm', ['run', '--silent', 'build'], { cwd: checkout, stdio: ['ignore', 2, 2] });
-    await withCluster(checkout, () => sleep(warmUpMs));
+    await buildAndWarmUp(checkout);
     return () => measureProcesses(checkout);
+  },
+  'failover-test': async (checkout, { root }) => {
+    await buildAndWarmUp(checkout);
+    return () => measureFailoverTest(checkout, join(root, 'bench/three-tier'));
   },
   compose: async (checkout, { root, buildsBase }) => {
     const image = checkout === root ? 'kubelab/bench' : 'kubelab/bench-against';
@@ -63,7 +67,11 @@ function selectBenchmarks(only: string | undefined): Benchmark[] {
   const lacksDocker = only === undefined && spawnSync('docker', ['info']).status !== 0;
   if (lacksDocker) process.stderr.write('Compose is not measured, because no Docker engine responds.\n');
   return Object.entries(benchmarks)
-    .filter(([name]) => name === (only ?? name) && !(name === 'compose' && lacksDocker))
+    .filter(
+      ([name]) =>
+        (only === undefined ? name !== 'failover-test' : name === only) &&
+        !(name === 'compose' && lacksDocker),
+    )
     .map(([, benchmark]) => benchmark);
 }
 
@@ -101,6 +109,27 @@ export async function benchAgainst(options: Options): Promise<void> {
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+async function buildAndWarmUp(checkout: string): Promise<void> {
+  execFileSync('npm', ['run', '--silent', 'build'], { cwd: checkout, stdio: ['ignore', 2, 2] });
+  await withCluster(checkout, () => sleep(warmUpMs));
+}
+
+/** Rejects if a row fails, and then keeps the report. */
+async function measureFailoverTest(checkout: string, manifests: string): Promise<Metrics> {
+  const readCpuMs = () => cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys, 0);
+  const report = mkdtempSync(join(tmpdir(), 'kubelab-report-'));
+  const initialCpuMs = readCpuMs();
+  const seconds = await measureSeconds(() =>
+    runKubelab(checkout, ['test', '--app', manifests, '--report', report]),
+  );
+  process.stderr.write(`${checkout}: ${seconds.toFixed(0)} s\n`);
+  rmSync(report, { recursive: true });
+  return new Map([
+    ['kubelab test --app, s', seconds],
+    ["the machine's CPU time meanwhile, s", (readCpuMs() - initialCpuMs) / 1_000],
+  ]);
 }
 
 async function withCluster<T>(

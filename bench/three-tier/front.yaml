@@ -1,0 +1,42 @@
+apiVersion: v1
+kind: Service
+metadata: { name: front }
+spec:
+  selector: { app: front }
+  ports: [{ name: http, port: 80, targetPort: 8080 }]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: front }
+spec:
+  maxUnavailable: 1
+  selector: { matchLabels: { app: front } }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: front }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: front } }
+  template:
+    metadata: { labels: { app: front } }
+    spec:
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector: { matchLabels: { app: front } }
+          matchLabelKeys: [pod-template-hash]
+      volumes: [{ name: program, configMap: { name: program } }]
+      containers:
+        - name: front
+          image: kubelab/node
+          imagePullPolicy: IfNotPresent
+          args: [/program/server.mjs]
+          env: [{ name: BACKEND_URL, value: "http://api/" }, { name: TIMEOUT_MS, value: "1500" }]
+          ports: [{ containerPort: 8080 }]
+          volumeMounts: [{ name: program, mountPath: /program }]
+          readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2, timeoutSeconds: 2 }
+          livenessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 5, timeoutSeconds: 2 }
+          lifecycle: { preStop: { sleep: { seconds: 5 } } }

@@ -175,6 +175,11 @@ export class PodManager {
     return !isOwnWrite(pod, oldPod, this.#podStates.get(pod.metadata.uid ?? '')?.writtenVersion);
   }
 
+  /** A terminating pod occupies its worker, so a shorter grace period cannot wait for `reconcile`. */
+  updateGracePeriod(pod: Pod): void {
+    this.#stopper.updateGracePeriod(pod);
+  }
+
   /** Returns why a container is not running, for clients that request its log. */
   waitingReasonOf(uid: string, container: string): string | undefined {
     return this.#podStates.get(uid)?.containers.get(container)?.waiting?.reason;
@@ -436,7 +441,8 @@ export class PodManager {
         if (podState.hasReportedKilling !== true)
           this.#recordEvent(pod, 'Normal', 'Killing', `Stopping container ${run.name}`);
       podState.hasReportedKilling = true;
-      await this.#stopper.stopAll(pod, sandbox);
+      const latestPod = this.#options.pods.get(`${namespace}/${name}`) ?? pod;
+      await this.#stopper.terminate(latestPod.metadata.uid === uid ? latestPod : pod, sandbox);
       await this.#reporter.report(pod, podState, sandbox);
     }
     await this.#options.csi?.tearDown(`${namespace}/${name}`);

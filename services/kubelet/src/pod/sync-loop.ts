@@ -102,6 +102,7 @@ export class PodSyncLoop {
     this.#podInformer.addHandlers({
       changed: (pod, oldPod, trace) => {
         this.#recordStartLatency(pod, oldPod);
+        this.manager.updateGracePeriod(pod);
         if (this.manager.needsReconcile(pod, oldPod)) queue.add(keyOf(pod), trace);
       },
       deleted: (pod, trace) => {

@@ -246,6 +246,23 @@ t.test('preStop uses up the grace period, but at least two seconds are left', as
   kubelet.stop();
 });
 
+t.test('a second deletion shortens the grace period, even during the preStop hook', async (t) => {
+  const kubelet = virtualKubelet();
+  kubelet.addPod('web', {
+    containers: [createContainer({ lifecycle: { preStop: { sleep: { seconds: 20 } } } })],
+  });
+  await kubelet.advanceTime(1_000);
+  for (const graceSeconds of [30, 30, 3]) {
+    t.notMatch(kubelet.runtime.calls.join(), ' stop ');
+    kubelet.deletePod('web', graceSeconds);
+    await kubelet.advanceTime(4_000);
+  }
+  t.match(kubelet.runtime.calls.join(), ' stop main_0 3000');
+  t.equal(kubelet.pod('web'), undefined);
+  await kubelet.advanceTime(30_000);
+  kubelet.stop();
+});
+
 t.test('activeDeadlineSeconds terminates a pod permanently', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.addPod('late', { activeDeadlineSeconds: 5 });

@@ -25,9 +25,37 @@ export interface PodStopperDependencies {
 /** Stops containers: preStop hook, SIGTERM, then SIGKILL, within a grace period. */
 export class PodStopper {
   readonly #dependencies: PodStopperDependencies;
+  /** For each pod in `terminate`, by UID, the function that receives the pod's current grace period. */
+  readonly #graceListeners = new Map<string | undefined, (graceMs: number) => void>();
 
   constructor(dependencies: PodStopperDependencies) {
     this.#dependencies = dependencies;
+  }
+
+  /**
+   * Stops the containers of a deleted pod. If another deletion shortens the grace period, all containers are
+   * stopped within the new period, without waiting for their preStop hooks.
+   */
+  async terminate(pod: Pod, sandbox: PodSandbox): Promise<void> {
+    const { runtime } = this.#dependencies;
+    const stopWithin = async (timeoutMs: number): Promise<void> => {
+      const runs = await runtime.ListContainers(sandbox.id);
+      const running = runs.filter(({ state }) => state === 'CONTAINER_RUNNING');
+      await Promise.all(running.map(({ id }) => runtime.StopContainer(id, timeoutMs)));
+    };
+    let shortestGraceMs = graceMsOf(pod);
+    await new Promise<void>((resolve, reject) => {
+      this.#graceListeners.set(pod.metadata.uid, (graceMs) => {
+        if (graceMs >= shortestGraceMs) return;
+        shortestGraceMs = graceMs;
+        stopWithin(Math.max(remainingGraceMinMs, graceMs)).then(resolve, reject);
+      });
+      this.stopAll(pod, sandbox).then(resolve, reject);
+    }).finally(() => this.#graceListeners.delete(pod.metadata.uid));
+  }
+
+  updateGracePeriod(pod: Pod): void {
+    this.#graceListeners.get(pod.metadata.uid)?.(graceMsOf(pod));
   }
 
   /**

@@ -19,6 +19,8 @@ import { killTimeoutMs } from './sandbox.js';
 import { singleIdMessage } from './user.js';
 
 const stopPollMs = 20;
+/** A container that does not exit at once may take its whole grace period, so the checks slow down. */
+const stopPollMsMax = 100;
 const logLinesMax = 20;
 /** The errors of setuid and chown in a user namespace with a single id. */
 const idErrorPattern = /invalid argument|operation not permitted/i;
@@ -45,9 +47,9 @@ export async function stopContainer(
   // Process 1 of a pid namespace only receives signals that it handles (pid_namespaces(7)). If it has no
   // handler for the stop signal, it runs until SIGKILL.
   if (timeoutMs > 0 && initProcess !== undefined) sendStopSignal(initProcess.pid, bundle?.stopSignal ?? '');
-  while (timeoutMs > 0 && world.clock.monotonicMs() < graceDeadlineMs) {
+  for (let delayMs = stopPollMs; world.clock.monotonicMs() < graceDeadlineMs; delayMs *= 1.25) {
     if (!(await isRunning())) return;
-    await world.timers.sleep(stopPollMs);
+    await world.timers.sleep(Math.min(delayMs, stopPollMsMax));
   }
   if (initProcess !== undefined) await world.processes.signal(initProcess, 'SIGKILL');
   const killDeadlineMs = world.clock.monotonicMs() + killTimeoutMs;

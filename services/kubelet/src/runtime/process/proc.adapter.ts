@@ -30,7 +30,7 @@ export async function readProcessTable(): Promise<ProcessRow[] | undefined> {
   const rows: ProcessRow[] = [];
   for (let batchStart = 0; batchStart < pids.length; batchStart += batchSize) {
     for (const pid of pids.slice(batchStart, batchStart + batchSize)) {
-      const row = parseStat(readStat(pid));
+      const row = parseStat(readProcFile(pid, 'stat'));
       if (row !== undefined) rows.push(row);
     }
     await setImmediate();
@@ -39,9 +39,9 @@ export async function readProcessTable(): Promise<ProcessRow[] | undefined> {
 }
 
 /** Returns '' for a process that has exited. */
-function readStat(pid: string): string {
+function readProcFile(pid: string | number, name: string): string {
   try {
-    return readFileSync(`/proc/${pid}/stat`, 'utf8');
+    return readFileSync(`/proc/${pid}/${name}`, 'utf8');
   } catch {
     return '';
   }
@@ -55,11 +55,9 @@ function readStat(pid: string): string {
 export async function readAnonymousBytes(pids: readonly number[]): Promise<number> {
   let pages = 0;
   for (let batchStart = 0; batchStart < pids.length; batchStart += batchSize) {
-    const texts = pids
-      .slice(batchStart, batchStart + batchSize)
-      .map((pid) => readFile(`/proc/${pid}/statm`, 'utf8').catch(() => ''));
-    for (const text of await Promise.all(texts)) {
-      const [, residentPages = 0, sharedPages = 0] = text.split(' ').map(Number);
+    if (batchStart > 0) await setImmediate();
+    for (const pid of pids.slice(batchStart, batchStart + batchSize)) {
+      const [, residentPages = 0, sharedPages = 0] = readProcFile(pid, 'statm').split(' ').map(Number);
       pages += Math.max(0, residentPages - sharedPages);
     }
   }

@@ -43,6 +43,8 @@ export class NftablesWatch {
   /** Watches an existing table, and calls `onLost` if another program removes it. */
   watch(table: string, onLost: () => void): void {
     if (this.#isStopped) return;
+    // The monitor's report is ignored if the table was removed just before this call.
+    if (this.#monitor !== undefined && !this.#tables.has(table)) this.#checkSoon(checkDelayMs);
     this.#tables.set(table, onLost);
     this.#monitor ??= this.#startMonitor();
   }
@@ -77,8 +79,8 @@ export class NftablesWatch {
         workingDirectory: '/',
         detached: true,
         lifeline: true,
-        notice: () => {
-          this.#checkSoon(checkDelayMs);
+        notice: (text) => {
+          if (this.#mayConcernWatchedTable(text)) this.#checkSoon(checkDelayMs);
           return false;
         },
       });
@@ -89,6 +91,12 @@ export class NftablesWatch {
       log.warn({ error }, 'removed nftables rules are noticed only at the next change');
       return undefined;
     }
+  }
+
+  /** All nodes of a machine see each other's tables. Any unknown or partial line counts as relevant. */
+  #mayConcernWatchedTable(text: string): boolean {
+    const keepIfWatched = (line: string, table: string) => (this.#tables.has(table) ? line : '');
+    return text.replaceAll(/^(?:add|delete) table (\S+ \S+)\n/gm, keepIfWatched) !== '';
   }
 
   async #restartAfterExit(child: ChildProcess): Promise<void> {

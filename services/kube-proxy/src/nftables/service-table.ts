@@ -33,9 +33,10 @@ const masqueradeMark = '0x4000';
 const setMasqueradeMark = `meta mark set meta mark or ${masqueradeMark}`;
 /**
  * The options of the maps in `withPinnedHandshakes`. The timeout covers Linux's SYN retransmissions, which
- * last about 130 s. Connections beyond the size limit work, but are not pinned.
+ * last about 130 s. Connections beyond the kernel's default limit of 65,535 work, but are not pinned. An
+ * explicit `size` would allocate the whole hash table, which the kernel then scans every second.
  */
-const handshakeLimits = 'flags dynamic,timeout; timeout 135s; size 65535;';
+const handshakeLimits = 'flags dynamic,timeout; timeout 135s;';
 const nodePortMapType = 'inet_proto . inet_service : verdict';
 
 /** How nftables names an IP family. */

@@ -11,8 +11,8 @@ export interface TableChange {
   /** Input of `nft -f` that changes the rules in one transaction. Empty if nothing changes. */
   readonly apply: string;
   /**
-   * Removes chains and sets that are no longer used. It must run after `apply`, because kernels before 6.2
-   * cannot delete a chain in the same transaction as the last reference to it.
+   * Removes chains and sets that are no longer used. Kernels before 6.2 need it to run after `apply`, because
+   * they cannot delete a chain in the same transaction as the last reference to it.
    */
   readonly cleanUp: string;
 }

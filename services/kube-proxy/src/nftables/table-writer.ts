@@ -2,7 +2,7 @@ import type { NftablesWatch } from '@kubelab/component';
 import type { World } from '@kubelab/world';
 import { runNetworkCommand } from './command.js';
 import type { NftTable } from './table.js';
-import { diffTables } from './table-change.js';
+import { diffTables, type TableChange } from './table-change.js';
 
 /**
  * Notifies the owner of a table when another program has removed it. The next write() recreates the whole
@@ -23,6 +23,7 @@ export class TableWriter {
   #isKnownAbsent = false;
   /** Another process has removed the table, perhaps while it was being changed. */
   #wasRemovedExternally = false;
+  #needsSeparateCleanUp = false;
 
   /** `tableName` is the address family and the name, such as `ip kube-proxy`. */
   constructor(world: World, tableName: string, watcher?: RemovalWatcher) {
@@ -57,15 +58,27 @@ export class TableWriter {
   async #update(desiredTable: NftTable): Promise<void> {
     if (this.#wasRemovedExternally) this.#appliedTable = undefined;
     this.#wasRemovedExternally = false;
-    const { apply, cleanUp } = diffTables(this.#tableName, this.#appliedTable, desiredTable);
-    if (apply !== '') await this.#runNft(apply);
+    await this.#commit(diffTables(this.#tableName, this.#appliedTable, desiredTable));
     this.#isKnownAbsent = false;
-    if (cleanUp !== '') await this.#runNft(cleanUp);
     this.#appliedTable = desiredTable;
     this.#watcher?.watch?.watch(this.#tableName, () => {
       this.#wasRemovedExternally = true;
       this.#watcher?.onRemoved();
     });
+  }
+
+  /** Prefers a single transaction, because each run of `nft` first loads all tables of the machine. */
+  async #commit({ apply, cleanUp }: TableChange): Promise<void> {
+    const transactions = [apply, cleanUp].filter((commands) => commands !== '');
+    if (transactions.length > 1 && !this.#needsSeparateCleanUp) {
+      try {
+        return await this.#runNft(transactions.join('\n'));
+      } catch {
+        // A rejected transaction changes nothing. Any cause other than an old kernel recurs below.
+        this.#needsSeparateCleanUp = true;
+      }
+    }
+    for (const commands of transactions) await this.#runNft(commands);
   }
 
   async #runNft(commands: string): Promise<void> {

@@ -56,26 +56,13 @@ export function createSupervisorControl(
   const client = dialWire(context, { addresses: [options.address], tls: options.tls, to: 'supervisor' });
   const callSupervisor = async (method: string, head: object) =>
     (await client.request(method, { head, payload: noBytes }, { deadlineMs })).head;
-  let pendingStatus: Promise<unknown> | undefined;
-  /** The supervisor queries every component for its status, so concurrent calls share one request. */
-  const fetchStatus = () => {
-    pendingStatus ??= callSupervisor('supervisor.status', {}).finally(() => {
-      pendingStatus = undefined;
-    });
-    return pendingStatus;
-  };
   /** Sends an action to the supervisor, and returns the state that the process had before. */
   const sendAction = async (
     action: string,
     request: ProcessRequest & { readonly podsOnly?: true },
   ): Promise<unknown> => {
-    try {
-      const { states } = propertiesOf(await callSupervisor('supervisor.control', { action, ...request }));
-      return Array.isArray(states) ? states[0] : undefined;
-    } finally {
-      // A status request from before the action must not serve later callers.
-      pendingStatus = undefined;
-    }
+    const { states } = propertiesOf(await callSupervisor('supervisor.control', { action, ...request }));
+    return Array.isArray(states) ? states[0] : undefined;
   };
   const runAction = async (...request: Parameters<typeof sendAction>): Promise<void> =>
     void (await sendAction(...request));
@@ -84,7 +71,7 @@ export function createSupervisorControl(
    */
   const pendingRenewals = new Map<string, Promise<void>>();
   const fetchComponentStatus = async (name: string) => {
-    const response = await fetchStatus();
+    const response = await callSupervisor('supervisor.status', { name });
     const components: unknown[] =
       isRecord(response) && Array.isArray(response.components) ? response.components : [];
     const componentStatus = components.filter(isRecord).find((component) => component.name === name);

@@ -89,7 +89,8 @@ export interface SupervisedCluster {
    * depend on it then restart themselves.
    */
   readonly setVersion?: ((version: KubernetesVersion) => Promise<void>) | undefined;
-  status(): Promise<ClusterStatus>;
+  /** With `name`, the status may omit all other components, which saves a request to each. */
+  status(name?: string): Promise<ClusterStatus>;
   /** Whether a component is known not to run. A component that is only slow is not down. */
   isDown?(name: string): Promise<boolean>;
   /** Returns the status when the number of ready components differs from `ready`, or after a second. */
@@ -110,7 +111,7 @@ export interface SupervisedCluster {
  * -> response.
  */
 export const supervisorMethods = {
-  /** {} -> ClusterStatus */
+  /** { name? } -> ClusterStatus */
   status: 'supervisor.status',
   /** { name } -> boolean. See SupervisedCluster.isDown(). */
   isDown: 'supervisor.isDown',

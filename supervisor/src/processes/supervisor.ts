@@ -79,8 +79,8 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     resolveDone = resolve;
   });
 
-  const getStatus = async () => {
-    const currentStatus = await queryClusterStatus(processes, prober);
+  const getStatus = async (name?: string) => {
+    const currentStatus = await queryClusterStatus(processes, prober, name);
     const { pidNamespace } = options;
     return pidNamespace === undefined ? currentStatus : { ...currentStatus, pidNamespace };
   };
@@ -217,8 +217,13 @@ async function restartWithNewCertificate(
   }
 }
 
-async function queryClusterStatus(processes: Processes, prober: Prober): Promise<ClusterStatus> {
-  const statuses = await Promise.all(processes.all.map((component) => prober.queryStatus(component)));
+async function queryClusterStatus(
+  processes: Processes,
+  prober: Prober,
+  name: string | undefined,
+): Promise<ClusterStatus> {
+  const components = processes.all.filter(({ spec }) => name === undefined || spec.name === name);
+  const statuses = await Promise.all(components.map((component) => prober.queryStatus(component)));
   return {
     ready: statuses.every((component) => component.ready),
     api: apiUrl(processes.cluster),

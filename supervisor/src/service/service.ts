@@ -45,8 +45,10 @@ export function createSupervisorService(
     unary: {
       ...createRestoreHandlers(telemetry.tracer, cluster),
       ...(reconfigurer && createReconfigureHandlers(reconfigurer)),
-      [supervisorMethods.status]: async () => ({
-        head: withPendingChanges(await cluster.status()),
+      [supervisorMethods.status]: async ({ head }) => ({
+        head: withPendingChanges(
+          await cluster.status(isRecord(head) && typeof head.name === 'string' ? head.name : undefined),
+        ),
         payload: noBytes,
       }),
       [supervisorMethods.isDown]: async ({ head }) => ({

@@ -184,7 +184,8 @@ export class RunningClient {
         // The stream breaks in an API outage. The node retains the lines, and #finishLog() reads them later.
         if (!signal.aborted && !(error instanceof ApiError)) throw error;
       }
-      if (!signal.aborted) await this.#session.host.world.timers.sleep(pollMs);
+      // The sleep rejects only on an abort, which also ends the loop.
+      await this.#session.host.world.timers.sleep(pollMs, signal).catch(() => {});
     }
   }
 

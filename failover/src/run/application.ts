@@ -35,17 +35,54 @@ export function readWorkload({ api }: Session, name: ObjectName): Promise<Deploy
 }
 
 /** Returns the pods that the workload owns. Its selector may also match the pods of other workloads. */
-export async function listOwnedPods({ api }: Session, workload: Deployment, target?: string): Promise<Pod[]> {
-  const { namespace } = workload.metadata;
-  const selector = labelSelectorText(workload.spec?.selector ?? {});
-  const labelSelector = [selector, target, `!${clientLabelKey}`].filter(Boolean).join(',');
-  const { items } = await api.for<Pod>(podKind).list({ namespace, labelSelector });
-  let owners: readonly KubeObject[] = [workload];
-  if (workload.kind === 'Deployment') {
-    const replicaSets = await api.for(replicaSetKind).list({ namespace, labelSelector: selector });
-    owners = replicaSets.items.filter((set) => isControlledBy(set, workload));
+export async function listOwnedPods(session: Session, workload: Deployment, target?: string): Promise<Pod[]> {
+  return (await listPodsByOwner(session, [workload], target)).get(workload) ?? [];
+}
+
+/** A test polls this all the time, so the workloads of a namespace share their list requests. */
+async function listPodsByOwner(
+  { api }: Session,
+  workloads: readonly Deployment[],
+  target?: string,
+): Promise<Map<Deployment, Pod[]>> {
+  const podsByOwner = new Map<Deployment, Pod[]>();
+  for (const namespace of new Set(workloads.map(({ metadata }) => metadata.namespace))) {
+    const group = workloads.filter(({ metadata }) => metadata.namespace === namespace);
+    const selector = group.length === 1 ? labelSelectorText(group[0]?.spec?.selector ?? {}) : '';
+    const labelSelector = [selector, target, `!${clientLabelKey}`].filter(Boolean).join(',');
+    const { items: pods } = await api.for<Pod>(podKind).list({ namespace, labelSelector });
+    const replicaSets = group.some(({ kind }) => kind === 'Deployment')
+      ? (await api.for(replicaSetKind).list({ namespace, labelSelector: selector })).items
+      : [];
+    for (const workload of group) {
+      const owners = [workload, ...replicaSets.filter((set) => isControlledBy(set, workload))];
+      const isOwned = (pod: Pod): boolean => owners.some((owner) => isControlledBy(pod, owner));
+      podsByOwner.set(
+        workload,
+        pods.filter((pod) => !hasFinished(pod) && isOwned(pod)),
+      );
+    }
   }
-  return items.filter((pod) => !hasFinished(pod) && owners.some((owner) => isControlledBy(pod, owner)));
+  return podsByOwner;
+}
+
+interface WorkloadState {
+  readonly name: ObjectName;
+  /** Undefined if the workload does not exist. */
+  readonly workload: Deployment | undefined;
+  readonly pods: readonly Pod[];
+}
+
+async function readStates(session: Session, names: readonly ObjectName[]): Promise<WorkloadState[]> {
+  const workloads = await Promise.all(names.map((name) => readWorkload(session, name).catch(ignoreNotFound)));
+  const podsByOwner = await listPodsByOwner(
+    session,
+    workloads.flatMap((workload) => workload ?? []),
+  );
+  return names.map((name, index) => {
+    const workload = workloads[index];
+    return { name, workload, pods: (workload && podsByOwner.get(workload)) ?? [] };
+  });
 }
 
 function isControlledBy({ metadata }: KubeObject, owner: KubeObject): boolean {
@@ -66,7 +103,7 @@ export async function listWorkloadPods(session: Session, name: ObjectName, targe
 /** The pods of the workloads under test, and of all other workloads in the manifests. */
 export async function listApplicationPods(session: Session): Promise<Pod[]> {
   const workloadNames = requiredWorkloads(session).filter(({ kind }) => kind.kind !== 'Job');
-  return (await Promise.all(workloadNames.map((name) => listWorkloadPods(session, name)))).flat();
+  return (await readStates(session, workloadNames)).flatMap(({ pods }) => pods);
 }
 
 export function requiredWorkloads({ test }: Session): ObjectName[] {
@@ -84,20 +121,18 @@ export function requiredWorkloads({ test }: Session): ObjectName[] {
 
 /** Says why a workload of the test, or another one in the manifests, is not ready. */
 export async function applicationObstacle(session: Session): Promise<string | undefined> {
-  for (const name of requiredWorkloads(session)) {
-    const obstacle = await workloadObstacle(session, name);
-    if (obstacle !== undefined) return `${name.kind.kind} ${name.name}: ${obstacle}`;
+  for (const state of await readStates(session, requiredWorkloads(session))) {
+    const obstacle = workloadObstacle(session, state);
+    if (obstacle !== undefined) return `${state.name.kind.kind} ${state.name.name}: ${obstacle}`;
   }
   return undefined;
 }
 
-async function workloadObstacle(session: Session, name: ObjectName): Promise<string | undefined> {
-  const workload = await readWorkload(session, name).catch(ignoreNotFound);
+function workloadObstacle(session: Session, { name, workload, pods }: WorkloadState): string | undefined {
   // Only the workloads under test must exist. A scenario step or a Job's TTL may have deleted other objects,
   // and `SetupJobs` has already checked each Job's result.
   if (workload === undefined) return session.test.workloads.includes(name) ? 'it does not exist' : undefined;
   if (name.kind.kind === 'Job') return jobObstacle(workload);
-  const pods = await listOwnedPods(session, workload);
   const pod = pods.find((item) => !isReady(item) || item.metadata.deletionTimestamp !== undefined);
   const replicaFailure = workload.status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message;
   return pod === undefined

@@ -27,6 +27,8 @@ import { hookPodObstacle, SetupJobs } from './jobs.js';
 /** More pods than the largest cluster can run. */
 const replicasMax = 2_200;
 const jobDeferralMsMax = 60_000;
+const garbageCollectionMsMax = 10_000;
+const garbageCollectionPollMs = 200;
 /** With 0, a pod would disappear from the API while its containers still run. */
 const quickDeletion = { gracePeriodSeconds: 1 };
 
@@ -144,13 +146,7 @@ export class Installation {
       if (stopsWorkloads) await this.#stopWorkloads();
       stopsWorkloads = false;
       for (const target of this.#createdObjects.toReversed()) {
-        const object = await this.#read(target);
-        if (object !== undefined && object.metadata.deletionTimestamp === undefined) {
-          const propagationPolicy = ['apps', 'batch'].includes(target.kind.group)
-            ? 'Foreground'
-            : 'Background';
-          await session.api.for(target.kind).delete(target, { propagationPolicy }).catch(ignoreNotFound);
-        }
+        await this.#beginDeletion(target);
         const mustAwaitDeletion = target.kind.group !== '' || target.kind.kind === 'Namespace';
         if (mustAwaitDeletion && (await this.#read(target)) !== undefined)
           return `${target.kind.kind} ${target.name} is still being deleted`;
@@ -168,15 +164,40 @@ export class Installation {
     const { api } = this.#session;
     // A webhook's server has to outlive its configuration, which could reject the other deletions.
     if (this.#createdObjects.some(({ kind }) => kind.kind.endsWith('WebhookConfiguration'))) return;
-    for (const target of this.#createdObjects.filter(({ kind }) => kind.group === 'apps')) {
-      const pods = await listWorkloadPods(this.#session, target);
-      // The first deletion of a pod decides its grace period, so this must precede the garbage collector's.
-      const deletions = [
-        api.for(target.kind).delete(target, { propagationPolicy: 'Foreground' }),
-        ...pods.map(({ metadata }) => api.for(podKind).delete(metadata, quickDeletion)),
-      ];
-      await Promise.all(deletions.map((deletion) => deletion.catch(ignoreNotFound)));
-    }
+    const workloads = this.#createdObjects.filter(({ kind }) => kind.group === 'apps');
+    // Controllers and proxies would otherwise update these objects and their rules for each pod that stops.
+    const selectors = this.#createdObjects.filter(({ kind }) =>
+      ['Service', 'PodDisruptionBudget'].includes(kind.kind),
+    );
+    await Promise.all([...selectors, ...workloads].map((target) => this.#beginDeletion(target)));
+    // The garbage collector deletes each pod first. Until then, the pod's controller would replace it.
+    const findObstacle = async (): Promise<string | undefined> => {
+      const pods = (
+        await Promise.all(workloads.map((target) => listWorkloadPods(this.#session, target)))
+      ).flat();
+      const slowPods = pods.filter(
+        ({ metadata }) => (metadata.deletionGracePeriodSeconds ?? 0) > quickDeletion.gracePeriodSeconds,
+      );
+      await Promise.all(
+        slowPods.map(({ metadata }) =>
+          api.for(podKind).delete(metadata, quickDeletion).catch(ignoreNotFound),
+        ),
+      );
+      return pods.every(({ metadata }) => metadata.deletionTimestamp) ? undefined : 'pods are being deleted';
+    };
+    await pollUntilClear(
+      withoutInterrupts(this.#session),
+      findObstacle,
+      garbageCollectionMsMax,
+      () => garbageCollectionPollMs,
+    );
+  }
+
+  async #beginDeletion(target: ObjectRef): Promise<void> {
+    const object = await this.#read(target);
+    if (object === undefined || object.metadata.deletionTimestamp !== undefined) return;
+    const propagationPolicy = ['apps', 'batch'].includes(target.kind.group) ? 'Foreground' : 'Background';
+    await this.#session.api.for(target.kind).delete(target, { propagationPolicy }).catch(ignoreNotFound);
   }
 
   #describeUnreadyWorkload(): Promise<string | undefined> {

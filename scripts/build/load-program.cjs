@@ -31,6 +31,11 @@ if (growthFlag !== undefined) {
   setAfterStart(growthFlag, defaultGrowthFlag);
 }
 
+// In a cluster that runs for minutes, optimizing a function rarely pays off, so V8 waits 30 times as long.
+// Only the V8 of Node.js 20 has this flag.
+if (process.env.KUBELAB_SHORT_LIVED !== undefined && process.versions.node.startsWith('20.'))
+  setAfterStart('--interrupt-budget=2000000', '--interrupt-budget=67584');
+
 /**
  * Limits function inlining, for programs whose requests pass through hundreds of functions. By default, V8's
  * optimizing compiler inlines each function into several callers, and takes a fifth of the CPU time of the

@@ -229,7 +229,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
     return updateFlags(flags, readFlags());
   });
   registerProcessMetrics(telemetry.metrics);
-  collectGarbageWhenIdle(world, telemetry);
+  if (process.env.KUBELAB_SHORT_LIVED === undefined) collectGarbageWhenIdle(world, telemetry);
   telemetry.messages.follow(createGcTrigger(() => collectGarbage('minor')));
   const exporter = startSpanExporter(telemetry);
   // `links` holds the network faults that are injected on this component's connections.

@@ -151,7 +151,9 @@ export class TemporaryCluster {
    * if the command fails.
    */
   async #runKubelab(args: readonly string[], warn?: (text: string) => void): Promise<string | undefined> {
-    const { node, cliEntry, env } = this.#host;
+    const { node, cliEntry } = this.#host;
+    // The components then save CPU time instead of memory (bench/README.md).
+    const env = { ...this.#host.env, KUBELAB_SHORT_LIVED: '1' };
     let stderrText = '';
     const onOutput = (bytes: Uint8Array, stream: string) => {
       if (stream === 'stderr') stderrText = `${stderrText}${Buffer.from(bytes)}`.slice(-errorTextMax);

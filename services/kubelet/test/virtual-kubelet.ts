@@ -102,6 +102,7 @@ export function virtualKubelet(
   const isShuttingDown = () => shutdown.hasStarted;
   const options = { ...dependencies, nodeIp: '127.0.0.1', nodeName: 'node-1', allocatable, isShuttingDown };
   let podManager = new PodManager(options);
+  pods.addHandlers({ changed: (pod) => podManager.updateGracePeriod(pod) });
   pods.start();
   void runWorkers(queue, (key, context) => podManager.reconcile(key, context), {
     workers: 8,

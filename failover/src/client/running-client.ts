@@ -25,6 +25,7 @@ const sigtermExitCode = 143;
  * remove().
  */
 export class RunningClient {
+  static #lastRunId = 0;
   readonly log = new ClientLog();
   readonly node: string;
   /** The pod as it was last read from the API. */
@@ -37,7 +38,12 @@ export class RunningClient {
   #logFollower: Promise<void> | undefined;
 
   constructor(session: Session, spec: ClientSpec, node: string) {
-    const runId = session.host.world.clock.nowMs().toFixed(0);
+    // Direct probes, and the clients of other jobs, can start in the same millisecond.
+    RunningClient.#lastRunId = Math.max(
+      RunningClient.#lastRunId + 1,
+      Math.round(session.host.world.clock.nowMs()),
+    );
+    const runId = String(RunningClient.#lastRunId);
     this.#session = session;
     this.#spec = spec;
     this.node = node;

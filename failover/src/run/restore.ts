@@ -34,7 +34,7 @@ export async function restoreApplication(
   } catch (error) {
     if (!isSetupError(error)) throw error;
     session.warn(
-      `The remaining rows were skipped, because the application could not be restored: ${error.message}`,
+      `The application could not be restored, so its cluster ran no further rows: ${error.message}`,
     );
     return false;
   }

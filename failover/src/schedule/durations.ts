@@ -4,32 +4,36 @@
  */
 import { valueAt } from '@kubelab/world/helpers';
 import type { FailoverTest, SuiteFault, TestCase } from '../contract.js';
+import { faultKinds } from '../run/suite.js';
 
 type Application = Pick<FailoverTest, 'objects'>;
 
 /** One round with its recovery, for a small application with Kubernetes' timeouts. */
 const roundSeconds: Readonly<Record<SuiteFault, number>> = {
-  'rolling-restart': 8,
-  'pod-deletion': 8,
+  'rolling-restart': 12,
+  'pod-deletion': 10,
   crash: 8,
-  freeze: 25,
-  drain: 20,
+  freeze: 35,
+  drain: 15,
   'power-off': 75,
   isolation: 75,
-  'api-outage': 45,
+  'api-outage': 65,
 };
 const installationMs = 10_000;
 
 export function expectedDurationMs({ objects }: Application, row: TestCase): number {
   const fixedMs = installationMs + row.observationMs;
   if (row.name === 'steps') return fixedMs;
-  // The replicas of a StatefulSet may have different roles, so each gets a round.
+  const isHeld = !['planned', 'crash'].includes(faultKinds[row.name]);
+  // A held fault usually hits only one of several equal replicas. Those of a StatefulSet may differ.
   const rounds = row.workloads.map(({ kind, name }) => {
-    if (kind.kind !== 'StatefulSet' || row.name === 'api-outage') return 1;
+    if ((isHeld && kind.kind !== 'StatefulSet') || row.name === 'api-outage') return 1;
     const manifest = objects.find((object) => object.kind === kind.kind && object.metadata.name === name);
     return Math.min(Number(valueAt(manifest, 'spec', 'replicas')) || 1, row.replicasMax);
   });
-  return fixedMs + Math.max(...rounds) * Math.max(roundSeconds[row.name] * 1_000, row.durationMs);
+  return (
+    fixedMs + Math.max(...rounds) * Math.max(roundSeconds[row.name] * 1_000, isHeld ? row.durationMs : 0)
+  );
 }
 
 /** Gives each row, longest first, to the part with the least work. Each part lists its short rows first. */

@@ -12,11 +12,11 @@ type Application = Pick<FailoverTest, 'objects'>;
 const roundSeconds: Readonly<Record<SuiteFault, number>> = {
   'rolling-restart': 12,
   'pod-deletion': 10,
-  crash: 8,
-  freeze: 35,
+  crash: 5,
+  freeze: 50,
   drain: 15,
-  'power-off': 75,
-  isolation: 75,
+  'power-off': 70,
+  isolation: 70,
   'api-outage': 65,
 };
 const installationMs = 10_000;
@@ -27,7 +27,9 @@ export function expectedDurationMs({ objects }: Application, row: TestCase): num
   const isHeld = !['planned', 'crash'].includes(faultKinds[row.name]);
   // A held fault usually hits only one of several equal replicas. Those of a StatefulSet may differ.
   const rounds = row.workloads.map(({ kind, name }) => {
-    if ((isHeld && kind.kind !== 'StatefulSet') || row.name === 'api-outage') return 1;
+    if (row.name === 'api-outage') return 1;
+    // One node rarely has a replica of every tier.
+    if (isHeld && kind.kind !== 'StatefulSet') return Math.min(2, row.workloads.length);
     const manifest = objects.find((object) => object.kind === kind.kind && object.metadata.name === name);
     return Math.min(Number(valueAt(manifest, 'spec', 'replicas')) || 1, row.replicasMax);
   });
@@ -47,11 +49,16 @@ export function balance<Row>(rows: readonly Row[], count: number, durationOf: (r
   return parts.map((part) => part.rows);
 }
 
-/** Short rows come first, but long rows start early enough for all jobs to end at about the same time. */
+/**
+ * Short rows come first, but all jobs should end at about the same time. A row that takes most of a job's
+ * time starts at once, because a wrong estimate for it could not be made up for later.
+ */
 export function orderRows<Row>(rows: readonly Row[], jobs: number, durationOf: (row: Row) => number): Row[] {
   const starts = balance(rows, jobs, durationOf).flatMap((part) => {
+    const total = part.reduce((sum, row) => sum + durationOf(row), 0);
+    const isDominant = (row: Row): boolean => jobs > 1 && durationOf(row) > total / 2;
     let end = 0;
-    return part.map((row) => {
+    return [...part.filter(isDominant), ...part.filter((row) => !isDominant(row))].map((row) => {
       const start = end;
       end += durationOf(row);
       return { row, start, end };

@@ -9,7 +9,7 @@ export interface Capacity {
   readonly memoryBytes: number;
 }
 
-const cpusPerJob = 0.6;
+const cpusPerJob = 0.5;
 const clusterBytesMin = 2 ** 30;
 /** Rollouts and the test's clients add pods. */
 const memoryMargin = 1.5;

@@ -11,6 +11,7 @@ import {
   makeWorkload,
   webEvents,
 } from './evidence.js';
+import { shopScope } from './shop-report.js';
 
 const rolloutFailure = {
   fault: 'rolling-restart',
@@ -326,4 +327,15 @@ t.test('a workload that may hold state gets no suggestion to add replicas', asyn
       [['single-replica', []]],
     );
   }
+});
+
+t.test('a pause of the built-in probe is not a missing timeout', async (t) => {
+  const client = (seconds: number) =>
+    seconds > 20 && seconds < 70 ? '' : failsBetween(10, 20, 'timeout')?.(seconds);
+  const idsFor = (probed: string) =>
+    diagnoseFixture({ ...freezeFailure, client, view: { scope: { ...shopScope, probed: [probed] } } })
+      .causes?.map(({ id }) => id)
+      .join();
+  t.match(idsFor('your own client'), /no-timeout/);
+  t.notMatch(idsFor('GET http://web/'), /no-timeout/);
 });

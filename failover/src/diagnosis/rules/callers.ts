@@ -30,6 +30,13 @@ const staleConnectionPattern =
 
 export function detectHungClient(row: Row): Finding[] {
   if (row.tier !== undefined) return [];
+  // The built-in probe has one timeout for all operations. If that one is short, the probe itself was paused.
+  const isBuiltIn = row.scope?.probed.some((request) => request.includes('://'));
+  if (
+    isBuiltIn &&
+    row.symptoms.some(({ result, fromMs, toMs }) => result === 'timeout' && toMs - fromMs < hangMsMin)
+  )
+    return [];
   return row.symptoms
     .filter(({ fromMs, toMs }) => toMs - fromMs >= hangMsMin)
     .map((hang) => ({

@@ -331,7 +331,7 @@ t.test('a workload that may hold state gets no suggestion to add replicas', asyn
 
 t.test('a pause of the built-in probe is not a missing timeout', async (t) => {
   const client = (seconds: number) =>
-    seconds > 20 && seconds < 70 ? '' : failsBetween(10, 20, 'timeout')?.(seconds);
+    seconds > 25 && seconds < 70 ? '' : failsBetween(10, 20, 'timeout')?.(seconds);
   const idsFor = (probed: string) =>
     diagnoseFixture({ ...freezeFailure, client, view: { scope: { ...shopScope, probed: [probed] } } })
       .causes?.map(({ id }) => id)

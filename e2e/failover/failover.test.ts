@@ -9,6 +9,7 @@ import { mustRun } from '../src/run.js';
 import { checkCorpus } from './corpus/check.js';
 import { mistakes } from './corpus/corpus.js';
 import { checkGuards } from './guards.js';
+import { checkJobs } from './jobs.js';
 
 const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
 const filters = (process.env.KUBELAB_SCENARIOS ?? '').split(' ');
@@ -34,3 +35,4 @@ for (let round = 1; round <= repetitions; round += 1) {
     );
 }
 if (isSelected('guards')) await t.test('guards', { timeout }, checkGuards);
+if (isSelected('jobs')) await t.test('jobs', { timeout }, checkJobs);

@@ -56,7 +56,7 @@ t.test('reports of shards are merged, and their rows are remembered', async (t) 
   const run = (...args: string[]) =>
     spawnSync(process.execPath, [join(root, 'dist/kubelab.mjs'), 'test', ...args], {
       cwd,
-      env: { ...process.env, XDG_CACHE_HOME: cwd },
+      env: { ...process.env, INIT_CWD: cwd, XDG_CACHE_HOME: cwd },
       encoding: 'utf8',
     });
   // No cluster can start below a file.

@@ -31,6 +31,7 @@ export async function checkJobs(t: Test): Promise<void> {
   ];
   const result = await run(process.execPath, [kubelabEntry, 'test', '--app=app', ...entries, ...flags], {
     cwd,
+    env: { ...process.env, INIT_CWD: cwd },
     timeoutMs: 600_000,
   });
   t.equal(result.code, 1, 'the exit code', result);

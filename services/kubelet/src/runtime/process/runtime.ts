@@ -287,7 +287,9 @@ export class ProcessRuntime implements ContainerRuntime {
     }
     await this.#killTerminalSession(containerId, shim);
     await world.processes.signal(shim, 'SIGKILL', { group: true });
-    while (await world.processes.isAlive(shim)) await world.timers.sleep(stopPollMs);
+    // /proc can show the exit before its event arrives, and the status follows the event.
+    while (this.#events.isKnownRunning(containerId) || (await world.processes.isAlive(shim)))
+      await world.timers.sleep(stopPollMs);
     // Reading the status records the container's exit.
     await this.ContainerStatus(containerId);
   }

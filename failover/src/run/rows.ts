@@ -143,7 +143,7 @@ export function createTrialCluster(
         `patched-${installCount}-${testCase.id}`,
       );
       previousRun = run;
-session.progress(`${id}: ${result.verdict}`);
+      session.progress(`${id}: ${result.verdict}`);
       return result;
     },
   };

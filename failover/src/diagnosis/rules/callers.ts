@@ -33,7 +33,8 @@ export function detectHungClient(row: Row): Finding[] {
   // The built-in probe has one timeout for all operations. If that one is short, the probe itself was paused.
   const isBuiltIn = row.scope?.probed.some((request) => request.includes('://'));
   if (
-    isBuiltIn && row.attempts.some(({ result, fromMs, toMs }) => result === 'timeout' && toMs - fromMs < hangMsMin)
+    isBuiltIn &&
+    row.attempts.some(({ result, fromMs, toMs }) => result === 'timeout' && toMs - fromMs < hangMsMin)
   )
     return [];
   return row.symptoms

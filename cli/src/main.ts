@@ -19,7 +19,7 @@ import {
 } from '@kubelab/world';
 import { defaultDataDirectory } from './cluster/data-directory.js';
 import type { CommandHost } from './host/command-host.js';
-import { rememberOwner } from './host/owner.adapter.js';
+import { OwnerRecords } from './host/owner.adapter.js';
 import { mountPoint, toContainerPath } from './host/shared-directory.js';
 import { handleOutputFailure, keyboardSignals, onInterrupt, withCleanUp } from './host/signals.adapter.js';
 import { createProgram } from './program.js';
@@ -100,11 +100,14 @@ async function readLine(): Promise<string | undefined> {
   return done === true ? undefined : value;
 }
 
+const owners = new OwnerRecords();
+process.on('exit', () => owners.restore());
+
 function resolvePath(userPath: string): string {
   const hostDirectory = process.env.KUBELAB_SHARED_DIRECTORY;
   if (hostDirectory === undefined) return resolve(workingDirectory, userPath);
   const path = toContainerPath({ hostDirectory, workingDirectory }, userPath);
-  if (!isAbsolute(path)) process.on('exit', rememberOwner(path));
+  if (!isAbsolute(path)) owners.remember(path);
   return path;
 }
 

@@ -1,12 +1,13 @@
 // Tests the parts of `kubelab test` that need no cluster: the default of --jobs, and the files between runs.
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chownSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { countJobs, readCgroupLimits } from '../src/features/failover/capacity.adapter.js';
 import { ReportFolder } from '../src/features/failover/report-folder.js';
+import { OwnerRecords } from '../src/host/owner.adapter.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const gib = 2 ** 30;
@@ -38,7 +39,7 @@ t.test('the limits of a parent cgroup count, in both versions', async (t) => {
 
 t.test("the report folder ends with the last update, and keeps the user's files", async (t) => {
   const path = t.testdir({ mine: '' });
-  const folder = new ReportFolder(createRealWorld({ host: 'test' }).disk, path);
+  const folder = new ReportFolder(createRealWorld({ host: 'test' }).disk, (name) => join(path, name));
   await Promise.all([
     folder.write(
       new Map([
@@ -75,3 +76,19 @@ t.test('reports of shards are merged, and their rows are remembered', async (t) 
   writeFileSync(join(cwd, 'all/1/report.json'), '{"format": 1');
   t.match(merge(), { status: 2, stderr: /all\/1\/report.json cannot be merged/ });
 });
+
+t.test(
+  'new files in new folders go to the owner of the closest folder',
+  { skip: process.getuid?.() !== 0 && 'needs root' },
+  async (t) => {
+    const folder = t.testdir();
+    chownSync(folder, 1000, 1000);
+    const owners = new OwnerRecords();
+    for (const name of ['a/b/1', 'a/b/2']) {
+      owners.remember(join(folder, name));
+      mkdirSync(join(folder, name), { recursive: true });
+    }
+    owners.restore();
+    for (const name of ['a', 'a/b', 'a/b/1', 'a/b/2']) t.equal(statSync(join(folder, name)).uid, 1000);
+  },
+);

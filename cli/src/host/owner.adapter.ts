@@ -14,15 +14,21 @@ export async function copyOwnership(referencePath: string, paths: readonly strin
   }
 }
 
-/**
- * Records the owner of a file, or of its directory if the file does not exist. The returned function restores
- * that owner after root in a container has written the file.
- */
-export function rememberOwner(path: string): () => void {
-  const referencePath = [path, dirname(path)].find(existsSync);
-  const owner = referencePath === undefined ? undefined : lstatSync(referencePath);
-  return () => {
-    if (owner !== undefined && existsSync(path) && lstatSync(path).uid !== owner.uid)
-      lchownSync(path, owner.uid, owner.gid);
-  };
+/** Gives the files that root in a container writes back to the user. */
+export class OwnerRecords {
+  readonly #owners = new Map<string, { uid: number; gid: number }>();
+
+  /** Records the owner of a path. A missing path and its missing parents get that of the closest folder. */
+  remember(path: string): { uid: number; gid: number } {
+    const isMissing = !existsSync(path) && dirname(path) !== path;
+    const owner = this.#owners.get(path) ?? (isMissing ? this.remember(dirname(path)) : lstatSync(path));
+    this.#owners.set(path, owner);
+    return owner;
+  }
+
+  restore(): void {
+    for (const [path, { uid, gid }] of this.#owners) {
+      if (existsSync(path) && lstatSync(path).uid !== uid) lchownSync(path, uid, gid);
+    }
+  }
 }

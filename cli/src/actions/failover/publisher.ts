@@ -16,8 +16,9 @@ export class Publisher {
   constructor(host: CommandHost, flags: FailoverFlags) {
     this.#host = host;
     this.#flags = flags;
-    if (flags.report !== undefined)
-      this.#folder = new ReportFolder(host.world.disk, host.resolvePath(flags.report));
+    const { report } = flags;
+    if (report !== undefined)
+      this.#folder = new ReportFolder(host.world.disk, (name) => host.resolvePath(join(report, name)));
   }
 
   /** Saves the report of a running test. If that fails, the test continues. */

@@ -135,7 +135,7 @@ export interface FailoverTest {
   readonly images: readonly { readonly path: string; readonly name: string | undefined }[];
   readonly namespace: string;
   readonly objects: readonly KubeObject[];
-  /** Where each object is defined, by `KIND/NAMESPACE/NAME`. */
+  /** The source file of each object, by `KIND/NAMESPACE/NAME`. */
   readonly origins?:
     | ReadonlyMap<
         string,

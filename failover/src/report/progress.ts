@@ -3,7 +3,7 @@ import { acceptingLines } from './acceptance.js';
 import { causeTitle } from './causes.js';
 import { acceptedLines } from './summary.js';
 
-/** What to print below the verdict of a row that has just ended. */
+/** The lines below the verdict of a row that has just ended. */
 export function rowProgressLines(result: CaseResult): string[] {
   const { causes = [], failures } = result;
   const known = causes.filter(({ certainty }) => certainty !== 'unknown');

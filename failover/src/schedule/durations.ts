@@ -51,7 +51,7 @@ export function balance<Row>(rows: readonly Row[], count: number, durationOf: (r
 
 /**
  * Short rows come first, but all jobs should end at about the same time. A row that takes most of a job's
- * time starts at once, because a wrong estimate for it could not be made up for later.
+ * time starts at once, because a wrong estimate for it would otherwise delay the end of the test.
  */
 export function orderRows<Row>(rows: readonly Row[], jobs: number, durationOf: (row: Row) => number): Row[] {
   const starts = balance(rows, jobs, durationOf).flatMap((part) => {

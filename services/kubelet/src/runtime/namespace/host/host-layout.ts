@@ -78,7 +78,7 @@ export async function inspectHostLayout(
   return { overlayOptions, privatePaths, parts: [...sharedParts, ...planInstallationParts(installation)] };
 }
 
-/** Where the built-in images and Node.js are on this machine. */
+/** The paths of the built-in images and Node.js on this machine. */
 interface Installation {
   readonly imageDirectory: string;
   readonly nodePath: string;

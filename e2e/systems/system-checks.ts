@@ -96,6 +96,10 @@ async function assertContainerIsolation(t: Test, session: Session, pod: string):
   t.strictSame(sharedNamespaces, [], `${pod} has its own namespaces`);
 }
 
+const listClusterMounts = (): string[] => readText('/proc/self/mounts').match(/^.*kubelab.*$/gm) ?? [];
+/** The system shares /dev with the machine, where another cluster may have mounts. */
+const inheritedMounts = listClusterMounts();
+
 export async function assertNothingIsLeft(t: Test, { kubeconfig }: Session): Promise<void> {
   const hasNoOtherProcess = async () => {
     const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
@@ -110,6 +114,7 @@ export async function assertNothingIsLeft(t: Test, { kubeconfig }: Session): Pro
     'down leaves no process',
   );
   t.notOk(existsSync(dirname(kubeconfig)), 'down leaves no file');
-  t.notMatch(readText('/proc/self/mounts'), 'kubelab', 'down leaves no mount');
+  const newMounts = listClusterMounts().filter((line) => !inheritedMounts.includes(line));
+  t.strictSame(newMounts, [], 'down leaves no mount');
   t.notMatch(readText('/proc/net/dev'), /kl|veth/, 'down leaves no network interface');
 }

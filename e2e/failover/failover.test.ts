@@ -1,6 +1,6 @@
 // Runs the failover examples and the corpus of flawed applications KUBELAB_REPEAT times, and then guards.ts,
 // which checks that a failover test cannot pass by accident. KUBELAB_SCENARIOS selects tests by
-// space-separated parts of their names.
+// space-separated parts of their names, and mistakes also by their row.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
@@ -15,7 +15,9 @@ const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
 const filters = (process.env.KUBELAB_SCENARIOS ?? '').split(' ');
 const isSelected = (name: string) => filters.some((word) => name.includes(word));
 const exampleNames = Object.keys(expectedFailures).filter(isSelected);
-const selectedMistakes = mistakes.filter(({ name }) => isSelected(`corpus/${name}`));
+const selectedMistakes = mistakes.filter(
+  ({ name, row }) => isSelected(`corpus/${name}`) || filters.includes(row),
+);
 const { KUBELAB_REPORTS: reportsFolder } = process.env;
 const imageArchive = join(failoverExamples, 'databases.tar');
 const timeout = 1_300_000;
@@ -30,7 +32,7 @@ for (let round = 1; round <= repetitions; round += 1) {
   for (const name of exampleNames)
     await t.test(`${name}, run ${round}`, { timeout }, (t) => checkExample(t, name));
   if (selectedMistakes.length > 0)
-    await t.test(`corpus, run ${round}`, { timeout: 2 * timeout }, (t) =>
+    await t.test(`corpus, run ${round}`, { timeout: 3 * timeout }, (t) =>
       checkCorpus(t, selectedMistakes, reportsFolder && join(reportsFolder, String(round))),
     );
 }

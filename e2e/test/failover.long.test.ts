@@ -1,6 +1,6 @@
 // Tests `kubelab test`, which injects faults into an application and reports whether it stays available. This
-// file runs only one example and one app from the corpus of deliberately misconfigured apps. `npm run e2e --
-// failover` runs all examples and the whole corpus.
+// file runs only one example and two apps from the corpus of deliberately misconfigured apps.
+// `npm run e2e -- failover` runs all examples and the whole corpus.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { unmetRequirements } from '@kubelab/kubelet';
@@ -37,11 +37,11 @@ t.test(
 );
 
 t.test(
-  'a misconfigured app from the corpus fails, and its corrected version passes',
+  'misconfigured apps from the corpus fail, and their corrected versions pass',
   { timeout: 500_000 },
   (t) =>
     checkCorpus(
       t,
-      mistakes.filter(({ name }) => name === 'data-in-emptydir'),
+      mistakes.filter(({ name }) => ['data-in-emptydir', 'drops-used-column'].includes(name)),
     ),
 );

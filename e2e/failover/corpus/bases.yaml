@@ -1,4 +1,5 @@
 # The corrected twins. Each starts from one copy of web.yaml for each name in `tiers` (default: web).
+# `programs` lists those that it needs besides the server and the store.
 hardened: {}
 
 slow-requests:
@@ -117,9 +118,9 @@ persistent-store:
   patch:
     container/store:
       args: [/programs/store.mjs]
-      env: [{ name: DATA_FILE, value: /data/values }]
+      env: [{ name: DATA_FILE, value: /data/store/values }, { name: SYNC, value: never }]
       volumeMounts: [{ name: data, mountPath: /data }]
-    Deployment/store:
+    Deployment/store: &single-with-volume
       kind: StatefulSet
       spec:
         replicas: 1
@@ -127,3 +128,71 @@ persistent-store:
           - metadata: { name: data }
             spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
     scenario: { workload: statefulset/store, client: *writer, expect: { pod-deletion: { outage: 30s } } }
+
+# A single instance that syncs each write before it responds.
+durable-store:
+  tiers: [store]
+  patch:
+    container/store:
+      args: [/programs/store.mjs]
+      env: [{ name: DATA_FILE, value: /data/store/values }]
+      volumeMounts: [{ name: data, mountPath: /data }]
+      readinessProbe: { periodSeconds: 1 }
+      lifecycle: null
+    Deployment/store: *single-with-volume
+    scenario: { workload: statefulset/store, client: *writer, suite: { observation: 5s } }
+
+# The web tier fails while its backend or DNS does, and then recovers without a restart.
+resilient-caller:
+  programs: [caller.mjs]
+  tiers: [backend, web]
+  patch:
+    container/backend:
+      env: [{ name: STARTUP_SECONDS, value: "0" }]
+      readinessProbe: { periodSeconds: 1 }
+      lifecycle: null
+    container/web:
+      args: [/programs/caller.mjs]
+      env: [{ name: BACKEND_URL, value: "http://backend/" }]
+      startupProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 1, failureThreshold: 120 }
+      livenessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 1, timeoutSeconds: 2 }
+      readinessProbe: { periodSeconds: 1 }
+      lifecycle: null
+    pod/web:
+      terminationGracePeriodSeconds: 2
+      dnsConfig: { options: [{ name: timeout, value: "1" }, { name: attempts, value: "1" }] }
+    Deployment/*: { spec: { replicas: 1 } }
+    scenario: { workload: [deployment/web, deployment/backend], suite: { observation: 5s } }
+
+# Version 2 adds a column, and keeps the column and the session format of version 1.
+compatible-versions:
+  programs: [migrate.mjs, versioned.mjs]
+  tiers: [database, web]
+  patch:
+    container/database: { args: [/programs/store.mjs], readinessProbe: { periodSeconds: 1 }, lifecycle: null }
+    container/web:
+      args: [/programs/versioned.mjs]
+      env: [&database { name: DATABASE_URL, value: "http://database" }, { name: VERSION, value: "2" }]
+      readinessProbe: { periodSeconds: 1 }
+    Deployment/*: { spec: { replicas: 1 } }
+    Deployment/web: { spec: { template: { metadata: { labels: { version: "2" } } } } }
+    Job/migrate:
+      metadata: { name: migrate, annotations: { helm.sh/hook: "post-install,pre-upgrade" } }
+      spec:
+        template:
+          spec:
+            restartPolicy: Never
+            volumes: [{ name: programs, configMap: { name: programs } }]
+            containers:
+              - name: migrate
+                image: kubelab/node
+                imagePullPolicy: IfNotPresent
+                args: [/programs/migrate.mjs]
+                env: [*database, { name: MIGRATIONS, value: add-name add-title }]
+                volumeMounts: [{ name: programs, mountPath: /programs }]
+    # Regular CI runs this application on a busy machine.
+    scenario: { upgradeFrom: [previous.yaml], client: { timeout: 10s } }
+  previous:
+    container/web: { env: [{ name: VERSION, value: "1" }, { name: SESSION_FORMAT, value: "1" }] }
+    container/migrate: { env: [{ name: MIGRATIONS, value: add-name }] }
+    Deployment/web: { spec: { template: { metadata: { labels: { version: "1" } } } } }

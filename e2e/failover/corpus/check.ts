@@ -53,7 +53,7 @@ interface ReportedRow {
 const idOf = ({ name, row }: Trial) => `${name}-${row.replace('.', '-')}`;
 
 function scopeOf({ row }: Trial): 'pod' | 'drain' | 'node' | 'cluster' {
-  if (row === 'api-outage') return 'cluster';
+  if (['api-outage', 'dns-outage', 'blackout'].includes(row)) return 'cluster';
   if (row === 'drain') return row;
   return ['power-off', 'isolation'].includes(row) ? 'node' : 'pod';
 }
@@ -155,6 +155,11 @@ async function checkTrial(
   });
   const output = `${stderr}${stdout}`;
   writeFileSync(join(folder, 'output.txt'), output);
+  if (mistake !== undefined && 'setupAdvice' in mistake) {
+    t.equal(code, 3, `${name} fails the setup`, { output });
+    t.match(output, mistake.setupAdvice, `${name}: the error names the fix`);
+    return;
+  }
   if (!t.equal(code, mistake ? 1 : 0, `${name} ${mistake ? 'fails' : 'passes'} ${row}`, { output })) return;
   const { cases }: { cases: ReportedRow[] } = JSON.parse(
     readFileSync(join(reportFolder, 'report.json'), 'utf8'),

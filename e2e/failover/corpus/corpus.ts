@@ -14,8 +14,25 @@ import { parse, parseAllDocuments, stringify } from 'yaml';
  */
 type Patch = Readonly<Record<string, object>>;
 
-export interface Mistake {
-  readonly name: string;
+interface Variant {
+  readonly patch?: Patch;
+  /** Turns the patched application into its previous version, for upgrades and rollbacks. */
+  readonly previous?: Patch;
+}
+
+interface FailedRow {
+  /** The strict-mode rule that the report must show as violated. */
+  readonly rule: string;
+  /** The cause that the report must give. */
+  readonly cause: string;
+}
+
+interface FailedSetup {
+  /** A text that the setup error must contain. */
+  readonly setupAdvice: string;
+}
+
+interface Entry extends Variant {
   readonly title: string;
   /** A public report or discussion of this kind of mistake. */
   readonly source?: string;
@@ -26,23 +43,24 @@ export interface Mistake {
   readonly twin: string;
   /** The fault (a row of the failover report) under which the flawed application must fail. */
   readonly row: string;
-  /** The strict-mode rule that the report must show as violated. */
-  readonly rule: string;
-  /** The cause that the report must give. */
-  readonly cause: string;
-  readonly patch: Patch;
 }
+
+type UnnamedMistake = Entry & (FailedRow | FailedSetup);
+export type Mistake = UnnamedMistake & { readonly name: string };
 
 export interface Application {
   readonly scenario: unknown;
   readonly objects: readonly KubeObject[];
+  /** The patches that turn `objects` into the previous version. Empty if there is only one version. */
+  readonly previous: readonly Patch[];
 }
 
 const corpusFolder = fileURLToPath(new URL('../../../failover/corpus', import.meta.url));
 const readCorpusFile = (...path: string[]) => readFileSync(join(corpusFolder, ...path), 'utf8');
 const readPrograms = (...names: string[]) =>
   names.map((name) => [name, readCorpusFile('programs', name)] as const);
-const baseApplications: Readonly<Record<string, { tiers?: string[]; patch?: Patch }>> = parse(
+const apiVersionsOfNewKinds: Readonly<Record<string, string>> = { Service: 'v1', Job: 'batch/v1' };
+const baseApplications: Readonly<Record<string, Variant & { tiers?: string[]; programs?: string[] }>> = parse(
   readCorpusFile('bases.yaml'),
   {
     merge: true,
@@ -50,7 +68,7 @@ const baseApplications: Readonly<Record<string, { tiers?: string[]; patch?: Patc
 );
 
 export const mistakes: readonly Mistake[] = readdirSync(join(corpusFolder, 'mistakes')).flatMap((file) =>
-  Object.entries<Omit<Mistake, 'name'>>(parse(readCorpusFile('mistakes', file))).map(([name, entry]) => ({
+  Object.entries<UnnamedMistake>(parse(readCorpusFile('mistakes', file))).map(([name, entry]) => ({
     name,
     ...entry,
   })),
@@ -60,12 +78,14 @@ export const mistakes: readonly Mistake[] = readdirSync(join(corpusFolder, 'mist
 export function renderApplication(name: string): Application {
   const mistake = mistakes.find((known) => known.name === name);
   if (mistake !== undefined)
-    return applyPatches(applyPatches(renderApplication(mistake.twin), mistake.patch), {
+    return applyPatches(applyVariant(renderApplication(mistake.twin), mistake), {
       scenario: { title: mistake.title },
     });
   if (baseApplications[name] === undefined) throw new Error(`the corpus has no application '${name}'`);
-  const { tiers = ['web'], patch = {} } = baseApplications[name];
-  const data = Object.fromEntries(readPrograms('request.mjs', 'serve.mjs', 'server.mjs', 'store.mjs'));
+  const { tiers = ['web'], programs = [], ...variant } = baseApplications[name];
+  const data = Object.fromEntries(
+    readPrograms('request.mjs', 'serve.mjs', 'server.mjs', 'store.mjs', ...programs),
+  );
   const objects = [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'programs' }, data },
     ...tiers.flatMap((tier) =>
@@ -82,14 +102,19 @@ export function renderApplication(name: string): Application {
     client: { http: 'http://web/', rate: 10, timeout: '2s' },
     timeout: '75s',
   };
-  return applyPatches({ scenario, objects }, patch);
+  return applyVariant({ scenario, objects, previous: [] }, variant);
 }
 
-/** `pod/*` patches the pods of all tiers. */
+function applyVariant(application: Application, { patch = {}, previous }: Variant): Application {
+  return { ...applyPatches(application, patch), previous: application.previous.concat(previous ?? []) };
+}
+
+/** `pod/*` patches the pods of all tiers and Jobs. */
 export function applyPatches(application: Application, { scenario = {}, ...patches }: Patch): Application {
   return {
     scenario: mergePatch(application.scenario, scenario),
     objects: Object.entries(patches).reduce(patchObjects, application.objects),
+    previous: application.previous,
   };
 }
 
@@ -97,33 +122,40 @@ function patchObjects(
   objects: readonly KubeObject[],
   [target, patch]: [string, object],
 ): readonly KubeObject[] {
-  const [kind, name = ''] = target.split('/');
+  const [kind = '', name = ''] = target.split('/');
   if (kind === 'container')
     return patchObjects(objects, [`pod/${name}`, { containers: [{ name, ...patch }] }]);
   const isTarget = (object: KubeObject) =>
     (name === '*' || object.metadata.name === name) &&
-    (kind === 'pod' ? object.apiVersion === 'apps/v1' : object.kind === kind);
+    (kind === 'pod' ? object.apiVersion === 'apps/v1' || object.kind === 'Job' : object.kind === kind);
   if (!objects.some(isTarget)) {
-    if (kind !== 'Service') throw new Error(`the patch for ${target} matches no object`);
-    return [{ apiVersion: 'v1', kind, metadata: { name }, ...patch }, ...objects];
+    const apiVersion = apiVersionsOfNewKinds[kind];
+    if (apiVersion === undefined) throw new Error(`the patch for ${target} matches no object`);
+    return [{ apiVersion, kind, metadata: { name }, ...patch }, ...objects];
   }
   const apply = (object: KubeObject): unknown =>
     kind === 'pod'
-      ? strategicMergePatch(`io.k8s.api.apps.v1.${object.kind}`, object, {
+      ? strategicMergePatch(`io.k8s.api.${object.apiVersion.replace('/', '.')}.${object.kind}`, object, {
           spec: { template: { spec: patch } },
         })
       : mergePatch(object, patch);
   return objects.map((object) => (isTarget(object) ? (apply(object) as KubeObject) : object));
 }
 
+const manifestsOf = ({ objects }: Application) =>
+  objects.map((object) => stringify(object, { lineWidth: 0 })).join('---\n');
+
 /** Writes a plain scenario folder, and returns the path of its scenario file. */
-export function writeScenario({ scenario, objects }: Application, directory: string): string {
+export function writeScenario(application: Application, directory: string): string {
+  const { scenario, previous } = application;
   const files = [
     ['failover.yaml', stringify(scenario)],
-    ['app.yaml', objects.map((object) => stringify(object, { lineWidth: 0 })).join('---\n')],
+    ['app.yaml', manifestsOf(application)],
     ...readPrograms('client.mjs', 'request.mjs'),
   ] as const;
   mkdirSync(directory, { recursive: true });
   for (const [name, text] of files) writeFileSync(join(directory, name), text);
+  if (previous.length > 0)
+    writeFileSync(join(directory, 'previous.yaml'), manifestsOf(previous.reduce(applyPatches, application)));
   return join(directory, 'failover.yaml');
 }

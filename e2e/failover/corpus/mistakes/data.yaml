@@ -27,3 +27,23 @@ data-in-emptydir:
   patch:
     StatefulSet/store: { spec: { volumeClaimTemplates: null } }
     pod/store: { volumes: [{ name: data, emptyDir: {} }] }
+
+no-fsync:
+  title: The store acknowledges a write before it is synced
+  source: https://github.com/nats-io/nats-server/issues/7564
+  twin: durable-store
+  row: blackout
+  rule: keeps-data
+  cause: unsynced-writes
+  patch:
+    container/store: { env: [{ name: SYNC, value: never }] }
+
+data-at-mount-point:
+  title: The store expects a new disk to be empty
+  source: https://github.com/infrahq/infra/issues/3124
+  twin: durable-store
+  row: blackout
+  setupAdvice: subdirectory
+  patch:
+    container/store: { env: [{ name: DATA_FILE, value: /data/values }] }
+    scenario: { setupTimeout: 30s }

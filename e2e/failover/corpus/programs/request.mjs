@@ -4,6 +4,7 @@ import dns from 'node:dns';
 import http from 'node:http';
 import https from 'node:https';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const addresses = new Map();
 
@@ -38,5 +39,19 @@ export async function request(url, timeoutMs, options = {}) {
     return body;
   } catch (error) {
     throw new Error(`${new URL(url).host}: ${signal?.aborted ? 'timeout' : (error.code ?? error.message)}`);
+  }
+}
+
+/** Repeats `attempt` until it succeeds. After `limitMs`, rejects with the last error. */
+export async function retry(attempt, limitMs = Infinity) {
+  const deadlineMs = performance.now() + limitMs;
+  for (;;) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (performance.now() >= deadlineMs) throw error;
+      console.log(`waiting: ${error.message}`);
+    }
+    await sleep(500);
   }
 }

@@ -1,13 +1,16 @@
 // A sample replicated store for failover tests, which holds an append-only set of values. It acknowledges a
 // value once two members have it in memory, or once a single instance has it in DATA_FILE. A member that
-// starts copies the values of its peers. Two variables add deliberate flaws: ONLY_COPY names the single
-// member that stores all values, and REPLICATION_DELAY_MS makes replication asynchronous.
-import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+// starts copies the values of its peers. Three variables add deliberate flaws: ONLY_COPY names the single
+// member that stores all values, REPLICATION_DELAY_MS makes replication asynchronous, and SYNC=never leaves
+// writes in the page cache.
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { request } from './request.mjs';
 import { serve } from './serve.mjs';
 
-const { MEMBERS = '', POD_NAME = '', DATA_FILE, ONLY_COPY, REPLICATION_DELAY_MS } = process.env;
+const { MEMBERS = '', POD_NAME = '', DATA_FILE, ONLY_COPY, REPLICATION_DELAY_MS, SYNC } = process.env;
 const words = (text) => text.split(' ').filter(Boolean);
 const peers = words(MEMBERS).filter((member) => member.at(-1) !== POD_NAME.at(-1));
 const values = new Set(DATA_FILE && existsSync(DATA_FILE) ? words(readFileSync(DATA_FILE, 'utf8')) : []);
@@ -15,8 +18,22 @@ const copyTo = (member, value) => request(`http://${member}/local/${value}`, 150
 const readFrom = (member) => request(`http://${member}/local`, 5000).then(words);
 const warn = (error) => console.error(`replication failed: ${error.message}`);
 
+/** Needs an empty directory, as PostgreSQL and MySQL do. */
+async function createDataFile() {
+  const directory = dirname(DATA_FILE);
+  mkdirSync(directory, { recursive: true });
+  const entries = readdirSync(directory);
+  if (entries.length > 0) throw new Error(`${directory} is not empty: it contains ${entries.join(', ')}`);
+  appendFileSync(DATA_FILE, '');
+  for (const path of [DATA_FILE, directory, dirname(directory)]) {
+    const handle = await open(path);
+    await handle.sync();
+    await handle.close();
+  }
+}
+
 function add(value) {
-  if (DATA_FILE) appendFileSync(DATA_FILE, `${value} `);
+  if (DATA_FILE) appendFileSync(DATA_FILE, `${value} `, { flush: SYNC !== 'never' });
   values.add(value);
 }
 
@@ -42,6 +59,7 @@ const routes = {
   'PUT values': write,
 };
 
+if (DATA_FILE && !existsSync(DATA_FILE)) await createDataFile();
 if (!ONLY_COPY)
   await Promise.all(peers.map((peer) => readFrom(peer).then((copy) => copy.forEach(add), warn)));
 serve(({ method, url }) => {

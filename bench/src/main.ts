@@ -18,6 +18,7 @@ import { benchLoad } from './load/main.js';
 import { benchEmbeddedMemory } from './memory/embedded.js';
 import { benchCrdMemory } from './memory/main.js';
 import { benchSteadyWork } from './memory/steady.js';
+import { benchPowerLoss } from './power-loss.js';
 import { benchProxy } from './proxy/main.js';
 import { benchScale } from './scale/main.js';
 import { benchScheduler } from './scheduler/main.js';
@@ -61,6 +62,7 @@ Usage: npm run bench -- BENCHMARK [flags]
   load        false alarms on a busy machine: lost nodes, evictions, failed requests
   proxy       kube-proxy compared with HAProxy: connections, requests, throughput (needs nginx, haproxy, wrk); as root
               also the mode nftables
+  power-loss  pgbench on a volume that tracks unsynced writes and on an ordinary one (needs postgresql, /dev/fuse)
   shake       kubelab shake on examples/shake: mistakes found, false alarms in --rounds searches (default 10), seconds
               a plan; --jobs N, --only correct (needs python3)
 
@@ -137,6 +139,7 @@ if (!values.help && values.against !== undefined) {
   await benchCluster(root, benchmark, { rounds, json });
 else if (!values.help && benchmark === 'trace') await benchTrace({ root, rounds, json });
 else if (!values.help && benchmark === 'fairness') await benchFairness({ root, seconds, json });
+else if (!values.help && benchmark === 'power-loss') await benchPowerLoss({ root, rounds, seconds, json });
 else if (!values.help && benchmark === 'scale') await benchScale({ root, sizes, json });
 else if (!values.help && benchmark === 'library') await benchLibrary({ root, json });
 else if (!values.help && benchmark === 'shake')

@@ -14,6 +14,8 @@ services:
       - SETFCAP
       - SETPCAP
       - SYS_CHROOT
+    # KUBELAB_FUSE=/dev/fuse lets volumes lose unsynced writes (docs/faults/power-loss.md). The default grants nothing new.
+    devices: ["${KUBELAB_FUSE:-/dev/full}"]
     # Docker's AppArmor profile forbids every mount. `no-new-privileges` is absent, because pods would inherit it, and
     # their setuid programs would fail.
     security_opt: ["apparmor:unconfined", "label=disable"]

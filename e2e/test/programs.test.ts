@@ -21,6 +21,7 @@ t.test('each program in dist prints a usage line with its own name', async (t) =
     'log-writer.mjs',
     'prepare-images.mjs',
     'sleep.mjs',
+    'volume-server.mjs',
   ];
   const programs = readdirSync(join(root, 'dist')).filter(
     (file) => file.endsWith('.mjs') && !programsWithoutHelp.includes(file),

@@ -37,6 +37,7 @@ const programs = {
   'log-writer': 'services/kubelet/dist/src/log-writer-main.js',
   'prepare-images': 'services/kubelet/dist/src/prepare-images-main.js',
   sleep: 'packages/component/dist/src/sleep-main.js',
+  'volume-server': 'services/kubelet/dist/src/volume-server-main.js',
 };
 
 /**

@@ -72,6 +72,7 @@ const layers = {
     'runtime',
     'stats',
     'probes',
+    'power-loss',
     'faults',
     'pod',
     'csi',

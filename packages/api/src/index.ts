@@ -134,6 +134,7 @@ export {
   isLocallyProvisioned,
   localProvisioner,
   localVolumeFolder,
+  powerLossAnnotation,
   provisionedByAnnotation,
 } from './volumes/local-volumes.js';
 export { warningsFor } from './warnings/index.js';

@@ -1,3 +1,4 @@
+import type { VolumeLoss } from './node-fault.js';
 import type { ResolvedSides } from './pod-fault.js';
 
 /*
@@ -109,6 +110,8 @@ export interface FaultActivity {
   readonly hits: number;
   /** Sentences for the user about what the fault cannot affect at the moment, and why. */
   readonly warnings: readonly string[];
+  /** Set by a kubelet that has dropped unsynced writes. */
+  readonly volumes?: readonly VolumeLoss[];
 }
 
 /** The maximum number of faults that one component applies at a time. */

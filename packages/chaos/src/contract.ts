@@ -3,6 +3,7 @@
 import type { FaultPod } from './effect.js';
 import type { Fault } from './faults.js';
 import type { Illustration } from './guide-page.js';
+import type { VolumeLoss } from './node-fault.js';
 
 /** The source of a fault: the CLI (`command`), the dashboard (`page`), a Fault API object, or a scenario. */
 export type FaultOrigin = 'command' | 'page' | 'object' | 'scenario';
@@ -60,6 +61,8 @@ export interface FaultRecord {
   readonly hits?: number;
   /** Sentences about requests or pods that the fault cannot affect. */
   readonly warnings?: readonly string[];
+  /** For a power-off with `dropUnsynced`: the PersistentVolumes that were mounted on its nodes. */
+  readonly volumes?: readonly VolumeLoss[];
   readonly report?: FailoverReport;
 }
 

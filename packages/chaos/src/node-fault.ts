@@ -28,7 +28,19 @@ export type NodeDisturbance =
    * Cuts the node off and freezes its pods, before the node is killed. The disturbance ends when the kubelet
    * starts again.
    */
-  | { readonly action: 'powerOff' };
+  | { readonly action: 'powerOff'; readonly dropUnsynced?: boolean };
+
+/** What a power-off with `dropUnsynced` did to a mounted PersistentVolume. */
+export interface VolumeLoss {
+  readonly name: string;
+  /**
+   * The total size of the writes that were undone, without changes that were still in a memory mapping. Null
+   * if the volume's writes were not tracked.
+   */
+  readonly droppedBytes: number | null;
+  /** Why the writes were not tracked, and the remedy. */
+  readonly reason?: string;
+}
 
 /** A kubelet's report of its node's addresses, its pods, and the faults that it can apply. */
 export interface NodeFacts {

@@ -54,7 +54,14 @@ export function faultListService<F>(
   faultList: FaultList<F>,
 ): WireService {
   const listFaults = async () => ({
-    head: { faults: (await faultList.list()).map(({ id, hits, warnings }) => ({ id, hits, warnings })) },
+    head: {
+      faults: (await faultList.list()).map(({ id, hits, warnings, volumes }) => ({
+        id,
+        hits,
+        warnings,
+        ...(volumes && { volumes }),
+      })),
+    },
     payload: noBytes,
   });
   return {

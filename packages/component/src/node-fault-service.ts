@@ -6,12 +6,13 @@ import {
   type NodeFacts,
   nodeFaultMethods,
   type Peer,
+  type VolumeLoss,
 } from '@kubelab/chaos';
 import { noBytes, type WireService } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { type FaultList, faultListService, requireList, requireStrings } from './fault-service.js';
 
-export type { FaultActivity, NodeFacts, Peer };
+export type { FaultActivity, NodeFacts, Peer, VolumeLoss };
 export type NodeFault = DesiredFault<NodeDisturbance>;
 
 /** A real or simulated node that applies faults to its pods. */
@@ -45,8 +46,8 @@ export function nodeFaultService(node: FaultableNode): WireService {
  * whole node.
  */
 function parseDisturbance(value: unknown, path: string): NodeDisturbance {
-  const { action, pods, peers, direction } = propertiesOf(value);
-  if (action === 'powerOff') return { action };
+  const { action, pods, peers, direction, dropUnsynced } = propertiesOf(value);
+  if (action === 'powerOff') return dropUnsynced === true ? { action, dropUnsynced } : { action };
   if (action === 'freeze') return { action, pods: requireStrings(pods, `${path}.pods`) };
   if (action !== 'cut' || (direction !== 'both' && direction !== 'in' && direction !== 'out')) {
     throw new FaultError(path, 'must be a powerOff, a freeze, or a cut with a direction');

@@ -9,6 +9,7 @@ import {
   type NodeDisturbance,
   nodeFaultMethods,
   trafficFaultHandlers,
+  type VolumeLoss,
 } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
@@ -105,7 +106,17 @@ export function withActivity(
   // Hits are not counted for node faults. These also block the kubelet's messages, so dropped packets alone
   // do not show whether the fault had an effect.
   const countsHits = isTrafficFault(record.fault) || (record.fault.kind === 'isolate' && 'pods' in record);
-  return { ...entry, activities, record: { warnings: [], ...record, ...(countsHits ? { hits } : {}) } };
+  const volumes = currentActivity.volumes && mergeVolumes(record.volumes ?? [], currentActivity.volumes);
+  return {
+    ...entry,
+    activities,
+    record: { warnings: [], ...record, ...(countsHits && { hits }), ...(volumes && { volumes }) },
+  };
+}
+
+/** A record keeps the volumes of all its nodes, because a kubelet forgets its report when it boots. */
+function mergeVolumes(known: readonly VolumeLoss[], reported: readonly VolumeLoss[]): VolumeLoss[] {
+  return [...new Map([...known, ...reported].map((volume) => [volume.name, volume])).values()];
 }
 
 /**
@@ -120,9 +131,11 @@ function sumActivity(
     ({ id }) => id === faultId || id.startsWith(`${faultId}_`),
   );
   if (matchingActivities.length === 0) return undefined;
+  const volumes = matchingActivities[0]?.volumes;
   return {
     id: faultId,
     hits: matchingActivities.reduce((sum, { hits }) => sum + hits, 0),
     warnings: matchingActivities.flatMap(({ warnings }) => warnings),
+    ...(volumes && { volumes }),
   };
 }

@@ -1,6 +1,8 @@
 import { type NodeFacts, parseFault } from '@kubelab/chaos';
 import t from 'tap';
 import { resolveEffects, warningsOf } from '../src/effects.js';
+import type { FaultEntry } from '../src/state-file.js';
+import { withActivity } from '../src/traffic.js';
 import { SimulatedCluster } from './cluster.js';
 import { fakeLookups } from './fake-lookups.js';
 
@@ -25,6 +27,28 @@ t.test('a power-off does not kill a kube-proxy that serves other nodes', async (
     );
   t.strictSame(killedComponents(false), ['node-1', 'kube-proxy-1']);
   t.strictSame(killedComponents(true), ['node-1']);
+});
+
+t.test('a power-off with dropUnsynced keeps the volume reports of all nodes after they boot', async (t) => {
+  const fault = parseFault({ ...powerOffFault, dropUnsynced: true });
+  const { effects, warnings } = planFault(fault);
+  t.match(effects[0], { fault: { action: 'powerOff', dropUnsynced: true } });
+  t.notMatch(warnings.join(), 'not synced');
+  let entry: FaultEntry = {
+    effects,
+    ending: false,
+    record: { id: 'f1', fault, text: '', origin: 'command', state: 'active', targets: [], injectedAtMs: 0 },
+  };
+  const volumes = [
+    { name: 'a', droppedBytes: 5 },
+    { name: 'b', droppedBytes: null, reason: 'untracked' },
+  ];
+  for (const [index, volume] of volumes.entries()) {
+    const report = [{ id: 'f1', hits: 0, warnings: [], volumes: [volume] }];
+    for (const activities of [report, report, []])
+      entry = withActivity(entry, `node-${index}`, activities) ?? entry;
+  }
+  t.strictSame(entry.record.volumes, volumes);
 });
 
 t.test('a one-way partition drops what the first group sends, at both ends', async (t) => {

@@ -50,4 +50,16 @@ t.test('the CSI driver creates, attaches, clones and deletes disks, even under a
   );
   // A disk that is created without a size has 1 GiB.
   t.match((await csi.listVolumes({})).entries, [{ volume: { volumeId: 'b', capacityBytes: 2 ** 30 } }]);
+
+  const parameters = { likeCloud: 'true', powerLoss: 'true' };
+  const { volume } = await csi.createVolume({ name: 'c', volumeCapabilities, parameters });
+  t.strictSame({ ...volume?.volumeContext }, parameters);
+  t.strictSame(
+    ['c', 'c/lost+found'].map((path) => statSync(`${directory}/${path}`).mode & 0o777),
+    [0o755, 0o700],
+  );
+  await t.rejects(
+    csi.createVolume({ name: 'd', volumeCapabilities, parameters: { powerLoss: 'yes' } }),
+    /must be "true" or "false"/,
+  );
 });

@@ -129,6 +129,21 @@ t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted'
   t.strictSame(cluster.errors, []);
 });
 
+t.test('the parameters of a class reach the node as volume attributes', async (t) => {
+  const { cluster, createClaim } = await startWithDriver(t);
+  const storageClass = {
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name: 'tracked' },
+    provisioner: driver,
+    parameters: { powerLoss: 'true' },
+  };
+  await cluster.create(storageClassKind, storageClass);
+  const name = await createClaim('data', { storageClassName: 'tracked' });
+  const { spec } = await cluster.get<PersistentVolume>(volumeKind, name);
+  t.equal(spec?.csi?.volumeAttributes?.powerLoss, 'true');
+});
+
 t.test('a PVC with an unsupported request gets an Event with the reason, and no disk', async (t) => {
   const { cluster, disks, createClaim } = await startWithDriver(t);
   await createClaim('small');

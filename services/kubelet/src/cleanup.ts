@@ -7,6 +7,7 @@ import { faultFileOf, readFaultFile } from './faults/fault-file.js';
 import { Freezer } from './faults/freezer.js';
 import { removePartitions } from './faults/partition-table.js';
 import { removeMemoryVolumes } from './pod/volumes/empty-dir.adapter.js';
+import { stopVolumeServers } from './power-loss/records.js';
 import { interruptedFile } from './runtime/container-file.js';
 import type { PodSandbox } from './runtime/cri.js';
 import { stopLogWriter } from './runtime/log-writer.js';
@@ -95,6 +96,7 @@ async function killAllPods(
   }
   await waitForExit(world, killedShims);
   for (const uid of await listFolder(world, podsDirectory)) await removeMemoryVolumes(world, uid);
+  await stopVolumeServers(world, options.dataDirectory);
   // A guard is a process that kills a pod if the pod's cloud disk is forcibly detached.
   await releaseGuards(world, options.dataDirectory);
   // Unmount the drivers' volumes, so that deleting the data directory does not delete their files.

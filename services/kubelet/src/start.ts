@@ -258,6 +258,7 @@ function createPodLayer(
     runtimeHandlers,
     localVolumeDirectory: config.localVolumeDirectory,
     csi,
+    powerLoss: faults.powerLoss,
     certificates: new PodCertificates({ world, client, events }),
     isShuttingDown,
     metrics,

@@ -42,6 +42,9 @@ export async function chaosInject(
     }
     host.terminal.print(`${id}: ${record.text}${targetsSuffix(record)}`);
     if (record.error !== undefined) host.terminal.progress(`only partly injected: ${record.error}`);
+    for (const { name, droppedBytes } of record.volumes ?? []) {
+      if (droppedBytes !== null) host.terminal.print(`volume ${name} lost ${droppedBytes} unsynced bytes`);
+    }
     for (const warning of record.warnings ?? []) host.terminal.progress(`warning: ${warning}`);
     const staysActive =
       record.state === 'active' && fault.durationMs === undefined && lastsUntilHealed(fault);

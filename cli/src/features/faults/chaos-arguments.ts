@@ -52,7 +52,9 @@ export function findIgnoredFlags(words: readonly string[], options: FaultOptions
     .filter(([name, value]) => value !== undefined && !impliedOptions.includes(name))
     .filter(([name, value]) => serializeFields({ [name]: value }) === serializeFields({}))
     .map(([name]) => `--${toKebabCase(name)}`);
-  const rejectedFlag = flags.find((flag) => isStrict(fault) || flag === '--from' || flag === '--reset');
+  const rejectedFlag = flags.find(
+    (flag) => isStrict(fault) || ['--from', '--reset', '--drop-unsynced'].includes(flag),
+  );
   if (rejectedFlag !== undefined)
     throw new UsageError(`${rejectedFlag} does not apply to ${words.join(' ')}`, 2);
   return flags;

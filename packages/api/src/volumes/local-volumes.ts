@@ -8,6 +8,9 @@ export function isLocallyProvisioned({ metadata }: PersistentVolume): boolean {
   return metadata.annotations?.[provisionedByAnnotation] === localProvisioner;
 }
 
+/** Marks a local volume whose StorageClass has the parameter `powerLoss: "true"`. */
+export const powerLossAnnotation = 'kubelab.dev/power-loss';
+
 /** Marks a volume that is in the provisioner's default folder, not under the `path` of its StorageClass. */
 export const inDefaultFolderAnnotation = 'kubelab.dev/in-local-volume-dir';
 

@@ -92,6 +92,7 @@ const contentSource = message({
 const volume = message({
   capacityBytes: int(1),
   volumeId: text(2),
+  volumeContext: textMap(3),
   contentSource: nestedMessage(4, () => contentSource),
 });
 const volumeStatus = message({ publishedNodeIds: textList(1) });

@@ -17,6 +17,11 @@ import {
 import { deletionFinalizer } from './deleter.js';
 import { claimKind, provisionerOf, storageClassKind, volumeKind } from './kinds.js';
 
+interface CreatedDisk {
+  readonly volumeHandle: string;
+  readonly volumeAttributes?: Record<string, string>;
+}
+
 /**
  * Creates a disk and its PersistentVolume for a PVC, like the CSI external-provisioner. The
  * controller-manager then binds the PV to the PVC.
@@ -40,9 +45,9 @@ export async function provisionVolume(
     'Provisioning',
     `External provisioner is provisioning volume for claim "${keyOf(claim)}"`,
   );
-  let volumeHandle: string;
+  let disk: CreatedDisk;
   try {
-    volumeHandle = await createDisk(context, { name, claim, storageClass });
+    disk = await createDisk(context, { name, claim, storageClass });
   } catch (error) {
     const message = `failed to provision volume with StorageClass "${className}": ${failureMessageOf(error)}`;
     recordEvent('Warning', 'ProvisioningFailed', message);
@@ -64,7 +69,7 @@ export async function provisionVolume(
       storageClassName: storageClass.metadata.name,
       persistentVolumeReclaimPolicy: reclaimPolicy,
       claimRef: { apiVersion: 'v1', kind: claimKind.kind, namespace, name: metadata.name, uid },
-      csi: { driver: context.driver, volumeHandle },
+      csi: { driver: context.driver, ...disk },
     },
   };
   await context.client.for<PersistentVolume>(volumeKind).create(volume, callContext);
@@ -79,7 +84,7 @@ async function createDisk(
     readonly claim: PersistentVolumeClaim;
     readonly storageClass: StorageClass;
   },
-): Promise<string> {
+): Promise<CreatedDisk> {
   const { spec = {} } = request.claim;
   const { parameters, mountOptions, allowedTopologies = [] } = request.storageClass;
   if (spec.selector !== undefined) throw new CloudError('claim Selector is not supported');
@@ -95,7 +100,8 @@ async function createDisk(
     volumeContentSource: sourceHandle === undefined ? undefined : { volume: { volumeId: sourceHandle } },
   });
   if (volume === undefined) throw new CloudError('the driver returned no volume');
-  return volume.volumeId;
+  const { volumeId: volumeHandle, volumeContext: volumeAttributes } = volume;
+  return Object.keys(volumeAttributes).length === 0 ? { volumeHandle } : { volumeHandle, volumeAttributes };
 }
 
 /**

@@ -1,7 +1,8 @@
-import type { FaultActivity, FaultableNode, NodeFacts, NodeFault } from '@kubelab/component';
+import type { FaultActivity, FaultableNode, NodeFacts, NodeFault, VolumeLoss } from '@kubelab/component';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { createSerialQueue } from '@kubelab/world/helpers';
+import type { PowerLossVolumes } from '../power-loss/contract.js';
 import { type ProbeClient, socketProbeClient } from '../probes/client.js';
 import { type ContainerRuntime, type PodSandbox, RuntimeError } from '../runtime/cri.js';
 import { writeRecord } from '../runtime/process/files.js';
@@ -17,11 +18,15 @@ export interface NodeFaultsOptions extends PartitionNode {
   readonly log: Logger;
   readonly dataDirectory: string;
   readonly runtime: ContainerRuntime;
+  readonly powerLoss: PowerLossVolumes;
   readonly runtimeKind: 'namespace' | 'process' | 'remote';
 }
 
 /** The reason shown to the user when a node with a remote CRI runtime does not support a fault. */
 const remoteRuntimeReason = 'its containers belong to containerd or CRI-O';
+
+const dropsUnsynced = ({ fault }: NodeFault): boolean =>
+  fault.action === 'powerOff' && fault.dropUnsynced === true;
 
 /**
  * Applies the faults that chaos-0 injects (network partitions, freezes and power-offs) to this node and its
@@ -30,6 +35,7 @@ const remoteRuntimeReason = 'its containers belong to containerd or CRI-O';
  */
 export class NodeFaults implements FaultableNode {
   readonly freezer: Freezer;
+  readonly powerLoss: PowerLossVolumes;
   /** The node's runtime. Like runc, it refuses to run a command in a frozen container. */
   readonly runtime: ContainerRuntime;
   readonly #options: NodeFaultsOptions;
@@ -37,6 +43,8 @@ export class NodeFaults implements FaultableNode {
   readonly #serialize = createSerialQueue();
   /** The ids of the containers that each fault has frozen. */
   readonly #frozenContainers = new Map<string, readonly string[]>();
+  /** Set while a power-off that drops unsynced writes is active. */
+  #volumeLosses: readonly VolumeLoss[] | undefined;
   #faultFile: FaultFile | undefined;
   /**
    * The pod IPs of an isolated node that shares the host's network. Probes to them come from `probeAddress`,
@@ -47,6 +55,7 @@ export class NodeFaults implements FaultableNode {
   constructor(options: NodeFaultsOptions) {
     const { world, dataDirectory, runtime } = options;
     this.#options = options;
+    this.powerLoss = options.powerLoss;
     this.freezer = new Freezer(world, dataDirectory);
     this.#partitions = new PartitionTable(world, dataDirectory, options);
     this.runtime = withOverrides(runtime, {
@@ -94,6 +103,7 @@ export class NodeFaults implements FaultableNode {
       id: fault.id,
       hits: this.#partitions.droppedPacketCount(fault.id),
       warnings: await this.#warningsOf(fault),
+      ...(dropsUnsynced(fault) && this.#volumeLosses && { volumes: this.#volumeLosses }),
     });
     return Promise.all((this.#faultFile?.faults ?? []).map(activityOf));
   }
@@ -127,6 +137,11 @@ export class NodeFaults implements FaultableNode {
     const healedIds = (previousFile?.faults ?? [])
       .map(({ id }) => id)
       .filter((previousId) => !faults.some(({ id }) => id === previousId));
+    if (this.#volumeLosses !== undefined && !faults.some(dropsUnsynced)) {
+      // The power-off was healed before the node was killed.
+      this.#volumeLosses = undefined;
+      await this.crash(this.powerLoss.restorePower());
+    }
     if (healedIds.length > 0) await this.freezer.thaw((holder) => healedIds.includes(holder));
     for (const id of healedIds) this.#frozenContainers.delete(id);
     // Partitions and power-offs need nftables rules. The flag stays set until all faults are healed, so that
@@ -144,6 +159,7 @@ export class NodeFaults implements FaultableNode {
         await this.freezer.freeze(id, fault.action === 'freeze' ? fault.pods : undefined),
       );
     }
+    if (faults.some(dropsUnsynced)) this.#volumeLosses ??= await this.powerLoss.cutPower();
     if (faults.length > 0) return;
     await world.disk.remove(faultFileOf(dataDirectory));
     this.#faultFile = undefined;
@@ -195,6 +211,11 @@ export class NodeFaults implements FaultableNode {
   }
 
   async #warningsOf({ id, fault }: NodeFault): Promise<string[]> {
+    if (dropsUnsynced({ id, fault })) {
+      return (this.#volumeLosses ?? []).flatMap(({ name, reason }) =>
+        reason === undefined ? [] : `volume ${name} keeps its unsynced writes: ${reason}`,
+      );
+    }
     if (fault.action === 'powerOff' || fault.pods === undefined) return [];
     const sandboxes = await this.#options.runtime.ListPodSandbox();
     const warnings: string[] = [];

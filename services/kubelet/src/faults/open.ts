@@ -2,6 +2,7 @@ import { containsIp, parseCidr, parseIp } from '@kubelab/api';
 import { type ComponentConfig, holdPortOffset, withoutDiskFaults } from '@kubelab/component';
 import { descriptions, portOf, type RuntimeName } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
+import { NodeVolumes } from '../power-loss/node-volumes.js';
 import type { ContainerRuntime } from '../runtime/cri.js';
 import type { NodeIpv6Config } from '../runtime/dual-stack.js';
 import type { NetworkMode } from '../runtime/process/network.js';
@@ -26,6 +27,14 @@ export async function openNodeFaults(
   config: NodeConfig,
   runtime: ContainerRuntime,
 ): Promise<NodeFaults> {
+  const runtimeKind = config.runtimeSocket === undefined ? (config.runtime ?? 'process') : 'remote';
+  const powerLoss = await NodeVolumes.open({
+    world: withoutDiskFaults(world),
+    dataDirectory: config.dataDirectory,
+    hasNamespaceRuntime: runtimeKind === 'namespace',
+    hasRunningContainers: async () =>
+      (await runtime.ListContainers()).some(({ state }) => state === 'CONTAINER_RUNNING'),
+  });
   // The RPC ports of the node's components stay open during a partition, so that chaos-0 can heal it.
   const nodeComponents = descriptions.filter(({ container }) => container.ipLastByte === 'machine');
   const ports = new Set([
@@ -39,7 +48,8 @@ export async function openNodeFaults(
     runtime,
     log: config.telemetry.log,
     dataDirectory: config.dataDirectory,
-    runtimeKind: config.runtimeSocket === undefined ? (config.runtime ?? 'process') : 'remote',
+    runtimeKind,
+    powerLoss,
     ranges: [config, config.ipv6 ?? []].flat().flatMap(rangesOf),
     sharesNetwork: config.network === 'loopback',
     controlPorts: [...ports]

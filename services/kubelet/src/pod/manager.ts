@@ -10,6 +10,7 @@ import { type Client, type EventRecorder, type Informer, isNotFound, type WorkQu
 import type { Logger, Traceparent, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
+import type { PowerLossVolumes } from '../power-loss/contract.js';
 import type { ProbeClient } from '../probes/client.js';
 import { type ContainerRuntime, type PodSandbox, RuntimeError } from '../runtime/cri.js';
 import { Admission, type AdmissionDependencies } from './admission/admission.js';
@@ -47,7 +48,7 @@ import { type CsiVolumes, VolumePending } from './volumes/csi-contract.js';
 import { hasMemoryVolumes, removeMemoryVolumes } from './volumes/empty-dir.adapter.js';
 import { prefetchVolumeSources } from './volumes/prefetch.js';
 import { readVolumeText } from './volumes/volume-text.adapter.js';
-import { hasRefreshedVolumes, setUpVolumes } from './volumes/volumes.js';
+import { areVolumesIntact, hasRefreshedVolumes, setUpVolumes, tearDownVolumes } from './volumes/volumes.js';
 
 /** Sandboxes of simulated nodes have no directory. */
 const hasDirectory = (sandbox: PodSandbox | undefined): sandbox is PodSandbox =>
@@ -73,6 +74,7 @@ export interface PodManagerOptions
   readonly localVolumeDirectory?: string | undefined;
   /** Undefined on nodes without processes. */
   readonly csi?: CsiVolumes | undefined;
+  readonly powerLoss?: PowerLossVolumes | undefined;
   /** Returns the pod's DNS configuration. Undefined on hollow nodes, which run no processes. */
   readonly dnsOf?: (pod: Pod) => Promise<PodDns>;
   /** Default: real sockets. */
@@ -130,14 +132,14 @@ export class PodManager {
     key: string,
     context: { readonly trace: Traceparent | undefined },
   ): Promise<{ requeueAfterMs?: number } | undefined> {
-    const { pods, runtime, csi } = this.#options;
+    const { pods, runtime } = this.#options;
     const pod = pods.get(key);
     const sandboxes = (await runtime.ListPodSandbox()).filter(
       (listed) => `${listed.namespace}/${listed.name}` === key,
     );
     for (const sandbox of sandboxes)
       if (sandbox.uid !== pod?.metadata.uid) await this.#removeSandbox(sandbox);
-    await csi?.tearDown(key, pod?.metadata.uid);
+    await tearDownVolumes(this.#options, key, pod?.metadata.uid);
     if (pod?.metadata.uid === undefined) return undefined;
     const podState = this.#stateOf(pod);
     updatePodTrace(podState, context.trace, pod, this.#options.world.clock.monotonicMs());
@@ -155,7 +157,7 @@ export class PodManager {
       podState.mountedVolumes = undefined;
       if (sandbox !== undefined) await runtime.StopPodSandbox(sandbox.id);
       if (hasDirectory(sandbox)) await removeMemoryVolumes(this.#options.world, sandbox.uid);
-      await csi?.tearDown(key);
+      await tearDownVolumes(this.#options, key);
       return undefined;
     }
     const untilDeadlineMs = msUntilActiveDeadline(pod, this.#options.world.clock.nowMs());
@@ -392,20 +394,20 @@ export class PodManager {
   }
 
   async #ensureMounted(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): Promise<MountedVolumes> {
-    const { world, localVolumeDirectory, csi, simulatedVolumes } = this.#options;
+    const { world, localVolumeDirectory, csi, powerLoss, simulatedVolumes } = this.#options;
     const { labels, annotations } = pod.metadata;
     const inputs = JSON.stringify([labels, annotations, pod.spec?.volumes?.length]);
     const previousMounts = podState.mountedVolumes;
     const isCurrent = previousMounts?.inputs === inputs && world.clock.monotonicMs() < previousMounts.dueMs;
     // A pod that was killed because its disk was detached must not start again without the disk.
-    if (isCurrent && (await csi?.areIntact(sandbox.uid)) !== false) return previousMounts;
+    if (isCurrent && (await areVolumesIntact(this.#options, sandbox.uid))) return previousMounts;
     const isInUse = (path: string) => this.#isVolumeInUse(path, sandbox);
     const sources = this.#createEnvSources(pod, podState, sandbox);
     const warn = (message: string) => {
       if (previousMounts === undefined) this.#recordEvent(pod, 'Warning', notEnforcedReason, message);
     };
     const directories = await (simulatedVolumes?.(pod, sources) ??
-      setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory, csi, warn }));
+      setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory, csi, powerLoss, warn }));
     const needsPeriodicSync = hasRefreshedVolumes(pod) || (await csi?.areIntact(sandbox.uid)) !== undefined;
     const syncIntervalMs = needsPeriodicSync ? timingsOf(world).volumeSyncMs : Number.POSITIVE_INFINITY;
     // Wait at least `apiWaitMs`: a token that cannot be renewed stays overdue, which would cause a busy loop.
@@ -445,7 +447,7 @@ export class PodManager {
       await this.#stopper.terminate(latestPod.metadata.uid === uid ? latestPod : pod, sandbox);
       await this.#reporter.report(pod, podState, sandbox);
     }
-    await this.#options.csi?.tearDown(`${namespace}/${name}`);
+    await tearDownVolumes(this.#options, `${namespace}/${name}`);
     try {
       await client
         .for<Pod>(podKind)

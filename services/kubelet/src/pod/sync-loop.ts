@@ -11,6 +11,7 @@ import {
 import type { Logger, Tracer } from '@kubelab/telemetry';
 import type { WireService } from '@kubelab/wire';
 import type { Timer, World } from '@kubelab/world';
+import type { PowerLossVolumes } from '../power-loss/contract.js';
 import type { ContainerRuntime, ContainerStatus } from '../runtime/cri.js';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
 import type { Backoff } from './containers/backoff.js';
@@ -61,6 +62,7 @@ export interface PodSyncLoopOptions
   readonly runtimeHandlers?: readonly NodeRuntimeHandler[];
   readonly localVolumeDirectory?: string | undefined;
   readonly csi?: CsiVolumes;
+  readonly powerLoss?: PowerLossVolumes;
   readonly dnsOf?: (pod: Pod) => Promise<PodDns>;
 }
 

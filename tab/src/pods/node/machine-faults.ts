@@ -45,12 +45,17 @@ export class MachineFaults implements FaultableNode {
   }
 
   list(): FaultActivity[] {
-    return this.#faults.map(({ id, hits, frozenContainers }) => ({
+    return this.#faults.map(({ id, fault, hits, frozenContainers }) => ({
       id,
       hits,
-      warnings: frozenContainers.every(({ isRunning }) => isRunning)
-        ? []
-        : ['a frozen container was killed, and its replacement is not frozen'],
+      warnings: [
+        ...(frozenContainers.every(({ isRunning }) => isRunning)
+          ? []
+          : ['a frozen container was killed, and its replacement is not frozen']),
+        ...(fault.action === 'powerOff' && fault.dropUnsynced
+          ? ['volumes in a browser tab keep their unsynced writes']
+          : []),
+      ],
     }));
   }
 

@@ -77,17 +77,14 @@ type RequestOf<Name extends keyof ControllerPlugin> = Parameters<NonNullable<Con
 async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>) {
   const { name, volumeCapabilities, capacityRange, volumeContentSource: contentSource } = request;
   requireFields({ name, volumeCapabilities });
-  const [firstParameter] = Object.keys({ ...request.parameters, ...request.mutableParameters });
-  const rejectionReason =
-    firstParameter === undefined
-      ? explainUnsupported(volumeCapabilities)
-      : `parameter "${firstParameter}" is not supported`;
+  const rejectionReason = explainInvalidParameters(request) ?? explainUnsupported(volumeCapabilities);
   if (rejectionReason !== undefined) throw new GrpcError(invalidArgument, rejectionReason);
   if (contentSource?.snapshot !== undefined)
     throw new GrpcError(invalidArgument, 'snapshots are not supported');
   const volumeId = isValidFolderName(name) ? name : createHash('sha256').update(name).digest('hex');
   const source = contentSource?.volume?.volumeId;
   const capacityBytes = chooseSize(capacityRange);
+  const volumeContext = request.parameters;
   const existingDisk = await disks.find(volumeId);
   if (existingDisk !== undefined) {
     const { requiredBytes = 0, limitBytes = 0 } = capacityRange ?? {};
@@ -96,7 +93,7 @@ async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>
       (limitBytes === 0 || existingDisk.capacityBytes <= limitBytes);
     if (existingDisk.capacityBytes > 0 && (!isSizeInRange || existingDisk.source !== source))
       throw new GrpcError(grpcCode.alreadyExists, `disk ${volumeId} exists with another size or source`);
-    return { volume: { volumeId, capacityBytes: existingDisk.capacityBytes, contentSource } };
+    return { volume: { volumeId, capacityBytes: existingDisk.capacityBytes, contentSource, volumeContext } };
   }
   if (source !== undefined) {
     if ((await requireDisk(disks, source)).capacityBytes > capacityBytes)
@@ -105,8 +102,20 @@ async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>
     // inconsistent.
     await assertDetached(disks, source, 'cloned');
   }
-  await disks.create(volumeId, { capacityBytes, source });
-  return { volume: { volumeId, capacityBytes, contentSource } };
+  await disks.create(volumeId, { capacityBytes, source }, { likeCloud: volumeContext.likeCloud === 'true' });
+  return { volume: { volumeId, capacityBytes, contentSource, volumeContext } };
+}
+
+function explainInvalidParameters({
+  parameters,
+  mutableParameters,
+}: RequestOf<'createVolume'>): string | undefined {
+  for (const [name, value] of Object.entries({ ...parameters, ...mutableParameters })) {
+    if (!['powerLoss', 'likeCloud'].includes(name) || name in mutableParameters)
+      return `parameter "${name}" is not supported`;
+    if (value !== 'true' && value !== 'false') return `parameter "${name}" must be "true" or "false"`;
+  }
+  return undefined;
 }
 
 /** The pagination token has the form `after:ID`, so it stays valid when that disk is deleted. */

@@ -51,14 +51,21 @@ export class DiskFolder {
     await this.#world.disk.writeFileAtomic(recordFile, JSON.stringify(diskRecord));
   }
 
-  /** Creates the disk atomically. A new empty disk is world-writable, so that a pod can run with any UID. */
-  async create(id: string, record: DiskRecord): Promise<void> {
+  /**
+   * Creates the disk atomically. A new empty disk is world-writable, so that a pod can run with any UID. With
+   * `likeCloud`, it looks like a new ext4 file system instead.
+   */
+  async create(id: string, record: DiskRecord, { likeCloud = false } = {}): Promise<void> {
     const { data, state } = diskPaths(this.#root, id);
     await this.saveRecord(id, record);
     const temporaryDirectory = await mkdtemp(`${state}/draft-`);
     try {
-      if (record.source === undefined) await chmod(temporaryDirectory, 0o777);
-      else await this.#copyData(record.source, temporaryDirectory);
+      if (record.source === undefined) {
+        await chmod(temporaryDirectory, likeCloud ? 0o755 : 0o777);
+        if (likeCloud) await mkdir(`${temporaryDirectory}/lost+found`, 0o700);
+      } else {
+        await this.#copyData(record.source, temporaryDirectory);
+      }
       await rename(temporaryDirectory, data);
     } finally {
       await rm(temporaryDirectory, { recursive: true, force: true });

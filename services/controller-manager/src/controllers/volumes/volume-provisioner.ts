@@ -9,6 +9,7 @@ import {
   nodeKind,
   type PersistentVolume,
   type PersistentVolumeClaim,
+  powerLossAnnotation,
   provisionedByAnnotation,
   type StorageClass,
 } from '@kubelab/api';
@@ -75,10 +76,13 @@ export async function provisionLocalVolume(
   }
   const name = `pvc-${claim.metadata.uid}`;
   // The parameter `path` overrides the parent directory. With `shared`, the PV gets no node affinity.
-  const { path, shared } = storageClass.parameters ?? {};
+  const { path, shared, powerLoss } = storageClass.parameters ?? {};
   const rootDirectory = path ?? context.options.localVolumeDir;
-  const folderAnnotations: Record<string, string> =
-    path === undefined ? { [inDefaultFolderAnnotation]: 'true' } : {};
+  const annotations = {
+    [provisionedByAnnotation]: localProvisioner,
+    ...(path === undefined && { [inDefaultFolderAnnotation]: 'true' }),
+    ...(powerLoss === 'true' && { [powerLossAnnotation]: 'true' }),
+  };
   const { namespace, uid } = claim.metadata;
   const nodeSelectorTerm = {
     matchExpressions: [{ key: hostnameLabel, operator: 'In', values: [hostnameOf(node)] }],
@@ -86,7 +90,7 @@ export async function provisionLocalVolume(
   const volume: PersistentVolume = {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
-    metadata: { name, annotations: { [provisionedByAnnotation]: localProvisioner, ...folderAnnotations } },
+    metadata: { name, annotations },
     spec: {
       capacity: { storage: claim.spec?.resources?.requests?.storage ?? '0' },
       accessModes: [...(claim.spec?.accessModes ?? [])],

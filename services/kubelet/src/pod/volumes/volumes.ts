@@ -10,6 +10,7 @@ import {
   type VolumeMount,
 } from '@kubelab/api';
 import type { World } from '@kubelab/world';
+import type { PowerLossVolumes } from '../../power-loss/contract.js';
 import { type PodSandbox, RuntimeError } from '../../runtime/cri.js';
 import { ConfigError, type EnvSources } from '../sources/env.js';
 import { isWrittenByKubelet } from '../spec.js';
@@ -47,6 +48,7 @@ export interface VolumeOptions {
   readonly isInUse?: (path: string) => Promise<boolean>;
   readonly localVolumeDirectory?: string | undefined;
   readonly csi?: CsiVolumes | undefined;
+  readonly powerLoss?: PowerLossVolumes | undefined;
   /** Reports a setting that has no effect. */
   readonly warn?: (message: string) => void;
 }
@@ -85,6 +87,21 @@ export async function setUpVolumes(
     }
   }
   return directories;
+}
+
+/** Releases the persistent and CSI volumes of all pods with this key, except for the pod `retainedUid`. */
+export async function tearDownVolumes(
+  { csi, powerLoss }: VolumeOptions,
+  podKey: string,
+  retainedUid?: string,
+): Promise<void> {
+  await powerLoss?.tearDown(podKey, retainedUid);
+  await csi?.tearDown(podKey, retainedUid);
+}
+
+/** Whether the paths that setUpVolumes() returned for this pod still work. */
+export async function areVolumesIntact({ csi, powerLoss }: VolumeOptions, podUid: string): Promise<boolean> {
+  return (await csi?.areIntact(podUid)) !== false && (await powerLoss?.areIntact(podUid)) !== false;
 }
 
 async function setUpVolume(volume: Volume, context: VolumeContext): Promise<string> {
@@ -215,13 +232,24 @@ export async function requireBoundClaim(
  * PersistentVolume.
  */
 async function setUpClaim(podVolume: Volume, context: VolumeContext): Promise<string> {
-  const { persistentVolumeClaim } = podVolume;
-  const { pod, sources, fail, isInUse } = context;
+  const { pod, sources, fail, powerLoss } = context;
   const { claim, volumeName } = await requireBoundClaim(podVolume, pod, sources);
   const volume: PersistentVolume | undefined = await sources.persistentVolume(volumeName);
-  const { local, hostPath, volumeMode, mountOptions = [] } = volume?.spec ?? {};
+  if (volume === undefined) throw fail(`volume "${volumeName}" is neither local nor a hostPath`);
+  const folder = await setUpPersistentVolume(podVolume, { claim, volume }, context);
+  return powerLoss?.setUp(pod, volume, folder) ?? folder;
+}
+
+async function setUpPersistentVolume(
+  podVolume: Volume,
+  { claim, volume }: NonNullable<CsiRequest['binding']>,
+  context: VolumeContext,
+): Promise<string> {
+  const { persistentVolumeClaim } = podVolume;
+  const { pod, fail, isInUse } = context;
+  const { local, hostPath, volumeMode, mountOptions = [] } = volume.spec ?? {};
   if (volumeMode === 'Block') throw fail('volumeMode Block is not supported');
-  if (volume?.spec?.csi !== undefined)
+  if (volume.spec?.csi !== undefined)
     return setUpCsi({ volume: podVolume, binding: { claim, volume } }, context);
   // Ignoring the `ro` option would let the pod change read-only data, so reject it.
   if (mountOptions.includes('ro') && persistentVolumeClaim?.readOnly !== true)
@@ -229,14 +257,14 @@ async function setUpClaim(podVolume: Volume, context: VolumeContext): Promise<st
   if (mountOptions.length > 0) context.warn?.(`Volume ${podVolume.name} is mounted without its mountOptions`);
   const owner = effectiveOwner(volumeOwnerOf(pod));
   // fsGroup does not apply to a hostPath, as in Kubernetes.
-  if (volume !== undefined && hostPath !== undefined) {
+  if (hostPath !== undefined) {
     if (!isLocallyProvisioned(volume))
       return setUpHostPath(hostPath.path, hostPath.type ?? 'DirectoryOrCreate', context);
     const folder = await localVolumeFolder(volume, context.localVolumeDirectory, context.world.disk);
     await makeProvisionedFolder(folder, owner);
     return setUpHostPath(folder, 'Directory', context);
   }
-  if (local === undefined) throw fail(`volume "${volumeName}" is neither local nor a hostPath`);
+  if (local === undefined) throw fail(`volume "${volume.metadata.name}" is neither local nor a hostPath`);
   const path = await setUpHostPath(local.path, 'Directory', context);
   // Apply fsGroup only before the first use: programs such as postgres tighten their files' permissions
   // afterwards.

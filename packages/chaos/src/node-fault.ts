@@ -78,3 +78,9 @@ export const nodeFaultMethods = {
   /** { pods: UID[] } -> {}: sends SIGKILL to the pods' containers. */
   crash: 'debug.nodeFaults.crash',
 } as const;
+
+/**
+ * A pod annotation with an RFC 3339 time, before which the kubelet starts none of the pod's containers. A
+ * blackout test uses it to bring back the pods of one node in a chosen order.
+ */
+export const startAfterAnnotation = 'kubelab.dev/start-after';

@@ -70,8 +70,8 @@ function cutScopeOf(
     case 'stop':
       return nodes.length === 0 ? undefined : { state: 'node is down', targets, blocks };
     case 'isolate':
-      return fault.from === 'api'
-        ? { state: 'cut from the API', targets, blocks: () => false }
+      return fault.from
+        ? { state: `cut from ${fault.from === 'api' ? 'the API' : 'DNS'}`, targets, blocks: () => false }
         : { state: 'isolated', targets, blocks };
     case 'podPartition':
       return partitionScope([selectPods(fault.from), selectPods(fault.to)], fault.oneWay === true);

@@ -36,7 +36,7 @@ export function impactOn({ fault, pods = [], nodes = [] }: FaultRecord, pod: Pod
       return isHit ? 'partial' : undefined;
     case 'isolate':
       if (!isHit) return undefined;
-      return fault.from === 'api' ? 'partial' : 'total';
+      return fault.from ? 'partial' : 'total';
     default:
       return isHit ? 'total' : undefined;
   }

@@ -1,5 +1,5 @@
 import { kindOf } from '../components.js';
-import type { Effect, TargetResolver } from '../effect.js';
+import type { ClusterService, Effect, TargetResolver } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError } from '../fields.js';
 import { formField } from '../form.js';
@@ -21,33 +21,42 @@ import { requireValidTarget, selectsPods } from '../placement-target.js';
 export interface IsolateFault extends WithDuration {
   readonly kind: 'isolate';
   readonly target: string;
-  /** Isolates the target only from the Kubernetes API. The default is to block all traffic. */
-  readonly from?: 'api';
+  /** Isolates the target only from the Kubernetes API, or pods only from DNS. The default is to block all traffic. */
+  readonly from?: ClusterService;
   /** Drops only the packets that the target sends. */
   readonly oneWay?: boolean;
 }
+
+const services = { api: { title: 'the API', name: 'kubernetes' }, dns: { title: 'DNS', name: 'kube-dns' } };
 
 export const isolateFaultType: FaultType<IsolateFault> = {
   kind: 'isolate',
   parse: (fields) => ({
     kind: 'isolate',
     target: requireValidTarget(fields.readRaw('target'), fields.pathOf('target'), ['nodes', 'pods']),
-    ...(fields.readRaw('from') === undefined ? {} : { from: fields.readChoice('from', ['api'] as const) }),
+    ...(fields.readRaw('from') === undefined
+      ? {}
+      : { from: fields.readChoice('from', ['api', 'dns'] as const) }),
     ...(fields.readFlag('oneWay') ? { oneWay: true } : {}),
   }),
   describe: ({ target, from, oneWay }) =>
-    `isolate ${target}${from === 'api' ? ' from the API' : ''}${oneWay === true ? ' (outgoing only)' : ''}`,
-  // The engine runs these lookups before `effects`. With `from`, they include the API's addresses.
+    `isolate ${target}${from ? ` from ${services[from].title}` : ''}${oneWay === true ? ' (outgoing only)' : ''}`,
+  // The engine runs these lookups before `effects`. With `from`, they include that Service's addresses.
   lookups: ({ target, from }) => ({ targets: [target], needsNodeFacts: true, services: from && [from] }),
   effects(fault, cluster) {
+    if (fault.from === 'dns' && !selectsPods(fault.target))
+      throw new FaultError('fault.target', 'must select pods, such as app=web, to isolate them from DNS');
     // A cut tells a kubelet to drop packets. Without `peers`, it applies to all addresses.
     const cut: NetworkCut = {
       action: 'cut',
       direction: fault.oneWay === true ? 'out' : 'both',
       ...(fault.from && { peers: requireLookupResults(cluster).peers(fault.from) }),
     };
-    if (cut.peers?.length === 0)
-      throw new FaultError('fault.from', 'the Service kubernetes cannot be read at the moment');
+    if (fault.from && cut.peers?.length === 0)
+      throw new FaultError(
+        'fault.from',
+        `the Service ${services[fault.from].name} cannot be read at the moment`,
+      );
     return selectsPods(fault.target) ? podEffects(fault, cut, cluster) : nodeEffects(fault, cut, cluster);
   },
   warnings: ({ target }, cluster) =>
@@ -55,7 +64,12 @@ export const isolateFaultType: FaultType<IsolateFault> = {
       ? []
       : resolveInstances(cluster, target).flatMap((node) => hostNetworkWarnings(cluster, node)),
   command: {
-    options: [['--from <peer>', "isolate: 'api' blocks only access to the Kubernetes API"]],
+    options: [
+      [
+        '--from <peer>',
+        "isolate: 'api' blocks only access to the Kubernetes API, and 'dns' only the pods' DNS queries",
+      ],
+    ],
     examples: ['isolate node-1', 'isolate role=primary --from api'],
     toFields: (positionals, { from, oneWay }) => ({ target: positionals.join(' '), from, oneWay }),
   },

@@ -1,4 +1,5 @@
 import type { Container, NodeRuntimeHandler, Pod } from '@kubelab/api';
+import { startAfterAnnotation } from '@kubelab/chaos';
 import type { WorkQueue } from '@kubelab/client';
 import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
@@ -112,6 +113,14 @@ export class ContainerManager {
       case 'start': {
         if (action.after !== undefined)
           this.#incidentSteps.recordExit(context, action.after, { isFinal: false });
+        const startAfter = preparedPod.pod.metadata.annotations?.[startAfterAnnotation] ?? '';
+        if (Date.parse(startAfter) > this.#dependencies.world.clock.nowMs()) {
+          containerState.waiting = {
+            reason: 'ContainerCreating',
+            message: `the annotation ${startAfterAnnotation} delays the start`,
+          };
+          return dependencyRetryMs;
+        }
         const waitMs = action.after === undefined ? 0 : this.#applyBackOff(context, action.after);
         return waitMs > 0 ? waitMs : this.#startContainer(context, action.attempt, action.after);
       }

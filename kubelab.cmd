@@ -93,6 +93,7 @@ rem With delayed expansion, cmd does not interpret the parameters.
 :tool
 setlocal EnableDelayedExpansion
 if "!prequest!"=="helm" helm template --include-crds --skip-tests --namespace="!p3!" --values="!p4!" --set="!p5!" --kube-version="!p6!" --api-versions="!p7!" -- "!p1!" "!p2!"
+if "!prequest!"=="helm-upgrade" helm template --is-upgrade --include-crds --skip-tests --namespace="!p3!" --values="!p4!" --set="!p5!" --kube-version="!p6!" --api-versions="!p7!" -- "!p1!" "!p2!"
 if "!prequest!"=="kustomize" kubectl kustomize -- "!p1!"
 if "!prequest!"=="kustomize-build" kustomize build -- "!p1!"
 if "!prequest!"=="docker-pull" docker pull --quiet -- "!p1!"

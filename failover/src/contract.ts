@@ -25,15 +25,32 @@ export const suiteFaults = [
 ] as const;
 export type SuiteFault = (typeof suiteFaults)[number];
 
+/** Rows in which a dependency of the application fails, so that requests may fail too. */
+export const outageFaults = ['dns-outage', 'slow', 'unreachable', 'blackout'] as const;
+export const versionFaults = ['upgrade', 'rollback'] as const;
+export type VersionFault = (typeof versionFaults)[number];
+/** These rows run only on request (docs/tasks/failover-extended.md). */
+export const extendedFaults = [...outageFaults, ...versionFaults] as const;
+export type ExtendedFault = (typeof extendedFaults)[number];
+export const builtInFaults = [...suiteFaults, ...extendedFaults] as const;
+export type BuiltInFault = (typeof builtInFaults)[number];
+
 /** Voluntary disruptions, in which pods are terminated gracefully. */
 export const plannedFaults: readonly string[] = ['rolling-restart', 'pod-deletion', 'drain'];
 export const nodeFaults: readonly string[] = ['drain', 'power-off', 'isolation'];
 
-/** Decides which strict rule applies. Only `api`, `unresponsive` and `node` last until healed. */
-export type FaultKind = 'planned' | 'api' | 'crash' | 'unresponsive' | 'node';
+/** Decides which strict rule applies. All but `planned` and `crash` last until healed. */
+export type FaultKind = 'planned' | 'api' | 'crash' | 'unresponsive' | 'node' | 'outage';
 
 /** The pass criteria of a strict test, which also uses Kubernetes' timeouts (rules/judge.ts). */
-export type RuleName = 'no-errors' | 'recovers' | 'stays-up' | 'keeps-data' | 'completes' | 'decided';
+export type RuleName =
+  | 'no-errors'
+  | 'recovers'
+  | 'stays-up'
+  | 'survives'
+  | 'keeps-data'
+  | 'completes'
+  | 'decided';
 
 export interface Violation {
   readonly rule: RuleName;
@@ -108,12 +125,30 @@ export interface SuiteCase extends CommonCase {
   readonly durationMs: number;
 }
 
+/** A test case with one round of a fault in `extendedFaults`. For `slow.NAME`, the workload is NAME. */
+export interface ExtendedCase extends CommonCase, Pick<SuiteCase, 'workloads' | 'durationMs'> {
+  readonly name: ExtendedFault;
+}
+
 /** A test case that runs the user's own scenario steps. */
 export interface StepsCase extends ScenarioFile, CommonCase {
   readonly name: 'steps';
 }
 
-export type TestCase = SuiteCase | StepsCase;
+export type TestCase = SuiteCase | ExtendedCase | StepsCase;
+
+export function isExtendedCase<Row extends { readonly name: string }>(
+  row: Row,
+): row is Row & { readonly name: ExtendedFault } {
+  return extendedFaults.some((name) => name === row.name);
+}
+
+export function isVersionFault(name: string): name is VersionFault {
+  return versionFaults.some((fault) => fault === name);
+}
+
+/** The objects that install the previous version, upgrade it, and restore it, each with their Helm hooks. */
+export type Versions = Readonly<Record<'previous' | VersionFault, readonly KubeObject[]>>;
 
 /** A disk moves between nodes, like a cloud disk. A local volume binds its pod to one node. */
 export const volumeTypes = ['disk', 'local'] as const;
@@ -135,6 +170,10 @@ export interface FailoverTest {
   readonly images: readonly { readonly path: string; readonly name: string | undefined }[];
   readonly namespace: string;
   readonly objects: readonly KubeObject[];
+  /** Set by `upgradeFrom`. */
+  readonly versions?: Versions | undefined;
+  /** An extended row was requested, so new disks look like cloud disks in all rows. */
+  readonly isExtended?: boolean;
   /** The source file of each object, by `KIND/NAMESPACE/NAME`. */
   readonly origins?:
     | ReadonlyMap<
@@ -177,6 +216,29 @@ export interface FaultPeriod extends Period {
   readonly node?: string | undefined;
   /** When the failed node was first seen NotReady. */
   readonly detectedMs?: number | undefined;
+  /** In an outage row: the workloads that lost a dependency. */
+  readonly callers?: readonly ObjectId[] | undefined;
+  /** How many packets and connections a network fault affected. */
+  readonly hits?: number | undefined;
+  /** For a power loss: whether every volume with the application's data dropped its unsynced writes. */
+  readonly testsDurability?: boolean | undefined;
+  /** The unsynced bytes that a blackout dropped, for each pod with a tracked volume. */
+  readonly droppedBytes?: Readonly<Record<string, number>> | undefined;
+  /** In an upgrade or rollback: the objects that it changed, in order. */
+  readonly changes?: readonly ObjectChange[] | undefined;
+}
+
+export interface ObjectChange extends ObjectId {
+  readonly timeMs: number;
+  readonly action: 'applied' | 'deleted';
+}
+
+export interface EntryResult {
+  readonly url: string;
+  readonly failed: number;
+  readonly total: number;
+  /** There was neither an error nor a stall. */
+  readonly keptWorking: boolean;
 }
 
 /** A time in which a fault left a workload without a serving replica. */
@@ -282,6 +344,10 @@ export interface CaseResult extends Period {
   readonly excuses?: readonly Excuse[] | undefined;
   /** Set if the row passed only because the downtime of these workloads is allowed. */
   readonly accepted?: readonly string[] | undefined;
+  /** Why the row's fault had nothing to act on. Such a row passes, but proves nothing. */
+  readonly notApplicable?: string | undefined;
+  /** In an outage row: the requests to each entry point while the fault lasted. */
+  readonly entryPoints?: readonly EntryResult[] | undefined;
   /** The failed attempt of a row that was repeated alone, because overload may explain the failure. */
   readonly firstAttempt?: CaseResult | undefined;
 }

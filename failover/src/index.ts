@@ -3,7 +3,7 @@ export { exitCodes, type FailoverTest, type TestCase, type TestReport } from './
 export { EvidenceArchive } from './evidence/archive.js';
 export { withAllowedDowntime } from './file/cases.js';
 export type { Renderer } from './file/manifests.js';
-export { isFailoverTest, readFailoverTest, type TestSource } from './file/read.js';
+export { isFailoverTest, type ReadOptions, readFailoverTest, type TestSource } from './file/read.js';
 export type { ClusterAccess } from './host.js';
 export { normalizeImageName } from './install/image-names.js';
 export { type ImageSession, LocalImages } from './install/local-images.js';

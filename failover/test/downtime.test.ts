@@ -169,7 +169,11 @@ function freezeDatabase(allowed: string[], { container = {}, reconnects = true }
     const [testCase] = withAllowedDowntime(session.test, allowed).cases;
     if (testCase === undefined) throw new Error('expected a case');
     const pods = new Map([['db', { pod, changes: [toPodChange(pod, 0)], sockets: [] }]]);
-    const { verdict, accepted } = await new CaseRun(session, testCase).run({ pods, endpoints: [] });
+    const { verdict, accepted } = await new CaseRun(session, testCase).run({
+      pods,
+      endpoints: [],
+      events: [],
+    });
     return [
       verdict,
       accepted,

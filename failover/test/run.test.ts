@@ -14,7 +14,7 @@ const killStepYaml = 'steps: [{ fault: { kind: kill, target: pod/any } }]';
 
 t.test('a fault targets a pod that the workload owns, not one that only matches its selector', (t) =>
   withFakeSession({ objects: makeShopObjects() }, async (session) => {
-    const [firstCase] = session.test.cases.filter((testCase) => testCase.name !== 'steps');
+    const [firstCase] = session.test.cases.filter((testCase) => 'replicasMax' in testCase);
     t.equal(firstCase && (await new Targets(session, firstCase).chooseNext())?.metadata.name, 'web-0');
   }),
 );

@@ -30,6 +30,14 @@ export function addFailoverOptions(command: Command): Command {
       'accept errors while this workload is down, such as statefulset/postgres; can be repeated',
       collectValues,
     )
+    .option(
+      '--extended',
+      'also test DNS outages, slow and unreachable dependencies, and a blackout (docs/tasks/failover-extended.md)',
+    )
+    .option(
+      '--upgrade-from <path>',
+      'also test the upgrade from the version in this path, and the rollback to it',
+    )
     .option('--only <faults>', 'run only these faults of a failover test, such as drain,power-off')
     .option('--last-failed', 'run only the rows that did not pass last time')
     .option('--shard <index/count>', 'run one part of the rows, such as 1/4', parseShard)
@@ -44,6 +52,10 @@ export function requireAppOrScenario(command: Command, scenario: string | undefi
   // Each machine has its own record of failures, so the shards would split different lists.
   if (command.getOptionValue('shard') && command.getOptionValue('lastFailed'))
     throw new UsageError('specify either --shard or --last-failed', 2);
+  const upgradeFrom = command.getOptionValue('upgradeFrom');
+  if (upgradeFrom === '') throw new UsageError('--upgrade-from needs the path of the previous version', 2);
+  if (upgradeFrom === '-' && command.getOptionValue('app') === '-')
+    throw new UsageError('only one of --app and --upgrade-from can read standard input', 2);
   const firstAppFlag = appFlags.find((name) => command.getOptionValue(name) !== undefined);
   if (firstAppFlag === undefined) return;
   if (firstAppFlag !== 'app') throw new UsageError(`--${firstAppFlag} needs --app`, 2);

@@ -53,7 +53,7 @@ interface ReportedRow {
 const idOf = ({ name, row }: Trial) => `${name}-${row.replace('.', '-')}`;
 
 function scopeOf({ row }: Trial): 'pod' | 'drain' | 'node' | 'cluster' {
-  if (['api-outage', 'dns-outage', 'blackout'].includes(row)) return 'cluster';
+  if (['api-outage', 'blackout'].includes(row)) return 'cluster';
   if (row === 'drain') return row;
   return ['power-off', 'isolation'].includes(row) ? 'node' : 'pod';
 }

@@ -66,7 +66,7 @@ export function describeDifferences(components: readonly Component[], { containe
       ? ['kube-proxy accepts connections to dead pods, so connect timeouts never expire']
       : []),
     ...(containers ? [] : ['DNS and the Ingress controller survive node failures']),
-    'a power-off preserves unsynced writes',
+    'a power-off preserves unsynced writes, except in blackout and with dropUnsynced',
     'disks attach immediately, in any zone',
     'nodes share images, CPUs and memory',
   ];

@@ -3,6 +3,7 @@ import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { type ComponentStatus, connectSupervisor } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import { valueAt } from '@kubelab/world/helpers';
+import { allObjectsOf, mapVersions } from '../install/objects.js';
 import {
   isSetupError,
   pollUntilClear,
@@ -12,7 +13,7 @@ import {
 } from '../session.js';
 import { excludeClientNode, hideFromTopology } from './client-node.js';
 import { describeDifferences, hasShortTolerations, requireStrict } from './fidelity.js';
-import { isStorageClass, planStorage, storageRemedy } from './storage-plan.js';
+import { isStorageClass, planStorage, storageRemedy, withVolumeParameters } from './storage-plan.js';
 
 const storageClassKind = knownKind('storage.k8s.io', 'v1', 'StorageClass');
 const storageKinds = [
@@ -80,18 +81,18 @@ export class ClusterSetup {
     return [describeDifferences(components, cluster), ...(test.isStrict ? [] : [advice])];
   }
 
-  /** Returns the objects to install. In an existing cluster, call restore() even if this rejects. */
-  async prepare(): Promise<readonly KubeObject[]> {
+  /** Returns the test to install. In an existing cluster, call restore() even if this rejects. */
+  async prepare(): Promise<Session['test']> {
     const { test } = this.#session;
     await this.#provideClasses();
-    const objects = test.objects.filter(
-      (object) => !isStorageClass(object) || !this.#originalClasses.has(object.metadata.name),
-    );
-    if (!test.isStrict || !this.#options.isTemporary) return objects;
-    // Keeps the node that is reserved for the test's client from affecting where the application is
-    // scheduled.
-    await hideFromTopology(this.#session);
-    return objects.map(excludeClientNode);
+    // The node that is reserved for the test's client must not affect where the application is scheduled.
+    const hasClientNode = test.isStrict && this.#options.isTemporary;
+    if (hasClientNode) await hideFromTopology(this.#session);
+    const adapt = (objects: readonly KubeObject[]): KubeObject[] =>
+      objects
+        .filter((object) => !isStorageClass(object) || !this.#originalClasses.has(object.metadata.name))
+        .map((object) => (hasClientNode ? excludeClientNode(object) : object));
+    return { ...test, objects: adapt(test.objects), versions: mapVersions(test.versions, adapt) };
   }
 
   /**
@@ -141,8 +142,12 @@ export class ClusterSetup {
         );
       });
     }
-    const { classes, missingClasses, sharedClasses } = planStorage(test, existingObjects, !isCompose);
-    for (const storageClass of classes) {
+    const { classes, missingClasses, sharedClasses } = planStorage(
+      { ...test, objects: allObjectsOf(test) },
+      existingObjects,
+      !isCompose,
+    );
+    for (const storageClass of classes.map((item) => withVolumeParameters(item, test))) {
       const { name } = storageClass.metadata;
       this.#originalClasses.set(
         name,

@@ -91,6 +91,24 @@ export function planStorage(
   };
 }
 
+/** Tracking unsynced writes slows a volume down, so only a test that drops them asks for it. */
+export function withVolumeParameters(
+  storageClass: StorageClass,
+  { isExtended, cases }: Pick<FailoverTest, 'isExtended' | 'cases'>,
+): StorageClass {
+  const dropsUnsynced = cases.some((row) =>
+    row.name === 'steps'
+      ? row.scenario.steps.some((step) => valueAt(step, 'fault', 'dropUnsynced'))
+      : row.name === 'blackout',
+  );
+  const parameters = {
+    ...storageClass.parameters,
+    ...(isExtended && storageClass.provisioner === diskDriver && { likeCloud: 'true' }),
+    ...(dropsUnsynced && storageClass.parameters?.shared === undefined && { powerLoss: 'true' }),
+  };
+  return Object.keys(parameters).length === 0 ? storageClass : { ...storageClass, parameters };
+}
+
 export function storageRemedy(
   classNames: readonly string[],
   { isStrict }: Pick<FailoverTest, 'isStrict'>,

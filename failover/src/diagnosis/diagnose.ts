@@ -2,6 +2,7 @@ import { humanDuration } from '@kubelab/chaos';
 import { pluralize } from '@kubelab/history-service/diagnosis';
 import { truncateLine } from '../client/output.js';
 import type { CaseResult } from '../contract.js';
+import { isExtendedCase, isVersionFault } from '../contract.js';
 import type { Evidence, WorkloadRecord } from '../evidence/contract.js';
 import { isUnplannedFailure } from '../rules/judge.js';
 import { resolveConflicts } from './conflicts.js';
@@ -18,6 +19,7 @@ import {
 import { detectApiDependency, detectHungClient, detectPersistentErrors } from './rules/callers.js';
 import { detectExitingContainer, detectProbeKill, detectStuckContainer } from './rules/containers.js';
 import { detectAppliedFailedWrites, detectLostWrites } from './rules/data.js';
+import { detectBrokenCaller, detectDamagedData, detectKilledCallers } from './rules/dependencies.js';
 import { detectPartialOutage, detectTotalOutage, detectUnreadyBystanders } from './rules/outages.js';
 import { detectOverload, downgradeTimeoutFindings, unlessOverloaded } from './rules/overload.js';
 import { detectFrozenEndpoint, detectPrematureEndpoint, detectUnreadyEndpoint } from './rules/readiness.js';
@@ -29,6 +31,13 @@ import {
   detectLingeringConnections,
   detectReplacedStore,
 } from './rules/shutdown.js';
+import {
+  detectBrokenVersion,
+  detectEarlyRemoval,
+  detectFailedOperation,
+  detectIncompatibleMigration,
+  detectVersionSkew,
+} from './rules/versions.js';
 import { allowedDowntimesOf, podsOf } from './timeline.js';
 import { isSingleStore } from './workload-settings.js';
 
@@ -66,6 +75,7 @@ function applyRule(rule: Rule, row: Row): Finding[] {
   );
 }
 
+const containerRules = perWorkload(detectProbeKill, detectExitingContainer, detectStuckContainer);
 const shutdownAndStartupRules = unlessSingleStore(detectAbruptShutdown, detectPrematureEndpoint);
 
 /**
@@ -77,7 +87,7 @@ const causeRules: readonly Rule[] = [
   detectAppliedFailedWrites,
   perWorkload(detectClosedEndpoint),
   perWorkload(detectBlockedDrain, detectBlockedRollout, detectBlockedReplacement, detectBlockingWebhook),
-  perWorkload(detectProbeKill, detectExitingContainer, detectStuckContainer),
+  containerRules,
   perWorkload(detectUnreadyBystanders),
   competing(perWorkload(detectTotalOutage)),
   competing(perWorkload(unlessSingleStore(detectUnreadyEndpoint, detectMissingLocalEndpoint))),
@@ -92,6 +102,31 @@ const causeRules: readonly Rule[] = [
 ];
 const rulesWithoutFault: readonly Rule[] = [perWorkload(detectClosedEndpoint), detectOverload];
 
+/** The other rules explain why a dependency was unavailable, which in these rows is the fault itself. */
+const outageRules: readonly Rule[] = [
+  detectDamagedData,
+  detectAppliedFailedWrites,
+  detectKilledCallers,
+  detectHungClient,
+  detectBrokenCaller,
+  detectOverload,
+];
+
+function rulesFor(result: CaseResult): readonly Rule[] {
+  if (result.faults.length === 0) return rulesWithoutFault;
+  if (!isVersionFault(result.name)) return isExtendedCase(result) ? outageRules : causeRules;
+  const rolloutRules = causeRules.filter((rule) => rule !== containerRules);
+  return [
+    detectFailedOperation,
+    detectBrokenVersion,
+    detectIncompatibleMigration,
+    detectEarlyRemoval,
+    detectVersionSkew,
+    perWorkload(detectProbeKill),
+    ...rolloutRules,
+  ];
+}
+
 /**
  * Returns at least one cause for what one observer saw in a failed test case (a "row" of the report). `lines`
  * is that observer's log.
@@ -105,7 +140,7 @@ export function diagnose(
   const fullRow = withSuspects({ ...buildRow(result, lines, evidence), ...view });
   const findings: Finding[] = [];
   let row = fullRow;
-  for (const rule of result.faults.length === 0 ? rulesWithoutFault : causeRules) {
+  for (const rule of rulesFor(result)) {
     const ruleFindings = applyRule(rule, row);
     const resolvedSymptoms = new Set(ruleFindings.flatMap(({ explainedSymptoms = [] }) => explainedSymptoms));
     findings.push(...ruleFindings);
@@ -120,7 +155,8 @@ export function diagnose(
       ...finding,
       workload: workload && { kind: workload.kind, namespace: workload.namespace, name: workload.name },
       symptom: symptom ?? `${observer}${describeSymptom(fullRow, explainedSymptoms)}`,
-      changes,
+      // After a rollback, the evidence has the previous version's specs, which a patch must not copy.
+      changes: result.name === 'rollback' ? [] : changes,
     }));
 }
 

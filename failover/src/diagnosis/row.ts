@@ -115,6 +115,10 @@ function failedPeriods(result: CaseResult, endMs: number): Period[] {
   return faults.flatMap((fault, index): Period[] => {
     const wholePeriod = { fromMs: fault.fromMs, toMs: faults[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY };
     if (hasOtherFailure) return [wholePeriod];
+    if (fault.kind === 'outage')
+      return violates(result, 'recovers')
+        ? [{ fromMs: Math.max(fault.toMs, endMs - finalWindowMs), toMs: endMs }]
+        : [];
     if (!isUnplannedFailure(fault))
       return violates(result, 'no-errors', 'recovers', 'stays-up') ? [wholePeriod] : [];
     // A built-in test case stops at its first failed round, so only its last fault matters.

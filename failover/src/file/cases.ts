@@ -7,20 +7,29 @@ import { errorAt, type ObjectName, type ScenarioFile, type Step } from '@kubelab
 import { UsageError } from '@kubelab/terminal';
 import { stallThresholdMs } from '../client/metrics.js';
 import {
+  type BuiltInFault,
+  builtInFaults,
+  type ExtendedCase,
   exitCodes,
   type FailoverTest,
+  isExtendedCase,
+  isVersionFault,
   type Limits,
   limitNames,
   nodeFaults,
+  outageFaults,
   plannedFaults,
   type StepsCase,
   type SuiteCase,
-  type SuiteFault,
   suiteFaults,
   type TestCase,
 } from '../contract.js';
+import { withDefaultNamespace } from '../install/objects.js';
+import { findBackends } from '../plan/topology.js';
+import { holdMsMin } from '../rules/hold-time.js';
 import { tierName, toObjectId } from '../scope/inventory.js';
 import { expectFormat, faultLimits, limitsFormat, suiteFormat, testFormat } from './format.js';
+import { builtInKind } from './manifests.js';
 import { fieldError, mapOf, stringOf } from './values.js';
 import { resolveWorkload } from './workload-names.js';
 
@@ -38,16 +47,20 @@ const strictReplicasMax = 5;
 const observationDurationsMs = { afterFailure: 20_000, otherwise: 5_000 };
 
 type TestSettings = Pick<FailoverTest, 'isStrict' | 'workloads' | 'client' | 'namespace' | 'objects'>;
-type Row = Pick<SuiteCase, 'name' | 'id' | 'workloads'>;
+type Row = Pick<SuiteCase | ExtendedCase, 'name' | 'id' | 'workloads'>;
 
 const needsOperations = 'needs a client that prints its operations';
 
-export function buildSuiteCases(root: YamlMap, test: TestSettings): SuiteCase[] {
+export function buildSuiteCases(
+  root: YamlMap,
+  test: TestSettings,
+  faults: readonly BuiltInFault[] = suiteFaults,
+): (SuiteCase | ExtendedCase)[] {
   const { isStrict, client } = test;
   const suite = testFormat.read(root, 'suite');
   const expect = testFormat.read(root, 'expect');
   const sharedLimits = readCommonLimits(root, expect, test);
-  const rows = suiteFaults.flatMap((name) =>
+  const rows = builtInFaults.flatMap((name) =>
     casesForFault(name, test, suite).map((row) => ({ name, ...row })),
   );
   const overrides = [...expect.fields.keys()]
@@ -58,12 +71,29 @@ export function buildSuiteCases(root: YamlMap, test: TestSettings): SuiteCase[] 
     }))
     .sort((a, b) => a.specificity - b.specificity);
   const allowedDowntime = readAllowedDowntime(root, test);
-  const allCases = rows.map((row): SuiteCase => {
-    const { name } = row;
+  const allCases = rows.map((row): SuiteCase | ExtendedCase => {
     const specificLimits: Limits = Object.assign(
       {},
       ...overrides.filter((item) => item.rows.includes(row)).map((item) => item.limits),
     );
+    const allowsPlannedErrors = sharedLimits.errorRate !== undefined || allowsErrors(specificLimits);
+    const { name } = row;
+    if (isVersionFault(name) || isOutage(name)) {
+      const { lostWrites, duplicates } = sharedLimits;
+      return {
+        ...row,
+        name,
+        allowedDowntime,
+        // Requests may fail in an outage, so of the shared limits, only those about data apply.
+        limits: {
+          ...(isOutage(name) ? definedLimits({ lostWrites, duplicates }) : sharedLimits),
+          ...specificLimits,
+        },
+        allowsErrors: allowsPlannedErrors,
+        observationMs: suiteFormat.read(suite, 'observation') ?? observationDurationsMs.afterFailure,
+        durationMs: suiteFormat.read(suite, 'duration') ?? holdMsMin,
+      };
+    }
     const isUnplannedFailure = !plannedFaults.includes(name) && name !== 'api-outage';
     const limits = {
       ...(client?.printsOperations && !isStrict && defaultLimits),
@@ -76,9 +106,10 @@ export function buildSuiteCases(root: YamlMap, test: TestSettings): SuiteCase[] 
       : observationDurationsMs.otherwise;
     return {
       ...row,
+      name,
       allowedDowntime,
       limits,
-      allowsErrors: sharedLimits.errorRate !== undefined || allowsErrors(specificLimits),
+      allowsErrors: allowsPlannedErrors,
       target: readTargetSelector(suite),
       leader: suiteFormat.read(suite, 'leader'),
       replicasMax: suiteFormat.read(suite, 'replicas') ?? (isStrict ? strictReplicasMax : 1),
@@ -88,9 +119,11 @@ export function buildSuiteCases(root: YamlMap, test: TestSettings): SuiteCase[] 
         (isStrict && isUnplannedFailure ? 0 : Math.max(defaultDurationMs, durationMsMin)),
     };
   });
-  return suiteFormat
-    .read(suite, 'faults')
-    .flatMap((name) => allCases.filter((suiteCase) => suiteCase.name === name));
+  return faults.flatMap((name) => allCases.filter((suiteCase) => suiteCase.name === name));
+}
+
+function isOutage(name: string): name is (typeof outageFaults)[number] {
+  return outageFaults.some((fault) => fault === name);
 }
 
 /**
@@ -103,8 +136,8 @@ function selectRows(
   rows: readonly Row[],
   test: TestSettings,
 ): { rows: Row[]; specificity: number } {
-  const fault = suiteFaults.find((name) => name === key.split('.')[0]);
-  const candidates = rows.filter(({ name }) => name === (fault ?? name));
+  const fault = builtInFaults.find((name) => name === key.split('.')[0]);
+  const candidates = rows.filter(({ name }) => (fault ? name === fault : !isOutage(name)));
   if (key === fault) return { rows: candidates, specificity: 0 };
   const namedRow = rows.find(({ id }) => id === key);
   if (namedRow !== undefined) return { rows: [namedRow], specificity: 2 };
@@ -156,13 +189,18 @@ export function withAllowedDowntime(test: FailoverTest, names: readonly string[]
  * workloads.
  */
 function casesForFault(
-  name: SuiteFault,
+  name: BuiltInFault,
   test: TestSettings,
   suite: YamlMap,
 ): Pick<SuiteCase, 'id' | 'workloads'>[] {
   const { workloads, isStrict } = test;
   const hasSeveralWorkloads = workloads.length > 1;
-  if (hasSeveralWorkloads && !nodeFaults.includes(name) && name !== 'api-outage')
+  if (name === 'slow' || name === 'unreachable')
+    return possibleDependencies(test).map((workload, _, all) => ({
+      id: `${name}.${uniqueName(workload, all)}`,
+      workloads: [workload],
+    }));
+  if (hasSeveralWorkloads && !nodeFaults.includes(name) && name !== 'api-outage' && !isExtendedCase({ name }))
     return workloads.map((workload) => ({
       id: `${name}.${uniqueName(workload, workloads)}`,
       workloads: [workload],
@@ -172,6 +210,22 @@ function casesForFault(
     name === 'drain' && (evictableWorkloads.length > 0 || (isStrict && !suite.fields.has('faults')));
   const [first, ...others] = skipsDaemonSets ? evictableWorkloads : workloads;
   return first === undefined ? [] : [{ id: name, workloads: [first, ...others] }];
+}
+
+/** The workloads under test, and all others behind a Service. Only the running row knows who calls them. */
+function possibleDependencies({ workloads, objects, namespace }: TestSettings): ObjectName[] {
+  const backends = findBackends(objects.map((object) => withDefaultNamespace(object, namespace)));
+  const served = backends
+    .flatMap((backend) => backend.workloads)
+    .flatMap((workload) => {
+      const kind = builtInKind(workload);
+      return kind ? { kind, namespace: workload.metadata.namespace, name: workload.metadata.name } : [];
+    });
+  return [
+    ...new Map(
+      [...workloads, ...served].map((item) => [tierName({ namespace }, toObjectId(item)), item]),
+    ).values(),
+  ];
 }
 
 function uniqueName(workload: ObjectName, workloads: readonly ObjectName[]): string {
@@ -258,8 +312,11 @@ function readCommonLimits(root: YamlMap, expect: YamlMap, { client, isStrict }: 
 }
 
 function readLimits(map: YamlMap): Limits {
-  const limits = limitNames.map((name) => [name, limitsFormat.read(map, name)] as const);
-  return Object.fromEntries(limits.filter(([, limit]) => limit !== undefined));
+  return definedLimits(Object.fromEntries(limitNames.map((name) => [name, limitsFormat.read(map, name)])));
+}
+
+function definedLimits(limits: Limits): Limits {
+  return Object.fromEntries(Object.entries(limits).filter(([, limit]) => limit !== undefined));
 }
 
 function readTargetSelector(suite: YamlMap): string | undefined {

@@ -15,7 +15,7 @@ import { ipFamilyChoices, proxyModes } from '@kubelab/supervisor/cluster';
 import { optionFields } from '@kubelab/supervisor/config-file';
 import { scalableKinds } from '@kubelab/supervisor/kinds';
 import { timingsNames } from '@kubelab/world';
-import { type SuiteFault, suiteFaults, volumeTypes } from '../contract.js';
+import { type BuiltInFault, builtInFaults, volumeTypes } from '../contract.js';
 import {
   booleanField,
   count,
@@ -57,7 +57,7 @@ export const limitsFormat = section(limitFields);
 export const faultLimits = nested('Limits for one fault, workload or row.', limitsFormat);
 export const expectFormat = section({
   ...limitFields,
-  ...fromKeys(suiteFaults, { ...faultLimits, schema: { $ref: '#/definitions/limits' } }),
+  ...fromKeys(builtInFaults, { ...faultLimits, schema: { $ref: '#/definitions/limits' } }),
 });
 
 const commonClientFields = {
@@ -177,10 +177,9 @@ export const imageFormat = section({
 });
 
 export const suiteFormat = section({
-  faults: withDefault(
-    optional(list('The faults to run.', { enum: suiteFaults }).schema, parseFaults),
-    suiteFaults,
-    'all',
+  faults: optional(
+    list('The faults to run. Default: the eight standard ones.', { enum: builtInFaults }).schema,
+    parseFaults,
   ),
   target: text('A label selector for the pod to hit, such as role=primary.'),
   leader: optional(
@@ -224,6 +223,9 @@ export const testFormat = section({
   manifests: list('Files, folders, kustomizations, objects, or charts as { chart, values, set, release }.', {
     type: ['string', 'object'],
   }),
+  upgradeFrom: list('The previous version, in the form of manifests. Adds the rows upgrade and rollback.', {
+    type: ['string', 'object'],
+  }),
   skipUnknownKinds: withDefault(booleanField('Skip and list the objects whose CRD is missing.'), false),
   setupTimeout: duration('The longest wait during the installation, without image pulls. Default: timeout.', {
     minMs: 5_000,
@@ -264,11 +266,11 @@ function parsePercentage(node: YamlNode, name: string): number {
   return rate;
 }
 
-function parseFaults(_: YamlNode, name: string, suite: YamlMap): readonly SuiteFault[] {
-  const faults: SuiteFault[] = [];
-  for (const item of requireItems(suite, name, suiteFaults.length)) {
-    const fault = suiteFaults.find((known) => known === toPlainValue(item));
-    if (fault === undefined) throw errorAt(item, `the faults of the suite are ${suiteFaults.join(', ')}`);
+function parseFaults(_: YamlNode, name: string, suite: YamlMap): readonly BuiltInFault[] {
+  const faults: BuiltInFault[] = [];
+  for (const item of requireItems(suite, name, builtInFaults.length)) {
+    const fault = builtInFaults.find((known) => known === toPlainValue(item));
+    if (fault === undefined) throw errorAt(item, `the faults of the suite are ${builtInFaults.join(', ')}`);
     if (faults.includes(fault)) throw errorAt(item, `${fault} is listed twice`);
     faults.push(fault);
   }

@@ -27,6 +27,7 @@ import {
 } from '@kubelab/chaos-engine/scenario';
 import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
+import type { VersionFault } from '../contract.js';
 import { detectSource, listManifestFiles } from '../install/manifest-source.js';
 import type { Manifest } from '../install/origins.js';
 import { placeholderAdvice } from '../install/placeholders.js';
@@ -60,9 +61,9 @@ export interface Chart {
  */
 export interface Renderer {
   readonly workingDirectory: string;
-  renderChart(chart: Chart): Promise<Manifest[]>;
-  renderKustomization(path: string): Promise<Manifest[]>;
-  readStandardInput(): Promise<Manifest[]>;
+  renderChart(chart: Chart, operation?: VersionFault): Promise<Manifest[]>;
+  renderKustomization(path: string, operation?: VersionFault): Promise<Manifest[]>;
+  readStandardInput(operation?: VersionFault): Promise<Manifest[]>;
 }
 
 export interface ManifestContext {
@@ -71,6 +72,8 @@ export interface ManifestContext {
   readonly renderer?: Renderer | undefined;
   readonly namespace?: string;
   readonly kubernetesVersion?: string | undefined;
+  /** Selects the Helm hooks. Default: those of an installation. */
+  readonly operation?: VersionFault | undefined;
 }
 
 type ChartSettings = Partial<Pick<Chart, 'release' | 'values' | 'set'>>;
@@ -91,7 +94,7 @@ export async function readManifestItem(
   const object = toKubeObject(node);
   if (!isKubeObject(object))
     throw errorAt(node, 'expected a path, a chart, or an object with apiVersion, kind and metadata');
-  return toManifests([object], { file: '', findNode: () => node });
+  return toManifests([object], { file: '', findNode: () => node, operation: folder.operation });
 }
 
 async function readChartObjects(folder: TestFolder & ManifestContext, map: YamlMap): Promise<Manifest[]> {
@@ -99,11 +102,15 @@ async function readChartObjects(folder: TestFolder & ManifestContext, map: YamlM
   const path = await existingPath(folder, fieldOf(map, 'chart') ?? map);
   if ((await detectSource(folder.disk, path)).type !== 'chart')
     throw errorAt(map, `${path} has no Chart.yaml`);
-  return readManifests(folder, path, {
+  return readManifests(folder, path, await readChartSettings(folder, map));
+}
+
+export async function readChartSettings(folder: TestFolder, map: YamlMap): Promise<ChartSettings> {
+  return {
     release: readString(map, 'release'),
     values: await Promise.all(optionalItems(map, 'values').map((item) => existingPath(folder, item))),
     set: optionalItems(map, 'set').map((item) => stringOf(item, 'an item of set')),
-  });
+  };
 }
 
 /** Reads a file, a folder without its subfolders, a kustomization, a chart, or standard input (`-`). */
@@ -112,7 +119,7 @@ export async function readManifests(
   sourcePath: string,
   chart: ChartSettings = {},
 ): Promise<Manifest[]> {
-  const { disk, renderer, namespace = 'default', kubernetesVersion } = context;
+  const { disk, renderer, namespace = 'default', kubernetesVersion, operation } = context;
   const { type, path } = await detectSource(disk, sourcePath);
   if (type === 'file' || type === 'folder') {
     const manifests: Manifest[] = [];
@@ -121,7 +128,7 @@ export async function readManifests(
       const parse = (text: string): Manifest[] => {
         const parsedObjects = parseManifests(withoutHelmPreamble(text));
         parsedCount += parsedObjects.length;
-        return toManifests(parsedObjects, { file, findNode: createNodeFinder(text) });
+        return toManifests(parsedObjects, { file, operation, findNode: createNodeFinder(text) });
       };
       manifests.push(...parseUserFile(file, await readUserBytes(disk, file), parse));
     }
@@ -130,10 +137,10 @@ export async function readManifests(
     throw new UserFileError({ file: path }, `there is no object${advice}`);
   }
   if (renderer === undefined) throw new UserFileError({ file: path }, 'expected a plain manifest');
-  if (type === 'input') return renderer.readStandardInput();
-  if (type === 'kustomization') return renderer.renderKustomization(path);
+  if (type === 'input') return renderer.readStandardInput(operation);
+  if (type === 'kustomization') return renderer.renderKustomization(path, operation);
   const { release = await defaultReleaseName(disk, path), values = [], set = [] } = chart;
-  return renderer.renderChart({ path, release, namespace, values, set, kubernetesVersion });
+  return renderer.renderChart({ path, release, namespace, values, set, kubernetesVersion }, operation);
 }
 
 /** Uses the chart's name, from which most charts derive the shortest names for their objects. */
@@ -163,7 +170,7 @@ function withoutHelmPreamble(text: string): string {
   return text.replace(/^(?:(?:Pulled|Digest): .*\r?\n)+/, (lines) => lines.replace(/.+/g, ''));
 }
 
-interface ObjectSource {
+interface ObjectSource extends Pick<ManifestContext, 'operation'> {
   readonly file: string;
   readonly findNode?: (object: KubeObject) => YamlNode | undefined;
   /** If set, unknown fields are dropped with a warning, as in Helm 3. */
@@ -171,13 +178,15 @@ interface ObjectSource {
 }
 
 /**
- * Resolves `generateName` and validates the objects. Drops the Helm hooks for tests, upgrades and deletion,
- * which `helm template` prints but `helm install` skips.
+ * Resolves `generateName` and validates the objects. Drops the Helm hooks of other operations, which
+ * `helm template` prints too.
  */
 export function toManifests(objects: readonly KubeObject[], source: ObjectSource): Manifest[] {
   return objects
     .filter(
-      (object) => hooksOf(object).length === 0 || hooksOf(object).some((name) => name.endsWith('-install')),
+      (object) =>
+        hooksOf(object).length === 0 ||
+        hooksOf(object).some((name) => name.endsWith(`-${source.operation ?? 'install'}`)),
     )
     .map((object) => ({ file: source.file, object: withoutServerFields(checkFields(object, source)) }));
 }

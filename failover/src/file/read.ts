@@ -12,18 +12,27 @@ import {
 } from '@kubelab/chaos-engine/scenario';
 import { type Disk, withFileName } from '@kubelab/world';
 import type { FailoverTest } from '../contract.js';
+import { isExtendedCase, isVersionFault } from '../contract.js';
 import { rejectMistakes } from '../install/mistakes.js';
 import { indexOrigins, type Manifest } from '../install/origins.js';
 import { buildStepsCase, buildSuiteCases } from './cases.js';
 import { readClient } from './client.js';
 import { clusterOf, readStorage } from './cluster.js';
+import { chooseFaults, type ExtendedFlags, readVersions } from './extended.js';
 import { imageFormat, testFormat } from './format.js';
-import { builtInKind, type Renderer, readManifestItem, readManifests } from './manifests.js';
+import {
+  builtInKind,
+  type ManifestContext,
+  type Renderer,
+  readChartSettings,
+  readManifestItem,
+  readManifests,
+} from './manifests.js';
 import { existingPath, fieldError, stringOf, type TestFolder } from './values.js';
 
 const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet'];
 
-interface ReadOptions {
+export interface ReadOptions extends ExtendedFlags {
   /** The paths of `--manifests`. */
   readonly manifests?: readonly string[];
   readonly renderer?: Renderer;
@@ -67,7 +76,7 @@ export function readFailoverTest(
   return withDocument(source, async (root) => {
     rejectUnknownFields(root, [...failoverFields, ...scenarioFields], 'a scenario');
     const folder = { disk, path: dirname(path) };
-    const setup = await readSetup(folder, root, path, options);
+    const { faults, ...setup } = await readSetup(folder, root, path, options);
     const client = root.fields.has('client')
       ? await readClient(folder, testFormat.read(root, 'client'), setup)
       : undefined;
@@ -83,7 +92,7 @@ export function readFailoverTest(
     }
     if (client === undefined || test.workload === undefined)
       throw errorAt(root, 'a test needs steps, or a workload and a client for the standard suite');
-    return { ...test, cases: buildSuiteCases(root, test) };
+    return { ...test, cases: buildSuiteCases(root, test, faults) };
   });
 }
 
@@ -102,23 +111,25 @@ async function readSetup(folder: TestFolder, root: YamlMap, file: string, option
   const version = fieldOf(testFormat.read(root, 'cluster'), 'kubernetesVersion');
   const kubernetesVersion = version?.is === 'scalar' ? String(version.value) : undefined;
   const context = { ...folder, namespace, kubernetesVersion, renderer: options.renderer };
-  const manifests: Manifest[] = [];
-  for (const item of testFormat.read(root, 'manifests'))
-    manifests.push(
-      ...(await readManifestItem(context, item)).map((manifest) => ({
-        ...manifest,
-        file: manifest.file || file,
-      })),
-    );
-  for (const path of options.manifests ?? []) manifests.push(...(await readManifests(context, path)));
-  if (options.isNewCluster) rejectMistakes(manifests);
+  const readList = async (field: 'manifests' | 'upgradeFrom', operation?: ManifestContext['operation']) => {
+    const list = await readManifestList({ ...context, operation }, root, field, options);
+    const manifests = list.map((manifest) => ({ ...manifest, file: manifest.file || file }));
+    if (options.isNewCluster) rejectMistakes(manifests);
+    return manifests;
+  };
+  const faults = chooseFaults(root, options);
+  const isExtended = faults.some((name) => isExtendedCase({ name }));
+  const manifests = await readList('manifests');
   const objects = manifests.map(({ object }) => object);
   const workloads = readWorkloads(root, namespace);
   for (const workload of options.isNewCluster ? workloads : []) requireWorkload(root, workload, objects);
-  const isStrict = testFormat.read(root, 'strict') || options.isStrict === true;
+  const isStrict = testFormat.read(root, 'strict') || options.isStrict === true || isExtended;
   const probesTiers = testFormat.read(root, 'probeTiers');
   if (probesTiers && !isStrict) throw fieldError(root, 'probeTiers', 'probeTiers needs strict: true');
   return {
+    faults,
+    isExtended,
+    versions: faults.some(isVersionFault) ? await readVersions(manifests, readList) : undefined,
     isStrict,
     probesTiers,
     cluster: clusterOf(root, folder.path, isStrict),
@@ -136,6 +147,28 @@ async function readSetup(folder: TestFolder, root: YamlMap, file: string, option
     workloads,
     workload: workloads[0],
   };
+}
+
+/** `--upgrade-from` replaces the field `upgradeFrom`, and `--manifests` adds to both versions. */
+async function readManifestList(
+  context: TestFolder & ManifestContext,
+  root: YamlMap,
+  field: 'manifests' | 'upgradeFrom',
+  options: ReadOptions,
+): Promise<Manifest[]> {
+  const manifests: Manifest[] = [];
+  if (field === 'upgradeFrom' && options.upgradeFrom !== undefined) {
+    const [chart, otherChart] = testFormat
+      .read(root, 'manifests')
+      .filter((item) => item.is === 'map' && item.fields.has('chart'));
+    const settings =
+      chart?.is === 'map' && otherChart === undefined ? await readChartSettings(context, chart) : {};
+    manifests.push(...(await readManifests(context, options.upgradeFrom, settings)));
+  } else
+    for (const item of testFormat.read(root, field))
+      manifests.push(...(await readManifestItem(context, item)));
+  for (const path of options.manifests ?? []) manifests.push(...(await readManifests(context, path)));
+  return manifests;
 }
 
 function readWorkloads(root: YamlMap, defaultNamespace: string): ObjectName[] {

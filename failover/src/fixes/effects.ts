@@ -59,7 +59,7 @@ export function mayWorsen(candidate: Candidate, row: TestCase): boolean {
   const faults = changedFields(candidate.patch.object.spec).flatMap(
     (field) => faultsAtRisk[field] ?? suiteFaults,
   );
-  return isExercised(candidate, row) && (row.name === 'steps' || faults.includes(row.name));
+  return isExercised(candidate, row) && (row.name === 'steps' || faults.some((name) => name === row.name));
 }
 
 /** Readiness and liveness probes also act on pods that no fault hits. */

@@ -16,6 +16,7 @@ import { storageRemedy } from '../cluster/storage-plan.js';
 import { hooksOf } from '../file/manifests.js';
 import { hasFinished, jobObstacle, rolloutObstacle } from '../readiness.js';
 import type { Session } from '../session.js';
+import { findDiskBlockers } from './cloud-disks.js';
 import { isWorkload, podTemplateOf, titleOf } from './objects.js';
 import { groupIntoPhases } from './order.js';
 import { pvcTemplateNames, type Reference, referencesOf, serviceAccountOf } from './references.js';
@@ -48,20 +49,18 @@ export async function findBlockers(session: Session, obstacle: string): Promise<
         isPermanent: !(await mayBeProvided(session, need, namespace)),
       });
   }
-  return blockers;
+  return [...blockers, ...(await findDiskBlockers(session))];
 }
 
 /** Before the last hook, only the current hook counts, because a later one may supply the workloads. */
 function awaitedObjects({ test }: Session, obstacle: string): KubeObject[] {
-  const { main, postInstall } = groupIntoPhases(test.objects, test.namespace);
+  const { main, postHooks } = groupIntoPhases(test.objects, test.namespace);
   const hook = test.objects.find(
     (object) => hooksOf(object).length > 0 && obstacle.startsWith(`${titleOf(object)}:`),
   );
   const workloads = main.filter((object) => isWorkload(object) || object.kind === 'Job');
   if (hook === undefined) return workloads;
-  return hook === postInstall.at(-1) && !hooksOf(hook).includes('pre-install')
-    ? [hook, ...workloads]
-    : [hook];
+  return hook === postHooks.at(-1) && !hooksOf(hook).includes('pre-install') ? [hook, ...workloads] : [hook];
 }
 
 /** Reads those of the objects that are installed, and still have pods to run. */

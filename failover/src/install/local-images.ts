@@ -3,7 +3,7 @@ import { UsageError } from '@kubelab/terminal';
 import type { StoreAccess } from '../host.js';
 import type { Session } from '../session.js';
 import { imagesOf, repositoryOf } from './image-names.js';
-import { podTemplateOf } from './objects.js';
+import { allObjectsOf, podTemplateOf } from './objects.js';
 import { streamTool, ToolError } from './user-tools.js';
 
 const progressIntervalMs = 10_000;
@@ -32,7 +32,7 @@ export class LocalImages {
   /** Loads the archives and the local images. Rejects with UsageError. */
   async load(): Promise<void> {
     const { test, host, progress } = this.#session;
-    const neededImages = imagesOf([...test.objects.map(podTemplateOf), test.client?.template ?? {}]);
+    const neededImages = imagesOf([...allObjectsOf(test).map(podTemplateOf), test.client?.template ?? {}]);
     for (const { path, name } of test.images) {
       for (const loaded of await this.#loadArchive(path, name, neededImages)) neededImages.delete(loaded);
     }

@@ -6,6 +6,7 @@
 import type * as api from '@kubelab/api';
 import type { Container, KubeObject, PodTemplateSpec } from '@kubelab/api';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
+import type { FailoverTest, Versions } from '../contract.js';
 import { builtInKind } from '../file/manifests.js';
 
 interface Kinds {
@@ -44,4 +45,35 @@ export function withDefaultNamespace<T extends KubeObject>(object: T, fallback: 
 
 export function titleOf({ kind, metadata }: KubeObject): string {
   return `${kind} ${metadata.name}`;
+}
+
+/** Includes the objects that only an upgrade or a rollback uses. An object may appear several times. */
+export function allObjectsOf({
+  objects,
+  versions,
+}: Pick<FailoverTest, 'objects' | 'versions'>): KubeObject[] {
+  return [...objects, ...Object.values(versions ?? {}).flat()];
+}
+
+export function mapVersions(
+  versions: Versions | undefined,
+  change: (objects: readonly KubeObject[]) => readonly KubeObject[],
+): Versions | undefined {
+  return (
+    versions && {
+      previous: change(versions.previous),
+      upgrade: change(versions.upgrade),
+      rollback: change(versions.rollback),
+    }
+  );
+}
+
+/** Finds another version of an object. */
+export function findCounterpart(
+  objects: readonly KubeObject[],
+  object: KubeObject,
+  namespace = '',
+): KubeObject | undefined {
+  const keyOf = (item: KubeObject): string => `${item.metadata.namespace || namespace} ${titleOf(item)}`;
+  return objects.find((item) => keyOf(item) === keyOf(object));
 }

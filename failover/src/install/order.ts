@@ -1,5 +1,6 @@
-/** Orders objects like `helm install` (https://helm.sh/docs/topics/charts_hooks/). */
+/** Orders objects like Helm (https://helm.sh/docs/topics/charts_hooks/). */
 import type { KubeObject } from '@kubelab/api';
+import type { VersionFault } from '../contract.js';
 import { annotationValues, builtInKind, hooksOf } from '../file/manifests.js';
 
 const firstPhaseKinds = ['Namespace', 'CustomResourceDefinition'];
@@ -12,13 +13,17 @@ const supportKinds = [
   'Secret ConfigMap PersistentVolume PersistentVolumeClaim ClusterRole ClusterRoleBinding Role RoleBinding Service',
 ].flatMap((line) => line.split(' '));
 
-export type Phases = Readonly<Record<'first' | 'preInstall' | 'main' | 'postInstall', readonly KubeObject[]>>;
+export type Phases = Readonly<Record<'first' | 'preHooks' | 'main' | 'postHooks', readonly KubeObject[]>>;
 
 /**
  * Groups the objects into installation phases. Also adds the namespaces that the objects use but do not
  * define.
  */
-export function groupIntoPhases(objects: readonly KubeObject[], namespace: string): Phases {
+export function groupIntoPhases(
+  objects: readonly KubeObject[],
+  namespace: string,
+  operation: 'install' | VersionFault = 'install',
+): Phases {
   const isInFirstPhase = ({ kind }: KubeObject): boolean => firstPhaseKinds.includes(kind);
   const usedNamespaces = new Set([
     namespace,
@@ -34,9 +39,12 @@ export function groupIntoPhases(objects: readonly KubeObject[], namespace: strin
     laterObjects.filter((object) => hooksOf(object).includes(name)).sort(compareHooks);
   return {
     first: [...missingNamespaces, ...objects.filter(isInFirstPhase)],
-    preInstall: hooksForPhase('pre-install'),
-    main: laterObjects.filter((object) => !hooksOf(object).some((name) => /^(pre|post)-install$/.test(name))),
-    postInstall: hooksForPhase('post-install'),
+    preHooks: hooksForPhase(`pre-${operation}`),
+    main: laterObjects.filter(
+      (object) =>
+        !hooksOf(object).some((name) => name === `pre-${operation}` || name === `post-${operation}`),
+    ),
+    postHooks: hooksForPhase(`post-${operation}`),
   };
 }
 

@@ -3,6 +3,7 @@ import { kinds as builtInKinds, type KubeObject, oldestVersion } from '@kubelab/
 import { buildKustomization, createFileReader, KubectlError } from '@kubelab/kubectl';
 import { shellQuote } from '@kubelab/terminal';
 import { parseUserFile, UserFileError } from '@kubelab/world';
+import type { VersionFault } from '../contract.js';
 import {
   type Chart,
   createNodeFinder,
@@ -20,42 +21,66 @@ import { runTool, type ToolCall, ToolError } from './user-tools.js';
  * planning and running the test use the same objects.
  */
 export function createRenderer(host: TestHost, versionFlag?: string): Renderer {
-  const renderCache = new Map<string, Promise<Manifest[]>>();
-  const renderOnce = (key: string, render: () => Promise<Manifest[]>): Promise<Manifest[]> => {
-    const result = renderCache.get(key) ?? render();
-    renderCache.set(key, result);
-    return result;
-  };
+  const renderOnce = createCache<Manifest[]>();
+  // A rollback restores the very objects that were installed, including their random values.
+  const readOnce = createCache<Uint8Array>();
   return {
     workingDirectory: host.resolvePath('.'),
-    readStandardInput: () => renderOnce('-', async () => readOutput(host, await host.readStdin(), undefined)),
-    renderKustomization: (path) => renderOnce(path, () => renderKustomization(host, path)),
-    renderChart: (chart) => {
-      const toolCall = buildHelmCall(
-        chart,
-        versionFlag ?? chart.kubernetesVersion ?? `1.${oldestVersion.minor}`,
+    readStandardInput: (operation) =>
+      renderOnce(['-', operation], async () =>
+        readOutput(host, await readOnce('-', () => host.readStdin()), undefined, operation),
+      ),
+    renderKustomization: (path, operation) =>
+      renderOnce([path, operation], () => renderKustomization(host, path, operation)),
+    renderChart: (chart, operation) => {
+      const toolCall: ToolCall = {
+        tool: operation === 'upgrade' ? 'helm-upgrade' : 'helm',
+        parameters: helmParameters(
+          chart,
+          versionFlag ?? chart.kubernetesVersion ?? `1.${oldestVersion.minor}`,
+        ),
+      };
+      return renderOnce([toolCall, operation], async () =>
+        readOutput(
+          host,
+          await readOnce(toolCall, () => runHelm(host, toolCall, chart.path)),
+          chart.path,
+          operation,
+        ),
       );
-      return renderOnce(JSON.stringify(toolCall), () => renderChart(host, toolCall, chart.path));
     },
   };
 }
 
-function buildHelmCall({ release, path, namespace, values, set }: Chart, version: string): ToolCall {
+function createCache<T>(): (key: unknown, compute: () => Promise<T>) => Promise<T> {
+  const results = new Map<string, Promise<T>>();
+  return (key, compute) => {
+    const result = results.get(JSON.stringify(key)) ?? compute();
+    results.set(JSON.stringify(key), result);
+    return result;
+  };
+}
+
+function helmParameters({ release, path, namespace, values, set }: Chart, version: string): string[] {
   // Charts test for entries such as policy/v1/PodDisruptionBudget, which Helm knows only from a cluster.
   const kinds = builtInKinds.map((info) => [info.group, info.version, info.kind].filter(Boolean).join('/'));
   // Helm reads the list of files as CSV.
   const valuesFiles = values.map((file) => (/[",]/.test(file) ? `"${file.replaceAll('"', '""')}"` : file));
-  return {
-    tool: 'helm',
-    parameters: [release, path, namespace, valuesFiles.join(), set.join(), version, kinds.join()],
-  };
+  return [release, path, namespace, valuesFiles.join(), set.join(), version, kinds.join()];
 }
 
-async function renderChart(host: TestHost, toolCall: ToolCall, chart: string): Promise<Manifest[]> {
+async function runHelm(host: TestHost, toolCall: ToolCall, chart: string): Promise<Uint8Array> {
   try {
-    return await readOutput(host, await runTool(host, toolCall), chart);
+    return await runTool(host, toolCall);
   } catch (error) {
     if (!(error instanceof ToolError)) throw error;
+    // Some charts refuse an upgrade if `lookup` does not find their passwords.
+    if (toolCall.tool === 'helm-upgrade') {
+      host.terminal.progress(
+        `warning: ${chart} cannot be rendered with --is-upgrade, so .Release.IsUpgrade is false`,
+      );
+      return runHelm(host, { ...toolCall, tool: 'helm' }, chart);
+    }
     const advice = error.message.includes('missing in charts/')
       ? `\nTo download the subcharts, run: helm dependency build ${shellQuote(chart)}`
       : '';
@@ -68,6 +93,7 @@ async function readOutput(
   host: TestHost,
   output: Uint8Array,
   chart: string | undefined,
+  operation: VersionFault | undefined,
 ): Promise<Manifest[]> {
   const name = chart === undefined ? standardInput : `the rendered ${chart}`;
   const { text, objects } = parseUserFile(name, output, (text) => ({ text, objects: parseRendered(text) }));
@@ -84,6 +110,7 @@ async function readOutput(
     const checks = origin.chart ? { warn: host.terminal.progress } : { findNode: createNodeFinder(part) };
     for (const { object } of toManifests(part === text ? objects : parseRendered(part), {
       file: origin.file,
+      operation,
       ...checks,
     }))
       manifests.push({ object, ...origin });
@@ -91,13 +118,17 @@ async function readOutput(
   return manifests;
 }
 
-async function renderKustomization(host: TestHost, path: string): Promise<Manifest[]> {
+async function renderKustomization(
+  host: TestHost,
+  path: string,
+  operation?: VersionFault,
+): Promise<Manifest[]> {
   const file = join(
     path,
     (await host.world.disk.list(path)).find((name) => kustomizationFile.test(name)) ?? '',
   );
   try {
-    return toManifests(await runKustomize(host, path), { file });
+    return toManifests(await runKustomize(host, path), { file, operation });
   } catch (error) {
     if (error instanceof ToolError) throw new UserFileError({ file }, error.message);
     if (!(error instanceof KubectlError)) throw error;

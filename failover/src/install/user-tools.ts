@@ -15,6 +15,8 @@ import type { TestHost } from '../host.js';
 
 export const toolCommands = {
   helm: 'helm template --include-crds --skip-tests --namespace=$3 --values=$4 --set=$5 --kube-version=$6 --api-versions=$7 -- $1 $2',
+  'helm-upgrade':
+    'helm template --is-upgrade --include-crds --skip-tests --namespace=$3 --values=$4 --set=$5 --kube-version=$6 --api-versions=$7 -- $1 $2',
   kustomize: 'kubectl kustomize -- $1',
   'kustomize-build': 'kustomize build -- $1',
   'docker-pull': 'docker pull --quiet -- $1',

@@ -26,6 +26,8 @@ export interface AppFlags {
   /** The file in which the plan is saved, or '-' to print it. */
   readonly plan?: string;
   readonly manifests?: readonly string[];
+  /** The path of the previous version. */
+  readonly upgradeFrom?: string;
   readonly kubernetesVersion?: string;
 }
 
@@ -50,6 +52,7 @@ export async function derivePlanSource(
       values: values.map((name) => host.resolvePath(name)),
       set,
       entries: entry,
+      upgradeFrom: flags.upgradeFrom && resolveSourcePath(host, flags.upgradeFrom),
       namespace,
       allowDowntime: flags.allowDowntime,
       planFolder: dirname(path),
@@ -82,9 +85,10 @@ export async function writePlan(host: TestHost, flags: AppFlags, command: string
 
 /** The arguments that derive the same plan again. They appear in reports, so credentials are masked. */
 export function appArguments(flags: AppFlags): string[] {
-  return (['app', 'values', 'set', 'namespace', 'entry', 'allowDowntime'] as const).flatMap((name) =>
-    [flags[name] ?? []]
-      .flat()
-      .flatMap((value) => [`--${toKebabCase(name)}`, name === 'set' ? redactFreeText(value) : value]),
+  return (['app', 'values', 'set', 'namespace', 'entry', 'allowDowntime', 'upgradeFrom'] as const).flatMap(
+    (name) =>
+      [flags[name] ?? []]
+        .flat()
+        .flatMap((value) => [`--${toKebabCase(name)}`, name === 'set' ? redactFreeText(value) : value]),
   );
 }

@@ -29,6 +29,7 @@ const probeTimeout = '2s';
 
 export interface PlanRequest {
   readonly app: string;
+  readonly upgradeFrom?: string | undefined;
   /** Further paths, from `--manifests`. */
   readonly manifests: readonly string[];
   /** The Helm values files. */
@@ -71,18 +72,23 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
     .filter(({ route }) => route !== undefined)
     .flatMap((target) => entries.map(({ usesIngress }) => ({ ...target, usesIngress })));
   const policies = buildProbePolicies([...entries, ...redirectTargets], objects, namespace);
+  const listManifests = (sources: readonly Source[]) => [
+    ...sources.map(({ type, path }) =>
+      type === 'chart' ? { chart: toPlanPath(path), ...chartSettings } : toPlanPath(path),
+    ),
+    ...request.manifests.map(toPlanPath),
+    ...policies,
+  ];
+  const previous =
+    request.upgradeFrom &&
+    (await readApplication({ ...context, namespace }, { ...request, app: request.upgradeFrom }));
   const plan = {
     title: entries[0]?.service.metadata.name,
     strict: true,
     probeTiers: true,
     ...(namespace !== 'default' && { namespace }),
-    manifests: [
-      ...selectedSources.map(({ type, path }) =>
-        type === 'chart' ? { chart: toPlanPath(path), ...chartSettings } : toPlanPath(path),
-      ),
-      ...request.manifests.map(toPlanPath),
-      ...policies,
-    ],
+    manifests: listManifests(selectedSources),
+    ...(previous && { upgradeFrom: listManifests(previous.selectedSources) }),
     ...(unknownObjects.length > 0 && { skipUnknownKinds: true }),
     workload: unique(workloads.map((workload) => formatWorkload(workload, namespace))),
     ...(request.allowDowntime?.length && { allowDowntime: unique(request.allowDowntime) }),

@@ -3,10 +3,11 @@ import { element, type Markup } from '@kubelab/history/incident-markup';
 import type { CaseResult, TestReport, TierResult } from '../contract.js';
 import { shortName } from './scope.js';
 
-type CellVerdict = TierResult['verdict'] | 'accepted' | 'unmeasured';
+type CellVerdict = TierResult['verdict'] | 'accepted' | 'unmeasured' | 'inapplicable';
 
 const verdictLabels: Readonly<Record<CellVerdict, string>> = {
   accepted: 'accepted',
+  inapplicable: 'does not apply',
   unmeasured: 'reach unknown',
   passed: 'passed',
   failed: 'FAILED',
@@ -23,7 +24,8 @@ export const gridStyles = `
   color: var(--warn); background: var(--warn-soft); }
 .case > table.verdict-grid .verdict-passed { color: var(--good); background: var(--good-soft); }
 .case > table.verdict-grid .verdict-failed { color: var(--bad); background: var(--bad-soft); }
-.case > table.verdict-grid .verdict-untested { color: var(--ink-2); background: var(--sunken); }
+.case > table.verdict-grid :is(.verdict-untested, .verdict-inapplicable) { color: var(--ink-2);
+  background: var(--sunken); }
 `;
 
 export function gridMarkup({ cases, scope }: TestReport): Markup | undefined {
@@ -55,10 +57,10 @@ export function gridMarkup({ cases, scope }: TestReport): Markup | undefined {
 }
 
 function cellMarkup(workload: string, rows: readonly CaseResult[]): Markup {
-  const links = rows.flatMap(({ id, tiers = [], accepted = [] }) =>
+  const links = rows.flatMap(({ id, tiers = [], accepted = [], notApplicable }) =>
     tiers
       .filter((tier) => tier.workload === workload)
-      .map((tier) => cellVerdict(tier, accepted))
+      .map((tier) => (notApplicable ? 'inapplicable' : cellVerdict(tier, accepted)))
       .map((verdict) =>
         element('a', { class: `verdict-${verdict}`, href: `#${id}`, title: id }, verdictLabels[verdict]),
       ),

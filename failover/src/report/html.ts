@@ -24,11 +24,11 @@ import {
   acceptedLines,
   decidingTier,
   detailsOf,
+  footnoteLines,
   formatTotals,
   legend,
   resultTableCells,
   resultTableHeadings,
-  sideEffectLines,
 } from './summary.js';
 
 /**
@@ -89,7 +89,7 @@ export function htmlReport(report: TestReport): string {
       ),
       element('p', {}, legend),
       ...renderParagraphs(acceptanceSummary(report)),
-      ...renderParagraphs(cases.flatMap(sideEffectLines), 'case-note'),
+      ...renderParagraphs(cases.flatMap(footnoteLines), 'case-note'),
       ...renderParagraphs(error === undefined ? [] : [error], 'verdict-failed'),
       ...renderParagraphs(notes, 'case-note'),
     ),

@@ -7,11 +7,11 @@ import {
   acceptedLines,
   countVerdicts,
   detailsOf,
+  footnoteLines,
   incompleteText,
   resultTableCells,
   resultTableHeadings,
   shardText,
-  sideEffectLines,
 } from './summary.js';
 
 /** XML 1.0 cannot hold these characters, not even as character references. */
@@ -77,7 +77,7 @@ function renderTestCase(report: TestReport, result: CaseResult): Markup {
         ...cells,
         ...acceptedLines(result),
         ...firstAttemptLines(result),
-        ...sideEffectLines(result),
+        ...footnoteLines(result),
         ...strictWarnings(result),
         ...notes,
         ...report.notes,

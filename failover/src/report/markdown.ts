@@ -13,10 +13,10 @@ import {
 import { scopeSections } from './scope.js';
 import {
   acceptedLines,
+  footnoteLines,
   formatTotals,
   resultTableCells,
   resultTableHeadings,
-  sideEffectLines,
 } from './summary.js';
 
 export function markdownReport(report: TestReport): string {
@@ -34,7 +34,7 @@ export function markdownReport(report: TestReport): string {
     error === undefined ? '' : `**Error:** ${escapeMarkdown(error)}`,
     renderTable([resultTableHeadings, ...cases.map(resultTableCells)]),
     ...[
-      ...cases.flatMap(sideEffectLines),
+      ...cases.flatMap(footnoteLines),
       ...cases.flatMap(firstAttemptLines),
       ...acceptanceSummary(report),
     ].map(escapeMarkdown),

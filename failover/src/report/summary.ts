@@ -61,7 +61,10 @@ export function observerCells(row: CaseResult, tier: TierResult | undefined): st
   // Only the client writes.
   const { lostWrites, acknowledgedWrites } = row.figures ?? figures;
   const errorCount = figures.failed + figures.unknown;
-  const lostWritesCell = lostWrites === null ? 'unknown' : `${lostWrites}/${acknowledgedWrites}`;
+  const caveat = row.faults.some(({ testsDurability }) => testsDurability === false)
+    ? ' (durability not tested)'
+    : '';
+  const lostWritesCell = lostWrites === null ? 'unknown' : `${lostWrites}/${acknowledgedWrites}${caveat}`;
   return [
     id,
     replicasCell,
@@ -75,9 +78,10 @@ export function observerCells(row: CaseResult, tier: TierResult | undefined): st
 }
 
 function verdictText(
-  { verdict, failures, violations, tiers = [], accepted, firstAttempt }: CaseResult,
+  { verdict, failures, violations, tiers = [], accepted, firstAttempt, notApplicable }: CaseResult,
   probedTier: TierResult | undefined,
 ): string {
+  if (notApplicable !== undefined) return 'does not apply';
   // A violation of the `decided` rule means that the test case was inconclusive.
   const undecidedTexts = violations.filter(({ rule }) => rule === 'decided').map(({ text }) => text);
   const remark = (text: string, subjects: readonly TierResult[]): string[] => {
@@ -104,8 +108,23 @@ function verdictText(
   return remarks.length === 0 ? word : `${word} (${remarks.join('; ')})`;
 }
 
-export function sideEffectLines({ id, sideEffects = [] }: CaseResult): string[] {
-  return sideEffects.map((text) => `Side effect of ${id}: ${text}`);
+/** The lines that follow the table in every format, also for a row that passed. */
+export function footnoteLines(row: CaseResult): string[] {
+  const { id, sideEffects = [], notApplicable } = row;
+  return [
+    ...(notApplicable === undefined ? outageLines(row) : [`${id} does not apply: ${notApplicable}.`]),
+    ...sideEffects.map((text) => `Side effect of ${id}: ${text}`),
+  ];
+}
+
+function outageLines({ id, faults: [fault], entryPoints }: CaseResult): string[] {
+  if (entryPoints === undefined) return [];
+  const effects = entryPoints.map(({ url, failed, total, keptWorking }) => {
+    if (keptWorking) return `${url} kept working`;
+    return failed === 0 ? `${url} stalled` : `${url} failed ${failed} of ${total} times`;
+  });
+  const proof = fault?.hits === undefined ? '' : `, which hit ${fault.hits} packets or connections`;
+  return [`During ${id}${proof}: ${effects.join('; ')}.`];
 }
 
 export function acceptedLines({ accepted = [], downtimes = [] }: CaseResult): string[] {
@@ -140,7 +159,14 @@ export function countVerdicts({ cases }: TestReport, verdict: CaseResult['verdic
 export function formatTotals(report: TestReport): string {
   const skippedCount = countVerdicts(report, 'skipped');
   const acceptedCount = report.cases.filter(({ accepted }) => accepted).length;
-  const counts = `${countVerdicts(report, 'passed')} passed${acceptedCount > 0 ? ` (${acceptedCount} accepted)` : ''}, ${countVerdicts(report, 'failed')} failed${skippedCount > 0 ? `, ${skippedCount} skipped` : ''}`;
+  const idleCount = report.cases.filter(({ notApplicable }) => notApplicable).length;
+  const remarks = [
+    acceptedCount > 0 && `${acceptedCount} accepted`,
+    idleCount > 0 && `${idleCount} not applicable`,
+  ]
+    .filter(Boolean)
+    .join(', ');
+  const counts = `${countVerdicts(report, 'passed')} passed${remarks && ` (${remarks})`}, ${countVerdicts(report, 'failed')} failed${skippedCount > 0 ? `, ${skippedCount} skipped` : ''}`;
   return [incompleteText(report), shardText(report), counts].filter(Boolean).join('; ');
 }
 

@@ -12,13 +12,7 @@ import {
   strictWarnings,
 } from './causes.js';
 import { scopeLabelWidth, scopeLines } from './scope.js';
-import {
-  detailsOf,
-  formatTotals,
-  resultTableCells,
-  resultTableHeadings,
-  sideEffectLines,
-} from './summary.js';
+import { detailsOf, footnoteLines, formatTotals, resultTableCells, resultTableHeadings } from './summary.js';
 
 const widthMax = 110;
 const labelWidth = 11;
@@ -46,7 +40,7 @@ export function reportLines(
     ...(isSaved ? [] : (fixes?.patches ?? []).map((patch) => patchText(patch).trimEnd().split('\n'))),
     ...explainCauses(report).map((explanation, index) => explanationLines(terminal, explanation, index + 1)),
     tableLines(terminal, [resultTableHeadings, ...cases.map(resultTableCells)]),
-    [...cases.flatMap(sideEffectLines), ...cases.flatMap(firstAttemptLines)].flatMap((text) =>
+    [...cases.flatMap(footnoteLines), ...cases.flatMap(firstAttemptLines)].flatMap((text) =>
       wrap(terminal, { prefix: '', text }),
     ),
     tableLines(terminal, comparisonTable(report)),

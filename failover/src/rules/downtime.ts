@@ -177,7 +177,7 @@ function isDisabled(fault: FaultPeriod, pod: Replica, timeMs: number): boolean {
   return restartsAt(timeMs) === restartsAt(fault.fromMs);
 }
 
-function reachableFrom(caller: string, calls: RowHistory['calls']): Set<string> {
+export function reachableFrom(caller: string, calls: RowHistory['calls']): Set<string> {
   const reached = new Set([caller]);
   for (const workload of reached) {
     for (const { from, to } of calls) if (from === workload) reached.add(to);

@@ -11,7 +11,7 @@ import { disturbancesOf, recoveredAfterMs, recoveryDeadlineMs, recoveryWindowMs 
  * The minimum duration of a fault. It is longer than application-level leases, which the Kubernetes API does
  * not expose, such as the 30 s timeouts of Patroni and Redis Sentinel.
  */
-const holdMsMin = 35_000;
+export const holdMsMin = 35_000;
 /**
  * The minimum length of an API outage. The test cannot observe the cluster during the outage, so it cannot
  * extend this fault adaptively.
@@ -35,6 +35,26 @@ export function delayedEffectsMs(kind: FaultKind, pods: readonly Pod[], leases: 
   ];
   const longestMs = Math.min(delayMsMax, Math.max(0, ...delaysMs) + marginMs);
   return Math.max(kind === 'api' ? apiOutageMsMin : holdMsMin, longestMs);
+}
+
+/** How long an outage must last for the liveness probes of the pods to fail, if they depend on it. */
+export function livenessFailureMs(pods: readonly Pod[]): number {
+  const delaysMs = pods.flatMap(containersOf).map(({ livenessProbe }) => timeToFailMs(livenessProbe));
+  return Math.min(delayMsMax, Math.max(0, ...delaysMs) + marginMs);
+}
+
+/** The time until all liveness probes of the running containers are past their `initialDelaySeconds`. */
+export function livenessDelayMs(pods: readonly Pod[], nowMs: number): number {
+  const delaysMs = pods.flatMap((pod) => {
+    const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
+    return containersOf(pod).map(({ name, livenessProbe }) => {
+      const startedAt = statuses.find((status) => status.name === name)?.state?.running?.startedAt;
+      return startedAt
+        ? Date.parse(startedAt) + (livenessProbe?.initialDelaySeconds ?? 0) * 1_000 - nowMs
+        : 0;
+    });
+  });
+  return Math.min(delayMsMax, Math.max(0, ...delaysMs));
 }
 
 /** A frozen container ignores SIGTERM, so its liveness probe restarts it only after the grace period. */

@@ -64,14 +64,15 @@ interface FaultEffect {
 /** Returns at most one violation for each fault. */
 export function judgeOperations(recording: CaseRecording): Violation[] {
   const operations = applyExcuses(recording.operations, recording.excuses ?? [], recording.endMs);
-  return effectsOf({ ...recording, operations }).flatMap(
-    (effect) =>
-      checkNoErrors(effect, recording) ??
-      checkNotBlocked(effect, recording) ??
-      checkRecovers(effect, recording) ??
-      checkAcceptQueue(effect, recording) ??
-      checkStaysUp(effect, recording) ??
-      [],
+  return effectsOf({ ...recording, operations }).flatMap((effect) =>
+    effect.fault.kind === 'outage'
+      ? (checkOutage(effect, recording) ?? [])
+      : (checkNoErrors(effect, recording) ??
+        checkNotBlocked(effect, recording) ??
+        checkRecovers(effect, recording) ??
+        checkAcceptQueue(effect, recording) ??
+        checkStaysUp(effect, recording) ??
+        []),
   );
 }
 
@@ -90,6 +91,21 @@ function effectsOf({ operations, endMs, faults, observations }: CaseRecording): 
       lateGaps: gaps.filter((gap) => onsetOf(gap) >= observationStartMs),
     };
   });
+}
+
+/** Any error is allowed during an outage, and while its callers reconnect. */
+function checkOutage(
+  { fault, gapsDuringFault, gapsAfterHealing, lateGaps }: FaultEffect,
+  recording: CaseRecording,
+): Violation | undefined {
+  const deadlineMs = recoveryDeadlineMs(fault, recording);
+  const lastGap = [...gapsDuringFault, ...gapsAfterHealing, ...lateGaps].at(-1);
+  if (lastGap === undefined || lastGap.toMs <= deadlineMs) return undefined;
+  const [sinceMs, event] = deadlineMs > fault.toMs ? [fault.toMs, 'ended'] : [fault.fromMs, 'began'];
+  return {
+    rule: 'recovers',
+    text: `the client still failed or stalled ${humanDuration(lastGap.toMs - sinceMs)} after the outage ${event}; it must recover within ${humanDuration(deadlineMs - sinceMs)}`,
+  };
 }
 
 function checkNoErrors(
@@ -199,6 +215,8 @@ function recoveryViolation(
 /** The time by which the client's errors and stalls must have stopped. */
 export function recoveryDeadlineMs(fault: FaultPeriod, { limits }: Pick<Expectations, 'limits'>): number {
   if (limits.recovery !== undefined) return fault.fromMs + limits.recovery;
+  // Restart back-offs and TCP retransmissions double, so the next attempt can take as long as the outage did.
+  if (fault.kind === 'outage') return fault.toMs + durationMsOf(fault) + recoveryWindowMs;
   const startMs = fault.kind === 'planned' ? fault.toMs : detectedAtMs(fault);
   return Math.max(startMs + recoveryWindowMs, fault.fromMs + (limits.outage ?? 0));
 }

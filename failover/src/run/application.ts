@@ -5,6 +5,7 @@
 import {
   type Deployment,
   type KubeObject,
+  knownKind,
   labelSelectorText,
   type Node,
   nodeKind,
@@ -209,4 +210,8 @@ export async function chooseClientNode(
 
 export function countPodsOnNode(pods: readonly Pod[], node: string | undefined): number {
   return pods.filter(({ spec }) => spec?.nodeName === node).length;
+}
+
+export async function listClaims({ api }: Session): Promise<readonly KubeObject[]> {
+  return (await api.for(knownKind('', 'v1', 'PersistentVolumeClaim')).list()).items;
 }

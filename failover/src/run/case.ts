@@ -2,6 +2,7 @@ import type { Pod } from '@kubelab/api';
 import { formatDuration } from '@kubelab/chaos';
 import { redactText } from '@kubelab/telemetry/redaction';
 import { DirectProbes } from '../client/direct-probes.js';
+import { countEntryFailures, listingFailures } from '../client/entry-points.js';
 import { describeUnmetLimits, effectiveLimits } from '../client/limits.js';
 import {
   buildTimeline,
@@ -21,8 +22,10 @@ import type {
   TestCase,
   TierResult,
 } from '../contract.js';
+import { isExtendedCase, isVersionFault } from '../contract.js';
 import type { Cause } from '../diagnosis/contract.js';
 import { isSameObject } from '../evidence/records.js';
+import type { ExtendedTools } from '../extended/round.js';
 import { applyExcuses, excuseMetrics } from '../rules/excuses.js';
 import { detectionNotes, judgeData, judgeOperations } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
@@ -31,7 +34,7 @@ import { clientName, type Tier } from '../scope/contract.js';
 import { tierName, toObjectId } from '../scope/inventory.js';
 import type { Survey } from '../scope/survey.js';
 import { pollUntilClear, type Session, TestFailure } from '../session.js';
-import { Allowance, type ClusterChanges } from './allowance.js';
+import { Allowance } from './allowance.js';
 import {
   applicationObstacle,
   chooseClientNode,
@@ -46,8 +49,7 @@ import {
   unexpectedValueNotes,
   unnoticedMisses,
 } from './findings.js';
-import type { Installation } from './installation.js';
-import { restoreApplication } from './restore.js';
+import { type Installer, restoreApplication } from './restore.js';
 import { runSteps } from './steps.js';
 import { Targets } from './targets.js';
 
@@ -67,7 +69,10 @@ export class CaseRun {
   readonly #case: TestCase;
   readonly #findings = emptyFindings();
   /** `figures` holds the client's metrics, such as its longest outage. */
-  #measurements: Pick<CaseResult, 'figures' | 'timeline' | 'excuses'> = { figures: null, timeline: [] };
+  #measurements: Pick<CaseResult, 'figures' | 'timeline' | 'excuses' | 'entryPoints'> = {
+    figures: null,
+    timeline: [],
+  };
   #unmetLimits: readonly string[] = [];
   #allowance: Allowance | undefined;
   /** An observer would have failed without its excuses. */
@@ -78,18 +83,23 @@ export class CaseRun {
   /** Set once the client is healthy. */
   #faultPhase: FaultPhase | undefined;
 
-  constructor(session: Session, testCase: TestCase, survey?: Survey) {
+  readonly #release: ExtendedTools['release'];
+  #changes: ExtendedTools['changes'] = { pods: new Map(), endpoints: [], events: [] };
+
+  constructor(session: Session, testCase: TestCase, survey?: Survey, release?: ExtendedTools['release']) {
+    this.#release = release;
     this.#survey = survey;
     this.#session = { ...session, progress: (text) => session.progress(`${testCase.id}: ${text}`) };
     this.#case = testCase;
   }
 
   /** Rejects if the setup fails, and after Ctrl-C. Without `changes`, no downtime is observed or excused. */
-  async run(changes?: ClusterChanges): Promise<Omit<CaseResult, 'incidents' | 'rerun'>> {
+  async run(changes?: ExtendedTools['changes']): Promise<Omit<CaseResult, 'incidents' | 'rerun'>> {
     const { client, probesTiers } = this.#session.test;
     const fromMs = this.#nowMs();
     const { allowedDowntime = [] } = this.#case;
-    if (changes !== undefined && allowedDowntime.length > 0)
+    this.#changes = changes ?? this.#changes;
+    if (changes !== undefined && allowedDowntime.length > 0 && !this.#isOutage)
       this.#allowance = new Allowance(allowedDowntime, {
         session: this.#session,
         findings: this.#findings,
@@ -97,11 +107,15 @@ export class CaseRun {
         changes,
       });
     await recordFailures(this.#findings, () =>
-      client === undefined ? this.#runWithoutClient() : this.#runWithClient(client),
+      client === undefined
+        ? this.#runWithoutClient()
+        : this.#runWithClient(this.#isOutage ? listingFailures(client) : client),
     );
     const observation = combineObservations(this.clientObservation, this.direct);
     const unchecked =
-      probesTiers && observation.failures.length === 0 ? uncheckedViolations(this.#tiers) : [];
+      probesTiers && observation.failures.length === 0 && !this.#findings.notApplicable
+        ? uncheckedViolations(this.#tiers.filter(({ isTargeted }) => isTargeted))
+        : [];
     const failures = [...observation.failures, ...unchecked.map(({ text }) => text)];
     const verdict = failures.length === 0 ? 'passed' : 'failed';
     const downtimes = this.#allowance?.downtimes;
@@ -112,6 +126,7 @@ export class CaseRun {
       violations: [...observation.violations, ...unchecked],
       replicas: this.#findings.replicas,
       verdict,
+      notApplicable: verdict === 'passed' ? this.#findings.notApplicable : undefined,
       downtimes,
       accepted: isAccepted ? [...new Set(downtimes?.map(({ workload }) => workload))] : undefined,
       fromMs,
@@ -158,6 +173,10 @@ export class CaseRun {
     });
   }
 
+  get #isOutage(): boolean {
+    return isExtendedCase(this.#case) && !isVersionFault(this.#case.name);
+  }
+
   /** The tiers that this case targets. */
   get #tiers(): Tier[] {
     const { workloads } = this.#case.name === 'steps' ? this.#session.test : this.#case;
@@ -172,7 +191,7 @@ export class CaseRun {
   }
 
   /** Undoes the effects of this case on the application. Returns whether another case can run. */
-  async prepareNextCase(installation: Installation): Promise<boolean> {
+  async prepareNextCase(installation: Installer): Promise<boolean> {
     if (this.#faultPhase === undefined) return false;
     if (this.#findings.faults.length === 0) return true;
     const { hasRecovered } = this.#faultPhase;
@@ -197,7 +216,9 @@ export class CaseRun {
   async #runWithClient(spec: ClientSpec): Promise<void> {
     const testCase = this.#case;
     const victim =
-      testCase.name === 'steps' ? undefined : await new Targets(this.#session, testCase).chooseNext();
+      testCase.name === 'steps' || isExtendedCase(testCase)
+        ? undefined
+        : await new Targets(this.#session, testCase).chooseNext();
     const isAtRisk = (node: string) =>
       testCase.name === 'steps'
         ? testCase.scenario.steps.some((step) => step.do === 'fault' && step.text.includes(node))
@@ -244,15 +265,20 @@ export class CaseRun {
     this.#faultPhase = new FaultPhase(
       this.#session,
       this.#case,
-      { client, probes, allowance: this.#allowance },
+      {
+        client,
+        probes,
+        allowance: this.#allowance,
+        tools: { changes: this.#changes, release: this.#release, calls: this.#survey?.reach.calls ?? [] },
+      },
       this.#findings,
     );
     await this.#faultPhase.run();
   }
 
   async #startProbes(client: RunningClient): Promise<DirectProbes> {
-    const targets = (this.#survey?.directTargets ?? []).filter(({ name }) =>
-      this.#tiers.some(({ workload }) => workload === name),
+    const targets = (this.#survey?.directTargets ?? []).filter(
+      ({ name }) => isExtendedCase(this.#case) || this.#tiers.some(({ workload }) => workload === name),
     );
     const probes = new DirectProbes(this.#session, targets, client.node);
     this.#probes = probes;
@@ -314,7 +340,15 @@ export class CaseRun {
     // by chance.
     if (metrics !== null && neverRecovered) metrics = { ...metrics, recoveryMs: null };
     const excuses = this.#allowance?.excusesFor(clientName, log.operations);
-    this.#measurements = { excuses, figures: metrics, timeline: buildTimeline(log.operations, endedAtMs) };
+    const entryPoints = this.#isOutage
+      ? countEntryFailures(this.#session.test.client?.entries, log, faults[0])
+      : undefined;
+    this.#measurements = {
+      entryPoints,
+      excuses,
+      figures: metrics,
+      timeline: buildTimeline(log.operations, endedAtMs),
+    };
     this.#gapsBetweenSuccesses = findGaps(log.operations, endedAtMs);
     if (!neverRecovered && !excuses?.length)
       notes.push(...healingNotes(this.#gapsBetweenSuccesses, this.#findings));

@@ -5,9 +5,19 @@ import type { Operation } from '../client/log.js';
 import { healthyAfterMs, isHealthy } from '../client/metrics.js';
 import type { RunningClient } from '../client/running-client.js';
 import type { SuiteCase, TestCase } from '../contract.js';
+import { type ExtendedCase, isExtendedCase, isVersionFault } from '../contract.js';
+import { runExtendedFault } from '../extended/faults.js';
+import type { ExtendedTools } from '../extended/round.js';
 import { rolloutCount } from '../rules/hold-time.js';
-import { disturbancesOf, isUnplannedFailure, judgeOperations, recoveryWindowMs } from '../rules/judge.js';
+import {
+  disturbancesOf,
+  isUnplannedFailure,
+  judgeOperations,
+  recoveryDeadlineMs,
+  recoveryWindowMs,
+} from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
+import { judgeCallers } from '../rules/survival.js';
 import { clientName } from '../scope/contract.js';
 import { pollUntilClear, type Session } from '../session.js';
 import type { Allowance } from './allowance.js';
@@ -23,6 +33,13 @@ import {
 import { runSteps } from './steps.js';
 import { faultKinds, runSuiteFault } from './suite.js';
 import { Targets } from './targets.js';
+
+interface Participants {
+  readonly client: RunningClient;
+  readonly probes: DirectProbes;
+  readonly allowance: Allowance | undefined;
+  readonly tools: ExtendedTools;
+}
 
 /**
  * The main phase of a failover test case, during which the client sends requests: rounds of faults, each
@@ -41,6 +58,7 @@ export class FaultPhase {
   readonly #observers: ReadonlyMap<string, readonly Operation[]>;
   readonly #allowance: Allowance | undefined;
   readonly #findings: Findings;
+  readonly #tools: ExtendedTools;
   /** The nodes that the last fault may have taken down. */
   #faultedNodes: readonly string[] = [];
   #servedPorts: ServedPorts = new Map();
@@ -48,11 +66,7 @@ export class FaultPhase {
   constructor(
     session: Session,
     testCase: TestCase,
-    {
-      client,
-      probes,
-      allowance,
-    }: { client: RunningClient; probes: DirectProbes; allowance: Allowance | undefined },
+    { client, probes, allowance, tools }: Participants,
     findings: Findings,
   ) {
     this.#session = session;
@@ -63,12 +77,16 @@ export class FaultPhase {
     this.#observers = new Map(logs.map(([name, { operations }]) => [name, operations]));
     this.#allowance = allowance;
     this.#findings = findings;
+    this.#tools = tools;
   }
 
   /** Needs a healthy client. Rejects with TestFailure. */
   async run(): Promise<void> {
     const testCase = this.#case;
-    if (testCase.observationMs > 0) this.#servedPorts = await readServedPorts(this.#session);
+    // Another version may listen on other ports.
+    if (testCase.observationMs > 0 && !isVersionFault(testCase.name))
+      this.#servedPorts = await readServedPorts(this.#session);
+    if (isExtendedCase(testCase)) return this.#runExtended(testCase);
     // A 'steps' case runs the user's own scenario, which may take down any node.
     if (testCase.name === 'steps') {
       this.#faultedNodes = (await listReadyNodes(this.#session)).map(({ metadata }) => metadata.name);
@@ -76,6 +94,35 @@ export class FaultPhase {
       await this.#awaitRecovery();
     } else await this.#runRounds(testCase);
     await this.#observeStability();
+  }
+
+  async #runExtended(row: ExtendedCase): Promise<void> {
+    const findings = this.#findings;
+    await runExtendedFault({
+      ...row,
+      ...this.#tools,
+      session: this.#session,
+      findings,
+      clientNode: this.#client.node,
+      awaitRecovery: () => this.#awaitRecovery(),
+    });
+    findings.completed = row.workloads;
+    const findKills = () => findings.faults.flatMap((fault) => judgeCallers(fault, this.#tools.changes));
+    if (findings.notApplicable !== undefined) {
+      this.hasRecovered = true;
+      return;
+    }
+    try {
+      await this.#awaitRecovery();
+      // Pooled connections can fail one by one after an outage, so the observation starts over after an error.
+      for (let isStable = false; !isStable && !this.#hasFailed() && findKills().length === 0; ) {
+        const fromMs = this.#nowMs();
+        await this.#observeStability();
+        isStable = isVersionFault(row.name) || !this.#wasDisturbedSince(fromMs);
+      }
+    } finally {
+      findings.violations.push(...findKills());
+    }
   }
 
   async #runRounds(suiteCase: SuiteCase): Promise<void> {
@@ -163,8 +210,10 @@ export class FaultPhase {
         throw this.#recoveryFailure(currentObstacle, startedAtMs);
       return currentObstacle;
     };
+    const outage = this.#findings.faults.find(({ kind }) => kind === 'outage');
     const recoveryAllowanceMs = session.test.isStrict
-      ? (this.#case.limits.recovery ?? 0) + 2 * healthyAfterMs
+      ? (outage ? recoveryDeadlineMs(outage, this.#case) - startedAtMs : (this.#case.limits.recovery ?? 0)) +
+        2 * healthyAfterMs
       : 0;
     const obstacle = await pollUntilClear(
       session,

@@ -40,6 +40,7 @@ export interface Findings {
   /** The workloads in which the faults have hit enough replicas. */
   completed: FailoverTest['workloads'];
   replicas: CaseResult['replicas'];
+  notApplicable?: string | undefined;
   /** Undoes the current rollout. Set only while a rollout is incomplete. */
   rollBack?: (() => Promise<unknown>) | undefined;
 }

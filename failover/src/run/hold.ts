@@ -3,9 +3,7 @@
  * verdict is certain. Then heals the fault.
  */
 import { type Lease, leaseKind, type Pod, podKind } from '@kubelab/api';
-import { chaosMethods, type FaultRecord, type HealResponse, humanDuration } from '@kubelab/chaos';
-import { callChaos } from '@kubelab/chaos-engine/caller';
-import { UsageError } from '@kubelab/terminal';
+import { humanDuration } from '@kubelab/chaos';
 import { isReady } from '../readiness.js';
 import type { Freeze } from '../rules/accept-queue.js';
 import { applyExcuses } from '../rules/excuses.js';
@@ -18,9 +16,10 @@ import {
 } from '../rules/hold-time.js';
 import { nodeDetectionMs, recoveryDeadlineMs, recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
-import { pollUntilClear, type Session, withoutInterrupts } from '../session.js';
+import { pollUntilClear, type Session } from '../session.js';
 import { listApplicationPods, listReadyNodes, refetchPod, restartCountOf } from './application.js';
 import { findFaultDefect } from './findings.js';
+import { heal, inject, readFault } from './injection.js';
 import type { Round } from './round.js';
 
 /** Timers and the wall clock may disagree by this much. */
@@ -28,7 +27,7 @@ const clockToleranceMs = 500;
 
 export async function holdFault(round: Round, fault: { kind: string; target: string }): Promise<void> {
   const { session, findings, period, victim } = round;
-  const { engine, api, host, test, signal } = session;
+  const { api, host, test, signal } = session;
   const { clock, timers } = host.world;
   const { items: pods } = await api.for<Pod>(podKind).list();
   const minMs = Math.max(round.durationMs, test.isStrict ? await strictDurationMsMin(round) : 0);
@@ -38,8 +37,7 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
   const durationMs = endsAtVerdict
     ? Math.round(Math.max(minMs, recoveryBudgetMs, livenessRestartMs(victim))) + recoveryWindowMs
     : minMs;
-  const request = { fault: { ...fault, durationMs }, reason: test.title };
-  const { id } = await callChaos<{ id: string }>(engine, chaosMethods.inject, request);
+  const id = await inject(session, { ...fault, durationMs });
   try {
     // Read the injection error now. Any later error in the record concerns healing, which `heal` retries.
     const { injectedAtMs, error } = await readFault(session, id);
@@ -135,19 +133,4 @@ async function recordReactions(session: Session, freeze: Freeze): Promise<void> 
   const nowMs = session.host.world.clock.nowMs();
   if (pod === undefined || restartCountOf(pod) > restartCountOf(freeze.pod)) freeze.restartedMs ??= nowMs;
   else if (!isReady(pod)) freeze.unreadyMs ??= nowMs;
-}
-
-async function readFault({ engine }: Session, id: string): Promise<FaultRecord> {
-  const { faults } = await callChaos<{ faults: FaultRecord[] }>(engine, chaosMethods.list, {});
-  const record = faults.find((known) => known.id === id);
-  if (record === undefined) throw new UsageError(`chaos-0 has no record of fault ${id}`);
-  return record;
-}
-
-async function heal(session: Session, id: string): Promise<void> {
-  const obstacle = await pollUntilClear(withoutInterrupts(session), async () => {
-    const { notHealed } = await callChaos<HealResponse>(session.engine, chaosMethods.heal, { id });
-    return notHealed[0]?.why;
-  });
-  if (obstacle !== undefined) throw new UsageError(`fault ${id} could not be healed: ${obstacle}`);
 }

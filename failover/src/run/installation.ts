@@ -58,10 +58,10 @@ export class Installation {
    */
   #defersJobs = false;
 
-  constructor(session: Session, { isTemporary = false } = {}) {
+  constructor(session: Session, { isTemporary = false, images = new TestImages(session) } = {}) {
     this.#isTemporary = isTemporary;
     this.#session = session;
-    this.images = new TestImages(session);
+    this.images = images;
   }
 
   /**
@@ -75,15 +75,25 @@ export class Installation {
       has('PersistentVolume') ||
       objects.some((object) => podTemplateOf(object).spec?.volumes?.some(({ hostPath }) => hostPath));
     if (has('CustomResourceDefinition') || (keepsData && has('Job'))) return false;
-    const isCreated = ({ kind, namespace, name }: ObjectRef): boolean =>
-      this.#createdObjects.some(
-        (item) => item.kind.kind === kind.kind && item.namespace === namespace && item.name === name,
-      );
+
     return (
       isStrict &&
       (this.#isTemporary ||
-        (probesTiers === true && workloads.every((item) => isCreated({ ...item, kind: kindInfo(item) }))))
+        (probesTiers === true &&
+          workloads.every((item) => this.#isCreated({ ...item, kind: kindInfo(item) }))))
     );
+  }
+
+  #isCreated({ kind, namespace, name }: ObjectRef): boolean {
+    return this.#createdObjects.some(
+      (item) => item.kind.kind === kind.kind && item.namespace === namespace && item.name === name,
+    );
+  }
+
+  /** Begins to delete one object, unless it existed before the test. */
+  async discard(object: KubeObject): Promise<void> {
+    const target = await this.#resolveTarget(object);
+    if (target !== undefined && this.#isCreated(target)) await this.#beginDeletion(target);
   }
 
   /** Resolves when the application is ready. Rejects with UsageError or ApiError. */
@@ -94,13 +104,13 @@ export class Installation {
     const jobs = new SetupJobs(session);
     await this.images.load();
     try {
-      for (const object of phases.first) await this.#apply(object);
-      await this.#runHooks(phases.preInstall, async () => true);
+      for (const object of phases.first) await this.apply(object);
+      await this.runHooks(phases.preHooks, async () => true);
       if (test.client?.entries?.some(({ usesIngress }) => usesIngress)) await this.#addIngressClasses();
       const deferredJobs = phases.main.filter(({ kind }) => kind === 'Job' && this.#defersJobs);
       for (const object of phases.main.filter((item) => !deferredJobs.includes(item))) {
         const adjustedObject = withProbeQuota(object, test);
-        await this.#apply(adjustedObject, jobs);
+        await this.apply(adjustedObject, jobs);
         const quota = adjustedObject === object ? undefined : await this.#resolveTarget(object);
         if (quota !== undefined) this.#raisedQuotas.set(quota, object);
       }
@@ -111,16 +121,13 @@ export class Installation {
         );
       await this.images.pullForClient();
       if (deferredJobs.length > 0)
-        await pollUntilClear(session, () => this.#describeUnreadyWorkload(), jobDeferralMsMax);
-      for (const job of deferredJobs) await this.#apply(job, jobs);
+        await pollUntilClear(session, () => this.describeUnreadyWorkload(), jobDeferralMsMax);
+      for (const job of deferredJobs) await this.apply(job, jobs);
       // Like `helm install` without `--wait`, run post-install hooks before the workloads are ready, because
       // such a hook may be what makes the workloads ready.
-      await this.#runHooks(
-        phases.postInstall,
-        async () => (await this.#describeUnreadyWorkload()) === undefined,
-      );
+      await this.runHooks(phases.postHooks, async () => (await this.describeUnreadyWorkload()) === undefined);
       await awaitSetup(session, this.images, async () => {
-        const workloadProblem = await this.#describeUnreadyWorkload();
+        const workloadProblem = await this.describeUnreadyWorkload();
         const jobProblem = await jobs.findObstacle({ areWorkloadsReady: workloadProblem === undefined });
         this.#defersJobs ||= workloadProblem === undefined && jobs.haveAllFailedEarly;
         return [workloadProblem, jobProblem].filter(Boolean).join('; ') || undefined;
@@ -200,13 +207,17 @@ export class Installation {
     await this.#session.api.for(target.kind).delete(target, { propagationPolicy }).catch(ignoreNotFound);
   }
 
-  #describeUnreadyWorkload(): Promise<string | undefined> {
+  describeUnreadyWorkload(): Promise<string | undefined> {
     const { test } = this.#session;
     const objects = test.objects.filter(({ kind }) => kind !== 'Job');
     return applicationObstacle({ ...this.#session, test: { ...test, objects } });
   }
 
-  async #runHooks(hooks: readonly KubeObject[], areWorkloadsReady: () => Promise<boolean>): Promise<void> {
+  async runHooks(
+    hooks: readonly KubeObject[],
+    areWorkloadsReady: () => Promise<boolean>,
+    onStart?: (hook: KubeObject) => void,
+  ): Promise<void> {
     const session = this.#session;
     const hooksToDelete: ObjectRef[] = [];
     for (const hook of hooks) {
@@ -219,7 +230,8 @@ export class Installation {
       if (isJobOrPod) await this.#delete(target);
       if (isDeletedOnSuccess(hook) && (await this.#read(target)) === undefined) hooksToDelete.push(target);
       const jobs = new SetupJobs(session);
-      await this.#apply(hook, jobs);
+      onStart?.(hook);
+      await this.apply(hook, jobs);
       if (!isJobOrPod) continue;
       session.progress(`running the hook ${titleOf(hook)}`);
       await awaitSetup(session, this.images, async () =>
@@ -254,7 +266,7 @@ export class Installation {
     for (const object of substituteClasses(this.#session.test.objects)) {
       const target = await this.#resolveTarget(object);
       if (target === undefined || (await this.#read(target)) !== undefined) continue;
-      await this.#apply(object);
+      await this.apply(object);
       this.#session.warn(
         `kubelab's ingress controller serves the class ${target.name}, and ignores the annotations of Ingresses.`,
       );
@@ -270,7 +282,7 @@ export class Installation {
     return kind && { kind, name, namespace: kind.namespaced ? namespace || test.namespace : undefined };
   }
 
-  async #apply(manifest: KubeObject, jobs?: SetupJobs): Promise<void> {
+  async apply(manifest: KubeObject, jobs?: SetupJobs): Promise<void> {
     const { api } = this.#session;
     const target = await this.#resolveTarget(manifest);
     if (target === undefined) {
@@ -289,14 +301,13 @@ export class Installation {
     const namespacedObject = { ...manifest, metadata: { ...manifest.metadata, namespace: target.namespace } };
     const isNew = (await this.#read(target)) === undefined;
     // Changes to an existing object would outlast the test.
-    const scaledObject = isNew ? atMinimumScale(namespacedObject, this.#session.test) : namespacedObject;
+    const isOwn = isNew || this.#isCreated(target);
+    const scaledObject = isOwn ? atMinimumScale(namespacedObject, this.#session.test) : namespacedObject;
     const object = jobs?.track(scaledObject) ?? scaledObject;
-    if (isNew) {
-      for (const pvc of statefulSetPvcs(object)) {
-        if ((await this.#read(pvc)) === undefined) this.#createdObjects.push(pvc);
-      }
-      this.#createdObjects.push(target);
+    for (const pvc of isOwn ? statefulSetPvcs(object) : []) {
+      if ((await this.#read(pvc)) === undefined) this.#createdObjects.push(pvc);
     }
+    if (isNew) this.#createdObjects.push(target);
     const until = async (description: string, condition: () => Promise<boolean>) => {
       const obstacle = await pollUntilClear(this.#session, async () =>
         (await condition()) ? undefined : `until ${description}`,

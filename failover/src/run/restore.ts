@@ -8,7 +8,7 @@ import { listApplicationPods, replacePods, restartCountOf } from './application.
 import { type Findings, podKey } from './findings.js';
 import type { Installation } from './installation.js';
 
-type Installer = Pick<Installation, 'install' | 'remove' | 'isPerRow'>;
+export type Installer = Pick<Installation, 'install' | 'remove' | 'isPerRow'>;
 
 interface FinishedRow extends Pick<Findings, 'rollBack' | 'faults'> {
   readonly hasRecovered: boolean;

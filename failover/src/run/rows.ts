@@ -1,19 +1,17 @@
 // Runs single failover test cases. Each case is one row of the report.
 
 import { findResourceByName, type KubeObject } from '@kubelab/api';
-import { UsageError } from '@kubelab/terminal';
 import type { CaseResult, TestCase } from '../contract.js';
 import { diagnose, mergeCauses } from '../diagnosis/diagnose.js';
 import type { EvidenceArchive } from '../evidence/archive.js';
+import type { Release } from '../extended/release.js';
 import { withApplicableChanges } from '../fixes/patches.js';
-import type { TrialCluster } from '../fixes/trial.js';
 import type { Scope } from '../scope/contract.js';
 import { namespacesOf } from '../scope/inventory.js';
 import type { Survey } from '../scope/survey.js';
 import { retryWhileUnavailable, type Session } from '../session.js';
 import { CaseRun } from './case.js';
 import { withIncidents } from './history.js';
-import { Installation } from './installation.js';
 import { describeSideEffects } from './side-effects.js';
 
 const patchContextKinds = [
@@ -45,8 +43,9 @@ export async function runTestCase(
   { session, logs, evidence, isTemporary, survey, readScope, rerunCommandFor }: TestCaseContext,
   testCase: TestCase,
   name = testCase.id,
+  release?: Release,
 ): Promise<{ run: CaseRun; result: CaseResult }> {
-  const run = new CaseRun(session, testCase, survey);
+  const run = new CaseRun(session, testCase, survey, release);
   const caseResult = await evidence.record(
     session,
     name,
@@ -71,7 +70,7 @@ export async function runTestCase(
   const savedEvidence = evidence.entries.get(name);
   if (savedEvidence === undefined) return { run, result: baseResult };
   const result = await withIncidents(session, baseResult, { isTemporary });
-  const scope = readScope();
+  const scope = { ...readScope(), ...survey.reach };
   const directCauses = [...run.direct]
     .filter(([, { failures }]) => failures.length > 0)
     .map(([tier, observation]) =>
@@ -100,53 +99,6 @@ export async function readLiveObjects(session: Session): Promise<KubeObject[]> {
       });
   }
   return objects;
-}
-
-/**
- * Returns the operations with which `--try-fixes` tests its patches. The patched application is installed
- * from scratch, because the rollout of a patch could be blocked by the mistake that it fixes.
- */
-export function createTrialCluster(
-  context: TestCaseContext,
-  originalInstallation: Installation,
-): TrialCluster {
-  let { session } = context;
-  let installation = originalInstallation;
-  let previousRun: CaseRun | undefined;
-  let installCount = 0;
-  return {
-    progress: session.progress,
-    install: async (objects) => {
-      const test = { ...session.test, objects };
-      const removalError = await installation.remove();
-      if (removalError !== undefined) throw new UsageError(removalError);
-      installCount += 1;
-      previousRun = undefined;
-      session = {
-        ...session,
-        test,
-        progress: (text) => context.session.progress(`trial ${installCount}: ${text}`),
-      };
-      installation = new Installation(session, context);
-      await context.evidence.record(session, `patched-${installCount}-setup`, () => installation.install());
-    },
-    runCase: async (id) => {
-      const testCase = [...session.test.cases, ...(session.test.omittedCases ?? [])].find(
-        (known) => known.id === id,
-      );
-      if (testCase === undefined) throw new Error(`expected the test to have a row ${id}`);
-      if (previousRun !== undefined && !(await previousRun.prepareNextCase(installation)))
-        throw new UsageError('the patched application does not work');
-      const { run, result } = await runTestCase(
-        { ...context, session },
-        testCase,
-        `patched-${installCount}-${testCase.id}`,
-      );
-      previousRun = run;
-      session.progress(`${id}: ${result.verdict}`);
-      return result;
-    },
-  };
 }
 
 /** Renames the logs and the evidence of a row's first attempt, so that the second does not replace them. */

@@ -1,4 +1,4 @@
-import { ApiError, type Pod, podKind } from '@kubelab/api';
+import { ApiError, type KubeObject, type Pod, podKind } from '@kubelab/api';
 import {
   checkerAndScenarioMethods,
   type FaultRecord,
@@ -12,7 +12,9 @@ import { noBytes } from '@kubelab/wire';
 import type { StepsCase } from '../contract.js';
 import { isDisruptive } from '../file/cases.js';
 import { hasFinished } from '../readiness.js';
+import { findDurabilityGaps } from '../rules/durability.js';
 import type { Session } from '../session.js';
+import { listClaims } from './application.js';
 import {
   type Application,
   activeDurationsMs,
@@ -57,7 +59,13 @@ export async function runSteps(
       return recordFaults(
         session,
         event.faults,
-        { steps: scenario.steps, initialPods, podsAtFaults, stepEndTimesMs },
+        {
+          steps: scenario.steps,
+          initialPods,
+          podsAtFaults,
+          stepEndTimesMs,
+          claims: event.faults.some(({ volumes }) => volumes) ? await listClaims(session) : [],
+        },
         findings,
       );
     const step = scenario.steps[event.step - 1];
@@ -108,6 +116,7 @@ function applicationOf({ test }: Session, steps: readonly Step[]): Application {
 }
 
 interface StepHistory {
+  readonly claims: readonly KubeObject[];
   readonly steps: readonly Step[];
   readonly initialPods: readonly Pod[];
   /**
@@ -121,7 +130,7 @@ interface StepHistory {
 function recordFaults(
   session: Session,
   records: readonly FaultRecord[],
-  { steps, initialPods, podsAtFaults, stepEndTimesMs }: StepHistory,
+  { steps, initialPods, podsAtFaults, stepEndTimesMs, claims }: StepHistory,
   findings: Findings,
 ): void {
   const { host, test } = session;
@@ -138,14 +147,19 @@ function recordFaults(
     const lastedMs = Math.min(period.toMs - period.fromMs, faultDurationsMs[index] ?? 0);
     const expiresAtMs = period.fromMs + (record.fault.durationMs ?? Number.POSITIVE_INFINITY);
     const healedMs = needsHealing(record) ? Math.min(period.toMs, expiresAtMs) : undefined;
-    const fault = { text: record.text, kind: stepFaultKind(record), healedMs, ...period };
+    const podsOnNodes = (podsAtFaults[index] ?? []).filter(({ spec }) =>
+      record.nodes?.includes(spec?.nodeName ?? ''),
+    );
+    const durability = record.fault.kind === 'powerOff' && {
+      testsDurability: findDurabilityGaps(podsOnNodes, claims, record.volumes ?? []).length === 0,
+    };
+    const fault = { text: record.text, kind: stepFaultKind(record), healedMs, ...period, ...durability };
     findings.faults.push(fault);
     if (healedMs !== undefined) findings.lastingFaults.push({ ...period, toMs: healedMs });
     findings.notes.push(...(record.warnings ?? []));
     if (!hasClient && (!identifiesPods(application) || (assertsHitCount && record.hits === 0))) continue;
     const podsAtFault = podsAtFaults[index] ?? [];
     if (['pause', 'powerOff', 'isolate'].includes(record.fault.kind)) {
-      const podsOnNodes = podsAtFault.filter(({ spec }) => record.nodes?.includes(spec?.nodeName ?? ''));
       findings.stoppedPods.set(
         fault,
         [...(record.pods ?? []), ...podsOnNodes.map(({ metadata }) => metadata)].map(podKey),

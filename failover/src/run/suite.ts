@@ -75,7 +75,15 @@ export async function runSuiteFault(round: Omit<Round, 'period'>): Promise<Fault
     : [victim];
   const pods = name === 'api-outage' ? [] : affectedPods.map(({ metadata }) => podKey(metadata));
   session.progress(text);
-  const period = { text, kind: faultKinds[name], pods, node, fromMs: clock.nowMs(), toMs: clock.nowMs() };
+  const period = {
+    text,
+    kind: faultKinds[name],
+    pods,
+    node,
+    ...(name === 'power-off' && { testsDurability: false }),
+    fromMs: clock.nowMs(),
+    toMs: clock.nowMs(),
+  };
   await recordFailures(findings, () => run({ ...round, period }));
   period.toMs = clock.nowMs();
   findings.faults.push(period);

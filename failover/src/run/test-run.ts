@@ -2,6 +2,7 @@ import { readMachineLoad } from '@kubelab/supervisor/control';
 import { redactText } from '@kubelab/telemetry/redaction';
 import { valueAt } from '@kubelab/world/helpers';
 import type { CaseResult, FailoverTest, Fixes, Shard, TestCase, TestReport } from '../contract.js';
+import { isExtendedCase } from '../contract.js';
 import { EvidenceArchive } from '../evidence/archive.js';
 import { suggestFixes, tryFixes } from '../fixes/trial.js';
 import type { ClusterAccess } from '../host.js';
@@ -18,8 +19,8 @@ import { describeScope } from '../scope/statements.js';
 import { Survey } from '../scope/survey.js';
 import { isSetupError, type Session } from '../session.js';
 import { readSettledIncidents, withIncidents } from './history.js';
-import { createTrialCluster, readLiveObjects, setAside, skippedResult } from './rows.js';
-import { type Testbed, withTestbed } from './testbed.js';
+import { readLiveObjects, setAside, skippedResult } from './rows.js';
+import { createTrialCluster, type Testbed, withTestbed } from './testbed.js';
 
 type Output = Pick<Session, 'signal' | 'progress' | 'warn'>;
 
@@ -155,9 +156,8 @@ export class TestRun {
       abort: (reason) => this.#failure.abort(reason),
       warn: (text) => this.#warn(redactText(text)),
       onResult: (result, { isProvisional }) => {
-        progress(
-          `${result.id}: ${result.accepted ? 'accepted' : result.verdict} (${queue.describeProgress()})`,
-        );
+        const remark = (result.accepted && 'accepted') ?? (result.notApplicable && 'does not apply');
+        progress(`${result.id}: ${remark ?? result.verdict} (${queue.describeProgress()})`);
         for (const line of rowProgressLines(result)) progress(`  ${line}`);
         if (isProvisional) progress('  The machine was busy, so this row will be repeated alone.');
         return this.#publishProgress();
@@ -167,7 +167,7 @@ export class TestRun {
     if (results.some(({ causes }) => causes?.some(({ changes }) => changes.length > 0)))
       this.#fixes = suggestFixes(this.#test, results, await readLiveObjects(context.session));
     if (triesFixes && isTemporary)
-      this.#fixes = await tryFixes(testbed.test, results, createTrialCluster(context, installation));
+      this.#fixes = await tryFixes(testbed.test, results, createTrialCluster(testbed));
   }
 
   #jobOf(testbed: Testbed): Job {
@@ -217,7 +217,10 @@ export class TestRun {
   }
 
   #rerunCommand({ name, id }: TestCase): string {
-    return name === 'steps' ? this.#options.command : `${this.#options.command} --only ${id}`;
+    const { command, test } = this.#options;
+    // Another selected row may be what gave this one strict rules and cloud-like disks.
+    const lacksFlag = test.isExtended && !isExtendedCase({ name }) && !command.includes(' --extended');
+    return name === 'steps' ? command : `${command}${lacksFlag ? ' --extended' : ''} --only ${id}`;
   }
 
   #buildReport(verdict: TestReport['verdict'], error?: string): TestReport {

@@ -2,7 +2,12 @@ import { withApiClient } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { ClusterSetup } from '../cluster/setup.js';
 import type { CaseResult, FailoverTest, TestCase } from '../contract.js';
+import { isVersionFault } from '../contract.js';
+import { Release, requireNotInstalled } from '../extended/release.js';
+import { withPatchedObjects } from '../extended/versions.js';
+import type { TrialCluster } from '../fixes/trial.js';
 import { checkProbe } from '../install/probe-check.js';
+import { Survey } from '../scope/survey.js';
 import type { Session } from '../session.js';
 import type { CaseRun } from './case.js';
 import { Installation } from './installation.js';
@@ -25,6 +30,8 @@ export class Testbed {
   /** The test, with its objects adapted to the cluster. */
   readonly test: FailoverTest;
   #previousRun: CaseRun | undefined;
+  /** Set while an upgrade or rollback row has replaced `installation`. */
+  #release: Release | undefined;
 
   constructor(context: TestCaseContext, test: FailoverTest) {
     this.context = context;
@@ -33,16 +40,84 @@ export class Testbed {
   }
 
   /** Undoes the previous row first. Returns undefined if that is impossible. */
-  async run(row: TestCase): Promise<{ result: CaseResult; hasStarted: boolean } | undefined> {
-    if (this.#previousRun?.hasStarted === false && this.installation.isPerRow) {
-      const failure = await this.installation.remove();
-      if (failure !== undefined) throw new UsageError(failure);
+  async run(row: TestCase, name = row.id): Promise<{ result: CaseResult; hasStarted: boolean } | undefined> {
+    if (isVersionFault(row.name)) return this.#runVersionRow(row, name);
+    if (this.#release || (this.#previousRun?.hasStarted === false && this.installation.isPerRow)) {
+      await this.uninstall();
       await this.installation.install();
     } else if ((await this.#previousRun?.prepareNextCase(this.installation)) === false) return undefined;
-    const { run, result } = await runTestCase(this.context, row);
+    const { run, result } = await runTestCase(this.context, row, name);
     this.#previousRun = run;
     return { result, hasStarted: run.hasStarted };
   }
+
+  async #runVersionRow(row: TestCase, name: string): Promise<{ result: CaseResult; hasStarted: boolean }> {
+    const { context, installation } = this;
+    if (!this.#release && !installation.isPerRow)
+      context.session.warn('The previous version may find data that the current one left in its volumes.');
+    await this.#previousRun?.prepareNextCase({
+      isPerRow: true,
+      remove: () => this.remove(),
+      install: async () => {},
+    });
+    this.#previousRun = undefined;
+    await this.uninstall();
+    const release = new Release(
+      { ...context.session, test: this.test },
+      { ...context, images: installation.images },
+    );
+    this.#release = release;
+    const { session } = release;
+    await context.evidence.record(session, `${name}-setup`, () => release.installPrevious());
+    // The previous version may have other tiers and calls.
+    const survey = new Survey(session, () => {
+      if (!context.survey.isComplete) context.survey.reach = survey.reach;
+    });
+    const { run, result } = await runTestCase({ ...context, session, survey }, row, name, release);
+    return { result, hasStarted: run.hasStarted };
+  }
+
+  /** Removes the installed version. Returns the reason if some objects remain. */
+  remove(): Promise<string | undefined> {
+    return (this.#release?.installation ?? this.installation).remove();
+  }
+
+  async uninstall(): Promise<void> {
+    const failure = await this.remove();
+    if (failure !== undefined) throw new UsageError(failure);
+    this.#release = undefined;
+  }
+}
+
+/**
+ * Returns the operations with which `--try-fixes` tests its patches. The patched application is installed
+ * from scratch, because the rollout of a patch could be blocked by the mistake that it fixes.
+ */
+export function createTrialCluster(original: Testbed): TrialCluster {
+  const { context, test } = original;
+  let testbed = original;
+  let installCount = 0;
+  const progress = (text: string): void => context.session.progress(`trial ${installCount}: ${text}`);
+  return {
+    progress: context.session.progress,
+    install: async (objects) => {
+      await testbed.uninstall();
+      installCount += 1;
+      const session = { ...context.session, test: withPatchedObjects(test, objects), progress };
+      testbed = new Testbed({ ...context, session }, session.test);
+      await context.evidence.record(session, `patched-${installCount}-setup`, () =>
+        testbed.installation.install(),
+      );
+    },
+    runCase: async (id) => {
+      const row = [...test.cases, ...(test.omittedCases ?? [])].find((known) => known.id === id);
+      if (row === undefined) throw new Error(`expected the test to have a row ${id}`);
+      const attempt = await testbed.run(row, `patched-${installCount}-${id}`);
+      if (attempt === undefined) throw new UsageError('the patched application does not work');
+      progress(`${id}: ${attempt.result.verdict}`);
+      return attempt.result;
+    },
+  };
 }
 
 /** Installs the application, runs `work`, and cleans up a cluster that is not temporary. */
@@ -75,8 +150,10 @@ async function withApplication(
 ): Promise<void> {
   const { test, note } = session;
   const differences = await setup.check();
-  const objects = await setup.prepare();
-  const testbed = new Testbed(session.createContext(session), { ...test, objects });
+  if (!session.isTemporary && test.cases.some(({ name }) => isVersionFault(name)))
+    await requireNotInstalled(session);
+
+  const testbed = new Testbed(session.createContext(session), await setup.prepare());
   const { installation, context } = testbed;
   if (test.client?.warning !== undefined) session.warn(test.client.warning);
   try {
@@ -89,7 +166,7 @@ async function withApplication(
   } finally {
     if (!session.isTemporary) {
       session.progress('removing the objects that the test created');
-      const failure = (await installation.remove()) ?? (await installation.images.removePinned());
+      const failure = (await testbed.remove()) ?? (await installation.images.removePinned());
       if (failure !== undefined) note(`The cleanup is incomplete: ${failure}`);
     }
   }

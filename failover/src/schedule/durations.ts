@@ -4,6 +4,7 @@
  */
 import { valueAt } from '@kubelab/world/helpers';
 import type { FailoverTest, SuiteFault, TestCase } from '../contract.js';
+import { isExtendedCase, isVersionFault } from '../contract.js';
 import { faultKinds } from '../run/suite.js';
 
 type Application = Pick<FailoverTest, 'objects'>;
@@ -24,6 +25,11 @@ const installationMs = 10_000;
 export function expectedDurationMs({ objects }: Application, row: TestCase): number {
   const fixedMs = installationMs + row.observationMs;
   if (row.name === 'steps') return fixedMs;
+  if (isExtendedCase(row))
+    return (
+      fixedMs +
+      (isVersionFault(row.name) ? 4 * installationMs : row.durationMs * (row.name === 'blackout' ? 2 : 1))
+    );
   const isHeld = !['planned', 'crash'].includes(faultKinds[row.name]);
   // A held fault usually hits only one of several equal replicas. Those of a StatefulSet may differ.
   const rounds = row.workloads.map(({ kind, name }) => {

@@ -2,7 +2,14 @@
 import { deepEqual } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import { isRecord } from '@kubelab/world/helpers';
-import { exitCodes, type Fixes, type Patch, type Shard, suiteFaults, type TestReport } from '../contract.js';
+import {
+  builtInFaults,
+  exitCodes,
+  type Fixes,
+  type Patch,
+  type Shard,
+  type TestReport,
+} from '../contract.js';
 import { includesChange } from '../fixes/patches.js';
 import { skippedResult } from '../run/rows.js';
 import type { Scope } from '../scope/contract.js';
@@ -36,7 +43,7 @@ export function mergeReports(unsorted: readonly [ShardReport, ...ShardReport[]])
   );
   const results = reports.flatMap(({ cases }) => cases);
   const cases = shard.rows.map((id) => {
-    const name = suiteFaults.find((fault) => fault === id.split('.')[0]) ?? 'steps';
+    const name = builtInFaults.find((fault) => fault === id.split('.')[0]) ?? 'steps';
     return (
       results.find((row) => row.id === id) ?? skippedResult({ name, id, limits: {} }, { atMs: 0, rerun: '' })
     );

@@ -1,6 +1,6 @@
 /** Says what a failover test probes, what it assumes, and what it leaves out. */
 import { topologyKeysOf } from '../cluster/placement.js';
-import { type CaseResult, type FailoverTest, suiteFaults } from '../contract.js';
+import { type CaseResult, type FailoverTest, outageFaults, suiteFaults, versionFaults } from '../contract.js';
 import { autoscalersOf } from '../install/autoscalers.js';
 import { containersOf, isWorkload, podTemplateOf, titleOf } from '../install/objects.js';
 import type { Scope } from './contract.js';
@@ -73,8 +73,10 @@ function listOmissions(test: FailoverTest, { reach, results }: RunFacts): string
   const omittedFaults: string[] = suiteFaults.filter((fault) => !cases.some(({ name }) => name === fault));
   const omittedRows = [
     ...omittedFaults,
-    ...omittedCases.filter(({ name }) => !omittedFaults.includes(name)).map(({ id }) => id),
+    ...omittedCases.filter(({ name }) => cases.some((row) => row.name === name)).map(({ id }) => id),
   ];
+  const missingOf = (faults: readonly string[]): string =>
+    faults.filter((fault) => !cases.some(({ name }) => name === fault)).join(', ');
   const bypassesRoutes = client?.entries?.every(({ usesIngress }) => !usesIngress) === true;
   return sentencesThatApply([
     [
@@ -94,6 +96,11 @@ function listOmissions(test: FailoverTest, { reach, results }: RunFacts): string
       `${routesOf(test).join(', ')}, because the client calls the Service directly.`,
     ],
     [isSuite && omittedRows.length > 0, `These rows: ${omittedRows.join(', ')}.`],
+    [isSuite && missingOf(outageFaults) !== '', `These rows of --extended: ${missingOf(outageFaults)}.`],
+    [
+      isSuite && missingOf(versionFaults) !== '',
+      `These rows of --upgrade-from: ${missingOf(versionFaults)}.`,
+    ],
   ]);
 }
 

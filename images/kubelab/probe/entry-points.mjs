@@ -18,9 +18,10 @@ function createClient(entryPoint) {
 /**
  * Returns an operation that waits for all entry points, and reports the first one in the list that failed.
  * @param {import('./contract.mjs').EntryPoint[]} entryPoints
+ * @param {boolean} listsFailures Also print the one-based positions of all that failed.
  * @returns {(signal: AbortSignal) => Promise<void>}
  */
-export function entryPointsOperation(entryPoints) {
+export function entryPointsOperation(entryPoints, listsFailures = false) {
   const requests = entryPoints.map((entryPoint) => {
     const request = createClient(entryPoint);
     const suffix = entryPoints.length > 1 ? ` at ${printableUrl(new URL(entryPoint.url))}` : '';
@@ -30,5 +31,7 @@ export function entryPointsOperation(entryPoints) {
     const finish = startOperation();
     const failures = await Promise.all(requests.map((request) => request(signal)));
     finish(failures.find((failure) => failure !== undefined));
+    const positions = failures.flatMap((failure, index) => (failure === undefined ? [] : index + 1));
+    if (listsFailures && positions.length > 0) console.log(`failed entry points: ${positions.join(' ')}`);
   };
 }

@@ -9,7 +9,7 @@ const settings = JSON.parse(process.argv[2]);
 const operations =
   'direct' in settings
     ? settings.direct.map((item) => directOperation(item, settings.timeoutMs))
-    : [entryPointsOperation([settings, ...(settings.also ?? [])])];
+    : [entryPointsOperation([settings, ...(settings.also ?? [])], process.argv[3] === '--list-failures')];
 
 const pending = new Set();
 const timer = setInterval(() => {

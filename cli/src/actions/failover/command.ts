@@ -1,11 +1,12 @@
 /** The flags that `kubelab test --scenario` and `kubelab scenario run` share. */
 
 import { humanDuration } from '@kubelab/chaos';
-import type { Renderer, TestSource } from '@kubelab/failover';
+import type { ReadOptions, Renderer, TestSource } from '@kubelab/failover';
 import {
   type AppFlags,
   derivePlanSource,
   type FailoverTest,
+  resolveSourcePath,
   selectRows,
   withAllowedDowntime,
 } from '@kubelab/failover';
@@ -21,6 +22,7 @@ export interface FailoverFlags extends AppFlags {
   /** The path of the scenario file. Undefined when `--app` is used. */
   readonly scenario?: string;
   readonly strict?: boolean;
+  readonly extended?: boolean;
   readonly only?: string;
   readonly lastFailed?: boolean;
   readonly failFast?: boolean;
@@ -80,11 +82,36 @@ export async function applyFlags(
   return ids.length === 0 ? selection : selectRows(selection, ids);
 }
 
+/** The flags that decide which rows a test has. A derived plan already includes `--upgrade-from`. */
+export function readOptionsOf(
+  host: CommandHost,
+  { scenario, strict, extended, only, upgradeFrom }: FailoverFlags,
+): ReadOptions {
+  return {
+    isStrict: strict,
+    extended,
+    only: only?.split(','),
+    upgradeFrom: scenario && upgradeFrom && resolveSourcePath(host, upgradeFrom),
+  };
+}
+
 /** The flags of a scenario file's run that change its verdicts, for the commands that a report suggests. */
-export function verdictArguments({ scenario, strict, allowDowntime = [] }: FailoverFlags): string[] {
-  const allowances =
-    scenario === undefined ? [] : allowDowntime.flatMap((name) => ['--allow-downtime', name]);
-  return [...(strict ? ['--strict'] : []), ...allowances];
+export function verdictArguments({
+  scenario,
+  strict,
+  extended,
+  upgradeFrom,
+  allowDowntime = [],
+}: FailoverFlags): string[] {
+  const planArguments = [
+    ...allowDowntime.flatMap((name) => ['--allow-downtime', name]),
+    ...(upgradeFrom === undefined ? [] : ['--upgrade-from', upgradeFrom]),
+  ];
+  return [
+    ...(strict ? ['--strict'] : []),
+    ...(extended ? ['--extended'] : []),
+    ...(scenario === undefined ? [] : planArguments),
+  ];
 }
 
 export function formatCommandLine(host: CommandHost, args: readonly string[]): string {

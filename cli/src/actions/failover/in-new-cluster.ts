@@ -24,6 +24,7 @@ import {
   createProgressPrinter,
   type FailoverFlags,
   formatCommandLine,
+  readOptionsOf,
   readSource,
   rethrowWithExitCode,
   verdictArguments,
@@ -52,9 +53,11 @@ export interface NewClusterFlags
 export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags): Promise<number> {
   // `--plan` only writes the test that `--app` generates (the plan), without running it.
   if (flags.plan !== undefined)
-    return writePlan(host, flags, formatCommandLine(host, ['test', '--scenario', flags.plan])).catch(
-      rethrowWithExitCode(exitCodes.invalid),
-    );
+    return writePlan(
+      host,
+      flags,
+      formatCommandLine(host, ['test', '--scenario', flags.plan, ...verdictArguments(flags)]),
+    ).catch(rethrowWithExitCode(exitCodes.invalid));
   const test = await readTest(host, flags).catch(rethrowWithExitCode(exitCodes.invalid));
   const overrides = clusterFlags.flatMap((name) =>
     flags[name] === undefined ? [] : [[name, String(flags[name])] as const],
@@ -157,7 +160,7 @@ async function readTest(host: CommandHost, flags: NewClusterFlags): Promise<Fail
       // A plan generated from --app already includes the --manifests paths.
       manifests: source.isDerived ? [] : flags.manifests?.map((path) => resolveSourcePath(host, path)),
       isNewCluster: true,
-      isStrict: flags.strict,
+      ...readOptionsOf(host, flags),
     }),
     flags,
   );

@@ -19,6 +19,7 @@ import {
   createProgressPrinter,
   type FailoverFlags,
   formatCommandLine,
+  readOptionsOf,
   readSource,
   rethrowWithExitCode,
   verdictArguments,
@@ -39,7 +40,8 @@ export async function runScenarioOrTest(
   const formatRunCommand = (...args: string[]): string =>
     `${formatCommandLine(host, ['scenario', 'run', ...args])}${clusterFlag(host.dataDirectory, dataDirectory)}`;
   // `--plan` only writes the test that `--app` generates, without running it.
-  if (plan !== undefined) return writePlan(host, flags, formatRunCommand(plan)).catch(exitAsInvalid);
+  if (plan !== undefined)
+    return writePlan(host, flags, formatRunCommand(plan, ...verdictArguments(flags))).catch(exitAsInvalid);
   const hasTestFlags = runFlags.some((name) => flags[name] !== undefined);
   if (scenario !== undefined && (await isLabName(host, scenario))) {
     if (hasTestFlags)
@@ -58,7 +60,7 @@ export async function runScenarioOrTest(
       'a failover test does not take --step, --engine or --kubeconfig; select its cluster with --data or --name',
       exitCodes.invalid,
     );
-  const test = await readFailoverTest(host.world.disk, source, { renderer, isStrict: flags.strict })
+  const test = await readFailoverTest(host.world.disk, source, { renderer, ...readOptionsOf(host, flags) })
     .then((fullTest) => applyFlags(host, fullTest, flags))
     .catch(exitAsInvalid);
   const command = formatRunCommand(

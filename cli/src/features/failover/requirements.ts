@@ -23,6 +23,15 @@ const featureRulesets = {
 };
 type Feature = keyof typeof featureRulesets;
 
+const featuresByRow: Partial<Record<TestCase['name'], readonly Feature[]>> = {
+  'power-off': ['CONFIG_NF_TABLES_INET'],
+  isolation: ['CONFIG_NF_TABLES_INET'],
+  blackout: ['CONFIG_NF_TABLES_INET'],
+  'dns-outage': ['CONFIG_NF_TABLES_INET'],
+  slow: ['CONFIG_NF_TABLES_INET', 'CONFIG_NFT_FWD_NETDEV'],
+  unreachable: ['CONFIG_NF_TABLES_INET', 'CONFIG_NFT_CT'],
+};
+
 const podNetworkFaults = ['podPartition', 'podDelay', 'podLink'];
 
 interface KernelRequirement {
@@ -115,10 +124,8 @@ async function requirePrograms({ world, uid }: Host, reasonsForNft: readonly str
 }
 
 function kernelRequirementsOf(testCase: TestCase): KernelRequirement[] {
-  if (testCase.name === 'power-off' || testCase.name === 'isolation')
-    return [{ fault: testCase.name, feature: 'CONFIG_NF_TABLES_INET' }];
-  // A 'steps' case runs the user's own scenario instead of a built-in fault.
-  if (testCase.name !== 'steps') return [];
+  if (testCase.name !== 'steps')
+    return (featuresByRow[testCase.name] ?? []).map((feature) => ({ fault: testCase.name, feature }));
   return testCase.scenario.steps.flatMap((step) =>
     step.do === 'fault'
       ? requiredFeatures(step.fault).map((feature) => ({ fault: step.fault.kind, feature }))

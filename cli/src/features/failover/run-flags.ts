@@ -4,6 +4,8 @@ import { InvalidArgumentError } from 'commander';
 export const runFlags = [
   'strict',
   'allowDowntime',
+  'extended',
+  'upgradeFrom',
   'only',
   'lastFailed',
   'shard',

@@ -88,6 +88,7 @@ export const failoverFields = [
   'images',
   'namespace',
   'manifests',
+  'upgradeFrom',
   'skipUnknownKinds',
   'setupTimeout',
   'workload',

@@ -1,0 +1,173 @@
+/** Diagnosis rules for the rows in which a dependency fails: DNS, another workload, or the power. */
+import { humanDuration } from '@kubelab/chaos';
+import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
+import { isSameObject } from '../../evidence/records.js';
+import { findKill } from '../../rules/survival.js';
+import { loggedErrors, quote, quoteLoggedError } from '../logged-errors.js';
+import { suspectOf } from '../paths.js';
+import { type Finding, type Row, violates } from '../row.js';
+import { dependenciesOf, isAvailable, isHit, nameOf, podsOf } from '../timeline.js';
+import { describeProbe } from '../workload-settings.js';
+import { detectExitingContainer, detectProbeKill, detectStuckContainer } from './containers.js';
+import { detectLostWrites } from './data.js';
+
+const finalWindowMs = 20_000;
+const syncAdvice =
+  "Sync each write to disk before acknowledging it, as with PostgreSQL's fsync=on and synchronous_commit=on, or Redis' appendfsync always. Sync a new file before renaming it.";
+
+function isCaller({ result }: Row, workload: WorkloadRecord): boolean {
+  return result.faults[0]?.callers?.some((id) => isSameObject(id, workload)) ?? false;
+}
+
+function findPodThatIsDown(row: Row, workload: WorkloadRecord): PodRecord | undefined {
+  return podsOf(row, workload).find(
+    (pod) => pod.removedMs === undefined && !isAvailable(row, pod, row.result.toMs),
+  );
+}
+
+function droppedBytesOf(row: Row, workload: WorkloadRecord): number {
+  return podsOf(row, workload).reduce(
+    (sum, { key }) => sum + (row.result.faults[0]?.droppedBytes?.[key] ?? 0),
+    0,
+  );
+}
+
+/** The workloads that are still down or log errors at the end, while none of their dependencies does. */
+function findBroken(row: Row): WorkloadRecord[] {
+  if (!violates(row.result, 'recovers', 'stays-up')) return [];
+  const finalPeriod = { fromMs: row.result.toMs - finalWindowMs, toMs: row.result.toMs };
+  const broken = row.workloads.filter(
+    (workload) =>
+      findPodThatIsDown(row, workload) ||
+      (row.symptoms.some((symptom) => suspectOf(symptom, workload)) &&
+        loggedErrors(podsOf(row, workload), finalPeriod).length > 0),
+  );
+  return broken.filter(
+    (workload) =>
+      !dependenciesOf(row, workload).some(
+        (other) => broken.includes(other) && !dependenciesOf(row, other).includes(workload),
+      ),
+  );
+}
+
+export function detectDamagedData(row: Row): Finding[] {
+  const stores = row.workloads.filter((workload) => droppedBytesOf(row, workload) > 0);
+  const describeLoss = (workload: WorkloadRecord): string =>
+    `The power loss dropped ${droppedBytesOf(row, workload)} bytes that ${workload.name} had not synced.`;
+  const base = { id: 'unsynced-writes', certainty: 'likely', advice: syncAdvice } as const;
+  const lostWrites = detectLostWrites(row).map((finding) =>
+    stores.length === 0
+      ? finding
+      : {
+          ...finding,
+          ...base,
+          workload: stores.length === 1 ? stores[0] : undefined,
+          evidence: [finding.evidence, ...stores.map(describeLoss)].join(' '),
+        },
+  );
+  const brokenStores = findBroken(row).filter(
+    (workload) => stores.includes(workload) && !isCaller(row, workload),
+  );
+  return [
+    ...lostWrites,
+    ...brokenStores.map((workload) => ({
+      ...base,
+      workload,
+      explainedSymptoms: row.symptoms.length > 0 ? row.symptoms : undefined,
+      evidence: `${describeLoss(workload)} It did not work afterwards.${
+        podsOf(row, workload)
+          .map((pod) => quoteLoggedError(pod, { fromMs: row.startMs, toMs: row.result.toMs }))
+          .find(Boolean) ?? ''
+      }`,
+    })),
+  ];
+}
+
+export function detectKilledCallers(row: Row): Finding[] {
+  if (!violates(row.result, 'survives')) return [];
+  return row.workloads
+    .filter((workload) => isCaller(row, workload))
+    .flatMap((workload) =>
+      podsOf(row, workload).flatMap((pod): Finding[] => {
+        const kill = findKill(pod, row.events, row.startMs);
+        if (kill === undefined) return [];
+        const probe = workload.spec.containers.find(({ name }) => name === kill.container)?.livenessProbe;
+        const base = {
+          certainty: 'observed',
+          workload,
+          symptom: `${workload.name} was killed while its dependency was failing.`,
+        } as const;
+        const evidence = `${humanDuration(kill.timeMs - row.startMs)} after the outage began, the ${kill.by} killed container ${kill.container} of ${nameOf(pod)}.`;
+        if (kill.by === 'memory limit')
+          return [
+            {
+              ...base,
+              id: 'out-of-memory',
+              evidence,
+              advice:
+                'Give calls a timeout, and limit how many requests may wait. Without that, any memory limit is reached eventually.',
+            },
+          ];
+        const startupAdvice =
+          row.result.name === 'blackout'
+            ? ' If the program waits for a dependency before it listens, add a startup probe.'
+            : '';
+        return [
+          {
+            ...base,
+            id: 'liveness-needs-dependency',
+            evidence: `${evidence} The probe is ${describeProbe(probe)}.`,
+            advice: `Let the liveness probe check only the process itself, and keep blocked requests from using up the workers that serve it. A restart cannot repair a dependency.${startupAdvice}`,
+          },
+        ];
+      }),
+    );
+}
+
+export function detectBrokenCaller(row: Row): Finding[] {
+  const broken = findBroken(row);
+  if (broken.length > 0)
+    return broken.flatMap((workload) => {
+      if (!isCaller(row, workload) && droppedBytesOf(row, workload) > 0) return [];
+      const isRunning =
+        findPodThatIsDown(row, workload)
+          ?.changes.at(-1)
+          ?.containers.every(({ state }) => state === 'Running') ?? true;
+      if (isCaller(row, workload) && isRunning) return reportBrokenCaller(row, workload);
+      return [detectProbeKill, detectExitingContainer, detectStuckContainer].flatMap((rule) =>
+        rule(row, workload),
+      );
+    });
+  // Nothing was logged, so a caller is named only if it is the only one on the path of the failed requests.
+  const suspects = row.workloads.filter(
+    (workload) => isCaller(row, workload) && row.symptoms.some((symptom) => suspectOf(symptom, workload)),
+  );
+  const direct = suspects.filter((workload) =>
+    dependenciesOf(row, workload).some((other) => isHit(row, other, row.startMs)),
+  );
+  const [first, ...others] = direct.length > 0 ? direct : suspects;
+  return first === undefined || others.length > 0 ? [] : [reportBrokenCaller(row, first)];
+}
+
+function reportBrokenCaller(row: Row, workload: WorkloadRecord): Finding {
+  const { name, faults, toMs } = row.result;
+  const isBlackout = name === 'blackout';
+  const symptoms = row.symptoms.filter((symptom) => suspectOf(symptom, workload));
+  const state = findPodThatIsDown(row, workload)
+    ? `${workload.name} was still not ready`
+    : `requests through ${workload.name} still failed`;
+  const reconnectAdvice =
+    name === 'dns-outage'
+      ? 'Do not remember a failed lookup. Resolve the name again, and retry without a limit.'
+      : 'After an error or a timeout, close the connection, return its place in the pool, and reconnect without a limit on the attempts.';
+  return {
+    id: isBlackout ? 'startup-order' : 'no-recovery-after-dependency',
+    certainty: 'likely',
+    workload,
+    explainedSymptoms: symptoms.length > 0 ? symptoms : undefined,
+    evidence: `${humanDuration(toMs - (faults[0]?.toMs ?? toMs))} after the outage ended, ${state}, although its dependencies were ready.${quote(loggedErrors(podsOf(row, workload), { fromMs: row.startMs, toMs }).at(-1))}`,
+    advice: isBlackout
+      ? 'Retry the first connection until it succeeds, or exit, so that Kubernetes restarts the container.'
+      : reconnectAdvice,
+  };
+}

@@ -1,0 +1,197 @@
+/** Diagnosis rules for the rows `upgrade` and `rollback`. The rules for rollouts follow them. */
+import { humanDuration } from '@kubelab/chaos';
+import type { ObjectChange, Period } from '../../contract.js';
+import type { PodRecord } from '../../evidence/contract.js';
+import { isSameObject } from '../../evidence/records.js';
+import { hostPattern, loggedErrors, quote, quoteLoggedError } from '../logged-errors.js';
+import { isConnectionFailure, suspectOf } from '../paths.js';
+import { type Attempt, type Finding, type Row, violates } from '../row.js';
+import {
+  canServe,
+  endpointPropagationMs,
+  eventsOf,
+  findOutages,
+  isAvailable,
+  nameOf,
+  podsOf,
+} from '../timeline.js';
+
+const schemaErrorPattern = /column|relation|table|schema|constraint/i;
+const finalWindowMs = 5_000;
+
+function isIncoming(row: Row, { changes }: PodRecord): boolean {
+  return (changes[0]?.timeMs ?? 0) > row.startMs;
+}
+
+/** The errors with which a running server responded, as opposed to those of a pod that starts or stops. */
+function applicationErrors(row: Row): Attempt[] {
+  const outages = row.workloads.flatMap((workload) => findOutages(row, workload));
+  return row.symptoms.filter(
+    (symptom) =>
+      symptom.result === 'error' &&
+      !row.workloads.some((workload) => isConnectionFailure(symptom, workload)) &&
+      !outages.some(
+        ({ fromMs, toMs }) => symptom.toMs > fromMs && symptom.fromMs < toMs + endpointPropagationMs,
+      ),
+  );
+}
+
+function periodOf(symptoms: readonly Attempt[]): Period {
+  return { fromMs: symptoms[0]?.fromMs ?? 0, toMs: (symptoms.at(-1)?.toMs ?? 0) + endpointPropagationMs };
+}
+
+export function detectFailedOperation({ result }: Row): Finding[] {
+  const text = result.violations.find(({ rule }) => rule === 'completes')?.text.replace(/^.*?: /, '') ?? '';
+  const base = {
+    certainty: 'observed',
+    symptom: `The ${result.name} did not complete.`,
+    evidence: text,
+  } as const;
+  if (/^(Job|Pod) \S+ failed/.test(text))
+    return [
+      {
+        ...base,
+        id: 'failed-job',
+        advice: "Make the Job work on the other version's data, and safe to run twice.",
+      },
+    ];
+  if (!/immutable|updates to statefulset spec|may not change|can ?not be less than/.test(text)) return [];
+  return [
+    {
+      ...base,
+      id: 'immutable-field',
+      advice:
+        'Keep the field the same in both versions, or create an object with a new name next to the old one.',
+    },
+  ];
+}
+
+/** The incoming version works in a new installation, which the test has checked, but not in this one. */
+export function detectBrokenVersion(row: Row): Finding[] {
+  const { name, toMs } = row.result;
+  if (detectFailedOperation(row).length > 0) return [];
+  const period = { fromMs: row.startMs, toMs };
+  const incoming = row.workloads
+    .flatMap((workload) => podsOf(row, workload))
+    .filter((pod) => isIncoming(row, pod) && pod.removedMs === undefined);
+  const downPod = incoming.find(
+    (pod) =>
+      !isAvailable(row, pod, toMs) &&
+      pod.logs.length > 0 &&
+      eventsOf(row, pod, /failed (liveness|startup) probe/).length === 0,
+  );
+  const errors = applicationErrors(row);
+  const keepsFailing =
+    violates(row.result, 'recovers') &&
+    (errors.at(-1)?.toMs ?? 0) > (row.attempts.at(-1)?.toMs ?? 0) - finalWindowMs;
+  if (!keepsFailing && !(downPod && violates(row.result, 'completes', 'stays-up'))) return [];
+  const line = loggedErrors(incoming, period).at(-1);
+  const owner = (downPod ?? line?.pod)?.owner;
+  return [
+    {
+      id: name === 'rollback' ? 'irreversible-upgrade' : 'broken-after-upgrade',
+      certainty: 'likely',
+      workload: owner,
+      explainedSymptoms: keepsFailing ? errors : undefined,
+      evidence: `This version works in a new installation. After the ${name}, ${downPod ? `${nameOf(downPod)} did not become ready.${quoteLoggedError(downPod, period)}` : `requests kept failing.${quote(line)}`}`,
+      advice:
+        name === 'rollback'
+          ? 'Keep schemas and data formats readable by the previous version, and remove the old form one release later.'
+          : "Migrate the previous version's data and settings, and restart the pods that have to pick up a change.",
+    },
+  ];
+}
+
+function listRunningPods(row: Row): PodRecord[] {
+  return row.pods.filter((pod) => !pod.isClient && !isIncoming(row, pod));
+}
+
+function timing(change: ObjectChange, symptoms: readonly Attempt[]): string {
+  return `The errors began ${humanDuration((symptoms[0]?.toMs ?? 0) - change.timeMs)} after ${change.kind} ${change.name} was ${change.action}.`;
+}
+
+export function detectEarlyRemoval(row: Row): Finding[] {
+  const runningPods = listRunningPods(row);
+  const removals = ['Service', 'Deployment', 'StatefulSet', 'DaemonSet'].flatMap((kind) =>
+    (row.result.faults[0]?.changes ?? []).filter(
+      (change) => change.action === 'deleted' && change.kind === kind,
+    ),
+  );
+  for (const change of removals) {
+    const symptoms = row.symptoms.filter(({ toMs }) => toMs > change.timeMs);
+    const pattern = hostPattern([change.name]);
+    const line = loggedErrors(runningPods, periodOf(symptoms)).find(({ text }) => pattern.test(text));
+    const tier = row.scope?.tiers.find(({ id }) => isSameObject(id, change));
+    if (!line && !tier?.isReached && !symptoms.some(({ message }) => pattern.test(message))) continue;
+    if (symptoms.length > 0)
+      return [
+        {
+          id: 'removed-too-early',
+          certainty: 'likely',
+          explainedSymptoms: symptoms,
+          evidence: `${timing(change, symptoms)}${tier?.isReached ? " It had served the client's requests." : ''}${quote(line)}`,
+          advice: `Keep ${change.kind} ${change.name} in both versions, and delete it in a later release, when nothing uses it.`,
+        },
+      ];
+  }
+  return [];
+}
+
+export function detectIncompatibleMigration(row: Row): Finding[] {
+  const changes = row.result.faults[0]?.changes ?? [];
+  const runningPods = listRunningPods(row);
+  const errors = applicationErrors(row);
+  const firstErrorMs = errors[0]?.toMs ?? 0;
+  const job = changes.findLast(
+    ({ kind, action, timeMs }) => kind === 'Job' && action === 'applied' && timeMs < firstErrorMs,
+  );
+  const line = loggedErrors(runningPods, periodOf(errors)).find(({ text }) => schemaErrorPattern.test(text));
+  const isOnlyChange = !changes.some(({ kind, timeMs }) => kind !== 'Job' && timeMs < firstErrorMs);
+  if (
+    job === undefined ||
+    !(line || isOnlyChange || errors.some(({ message }) => schemaErrorPattern.test(message)))
+  )
+    return [];
+  return [
+    {
+      id: 'incompatible-migration',
+      certainty: 'likely',
+      explainedSymptoms: errors,
+      evidence: `${timing(job, errors)} The pods of the outgoing version were still serving.${quote(line)}`,
+      advice:
+        'Change the schema in two releases: first stop using the old column or format, and remove it only in the next release.',
+    },
+  ];
+}
+
+/** Both versions served at once, and the errors were no effect of a single pod's start or stop. */
+export function detectVersionSkew(row: Row): Finding[] {
+  const replaced = row.workloads.filter((workload) =>
+    podsOf(row, workload).some((pod) => isIncoming(row, pod)),
+  );
+  const errors = applicationErrors(row).filter((symptom) => {
+    const pods = replaced
+      .filter((workload) => suspectOf(symptom, workload))
+      .flatMap((workload) => podsOf(row, workload))
+      .filter((pod) => canServe(row, pod, symptom.toMs));
+    // A server that is starting or shutting down responds with 503.
+    return !/\b50[34]\b/.test(symptom.message) && new Set(pods.map((pod) => isIncoming(row, pod))).size === 2;
+  });
+  // Without a readiness probe, a new pod may simply not have been ready.
+  if (!replaced.every(({ spec }) => spec.containers.some(({ readinessProbe }) => readinessProbe))) return [];
+  const line = loggedErrors(
+    replaced.flatMap((workload) => podsOf(row, workload)),
+    periodOf(errors),
+  ).at(-1);
+  return [
+    {
+      id: 'version-skew',
+      certainty: 'likely',
+      workload: replaced.length === 1 ? replaced[0] : undefined,
+      explainedSymptoms: errors,
+      evidence: `Servers responded with errors while both versions of ${replaced.map(({ name }) => name).join(' and ')} were ready.${quote(line)}`,
+      advice:
+        "If rolling-restart passes, make each version accept the other's requests and data: release support for a new format first, and use it one release later.",
+    },
+  ];
+}

@@ -1,0 +1,107 @@
+/** The rows `dns-outage`, `slow.NAME` and `unreachable.NAME`. */
+import { humanDuration } from '@kubelab/chaos';
+import { livenessDelayMs, livenessFailureMs } from '../rules/hold-time.js';
+import { recoveryWindowMs } from '../rules/judge.js';
+import { RuleFailure } from '../rules/rule-failure.js';
+import { judgeCallers } from '../rules/survival.js';
+import { podKey } from '../run/findings.js';
+import { withFaults } from '../run/injection.js';
+import { tierName, toObjectId } from '../scope/inventory.js';
+import { pollUntilClear } from '../session.js';
+import { mayCall } from './call-order.js';
+import {
+  holdOutage,
+  listRunningWorkloads,
+  podsIn,
+  type RunningWorkload,
+  warnOfUnenforcedLimits,
+} from './callers.js';
+import { type ExtendedRound, recordPeriod } from './round.js';
+
+const responseDelayMs = 5_000;
+
+interface NetworkOutage {
+  readonly text: string;
+  readonly dependency?: RunningWorkload;
+  readonly callers: readonly RunningWorkload[];
+  readonly faultFor: (caller: RunningWorkload) => object;
+  /** Why the row does not apply if the faults hit nothing. */
+  readonly idleText: string;
+}
+
+export async function runDnsOutage(round: ExtendedRound): Promise<void> {
+  await runOutage(round, {
+    text: "drop the application's DNS queries",
+    callers: await listRunningWorkloads(round.session),
+    faultFor: ({ podSet }) => ({ kind: 'isolate', target: `pod/${podSet}`, from: 'dns' }),
+    idleText: 'the application sent no DNS query',
+  });
+}
+
+export async function runDependencyOutage(round: ExtendedRound): Promise<void> {
+  const name = tierName(round.session.test, toObjectId(round.workloads[0]));
+  const workloads = await listRunningWorkloads(round.session);
+  const dependency = workloads.find((workload) => workload.name === name);
+  if (dependency === undefined) throw new RuleFailure('decided', `no pod of ${name} is running`);
+  const isSlow = round.name === 'slow';
+  await runOutage(round, {
+    text: isSlow
+      ? `delay the responses of ${name} by ${humanDuration(responseDelayMs)}`
+      : `drop the packets to ${name}`,
+    dependency,
+    callers: workloads.filter((workload) => mayCall(round.calls, workload.name, name)),
+    faultFor: ({ podSet }) =>
+      isSlow
+        ? { kind: 'podDelay', from: dependency.podSet, to: podSet, oneWay: true, delayMs: responseDelayMs }
+        : { kind: 'podPartition', from: podSet, to: dependency.podSet, oneWay: true },
+    idleText: `no other workload called ${name}`,
+  });
+}
+
+async function runOutage(round: ExtendedRound, outage: NetworkOutage): Promise<void> {
+  const { session, findings } = round;
+  const { clock } = session.host.world;
+  const { text, dependency, callers, idleText } = outage;
+  if (callers.length === 0) {
+    findings.notApplicable = idleText;
+    return;
+  }
+  const pods = podsIn(callers);
+  const spared = callers.filter((caller) => caller.pods.some(({ spec }) => spec?.hostNetwork));
+  await warnOfUnenforcedLimits(session, pods);
+  await pollUntilClear(
+    session,
+    async () => 'a liveness probe is still in its initial delay',
+    livenessDelayMs(pods, clock.nowMs()),
+  );
+  const holdMs = Math.max(round.durationMs, livenessFailureMs(pods));
+  // The faults expire even if this command is killed.
+  const faults = callers
+    .filter((caller) => !spared.includes(caller))
+    .map((caller) => ({ ...outage.faultFor(caller), durationMs: holdMs + recoveryWindowMs }));
+  const subjects = {
+    callers: callers.map(({ id }) => id),
+    pods: dependency?.pods.map(({ metadata }) => podKey(metadata)) ?? [],
+  };
+  await recordPeriod(round, { text, kind: 'outage', ...subjects }, async (period) => {
+    const records = await withFaults(session, faults, () => holdOutage(round, period, holdMs));
+    period.healedMs = clock.nowMs();
+    period.hits = records.reduce((sum, { hits = 0 }) => sum + hits, 0);
+    const duration = humanDuration(period.healedMs - period.fromMs);
+    period.text += ` for ${duration}`;
+    const warnings = [
+      ...records.flatMap((record) => record.warnings ?? []),
+      ...spared.map(({ name }) => `${name} uses hostNetwork, so its traffic is not affected`),
+    ];
+    findings.notes.push(...warnings);
+    if (period.hits > 0) return;
+    const hasRequests = round.calls.some(
+      ({ from, to, kind }) =>
+        kind === 'request' && to === dependency?.name && callers.some(({ name }) => name === from),
+    );
+    if (judgeCallers(period, round.changes).length > 0) warnings.push('a pod was killed for another reason');
+    if (hasRequests || warnings.length > 0)
+      throw new RuleFailure('decided', ['the fault hit nothing', ...new Set(warnings)].join('; '));
+    findings.notApplicable = `${idleText} in ${duration}`;
+  });
+}

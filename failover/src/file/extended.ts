@@ -1,0 +1,70 @@
+/** Reads which built-in faults a test asks for, and the versions of its upgrade and rollback rows. */
+import type { YamlMap } from '@kubelab/api';
+import { UsageError } from '@kubelab/terminal';
+import {
+  type BuiltInFault,
+  exitCodes,
+  extendedFaults,
+  isVersionFault,
+  outageFaults,
+  suiteFaults,
+  type VersionFault,
+  type Versions,
+  versionFaults,
+} from '../contract.js';
+import { keepGeneratedValues } from '../extended/versions.js';
+import type { Manifest } from '../install/origins.js';
+import { suiteFormat, testFormat } from './format.js';
+import { fieldError } from './values.js';
+
+export interface ExtendedFlags {
+  readonly extended?: boolean | undefined;
+  readonly upgradeFrom?: string | undefined;
+  /** Faults or row IDs. */
+  readonly only?: readonly string[] | undefined;
+}
+
+/** The flags add to the faults of the scenario. */
+export function chooseFaults(
+  root: YamlMap,
+  { extended, upgradeFrom, only = [] }: ExtendedFlags,
+): BuiltInFault[] {
+  const hasPrevious = upgradeFrom !== undefined || testFormat.read(root, 'upgradeFrom').length > 0;
+  if (root.fields.has('steps')) {
+    if (extended || hasPrevious)
+      throw fieldError(
+        root,
+        'steps',
+        'a test with steps cannot use --extended, --upgrade-from or upgradeFrom',
+      );
+    return [];
+  }
+  const listed = suiteFormat.read(testFormat.read(root, 'suite'), 'faults');
+  const faults = [
+    ...(listed ?? suiteFaults),
+    ...(extended ? outageFaults : []),
+    ...(hasPrevious && (extended || upgradeFrom || !listed) ? versionFaults : []),
+    ...extendedFaults.filter((fault) => only.some((name) => name.split('.')[0] === fault)),
+  ];
+  const versionFault = faults.find(isVersionFault);
+  if (versionFault !== undefined && !hasPrevious)
+    throw new UsageError(
+      `the row ${versionFault} needs the previous version; pass --upgrade-from PATH, or set upgradeFrom in the scenario`,
+      exitCodes.invalid,
+    );
+  return [...new Set(faults)];
+}
+
+export async function readVersions(
+  current: readonly Manifest[],
+  read: (field: 'manifests' | 'upgradeFrom', operation?: VersionFault) => Promise<Manifest[]>,
+): Promise<Versions> {
+  const objectsOf = (manifests: readonly Manifest[]) => manifests.map(({ object }) => object);
+  const previous = objectsOf(await read('upgradeFrom'));
+  const upgrade = objectsOf(await read('manifests', 'upgrade'));
+  return {
+    previous,
+    upgrade: keepGeneratedValues({ previous, upgrade, current: objectsOf(current) }),
+    rollback: objectsOf(await read('upgradeFrom', 'rollback')),
+  };
+}

@@ -1,0 +1,53 @@
+/** Calls the chaos engine. */
+import { chaosMethods, type FaultRecord, type HealResponse } from '@kubelab/chaos';
+import { callChaos } from '@kubelab/chaos-engine/caller';
+import { UsageError } from '@kubelab/terminal';
+import { RuleFailure } from '../rules/rule-failure.js';
+import { pollUntilClear, type Session, withoutInterrupts } from '../session.js';
+
+/** Returns the fault's ID. */
+export async function inject({ engine, test }: Session, fault: object): Promise<string> {
+  return (await callChaos<{ id: string }>(engine, chaosMethods.inject, { fault, reason: test.title })).id;
+}
+
+export async function readFault({ engine }: Session, id: string): Promise<FaultRecord> {
+  const { faults } = await callChaos<{ faults: FaultRecord[] }>(engine, chaosMethods.list, {});
+  const record = faults.find((known) => known.id === id);
+  if (record === undefined) throw new UsageError(`chaos-0 has no record of fault ${id}`);
+  return record;
+}
+
+export async function heal(session: Session, id: string): Promise<void> {
+  const obstacle = await pollUntilClear(withoutInterrupts(session), async () => {
+    const { notHealed } = await callChaos<HealResponse>(session.engine, chaosMethods.heal, { id });
+    return notHealed[0]?.why;
+  });
+  if (obstacle !== undefined) throw new UsageError(`fault ${id} could not be healed: ${obstacle}`);
+}
+
+/** Keeps all of the faults active during `hold`, and returns their records after the healing. */
+export async function withFaults(
+  session: Session,
+  faults: readonly object[],
+  hold: () => Promise<unknown>,
+): Promise<FaultRecord[]> {
+  const injections = faults.map((fault) => inject(session, fault));
+  const ids = (await Promise.allSettled(injections)).flatMap((result) =>
+    result.status === 'fulfilled' ? result.value : [],
+  );
+  const readAll = () => Promise.all(ids.map((id) => readFault(session, id)));
+  const requireActive = async (): Promise<void> => {
+    const record = (await readAll()).find(({ error, healedAtMs }) => error ?? healedAtMs);
+    if (record)
+      throw new RuleFailure('decided', `${record.text}: ${record.error ?? 'the fault was healed early'}`);
+  };
+  try {
+    await Promise.all(injections);
+    await requireActive();
+    await hold();
+    await requireActive();
+  } finally {
+    await Promise.all(ids.map((id) => heal(session, id)));
+  }
+  return readAll();
+}

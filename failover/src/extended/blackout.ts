@@ -11,13 +11,7 @@ import { podKey } from '../run/findings.js';
 import { withFaults } from '../run/injection.js';
 import { pollUntilClear, retryWhileUnavailable, type Session, withoutInterrupts } from '../session.js';
 import { startupWaves, withConfiguredCalls } from './call-order.js';
-import {
-  holdOutage,
-  listRunningWorkloads,
-  podsIn,
-  type RunningWorkload,
-  warnOfUnenforcedLimits,
-} from './callers.js';
+import { holdOutage, listRunningWorkloads, podsIn, type RunningWorkload } from './callers.js';
 import { type ExtendedRound, recordPeriod } from './round.js';
 
 const powerOffMs = 3_000;
@@ -39,7 +33,7 @@ export async function runBlackout(round: ExtendedRound): Promise<void> {
     findings.notes.push('The start order was not tested, because no workload is known to depend on another.');
   const callers = waves.slice(0, -1).flat();
   const claims = await listClaims(session);
-  await warnOfUnenforcedLimits(session, podsIn(callers));
+
   findings.replicas = workloads.map(({ name, pods }) => ({
     workload: name,
     tested: pods.map(({ metadata }) => metadata.name),

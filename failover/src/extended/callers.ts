@@ -3,9 +3,8 @@ import { labelSelectorText, type Pod } from '@kubelab/api';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { clientLabelKey, type FaultPeriod } from '../contract.js';
 import type { ObjectId } from '../evidence/contract.js';
-import { containersOf } from '../install/objects.js';
 import { judgeCallers } from '../rules/survival.js';
-import { listOwnedPods, listReadyNodes, readWorkload, requiredWorkloads } from '../run/application.js';
+import { listOwnedPods, readWorkload, requiredWorkloads } from '../run/application.js';
 import { readInventory, tierName, toObjectId, workloadsBehind } from '../scope/inventory.js';
 import { pollUntilClear, type Session } from '../session.js';
 import type { ExtendedRound } from './round.js';
@@ -51,14 +50,4 @@ export async function holdOutage(
       judgeCallers(period, changes).length > 0 ? undefined : 'the callers must survive the outage',
     durationMs,
   );
-}
-
-export async function warnOfUnenforcedLimits(session: Session, pods: readonly Pod[]): Promise<void> {
-  if (!pods.flatMap(containersOf).some(({ resources }) => resources?.limits?.memory)) return;
-  const conditions = (await listReadyNodes(session)).flatMap(({ status }) => status?.conditions ?? []);
-  const problem = conditions.find(({ type, status }) => type === 'ResourceLimits' && status === 'False');
-  if (problem !== undefined)
-    session.warn(
-      `Whether callers exceed their memory limits in an outage was not tested, because ${problem.message}.`,
-    );
 }

@@ -9,13 +9,7 @@ import { withFaults } from '../run/injection.js';
 import { tierName, toObjectId } from '../scope/inventory.js';
 import { pollUntilClear } from '../session.js';
 import { mayCall } from './call-order.js';
-import {
-  holdOutage,
-  listRunningWorkloads,
-  podsIn,
-  type RunningWorkload,
-  warnOfUnenforcedLimits,
-} from './callers.js';
+import { holdOutage, listRunningWorkloads, podsIn, type RunningWorkload } from './callers.js';
 import { type ExtendedRound, recordPeriod } from './round.js';
 
 const responseDelayMs = 5_000;
@@ -68,7 +62,7 @@ async function runOutage(round: ExtendedRound, outage: NetworkOutage): Promise<v
   }
   const pods = podsIn(callers);
   const spared = callers.filter((caller) => caller.pods.some(({ spec }) => spec?.hostNetwork));
-  await warnOfUnenforcedLimits(session, pods);
+
   await pollUntilClear(
     session,
     async () => 'a liveness probe is still in its initial delay',

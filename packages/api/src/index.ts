@@ -87,6 +87,8 @@ export {
   nameFormatMessages,
 } from './validate/common.js';
 export {
+  validateDnsLabel,
+  validateDnsSubdomain,
   validateLabelValue as labelValueDetails,
   validateQualifiedName as qualifiedNameDetails,
 } from './validate/formats.js';

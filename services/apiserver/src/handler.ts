@@ -243,7 +243,7 @@ async function routeSubresource(
     throw statusErrors.notFound(kind, request.name);
   if (subresourceInfo === undefined) return notFoundReply(request.world, request.call);
   // The proxy subresource also forwards methods that map to no verb, such as OPTIONS.
-  if (!subresourceInfo.verbs.includes(verb) && subresource !== 'proxy')
+  if (!subresourceInfo.verbs.includes(verb) && (subresource !== 'proxy' || verb === 'watch'))
     throw kind.custom === undefined ? methodNotAllowed() : statusErrors.methodNotAllowed(kind, verb);
   const options = buildConnectOptions(request);
   if (options !== undefined)

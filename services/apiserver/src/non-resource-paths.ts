@@ -2,7 +2,7 @@ import { ApiError, groupVersions } from '@kubelab/api';
 import { annotateDecision } from './auth/authorize-request.js';
 import { serveDiscovery } from './endpoints/discovery.js';
 import { encodingContext } from './endpoints/list.js';
-import { isHealthRequest, serveHealth } from './endpoints/monitoring/health.js';
+import { serveHealth } from './endpoints/monitoring/health.js';
 import { jsonForm, reply, textReply } from './endpoints/negotiate.js';
 import { notFoundReply } from './endpoints/not-served.js';
 import { serveOpenApi } from './endpoints/openapi.js';
@@ -21,8 +21,8 @@ export function authorizePath(
 ): void {
   const verb = method.toLowerCase();
   const { allowed, reason } = dependencies.authorizer.authorize(user, { verb, path });
-  // Health checks are served even before the roles have been read.
-  const isServed = allowed || isHealthRequest({ resource: false, verb, path });
+  // The public health checks are served even before the roles have been read.
+  const isServed = allowed || (verb === 'get' && /^\/(healthz|livez|readyz)$/.test(path));
   annotateDecision(annotate, { allowed: isServed, reason });
   if (isServed) return;
   const why = `User "${user.name}" cannot ${verb} path "${path}"`;

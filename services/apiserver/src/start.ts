@@ -157,6 +157,7 @@ function createStorage(world: World, config: ApiserverConfig, store: Store) {
 function createAccessControl(world: World, config: ApiserverConfig, storage: Storage) {
   const accessMetrics = new AccessMetrics(world, config.telemetry.metrics);
   const authorizer = new Authorizer(
+    world,
     storage,
     (mode) => accessMetrics.countAllowed(mode),
     config.authorizationModes,

@@ -1,7 +1,7 @@
 import type { Pod } from '../generated/types.js';
 
 /** Lists all objects to which a pod refers by name: `secrets/default/s`, `configmaps/default/c`. */
-export function referencedObjects({ metadata, spec }: Pod): string[] {
+export function referencedObjects({ metadata, spec, status }: Pod): string[] {
   if (spec === undefined) return [];
   const references: string[] = [];
   const addReference = (resource: string, name: string | undefined) => {
@@ -41,13 +41,18 @@ export function referencedObjects({ metadata, spec }: Pod): string[] {
     for (const source of [cephfs, cinder, flexVolume, iscsi, rbd, scaleIO, storageos])
       addReference('secrets', source?.secretRef?.name);
   }
-  for (const claim of spec.resourceClaims ?? []) addReference('resourceclaims', claim.resourceClaimName);
+  for (const claim of spec.resourceClaims ?? []) {
+    const generated = status?.resourceClaimStatuses?.find(({ name }) => name === claim.name);
+    addReference('resourceclaims', claim.resourceClaimName ?? generated?.resourceClaimName);
+  }
+  addReference('resourceclaims', status?.extendedResourceClaimStatus?.resourceClaimName);
   return references;
 }
 
 /** Returns the first resource type that the pod refers to, such as `secrets`. */
 export function firstReferencedResource(pod: Pod): string | undefined {
   const resources = referencedObjects(pod).map((reference) => reference.split('/')[0]);
+  if ((pod.spec?.resourceClaims ?? []).length > 0) resources.push('resourceclaims');
   const volumeResources = (pod.spec?.volumes ?? []).map(
     ({ csi, glusterfs, persistentVolumeClaim, ephemeral, projected }) =>
       (projected?.sources?.find((source) => source.clusterTrustBundle) && 'clustertrustbundles') ??

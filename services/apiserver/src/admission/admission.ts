@@ -23,6 +23,7 @@ export class Admission {
   readonly #phases: Readonly<Record<PluginMethod, (attributes: ReviewedAttributes) => Phase>>;
   /** The plugins that add conditions or writes to the etcd transaction that stores an object. */
   readonly #reservingPlugins: readonly AdmissionPlugin[];
+  readonly #authorizingPlugins: readonly AdmissionPlugin[];
   readonly #mutex = new KeyedMutex();
 
   constructor(storage: Storage, options: AdmissionOptions, observer: AdmissionObserver) {
@@ -34,6 +35,7 @@ export class Admission {
       validate: createPhaseLookup('validate', plugins, observer),
       connect: createPhaseLookup('connect', plugins, observer),
     };
+    this.#authorizingPlugins = plugins.filter((plugin) => plugin.authorizeWrite !== undefined);
     this.#reservingPlugins = plugins.filter(
       ({ lockKey, reserve }) => lockKey !== undefined || reserve !== undefined,
     );
@@ -62,6 +64,10 @@ export class Admission {
       throw error;
     }
     span?.end();
+  }
+
+  authorizeWrite(attributes: Attributes): void {
+    for (const plugin of this.#authorizingPlugins) plugin.authorizeWrite?.(attributes);
   }
 
   async validate(attributes: Attributes): Promise<void> {

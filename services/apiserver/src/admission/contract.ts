@@ -18,6 +18,8 @@ export interface Attributes {
   readonly object: KubeObject;
   /** The stored object, for updates and deletions. */
   readonly old: KubeObject | undefined;
+  /** For `admit` of an update: the client's object, including the parts that the endpoint ignores. */
+  readonly sent?: KubeObject;
   /** The options of a deletion. */
   readonly options?: DeleteOptions;
   /**
@@ -69,6 +71,8 @@ export interface AdmissionPlugin {
    * May change the object, in place. Not called for deletions. Returning 'again' runs all plugins once more.
    */
   admit?(attributes: Attributes): AdmitResult | Promise<AdmitResult>;
+  /** Checks the final object of a write before its validation, so that a 403 takes precedence over a 422. */
+  authorizeWrite?(attributes: Attributes): void;
   /** Must not change the object. */
   validate?(attributes: Attributes): void | Promise<void>;
   /** Called before a connection is made, instead of all other steps. */

@@ -1,12 +1,14 @@
 import {
   type ApiError,
   type CertificateSigningRequest,
+  deepClone,
   deepEqual,
   firstReferencedResource,
   type KindInfo,
   type KubeObject,
   type Node,
   nodeKind,
+  normalizeObject,
   type PersistentVolumeClaim,
   type Pod,
   podKind,
@@ -16,7 +18,9 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { Authorizer } from '../auth/authorize.js';
 import { nodeNameOf } from '../auth/node-authorizer.js';
 import type { NodeGraph } from '../auth/node-graph.js';
+import { joinErrors } from '../auth/rbac.js';
 import type { RequestScope, UserInfo } from '../request/scope.js';
+import { nameForError } from './name-for-error.js';
 
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE';
 
@@ -27,6 +31,8 @@ export interface NodeWrite {
   readonly object: KubeObject;
   /** The stored object, for updates. */
   readonly old?: KubeObject | undefined;
+  /** The client's object, for updates. */
+  readonly sent?: KubeObject;
   /** Empty for the main resource, and undefined if unknown. */
   readonly subresource?: string | undefined;
 }
@@ -61,46 +67,55 @@ export function restrictNode(scope: RequestScope, graph: NodeGraph, write: NodeW
   const nodeName = nodeNameOf(scope.user);
   if (nodeName === undefined) return;
   const { kind, object, operation } = write;
-  const forbiddenError = (why: string) => statusErrors.forbidden(kind, object.metadata.name, why);
+  // Kubernetes checks a deletion with the name in the URL, which a collection lacks.
+  const isCollection = scope.request?.verb === 'deletecollection';
+  const name = isCollection ? '' : object.metadata.name;
+  const forbiddenError = (why: string) =>
+    statusErrors.forbidden(kind, nameForError({ ...object.metadata, name }), why);
   if (nodeName === '') throw forbiddenError(`could not determine node from user "${scope.user.name}"`);
   switch (`${kind.group}/${kind.kind}`) {
     case '/Pod':
+      if (isCollection) throw statusErrors.notFound(kind, name);
       restrictPod(nodeName, graph, write, forbiddenError);
       return;
     case '/Node':
-      restrictOwnNode(nodeName, write, forbiddenError);
+      if (name !== nodeName)
+        throw forbiddenError(`node "${nodeName}" is not allowed to modify node "${name}"`);
+      restrictOwnNode(nodeName, withSentSpec(write), forbiddenError);
       return;
     case '/PersistentVolumeClaim':
-      restrictPvc(nodeName, write, forbiddenError);
+      restrictPvc(nodeName, withSentSpec(write), forbiddenError);
       return;
     case 'coordination.k8s.io/Lease':
       if (object.metadata.namespace !== 'kube-node-lease')
         throw forbiddenError('can only access leases in the "kube-node-lease" system namespace');
-      if (object.metadata.name !== nodeName)
+      if (name !== nodeName)
         throw forbiddenError('can only access node lease with the same name as the requesting node');
       return;
     case 'storage.k8s.io/CSINode':
-      if (object.metadata.name !== nodeName)
+      if (name !== nodeName)
         throw forbiddenError('can only access CSINode with the same name as the requesting node');
       return;
-    case 'resource.k8s.io/ResourceSlice': {
-      const slice = operation === 'CREATE' ? object : (write.old ?? object);
-      if (sliceNodeName(slice) !== nodeName)
+    case 'resource.k8s.io/ResourceSlice':
+      // The Node authorizer checks updates, which cannot change the nodeName.
+      if (operation !== 'UPDATE' && propertiesOf(object.spec).nodeName !== nodeName)
         throw forbiddenError(
-          operation === 'CREATE'
-            ? 'can only create ResourceSlice with the same NodeName as the requesting node'
-            : 'can only access ResourceSlice with the same NodeName as the requesting node',
+          `can only ${operation.toLowerCase()} ResourceSlice with the same NodeName as the requesting node`,
         );
       return;
-    }
     default:
   }
 }
 
 type ErrorFactory = (why: string) => ApiError;
 
-function sliceNodeName(slice: KubeObject): unknown {
-  return typeof slice.spec === 'object' && slice.spec !== null ? propertiesOf(slice.spec).nodeName : '';
+/** A forbidden change of the spec is rejected even in a status update, which would ignore it. */
+function withSentSpec(write: NodeWrite): NodeWrite {
+  const { kind, sent, subresource } = write;
+  if (sent === undefined || subresource !== 'status' || deepEqual(sent.spec, write.object.spec)) return write;
+  const object = deepClone({ ...write.object, spec: sent.spec });
+  normalizeObject(kind, object);
+  return { ...write, object };
 }
 
 function restrictPod(
@@ -125,9 +140,7 @@ function restrictPod(
       `unexpected operation "UPDATE", node "${nodeName}" can only create and delete mirror pods`,
     );
   if (write.subresource !== undefined && write.subresource !== 'status')
-    throw forbiddenError(
-      `unexpected pod subresource "${write.subresource}", only 'status' and 'eviction' are allowed`,
-    );
+    throw forbiddenError(unexpectedSubresource(write.subresource));
   if (old.spec?.nodeName !== nodeName)
     throw forbiddenError(
       `node "${nodeName}" can only update pod status for pods with spec.nodeName set to itself`,
@@ -136,6 +149,8 @@ function restrictPod(
     throw forbiddenError(`node "${nodeName}" cannot update labels through pod status`);
   if (!deepEqual(old.status?.resourceClaimStatuses ?? [], pod.status?.resourceClaimStatuses ?? []))
     throw forbiddenError(`node "${nodeName}" cannot update resource claim statues`);
+  if (!deepEqual(old.status?.extendedResourceClaimStatus, pod.status?.extendedResourceClaimStatus))
+    throw forbiddenError(`node "${nodeName}" cannot update extended resource claim status`);
 }
 
 /**
@@ -186,6 +201,16 @@ export function assertEvictsOwnPod(user: UserInfo, { metadata, spec }: Pod): voi
     );
 }
 
+/** A kubelet may not bind pods. This check runs before the pod is read. */
+export function assertMayBind(user: UserInfo, podName: string): void {
+  if (nodeNameOf(user) !== undefined)
+    throw statusErrors.forbidden(podKind, podName, unexpectedSubresource('binding'));
+}
+
+function unexpectedSubresource(subresource: string): string {
+  return `unexpected pod subresource "${subresource}", only 'status' and 'eviction' are allowed`;
+}
+
 const kubeletSigners = ['kubernetes.io/kubelet-serving', 'kubernetes.io/kube-apiserver-client-kubelet'];
 
 /** A kubelet may request kubelet client and serving certificates only for its own node name. */
@@ -205,8 +230,7 @@ export async function assertCsrForOwnNode(user: UserInfo, kind: KindInfo, object
 
 function restrictOwnNode(nodeName: string, write: NodeWrite, forbiddenError: ErrorFactory): void {
   const newNode = write.object as Node;
-  const { name, labels } = newNode.metadata;
-  if (name !== nodeName) throw forbiddenError(`node "${nodeName}" is not allowed to modify node "${name}"`);
+  const { labels } = newNode.metadata;
   const old = write.operation === 'UPDATE' ? (write.old as Node | undefined) : undefined;
   if (write.operation === 'CREATE') {
     if (newNode.spec?.configSource !== undefined)
@@ -225,11 +249,11 @@ function restrictOwnNode(nodeName: string, write: NodeWrite, forbiddenError: Err
     );
   if (!deepEqual(newNode.spec?.taints ?? [], old.spec?.taints ?? []))
     throw forbiddenError(`node "${nodeName}" is not allowed to modify taints`);
-  const forbidden = forbiddenLabels(labels, old.metadata.labels);
-  if (forbidden.length > 0) throw forbiddenError(`is not allowed to modify labels: ${forbidden.join(', ')}`);
   const ownersOf = (version: Node) => version.metadata.ownerReferences ?? [];
   if (!deepEqual(ownersOf(newNode), ownersOf(old)))
     throw forbiddenError(`node "${nodeName}" is not allowed to modify ownerReferences`);
+  const forbidden = forbiddenLabels(labels, old.metadata.labels);
+  if (forbidden.length > 0) throw forbiddenError(`is not allowed to modify labels: ${forbidden.join(', ')}`);
 }
 
 type Labels = Readonly<Record<string, string>> | undefined;
@@ -248,7 +272,8 @@ function isForbiddenLabel(key: string): boolean {
 }
 
 function restrictPvc(nodeName: string, write: NodeWrite, forbiddenError: ErrorFactory): void {
-  if (write.operation !== 'UPDATE') throw forbiddenError('may only update PVC status');
+  if (write.operation !== 'UPDATE' || write.subresource === '')
+    throw forbiddenError('may only update PVC status');
   const protectedFields = (claim: KubeObject) => {
     const { metadata, status, ...rest } = claim as PersistentVolumeClaim;
     const { managedFields: _managed, resourceVersion: _version, ...protectedMetadata } = metadata;
@@ -263,7 +288,7 @@ function restrictPvc(nodeName: string, write: NodeWrite, forbiddenError: ErrorFa
   };
   if (!deepEqual(protectedFields(write.object), protectedFields(write.old ?? write.object)))
     throw forbiddenError(
-      `node "${nodeName}" is not allowed to update fields other than status.capacity and status.conditions`,
+      `node "${nodeName}" is not allowed to update fields other than status.quantity and status.conditions`,
     );
 }
 
@@ -306,7 +331,10 @@ export function assertTokenForOwnPod(
     throw forbiddenError('node requested token bound to a pod scheduled on a different node');
   if (audiences.length > 1) throw forbiddenError('node may only request 0 or 1 audiences');
   const [audience = ''] = audiences;
-  if (graph.requestsAudience(pod, audience)) return;
+  const { isRequested, errors } = graph.findAudience(pod, audience);
+  if (isRequested) return;
+  if (errors.length > 0)
+    throw forbiddenError(`error validating audience ${JSON.stringify(audience)}: ${joinErrors(errors)}`);
   const verb = 'request-serviceaccounts-token-audience';
   if (authorizer.allows(user, { verb, group: '', resource: audience, subresource: '', namespace, name }))
     return;

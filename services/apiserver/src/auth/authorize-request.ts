@@ -1,4 +1,10 @@
-import { ApiError, parseFieldSelector, statusErrors } from '@kubelab/api';
+import {
+  ApiError,
+  type FieldRequirement,
+  parseFieldSelector,
+  parseLabelSelector,
+  statusErrors,
+} from '@kubelab/api';
 import type { ApiCall } from '../request/contract.js';
 import type { Query, RequestInfo, ResourceInfo } from '../request/request-info.js';
 import type { Annotate } from '../request/scope.js';
@@ -46,22 +52,32 @@ export function attributesOf(query: Query, info: RequestInfo): Attributes {
 
 function resourceAttributes(query: Query, info: ResourceInfo): ResourceAttributes {
   const { group, resourceName: resource, subresource, name, verb } = info;
-  const fieldSelector = collectionVerbs.includes(verb)
-    ? parseSelectorOrEmpty(query.fieldSelector?.[0] ?? '')
-    : [];
-  // A list or watch that selects one name is authorized like a request for the object of that name.
-  const nameRequirement = fieldSelector.find(({ field, equal }) => field === 'metadata.name' && equal);
-  const selectedName = verb === 'deletecollection' ? '' : (nameRequirement?.value ?? '');
+  const hasSelectors = collectionVerbs.includes(verb) && info.hasWatchPrefix !== true;
+  const fieldSelector = hasSelectors ? (tryParse(parseFieldSelector, query.fieldSelector?.[0]) ?? []) : [];
+  const selectedName = verb === 'deletecollection' ? '' : selectedNameOf(query, fieldSelector);
   const namespace = resource === 'namespaces' && name !== '' ? name : info.namespace;
   return { verb, group, resource, subresource, namespace, name: name || selectedName, fieldSelector };
 }
 
-/** Treats a malformed selector as empty. The endpoint rejects it later. */
-function parseSelectorOrEmpty(text: string): ReturnType<typeof parseFieldSelector> {
+/**
+ * A list or watch that selects one name is authorized like a request for the object of that name, provided
+ * that the name could be part of a path and that the other list options are well-formed.
+ */
+function selectedNameOf(query: Query, fieldSelector: readonly FieldRequirement[]): string {
+  const name = fieldSelector.find(({ field, equal }) => field === 'metadata.name' && equal)?.value;
+  if (name === undefined || /^\.\.?$|[/%]/.test(name)) return '';
+  const isWellFormed =
+    [query.limit, query.timeoutSeconds].every((values) => /^[+-]?\d+$/.test(values?.[0] || '0')) &&
+    tryParse(parseLabelSelector, query.labelSelector?.[0]) !== undefined;
+  return isWellFormed ? name : '';
+}
+
+/** Returns undefined for a malformed selector. The endpoint rejects it later. */
+function tryParse<T>(parse: (text: string) => T, text = ''): T | undefined {
   try {
-    return parseFieldSelector(text);
+    return parse(text);
   } catch (error) {
-    if (error instanceof ApiError) return [];
+    if (error instanceof ApiError) return undefined;
     throw error;
   }
 }

@@ -1,4 +1,4 @@
-import { type ClusterRole, deepEqual, type PolicyRule } from '@kubelab/api';
+import { type ClusterRole, deepEqual, type PolicyRule, type Versioned } from '@kubelab/api';
 import type { UserInfo } from '../request/scope.js';
 import type { Storage } from '../storage/storage.js';
 import type { Attributes, Decision } from './attributes.js';
@@ -35,6 +35,7 @@ export class Authorizer {
 
   /** `onAllowed` is called whenever the Node or RBAC authorizer allows a request. */
   constructor(
+    cluster: Versioned,
     storage: Storage,
     onAllowed: (mode: 'Node' | 'RBAC') => void,
     modes: readonly AuthorizationMode[] = ['Node', 'RBAC'],
@@ -42,7 +43,7 @@ export class Authorizer {
     this.#modes = modes;
     this.#onAllowed = onAllowed;
     this.graph = new NodeGraph(storage);
-    this.#nodeAuthorizer = new NodeAuthorizer(this.graph);
+    this.#nodeAuthorizer = new NodeAuthorizer(cluster, this.graph);
     this.#rbac = new Rbac(storage);
   }
 

@@ -74,11 +74,11 @@ const tableRoles: readonly ClusterRole[] = [
 /**
  * Controllers that need fewer permissions than in Kubernetes. Permission to update every object, or to
  * `escalate`, is almost as strong as cluster-admin. The garbage collector here patches owners and finalizers
- * instead of updating objects, and filling in an aggregated role does not count as an escalation
+ * instead of updating objects, and filling in an aggregated role needs only kubelab's verb `aggregate`
  * (escalation.ts).
  */
 const narrowedRoles: RoleTable = {
-  'clusterrole-aggregation-controller': ['read update | rbac.authorization.k8s.io | clusterroles'],
+  'clusterrole-aggregation-controller': ['aggregate read update | rbac.authorization.k8s.io | clusterroles'],
   'generic-garbage-collector': ['delete patch read | * | *'],
 };
 
@@ -135,7 +135,7 @@ const kubelabRoles: readonly ClusterRole[] = [
       'list | storage.k8s.io | storageclasses volumeattachments',
     ].map(parseRule),
   ),
-  buildClusterRole('kubelab:node-routes', [parseRule('read | - | nodes')]),
+  buildClusterRole('kubelab:node-routes', [parseRule('list watch | - | nodes')]),
   buildClusterRole('kubelab:network-policies', [
     parseRule('read | - | namespaces pods'),
     parseRule('read | networking.k8s.io | networkpolicies'),
@@ -238,6 +238,7 @@ const kubelabRoles: readonly ClusterRole[] = [
  */
 export const revokedRules: Readonly<Record<string, readonly PolicyRule[]>> = {
   'kubelab:chaos': [parseRule('create get update | apiextensions.k8s.io | customresourcedefinitions')],
+  'kubelab:node-routes': [parseRule('read | - | nodes')],
   'system:controller:persistent-volume-binder': [
     'read | - | nodes',
     'create delete get | - | endpoints services',

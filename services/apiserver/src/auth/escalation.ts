@@ -9,8 +9,8 @@ import {
   statusErrors,
 } from '@kubelab/api';
 import type { RequestScope, UserInfo } from '../request/scope.js';
-import { type Authorizer, mastersGroup } from './authorize.js';
-import { grantsPermissions } from './rbac.js';
+import { type Authorizer, mastersGroup, nodeRulesError } from './authorize.js';
+import { allowsPath, grantsPermissions, joinErrors } from './rbac.js';
 
 const rbacGroup = 'rbac.authorization.k8s.io';
 const allPermissions: readonly PolicyRule[] = [
@@ -45,22 +45,25 @@ function checkRole(
   old: ClusterRole | undefined,
 ): void {
   const { name, namespace = '' } = role.metadata;
-  // Copying the rules that an aggregationRule selects grants nothing new, because they were checked when the
-  // selected roles were written. Nothing else may change: a new label could aggregate `admin` into `view`.
+  const attributes = { group: rbacGroup, resource: kind.resource, subresource: '', namespace };
+  // kubelab's verb `aggregate` is a narrow form of `escalate`: it allows copying the rules that an
+  // aggregationRule selects. Nothing else may change: a new label could aggregate `admin` into `view`.
   const isOnlyAggregating =
     old !== undefined &&
+    authorizer.allows(user, { ...attributes, verb: 'aggregate', name }) &&
     deepEqual(checkedFields({ ...role, rules: [] }), checkedFields({ ...old, rules: [] })) &&
     authorizer.hasOnlyAggregatedRules(role);
   if (isOnlyAggregating) return;
-  const attributes = { verb: 'escalate', group: rbacGroup, resource: kind.resource, subresource: '' };
   // `resourceNames` are compared with the name in the URL, which a POST does not have.
   const urlName = request?.verb === 'create' ? '' : name;
-  if (authorizer.allows(user, { ...attributes, namespace, name: urlName })) return;
+  if (authorizer.allows(user, { ...attributes, verb: 'escalate', name: urlName })) return;
   const userRules = authorizer.rulesFor(user, namespace);
-  assertUserHasRules(userRules, role.rules ?? [], { user, kind, name });
+  assertUserHasRules(authorizer, role.rules ?? [], { user, kind, object: role });
   // Roles that get matching labels later will extend an aggregated role, so only users with all permissions
   // may write it, or remove its aggregationRule.
-  const isAggregated = (role.aggregationRule ?? old?.aggregationRule) !== undefined;
+  const isAggregated = [role, old].some(
+    (version) => (version?.aggregationRule?.clusterRoleSelectors ?? []).length > 0,
+  );
   if (isAggregated && missingPermissions(userRules, allPermissions).length > 0)
     throw statusErrors.forbidden(kind, name, 'must have cluster-admin privileges to use the aggregationRule');
 }
@@ -71,8 +74,10 @@ function checkBinding(
   kind: KindInfo,
   binding: ClusterRoleBinding,
 ): void {
-  const { name, namespace = '' } = binding.metadata;
+  const { namespace = '' } = binding.metadata;
   const { roleRef } = binding;
+  // Validation, which follows this check, rejects a binding without a role.
+  if (!roleRef?.name) return;
   const resource = roleRef.kind === 'Role' ? 'roles' : 'clusterroles';
   const attributes = {
     verb: 'bind',
@@ -85,22 +90,29 @@ function checkBinding(
   if (authorizer.allows(user, attributes)) return;
   const requestedRules = authorizer.rulesOfRole(roleRef, kind === roleBindingKind ? namespace : '');
   if (requestedRules === undefined) throw statusErrors.notFound(kind, roleRef.name);
-  assertUserHasRules(authorizer.rulesFor(user, namespace), requestedRules, { user, kind, name });
+  assertUserHasRules(authorizer, requestedRules, { user, kind, object: binding });
 }
 
 function assertUserHasRules(
-  userRules: readonly PolicyRule[],
+  authorizer: Authorizer,
   requestedRules: readonly PolicyRule[],
-  { user, kind, name }: { readonly user: UserInfo; readonly kind: KindInfo; readonly name: string },
+  { user, kind, object }: { readonly user: UserInfo; readonly kind: KindInfo; readonly object: KubeObject },
 ): void {
-  const missingRules = missingPermissions(userRules, requestedRules);
+  const { name, namespace = '' } = object.metadata;
+  const missingRules = missingPermissions(authorizer.rulesFor(user, namespace), requestedRules);
   if (missingRules.length === 0) return;
   const userText = `user ${JSON.stringify(user.name)} (groups=${goListText(user.groups)})`;
   const lines = [...new Set(compactRules(missingRules).map(ruleText))].sort();
+  // In this message, Kubernetes names the resource of a missing role in the plural.
+  const errors = authorizer
+    .ruleErrors(user, namespace)
+    .filter((error) => error !== nodeRulesError)
+    .map((error) => error.replace('role.', 'roles.'));
+  const errorsText = errors.length === 0 ? '' : `; resolution errors: [${joinErrors(errors)}]`;
   throw statusErrors.forbidden(
     kind,
     name,
-    `${userText} is attempting to grant RBAC permissions not currently held:\n${lines.join('\n')}`,
+    `${userText} is attempting to grant RBAC permissions not currently held:\n${lines.join('\n')}${errorsText}`,
   );
 }
 
@@ -129,13 +141,15 @@ export function missingPermissions(
 
 /** Splits a rule into rules with one verb, group, resource and name (or path) each. */
 function splitRule(rule: PolicyRule): PolicyRule[] {
+  // A rule that is not validated yet may lack `verbs`.
+  const { verbs = [] } = rule;
   const urlRules = (rule.nonResourceURLs ?? []).flatMap((url) =>
-    rule.verbs.map((verb): PolicyRule => ({ nonResourceURLs: [url], verbs: [verb] })),
+    verbs.map((verb): PolicyRule => ({ nonResourceURLs: [url], verbs: [verb] })),
   );
   const resourceNames = (rule.resourceNames ?? []).length === 0 ? [undefined] : (rule.resourceNames ?? []);
   const resourceRules = (rule.apiGroups ?? []).flatMap((group) =>
     (rule.resources ?? []).flatMap((resource) =>
-      rule.verbs.flatMap((verb) =>
+      verbs.flatMap((verb) =>
         resourceNames.map((name): PolicyRule => {
           const rule: PolicyRule = { apiGroups: [group], resources: [resource], verbs: [verb] };
           return name === undefined ? rule : { ...rule, resourceNames: [name] };
@@ -151,11 +165,7 @@ function covers(userRule: PolicyRule, neededRule: PolicyRule): boolean {
     (requestedValues ?? []).every((value) => list?.includes('*') === true || list?.includes(value) === true);
   if (!includesAll(userRule.verbs, neededRule.verbs)) return false;
   const [url] = neededRule.nonResourceURLs ?? [];
-  if (url !== undefined) {
-    return (userRule.nonResourceURLs ?? []).some((pattern) =>
-      pattern.endsWith('*') ? url.startsWith(pattern.slice(0, -1)) : pattern === url,
-    );
-  }
+  if (url !== undefined) return allowsPath(userRule, url);
   const resourceNames = userRule.resourceNames ?? [];
   const namesMatch =
     resourceNames.length === 0 ||
@@ -173,10 +183,11 @@ function compactRules(rules: readonly PolicyRule[]): PolicyRule[] {
   const rulesByKey = new Map<string, PolicyRule>();
   for (const { verbs, ...rest } of rules) {
     const key = JSON.stringify([rest.apiGroups, rest.resources, rest.resourceNames, rest.nonResourceURLs]);
-    const earlierVerbs = rulesByKey.get(key)?.verbs ?? [];
+    const joinedRule = rulesByKey.get(key);
     // Rules for non-resource URLs are not joined, as in Kubernetes.
     const ruleKey = rest.nonResourceURLs === undefined ? key : `${key}${verbs.join()}`;
-    rulesByKey.set(ruleKey, { ...rest, verbs: [...new Set([...earlierVerbs, ...verbs])] });
+    if (joinedRule === undefined) rulesByKey.set(ruleKey, { ...rest, verbs: [...verbs] });
+    else joinedRule.verbs.push(...verbs);
   }
   return [...rulesByKey.values()];
 }

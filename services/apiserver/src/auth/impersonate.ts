@@ -1,4 +1,10 @@
-import { hasFeature, statusErrors, type Versioned } from '@kubelab/api';
+import {
+  hasFeature,
+  statusErrors,
+  type Versioned,
+  validateDnsLabel,
+  validateDnsSubdomain,
+} from '@kubelab/api';
 import type { ApiCall } from '../request/contract.js';
 import type { RequestInfo } from '../request/request-info.js';
 import type { UserInfo } from '../request/scope.js';
@@ -35,14 +41,10 @@ export function applyImpersonation(
       throw statusErrors.badRequest('impersonation of groups, uid or extra without impersonating a user');
     return call;
   }
-  const serviceAccountMatch = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(name);
-  const [, namespace = '', accountName = ''] = serviceAccountMatch ?? [];
-  const subject: IdentityPart = serviceAccountMatch
-    ? { resource: 'serviceaccounts', namespace, name: accountName }
-    : { resource: 'users', name };
+  const serviceAccount = parseServiceAccount(name);
+  const subject = serviceAccount ?? { resource: 'users', name };
   const otherParts: IdentityPart[] = [
     ...groups.map((group) => ({ resource: 'groups', name: group })),
-    ...(uid === '' ? [] : [{ group: authenticationApiGroup, resource: 'uids', name: uid }]),
     ...Object.entries(extra).flatMap(([subresource, values]) =>
       values.map((value) => ({
         group: authenticationApiGroup,
@@ -51,6 +53,7 @@ export function applyImpersonation(
         name: value,
       })),
     ),
+    ...(uid === '' ? [] : [{ group: authenticationApiGroup, resource: 'uids', name: uid }]),
   ];
   const isConstrained =
     hasFeature(cluster, 'ConstrainedImpersonation') &&
@@ -61,8 +64,8 @@ export function applyImpersonation(
   if (!isConstrained)
     for (const part of [subject, ...otherParts]) assertMayImpersonate(authorizer, user, part);
   const effectiveGroups = [...groups];
-  if (serviceAccountMatch && groups.length === 0)
-    effectiveGroups.push('system:serviceaccounts', `system:serviceaccounts:${namespace}`);
+  if (serviceAccount !== undefined && groups.length === 0)
+    effectiveGroups.push('system:serviceaccounts', `system:serviceaccounts:${serviceAccount.namespace}`);
   if (isConstrained && name.startsWith(nodePrefix)) effectiveGroups.push('system:nodes');
   const impersonatedUser: UserInfo = {
     name,
@@ -79,6 +82,13 @@ interface IdentityPart {
   readonly subresource?: string;
   readonly namespace?: string;
   readonly name: string;
+}
+
+/** A user name with an invalid namespace or account name belongs to an ordinary user. */
+function parseServiceAccount(userName: string): IdentityPart | undefined {
+  const [, namespace = '', name = ''] = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(userName) ?? [];
+  const isValid = validateDnsLabel(namespace).length === 0 && validateDnsSubdomain(name).length === 0;
+  return isValid ? { resource: 'serviceaccounts', namespace, name } : undefined;
 }
 
 /** A mode of constrained impersonation (KEP-5284), with the parts of the identity that it must allow. */
@@ -132,11 +142,10 @@ function assertMayImpersonate(authorizer: Authorizer, user: UserInfo, part: Iden
   throw statusErrors.forbidden({ group, resource }, name, `${why}${reason === '' ? '' : `: ${reason}`}`);
 }
 
-/** Adds the group for authenticated or anonymous users, unless the headers contain one of them. */
+/** Adds the group for authenticated or anonymous users, unless the headers contain it or `system:unauthenticated`. */
 function withAuthenticationGroup(name: string, groups: readonly string[]): string[] {
   const impliedGroup = name === anonymousUser.name ? 'system:unauthenticated' : 'system:authenticated';
-  const hasAuthenticationGroup =
-    groups.includes('system:authenticated') || groups.includes('system:unauthenticated');
+  const hasAuthenticationGroup = groups.includes(impliedGroup) || groups.includes('system:unauthenticated');
   return hasAuthenticationGroup ? [...groups] : [...groups, impliedGroup];
 }
 
@@ -161,6 +170,6 @@ function decodeExtraKey(key: string): string {
   try {
     return decodeURIComponent(key);
   } catch {
-    throw statusErrors.badRequest(`the impersonated extra key "${key}" is not percent-encoded`);
+    return key; // Like Kubernetes, use a malformed key unchanged.
   }
 }

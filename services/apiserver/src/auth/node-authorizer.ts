@@ -1,36 +1,39 @@
+import { hasFeature, type PolicyRule, type Versioned } from '@kubelab/api';
 import type { UserInfo } from '../request/scope.js';
 import { type Attributes, type Decision, noOpinion, type ResourceAttributes } from './attributes.js';
 import type { NodeGraph, Vertex } from './node-graph.js';
 import { ruleAllows } from './rbac.js';
-import { nodeRules } from './roles/cluster-roles.js';
+import { kubeletRules } from './roles/cluster-roles.js';
 import { readTrustBundlesRule } from './roles/feature-roles.js';
 import { parseRule } from './roles/rules.js';
 
 const userPrefix = 'system:node:';
-const staticRules = [...nodeRules, readTrustBundlesRule].map(parseRule);
 const allowDecision: Decision = { allowed: true, reason: '' };
 const abstain = (reason: string): Decision => ({ allowed: false, reason });
 const leaseNamespace = 'kube-node-lease';
 
-/**
- * Returns the node name of a kubelet user, an empty string for a member of `system:nodes` whose name lacks
- * the `system:node:` prefix, and undefined for other users.
- */
-export function nodeNameOf(user: UserInfo): string | undefined {
-  if (!user.groups.includes('system:nodes')) return undefined;
-  return user.name.startsWith(userPrefix) ? user.name.slice(userPrefix.length) : '';
+/** Returns the node name of a kubelet: a user `system:node:NAME` in the group `system:nodes`. */
+export function nodeNameOf({ name, groups }: UserInfo): string | undefined {
+  return name.startsWith(userPrefix) && groups.includes('system:nodes')
+    ? name.slice(userPrefix.length)
+    : undefined;
 }
 
 /**
  * Authorizes kubelets. They may access the objects that their pods use, their own Node, Lease and CSINode,
- * and the pods that are bound to their node. For other resources, the rules of the role `system:node` apply
+ * and their node's pods and ResourceSlices. For other resources, the rules of the role `system:node` apply
  * (https://kubernetes.io/docs/reference/access-authn-authz/node/). The admission plugin NodeRestriction also
  * checks written objects, which the authorizer does not see.
  */
 export class NodeAuthorizer {
   readonly #graph: NodeGraph;
+  readonly #cluster: Versioned;
+  readonly #staticRules: readonly PolicyRule[];
 
-  constructor(graph: NodeGraph) {
+  constructor(cluster: Versioned, graph: NodeGraph) {
+    const featureRules = hasFeature(cluster, 'ClusterTrustBundle') ? [readTrustBundlesRule] : [];
+    this.#staticRules = [...kubeletRules, ...featureRules].map(parseRule);
+    this.#cluster = cluster;
     this.#graph = graph;
   }
 
@@ -39,7 +42,9 @@ export class NodeAuthorizer {
     if (nodeName === undefined) return noOpinion;
     if (nodeName === '') return abstain(`unknown node for user "${user.name}"`);
     const decision = 'path' in attributes ? undefined : this.#decidePerNode(nodeName, attributes);
-    return decision ?? (staticRules.some((rule) => ruleAllows(rule, attributes)) ? allowDecision : noOpinion);
+    return (
+      decision ?? (this.#staticRules.some((rule) => ruleAllows(rule, attributes)) ? allowDecision : noOpinion)
+    );
   }
 
   /** Decides about resources for which permissions differ between nodes. Returns undefined for others. */
@@ -54,14 +59,16 @@ export class NodeAuthorizer {
           ? this.#authorizeStatusUpdate(nodeName, 'persistentvolumeclaims', attributes)
           : this.#authorizeGet(nodeName, 'persistentvolumeclaims', attributes);
       case '/persistentvolumes':
-        return this.#authorizeGet(nodeName, 'persistentvolumes', { ...attributes, namespace: '' });
+        return this.#authorizeGet(nodeName, 'persistentvolumes', attributes);
       case 'resource.k8s.io/resourceclaims':
         return this.#authorizeGet(nodeName, 'resourceclaims', attributes);
+      case 'resource.k8s.io/resourceslices':
+        return this.#authorizeResourceSlice(nodeName, attributes);
       case 'storage.k8s.io/volumeattachments':
         return this.#authorizeGet(nodeName, 'volumeattachments', attributes);
       case '/serviceaccounts':
-        return attributes.verb === 'get'
-          ? this.#authorizeGet(nodeName, 'serviceaccounts', attributes)
+        return attributes.verb === 'get' && attributes.subresource === ''
+          ? this.#authorizeRead(nodeName, 'serviceaccounts', attributes)
           : this.#authorizeTokenRequest(nodeName, attributes);
       case 'coordination.k8s.io/leases':
         return authorizeLease(nodeName, attributes);
@@ -72,7 +79,9 @@ export class NodeAuthorizer {
       case '/pods':
         return this.#authorizePod(nodeName, attributes);
       case 'certificates.k8s.io/podcertificaterequests':
-        return this.#authorizeCreateOrRead(nodeName, 'podcertificaterequests', attributes);
+        return hasFeature(this.#cluster, 'PodCertificateRequest')
+          ? this.#authorizeCreateOrRead(nodeName, 'podcertificaterequests', attributes)
+          : noOpinion;
       default:
         return undefined;
     }
@@ -115,20 +124,29 @@ export class NodeAuthorizer {
       : this.#authorizeCreateOrRead(nodeName, 'pods', attributes);
   }
 
+  #authorizeResourceSlice(nodeName: string, attributes: ResourceAttributes): Decision {
+    const { verb, subresource } = attributes;
+    if (subresource !== '') return abstain('cannot authorize ResourceSlice subresources');
+    if (verb === 'create') return allowDecision;
+    if (singleObjectVerbs.includes(verb))
+      return this.#authorizeRelated(nodeName, 'resourceslices', attributes);
+    if (!['list', 'watch', 'deletecollection'].includes(verb)) {
+      const verbs = 'get, watch, list, create, update, patch, delete, deletecollection';
+      return abstain(`only the following verbs are allowed for a ResourceSlice: ${verbs}`);
+    }
+    return selectsNode(nodeName, attributes)
+      ? allowDecision
+      : abstain('can only list/watch/deletecollection resourceslices with nodeName field selector');
+  }
+
   /** Authorizes access to kinds with a `spec.nodeName`. NodeRestriction checks new objects. */
   #authorizeCreateOrRead(nodeName: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
-    const { verb, subresource, name, fieldSelector = [] } = attributes;
+    const { verb, subresource, name } = attributes;
     if (subresource !== '') return noOpinion;
     if (verb === 'create') return allowDecision;
     if (verb === 'get') return this.#authorizeGet(nodeName, vertex, attributes);
     if (verb !== 'list' && verb !== 'watch') return noOpinion;
-    if (
-      fieldSelector.some(
-        (requirement) =>
-          requirement.field === 'spec.nodeName' && requirement.equal && requirement.value === nodeName,
-      )
-    )
-      return allowDecision;
+    if (selectsNode(nodeName, attributes)) return allowDecision;
     if (name !== '') return this.#authorizeRelated(nodeName, vertex, attributes);
     return abstain(`can only list/watch ${vertex} with spec.nodeName field selector`);
   }
@@ -145,6 +163,12 @@ export class NodeAuthorizer {
 }
 
 const singleObjectVerbs = ['get', 'create', 'update', 'patch', 'delete'];
+
+function selectsNode(nodeName: string, { fieldSelector = [] }: ResourceAttributes): boolean {
+  return fieldSelector.some(
+    ({ field, equal, value }) => field === 'spec.nodeName' && equal && value === nodeName,
+  );
+}
 
 function authorizeLease(nodeName: string, { verb, namespace, name }: ResourceAttributes): Decision {
   if (!singleObjectVerbs.includes(verb))

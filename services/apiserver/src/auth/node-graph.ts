@@ -2,14 +2,14 @@ import {
   type CSIDriver,
   findKind,
   type KubeObject,
+  knownKind,
   type PersistentVolume,
   type PersistentVolumeClaim,
   type Pod,
-  type PodCertificateRequest,
   podKind,
   referencedObjects,
-  type VolumeAttachment,
 } from '@kubelab/api';
+import { propertiesOf } from '@kubelab/world/helpers';
 import { objectKeyText } from '../storage/keys.js';
 import type { Storage } from '../storage/storage.js';
 import type { StoredObject } from '../storage/stored-object.js';
@@ -24,12 +24,21 @@ export type Vertex =
   | 'persistentvolumeclaims'
   | 'persistentvolumes'
   | 'resourceclaims'
+  | 'resourceslices'
   | 'serviceaccounts'
   | 'pods'
   | 'podcertificaterequests'
   | 'volumeattachments';
 
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
+const volumeKind = knownKind('', 'v1', 'PersistentVolume');
+/** The kinds whose objects belong to the node in their `spec.nodeName`. */
+const boundKinds: Readonly<Partial<Record<Vertex, readonly [group: string, kind: string]>>> = {
+  pods: ['', 'Pod'],
+  podcertificaterequests: ['certificates.k8s.io', 'PodCertificateRequest'],
+  resourceslices: ['resource.k8s.io', 'ResourceSlice'],
+  volumeattachments: ['storage.k8s.io', 'VolumeAttachment'],
+};
 
 /**
  * The objects that a node needs: its pods, the objects that those pods reference, the PVs of their PVCs, and
@@ -48,26 +57,32 @@ export class NodeGraph {
     this.#storage = storage;
   }
 
-  /** Whether a pod or attachment of the node references the object, directly or through a PVC. */
+  /** Whether the object is bound to the node, or one of its pods references it, directly or through a PVC. */
   hasPathTo(nodeName: string, target: { vertex: Vertex; namespace: string; name: string }): boolean {
     const { vertex, namespace, name } = target;
-    if (vertex === 'pods') return this.getPod(namespace, name)?.spec?.nodeName === nodeName;
-    if (vertex === 'volumeattachments') return this.#getAttachment(name)?.spec.nodeName === nodeName;
-    if (vertex === 'podcertificaterequests') {
-      const request = this.#lookUp('certificates.k8s.io', 'PodCertificateRequest', namespace, name);
-      return (request as PodCertificateRequest | undefined)?.spec.nodeName === nodeName;
+    const boundKind = boundKinds[vertex];
+    if (boundKind !== undefined)
+      return propertiesOf(this.#lookUp(...boundKind, namespace, name)?.spec).nodeName === nodeName;
+    if (vertex === 'persistentvolumes') {
+      const volume = this.#lookUp('', 'PersistentVolume', namespace, name) as PersistentVolume | undefined;
+      return volume !== undefined && this.#referencesAny(nodeName, claimReferences(volume));
     }
-    const targetKey = `${vertex}/${namespace}/${name}`;
+    if (this.#referencesAny(nodeName, [`${vertex}/${namespace}/${name}`])) return true;
+    if (vertex !== 'secrets') return false;
+    const volumes = this.#storage
+      .cache(volumeKind)
+      .all()
+      .map(({ object }) => object as PersistentVolume)
+      .filter((volume) => volumeSecrets(volume).includes(`${namespace}/${name}`));
+    return volumes.length > 0 && this.#referencesAny(nodeName, volumes.flatMap(claimReferences));
+  }
+
+  #referencesAny(nodeName: string, targets: readonly string[]): boolean {
     for (const stored of this.#storage.cache(podKind).values()) {
       const pod = stored.object as Pod;
       if (pod.spec?.nodeName !== nodeName) continue;
-      // Pods of all namespaces count: volumes are cluster-scoped, and their secrets may be in any namespace.
       const references = this.#referencesOf(stored, pod);
-      if (references.has(targetKey)) return true;
-      if (vertex === 'persistentvolumes' || vertex === 'secrets')
-        for (const claim of references)
-          if (claim.startsWith('persistentvolumeclaims/') && this.#claimReachesTarget(claim, target))
-            return true;
+      if (targets.some((target) => references.has(target))) return true;
     }
     return false;
   }
@@ -83,21 +98,34 @@ export class NodeGraph {
 
   /**
    * Whether a volume of the pod needs a token with this audience. An empty audience means the apiserver
-   * itself.
+   * itself. `errors` names the missing objects that prevented a complete check.
    */
-  requestsAudience({ metadata, spec }: Pod, audience: string): boolean {
-    for (const { name, projected, csi, persistentVolumeClaim, ephemeral } of spec?.volumes ?? []) {
+  findAudience({ metadata, spec }: Pod, audience: string): { isRequested: boolean; errors: string[] } {
+    const errors = new Set<string>();
+    const find = <T extends KubeObject>(
+      group: string,
+      kind: string,
+      name: string | undefined,
+      namespace = '',
+    ) => {
+      if (name === undefined) return undefined;
+      const object = this.#lookUp(group, kind, namespace, name);
+      if (object === undefined)
+        errors.add(`${kind.toLowerCase()}${group && `.${group}`} "${name}" not found`);
+      return object as T | undefined;
+    };
+    const isRequested = (spec?.volumes ?? []).some((volume) => {
+      const { name, projected, csi, persistentVolumeClaim, ephemeral } = volume;
       const tokens = (projected?.sources ?? []).flatMap((source) => source.serviceAccountToken ?? []);
-      if (tokens.some((token) => (token.audience ?? '') === audience)) return true;
       const pvcName = ephemeral === undefined ? persistentVolumeClaim?.claimName : `${metadata.name}-${name}`;
-      const volume = pvcName === undefined ? undefined : this.#volumeOf(metadata.namespace ?? '', pvcName);
-      const driverName = csi?.driver ?? volume?.spec?.csi?.driver;
-      const csiDriver =
-        driverName === undefined ? undefined : this.#lookUp('storage.k8s.io', 'CSIDriver', '', driverName);
-      const tokenRequests = (csiDriver as CSIDriver | undefined)?.spec.tokenRequests ?? [];
-      if (tokenRequests.some((request) => request.audience === audience)) return true;
-    }
-    return false;
+      const pvc = find<PersistentVolumeClaim>('', 'PersistentVolumeClaim', pvcName, metadata.namespace);
+      const pv = pvc && find<PersistentVolume>('', 'PersistentVolume', pvc.spec?.volumeName ?? '');
+      const driver = find<CSIDriver>('storage.k8s.io', 'CSIDriver', csi?.driver ?? pv?.spec?.csi?.driver);
+      return [...tokens, ...(driver?.spec.tokenRequests ?? [])].some(
+        (token) => (token.audience ?? '') === audience,
+      );
+    });
+    return { isRequested, errors: [...errors] };
   }
 
   #referencesOf(stored: StoredObject, pod: Pod): ReadonlySet<string> {
@@ -109,47 +137,24 @@ export class NodeGraph {
     return references;
   }
 
-  /**
-   * Whether a PVC (`persistentvolumeclaims/ns/name`) is bound to the target PV, or to a PV that references
-   * the target Secret.
-   */
-  #claimReachesTarget(claim: string, target: { vertex: Vertex; namespace: string; name: string }): boolean {
-    const [, namespace = '', name = ''] = claim.split('/');
-    const volume = this.#volumeOf(namespace, name);
-    if (volume === undefined) return false;
-    if (target.vertex === 'persistentvolumes') return target.name === volume.metadata.name;
-    return volumeSecrets(volume, namespace).includes(`${target.namespace}/${target.name}`);
-  }
-
-  /** Returns the PV of a PVC, provided that the PV's claimRef points back to the PVC. */
-  #volumeOf(namespace: string, name: string): PersistentVolume | undefined {
-    const claim = this.#lookUp('', 'PersistentVolumeClaim', namespace, name) as
-      | PersistentVolumeClaim
-      | undefined;
-    const volumeName = claim?.spec?.volumeName ?? '';
-    if (volumeName === '') return undefined;
-    const volume = this.#lookUp('', 'PersistentVolume', '', volumeName) as PersistentVolume | undefined;
-    const claimRef = volume?.spec?.claimRef;
-    return claimRef?.namespace === namespace && claimRef.name === name ? volume : undefined;
-  }
-
-  #getAttachment(name: string): VolumeAttachment | undefined {
-    return this.#lookUp('storage.k8s.io', 'VolumeAttachment', '', name) as VolumeAttachment | undefined;
-  }
-
   #lookUp(group: string, kindName: string, namespace: string, name: string): KubeObject | undefined {
     const kind = findKind({ group, version: 'v1', kind: kindName });
-    if (kind === undefined) return undefined;
+    if (kind === undefined || kind.namespaced !== (namespace !== '')) return undefined;
     return this.#storage.cache(kind).get(objectKeyText(kind, namespace, name))?.object;
   }
 }
 
-/** Returns `namespace/name` of the secrets that the volume source names. */
-function volumeSecrets({ spec }: PersistentVolume, claimNamespace: string): string[] {
-  const { csi, azureFile, cephfs, cinder, flexVolume, iscsi, rbd, scaleIO } = spec ?? {};
+/** Returns the PVC for which the volume is reserved, in the notation of `referencedObjects`. */
+function claimReferences({ spec }: PersistentVolume): string[] {
+  const claim = spec?.claimRef;
+  return claim === undefined ? [] : [`persistentvolumeclaims/${claim.namespace}/${claim.name}`];
+}
+
+/** Returns `namespace/name` of the volume's Secrets, except those that only a CSI controller uses. */
+function volumeSecrets({ spec }: PersistentVolume): string[] {
+  const { claimRef, csi, azureFile, cephfs, cinder, flexVolume, iscsi, rbd, scaleIO, storageos } = spec ?? {};
+  const claimNamespace = claimRef?.namespace;
   const references = [
-    csi?.controllerExpandSecretRef,
-    csi?.controllerPublishSecretRef,
     csi?.nodeExpandSecretRef,
     csi?.nodePublishSecretRef,
     csi?.nodeStageSecretRef,
@@ -159,6 +164,7 @@ function volumeSecrets({ spec }: PersistentVolume, claimNamespace: string): stri
     iscsi?.secretRef,
     rbd?.secretRef,
     scaleIO?.secretRef,
+    storageos?.secretRef,
     azureFile === undefined
       ? undefined
       : { name: azureFile.secretName, namespace: azureFile.secretNamespace ?? claimNamespace },

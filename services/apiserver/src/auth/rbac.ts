@@ -49,8 +49,7 @@ export class Rbac {
       return { allowed: true, reason: `RBAC: allowed by ${describeBinding(boundSubject)}` };
     }
     if (errors.length === 0) return { allowed: false, reason: '' };
-    const errorText = errors.length === 1 ? (errors[0] ?? '') : `[${errors.join(', ')}]`;
-    return { allowed: false, reason: `RBAC: ${errorText}` };
+    return { allowed: false, reason: `RBAC: ${joinErrors(errors)}` };
   }
 
   /** Returns all rules of a user in a namespace, and an error for each bound role that does not exist. */
@@ -89,7 +88,8 @@ export class Rbac {
     const rules = this.roleRules(roleRef, metadata.namespace ?? '');
     if (rules !== undefined) return rules;
     const kind = roleRef.kind === 'ClusterRole' ? 'clusterrole' : 'role';
-    errors.push(`${kind}.rbac.authorization.k8s.io "${roleRef.name}" not found`);
+    const error = `${kind}.rbac.authorization.k8s.io "${roleRef.name}" not found`;
+    if (!errors.includes(error)) errors.push(error);
     return [];
   }
 
@@ -149,7 +149,7 @@ function indexBySubject(bindings: readonly ClusterRoleBinding[]): SubjectIndex {
 
 function subjectKey(subject: Subject, namespace: string): string | undefined {
   if (subject.kind === 'User' || subject.kind === 'Group') return `${subject.kind}/${subject.name}`;
-  const subjectNamespace = subject.namespace ?? namespace;
+  const subjectNamespace = subject.namespace || namespace;
   // A service account without a namespace in a ClusterRoleBinding matches nobody.
   return subjectNamespace === ''
     ? undefined
@@ -171,10 +171,7 @@ function describeBinding({ binding, subject }: BoundSubject): string {
 
 export function ruleAllows(rule: PolicyRule, attributes: Attributes): boolean {
   if (!includesOrWildcard(rule.verbs, attributes.verb)) return false;
-  if ('path' in attributes)
-    return (rule.nonResourceURLs ?? []).some((url) =>
-      url.endsWith('*') ? attributes.path.startsWith(url.slice(0, -1)) : url === attributes.path,
-    );
+  if ('path' in attributes) return allowsPath(rule, attributes.path);
   const { group, resource, subresource, name } = attributes;
   const resourcePath = subresource === '' ? resource : `${resource}/${subresource}`;
   const resourceMatches =
@@ -182,6 +179,18 @@ export function ruleAllows(rule: PolicyRule, attributes: Attributes): boolean {
     (subresource !== '' && rule.resources?.includes(`*/${subresource}`) === true);
   const nameMatches = (rule.resourceNames ?? []).length === 0 || rule.resourceNames?.includes(name) === true;
   return includesOrWildcard(rule.apiGroups, group) && resourceMatches && nameMatches;
+}
+
+/** A pattern that ends with asterisks matches all paths with that prefix. */
+export function allowsPath({ nonResourceURLs = [] }: PolicyRule, path: string): boolean {
+  return nonResourceURLs.some((pattern) =>
+    pattern.endsWith('*') ? path.startsWith(pattern.replace(/(?<!\*)\*+$/, '')) : pattern === path,
+  );
+}
+
+/** Formats several errors like Kubernetes: `[first, second]`. */
+export function joinErrors(errors: readonly string[]): string {
+  return errors.length > 1 ? `[${errors.join(', ')}]` : errors.join();
 }
 
 function includesOrWildcard(list: readonly string[] | undefined, value: string): boolean {

@@ -14,6 +14,7 @@ import {
 import type { Attributes } from '../auth/attributes.js';
 import type { Authorizer } from '../auth/authorize.js';
 import { nodeRulesError } from '../auth/authorize.js';
+import { joinErrors } from '../auth/rbac.js';
 import type { Tokens } from '../auth/tokens/index.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { UserInfo } from '../request/scope.js';
@@ -107,7 +108,7 @@ const handlers: Readonly<
       })),
       nonResourceRules: nonResourceRules.map(({ verbs, nonResourceURLs }) => ({ verbs, nonResourceURLs })),
       incomplete: errors.includes(nodeRulesError),
-      ...(errors.length === 0 ? {} : { evaluationError: errors.join(', ') }),
+      ...(errors.length === 0 ? {} : { evaluationError: joinErrors(errors) }),
     };
   },
 };
@@ -140,9 +141,7 @@ async function reviewToken(tokens: Tokens, spec: Spec): Promise<object> {
   return {
     authenticated: true,
     user: userStatus(result.user),
-    ...(requestedAudiences.length === 0
-      ? { audiences: tokens.config.audiences }
-      : { audiences: result.audiences }),
+    audiences: result.audiences,
   };
 }
 

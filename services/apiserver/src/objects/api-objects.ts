@@ -32,7 +32,13 @@ import {
   checkVersionRequired,
   type ObjectRef,
 } from './preconditions.js';
-import { type Change, creationAttributes, type FieldTracking, ObjectPreparer } from './preparation.js';
+import {
+  type Change,
+  type CreationOptions,
+  creationAttributes,
+  type FieldTracking,
+  ObjectPreparer,
+} from './preparation.js';
 import type { Strategy } from './strategy.js';
 import { annotateTrace } from './trace-annotation.js';
 
@@ -83,7 +89,7 @@ export class ApiObjects {
     kind: KindInfo,
     namespace: string,
     sent: KubeObject,
-    options: FieldTracking = {},
+    options: CreationOptions = {},
   ): Promise<KubeObject> {
     const { resourceVersion = '' } = sent.metadata;
     const isNameGenerated = sent.metadata.name === '' && (sent.metadata.generateName ?? '') !== '';
@@ -146,9 +152,11 @@ export class ApiObjects {
       const isNotFound = error instanceof ApiError && error.reason === 'NotFound';
       if (!isNotFound || !ref.kind.createOnUpdate || mergeRule.subresource !== '') throw error;
       checkUid(ref, '', sent.metadata.uid);
-      scope.authorizeCreate?.();
       delete sent.metadata.resourceVersion;
-      return { object: await this.create(scope, ref.kind, ref.namespace, sent), created: true };
+      return {
+        object: await this.create(scope, ref.kind, ref.namespace, sent, { isUpsert: true }),
+        created: true,
+      };
     }
   }
 
@@ -203,12 +211,14 @@ export class ApiObjects {
     checkNameMatchesUrl(ref, intent);
     if (isCreate) {
       checkNoUid(ref, intent);
-      scope.authorizeCreate?.();
       // A new Node keeps its status, although the applier does not own it.
       const appliedObject = { ...patch.intent, ...applyIntent(context, undefined, intent) };
       if (!scope.dryRun) delete appliedObject.metadata.resourceVersion;
       return {
-        object: await this.create(scope, kind, ref.namespace, appliedObject, { keepsManagedFields: true }),
+        object: await this.create(scope, kind, ref.namespace, appliedObject, {
+          keepsManagedFields: true,
+          isUpsert: true,
+        }),
         created: true,
       };
     }

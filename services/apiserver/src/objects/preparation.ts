@@ -43,6 +43,11 @@ export interface FieldTracking {
   readonly keepsManagedFields?: boolean;
 }
 
+export interface CreationOptions extends FieldTracking {
+  /** A PUT or an apply creates the object, so the user also needs the verb `create`. */
+  readonly isUpsert?: boolean;
+}
+
 /**
  * Prepares the object of a create or update request for storage: defaults, managed fields, admission and
  * validation.
@@ -61,7 +66,7 @@ export class ObjectPreparer {
     scope: RequestScope,
     { kind, namespace }: Omit<ObjectRef, 'name'>,
     object: KubeObject,
-    { keepsManagedFields }: FieldTracking,
+    { keepsManagedFields, isUpsert }: CreationOptions,
   ): Promise<KubeObject> {
     clearIdentity(kind, namespace, object);
     dedupeOwnerReferences(scope, object);
@@ -83,7 +88,9 @@ export class ObjectPreparer {
     for (const text of applyLateRules(kind, object, undefined, scope.world)) scope.warn(text);
     this.#strategyOf(kind).prepareCreate?.(object, scope.user);
     normalizeObject(kind, object);
+    this.#admission.authorizeWrite(attributes);
     throwIfInvalid(kind, object, await this.#validationErrors(attributes));
+    if (isUpsert === true) scope.authorizeCreate?.();
     this.#addWarnings(attributes);
     await this.#admission.validate(attributes);
     return annotateTrace(scope, object);
@@ -126,7 +133,7 @@ export class ObjectPreparer {
       await withOptionalConversions(kind, (convert) => trackUpdate({ ...context, convert }, old, next));
     }
     const baseAttributes = { scope, operation: 'UPDATE', kind, subresource, old } as const;
-    await this.#admit({ object: next, ...baseAttributes });
+    await this.#admit({ object: next, sent: sentObject, ...baseAttributes });
     // Merges again, so that webhooks can change only the fields that this endpoint lets the client change.
     next = mergeRule.merge(kind, old, next);
     if (metadataErrors.length === 0) metadataErrors = identityErrors(next, old);
@@ -136,6 +143,7 @@ export class ObjectPreparer {
     for (const text of applyLateRules(kind, next, old, scope.world)) scope.warn(text);
     this.#strategyOf(kind).prepareUpdate?.(next, old, subresource, scope.world.clock.nowMs());
     normalizeObject(kind, next);
+    this.#admission.authorizeWrite(attributes);
     const isTrusted = mergeRule.isServerWrite === true && kind.custom === undefined;
     // A status that the server itself writes is valid, and the rest of the object was validated before.
     const validationErrors =

@@ -19,6 +19,8 @@ export type RequestInfo =
       readonly subresource: string;
       /** The path after the subresource, as in `/proxy/...`. */
       readonly rest: string;
+      /** Whether the path has the deprecated form `/api/v1/watch/pods`. */
+      readonly hasWatchPrefix?: boolean;
     }
   | { readonly resource: false; readonly verb: string; readonly path: string };
 
@@ -88,8 +90,7 @@ export function parseRequestInfo(method: Method, path: string, query: Query): Re
   const verb = (name === '' ? collectionVerbs : objectVerbs)[method];
   return {
     resource: true,
-    // The query of a proxied request belongs to its target.
-    verb: wantsWatch && subresource !== 'proxy' && (method === 'GET' || method === 'HEAD') ? 'watch' : verb,
+    verb: wantsWatch && (method === 'GET' || method === 'HEAD') ? 'watch' : verb,
     group,
     version,
     resourceName,
@@ -98,6 +99,7 @@ export function parseRequestInfo(method: Method, path: string, query: Query): Re
     name,
     subresource,
     rest: trailingParts.join('/'),
+    hasWatchPrefix,
   };
 }
 

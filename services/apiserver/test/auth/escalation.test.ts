@@ -88,6 +88,20 @@ t.test('escalation prevention', async (t) => {
     t.equal((await apply({})).code, 200, 'and remove them');
   });
 
+  t.test('other users may not empty an aggregated role', async (t) => {
+    t.equal((await patch('clusterroles/view', { rules: [] })).code, 403);
+  });
+
+  t.test('incomplete roles and bindings are rejected by validation', async (t) => {
+    for (const [path, fields] of [
+      ['clusterroles', { rules: [{ apiGroups, resources: ['roles'] }, null] }],
+      ['clusterrolebindings', {}],
+    ] as const) {
+      const body = { metadata: { name: 'incomplete' }, ...fields };
+      t.equal((await server.call('POST', `${rbacPath}/${path}`, { user: editor, body })).code, 422, path);
+    }
+  });
+
   t.test('only administrators may remove an aggregationRule', async (t) => {
     const response = await patch('clusterroles/view', { aggregationRule: null, rules: [] });
     t.match(response.at('message'), 'must have cluster-admin privileges');

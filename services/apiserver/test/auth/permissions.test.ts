@@ -169,6 +169,9 @@ node1: update patch: -/pods@team#mine: no
 node1: update patch: -/pods/status@team#mine -/nodes/status#node-1 -/nodes#node-1: yes
 node1: create: -/pods/eviction@team#mine -/events@team certificates.k8s.io/certificatesigningrequests: yes
 node1: create get: -/pods/exec@team#mine -/pods/log@team#mine -/pods/binding@team#mine: no
+node1: get: -/nodes#node-2: no
+node1: list watch: -/nodes: yes
+node1: list watch deletecollection: resource.k8s.io/resourceslices: no
 node1: delete: -/nodes#node-1 -/nodes#node-2: no
 node1: get list watch: -/services node.k8s.io/runtimeclasses storage.k8s.io/csidrivers: yes
 node1: get create update patch delete: coordination.k8s.io/leases@kube-node-lease#node-1 storage.k8s.io/csinodes#node-1: yes

@@ -126,6 +126,15 @@ t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
     body: { metadata: { annotations: { [autoupdateAnnotation]: 'false' } }, rules: [] },
   });
   await call('DELETE', `${rbacPath}/clusterrolebindings/system:discovery`);
+  const earlierRules = {
+    'kubelab:node-routes': 'read | - | nodes',
+    'kubelab:controllers': 'read update | rbac.authorization.k8s.io | clusterroles',
+  };
+  for (const [name, rule] of Object.entries(earlierRules))
+    await call('PATCH', `${rbacPath}/clusterroles/${name}`, {
+      headers: mergePatchHeaders,
+      body: { rules: [parseRule(rule)] },
+    });
   await call('PATCH', `${rbacPath}/clusterrolebindings/system:basic-user`, {
     headers: mergePatchHeaders,
     body: { subjects: [{ kind: 'User', name: 'ann', apiGroup: 'rbac.authorization.k8s.io' }] },
@@ -136,6 +145,10 @@ t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
     await firstServer.stop();
   });
   const getRbacObject = async (path: string) => secondServer.call('GET', `${rbacPath}/${path}`);
+  t.strictSame((await getRbacObject('clusterroles/kubelab:node-routes')).at('rules'), [
+    parseRule('list watch | - | nodes'),
+  ]);
+  t.match((await getRbacObject('clusterroles/kubelab:controllers')).text, '"aggregate"');
   const defaultRules =
     bootstrapRoles({}).find(({ metadata }) => metadata.name === 'system:node-proxier')?.rules ?? [];
   t.strictSame((await getRbacObject('clusterroles/system:node-proxier')).at('rules'), [

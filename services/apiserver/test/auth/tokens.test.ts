@@ -179,6 +179,8 @@ t.test('tokens of service accounts', async (t) => {
     ) => signToken(key, issuer, { ...claims, ...overrides });
     const validToken = signWith();
     t.equal((await whoami(server, validToken)).code, 201);
+    for (const skewed of [{ issuedAt: nowSeconds + 59 }, { expires: nowSeconds - 1 }])
+      t.equal((await whoami(server, signWith(skewed))).code, 201, 'clocks may differ by a minute');
     const [jwtHeader = '', jwtPayload = '', signature = ''] = validToken.split('.');
     const base64url = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
     const publicPem = String(signingKey.publicKey.export({ type: 'spki', format: 'pem' }));
@@ -189,7 +191,7 @@ t.test('tokens of service accounts', async (t) => {
       sub: 'root',
     });
     const invalidTokens: readonly (readonly [string, string])[] = [
-      ['expired', signWith({ expires: nowSeconds - 1 })],
+      ['expired', signWith({ expires: nowSeconds - 61 })],
       ['not valid yet', signWith({ issuedAt: nowSeconds + 300 })],
       ['for another audience', signWith({ audiences: ['vault'] })],
       ['without an audience', signWith({ audiences: [] })],
@@ -301,6 +303,13 @@ t.test('tokens of service accounts', async (t) => {
       groups: ['system:bootstrappers', 'system:bootstrappers:workers', 'system:authenticated'],
     });
     t.equal((await authenticateAs('abc001', '0123456789abcdee')).code, 401);
+    const reviewFor = (...audiences: string[]) =>
+      call('POST', '/apis/authentication.k8s.io/v1/tokenreviews', {
+        body: { spec: { token: 'abc001.0123456789abcdef', audiences } },
+      });
+    const { audiences } = server.tokens;
+    t.strictSame((await reviewFor('vault')).at('status'), { user: {}, error: 'invalid bearer token' });
+    t.strictSame((await reviewFor('vault', ...audiences)).at('status.audiences'), audiences);
     for (const id of ['abc002', 'abc003', 'abc004', 'abc005'])
       t.equal((await authenticateAs(id)).code, 401, id);
   });

@@ -1,4 +1,3 @@
-import { podKind } from '@kubelab/api';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { certificateKind, podCertificateKind } from '../kinds.js';
 import { assertCsrForOwnNode, restrictNode } from '../node-restriction.js';
@@ -9,18 +8,14 @@ export function nodeRestriction(dependencies: PluginDependencies): AdmissionPlug
   const { authorizer } = dependencies;
   return {
     name: 'NodeRestriction',
-    // Mirror pods are also checked before their validation, as in Kubernetes.
-    admit: (attributes) => {
-      if (attributes.kind === podKind && attributes.operation === 'CREATE')
-        restrictNode(attributes.scope, authorizer.graph, attributes);
-    },
+    admit: (attributes) => restrictNode(attributes.scope, authorizer.graph, attributes),
     validate: (attributes) => {
       const { scope, operation, kind, object } = attributes;
       if (operation === 'CREATE' && kind === certificateKind)
         return assertCsrForOwnNode(scope.user, kind, object);
       if (operation === 'CREATE' && kind === podCertificateKind)
         return assertCertificateForOwnPod(dependencies, attributes);
-      return restrictNode(scope, authorizer.graph, attributes);
+      return operation === 'DELETE' ? restrictNode(scope, authorizer.graph, attributes) : undefined;
     },
   };
 }

@@ -8,8 +8,6 @@ import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 export function roleEscalation({ authorizer }: PluginDependencies): AdmissionPlugin {
   return {
     name: 'RoleEscalation',
-    validate: ({ operation, scope, kind, object, old }) => {
-      if (operation !== 'DELETE') checkEscalation(authorizer, scope, kind, object, old);
-    },
+    authorizeWrite: ({ scope, kind, object, old }) => checkEscalation(authorizer, scope, kind, object, old),
   };
 }

@@ -69,7 +69,7 @@ export const aggregatedRoles: RoleTable = {
 };
 
 /** Rules shared by the Node authorizer and the `system:node` role, which has no subjects by default. */
-const kubeletRules = [
+export const kubeletRules = [
   'create | authentication.k8s.io | tokenreviews',
   'create | authorization.k8s.io | localsubjectaccessreviews subjectaccessreviews',
   'read | - | services',
@@ -94,13 +94,6 @@ const kubeletRules = [
   'read | node.k8s.io | runtimeclasses',
   'get | resource.k8s.io | resourceclaims',
   'deletecollection | resource.k8s.io | resourceslices',
-];
-
-/** Rules of the Node authorizer for resources that do not depend on its graph. */
-export const nodeRules = [
-  ...kubeletRules,
-  writeEventsRule,
-  'create delete patch read update | resource.k8s.io | resourceslices',
 ];
 
 export const clusterRoles: RoleTable = {

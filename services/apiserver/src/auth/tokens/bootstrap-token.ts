@@ -2,7 +2,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { type Secret, secretKind } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { ObjectGetter } from './service-account.js';
-import { invalidToken, type TokenVerifier } from './token-result.js';
+import type { UserLookup } from './token-result.js';
 
 const tokenPattern = /^([a-z0-9]{6})\.([a-z0-9]{16})$/;
 const defaultGroup = 'system:bootstrappers';
@@ -13,11 +13,11 @@ const groupPattern = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/;
  * bootstrap-token-ID in kube-system
  * (https://kubernetes.io/docs/reference/access-authn-authz/bootstrap-tokens/).
  */
-export function bootstrapTokenVerifier(dependencies: {
+export function bootstrapTokenLookup(dependencies: {
   readonly world: Pick<World, 'clock'>;
   readonly lookUp: ObjectGetter;
-}): TokenVerifier {
-  return async (token, audiences) => {
+}): UserLookup {
+  return async (token) => {
     const [, tokenId = '', tokenSecret = ''] = tokenPattern.exec(token) ?? [];
     if (tokenId === '') return undefined;
     const secretObject = (await dependencies.lookUp(
@@ -33,20 +33,17 @@ export function bootstrapTokenVerifier(dependencies: {
       readField('token-id') !== tokenId ||
       !constantTimeEqual(readField('token-secret'), tokenSecret)
     )
-      return invalidToken('there is no such bootstrap token');
+      return undefined;
     const expiration = readField('expiration');
     // An expiration that cannot be parsed counts as expired.
-    if (expiration !== '' && !(Date.parse(expiration) > dependencies.world.clock.nowMs()))
-      return invalidToken('the bootstrap token has expired');
-    if (readField('usage-bootstrap-authentication') !== 'true')
-      return invalidToken('the bootstrap token is not for authentication');
+    if (expiration !== '' && !(Date.parse(expiration) > dependencies.world.clock.nowMs())) return undefined;
+    if (readField('usage-bootstrap-authentication') !== 'true') return undefined;
     const extraGroups = readField('auth-extra-groups')
       .split(',')
       .filter((group) => group !== '');
-    if (extraGroups.some((group) => !groupPattern.test(group)))
-      return invalidToken('the bootstrap token names groups that are not of bootstrappers');
-    const groups = [...new Set([defaultGroup, ...extraGroups, 'system:authenticated'])];
-    return { isValid: true, user: { name: `system:bootstrap:${tokenId}`, groups }, audiences };
+    if (extraGroups.some((group) => !groupPattern.test(group))) return undefined;
+    const groups = [...new Set([defaultGroup, ...extraGroups.sort(), 'system:authenticated'])];
+    return { name: `system:bootstrap:${tokenId}`, groups };
   };
 }
 

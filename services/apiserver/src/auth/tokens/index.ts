@@ -8,10 +8,10 @@ import type { World } from '@kubelab/world';
 import { objectKeyText } from '../../storage/keys.js';
 import type { Storage } from '../../storage/storage.js';
 import type { TokenAuthenticator } from '../authenticate.js';
-import { bootstrapTokenVerifier } from './bootstrap-token.js';
+import { bootstrapTokenLookup } from './bootstrap-token.js';
 import { type ObjectGetter, serviceAccountTokenVerifier } from './service-account.js';
-import { type StaticTokens, staticTokenVerifier } from './static-tokens.js';
-import { invalidToken } from './token-result.js';
+import { type StaticTokens, staticTokenLookup } from './static-tokens.js';
+import { forApiAudiences, invalidToken } from './token-result.js';
 
 /** kubeadm's default, which clients in pods expect. */
 export const defaultIssuer = 'https://kubernetes.default.svc.cluster.local';
@@ -52,10 +52,11 @@ export class Tokens implements TokenAuthenticator {
     this.config = config;
     this.lookUp = createLookUp(storage);
     const { lookUp } = this;
+    const { issuer, keys, audiences: apiAudiences } = config;
     this.#verifiers = [
-      staticTokenVerifier(config.staticTokens),
-      serviceAccountTokenVerifier({ world, issuer: config.issuer, keys: config.keys, lookUp }),
-      bootstrapTokenVerifier({ world, lookUp }),
+      forApiAudiences(apiAudiences, staticTokenLookup(config.staticTokens)),
+      serviceAccountTokenVerifier({ world, issuer, apiAudiences, keys, lookUp }),
+      forApiAudiences(apiAudiences, bootstrapTokenLookup({ world, lookUp })),
     ];
   }
 

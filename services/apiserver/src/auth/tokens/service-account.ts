@@ -33,6 +33,7 @@ export type ObjectGetter = (
 export interface ServiceAccountTokenDependencies {
   readonly world: Pick<World, 'clock'>;
   readonly issuer: string;
+  readonly apiAudiences: readonly string[];
   readonly keys: ServiceAccountKeys;
   readonly lookUp: ObjectGetter;
 }
@@ -47,6 +48,8 @@ const cachedTokensMax = 1_024;
  * terminating pod can finish its work.
  */
 const deletionLeewayMs = 60_000;
+/** Extends a token's validity period at both ends, because the clocks of apiservers may differ. */
+const clockSkewSeconds = 60;
 const extraKeyDomain = 'authentication.kubernetes.io';
 
 /**
@@ -85,17 +88,22 @@ async function validateBoundToken(
 ): Promise<TokenResult> {
   const tokenClaims = readTokenClaims(claims);
   if (tokenClaims === undefined) return invalidToken('the claims are not those of a service account');
-  const audiences = tokenClaims.audiences.filter((audience) => targetAudiences.includes(audience));
-  if (audiences.length === 0)
-    return invalidToken(
-      `token audiences ${audiencesText(tokenClaims.audiences)} is invalid for the target audiences ${audiencesText(targetAudiences)}`,
-    );
+  const audiences = targetAudiences.filter((audience) => tokenClaims.audiences.includes(audience));
+  if (audiences.length === 0) return audienceMismatch(tokenClaims.audiences, targetAudiences);
   const nowSeconds = dependencies.world.clock.nowMs() / 1000;
-  if (nowSeconds >= tokenClaims.expires) return invalidToken('service account token has expired');
-  if (nowSeconds < tokenClaims.issuedAt) return invalidToken('service account token is not valid yet');
+  if (nowSeconds < tokenClaims.issuedAt - clockSkewSeconds)
+    return invalidToken('service account token is not valid yet');
+  if (nowSeconds > tokenClaims.expires + clockSkewSeconds)
+    return invalidToken('service account token has expired');
   const error = await checkBoundObjects(dependencies, tokenClaims);
   if (error !== undefined) return invalidToken(error);
   return { isValid: true, user: boundTokenUser(tokenClaims), audiences };
+}
+
+function audienceMismatch(audiences: readonly string[], targetAudiences: readonly string[]): TokenResult {
+  return invalidToken(
+    `token audiences ${audiencesText(audiences)} is invalid for the target audiences ${audiencesText(targetAudiences)}`,
+  );
 }
 
 /** Returns an error message if an object to which the token is bound no longer exists. */
@@ -114,8 +122,17 @@ async function checkBoundObjects(
   for (const { label, kind, namespace: objectNamespace, reference } of checks) {
     if (reference === undefined) continue;
     const currentObject = await dependencies.lookUp(kind, objectNamespace, reference.name);
-    if (!stillExists(dependencies, currentObject, reference.uid))
-      return `the ${label} ${JSON.stringify(reference.name)} that it is bound to is gone`;
+    if (stillExists(dependencies, currentObject, reference.uid)) continue;
+    const isAccount = kind === serviceAccountKind;
+    const uid = currentObject?.metadata.uid;
+    if (uid !== undefined && uid !== reference.uid) {
+      const claim = isAccount ? 'claim' : `service account ${label} ref claim`;
+      return `${label} UID (${uid}) does not match ${claim} (${reference.uid})`;
+    }
+    if (!isAccount) return 'service account token has been invalidated';
+    return uid === undefined
+      ? `serviceaccounts "${reference.name}" not found`
+      : `service account ${namespace}/${reference.name} has been deleted`;
   }
   return undefined;
 }
@@ -140,8 +157,11 @@ async function validateLegacyToken(
   dependencies: ServiceAccountTokenDependencies,
   claims: JwtClaims,
   token: string,
-  audiences: readonly string[],
+  targetAudiences: readonly string[],
 ): Promise<TokenResult> {
+  const { apiAudiences } = dependencies;
+  const audiences = targetAudiences.filter((audience) => apiAudiences.includes(audience));
+  if (audiences.length === 0) return audienceMismatch(apiAudiences, targetAudiences);
   const tokenClaims = readLegacyClaims(claims);
   if (tokenClaims === undefined) return invalidToken('the claims are not those of a service account');
   const { namespace, secretName, serviceAccount } = tokenClaims;

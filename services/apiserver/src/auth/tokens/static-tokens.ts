@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { UserFileError } from '@kubelab/world';
 import type { UserInfo } from '../../request/scope.js';
-import type { TokenVerifier } from './token-result.js';
+import type { UserLookup } from './token-result.js';
 
 /** Users by the SHA-256 of their token. The tokens themselves are not kept in memory. */
 export type StaticTokens = ReadonlyMap<string, UserInfo>;
@@ -34,11 +34,8 @@ export function readStaticTokens(text: string): StaticTokens {
   return usersByDigest;
 }
 
-export function staticTokenVerifier(tokens: StaticTokens): TokenVerifier {
-  return async (token, audiences) => {
-    const user = tokens.get(digestOf(token));
-    return user === undefined ? undefined : { isValid: true, user, audiences };
-  };
+export function staticTokenLookup(tokens: StaticTokens): UserLookup {
+  return async (token) => tokens.get(digestOf(token));
 }
 
 function digestOf(token: string): string {

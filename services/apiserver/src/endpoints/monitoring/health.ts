@@ -1,6 +1,5 @@
 import { Metrics } from '@kubelab/telemetry';
 import type { ApiCall, ApiReply } from '../../request/contract.js';
-import type { RequestInfo } from '../../request/request-info.js';
 import { textReply } from '../negotiate.js';
 
 /** A check behind /livez, /readyz and /healthz. */
@@ -53,10 +52,6 @@ export function createHealthChecks(readinessProbes: Readonly<Record<string, () =
       return passed;
     },
   };
-}
-
-export function isHealthRequest(info: RequestInfo): boolean {
-  return !info.resource && /^\/(healthz|livez|readyz)(\/|$)/.test(info.path);
 }
 
 /**

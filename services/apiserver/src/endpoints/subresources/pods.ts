@@ -20,6 +20,7 @@ import {
 } from '@kubelab/api';
 import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
+import { assertMayBind } from '../../admission/node-restriction.js';
 import type { KubeletLink } from '../../kubelets/contract.js';
 import { kubeletPodRef, openKubelet } from '../../kubelets/open.js';
 import { checkPreconditions } from '../../objects/preconditions.js';
@@ -64,6 +65,7 @@ export async function createBinding(request: ObjectCall): Promise<ApiReply> {
 
 async function bindPod(request: ObjectCall, object: JsonObject): Promise<void> {
   const { apiObjects, kind, subresource, namespace, name, world } = request;
+  assertMayBind(request.scope.user, name);
   const binding = { kind, namespace, name, subresource };
   const { body, scope } = await apiObjects.admitRequestBody(request.scope, binding, {
     bodyKind: bindingKind,

@@ -64,7 +64,6 @@ export async function createToken(
     bodyKind: tokenRequestKind,
     body: object,
   });
-  const account = await getAccount(request, body.metadata.uid);
   const spec = readSpec(body.spec, tokens.config.audiences);
   const { boundRef, requestedAudiences } = spec;
   assertTokenForOwnPod(authorizer, scope.user, {
@@ -74,6 +73,8 @@ export async function createToken(
     boundObject: boundRef,
     audiences: requestedAudiences,
   });
+  const account = await getAccount(request, body.metadata.uid);
+  checkLifetime(spec.lifetimeSeconds);
   const bound = await resolveBoundObjects(request, spec.boundRef);
   const nowSeconds = Math.floor(world.clock.nowMs() / 1000);
   const isExtended =
@@ -148,10 +149,7 @@ function checkMetadata(
   if (errors.length > 0) throw statusErrors.invalid({ group, kind: 'TokenRequest' }, account.name, errors);
 }
 
-function readSpec(value: unknown, defaultAudiences: readonly string[]): TokenRequestSpec {
-  const spec = isObject(value) ? value : {};
-  const lifetimeSeconds =
-    typeof spec.expirationSeconds === 'number' ? spec.expirationSeconds : defaultLifetimeSeconds;
+function checkLifetime(lifetimeSeconds: number): void {
   const errors: FieldError[] = [];
   const field = 'spec.expirationSeconds';
   if (lifetimeSeconds < lifetimeSecondsMin)
@@ -163,6 +161,12 @@ function readSpec(value: unknown, defaultAudiences: readonly string[]): TokenReq
       fieldErrors.invalid(field, lifetimeSeconds, 'may not specify a duration larger than 2^32 seconds'),
     );
   if (errors.length > 0) throw statusErrors.invalid({ group, kind: 'TokenRequest' }, '', errors);
+}
+
+function readSpec(value: unknown, defaultAudiences: readonly string[]): TokenRequestSpec {
+  const spec = isObject(value) ? value : {};
+  const lifetimeSeconds =
+    typeof spec.expirationSeconds === 'number' ? spec.expirationSeconds : defaultLifetimeSeconds;
   const audiences = Array.isArray(spec.audiences) ? spec.audiences.map(String) : [];
   const bound = isObject(spec.boundObjectRef) ? spec.boundObjectRef : undefined;
   const boundField = (name: string) => (typeof bound?.[name] === 'string' ? bound[name] : '');

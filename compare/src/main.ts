@@ -5,6 +5,8 @@ import { fetchFromCondaForge, findKubernetesBinary, kubernetesVersion, run } fro
 import { Comparison, type Outcome } from './comparison.js';
 import type { Scenario } from './contract.js';
 import { compareFailover } from './failover/command.js';
+import { parseCount } from './parse-count.js';
+import { comparePermissions } from './permissions/command.js';
 import { type Subject, searchSeed, subjects } from './random/search.js';
 import { formatOutcome, type Verdict, verdictOf, verdicts } from './report.js';
 import { gateScenarios } from './scenarios/gates/index.js';
@@ -14,6 +16,7 @@ const helpText = `Runs the same scenarios on Kubernetes' control plane and on ku
 
 Usage: npm run compare -- [flags] [WORD...]
        npm run compare -- failover --help
+       npm run compare -- permissions --help
 
 A word is an area (${Object.keys(scenariosByArea).join(', ')}) or a part of a scenario's name.
 
@@ -48,11 +51,6 @@ const options = {
 
 function print(...lines: readonly string[]): void {
   for (const line of lines) process.stdout.write(`${line}\n`);
-}
-
-function parseCount(flag: string, text: string, max: number): number {
-  if (/^[1-9]\d*$/.test(text) && Number(text) <= max) return Number(text);
-  throw new Error(`--${flag} must be 1 to ${max}, not '${text}'`);
 }
 
 function chooseScenarios(
@@ -100,6 +98,7 @@ function writeTranscripts(folder: string, { scenario, expected, actual }: Outcom
 
 async function main(): Promise<number> {
   if (process.argv[2] === 'failover') return compareFailover(process.argv.slice(3), print);
+  if (process.argv[2] === 'permissions') return comparePermissions(process.argv.slice(3), print);
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   if (values.help) {
     print(helpText);

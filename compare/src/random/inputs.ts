@@ -6,7 +6,7 @@ import {
   headerOfThing,
   joinSteps,
 } from '../scenarios/registry/script-fragments.js';
-import type { RandomChoice } from './pick.js';
+import { type RandomChoice, repeat } from './pick.js';
 
 /*
  * Generates comparison scripts of random, often malformed patches and selectors. All generated steps are
@@ -15,7 +15,6 @@ import type { RandomChoice } from './pick.js';
  */
 
 const inputCount = 150;
-const repeat = <T>(count: number, make: () => T) => Array.from({ length: count }, make);
 
 export function generatePatchScript(pick: RandomChoice): string {
   const pickKey = () =>

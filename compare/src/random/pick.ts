@@ -7,3 +7,5 @@ export function seededChoice(seed: number): RandomChoice {
   const { random } = createSimulation({ seed });
   return (...choices) => choices[random.int(choices.length)] ?? choices[0];
 }
+
+export const repeat = <T>(count: number, make: () => T): T[] => Array.from({ length: count }, make);

@@ -24,6 +24,7 @@ export class Admission {
   /** The plugins that add conditions or writes to the etcd transaction that stores an object. */
   readonly #reservingPlugins: readonly AdmissionPlugin[];
   readonly #authorizingPlugins: readonly AdmissionPlugin[];
+  readonly restrictsNodes: boolean;
   readonly #mutex = new KeyedMutex();
 
   constructor(storage: Storage, options: AdmissionOptions, observer: AdmissionObserver) {
@@ -35,6 +36,7 @@ export class Admission {
       validate: createPhaseLookup('validate', plugins, observer),
       connect: createPhaseLookup('connect', plugins, observer),
     };
+    this.restrictsNodes = plugins.some(({ name }) => name === 'NodeRestriction');
     this.#authorizingPlugins = plugins.filter((plugin) => plugin.authorizeWrite !== undefined);
     this.#reservingPlugins = plugins.filter(
       ({ lockKey, reserve }) => lockKey !== undefined || reserve !== undefined,

@@ -103,11 +103,11 @@ function assertUserHasRules(
   if (missingRules.length === 0) return;
   const userText = `user ${JSON.stringify(user.name)} (groups=${goListText(user.groups)})`;
   const lines = [...new Set(compactRules(missingRules).map(ruleText))].sort();
-  // In this message, Kubernetes names the resource of a missing role in the plural.
+  // In this message, Kubernetes names a missing role with the resource of the request.
   const errors = authorizer
     .ruleErrors(user, namespace)
     .filter((error) => error !== nodeRulesError)
-    .map((error) => error.replace('role.', 'roles.'));
+    .map((error) => error.replace(/^\w+/, kind.resource));
   const errorsText = errors.length === 0 ? '' : `; resolution errors: [${joinErrors(errors)}]`;
   throw statusErrors.forbidden(
     kind,

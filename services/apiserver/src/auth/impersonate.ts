@@ -142,7 +142,7 @@ function assertMayImpersonate(authorizer: Authorizer, user: UserInfo, part: Iden
   throw statusErrors.forbidden({ group, resource }, name, `${why}${reason === '' ? '' : `: ${reason}`}`);
 }
 
-/** Adds the group for authenticated or anonymous users, unless the headers contain it or `system:unauthenticated`. */
+/** Adds the group for authenticated or anonymous users, unless `system:unauthenticated` is present. */
 function withAuthenticationGroup(name: string, groups: readonly string[]): string[] {
   const impliedGroup = name === anonymousUser.name ? 'system:unauthenticated' : 'system:authenticated';
   const hasAuthenticationGroup = groups.includes(impliedGroup) || groups.includes('system:unauthenticated');

@@ -74,6 +74,11 @@ export class ApiObjects {
     this.#strategyOf = strategyOf;
   }
 
+  /** Whether NodeRestriction is enabled. Endpoints whose body is not stored run its checks themselves. */
+  get restrictsNodes(): boolean {
+    return this.#admission.restrictsNodes;
+  }
+
   async get(ref: ObjectRef): Promise<KubeObject> {
     const found = await this.storage.get(ref.kind, ref.namespace, ref.name);
     if (found === undefined) throw statusErrors.notFound(ref.kind, ref.name);

@@ -77,7 +77,7 @@ t.test('HTTPS and wire requests are audited, and requests succeed even if the au
     [wireClient, admin.name, 'kube-scheduler/'],
     [httpsClient, 'system:anonymous', 'test'],
   ] as const) {
-    const { headers } = await transport.request({ method: 'GET', path: '/livez/ping' });
+    const { headers } = await transport.request({ method: 'GET', path: '/livez' });
     await transport.request({ method: 'GET', path: '/api', headers: { authorization: 'Bearer wrong' } });
     const commonFields = {
       auditID: headers['audit-id'],

@@ -57,7 +57,7 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   const options = parseDeleteOptions(rawDeleteOptions);
   const ref = { kind: podKind, namespace, name };
   const pod = (await apiObjects.get(ref)) as Pod;
-  assertEvictsOwnPod(scope.user, pod);
+  if (apiObjects.restrictsNodes) assertEvictsOwnPod(scope.user, pod);
   const evictionRequest = { ...request, scope: { ...scope, dryRun } };
   const unchargedBudget = await chargeBudget(evictionRequest, pod);
   const { resourceVersion } = pod.metadata;

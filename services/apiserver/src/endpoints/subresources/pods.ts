@@ -65,7 +65,7 @@ export async function createBinding(request: ObjectCall): Promise<ApiReply> {
 
 async function bindPod(request: ObjectCall, object: JsonObject): Promise<void> {
   const { apiObjects, kind, subresource, namespace, name, world } = request;
-  assertMayBind(request.scope.user, name);
+  if (apiObjects.restrictsNodes) assertMayBind(request.scope.user, name);
   const binding = { kind, namespace, name, subresource };
   const { body, scope } = await apiObjects.admitRequestBody(request.scope, binding, {
     bodyKind: bindingKind,

@@ -66,13 +66,14 @@ export async function createToken(
   });
   const spec = readSpec(body.spec, tokens.config.audiences);
   const { boundRef, requestedAudiences } = spec;
-  assertTokenForOwnPod(authorizer, scope.user, {
-    kind,
-    namespace,
-    name,
-    boundObject: boundRef,
-    audiences: requestedAudiences,
-  });
+  if (apiObjects.restrictsNodes)
+    assertTokenForOwnPod(authorizer, scope.user, {
+      kind,
+      namespace,
+      name,
+      boundObject: boundRef,
+      audiences: requestedAudiences,
+    });
   const account = await getAccount(request, body.metadata.uid);
   checkLifetime(spec.lifetimeSeconds);
   const bound = await resolveBoundObjects(request, spec.boundRef);

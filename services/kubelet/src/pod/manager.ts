@@ -443,9 +443,13 @@ export class PodManager {
         if (podState.hasReportedKilling !== true)
           this.#recordEvent(pod, 'Normal', 'Killing', `Stopping container ${run.name}`);
       podState.hasReportedKilling = true;
-      const latestPod = this.#options.pods.get(`${namespace}/${name}`) ?? pod;
-      await this.#stopper.terminate(latestPod.metadata.uid === uid ? latestPod : pod, sandbox);
-      await this.#reporter.report(pod, podState, sandbox);
+      const latestPod = (): Pod => {
+        const cachedPod = this.#options.pods.get(`${namespace}/${name}`) ?? pod;
+        return cachedPod.metadata.uid === uid ? cachedPod : pod;
+      };
+      const stopping = this.#stopper.terminate(latestPod(), sandbox);
+      await this.#containerManager.probeWhileStopping({ pod, podState, sandbox }, stopping);
+      await this.#reporter.report(latestPod(), podState, sandbox);
     }
     await tearDownVolumes(this.#options, `${namespace}/${name}`);
     try {

@@ -80,13 +80,19 @@ export type ProbeOutcome =
  * Starts the probes that are due, without waiting for their results. The other probes run only after
  * the startup probe has succeeded.
  */
-export function runProbes(dependencies: ProberDependencies, target: HookTarget, run: ProbeRun): ProbeOutcome {
+export function runProbes(
+  dependencies: ProberDependencies,
+  target: HookTarget,
+  run: ProbeRun,
+  onlyKind?: ProbeKind,
+): ProbeOutcome {
   const { container } = target;
   const nowMs = dependencies.world.clock.monotonicMs();
   const hasStartedUp =
     container.startupProbe === undefined || run.probeStates.get('startup')?.counter.isPassing === true;
   let waitMs = Number.POSITIVE_INFINITY;
   for (const [kind, probe] of probesOf(container)) {
+    if (onlyKind !== undefined && kind !== onlyKind) continue;
     const state = run.probeStates.get(kind) ?? createProbeState(dependencies, kind, probe, nowMs);
     run.probeStates.set(kind, state);
     if (kind === 'startup' ? state.counter.isPassing === true : !hasStartedUp) continue;

@@ -1,11 +1,11 @@
 import type { Container, NodeRuntimeHandler, Pod } from '@kubelab/api';
 import { startAfterAnnotation } from '@kubelab/chaos';
 import type { WorkQueue } from '@kubelab/client';
-import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
+import type { Logger, Span, Traceparent, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { ProbeClient } from '../../probes/client.js';
 import { probesOf } from '../../probes/container.js';
-import { runProbes } from '../../probes/prober.js';
+import { type ProbeOutcome, runProbes } from '../../probes/prober.js';
 import { startErrorExitCode } from '../../runtime/container-file.js';
 import {
   backoffAnnotation,
@@ -24,7 +24,7 @@ import type { PendingOperations } from '../pending-operations.js';
 import type { PodAction } from '../plan.js';
 import { startPodSpan } from '../pod-spans.js';
 import { buildContainerEnv, ConfigError, type EnvSources, expandVariables } from '../sources/env.js';
-import { formatGoDuration, graceMsOf, mountsOf } from '../spec.js';
+import { containersOf, formatGoDuration, graceMsOf, mountsOf } from '../spec.js';
 import type { StatusReporter } from '../status/report.js';
 import { terminationLogPathOf } from '../status/termination-message.js';
 import type { ContainerSyncState, PodSyncState } from '../sync-state.js';
@@ -38,6 +38,7 @@ import { dependencyRetryMs, ensureImages } from './image-puller.js';
 import { toLinuxContainerConfig } from './linux-config.js';
 import { shouldRestart } from './restart-policy.js';
 import type { PodStopper, PodStopperDependencies } from './stop.js';
+import { trackReadinessDuring } from './stopping-readiness.js';
 import { describeMissingCapabilities, notEnforcedReason, unenforcedSettings } from './unsupported.js';
 
 const terminationPathDefault = '/dev/termination-log';
@@ -45,6 +46,7 @@ export const failureRetryMs = 5 * dependencyRetryMs;
 
 export interface ContainerManagerDependencies {
   readonly world: World;
+  readonly log: Logger;
   readonly tracer?: Tracer;
   readonly runtime: ContainerRuntime;
   readonly probeClient?: ProbeClient;
@@ -73,6 +75,8 @@ interface ContainerContext extends PreparedPod {
   /** The kubelet's in-memory state for this container. */
   readonly containerState: ContainerSyncState;
 }
+
+type ProbeContext = Omit<ContainerContext, 'volumes'>;
 
 type ContainerAction = Exclude<PodAction, { readonly do: 'complete' }>;
 
@@ -125,6 +129,43 @@ export class ContainerManager {
         return waitMs > 0 ? waitMs : this.#startContainer(context, action.attempt, action.after);
       }
     }
+  }
+
+  /** Waits for `stopping`. Meanwhile, runs the pod's readiness probes and reports changed verdicts. */
+  probeWhileStopping(
+    { pod, podState, sandbox }: Omit<PreparedPod, 'volumes'>,
+    stopping: Promise<void>,
+  ): Promise<void> {
+    const { world, log, runtime, reporter } = this.#dependencies;
+    const containers = containersOf(pod).filter(({ readinessProbe }) => readinessProbe !== undefined);
+    if (containers.length === 0) return stopping;
+    const probe = async (onVerdictChange: () => void): Promise<number> => {
+      const delaysMs = (await runtime.ListContainers(sandbox.id)).flatMap((run) => {
+        const container = containers.find(({ name }) => name === run.name);
+        if (container === undefined || run.state !== 'CONTAINER_RUNNING') return [];
+        const containerState = podState.containers.get(run.name) ?? {};
+        podState.containers.set(run.name, containerState);
+        const context = { pod, podState, sandbox, container, containerState };
+        const outcome = this.#runProbes(context, run, onVerdictChange);
+        return outcome.failed === undefined ? outcome.waitMs : [];
+      });
+      return Math.min(...delaysMs);
+    };
+    const isPassing = ({ name }: Container): boolean =>
+      podState.containers.get(name)?.probeRun?.probeStates.get('readiness')?.counter.isPassing === true;
+    const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+    const readyStatuses = [...initContainerStatuses, ...containerStatuses].filter(({ ready }) => ready);
+    let reportedVerdicts = containers
+      .map(({ name }) => readyStatuses.some((status) => status.name === name))
+      .join();
+    const report = async (): Promise<void> => {
+      const verdicts = containers.map(isPassing).join();
+      if (verdicts === reportedVerdicts) return;
+      reportedVerdicts = '';
+      const retryMs = await reporter.reportWithoutBlocking(pod, podState, sandbox);
+      if (retryMs === Number.POSITIVE_INFINITY) reportedVerdicts = verdicts;
+    };
+    return trackReadinessDuring(stopping, { world, log, probe, report });
   }
 
   async #checkRunning(context: ContainerContext, run: ContainerStatus): Promise<number> {
@@ -190,7 +231,7 @@ export class ContainerManager {
     if (resizeAction === 'restart') {
       this.#recordEvent(context, 'Normal', 'Killing', `Container ${container.name} resize requires restart`);
       await reporter.report(pod, podState, sandbox);
-      await stopper.stop(pod, run, sandbox, graceMsOf(pod));
+      await this.probeWhileStopping(context, stopper.stop(pod, run, sandbox, graceMsOf(pod)));
       return false;
     }
     try {
@@ -370,24 +411,9 @@ export class ContainerManager {
    * failed. Returns the delay until the next check.
    */
   async #evaluateProbes(context: ContainerContext, run: ContainerStatus): Promise<number> {
-    const { queue, stopper } = this.#dependencies;
-    const { pod, container, containerState, sandbox } = context;
-    if (containerState.probeRun?.id !== run.id)
-      containerState.probeRun = { id: run.id, probeStates: new Map() };
-    containerState.lastProbeTimesMs ??= new Map();
-    const dependencies = {
-      ...this.#dependencies,
-      lastAttemptTimesMs: containerState.lastProbeTimesMs,
-      onFailure: (message: string) => this.#recordEvent(context, 'Warning', 'Unhealthy', message),
-      span: () => this.#startSpan('probe', context),
-      onVerdictChange: (trace?: Traceparent) =>
-        queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`, trace),
-    };
-    const outcome = runProbes(
-      dependencies,
-      { container, containerId: run.id, podIp: sandbox.ip },
-      containerState.probeRun,
-    );
+    const { stopper } = this.#dependencies;
+    const { pod, container, sandbox } = context;
+    const outcome = this.#runProbes(context, run);
     if (outcome.failed === undefined) return outcome.waitMs;
     const killMessage = `Container ${container.name} failed ${outcome.failed} probe, will be restarted`;
     this.#recordEvent(context, 'Normal', 'Killing', killMessage);
@@ -395,16 +421,38 @@ export class ContainerManager {
     // A probe may have its own grace period (KEP-2238), which applies when the pod is not being deleted.
     const probeGraceSeconds = outcome.probe.terminationGracePeriodSeconds;
     const graceMs = probeGraceSeconds === undefined ? graceMsOf(pod) : probeGraceSeconds * 1000;
-    await stopper.stop(pod, run, sandbox, graceMs);
+    await this.probeWhileStopping(context, stopper.stop(pod, run, sandbox, graceMs));
     return 0;
   }
 
-  #startSpan(name: string, { pod, container, podState }: ContainerContext): Span | undefined {
+  /** With `onReadinessChange`, runs only the readiness probe. */
+  #runProbes(context: ProbeContext, run: ContainerStatus, onReadinessChange?: () => void): ProbeOutcome {
+    const { pod, container, containerState, sandbox } = context;
+    if (containerState.probeRun?.id !== run.id)
+      containerState.probeRun = { id: run.id, probeStates: new Map() };
+    containerState.lastProbeTimesMs ??= new Map();
+    const enqueue = (trace?: Traceparent) =>
+      this.#dependencies.queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`, trace);
+    const dependencies = {
+      ...this.#dependencies,
+      lastAttemptTimesMs: containerState.lastProbeTimesMs,
+      onFailure: (message: string) => this.#recordEvent(context, 'Warning', 'Unhealthy', message),
+      span: () => this.#startSpan('probe', context),
+      onVerdictChange: (trace?: Traceparent) => {
+        enqueue(trace);
+        onReadinessChange?.();
+      },
+    };
+    const target = { container, containerId: run.id, podIp: sandbox.ip };
+    return runProbes(dependencies, target, containerState.probeRun, onReadinessChange && 'readiness');
+  }
+
+  #startSpan(name: string, { pod, container, podState }: ProbeContext): Span | undefined {
     return startPodSpan(this.#dependencies.tracer, name, pod, container.name, podState.trace);
   }
 
   #recordEvent(
-    { pod, container }: ContainerContext,
+    { pod, container }: ProbeContext,
     type: 'Normal' | 'Warning',
     reason: string,
     message: string,

@@ -92,6 +92,7 @@ t.test('one pod is evicted per check, until enough memory is free', async (t) =>
       signal === 'memory.available' ? (evictedNames.length < 2 ? 0 : 200 * mebibyte) : undefined,
     getCandidates: async () =>
       runningCandidates.filter(({ pod }) => !evictedNames.includes(pod.metadata.name)),
+    measureDiskBytes: async () => 0,
     evict: (pod) => void evictedNames.push(pod.metadata.name),
   });
   manager.start();
@@ -121,4 +122,23 @@ t.test('terminated and terminating pods are not candidates', async (t) => {
     }),
     0,
   );
+});
+
+t.test('disk pressure evicts the pod that uses the most disk space, not the most memory', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('node-1');
+  const evictedNames: string[] = [];
+  const manager = new EvictionManager({
+    world,
+    log: silentTelemetry(world, 'kubelet', 'node-1').log,
+    thresholds: parseThresholds('nodefs.available<1Mi'),
+    readAvailableBytes: async () => 0,
+    getCandidates: async () => [createCandidate('cache', 900), createCandidate('logger', 1)],
+    measureDiskBytes: async ({ metadata }) => (metadata.name === 'logger' ? mebibyte : 1),
+    evict: (pod) => void evictedNames.push(pod.metadata.name),
+  });
+  manager.start();
+  await simulation.run({ untilMs: 15_000 });
+  manager.stop();
+  t.strictSame(evictedNames, ['logger']);
 });

@@ -1,4 +1,4 @@
-import { type Pod, quantityValue } from '@kubelab/api';
+import { type Pod, podResources, quantityValue } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { isCritical } from '../pod/admission/priority.js';
@@ -51,20 +51,34 @@ export function listCandidates(pods: readonly Pod[], usages: readonly PodUsage[]
   });
 }
 
-const memoryRequestOf = (pod: Pod) =>
-  (pod.spec?.containers ?? []).reduce(
-    (sum, container) => sum + quantityValue(container.resources?.requests?.memory),
-    0,
+const requestOf = ({ spec }: Pod, resource: string): number =>
+  quantityValue(spec && podResources(spec, 'requests')[resource]);
+
+export function rankForMemory(candidates: readonly Candidate[]): Candidate[] {
+  return rank(
+    candidates,
+    ({ pod, usage }) => totalUsage(usage.containers).memoryBytes - requestOf(pod, 'memory'),
   );
-const memoryUsageOf = ({ usage }: Candidate) => totalUsage(usage.containers).memoryBytes;
+}
+
+async function rankForDisk(
+  candidates: readonly Candidate[],
+  measureDiskBytes: EvictionDependencies['measureDiskBytes'],
+): Promise<Candidate[]> {
+  const bytesByPod = new Map<Pod, number>();
+  for (const { pod } of candidates) bytesByPod.set(pod, await measureDiskBytes(pod));
+  return rank(candidates, ({ pod }) => (bytesByPod.get(pod) ?? 0) - requestOf(pod, 'ephemeral-storage'));
+}
 
 /**
- * Sorts pods in the order in which they are evicted for memory: pods that use more than they requested come
- * first, then lower priority, then the larger excess over the request
+ * Sorts pods in the order in which they are evicted: pods that use more than they requested come first, then
+ * lower priority, then the larger excess over the request
  * (https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/).
  */
-export function rankForMemory(candidates: readonly Candidate[]): Candidate[] {
-  const excessBytesOf = (candidate: Candidate) => memoryUsageOf(candidate) - memoryRequestOf(candidate.pod);
+function rank(
+  candidates: readonly Candidate[],
+  excessBytesOf: (candidate: Candidate) => number,
+): Candidate[] {
   const priorityOf = ({ pod }: Candidate) => pod.spec?.priority ?? 0;
   return candidates
     .filter(({ pod }) => !isCritical(pod))
@@ -111,6 +125,8 @@ export interface EvictionDependencies {
   readonly readAvailableBytes: (signal: Signal) => Promise<number | undefined>;
   /** The pods that run on this node. */
   readonly getCandidates: () => Promise<readonly Candidate[]>;
+  /** Returns the ephemeral storage that the pod uses. */
+  readonly measureDiskBytes: (pod: Pod) => Promise<number>;
   readonly evict: (pod: Pod, message: string, signal: Signal) => void;
 }
 
@@ -139,13 +155,17 @@ export class EvictionManager {
   async #checkThresholds(): Promise<void> {
     if (this.#isChecking) return;
     this.#isChecking = true;
-    const { thresholds, readAvailableBytes, getCandidates, evict, log } = this.#dependencies;
+    const { thresholds, readAvailableBytes, getCandidates, measureDiskBytes, evict, log } =
+      this.#dependencies;
     try {
       for (const threshold of thresholds) {
         const availableBytes = await readAvailableBytes(threshold.signal);
         if (availableBytes === undefined || availableBytes >= threshold.bytes) continue;
-        // The memory ranking is used for disk pressure too.
-        const [victim] = rankForMemory(await getCandidates());
+        const candidates = await getCandidates();
+        const [victim] =
+          threshold.signal === 'memory.available'
+            ? rankForMemory(candidates)
+            : await rankForDisk(candidates, measureDiskBytes);
         if (victim === undefined) return;
         const message = evictionMessage(threshold, availableBytes, victim);
         log.warn({ pod: victim.pod.metadata.name, message }, 'a pod is evicted');

@@ -109,7 +109,7 @@ async function measureLocalStorage(
 }
 
 function createEvictionManager(dependencies: HousekeepingDependencies): EvictionManager {
-  const { world, log, thresholds, dataDirectory, podSyncLoop, stats, metrics } = dependencies;
+  const { world, log, thresholds, dataDirectory, podSyncLoop, stats, metrics, runtime } = dependencies;
   return new EvictionManager({
     world,
     log,
@@ -119,6 +119,7 @@ function createEvictionManager(dependencies: HousekeepingDependencies): Eviction
         ? readMachineUsage().availableMemoryBytes
         : readFreeDiskBytes(world, dataDirectory),
     getCandidates: async () => listCandidates(podSyncLoop.pods(), (await stats.snapshot()).pods),
+    measureDiskBytes: async (pod) => (await measureLocalStorage(world, runtime, pod)).totalBytes,
     evict: (pod, message, signal) => {
       metrics.evictions.add({ eviction_signal: signal });
       podSyncLoop.manager.evict(pod, message);

@@ -381,6 +381,8 @@ export interface InteractiveProcess {
    * signal terminated has exit code 128 + signal.
    */
   readonly exited: Promise<ExitStatus>;
+  /** In a terminal, the command has a pid and a process group that differ from `pid`. */
+  readonly terminalPid?: Promise<number | undefined>;
   /** Can be iterated once. Ends when every process that holds the pipe has exited, or after release(). */
   readonly stdout: AsyncIterable<Uint8Array>;
   readonly stderr: AsyncIterable<Uint8Array>;
@@ -426,7 +428,11 @@ export interface Processes {
   /**
    * Returns a reference that stays valid across restarts of the caller; undefined if no such process exists.
    */
-  referenceOf(pid: number): Promise<ProcessReference | undefined>;
+  /**
+   * Returns undefined if the process does not exist. With `group`, also finds a process group whose leader
+   * has exited.
+   */
+  referenceOf(pid: number, options?: { readonly group: boolean }): Promise<ProcessReference | undefined>;
   /** Whether that same process still runs, not a later one with its pid. Zombies count as exited. */
   isAlive(process: ProcessReference): Promise<boolean>;
   /** Signals that same process, or with `group` its whole process group; false if it has exited. */

@@ -265,6 +265,28 @@ t.test('a command returns although a background process keeps its output open', 
   t.match(caller.receivedText(channels.error), /Success/);
 });
 
+for (const tty of [false, true])
+  t.test(`a background process of exec lives as long as its container (tty: ${tty})`, async (t) => {
+    const [directory, api] = [freshDirectory(), new PodApi()];
+    const firstKubelet = await startKubelet(directory, api);
+    api.putPod(shellPod('daemon', 'sleep 60', { restartPolicy: 'Never' }));
+    await eventually('the pod is running', () => api.pod('daemon')?.status?.phase === 'Running');
+    const request = execRequest('daemon', ['sh', '-c', 'trap "" HUP; sleep 50 >/dev/null 2>&1 & echo $!']);
+    const { caller, handlerDone } = openStream(firstKubelet, 'kubelet.exec', { ...request, tty });
+    await handlerDone;
+    await firstKubelet.stop();
+    const kubelet = await startKubelet(directory, api);
+    t.teardown(() => kubelet.destroy());
+    await kubelet.runtime.ListContainerStats();
+    const daemon = await world.processes.referenceOf(Number(caller.receivedText(channels.stdout)));
+    const isAlive = async () => daemon !== undefined && (await world.processes.isAlive(daemon));
+    t.ok(await isAlive(), 'it survives the session and a kubelet restart');
+    const [container] = await kubelet.runtime.ListContainers();
+    await kubelet.runtime.StopContainer(container?.id ?? '', 0);
+    for (let attempt = 0; attempt < 100 && (await isAlive()); attempt += 1) await world.timers.sleep(20);
+    t.notOk(await isAlive());
+  });
+
 t.test('attach streams only new output, and forwards input', async (t) => {
   const script = 'echo before; while read line; do echo "got $line"; done; echo end of input >&2; exit 3';
   const kubelet = await startWithPod(

@@ -75,6 +75,7 @@ function createProcessHandle(
   };
   return {
     pid,
+    terminalPid: report.then((terminalInfo) => terminalInfo?.pid),
     exited,
     stdout: readOutput(stdout),
     stderr: readOutput(stderr),

@@ -13,7 +13,7 @@ import type {
 import { startInteractive } from './interactive.adapter.js';
 
 /** Signals a process, or with `toGroup` the process group that it leads; false if it does not exist. */
-function sendSignal(pid: number, signal: Signal, toGroup: boolean): boolean {
+function sendSignal(pid: number, signal: Signal | 0, toGroup: boolean): boolean {
   try {
     return process.kill(toGroup ? -pid : pid, signal);
   } catch {
@@ -168,9 +168,11 @@ export const realProcesses: Processes = {
   spawn: spawnChild,
   run: runToCompletion,
   spawnInteractive: startInteractive,
-  referenceOf: async (pid) => {
+  referenceOf: async (pid, options) => {
     const stat = await readProcessStat(pid);
-    return stat === undefined ? undefined : { pid, startToken: stat.startToken };
+    if (stat !== undefined) return { pid, startToken: stat.startToken };
+    if (options?.group !== true || !sendSignal(pid, 0, true)) return undefined;
+    return { pid, startToken: `${process.platform === 'linux' ? await readBootId() : ''}/exited` };
   },
   isAlive,
   signal: async (reference, signal, options) => {

@@ -298,7 +298,7 @@ export interface CommandStreams {
   write(data: Uint8Array): Promise<void>;
   endInput(): void;
   resize(size: TerminalSize): Promise<void>;
-  /** Kills a command that Exec started, or detaches from a container. Idempotent. */
+  /** Kills a command that Exec started if it still runs, or detaches from a container. Idempotent. */
   close(): void;
 }
 

@@ -115,7 +115,7 @@ export class NamespaceRuntime implements ContainerRuntime {
         // The previous kubelet exited while starting this container, so the container is killed and started
         // again.
         if (startedAtMs === 0) await killRecordedProcesses(world, directory);
-        await killExecs(world, directory, 'SIGTERM');
+        await killExecs(world, directory, 'SIGTERM', { keepsBackground: true });
         await world.disk.remove(`${directory}/${commandsFolder}`);
       },
     });

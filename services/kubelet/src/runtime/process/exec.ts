@@ -1,4 +1,11 @@
-import { DiskError, type ExitStatus, type ProcessReference, type Signal, type World } from '@kubelab/world';
+import {
+  DiskError,
+  type ExitStatus,
+  type InteractiveProcess,
+  type ProcessReference,
+  type Signal,
+  type World,
+} from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import { type CommandStreams, type ContainerConfig, type ExecResult, RuntimeError } from '../cri.js';
 import { readRecord, writeRecord } from './files.js';
@@ -17,6 +24,12 @@ const signalNumbers: Readonly<Record<string, number>> = {
   SIGPIPE: 13,
   SIGTERM: 15,
 };
+
+/** The process group of a command, as stored in `execs/`. */
+interface ExecRecord extends ProcessReference {
+  /** The command has exited, and left processes in the background. */
+  readonly isBackground?: true;
+}
 
 /**
  * Returns 128 + the signal's number if a signal terminated the process, like shells and container runtimes.
@@ -93,10 +106,8 @@ export async function startExec(
   const recordPath = `${directory}/execs/${child.pid}`;
   const reference = await world.processes.referenceOf(child.pid);
   try {
-    if (reference !== undefined) {
-      await world.disk.makeDirectory(`${directory}/execs`);
-      await writeRecord(world, recordPath, reference);
-    }
+    await world.disk.makeDirectory(`${directory}/execs`);
+    if (reference !== undefined) await writeRecord(world, recordPath, reference);
   } catch (error) {
     child.kill(killSignal);
     throw error;
@@ -104,6 +115,7 @@ export async function startExec(
   let hasExited = false;
   const exited = child.exited.then(async (status) => {
     hasExited = true;
+    await recordBackgroundProcesses(world, directory, child);
     try {
       if (reference !== undefined) await world.disk.remove(recordPath);
     } catch (error) {
@@ -120,35 +132,59 @@ export async function startExec(
     endInput: () => child.endInput(),
     resize: (size) => child.resize(size),
     close: () => {
-      // If the command has already exited, signal the rest of its process group only if the signal is
-      // SIGKILL.
-      if (!hasExited || killSignal === 'SIGKILL') child.kill(killSignal);
+      if (!hasExited) child.kill(killSignal);
       child.release();
     },
   };
 }
 
-/** Returns the pids of the commands that run in a container. They are not descendants of its shim. */
+/** Records the processes that an exited command left behind, so that they are killed with the container. */
+async function recordBackgroundProcesses(
+  world: World,
+  directory: string,
+  child: InteractiveProcess,
+): Promise<void> {
+  const group = await world.processes.referenceOf((await child.terminalPid) ?? child.pid, { group: true });
+  if (group === undefined) return;
+  const record: ExecRecord = { isBackground: true, ...group };
+  try {
+    await writeRecord(world, `${directory}/execs/${group.pid}-background`, record);
+  } catch (error) {
+    // Without a record, the processes would outlive their container.
+    child.kill('SIGKILL');
+    if (!(error instanceof DiskError)) throw error;
+  }
+}
+
+/**
+ * Returns the session ids of the commands that have processes in a container. They are not descendants of its
+ * shim. Forgets background processes that have exited, because their id can be reused.
+ */
 export async function listExecPids(world: World, directory: string): Promise<number[]> {
   const folder = `${directory}/execs`;
   const pids: number[] = [];
   for (const name of (await world.disk.exists(folder)) ? await world.disk.list(folder) : []) {
-    const reference = await readRecord<ProcessReference>(world, `${folder}/${name}`);
-    if (reference !== undefined && (await world.processes.isAlive(reference))) pids.push(reference.pid);
+    const reference = await readRecord<ExecRecord>(world, `${folder}/${name}`);
+    if (reference === undefined) continue;
+    const group = await world.processes.referenceOf(reference.pid, { group: true });
+    if (group?.startToken === reference.startToken) pids.push(reference.pid);
+    else if (reference.isBackground) await world.disk.remove(`${folder}/${name}`);
   }
   return pids;
 }
 
-/** Kills the commands that were started in a container, after the container itself has exited. */
+/** Kills the commands that were started in a container, and by default their background processes. */
 export async function killExecs(
   world: World,
   directory: string,
   killSignal: Signal = 'SIGKILL',
+  { keepsBackground = false }: { readonly keepsBackground?: boolean } = {},
 ): Promise<void> {
   const folder = `${directory}/execs`;
   if (!(await world.disk.exists(folder))) return;
   for (const name of await world.disk.list(folder)) {
-    const reference = await readRecord<ProcessReference>(world, `${folder}/${name}`);
+    const reference = await readRecord<ExecRecord>(world, `${folder}/${name}`);
+    if (keepsBackground && reference?.isBackground) continue;
     if (reference !== undefined) await world.processes.signal(reference, killSignal, { group: true });
     await world.disk.remove(`${folder}/${name}`);
   }

@@ -119,7 +119,7 @@ export class ProcessRuntime implements ContainerRuntime {
           startedAtMs === 0 ? await readRecordedProcess(world, `${directory}/shim`) : undefined;
         if (strayShim !== undefined) await world.processes.signal(strayShim, 'SIGKILL', { group: true });
         // Kill the exec commands, whose clients were connected through the previous kubelet.
-        await killExecs(world, directory);
+        await killExecs(world, directory, 'SIGKILL', { keepsBackground: true });
       },
     });
     return runtime;

@@ -69,22 +69,27 @@ export const processBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'a process that a command leaves in the background keeps running; a command that times out is killed',
-    unsupportedBy: { process: 'all processes of a command are killed when it exits' },
     run: async (node) => {
       const pod = createPod(node, 'background', { containers: [scriptContainer('exec sleep 60')] });
       await pod.untilReady();
-      // The durations 771 and 772 only identify the two processes in the output of ps.
-      const session = await pod.startExec(['sh', '-c', 'sleep 771 >/dev/null 2>&1 &']);
+      // Unique durations identify the two processes, because /proc may list those of other tests.
+      const [keptSeconds, killedSeconds] = [`771.${process.pid}`, `772.${process.pid}`];
+      const session = await pod.startExec(['sh', '-c', `sleep ${keptSeconds} >/dev/null 2>&1 &`]);
       assert.equal(await session.exited, 0);
       session.close();
       // containerd kills only the command's own process, not its process group.
       const slowExec = await node.kubelet.runtime.ExecSync(
         await pod.containerId(),
-        node.runtimeName === 'cri' ? ['sleep', '772'] : ['sh', '-c', 'sleep 772; :'],
+        node.runtimeName === 'cri' ? ['sleep', killedSeconds] : ['sh', '-c', `sleep ${killedSeconds}; :`],
         1_000,
       );
       assert.ok(slowExec.timedOut);
-      assert.match(await pod.exec('ps', '-eo', 'args'), /^(?![\s\S]*sleep 772)[\s\S]*sleep 771/);
+      const commands = await pod.exec(
+        'sh',
+        '-c',
+        "cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\\0' '\\n' | grep ^77",
+      );
+      assert.ok(commands.includes(keptSeconds) && !commands.includes(killedSeconds), commands);
     },
   },
   {

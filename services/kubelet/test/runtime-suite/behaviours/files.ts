@@ -101,10 +101,12 @@ export const fileBehaviours: readonly Behaviour[] = [
     name: 'emptyDir: shared by the pod’s containers, kept when they restart, deleted with the pod',
     run: async (node) => {
       const dataMount = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
+      // The first run exits, and the second run publishes the first run's file.
+      const writerScript = 'mv draft file && exec sleep 60; echo written >draft';
       const pod = createPod(node, 'empty-dir', {
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
-          { ...scriptContainer('echo written >file; exec sleep 60', dataMount), name: 'writer' },
+          { ...scriptContainer(writerScript, dataMount), name: 'writer' },
           scriptContainer('until [ -s file ]; do sleep 0.05; done; cat file; exec sleep 60', dataMount),
         ],
       });

@@ -132,8 +132,11 @@ export { compilePattern, estimateProgramSize } from './values/regex.js';
 export { type CronFields, parseCron, ScheduleError } from './values/schedule.js';
 export * from './version.js';
 export {
+  deletesVolumesAnnotation,
+  deleteVolumePrefix,
   inDefaultFolderAnnotation,
   isLocallyProvisioned,
+  isProvisionedFolder,
   localProvisioner,
   localVolumeFolder,
   powerLossAnnotation,

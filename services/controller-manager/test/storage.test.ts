@@ -1,4 +1,5 @@
 import {
+  nodeKind,
   type PersistentVolume,
   type PersistentVolumeClaim,
   type Pod,
@@ -132,6 +133,22 @@ t.test('the local provisioner creates a volume on a node, and deletes it with it
   await cluster.delete(persistentVolumeClaimKind, 'c');
   await cluster.waitUntil('gone', async () => (await cluster.list(persistentVolumeKind)).length === 0);
   t.strictSame(cluster.errors, []);
+});
+
+t.test('a volume on another machine is deleted by its node', async (t) => {
+  const cluster = await startCluster(t);
+  const annotations = { 'kubelab.dev/deletes-local-volumes': 'true' };
+  for (const name of ['node-1', 'node-2']) await cluster.patch(nodeKind, name, { metadata: { annotations } });
+  await cluster.create(storageClassKind, makeStorageClass('local'));
+  await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi', { storageClassName: 'local' }));
+  await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster)) === 'Bound');
+  const volume = (await getClaim(cluster)).spec?.volumeName;
+  await cluster.delete(persistentVolumeClaimKind, 'c');
+  await cluster.waitUntil('gone', async () => (await cluster.list(persistentVolumeKind)).length === 0);
+  const requests = (await cluster.list(nodeKind)).map(
+    ({ metadata }) => metadata.annotations?.[`delete-volume.kubelab.dev/${volume}`],
+  );
+  t.strictSame(requests.slice(0, 2), [`/volumes/${volume}`, undefined]);
 });
 
 t.test('WaitForFirstConsumer waits for the scheduler to choose the node', async (t) => {

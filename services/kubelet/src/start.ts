@@ -27,6 +27,7 @@ import { createImageService } from './image-service.js';
 import { createKubeletService } from './kubelet-service.js';
 import { watchOnce } from './log/watch.adapter.js';
 import { type Machine, readMachine } from './machine/machine.adapter.js';
+import { startVolumeDeleter } from './node/deleted-volumes.js';
 import { parseThresholds, type Threshold } from './node/eviction.js';
 import { capacityOf, Heartbeat } from './node/heartbeat.js';
 import { Housekeeping } from './node/housekeeping.js';
@@ -182,6 +183,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   await csi.start();
   housekeeping.start();
   podSyncLoop.start();
+  const volumeDeleter = startVolumeDeleter(commonOptions, heartbeat.nodeInformer);
   heartbeat.start();
   for (const reconciler of networkReconcilers) reconciler.start();
   stats.start();
@@ -194,6 +196,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
       metrics.shutdownStartTime.set({}, world.clock.nowMs() / 1000);
       await shutdown.run();
       heartbeat.stop();
+      volumeDeleter.stop();
       for (const reconciler of networkReconcilers) await reconciler.stop();
       stats.stop();
       housekeeping.stop();

@@ -31,3 +31,24 @@ export async function localVolumeFolder(
   const isInDefaultFolder = metadata.annotations?.[inDefaultFolderAnnotation] === 'true';
   return isInDefaultFolder && !(await disk.exists(specPath)) ? pathInDefaultFolder : specPath;
 }
+
+/** Set to `true` on a Node whose kubelet handles `deleteVolumePrefix`. */
+export const deletesVolumesAnnotation = 'kubelab.dev/deletes-local-volumes';
+
+/**
+ * The Node annotation PREFIX + VOLUME asks the kubelet to delete a volume's folder, whose path is the value.
+ * The provisioner sets it before it deletes the PV. The kubelet removes it when the data is gone, so a
+ * request outlasts a node failure.
+ */
+export const deleteVolumePrefix = 'delete-volume.kubelab.dev/';
+
+/** For safety, only a folder that has its PV's generated name, `pvc-UID`, may be deleted. */
+export function isProvisionedFolder({
+  name,
+  path,
+}: {
+  readonly name: string;
+  readonly path: string;
+}): boolean {
+  return /^pvc-[0-9a-f-]{36}$/.test(name) && path.endsWith(`/${name}`);
+}

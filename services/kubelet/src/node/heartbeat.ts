@@ -57,7 +57,7 @@ const shutdownDeadlineMs = 5_000;
  */
 export class Heartbeat {
   readonly #options: HeartbeatOptions;
-  readonly #nodeInformer: Informer<Node>;
+  readonly nodeInformer: Informer<Node>;
   #wakeUp = new AbortController();
   #isStopped = false;
   isRegistered = false;
@@ -67,8 +67,8 @@ export class Heartbeat {
     this.#options = options;
     const { client, world, log, nodeName } = options;
     const fieldSelector = `metadata.name=${nodeName}`;
-    this.#nodeInformer = new Informer<Node>(client, nodeKind, { world, log, fieldSelector });
-    this.#nodeInformer.addHandlers({
+    this.nodeInformer = new Informer<Node>(client, nodeKind, { world, log, fieldSelector });
+    this.nodeInformer.addHandlers({
       changed: (node) => {
         if (!this.#hasExpectedReadiness(node)) this.#wakeUp.abort();
       },
@@ -77,7 +77,7 @@ export class Heartbeat {
   }
 
   start(): void {
-    this.#nodeInformer.start();
+    this.nodeInformer.start();
     void this.#run();
   }
 
@@ -95,7 +95,7 @@ export class Heartbeat {
 
   stop(): void {
     this.#isStopped = true;
-    this.#nodeInformer.stop();
+    this.nodeInformer.stop();
     this.#wakeUp.abort();
   }
 
@@ -111,7 +111,7 @@ export class Heartbeat {
       this.#wakeUp = new AbortController();
       let delayMs = leaseRenewIntervalMs;
       try {
-        const node = this.#nodeInformer.get(this.#options.nodeName) ?? (await this.#getOrCreateNode());
+        const node = this.nodeInformer.get(this.#options.nodeName) ?? (await this.#getOrCreateNode());
         const nowMs = world.clock.monotonicMs();
         if (!this.#hasExpectedReadiness(node) || nowMs - statusReportedAtMs >= statusIntervalMs) {
           await this.#reportStatus(node);

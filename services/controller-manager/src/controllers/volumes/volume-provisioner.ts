@@ -2,7 +2,10 @@
 
 import {
   ApiError,
+  deletesVolumesAnnotation,
+  deleteVolumePrefix,
   inDefaultFolderAnnotation,
+  isProvisionedFolder,
   localProvisioner,
   localVolumeFolder,
   type Node,
@@ -14,6 +17,7 @@ import {
   type StorageClass,
 } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
+import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue } from '../../common/conditions.js';
 import type { ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
@@ -28,10 +32,7 @@ function chooseNode(context: ControllerContext, selectedNode: string | undefined
   const nodes = context.informer<Node>(nodeKind);
   if (selectedNode !== undefined) return nodes.get(selectedNode);
   const volumes = context.informer<PersistentVolume>(persistentVolumeKind).list();
-  const volumeCountOf = (node: Node) =>
-    volumes.filter((volume) =>
-      JSON.stringify(volume.spec?.nodeAffinity ?? '').includes(JSON.stringify(hostnameOf(node))),
-    ).length;
+  const volumeCountOf = (node: Node) => volumes.filter((volume) => isPinnedTo(volume, node)).length;
   const readyNodes = nodes
     .list()
     .filter((node) => isTrue(node.status?.conditions, 'Ready') && node.spec?.unschedulable !== true);
@@ -41,6 +42,9 @@ function chooseNode(context: ControllerContext, selectedNode: string | undefined
 }
 
 const hostnameOf = ({ metadata }: Node): string => metadata.labels?.[hostnameLabel] ?? metadata.name;
+
+const isPinnedTo = (volume: PersistentVolume, node: Node): boolean =>
+  JSON.stringify(volume.spec?.nodeAffinity ?? '').includes(JSON.stringify(hostnameOf(node)));
 
 function explainUnsupported({ spec }: PersistentVolumeClaim): string | undefined {
   if ((spec?.dataSource ?? spec?.dataSourceRef) !== undefined)
@@ -124,9 +128,8 @@ export async function provisionLocalVolume(
 }
 
 /**
- * Deletes the data of a released volume. For safety, only a directory with the PV's generated name,
- * `pvc-UID`, is deleted. This works only if the nodes share this machine (docs/reference/differences.md).
- * Returns an error message if the directory has another name.
+ * Deletes the data of a released volume. If the folder is not on this machine, asks the volume's nodes to
+ * delete it. Returns an error message if the provisioner did not create the folder.
  */
 export async function removeVolumeData(
   context: ControllerContext,
@@ -134,8 +137,19 @@ export async function removeVolumeData(
 ): Promise<string | undefined> {
   const { name } = volume.metadata;
   const path = await localVolumeFolder(volume, context.options.localVolumeDir, context.world.disk);
-  if (!/^pvc-[0-9a-f-]{36}$/.test(name) || !path.endsWith(`/${name}`))
-    return `the folder ${path} is not one of ${localProvisioner}`;
-  await context.world.disk.remove(path);
+  if (!isProvisionedFolder({ name, path }))
+    return `the folder ${path} was not deleted, because ${localProvisioner} did not create it`;
+  if (await context.world.disk.exists(path)) {
+    await context.world.disk.remove(path);
+    return undefined;
+  }
+  const patch = { metadata: { annotations: { [`${deleteVolumePrefix}${name}`]: path } } };
+  for (const node of context.informer<Node>(nodeKind).list()) {
+    const mayHoldData = volume.spec?.nodeAffinity === undefined || isPinnedTo(volume, node);
+    if (mayHoldData && node.metadata.annotations?.[deletesVolumesAnnotation] === 'true')
+      await ignoringNotFound(
+        context.client.for(nodeKind).patch({ name: node.metadata.name }, 'merge', patch),
+      );
+  }
   return undefined;
 }

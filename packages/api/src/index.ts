@@ -100,6 +100,7 @@ export {
   serviceFamilyErrors,
 } from './validate/network/service-addresses.js';
 export { appArmorPrefix, profileFromAnnotation } from './validate/pod/annotations.js';
+export { isExtendedResource } from './validate/resources.js';
 export { generatedJobLabels } from './validate/workloads/job.js';
 export { type ConditionLike, conditionPatch, withCondition } from './values/conditions.js';
 export {

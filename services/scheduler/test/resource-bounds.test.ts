@@ -82,17 +82,17 @@ t.test('a pod without requests needs only a free pod slot', async (t) => {
   );
 });
 
-t.test('resources are ignored by name or by group', async (t) => {
+t.test('only extended resources are ignored, by name or by group', async (t) => {
   const config = pluginConfigText(fitPlugin, {
-    ignoredResources: ['a.io/x'],
-    ignoredResourceGroups: ['b.io'],
+    ignoredResources: ['a.io/x', 'hugepages-2Mi'],
+    ignoredResourceGroups: ['b.io', 'kubernetes.io'],
   });
   const testCluster = createCluster({ config, nodes: [node('a')] });
   t.strictSame(
-    ['a.io/x', 'a.io/y', 'b.io/y'].map((name) =>
+    ['a.io/x', 'a.io/y', 'b.io/y', 'hugepages-2Mi', 'kubernetes.io/x'].map((name) =>
       joinedFeasibleNodeNames(testCluster, podWithRequests({ [name]: '1' })),
     ),
-    ['a', '', 'a'],
+    ['a', '', 'a', '', ''],
   );
 });
 

@@ -37,7 +37,7 @@ export function isNativeResource(name: string): boolean {
 }
 
 /** Resources of device plugins, such as `example.com/gpu`. */
-function isExtendedResource(name: string): boolean {
+export function isExtendedResource(name: string): boolean {
   return (
     !isNativeResource(name) &&
     !name.startsWith('requests.') &&

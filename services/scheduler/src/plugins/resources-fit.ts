@@ -1,3 +1,4 @@
+import { isExtendedResource } from '@kubelab/api';
 import { type Amounts, amountOf, nodeAmounts, requestsNothing } from '../framework/amounts.js';
 import type { Plugin, PreFilterResult } from '../framework/contract.js';
 import type { NodeInfo } from '../framework/node-info.js';
@@ -111,8 +112,9 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
   const ignoredResources = new Set(args.ignoredResources ?? []);
   const ignoredGroups = new Set(args.ignoredResourceGroups ?? []);
   const isIgnored = (resource: string) =>
-    ignoredResources.has(resource) ||
-    (ignoredGroups.size > 0 && ignoredGroups.has(resource.split('/', 1)[0] ?? ''));
+    (ignoredResources.has(resource) ||
+      (ignoredGroups.size > 0 && ignoredGroups.has(resource.split('/', 1)[0] ?? ''))) &&
+    isExtendedResource(resource);
   const strategy = args.scoringStrategy ?? { type: 'LeastAllocated' };
   const scoredResources = strategy.resources ?? defaultResources;
   const scoreUsages = createScorer(strategy);

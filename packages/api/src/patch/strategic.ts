@@ -18,6 +18,13 @@ export function strategicMergePatch(typeName: string, target: unknown, patch: un
 const setOrderPrefix = '$setElementOrder/';
 const deleteFromListPrefix = '$deleteFromPrimitiveList/';
 
+/** Other keys that begin with a dollar sign, such as `$ref`, are data. */
+const isDirectiveKey = (key: string): boolean =>
+  key === '$patch' ||
+  key === '$retainKeys' ||
+  key.startsWith(setOrderPrefix) ||
+  key.startsWith(deleteFromListPrefix);
+
 function mergeObject(typeName: string | undefined, target: JsonObject, patch: JsonObject): JsonObject {
   const directive = directiveOf(patch);
   if (directive === 'delete') return {};
@@ -32,7 +39,7 @@ function mergeObject(typeName: string | undefined, target: JsonObject, patch: Js
     if (key === '__proto__') continue;
     if (key.startsWith(deleteFromListPrefix))
       removeFromList(result, key.slice(deleteFromListPrefix.length), value);
-    if (key.startsWith('$')) continue;
+    if (isDirectiveKey(key)) continue;
     const isNew = result[key] === undefined && orderOf(patch, key) === undefined;
     if (value === null || (isNew && hasDirective(value))) delete result[key];
     else if (isNew) result[key] = asNewValue(value);
@@ -64,7 +71,7 @@ function retainedKeys(patch: JsonObject): ReadonlySet<string> | undefined {
   if (!isStringArray(keys)) throw statusErrors.badRequest('invalid patch format of retainKeys');
   const keysToRetain = new Set(keys);
   const unlistedFields = Object.entries(patch).filter(
-    ([key, value]) => !key.startsWith('$') && value !== null && !keysToRetain.has(key),
+    ([key, value]) => !isDirectiveKey(key) && value !== null && !keysToRetain.has(key),
   );
   if (unlistedFields.length > 0) throw statusErrors.badRequest('invalid patch format of retainKeys');
   return keysToRetain;
@@ -238,13 +245,13 @@ function asNewValue(value: unknown): unknown {
   if (Array.isArray(value)) return value.filter((item) => !hasDirective(item)).map(asNewValue);
   if (!isObject(value)) return value;
   const entries = Object.entries(value).filter(
-    ([key, item]) => !/^(\$|__proto__$)/.test(key) && item !== null && !hasDirective(item),
+    ([key, item]) => key !== '__proto__' && !isDirectiveKey(key) && item !== null && !hasDirective(item),
   );
   return Object.fromEntries(entries.map(([key, item]) => [key, asNewValue(item)]));
 }
 
 function withoutDirectives(value: JsonObject): JsonObject {
-  const entries = Object.entries(value).filter(([key, item]) => !key.startsWith('$') && item !== null);
+  const entries = Object.entries(value).filter(([key, item]) => !isDirectiveKey(key) && item !== null);
   return Object.fromEntries(
     entries.map(([key, item]) => [
       key,

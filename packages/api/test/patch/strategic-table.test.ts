@@ -413,3 +413,13 @@ for (const row of rows) {
     t.strictSame(row.target, snapshot, 'the target is unchanged');
   });
 }
+
+t.test('a key with a dollar sign is kept unless it is a directive', async (t) => {
+  const parameters = { $ref: 'a' };
+  const apply = (target: object, patch: object) =>
+    strategicMergePatch(schemaOf('storageclasses'), target, patch);
+  t.strictSame(apply({}, { parameters }), { parameters });
+  t.strictSame(apply({ parameters: {} }, { parameters }), { parameters });
+  t.strictSame(apply({}, { $patch: 'replace', parameters }), { parameters });
+  t.strictSame(apply({ parameters }, { parameters: { $ref: null } }), { parameters: {} });
+});

@@ -166,7 +166,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#reads = new PendingReads(world, this.#raft);
     this.#transfer = new PendingTransfer(world, this.#raft);
     this.#compressor = new LogCompressor(world.clock, this.#raft.log);
-    this.#spans = new RaftSpans(options.telemetry.tracer, world);
+    this.#spans = new RaftSpans(options.telemetry.tracer, world, this.#raft.log.lastIndex);
     const { telemetry, nameOf = String } = options;
     const electionTimeoutMs = () => this.#timeouts.electionTimeoutMs;
     this.#electionSteps = new ElectionSteps({

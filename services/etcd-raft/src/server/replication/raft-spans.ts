@@ -18,8 +18,11 @@ export class RaftSpans {
   readonly #tracer: Tracer;
   readonly #clock: World['clock'];
   readonly #syncedAtMsByIndex = new Map<number, number>();
+  /** Entries up to this index were appended before a restart. Replaying them must not add to old traces. */
+  #recoveredIndex: number;
 
-  constructor(tracer: Tracer, world: Pick<World, 'clock'>) {
+  constructor(tracer: Tracer, world: Pick<World, 'clock'>, recoveredIndex: number) {
+    this.#recoveredIndex = recoveredIndex;
     this.#tracer = tracer;
     this.#clock = world.clock;
   }
@@ -29,6 +32,8 @@ export class RaftSpans {
    * entry is sampled.
    */
   startAppend(entries: readonly Entry[], role: string): (() => void) | undefined {
+    // A new leader can overwrite recovered entries.
+    if (entries[0] !== undefined) this.#recoveredIndex = Math.min(this.#recoveredIndex, entries[0].index - 1);
     const sampledEntries = this.#findSampled(entries);
     if (sampledEntries === undefined) return undefined;
     const startedAtMs = this.#clock.monotonicMs();
@@ -60,8 +65,7 @@ export class RaftSpans {
     const nowMs = this.#clock.monotonicMs();
     for (const { trace, index, term } of sampledEntries) {
       const attributes = { 'raft.index': index, 'raft.term': term };
-      // Without a recorded time of the fsync, as after a restart or beyond `trackedEntriesMax`, the span is
-      // empty.
+      // Without a recorded time of the fsync, as beyond `trackedEntriesMax`, the span is empty.
       this.#tracer.record('raft commit', trace, this.#syncedAtMsByIndex.get(index) ?? nowMs, attributes);
       this.#syncedAtMsByIndex.delete(index);
     }
@@ -74,7 +78,7 @@ export class RaftSpans {
   #findSampled(entries: readonly Entry[]): SampledEntry[] | undefined {
     let sampledEntries: SampledEntry[] | undefined;
     for (const { index, term, type, data } of entries) {
-      const trace = type === 'normal' ? sampledTraceOf(data) : undefined;
+      const trace = type === 'normal' && index > this.#recoveredIndex ? sampledTraceOf(data) : undefined;
       if (trace === undefined) continue;
       sampledEntries ??= [];
       sampledEntries.push({ trace, index, term });

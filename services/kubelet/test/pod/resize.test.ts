@@ -161,3 +161,22 @@ t.test('requests and limits determine feasibility, cgroup values and the next re
     'compared by value',
   );
 });
+
+t.test('a memory limit is not lowered until the usage is below it', async (t) => {
+  const kubelet = virtualKubelet(nodeResources);
+  kubelet.addPod('web', specWithRequests('1', '128Mi'), { 'hollow.kubelab.dev/memory-usage': '100Mi' });
+  await kubelet.advanceTime(1_000);
+  kubelet.updatePod('web', specWithRequests('1', '64Mi'));
+  await kubelet.advanceTime(1_000);
+  t.match(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), {
+    reason: 'Error',
+    message: 'container "main" memory limit (67108864) below current usage (104857600)',
+  });
+  t.notOk(kubelet.runtime.calls.some((line) => line.includes(' update ')));
+  const stats = await kubelet.runtime.ListContainerStats();
+  kubelet.runtime.ListContainerStats = async () => stats.map((entry) => ({ ...entry, memoryBytes: 1 }));
+  await kubelet.advanceTime(10_000);
+  t.match(mainStatus(kubelet.pod('web')), { restartCount: 0, resources: { limits: { memory: '64Mi' } } });
+  t.equal(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), undefined);
+  kubelet.stop();
+});

@@ -36,6 +36,7 @@ import { ContainerSteps } from './container-steps.js';
 import { postStartTimeoutMs, runHook } from './hooks.js';
 import { dependencyRetryMs, ensureImages } from './image-puller.js';
 import { toLinuxContainerConfig } from './linux-config.js';
+import { checkMemoryDecrease } from './memory-decrease.js';
 import { shouldRestart } from './restart-policy.js';
 import type { PodStopper, PodStopperDependencies } from './stop.js';
 import { trackReadinessDuring } from './stopping-readiness.js';
@@ -235,6 +236,7 @@ export class ContainerManager {
       return false;
     }
     try {
+      await checkMemoryDecrease(runtime, context, run);
       const { resources, podResources } = toLinuxContainerConfig(pod, container);
       await runtime.UpdateContainerResources?.(run.id, resources, podResources);
       containerState.actuated = container.resources ?? {};

@@ -17,7 +17,12 @@ import { Admission, type AdmissionDependencies } from './admission/admission.js'
 import { Allocations } from './admission/resize.js';
 import { apiWaitMs } from './api-wait.js';
 import type { Backoff } from './containers/backoff.js';
-import { ContainerManager, failureRetryMs, type PreparedPod } from './containers/containers.js';
+import {
+  ContainerManager,
+  type ContainerManagerDependencies,
+  failureRetryMs,
+  type PreparedPod,
+} from './containers/containers.js';
 import { dependencyRetryMs } from './containers/image-puller.js';
 import { toLinuxSandboxConfig } from './containers/linux-config.js';
 import { currentRoundOf } from './containers/restart-all.js';
@@ -55,7 +60,8 @@ const hasDirectory = (sandbox: PodSandbox | undefined): sandbox is PodSandbox =>
   (sandbox?.directory ?? '') !== '';
 
 export interface PodManagerOptions
-  extends Pick<AdmissionDependencies, 'allocatable' | 'nodeName' | 'isShuttingDown'> {
+  extends Pick<AdmissionDependencies, 'allocatable' | 'nodeName' | 'isShuttingDown'>,
+    Pick<ContainerManagerDependencies, 'beforeStart'> {
   readonly world: World;
   readonly log: Logger;
   readonly tracer?: Tracer;

@@ -21,7 +21,7 @@ import type { PodDns } from './sources/dns.js';
 import type { Allocatable } from './sources/env.js';
 import { StaticPods } from './static/static-pods.js';
 import type { CsiVolumes } from './volumes/csi-contract.js';
-import { NodeLogs } from './volumes/node-logs.adapter.js';
+import { collectsLogs, createFirstLogFile, NodeLogs } from './volumes/node-logs.adapter.js';
 
 /**
  * A terminating pod occupies its worker for its grace period, so there are more
@@ -79,7 +79,7 @@ export class PodSyncLoop {
   readonly #staticPods: StaticPods;
   readonly #nodeLogs: NodeLogs | undefined;
   #containerStates = new Map<string, string>();
-  #isRelisting = false;
+  #runningRelist: Promise<void> | undefined;
   #hasRelisted = false;
   /** Time when each pod that does not run yet was first seen, by uid. */
   readonly #firstSeenAtMs = new Map<string, number>();
@@ -99,7 +99,13 @@ export class PodSyncLoop {
     const [pods, services, queue] = [this.#podInformer, this.#serviceInformer, this.#queue];
     const onChange = (key: string) => queue.add(key);
     this.#staticPods = new StaticPods({ ...options, directory: options.manifestDirectory, pods, onChange });
-    this.manager = new PodManager({ ...options, pods: this.#staticPods, services, queue });
+    this.manager = new PodManager({
+      ...options,
+      pods: this.#staticPods,
+      services,
+      queue,
+      beforeStart: (pod, id) => (this.#nodeLogs && collectsLogs(pod) ? this.#linkLogs(id) : undefined),
+    });
     // The status writes and events of the kubelet continue the trace of the write that caused them.
     this.#podInformer.addHandlers({
       changed: (pod, oldPod, trace) => {
@@ -185,9 +191,22 @@ export class PodSyncLoop {
    * Lists all containers and reconciles the pods whose containers changed, like the relist of Kubernetes'
    * pod lifecycle event generator.
    */
-  async #relist(): Promise<void> {
-    if (this.#isRelisting) return;
-    this.#isRelisting = true;
+  #relist(): Promise<void> {
+    this.#runningRelist ??= this.#compareContainers().finally(() => {
+      this.#runningRelist = undefined;
+    });
+    return this.#runningRelist;
+  }
+
+  /** Fills the node's /var/log, so that a log collector finds all logs, including its own, when it starts. */
+  async #linkLogs(containerId: string): Promise<void> {
+    const run = await this.#options.runtime.ContainerStatus(containerId);
+    if (run !== undefined) await createFirstLogFile(run.logPath);
+    await this.#runningRelist; // It may have missed the new container.
+    await this.#relist();
+  }
+
+  async #compareContainers(): Promise<void> {
     const { runtime, log, world, metrics } = this.#options;
     const startedAtMs = world.clock.monotonicMs();
     try {
@@ -214,8 +233,6 @@ export class PodSyncLoop {
       await this.#nodeLogs?.update(this.pods(), sandboxes, containers);
     } catch (error) {
       log.error({ error }, 'the check of the containers failed; will retry');
-    } finally {
-      this.#isRelisting = false;
     }
   }
 

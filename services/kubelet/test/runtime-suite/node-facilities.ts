@@ -78,6 +78,13 @@ export const nodeFacilities: readonly Behaviour[] = [
       const loggingPod = createTestPod(node, 'talker', {
         containers: [scriptContainer('echo collect me; exec sleep 300')],
       });
+      const volumeMounts = [{ name: 'logs', mountPath: '/var/log' }];
+      const earlyReader = createTestPod(node, 'early', {
+        restartPolicy: 'Never',
+        volumes: [{ name: 'logs', hostPath: { path: '/var/log' } }],
+        containers: [scriptContainer('ls /var/log/pods/default_early_*/main', { volumeMounts })],
+      });
+      assert.equal(await earlyReader.output(), '0.log\n', 'a container finds its own log when it starts');
       const logFiles = [
         '/host/pods/default_talker_uid-talker/main/0.log',
         '/var/log/pods/default_talker_*/main/0.log',

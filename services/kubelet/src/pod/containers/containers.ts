@@ -59,6 +59,8 @@ export interface ContainerManagerDependencies {
   readonly reporter: StatusReporter;
   readonly sources: (pod: Pod, podState: PodSyncState, sandbox: PodSandbox) => EnvSources;
   readonly recordEvent: PodStopperDependencies['recordEvent'];
+  /** Called between the creation of a container and its start. */
+  readonly beforeStart?: (pod: Pod, containerId: string) => Promise<void> | undefined;
   readonly runtimeHandlers?: readonly NodeRuntimeHandler[];
 }
 
@@ -285,6 +287,7 @@ export class ContainerManager {
           notEnforcedReason,
           `Container ${container.name} runs without ${unenforcedFeatures.join(', ')}`,
         );
+      await this.#dependencies.beforeStart?.(pod, id);
       containerState.startedAtMs = this.#dependencies.tracer?.nowMs();
       await pendingOperations.run(() => runtime.StartContainer(id));
       containerState.actuated = container.resources ?? {};

@@ -65,6 +65,12 @@ export async function withMachineLogs(mounts: readonly Mount[], sandbox: PodSand
   return allMounts;
 }
 
+/** Creates the file to which the log writer will append, so that it can be linked in advance. */
+export async function createFirstLogFile(logPath: string): Promise<void> {
+  await makeFolder(logPath);
+  await writeFile(`${logPath}/0`, '', { flag: 'a', mode: 0o600 });
+}
+
 /** Maintains the links in the node's /var/log while at least one pod mounts that folder. */
 export class NodeLogs {
   /**

@@ -2,11 +2,13 @@
  * Tests the commands in the chapters of docs/course, either in the terminal of the in-browser cluster (a tab)
  * or in a local shell.
  */
+
 import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import type { Test } from 'tap';
 import { type RunLine, readCourseFile } from './course.js';
 import { fetchHelmAndKubectl } from './foreign-clients.js';
 import { startLearnerShell } from './learner-shell.js';
+import { reportRetry } from './report-retry.js';
 
 /** The in-browser terminal shows this many lines below a command, at 1366 x 768. */
 const visibleLineCount = 9;
@@ -52,8 +54,10 @@ async function runChapterInShell(t: Test, runLine: RunLine, file: string): Promi
   for (const { line, comment } of readPageCommands(file, ['sh', 'bash']).flat().map(splitComment)) {
     let result = await runLine(line);
     const attempts = readOnlyCommand.test(line) ? attemptsMax : 1;
-    for (let attempt = 1; attempt < attempts && !hasExpectedResult(comment, result); attempt += 1)
+    for (let attempt = 1; attempt < attempts && !hasExpectedResult(comment, result); attempt += 1) {
+      reportRetry(line, attempt, result.output);
       result = await runLine(`sleep 1; ${line}`);
+    }
     if (!t.ok(hasExpectedResult(comment, result), line, result)) return;
   }
 }

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { blockDockerHub } from '@kubelab/registry/mock';
 import { createKubectl, defaultKubectl, type Kubectl } from './kubectl.js';
 import { untilSubnetIsFree } from './port-locks.js';
+import { reportRetry } from './report-retry.js';
 import { retryOnTimeout } from './retry-on-timeout.js';
 import {
   type BackgroundCommand,
@@ -129,12 +130,14 @@ export function testCluster(options: TestClusterOptions): TestCluster {
     );
   const kubelab = async (...args: readonly string[]) =>
     requireSuccess(['kubelab', ...args], await kubelabResult(...args));
-  const components = async (retries = unresponsiveRetries): Promise<ComponentState[]> => {
+  const components = async (retries = 0): Promise<ComponentState[]> => {
     // If the cluster is not ready, the command exits with 1, but still prints the state.
     const { stdout } = await kubelabResult('status', '-o', 'json');
     const status: { components: ComponentState[] } = JSON.parse(stdout);
-    const hasUnresponsive = status.components.some(({ state }) => state === 'unresponsive');
-    return hasUnresponsive && retries > 0 ? components(retries - 1) : status.components;
+    const unresponsive = status.components.find(({ state }) => state === 'unresponsive');
+    if (unresponsive === undefined || retries === unresponsiveRetries) return status.components;
+    reportRetry('kubelab status', retries + 1, `${unresponsive.name} is unresponsive`);
+    return components(retries + 1);
   };
   const findComponent = async (description: string, matches: (component: ComponentState) => boolean) => {
     const found = (await components()).find(matches);
@@ -178,7 +181,9 @@ export function testCluster(options: TestClusterOptions): TestCluster {
       await untilSubnetIsFree(options.port);
       const deadlineMs = performance.now() + portReleaseMs;
       let result = await start();
-      while (result.code !== 0 && portInUsePattern.test(result.stderr) && performance.now() < deadlineMs) {
+      for (let retry = 1; result.code !== 0 && portInUsePattern.test(result.stderr); retry += 1) {
+        if (performance.now() >= deadlineMs) break;
+        reportRetry('kubelab up', retry, result.stderr);
         await sleep(500);
         result = await start();
       }

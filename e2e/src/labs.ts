@@ -4,6 +4,7 @@ import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import type { Test } from 'tap';
 import type { TestCluster } from './cluster.js';
 import type { RunLine } from './course.js';
+import { reportRetry } from './report-retry.js';
 
 interface ScenarioEvent {
   readonly step?: number;
@@ -90,8 +91,10 @@ export async function stepThroughLab(t: Test, lab: SteppedLab, runLine: RunLine)
 export async function expectDocumentedResult(t: Test, runLine: RunLine, command: string): Promise<void> {
   const { line, comment } = splitComment(command);
   let result = await runLine(line);
-  for (let attempt = 1; attempt < attemptsMax && !hasExpectedResult(comment, result); attempt += 1)
+  for (let attempt = 1; attempt < attemptsMax && !hasExpectedResult(comment, result); attempt += 1) {
+    reportRetry(line, attempt, result.output);
     result = await runLine(`sleep 1; ${line}`);
+  }
   t.ok(hasExpectedResult(comment, result), command, result);
 }
 

@@ -1,6 +1,9 @@
+import { reportRetry } from './report-retry.js';
 import { type CommandResult, sleep } from './run.js';
 
 const retryTimeoutMs = 20_000;
+export const timeoutRetriesMax = 4;
+/** Doubles with each retry. */
 const retryDelayMs = 500;
 
 /** These commands only read recorded or current state, so they are safe to repeat. */
@@ -30,12 +33,14 @@ export async function retryOnTimeout(
   if (!readOnlyCommand.test(args.join(' ')) || args.some((arg) => liveFlags.includes(arg)))
     return runCommand();
   const deadlineMs = performance.now() + retryTimeoutMs;
-  for (;;) {
+  for (let retries = 0; ; retries += 1) {
     const result = await runCommand();
     // `kubelab why` reports timeouts on stdout. For other commands, only stderr counts, because their stdout
     // can quote timeouts from the cluster's history.
     const messages = args[0] === 'why' ? result.stdout + result.stderr : result.stderr;
-    if (!reportsTimeout(messages) || performance.now() > deadlineMs) return result;
-    await sleep(retryDelayMs);
+    if (!reportsTimeout(messages) || retries === timeoutRetriesMax || performance.now() > deadlineMs)
+      return result;
+    reportRetry(`kubelab ${args.join(' ')}`, retries + 1, messages);
+    await sleep(retryDelayMs * 2 ** retries);
   }
 }

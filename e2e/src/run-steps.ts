@@ -1,5 +1,6 @@
 import type { Test } from 'tap';
-import { reportsTimeout } from './retry-on-timeout.js';
+import { reportRetry } from './report-retry.js';
+import { reportsTimeout, timeoutRetriesMax } from './retry-on-timeout.js';
 import { type RunOptions, run, sleep } from './run.js';
 import type { Step } from './tours.js';
 
@@ -14,19 +15,21 @@ export async function runSteps(t: Test, steps: readonly Step[], options: RunOpti
   const envCommands: string[] = [];
   for (const { command, outputPattern, exitCode = 0, mayRetry } of steps) {
     const startedAtMs = performance.now();
-    for (;;) {
+    for (let retry = 1; ; retry += 1) {
       const script = [...envCommands, command].join('\n');
       const { code, stdout, stderr } = await run('sh', ['-c', script], {
         ...options,
         timeoutMs: stepTimeoutMs,
       });
       if (code === exitCode && outputPattern.test(stdout + stderr)) break;
-      const mayRepeat = mayRetry || (code !== 0 && reportsTimeout(stdout + stderr));
+      const mayRepeat =
+        mayRetry || (retry <= timeoutRetriesMax && code !== 0 && reportsTimeout(stdout + stderr));
       if (!mayRepeat || performance.now() - startedAtMs > retryTimeoutMs)
         throw new Error(
           `'${command}' ended with ${code}; expected ${exitCode} and ${outputPattern}:\n${stdout}${stderr}`,
         );
-      await sleep(1_000);
+      reportRetry(command, retry, stderr || stdout);
+      await sleep(mayRetry ? 1_000 : 1_000 * retry);
     }
     t.pass(`${command} (${((performance.now() - startedAtMs) / 1_000).toFixed(1)} s)`);
     if (/^(export|eval) /.test(command)) envCommands.push(command);

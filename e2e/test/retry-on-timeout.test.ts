@@ -20,6 +20,7 @@ async function countAttempts(commandLine: string, firstResult: Partial<CommandRe
 }
 
 t.test('only a read-only command that reports a timeout is repeated', async (t) => {
+  const writes = t.capture(process.stderr, 'write');
   t.equal(await countAttempts('incidents', { stderr: busyMessage }), 2);
   t.equal(await countAttempts('why web', { stdout: unresponsiveMessage }), 2);
   t.equal(await countAttempts('incidents', { stderr: downMessage }), 1);
@@ -27,4 +28,8 @@ t.test('only a read-only command that reports a timeout is repeated', async (t) 
   t.equal(await countAttempts('logs', { stdout: busyMessage }), 1);
   for (const commandLine of ['kill leader', 'trace apply -f web.yaml', 'trace --bodies'])
     t.equal(await countAttempts(commandLine, { stderr: busyMessage }), 1, commandLine);
+  t.strictSame(
+    writes.args().map(([line]) => String(line).split(':')[0]),
+    ['# RETRY 1 of kubelab incidents', '# RETRY 1 of kubelab why web'],
+  );
 });

@@ -125,6 +125,14 @@ t.test(
   },
 );
 
+t.test('the summary counts the retries of a passing file', async (t) => {
+  const folder = t.testdir({ 'test.mjs': "console.error('# RETRY 1 of a: slow');" });
+  t.match(await run(process.execPath, runnerArguments(folder, 'test.mjs')), {
+    code: 0,
+    stdout: /# Retries in \S+: 1\n# RETRY 1 of a: slow/,
+  });
+});
+
 t.test('a file that fails, or exits its shared process, does not fail the next one', async (t) => {
   const folder = t.testdir({
     'a.mjs': "import t from 'tap'; t.test('a', async (t) => { setInterval(() => {}, 1000); t.fail('a'); });",

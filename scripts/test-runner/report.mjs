@@ -4,6 +4,7 @@
 /** @import { FileResult } from './contract.js' */
 
 const slowestFilesMax = 15;
+const retryLinesMax = 10;
 const passingLine = /^\s*(ok \d+|1\.\.\d+|# Subtest|# time=|TAP version|$)/;
 
 /**
@@ -38,6 +39,12 @@ export function printSummary(results, tookMs) {
     console.log(`# Most CPU time, of ${sum('cpuSeconds').toFixed(0)} s in total:`);
     const slowest = results.toSorted((a, b) => b.cpuSeconds - a.cpuSeconds).slice(0, slowestFilesMax);
     for (const result of slowest) console.log(`#   ${result.file}: ${formatTimes(result)}`);
+  }
+  for (const { file, output } of results) {
+    // e2e/src/report-retry.ts prints these lines.
+    const retries = output.match(/# RETRY \d+ of .*/g) ?? [];
+    if (retries.length > 0)
+      console.log([`# Retries in ${file}: ${retries.length}`, ...retries.slice(0, retryLinesMax)].join('\n'));
   }
   const skips = results.flatMap((result) =>
     skipReasonsOf(result).map((reason) => ({ reason, file: result.file })),

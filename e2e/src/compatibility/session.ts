@@ -9,6 +9,7 @@ import { blockDockerHub } from '@kubelab/registry/mock';
 import { WebSocket } from 'ws';
 import { type TestCluster, testCluster } from '../cluster.js';
 import { untilSubnetIsFree } from '../port-locks.js';
+import { reportRetry } from '../report-retry.js';
 import { run, sleep } from '../run.js';
 import type { CompatibilityCall } from './calls.js';
 import { findLostFacts, fixturesFolder, jsonFacts } from './facts.js';
@@ -60,7 +61,7 @@ export async function withSession<T>(checkout: string, action: (session: Session
     };
     const observe: Session['observe'] = async (call, expectedFacts) => {
       const deadlineMs = performance.now() + settleTimeoutMs;
-      for (;;) {
+      for (let retry = 1; ; retry += 1) {
         const { outcome, text, isJson } = await performCall(call);
         const fieldFacts = isJson ? jsonFacts(parseOutput(text), call) : [];
         const textMatches = [...new Set(call.textPattern && text.match(call.textPattern))].sort();
@@ -73,6 +74,7 @@ export async function withSession<T>(checkout: string, action: (session: Session
             throw new Error(`'${call.line}' never printed ${call.repeatUntil}:\n${text}`);
           return facts;
         }
+        reportRetry(call.line, retry, `${outcome}, without the expected output`);
         await sleep(retryDelayMs);
       }
     };

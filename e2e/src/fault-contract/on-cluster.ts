@@ -1,10 +1,12 @@
 // Injects faults into a cluster, and checks that a client pod on node-1 and the API show the effects that the
 // fault contract (table.ts) specifies. Each row of that table is one fault.
+
 import type { Node, Pod } from '@kubelab/api';
 import type { FaultRecord } from '@kubelab/chaos';
 import type { Test } from 'tap';
 import { isBriefRun } from '../brief.js';
 import type { Kubectl } from '../kubectl.js';
+import { reportRetry } from '../report-retry.js';
 import { until } from '../run.js';
 import { observeFault, peerArgs } from './peer.js';
 import { type ContractRow, commandOf, isNodeFault } from './table.js';
@@ -88,7 +90,14 @@ export async function inject({ kubelab }: FaultCluster, command: string): Promis
  * machine.
  */
 export async function heal({ kubelab }: FaultCluster, id: string): Promise<void> {
-  await until(`${id} is healed`, () => kubelab('chaos', 'heal', id), waitOptions);
+  let retries = 0;
+  const attempt = () =>
+    kubelab('chaos', 'heal', id).catch((error: unknown) => {
+      retries += 1;
+      reportRetry(`kubelab chaos heal ${id}`, retries, String(error));
+      throw error;
+    });
+  await until(`${id} is healed`, attempt, waitOptions);
 }
 
 /**

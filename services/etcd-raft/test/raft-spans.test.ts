@@ -6,7 +6,7 @@ import { RaftSpans } from '../src/server/replication/raft-spans.js';
 
 /** The header of a sampled entry (see entry-trace.ts). */
 const data = Buffer.from(`\x00\x01\x3700-${'a'.repeat(32)}-${'b'.repeat(16)}-01`);
-const entriesAt = (index: number): Entry[] => [{ index, term: 1, type: 'normal', data }];
+const entriesAt = (index: number): Entry[] => [{ index, term: 1, type: 'normal', data, headBytes: 0 }];
 
 t.test('a restarted member records no spans for the entries that it replays', async (t) => {
   const world = createSimulation({ seed: 1 }).world('etcd-raft-0');

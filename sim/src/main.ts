@@ -253,7 +253,7 @@ async function runPlantedBugs(bugs: readonly StoreBug[], from: number, count: nu
     let detectingRun: RunResult | undefined;
     const { seconds } = await runSeeds<RunResult>({ from, count, jobs, planted }, (result) => {
       showProgress(`${planted}: ${result.seed} `);
-      if (result.violation !== undefined) detectingRun = result;
+      if (result.violation?.property === storeBugs[planted].breaks) detectingRun = result;
       return detectingRun === undefined;
     });
     showProgress('');

@@ -1,24 +1,24 @@
 import type { Test } from 'tap';
-import type { StoreBug } from '../src/planted/bugs.js';
+import { type StoreBug, storeBugs } from '../src/planted/bugs.js';
 import { runSeed } from '../src/run.js';
 
 /**
- * For each bug, a seed that exposes it, and the violated property. A code change that affects the simulated
+ * For each bug, a seed that exposes it. A code change that affects the simulated
  * messages or random numbers may change which seed exposes a bug; the test then tries the following seeds,
  * and `npm run sim -- --planted all` prints new values.
  */
-const exposingSeeds: Readonly<Record<StoreBug, { seed: number; property: string }>> = {
-  ackBeforeFsync: { seed: 13, property: 'leader completeness' },
-  voteWithoutPersisting: { seed: 22, property: 'election safety' },
-  commitOlderTermByCounting: { seed: 2, property: 'leases' },
-  readWithoutQuorum: { seed: 9, property: 'linearizability' },
-  followerReadsLocally: { seed: 2, property: 'order of revisions' },
-  leaseReadWithoutCheck: { seed: 14, property: 'linearizability' },
-  snapshotWithoutLastEntry: { seed: 4, property: 'same state' },
-  staleMembership: { seed: 9, property: 'availability' },
-  applyTwiceAfterRestart: { seed: 2, property: 'same state' },
-  leasesLostOnLeaderChange: { seed: 2, property: 'leases' },
-  watchGapOnReconnect: { seed: 4, property: 'watch' },
+const exposingSeeds: Readonly<Record<StoreBug, number>> = {
+  ackBeforeFsync: 13,
+  voteWithoutPersisting: 22,
+  commitOlderTermByCounting: 2,
+  readWithoutQuorum: 9,
+  followerReadsLocally: 2,
+  leaseReadWithoutCheck: 14,
+  snapshotWithoutLastEntry: 4,
+  staleMembership: 9,
+  applyTwiceAfterRestart: 2,
+  leasesLostOnLeaderChange: 2,
+  watchGapOnReconnect: 4,
 };
 const triesMax = 60;
 
@@ -27,10 +27,16 @@ const triesMax = 60;
  * Violations of other properties do not count, because a bug in the simulation itself could cause them.
  */
 export async function assertBugDetected(t: Test, plantedBug: StoreBug): Promise<void> {
-  const { seed: firstSeed, property } = exposingSeeds[plantedBug];
+  const firstSeed = exposingSeeds[plantedBug];
+  const property = storeBugs[plantedBug].breaks;
   for (let seed = firstSeed; seed < firstSeed + triesMax; seed += 1) {
     const { violation } = await runSeed({ seed, plantedBug });
-    if (violation?.property !== property) continue;
+    if (violation?.property !== property) {
+      t.comment(
+        `RETRY ${seed - firstSeed + 1} of ${plantedBug}: seed ${seed} violates ${violation?.property ?? 'nothing'}`,
+      );
+      continue;
+    }
     t.pass(`seed ${seed} violates ${property}: ${violation.message}`);
     return;
   }

@@ -2,7 +2,7 @@
 // reports match the outages that clients observed.
 
 import type { Incident } from '@kubelab/history/incidents';
-import type { HistoryBug } from '../planted/bugs.js';
+import { type HistoryBug, historyBugs } from '../planted/bugs.js';
 import { runSeeds } from '../seeds.adapter.js';
 import { findMismatches } from './checks.js';
 import { drawSchedule } from './schedule.js';
@@ -79,15 +79,20 @@ export async function runIncidentsCommand(command: IncidentsCommand): Promise<bo
   }
   // The flag `--stories` makes the worker processes run this command.
   const seedRange = { from, count, jobs, planted, flags: ['--stories'] };
-  // The callback returns whether to continue. With a planted bug, the first failing seed stops the run.
-  const { passed, failed, crashed, seconds } = await runSeeds<SeedResult>(
-    seedRange,
-    (result) => printResult(result) || planted === undefined,
-  );
+  let isDetected = false;
+  // The callback returns whether to continue. With a planted bug, its detection stops the run.
+  const { passed, failed, crashed, seconds } = await runSeeds<SeedResult>(seedRange, (result) => {
+    printResult(result);
+    if (planted !== undefined)
+      isDetected = (result.violation ?? []).some((text) =>
+        text.includes(`: ${historyBugs[planted].breaks}: `),
+      );
+    return !isDetected;
+  });
   const summary = `${(passed + failed) * schedulesPerSeed} schedules in ${seconds.toFixed(0)} s: ${passed} seeds agree with the clients, ${failed} do not`;
   if (!json)
     print(
       `${planted === undefined ? '' : `${planted}: `}${summary}${crashed.length === 0 ? '' : `; crashed: ${crashed}`}`,
     );
-  return planted === undefined ? failed + crashed.length === 0 : failed > 0;
+  return planted === undefined ? failed + crashed.length === 0 : isDetected;
 }

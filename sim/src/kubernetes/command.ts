@@ -174,7 +174,7 @@ async function runPlantedBugs(
       { from, count, jobs, planted, flags: workerFlagsOf(command) },
       (result) => {
         progress(`${planted}: ${result.seed} `);
-        if (result.violation !== undefined) detectingRun = result;
+        if (result.violation?.property === controllerBugs[planted].breaks) detectingRun = result;
         return detectingRun === undefined;
       },
     );

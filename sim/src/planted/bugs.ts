@@ -6,6 +6,11 @@
 export interface PlantedBug {
   /** Describes the incorrect behaviour that the bug causes. */
   readonly effect: string;
+  /**
+   * The property or check that must fail. Other failures do not count as a detection, because a broken edit
+   * can cause them too.
+   */
+  readonly breaks: string;
   readonly edits: readonly Edit[];
 }
 
@@ -23,6 +28,7 @@ const currentTermCheck = 'if (log.termAt(index) !== term)';
 export const storeBugs = {
   ackBeforeFsync: {
     effect: 'votes and acknowledgements are sent before they are persisted',
+    breaks: 'leader completeness',
     edits: [
       {
         file: 'server/replication/raft-node.js',
@@ -38,6 +44,7 @@ export const storeBugs = {
   },
   voteWithoutPersisting: {
     effect: 'a vote is forgotten by a crash',
+    breaks: 'election safety',
     edits: [
       {
         file: 'server/replication/raft-node.js',
@@ -49,6 +56,7 @@ export const storeBugs = {
   },
   commitOlderTermByCounting: {
     effect: "an older term's entry is committed by counting copies (figure 8)",
+    breaks: 'leases',
     edits: [
       // Removes the empty entry that a new leader appends, and the check that a committed entry is from the
       // current term.
@@ -58,10 +66,12 @@ export const storeBugs = {
   },
   readWithoutQuorum: {
     effect: 'a leader answers reads without asking whether it still leads',
+    breaks: 'linearizability',
     edits: [{ file: 'raft/leader.js', find: 'if (this.#leaseHolds(confirmed)) {', replace: 'if (true) {' }],
   },
   followerReadsLocally: {
     effect: 'a follower answers reads by what it knows, without asking the leader',
+    breaks: 'order of revisions',
     edits: [
       {
         file: 'raft/raft.js',
@@ -72,6 +82,7 @@ export const storeBugs = {
   },
   leaseReadWithoutCheck: {
     effect: 'a leader answers reads by its lease without checking that the lease is valid',
+    breaks: 'linearizability',
     edits: [
       {
         file: 'raft/leader.js',
@@ -82,6 +93,7 @@ export const storeBugs = {
   },
   snapshotWithoutLastEntry: {
     effect: 'a snapshot says that it holds an entry applied after its image was taken',
+    breaks: 'same state',
     edits: [
       {
         file: 'server/replication/snapshots.js',
@@ -99,6 +111,7 @@ export const storeBugs = {
   },
   staleMembership: {
     effect: 'majorities are counted in the configuration before the one that applies',
+    breaks: 'availability',
     edits: [
       {
         file: 'raft/core.js',
@@ -109,6 +122,7 @@ export const storeBugs = {
   },
   applyTwiceAfterRestart: {
     effect: 'after a restart the last entry that the state holds is applied again',
+    breaks: 'same state',
     edits: [
       {
         file: 'server/replication/raft-node.js',
@@ -120,6 +134,7 @@ export const storeBugs = {
   },
   leasesLostOnLeaderChange: {
     effect: 'a new leader takes over no leases',
+    breaks: 'leases',
     edits: [
       {
         file: 'state/lessor.js',
@@ -130,6 +145,7 @@ export const storeBugs = {
   },
   watchGapOnReconnect: {
     effect: 'a watch that begins in the past misses its first event',
+    breaks: 'watch',
     edits: [
       {
         file: 'mvcc/watch-hub.js',
@@ -144,6 +160,7 @@ export const storeBugs = {
 export const controllerBugs = {
   rolloutIgnoresSurge: {
     effect: 'a rollout makes all new pods at once, whatever maxSurge says',
+    breaks: 'surge',
     edits: [
       {
         file: 'controllers/workloads/deployment.js',
@@ -155,6 +172,7 @@ export const controllerBugs = {
   },
   unorderedStatefulSet: {
     effect: 'a StatefulSet makes the next pod before the former is ready',
+    breaks: 'order',
     edits: [
       {
         file: 'controllers/workloads/statefulset.js',
@@ -165,6 +183,7 @@ export const controllerBugs = {
   },
   endpointsKeepDeleted: {
     effect: 'a slice keeps the endpoints of deleted pods',
+    breaks: 'convergence',
     edits: [
       {
         file: 'controllers/services/slice-writer.js',
@@ -176,6 +195,7 @@ export const controllerBugs = {
   },
   collectorTakesShared: {
     effect: 'foreground deletion also deletes dependents that have another owner',
+    breaks: 'ownership',
     edits: [
       {
         file: 'controllers/garbage-collector.js',
@@ -186,6 +206,7 @@ export const controllerBugs = {
   },
   quotaKeepsUsage: {
     effect: 'a quota keeps counting deleted objects',
+    breaks: 'convergence',
     edits: [
       {
         file: 'controllers/resource-quota.js',
@@ -200,6 +221,7 @@ export const controllerBugs = {
 export const historyBugs = {
   recoveryAtRepair: {
     effect: 'the recovery is the moment of the repair, whatever clients got',
+    breaks: 'workedAgain',
     edits: [
       {
         file: 'incidents/report/incident.js',
@@ -210,6 +232,7 @@ export const historyBugs = {
   },
   faultsShareStory: {
     effect: 'faults within half a minute are told as one',
+    breaks: 'oneStory',
     edits: [
       {
         file: 'incidents/inference/roots.js',
@@ -220,6 +243,7 @@ export const historyBugs = {
   },
   outageBeginsLate: {
     effect: 'an outage is counted from a second after its beginning',
+    breaks: 'toldWrites',
     edits: [
       {
         file: 'incidents/inference/api-impact.js',
@@ -230,10 +254,12 @@ export const historyBugs = {
   },
   majorityOfAll: {
     effect: 'one missing member is told as a lost majority',
+    breaks: 'trueSteps',
     edits: [{ file: 'incidents/model/quorum.js', find: 'Math.ceil(members.length / 2)', replace: '1' }],
   },
   failuresAsSuccesses: {
     effect: 'a timeline shows an outage as up',
+    breaks: 'noFalseHealth',
     edits: [
       {
         file: 'incidents/availability/states.js',
@@ -244,6 +270,7 @@ export const historyBugs = {
   },
   periodsForConnections: {
     effect: 'seconds with failed connections are told as connections',
+    breaks: 'toldConnections',
     edits: [{ file: 'incidents/inference/service-impact.js', find: 'sum + failed', replace: 'sum + 1' }],
   },
 } as const satisfies Readonly<Record<string, PlantedBug>>;

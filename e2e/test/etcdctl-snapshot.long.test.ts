@@ -174,7 +174,7 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
   t.equal(stderr, '');
   await t.rejects(
     restoreMember({ ...restoreOptions, snapshot: tempPath('own.db') }),
-    /has a member in it already/,
+    /already contains an etcd member/,
   );
   const restoredMember = await stopAtTeardown(startMember(restoreOptions));
   await restoredMember.etcdctl('snapshot', 'save', tempPath('again.db'));
@@ -214,7 +214,7 @@ t.test('kubelab can use a snapshot that etcd saved', async (t) => {
   t.comment('a copy of the member directory has no trailing hash');
   copyFileSync(join(options.dataDirectory, 'member/snap/db'), tempPath('copy.db'));
   const copyOptions = { ...(await memberOptions('copied')), snapshot: tempPath('copy.db') };
-  await t.rejects(restoreMember(copyOptions), /it has no hash at its end/);
+  await t.rejects(restoreMember(copyOptions), /has no hash at its end/);
   await restoreMember({ ...copyOptions, restoreFlags: ['--skip-hash-check'] });
   await verifyTestData(t, await stopAtTeardown(startMember(copyOptions)), testData);
 

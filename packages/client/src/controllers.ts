@@ -140,7 +140,10 @@ export async function runControllers<Base extends ControllerDependencies>(
       const unsyncedInformers = requiredInformers.filter(([, informer]) => !informer.synced);
       if (unsyncedInformers.length > 0 && !signal.aborted) {
         const resources = unsyncedInformers.map(([{ resource }]) => resource);
-        log.warn({ controller: name, resources }, 'this controller waits until it may list these kinds');
+        log.warn(
+          { controller: name, resources },
+          'this controller is waiting for permission to list these kinds; check its RBAC rules',
+        );
         await Promise.race([
           Promise.all(unsyncedInformers.map(([, informer]) => informer.whenSynced())),
           whenStopped,

@@ -232,7 +232,10 @@ export class Informer<T extends KubeObject> {
     const { world, log, mayBeAbsent } = this.#options;
     const { resource, group, version } = this.#client.kind;
     if (code === 404 && mayBeAbsent === true) {
-      log.warn({ resource, group, version }, 'the apiserver does not serve this kind; it counts as empty');
+      log.warn(
+        { resource, group, version },
+        'the apiserver does not serve this kind; treating its list as empty',
+      );
       this.#markSynced();
     } else if (code === 403 && !this.#hasWarned) {
       this.#firstForbiddenAtMs ??= world.clock.monotonicMs();

@@ -198,7 +198,7 @@ async function reconcileOne(
       (error.code === 409 || error.code === 404 || error.code >= 500 || wasObjectRecreated(error));
     if (isExpectedError)
       log.debug({ controller: name, key, trace, error: error.message }, 'reconcile is retried');
-    else log.error({ controller: name, key, trace, error }, 'reconcile failed; it is retried');
+    else log.error({ controller: name, key, trace, error }, 'reconcile failed; will retry');
     queue.retry(key, trace);
   } finally {
     queue.done(key);

@@ -108,7 +108,7 @@ export function requireOperator({ organizations, commonName }: Identity, method:
   if (organizations.includes(operatorsGroup)) return;
   throw new WireError(
     'permissionDenied',
-    `${method} is for members of ${operatorsGroup}; this is ${commonName}`,
+    `${method} is forbidden for ${commonName}: it requires the group ${operatorsGroup}`,
   );
 }
 

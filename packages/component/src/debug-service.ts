@@ -152,7 +152,7 @@ function currentFaults({ links, worldFaults }: DebugOptions): ComponentFaults {
 
 function requireWorldFaults({ worldFaults, name }: DebugOptions): WorldFaults {
   if (worldFaults !== undefined) return worldFaults;
-  throw new WireError('unimplemented', `${name} runs in a World whose disk and clock cannot be made to fail`);
+  throw new WireError('unimplemented', `${name} does not support disk or clock faults`);
 }
 
 function parseDiskRequest(head: unknown): DiskFault | undefined {
@@ -175,7 +175,7 @@ function parseDnsRequest(head: unknown): readonly DnsFault[] {
     const isValidDelay = delayMs === undefined || (typeof delayMs === 'number' && delayMs >= 0);
     const areValidNames = names === undefined || (Array.isArray(names) && names.every(isString));
     if (!isRecord(fault) || !isValidDelay || !areValidNames || answer !== rawAnswer)
-      throw new WireError('invalidArgument', 'wanted: { faults: [{ delayMs?, answer?, names? }] }');
+      throw new WireError('invalidArgument', 'expected { faults: [{ delayMs?, answer?, names? }] }');
     return {
       ...(typeof delayMs === 'number' ? { delayMs } : {}),
       ...(answer === undefined ? {} : { answer }),

@@ -88,7 +88,7 @@ export class NftablesWatch {
       this.#checkSoon(monitorStartupMs);
       return monitorProcess;
     } catch (error) {
-      log.warn({ error }, 'removed nftables rules are noticed only at the next change');
+      log.warn({ error }, 'cannot monitor nftables; deleted rules will be restored only at the next update');
       return undefined;
     }
   }

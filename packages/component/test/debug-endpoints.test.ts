@@ -96,7 +96,10 @@ t.test('any component may read health; only monitoring and operators may read me
     t.match(text, /^kubelab_component_ready 1$/m);
     t.match(text, /^kubelab_component_role\{role="standby"\} 1$/m);
   }
-  t.match(await httpsGet(port, '/metrics', 'node-1'), { code: 403, text: /metrics is for members of/ });
+  t.match(await httpsGet(port, '/metrics', 'node-1'), {
+    code: 403,
+    text: /metrics is forbidden for .* requires the group/,
+  });
   t.match(await httpsGet(port, '/anything', 'admin'), { code: 426, text: /speaks WebSocket/ });
   await t.rejects(httpsGet(port, '/healthz', undefined), 'nothing without a certificate');
 });

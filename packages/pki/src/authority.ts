@@ -121,7 +121,7 @@ export function isCertificateUsable(
 export function authorityProblem(authority: CertificateKeyPair, untilMs: number): string | undefined {
   const parsedPair = parsePair(authority);
   if (parsedPair === undefined) return 'its certificate and key cannot be read or do not belong together';
-  if (!parsedPair.certificate.ca) return 'its certificate is not one of an authority';
+  if (!parsedPair.certificate.ca) return 'its certificate is not a CA certificate';
   const { validTo } = parsedPair.certificate;
   return Date.parse(validTo) < untilMs ? `it expires on ${validTo}` : undefined;
 }

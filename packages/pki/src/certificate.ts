@@ -132,7 +132,7 @@ export function leafExtensions(issuer: NameAndKey, hosts: readonly string[]): Ui
 export function encodeHost(host: string): Buffer {
   if (/^\d+(\.\d+){3}$/.test(host)) {
     const bytes = host.split('.').map(Number);
-    if (bytes.some((byte) => byte > 0xff)) throw new Error(`${host} is no IPv4 address`);
+    if (bytes.some((byte) => byte > 0xff)) throw new Error(`${host} is not an IPv4 address`);
     return encode(fieldTags.ipAddress, Uint8Array.from(bytes));
   }
   if (!host.includes(':')) return encode(fieldTags.dnsName, Buffer.from(host));

@@ -32,7 +32,8 @@ export function decodeElements(der: Uint8Array): Element[] {
     const length =
       firstLengthByte < 0x80 ? firstLengthByte : lengthOctets.reduce((sum, digit) => sum * 256 + digit, 0);
     const bodyStart = offset + 2 + lengthByteCount;
-    if (firstLengthByte === 0x80 || bodyStart + length > der.length) throw new Error('an element is cut off');
+    if (firstLengthByte === 0x80 || bodyStart + length > der.length)
+      throw new Error('a DER element is truncated');
     parsedElements.push({ tag, body: der.subarray(bodyStart, bodyStart + length) });
     offset = bodyStart + length;
   }

@@ -101,7 +101,7 @@ function toVerifyingKey(publicKey: KeyObject): VerifyingKey {
     return { kid, algorithm: 'RS256', publicKey };
   if (type === 'ec' && details?.namedCurve === 'prime256v1') return { kid, algorithm: 'ES256', publicKey };
   throw new Error(
-    `a key for service-account tokens is RSA of ${rsaBitsMin} bits or more, or P-256; this one is ${type}`,
+    `a key for service-account tokens must be RSA with at least ${rsaBitsMin} bits, or P-256, but it is ${type}`,
   );
 }
 

@@ -39,7 +39,7 @@ export function parseSubjectNames(name: Uint8Array): SubjectNames {
       const field = attributeTypes[Buffer.from(type?.body ?? []).toString('hex')];
       if (field === undefined) continue;
       const decode = decoders.get(value?.tag ?? 0);
-      if (decode === undefined || value === undefined) throw new Error(`${field} is no text`);
+      if (decode === undefined || value === undefined) throw new Error(`${field} is not a string`);
       valuesByField[field].push(decode(value.body));
     }
   return { commonName: valuesByField.CN[0] ?? '', organizations: valuesByField.O };
@@ -47,7 +47,8 @@ export function parseSubjectNames(name: Uint8Array): SubjectNames {
 
 function singleElementBody(der: Uint8Array, tag: number): Uint8Array {
   const [element, ...trailingElements] = decodeElements(der);
-  if (element?.tag !== tag || trailingElements.length > 0) throw new Error('the subject is no sequence');
+  if (element?.tag !== tag || trailingElements.length > 0)
+    throw new Error('the subject is not an ASN.1 sequence');
   return element.body;
 }
 

@@ -108,7 +108,7 @@ export async function readBody(response: HttpResponse, bytesMax: number): Promis
     totalBytes += chunk.length;
     if (totalBytes > bytesMax) {
       response.discard();
-      throw new RegistryError('invalid', `a response of more than ${bytesMax} bytes`);
+      throw new RegistryError('invalid', `the response is larger than ${bytesMax} bytes`);
     }
     chunks.push(chunk);
   }

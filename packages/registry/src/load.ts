@@ -202,7 +202,8 @@ async function readText(chunks: AsyncIterable<Uint8Array>): Promise<string> {
   for await (const part of chunks) {
     parts.push(part);
     bytes += part.length;
-    if (bytes > manifestBytesMax) throw new RegistryError('invalid', 'a description of more than 8 MiB');
+    if (bytes > manifestBytesMax)
+      throw new RegistryError('invalid', 'an image metadata file is larger than 8 MiB');
   }
   return Buffer.concat(parts).toString('utf8');
 }

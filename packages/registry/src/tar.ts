@@ -97,9 +97,11 @@ async function* readEntries(source: ByteReader, sparse: boolean): AsyncGenerator
     const sizeBytes = readNumberField(header, 124, 12);
     // Extension headers: x is pax, g is global pax, and L and K are GNU's long name and long link target.
     if ('xgLK'.includes(flag)) {
-      if (sizeBytes > extensionBytesMax) throw new TarError(`an extension header of ${sizeBytes} bytes`);
+      if (sizeBytes > extensionBytesMax)
+        throw new TarError(`an extension header of ${sizeBytes} bytes is too large`);
       if (flag === 'g') globalBytes += blockBytes + sizeBytes;
-      if (globalBytes > extensionBytesMax) throw new TarError(`global headers of ${globalBytes} bytes`);
+      if (globalBytes > extensionBytesMax)
+        throw new TarError(`global headers of ${globalBytes} bytes are too large`);
       const data = await source.take(paddedSize(sizeBytes));
       if (data.length < paddedSize(sizeBytes)) throw new TarError('the archive ends within a header');
       extensions.add(flag, header, data, sizeBytes);
@@ -155,7 +157,7 @@ function parseExtents(sparseMap: string, { path, sizeBytes }: TarEntry): Extent[
 }
 
 function normalizePath(name: string): string {
-  if (name.length > pathBytesMax) throw new TarError(`a name of more than ${pathBytesMax} bytes`);
+  if (name.length > pathBytesMax) throw new TarError(`a file name is longer than ${pathBytesMax} bytes`);
   if (name.includes('\0')) throw new TarError(`${quoteTarName(name)}: a name with a zero byte`);
   const parts = name.split('/').filter((part) => part !== '' && part !== '.');
   if (parts.includes('..')) throw new TarError(`${quoteTarName(name)} points outside the layer`);
@@ -199,7 +201,7 @@ class Extensions {
         length <= spaceIndex - at ||
         at + length > content.length
       )
-        throw new TarError('a pax header that cannot be read');
+        throw new TarError('a pax header is malformed');
       const record = content.toString('latin1', spaceIndex + 1, at + length - 1);
       const equalsIndex = record.indexOf('=');
       const [key, value] = [record.slice(0, equalsIndex), record.slice(equalsIndex + 1)];
@@ -230,7 +232,7 @@ function readNumberField(header: Buffer, start: number, length: number): number 
       .toString('latin1')
       .replace(/[\0 ]+/g, ' ')
       .trim();
-    if (!/^[0-7]*$/.test(digits)) throw new TarError('a header with an invalid number');
+    if (!/^[0-7]*$/.test(digits)) throw new TarError('a tar header has an invalid number');
     return requireSize(Number.parseInt(digits || '0', 8));
   }
   let value = (field[0] ?? 0) & 0x7f;
@@ -239,7 +241,7 @@ function readNumberField(header: Buffer, start: number, length: number): number 
 }
 
 function requireSize(value: number): number {
-  if (!Number.isSafeInteger(value) || value < 0) throw new TarError('a size out of range');
+  if (!Number.isSafeInteger(value) || value < 0) throw new TarError('a tar header has a size out of range');
   return value;
 }
 

@@ -369,7 +369,7 @@ class FrameReader extends ByteReader {
   }
 
   #requireEnd(frame: Frame): Frame {
-    if (this.offset !== this.end) throw new ProtocolError(`${frame.type} with something behind it`);
+    if (this.offset !== this.end) throw new ProtocolError(`${frame.type} has trailing data`);
     return frame;
   }
 

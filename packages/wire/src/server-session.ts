@@ -334,7 +334,7 @@ function deadlineError(): WireError {
 }
 
 function shutdownError(): WireError {
-  return new WireError('unavailable', 'the server stops; ask another', { retryable: true });
+  return new WireError('unavailable', 'the server is shutting down; try another server', { retryable: true });
 }
 
 function unknownMethodError(method: string): WireError {

@@ -290,7 +290,9 @@ export class Session {
 
   #onHello(version: number, name: string): void {
     if (version !== protocolVersion)
-      throw new ProtocolError(`protocol version ${version}; this side speaks ${protocolVersion}`);
+      throw new ProtocolError(
+        `protocol version ${version} is not supported; expected version ${protocolVersion}`,
+      );
     if (this.#helloReceived) throw new ProtocolError('hello twice');
     this.#helloReceived = true;
     this.peerName = name;

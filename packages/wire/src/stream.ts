@@ -113,7 +113,7 @@ export class StreamEndpoint implements WireStream {
     if (this.isFinished || this.#inboxClosed) return;
     this.#deliver({ trace, ...message });
     if (this.#unreadBytes > 2 * limits.streamWindowBytes + limits.messageBytesMax)
-      throw new ProtocolError('more was sent on a stream than was granted');
+      throw new ProtocolError('the peer exceeded the flow control window of a stream');
   }
 
   #deliver(message: StreamMessage): void {

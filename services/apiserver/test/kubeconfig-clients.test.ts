@@ -77,7 +77,7 @@ t.test('a kubeconfig that cannot be used is refused, with its name and the reaso
     [{ 'client-certificate': 'admin.crt', 'client-key': 'ca.key' }, {}, /credentials cannot be used/],
     [{ tokenFile: 'none' }, {}, /credentials cannot be used: .*none/],
     [{ token: 'two\nlines' }, {}, /token/],
-    [{ token: 7 }, {}, /"token" must be a text/],
+    [{ token: 7 }, {}, /"token" must be a string/],
     [{}, { server: 'http://127.0.0.1:1' }, /must be a URL like https/],
     [{}, { 'certificate-authority-data': 'AAAA' }, /not in PEM format/],
   ];

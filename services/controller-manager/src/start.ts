@@ -50,7 +50,7 @@ export function chooseControllers(entries: readonly string[]): readonly Controll
   if (unknownNames.length === 0 && enabledControllers.length > 0) return enabledControllers;
   const problem =
     unknownNames.length === 0 ? 'leaves none' : `has unknown names (${unknownNames.join(', ')})`;
-  throw new Error(`--controllers ${problem}; there are: ${controllerNames.join(', ')}`);
+  throw new Error(`--controllers ${problem}; choose from: ${controllerNames.join(', ')}`);
 }
 
 /**

@@ -366,6 +366,6 @@ t.test('--controllers accepts *, NAME and -NAME, and rejects unknown names', asy
   t.strictSame(enabledNamesFor(['job', 'cronjob']).sort(), ['cronjob', 'job']);
   t.notOk(enabledNamesFor(['*', '-job']).includes('job'));
   t.ok(enabledNamesFor(['*', '-job']).includes('cronjob'));
-  t.throws(() => enabledNamesFor(['jobs']), /unknown names \(jobs\); there are: deployment/);
+  t.throws(() => enabledNamesFor(['jobs']), /unknown names \(jobs\); choose from: deployment/);
   t.throws(() => enabledNamesFor(['-job']), /leaves none/);
 });

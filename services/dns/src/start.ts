@@ -82,7 +82,7 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
   const listen = config.sockets?.listen ?? listenForQueries;
   const listener = await listen(world, dnsListen, (...query) => responder.handle(...query));
   if (dnsListen.port !== 0 && dnsListen.port !== listener.address.port)
-    log.warn({ address: listener.address }, 'the DNS port is in use; another one is used');
+    log.warn({ address: listener.address }, 'the DNS port is in use; listening on another port');
   const rpcServer = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
   // The publisher lists this server in the Service `kube-dns`, and watches the other DNS servers to notice
   // when one exits.

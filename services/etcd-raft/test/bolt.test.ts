@@ -155,10 +155,10 @@ t.test('truncated and corrupted files are rejected; one valid meta page is enoug
     corrupt(copy);
     return readDatabase(copy);
   };
-  await t.rejects(readDatabase(validFile.subarray(0, validFile.byteLength - pageBytes)), /cut off/);
-  await t.rejects(readDatabase(validFile.subarray(0, 100)), /cut off/);
-  await t.rejects(readDatabase(validFile.subarray(0, 50)), /no bbolt database/);
-  await t.rejects(readDatabase(Buffer.alloc(20_000)), /no bbolt database/);
+  await t.rejects(readDatabase(validFile.subarray(0, validFile.byteLength - pageBytes)), /is truncated/);
+  await t.rejects(readDatabase(validFile.subarray(0, 100)), /is truncated/);
+  await t.rejects(readDatabase(validFile.subarray(0, 50)), /not an etcd snapshot/);
+  await t.rejects(readDatabase(Buffer.alloc(20_000)), /not an etcd snapshot/);
   t.strictSame(
     await readCorrupted((bytes) => bytes.fill(0, 0, 200)),
     { many },
@@ -171,7 +171,7 @@ t.test('truncated and corrupted files are rejected; one valid meta page is enoug
   );
   await t.rejects(
     readCorrupted((bytes) => bytes.fill(0, 0, 2 * pageBytes)),
-    /no bbolt database/,
+    /not an etcd snapshot/,
   );
   // Page 3 is the first leaf. Its header has the page id at byte 0, the kind at 8, the element count at 10
   // and the overflow count at 12. Elements start at 16.

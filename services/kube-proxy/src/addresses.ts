@@ -91,7 +91,7 @@ export class LocalAddresses {
       if (exitCode === 0) return new TextDecoder().decode(stdout);
       log.error({ command: `ip ${args.join(' ')}`, output: new TextDecoder().decode(stderr) }, 'ip failed');
     } catch (error) {
-      log.error({ error }, 'ip cannot be run; addresses of Services need iproute2');
+      log.error({ error }, 'cannot assign Service IPs, because the ip command did not run; install iproute2');
     }
     return undefined;
   }

@@ -200,7 +200,10 @@ t.test('no entry leaves its volume', async (t) => {
     Readable.from([...duplicateEntries, makeTarEntry(`${volume}/out/new`, 'file')]),
   );
   t.ok(fs.lstatSync(`${root}/volumes/.staged-v/f`).isFile(), 'a later entry replaces a link');
-  await t.rejects(volumeStoreIn(root).stage('volumes/..', Readable.from([rootEntry])), /names no volume/);
+  await t.rejects(
+    volumeStoreIn(root).stage('volumes/..', Readable.from([rootEntry])),
+    /not a valid volume path/,
+  );
   t.strictSame(listFiles(`${root}/outside`), listingBefore);
 });
 

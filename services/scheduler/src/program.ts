@@ -89,7 +89,7 @@ export async function withConfigCopy(
  */
 function whyService(client: Client, { path }: ProgramConfig, isActive: () => boolean): WireService {
   const throwUnsupported = (): never => {
-    if (!isActive()) throw new WireError('failedPrecondition', 'this scheduler does not lead');
+    if (!isActive()) throw new WireError('failedPrecondition', 'this scheduler is not the leader');
     throw new WireError(
       'invalidArgument',
       `the active scheduler is ${path}, which does not explain its decisions; 'kubectl describe pod' shows its Events`,

@@ -250,7 +250,10 @@ export class Scheduler {
     const { world, log } = this.#dependencies;
     return world.timers.setInterval(() => {
       for (const { key, pod } of this.#cache.expire(world.clock.monotonicMs())) {
-        log.warn({ pod: key }, 'a bound pod did not appear; its resources on the node count as free again');
+        log.warn(
+          { pod: key },
+          'the binding of a pod was not observed in time; releasing its reserved resources',
+        );
         queue.handleEvent({ kind: 'AssignedPod/Delete', pod: { before: pod } });
       }
     }, expiryIntervalMs);

@@ -60,10 +60,13 @@ export async function promote(host: CommandHost, directory: string, name: string
   const cluster = await requireRunningKind(host, directory, 'etcd-raft');
   requireMember(cluster, name);
   const facts = factsOf(await observeMachine(host, cluster), name);
-  if (!facts.isAdded) throw new UsageError(`${name} is not a learner: 'kubelab by-hand add-learner ${name}'`);
+  if (!facts.isAdded)
+    throw new UsageError(`${name} is not a learner yet; first run 'kubelab by-hand add-learner ${name}'`);
   if (!facts.isLearner) throw new UsageError(`${name} is already a voting member`);
   if (facts.pid === undefined)
-    throw new UsageError(`${name} is not running, so it cannot catch up: '${startCommand(name)}'`);
+    throw new UsageError(
+      `${name} is not running, so it cannot catch up; start it with '${startCommand(name)}'`,
+    );
   const allMembers = await changeMembers(host, cluster, async (membersApi) => {
     for (const listedMember of await membersApi.list())
       if (listedMember.name === name && listedMember.isLearner) await membersApi.promote(listedMember.id);

@@ -83,7 +83,7 @@ async function startComponent(
   const { pid, isStaticPod, isAdded, isLearner } = factsOf(facts, name);
   if (pid === undefined && isStaticPod)
     throw new UsageError(
-      `${name} is a static pod, which only its kubelet starts: '${startCommand(firstNodeName)}'`,
+      `${name} is a static pod, which only its kubelet starts; run '${startCommand(firstNodeName)}'`,
     );
   if (pid !== undefined) {
     await updateClusterFile(host, originalCluster.dataDirectory, (latestCluster) =>

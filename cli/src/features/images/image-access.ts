@@ -76,7 +76,9 @@ function createImageManager(
 
 function rethrowAsUsageError(error: unknown): never {
   if (error instanceof DiskError && error.code === 'permission')
-    throw new UsageError(`${error.message}; the cluster belongs to another user: sudo kubelab images ...`);
+    throw new UsageError(
+      `${error.message}; the cluster belongs to another user, so run this command with sudo`,
+    );
   throw isUserFixableImageError(error) ? new UsageError(error.message) : error;
 }
 

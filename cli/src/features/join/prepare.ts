@@ -51,7 +51,7 @@ export async function discoverComposeJoinNetwork(
   );
   if (endpoint === undefined || !hasFixedAddress)
     throw new UsageError(
-      'other nodes cannot join: the API has no fixed address among the containers, as in Swarm',
+      'other nodes cannot join: the API containers have no fixed IP addresses, which is normal in Swarm. Use Docker Compose or kubelab up',
     );
   return composeJoinNetwork(`${fixedIp(subnetPrefix, endpoint)}:${containerAddress(endpoint, 'api').port}`);
 }

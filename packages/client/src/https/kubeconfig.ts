@@ -92,7 +92,7 @@ const decodeBase64 = (base64: string) => Buffer.from(base64, 'base64').toString(
 
 function stringField(fields: Fields, name: string): string | undefined {
   const value = fields[name] ?? '';
-  if (typeof value !== 'string') throw configError(`"${name}" must be a text`);
+  if (typeof value !== 'string') throw configError(`"${name}" must be a string`);
   return value === '' ? undefined : value;
 }
 

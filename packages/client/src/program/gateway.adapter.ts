@@ -41,7 +41,7 @@ export async function serveGateway(options: GatewayOptions): Promise<{ url: stri
   serveHttpSafely(server, {
     request: (request, response) => forwardRequest(options, request, response),
     upgrade: (_request, socket) => refuseUpgrade(socket, 501),
-    onError: (error) => options.log.warn({ error }, 'a request of the program could not be answered'),
+    onError: (error) => options.log.warn({ error }, 'could not serve an API request of the custom component'),
   });
   const address = server.address();
   if (address === null || typeof address === 'string') throw new Error('the gateway has no port');

@@ -173,7 +173,7 @@ function toOperationResponse(op: m.ResponseOp): OperationResponse {
     const { succeeded, responses } = op.txn;
     return { type: 'txn', succeeded, responses: responses.map(toOperationResponse) };
   }
-  throw new StoreError('corrupt', 'an answer of the txn is of a kind that is not known');
+  throw new StoreError('corrupt', 'the transaction returned an unknown response type');
 }
 
 const emptyKeyValue: KeyValue = {

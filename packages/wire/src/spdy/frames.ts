@@ -44,7 +44,8 @@ export class FrameReader {
     while (data.length >= 8) {
       const view = viewOf(data);
       const length = view.getUint32(4) & 0xff_ffff;
-      if (length > frameBytesMax) throw new SpdyError(`a frame of ${length} bytes; at most ${frameBytesMax}`);
+      if (length > frameBytesMax)
+        throw new SpdyError(`a frame of ${length} bytes exceeds the limit of ${frameBytesMax}`);
       if (data.length < 8 + length) break;
       frames.push(parseFrame(view, data.subarray(8, 8 + length)));
       data = data.subarray(8 + length);
@@ -59,7 +60,8 @@ function parseFrame(header: DataView, body: Uint8Array): Frame {
   const fin = (header.getUint8(4) & finFlag) !== 0;
   if (firstWord < 0x8000_0000) return { type: 'data', stream: firstWord, fin, payload: body };
   const version = (firstWord >>> 16) & 0x7fff;
-  if (version !== spdyVersion) throw new SpdyError(`SPDY version ${version}; 3 is spoken`);
+  if (version !== spdyVersion)
+    throw new SpdyError(`SPDY version ${version} is not supported; expected version 3`);
   const view = viewOf(body);
   const readStreamId = () => requireLength(body, 4) && view.getUint32(0) & 0x7fff_ffff;
   switch (firstWord & 0xffff) {

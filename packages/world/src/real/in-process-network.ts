@@ -66,7 +66,7 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
       if (options.tls.caPem !== tls.caPem)
         throw new NetworkError(
           'tls',
-          `${addressKey(address)} trusts another CA than ${tls.identity.commonName}`,
+          `${addressKey(address)} trusts a different CA than ${tls.identity.commonName}`,
         );
       connectionCount += 1;
       const onClosed = (end: ConnectionEnd) => {

@@ -311,7 +311,7 @@ async function connect(options: ConnectOptions): Promise<Connection> {
 }
 
 function abortedError({ address: { host, port } }: ConnectOptions): NetworkError {
-  return new NetworkError('aborted', `connecting to ${host}:${port} was given up`);
+  return new NetworkError('aborted', `connecting to ${host}:${port} was canceled`);
 }
 
 function openSocket(options: ConnectOptions): Promise<Socket> {

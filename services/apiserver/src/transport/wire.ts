@@ -97,7 +97,11 @@ export function createWireService(
  */
 function dropResponse(request: AbortController): never {
   request.abort();
-  throw new WireError('unavailable', 'the answer was lost', { retryable: false, mayHaveExecuted: true });
+  throw new WireError(
+    'unavailable',
+    'an injected fault dropped the response; the request may have been executed',
+    { retryable: false, mayHaveExecuted: true },
+  );
 }
 
 async function sendBody(

@@ -43,7 +43,7 @@ export class Forwarder {
     const inFlightQuery = this.#inFlight.get(inFlightKey);
     if (inFlightQuery !== undefined) return { answer: await inFlightQuery, ageSeconds: 0 };
     if (this.#inFlight.size >= inFlightMax)
-      throw new Error(`${inFlightMax} queries wait for upstream servers`);
+      throw new Error(`${inFlightMax} queries are already waiting for upstream servers`);
     const upstreamQuery = this.#queryInOrder(query, transport).finally(() =>
       this.#inFlight.delete(inFlightKey),
     );
@@ -55,7 +55,7 @@ export class Forwarder {
 
   async #queryInOrder(query: Query, transport: Transport): Promise<UpstreamResponse> {
     const { upstreamClient, getServers } = this.#options;
-    let lastError = new Error('there is no other server to ask');
+    let lastError = new Error('no upstream DNS server is available');
     for (const server of (await getServers()).slice(0, serversMax)) {
       try {
         const answer = await upstreamClient.query(server, query, transport);

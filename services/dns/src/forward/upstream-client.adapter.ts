@@ -83,7 +83,8 @@ export class NetworkUpstreamClient implements UpstreamClient {
       const decoder = new FrameDecoder((message) => {
         const response = readUpstreamResponse(message, id, query);
         if (response !== undefined) finish(() => resolve(response));
-        else if (transport === 'tcp') fail(new Error(`${server.host} did not answer the question`));
+        else if (transport === 'tcp')
+          fail(new Error(`${server.host} sent a response that does not match the query`));
       });
       const sendQuery = () => void socket.write(encodeFrame(writeQuery(id, query)));
       socket.once('connect', () => {

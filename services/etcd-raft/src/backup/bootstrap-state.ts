@@ -28,7 +28,7 @@ export function createBootstrapService(getState: () => BootstrapState): WireServ
       if (organizations.includes(membersGroup)) return;
       throw new WireError(
         'permissionDenied',
-        `${bootstrapMethod} is for ${membersGroup}; this is ${commonName}`,
+        `${bootstrapMethod} is forbidden for ${commonName}: it requires the group ${membersGroup}`,
       );
     },
     unary: { [bootstrapMethod]: () => ({ head: getState(), payload: noBytes }) },

@@ -176,7 +176,7 @@ async function requireNeverStarted(
   await Promise.all(otherMembers(config).map(queryMember)).finally(() => timer.cancel());
   if (witness !== undefined)
     throw new UnusableDataError(
-      `${name} has lost its data: its log is empty, but ${witness} knows that the store has run. ${lostDataRemedy(name)}`,
+      `${name} has lost its data: its log is empty, but ${witness} reports that the etcd cluster already has data. ${lostDataRemedy(name)}`,
     );
   if (shouldWait && unresponsive.size > 0) throw new Error(waitingMessage());
 }
@@ -200,7 +200,7 @@ async function waitUntilAdded(context: WireContext, config: GuardedConfig): Prom
     );
     if (reason === undefined) return;
     if (attempt === 0)
-      context.telemetry.log.warn({ reason }, `${name} has no data, and waits to join the store`);
+      context.telemetry.log.warn({ reason }, `${name} has no data, and is waiting to join the etcd cluster`);
     await context.world.timers.sleep(joinRetryMs);
   }
 }

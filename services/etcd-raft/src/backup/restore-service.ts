@@ -30,7 +30,10 @@ export function restoreService(
   return {
     authorize: ({ organizations, commonName }, method) => {
       if (organizations.includes(adminGroup)) return;
-      throw new WireError('permissionDenied', `${method} is for ${adminGroup}; this is ${commonName}`);
+      throw new WireError(
+        'permissionDenied',
+        `${method} is forbidden for ${commonName}: it requires the group ${adminGroup}`,
+      );
     },
     unary: {
       [backupMethods.unstage]: ({ head }) => runStep(head, (id) => folder.unstage(id)),

@@ -29,7 +29,7 @@ export function serveWithoutStore(
   services: readonly WireService[],
 ): Promise<WireServer> {
   const throwUnavailable = () => {
-    throw new WireError('unavailable', `${name} takes no part in the store`, { retryable: true });
+    throw new WireError('unavailable', `${name} is not an active etcd member`, { retryable: true });
   };
   const unavailableStore: WireService = {
     unary: Object.fromEntries(storeMethods.map((method) => [method, throwUnavailable])),

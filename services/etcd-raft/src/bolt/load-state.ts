@@ -63,7 +63,7 @@ export async function loadState(file: SnapshotSource, options: LoadOptions): Pro
   const { bytes, digest } = await checkHash(file, options.skipHashCheck);
   const database = await openBolt(file, bytes);
   if (!(await database.bucketNames()).includes(bucketNames.keys))
-    throw new BoltError(`${file.path} is a database, but not one of etcd`);
+    throw new BoltError(`${file.path} is a bbolt database, but contains no etcd data`);
   const backend = await readVersions(database, options.bumpRevision);
   const state = new StoreState({
     openStore: (leases) =>
@@ -103,7 +103,7 @@ async function checkHash(
   const hasHash = size % pageAlignment === hashBytes;
   if (!hasHash && !skipCheck)
     throw new BoltError(
-      `${file.path} is no whole snapshot: it has no hash at its end (a copy of a member's database has none: --skip-hash-check)`,
+      `${file.path} has no hash at its end, so it may be truncated. If it is a copy of a member's database, use --skip-hash-check`,
     );
   const bytes = hasHash ? size - hashBytes : size;
   const hash = createHash('sha256');
@@ -115,7 +115,7 @@ async function checkHash(
   }
   const digest = hash.digest();
   if (hasHash && !skipCheck && !digest.equals(await file.read(bytes, hashBytes)))
-    throw new BoltError(`${file.path} is damaged: it is not what the hash at its end was made of`);
+    throw new BoltError(`${file.path} is damaged: its contents do not match its hash`);
   return { bytes, digest };
 }
 

@@ -51,9 +51,11 @@ export async function openBolt(file: Pick<DiskFile, 'path' | 'read'>, bytes: num
       newestMeta = secondMeta;
   }
   if (newestMeta === undefined)
-    throw new BoltError(`${file.path} is no bbolt database, or its beginning is damaged`);
+    throw new BoltError(`${file.path} is not an etcd snapshot (a bbolt database), or its header is damaged`);
   if (newestMeta.pageCount * newestMeta.pageBytes > bytes)
-    throw new BoltError(`${file.path} is cut off: ${bytes} bytes of ${newestMeta.pageCount} pages`);
+    throw new BoltError(
+      `${file.path} is truncated: ${bytes} bytes are too few for ${newestMeta.pageCount} pages`,
+    );
   return new BoltReader(file, newestMeta);
 }
 

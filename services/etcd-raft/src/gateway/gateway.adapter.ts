@@ -185,7 +185,7 @@ function beginCall(
 function checkAccess({ identity }: Caller, path: string, { telemetry }: Context): StoreError | undefined {
   const error = checkMethodAccess(identity, path);
   if (error === undefined) return undefined;
-  telemetry.log.warn({ error, path }, 'a client was refused: it may not use the store');
+  telemetry.log.warn({ error, path }, 'rejected a client that has no permission to use etcd');
   return storeError('permissionDenied');
 }
 

@@ -181,7 +181,8 @@ class SnapshotReader {
   }
 
   finish(): BackendState {
-    if (!this.#hasReadEnd || this.#state === undefined) throw new SnapshotError('the snapshot has no end');
+    if (!this.#hasReadEnd || this.#state === undefined)
+      throw new SnapshotError('the snapshot has no end marker');
     return this.#state;
   }
 

@@ -31,7 +31,7 @@ export function applyMembershipChanges(
   const voters = new Set(current.voters);
   const learners = new Set(current.learners);
   const seenIds = new Set<MemberId>();
-  if (changes.length === 0) throw new InvalidMembershipChangeError('nothing is to be changed');
+  if (changes.length === 0) throw new InvalidMembershipChangeError('the membership change is empty');
   for (const change of changes) {
     const { type, id } = change;
     if (seenIds.has(id)) throw new InvalidMembershipChangeError(`member ${id} is named twice`);

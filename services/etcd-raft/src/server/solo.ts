@@ -147,7 +147,9 @@ class SoloNode implements RaftNode {
   }
 
   changeMembership(): Promise<never> {
-    return Promise.reject(new RaftUnavailableError('changing', 'a solo store cannot change members'));
+    return Promise.reject(
+      new RaftUnavailableError('changing', 'a standalone store does not support membership changes'),
+    );
   }
 
   transferLeadership(): Promise<never> {

@@ -369,7 +369,7 @@ async function joinCluster(
   }).catch((error: unknown) => {
     if (!(error instanceof ClusterUnreachableError)) throw error;
     throw new ClusterUnreachableError(
-      `${error.message}. If the store has lost its quorum for good, use 'kubelab restore FILE'`,
+      `${error.message}. If the store has lost its quorum permanently, use 'kubelab restore FILE'`,
     );
   });
   const localMember = members.find((member) => member.peerUrls.includes(urlOf(localAddress)));

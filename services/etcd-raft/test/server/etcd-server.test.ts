@@ -347,10 +347,10 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
         const { revision, usersNeedingPassword } = await restoreSnapshot(world, options);
         t.equal(revision, header.revision);
         t.strictSame(usersNeedingPassword, []);
-        await t.rejects(restoreSnapshot(world, options), /has a member in it already/);
+        await t.rejects(restoreSnapshot(world, options), /already contains an etcd member/);
         await world.disk.writeFileAtomic('/cut', snapshotBytes.subarray(0, 400));
         const truncatedOptions = { ...options, snapshotPath: '/cut', dataDirectory: '/other' };
-        await t.rejects(restoreSnapshot(world, truncatedOptions), /no whole snapshot/);
+        await t.rejects(restoreSnapshot(world, truncatedOptions), /no hash at its end/);
       }
       await restoredCluster.startAll(newMemberNames);
       const server = restoredCluster.follower();

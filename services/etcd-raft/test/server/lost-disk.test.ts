@@ -83,7 +83,7 @@ t.test('two wiped members do not bootstrap a new cluster, whether the third is d
     const startBoth = (reason: RegExp) =>
       Promise.all(['a', 'b'].map((name) => t.rejects(cluster.start(name, memberNames), reason)));
     await startBoth(/only founds a new store when all members have none. It waits for c$/);
-    const failedStarts = startBoth(/c knows that the store has run/);
+    const failedStarts = startBoth(/c reports that the etcd cluster already has data/);
     await cluster.wait(3_000);
     await cluster.start('c', memberNames);
     await failedStarts;

@@ -139,7 +139,10 @@ function readPaging(fields: Query['fields'], store: LogStore): { after?: LogOffs
   if (older === undefined) return {};
   const [timeMs, order = 0, start = 0] = parseNumbers(older, 3) ?? [];
   if (timeMs !== undefined) return { before: [timeMs, order, start] };
-  throw new WireError('invalidArgument', `'before' must be the 'older' value of an earlier response`);
+  throw new WireError(
+    'invalidArgument',
+    `invalid page cursor in 'before'; copy it from the field 'older' of the previous response`,
+  );
 }
 
 function createHistogram(fields: Query['fields'], nowMs: number): Histogram | undefined {

@@ -229,7 +229,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       this.#packetError = undefined;
     } catch (error) {
       if (String(error) !== String(this.#packetError))
-        log.error({ error }, 'the rules for faults between pods could not be changed; it is retried');
+        log.error({ error }, 'could not update the rules for pod network faults; will retry');
       this.#packetError = error;
     }
     this.#resyncTimer?.cancel();

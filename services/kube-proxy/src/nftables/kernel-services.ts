@@ -116,7 +116,7 @@ export class KernelServices {
     if (text !== this.#lastError)
       log.error(
         { error },
-        'the rules of Services could not be changed; they stay, and the change is retried',
+        'could not update the nftables rules for Services; keeping the old rules and retrying',
       );
     this.#lastError = text;
     this.#retryTimer?.cancel();

@@ -92,7 +92,7 @@ export class PacketFilter {
     } catch (error) {
       const text = String(error);
       if (text !== this.#lastError)
-        log.error({ error }, 'the packet filter could not be changed; it is retried');
+        log.error({ error }, 'could not update the NetworkPolicy rules; will retry');
       this.#lastError = text;
       this.scheduleSync(retryDelayMs);
     }

@@ -17,7 +17,7 @@ export interface VolumeRoots {
  */
 export function volumeFolders(roots: VolumeRoots): VolumeFolders {
   const pathsOf = (volume: string) => {
-    if (!isVolumePath(volume)) throw new Error(`${JSON.stringify(volume)} names no volume`);
+    if (!isVolumePath(volume)) throw new Error(`${JSON.stringify(volume)} is not a valid volume path`);
     const root = dirname(volume) === 'disks' ? roots.disks : roots.volumes;
     if (root === undefined) throw new Error(`this node has no folder for ${dirname(volume)}`);
     // The folders are siblings, so that a rename never crosses file systems.

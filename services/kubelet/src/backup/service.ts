@@ -39,7 +39,10 @@ export function volumeBackupService(roots: VolumeRoots): WireService {
   return {
     authorize: ({ organizations, commonName }, method) => {
       if (organizations.includes(adminGroup)) return;
-      throw new WireError('permissionDenied', `${method} is for ${adminGroup}; this is ${commonName}`);
+      throw new WireError(
+        'permissionDenied',
+        `${method} is forbidden for ${commonName}: it requires the group ${adminGroup}`,
+      );
     },
     unary: {
       [volumeMethods.unstage]: createStepHandler('unstage'),

@@ -88,7 +88,10 @@ export class NodeFaults implements FaultableNode {
     // Remove the routes that made the pods' addresses stop responding while the node was down.
     if (this.#faultFile?.hasCuts === true) await runSilenceScript(world, dataDirectory, 'unroute');
     await this.set(faults).catch((error: unknown) =>
-      log.error({ error }, 'the faults could not be restored; chaos-0 sets them again'),
+      log.error(
+        { error },
+        'could not reapply the injected faults after a restart; waiting for chaos-0 to resend them',
+      ),
     );
   }
 

@@ -168,7 +168,7 @@ export class EvictionManager {
             : await rankForDisk(candidates, measureDiskBytes);
         if (victim === undefined) return;
         const message = evictionMessage(threshold, availableBytes, victim);
-        log.warn({ pod: victim.pod.metadata.name, message }, 'a pod is evicted');
+        log.warn({ pod: victim.pod.metadata.name, message }, 'evicting a pod');
         evict(victim.pod, message, threshold.signal);
         return;
       }

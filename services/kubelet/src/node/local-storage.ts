@@ -101,7 +101,7 @@ export class LocalStorageManager {
       )) {
         const exceededLimit = findExceededLimit(pod, await measureUsage(pod));
         if (exceededLimit === undefined) continue;
-        log.warn({ pod: pod.metadata.name, ...exceededLimit }, 'a pod is evicted');
+        log.warn({ pod: pod.metadata.name, ...exceededLimit }, 'evicting a pod');
         evict(pod, exceededLimit);
       }
     } catch (error) {

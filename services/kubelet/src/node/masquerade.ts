@@ -43,7 +43,7 @@ export class MasqueradeReconciler {
       const table = await ensureMasqueradeRule(world, network);
       if (table !== undefined) this.#tableWatch.watch(table, () => this.start());
     } catch (error) {
-      log.warn({ error }, 'the rule with which pods reach other networks could not be written');
+      log.warn({ error }, 'could not write the masquerade rule, so pods may not reach external networks');
       this.#retryTimer = world.timers.setTimeout(() => this.start(), retryDelayMs);
     }
   }

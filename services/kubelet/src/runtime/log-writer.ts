@@ -123,5 +123,6 @@ export async function makePipe(world: World, pipePath: string): Promise<void> {
     timeoutMs: toolTimeoutMs,
     outputBytesMax: 1_000,
   });
-  if (exitCode !== 0) throw new RuntimeError(`no pipe ${pipePath}: ${new TextDecoder().decode(stderr)}`);
+  if (exitCode !== 0)
+    throw new RuntimeError(`cannot create the log pipe ${pipePath}: ${new TextDecoder().decode(stderr)}`);
 }

@@ -46,7 +46,7 @@ export function whyService(source: WhySource): WireService {
       if (organizations.includes(operatorsGroup)) return;
       throw new WireError(
         'permissionDenied',
-        `${method} is for members of ${operatorsGroup}; this is ${commonName}`,
+        `${method} is forbidden for ${commonName}: it requires the group ${operatorsGroup}`,
       );
     },
     unary: {

@@ -44,7 +44,9 @@ export async function restoreSnapshot(
   if (!(name in options.initialCluster))
     throw new Error(`${name} is not in its initial cluster: add it to --initial-cluster`);
   if ((await readMemberRecord(world, dataDirectory)) !== undefined)
-    throw new Error(`data directory ${dataDirectory} has a member in it already: choose another --data-dir`);
+    throw new Error(
+      `data directory ${dataDirectory} already contains an etcd member: choose another --data-dir`,
+    );
   const record = createMemberRecord(options);
   const bootstrap = bootstrapOf(record);
   if (bootstrap === undefined) throw new Error('a cluster has at least one member');

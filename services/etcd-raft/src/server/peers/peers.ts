@@ -84,7 +84,7 @@ export function peerService(leader: LeaderRpcs, getClusterView: () => Promise<Cl
   return {
     authorize: (peer, methodName) => {
       if (peer.organizations.includes(membersGroup)) return;
-      const text = `${methodName} is for members of ${membersGroup}; this is ${peer.commonName}`;
+      const text = `${methodName} is forbidden for ${peer.commonName}: it requires the group ${membersGroup}`;
       throw new WireError('permissionDenied', text);
     },
     unary: {

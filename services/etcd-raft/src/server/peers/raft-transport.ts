@@ -174,7 +174,7 @@ export function raftService(receiver: RaftReceiver): WireService {
       if (peer.organizations.includes(membersGroup)) return;
       throw new WireError(
         'permissionDenied',
-        `${method} is for members of ${membersGroup}; this is ${peer.commonName}`,
+        `${method} is forbidden for ${peer.commonName}: it requires the group ${membersGroup}`,
       );
     },
     describe,

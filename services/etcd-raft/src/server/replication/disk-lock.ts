@@ -78,7 +78,7 @@ export class DiskLock {
     this.#isStalled = true;
     this.#dependencies.log.warn(
       { stalledMs: nowMs - this.#acquiredAtMs },
-      'the disk does not respond; this member does not lead until it does',
+      'the disk is not responding; this member cannot be the leader until the disk recovers',
     );
     this.#dependencies.raft.setDiskStalled(true);
   }

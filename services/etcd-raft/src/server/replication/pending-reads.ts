@@ -38,7 +38,7 @@ export class PendingReads {
 
   add(): Promise<void> {
     if (this.#readCount >= readsMax)
-      return Promise.reject(new RaftUnavailableError('tooManyProposals', 'too many reads wait'));
+      return Promise.reject(new RaftUnavailableError('tooManyProposals', 'too many reads are pending'));
     this.#readCount += 1;
     return new Promise((resolve, reject) => void this.#queuedReads.push({ resolve, reject }));
   }

@@ -43,7 +43,7 @@ export class PendingTransfer {
   }
 
   badTransfereeError(to: MemberId): RaftUnavailableError {
-    return new RaftUnavailableError('badTransferee', `${to} is no voting member`, {
+    return new RaftUnavailableError('badTransferee', `${to} is not a voting member`, {
       leader: this.#raft.leader,
     });
   }

@@ -66,7 +66,7 @@ export class Proposals {
     if (error !== undefined) return Promise.reject(error);
     if (this.#queuedProposals.length + this.#appendedProposals.size >= proposalsMax)
       return Promise.reject(
-        new RaftUnavailableError('tooManyProposals', `more than ${proposalsMax} proposals wait`),
+        new RaftUnavailableError('tooManyProposals', `more than ${proposalsMax} proposals are pending`),
       );
     if (this.#queuedBytes > 0 && this.#queuedBytes + data.byteLength > queuedBytesMax)
       return Promise.reject(backlogFullError());
@@ -87,10 +87,15 @@ export class Proposals {
         return Promise.reject(backlogFullError());
       case 'changing':
         return Promise.reject(
-          new RaftUnavailableError('changing', 'another membership change is not done yet'),
+          new RaftUnavailableError('changing', 'another membership change is in progress'),
         );
       case 'unhealthy':
-        return Promise.reject(new RaftUnavailableError('unhealthy', 'too few voters answer for this change'));
+        return Promise.reject(
+          new RaftUnavailableError(
+            'unhealthy',
+            'too few voting members are responding to keep a quorum after this change',
+          ),
+        );
       case 'learnerNotReady':
         return Promise.reject(
           new RaftUnavailableError('learnerNotReady', 'the learner has not caught up yet'),
@@ -177,5 +182,5 @@ export class Proposals {
 }
 
 function backlogFullError(): RaftUnavailableError {
-  return new RaftUnavailableError('tooManyProposals', 'too much is proposed and not committed');
+  return new RaftUnavailableError('tooManyProposals', 'too many writes are waiting to be committed');
 }

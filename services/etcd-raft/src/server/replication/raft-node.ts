@@ -253,7 +253,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
 
   setTimeouts(timeouts: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number }): void {
     if (this.#options.leaseReads)
-      throw new RangeError('lease reads rely on the timeouts that the members started with');
+      throw new RangeError('timeouts cannot be changed at runtime while lease reads are enabled');
     const ticks = toTicks(timeouts);
     this.#timeouts = timeouts;
     this.#clock.setOptions(this.#clockOptions());
@@ -450,7 +450,10 @@ class RaftLoop implements RaftNode, RaftReceiver {
    * a restart recovers from the data on disk.
    */
   #onDiskFailure(error: unknown): void {
-    this.#options.telemetry.log.error({ error }, 'the disk failed; this member stops taking part');
+    this.#options.telemetry.log.error(
+      { error },
+      'the disk failed; this member no longer participates in Raft',
+    );
     const errorMessage = messageOf(error);
     const reason = new RaftUnavailableError('diskFailed', `the disk failed: ${errorMessage}`, {
       mayHaveCommitted: true,

@@ -169,7 +169,7 @@ export class Snapshots {
         await transport.sendSnapshot(to, transfer, (offset) => store.readRaw(file, offset));
         index = metadata.index;
       } catch (error) {
-        log.warn({ to, error }, 'a snapshot was not received; it is sent again');
+        log.warn({ to, error }, 'a snapshot transfer failed; will retry');
       } finally {
         raft.onSnapshotSent(to, index);
         wakeRaftLoop();

@@ -27,7 +27,7 @@ export function toTicks(timeouts: {
   const electionTicks = Math.round(electionTimeoutMs / tickMs);
   if (!(tickMs > 0) || electionTicks < electionHeartbeatsMin * heartbeatTicks)
     throw new RangeError(
-      `an election timeout of ${electionTimeoutMs} ms is too short for a heartbeat every ${heartbeatIntervalMs} ms: twice that at least, ten times is usual`,
+      `an election timeout of ${electionTimeoutMs} ms is too short for a heartbeat every ${heartbeatIntervalMs} ms; use at least twice the heartbeat interval, and preferably ten times`,
     );
   return { tickMs, electionTicks, heartbeatTicks };
 }

@@ -80,15 +80,15 @@ export class AutoCompactor {
  */
 export function parseAutoCompaction(mode: string, retention: string): AutoCompaction {
   if (mode !== 'periodic' && mode !== 'revision')
-    throw new Error(`--auto-compaction-mode is periodic or revision, not '${mode}'`);
+    throw new Error(`--auto-compaction-mode must be periodic or revision, not '${mode}'`);
   if (/^0*$/.test(retention)) return { mode: 'off' };
   if (mode === 'revision') {
     if (!/^\d+$/.test(retention))
-      throw new Error(`--auto-compaction-retention is a number of revisions, not '${retention}'`);
+      throw new Error(`--auto-compaction-retention must be a number of revisions, not '${retention}'`);
     return { mode, retention: Number(retention) };
   }
   const retentionMs = /^\d+$/.test(retention) ? Number(retention) * hourMs : parsePeriodMs(retention);
   if (retentionMs === undefined)
-    throw new Error(`--auto-compaction-retention is a time such as 1h or 30m, not '${retention}'`);
+    throw new Error(`--auto-compaction-retention must be a duration such as 1h or 30m, not '${retention}'`);
   return retentionMs === 0 ? { mode: 'off' } : { mode, retentionMs };
 }

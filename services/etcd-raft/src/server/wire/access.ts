@@ -66,7 +66,7 @@ export function checkMethodAccess(identity: Identity | undefined, method: string
   const { commonName, organizations } = identity ?? { commonName: 'nobody', organizations: [] };
   if (!organizations.some((group) => allowedGroups.includes(group)))
     return permissionDenied(
-      `${method} is for members of ${allowedGroups.join(' or ')}; this is ${commonName}`,
+      `${method} is forbidden for ${commonName}: it requires the group ${allowedGroups.join(' or ')}`,
     );
   if (commonName === deniedUser) return permissionDenied(`${commonName} may not use the store`);
   if (readOnlyUsers.includes(commonName) && !readMethods.has(method))

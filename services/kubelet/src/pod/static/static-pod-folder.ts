@@ -93,7 +93,8 @@ export class StaticPodFolder {
     const hash = createHash('sha256').update(`${nodeName}/${name}/`).update(bytes).digest('hex').slice(0, 32);
     const cachedFile = this.#files.get(name);
     if (cachedFile?.hash === hash) return cachedFile;
-    const warn = (warning: string) => log.warn({ path, warning }, 'a static pod runs despite a fault');
+    const warn = (warning: string) =>
+      log.warn({ path, warning }, 'the manifest of a static pod has a warning; the pod still runs');
     const context = { world, warn, nodeName, hash, nowIso: timestamp(world.clock.nowMs()) };
     try {
       return { hash, pod: parseUserFile(path, bytes, (text) => parseStaticPod(text, context)) };

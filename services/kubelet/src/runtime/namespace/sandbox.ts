@@ -65,7 +65,7 @@ export async function startPauseProcess(
     if (pause !== undefined && (await processes.isAlive(pause)) && clock.monotonicMs() < deadlineMs) continue;
     const reason =
       (await readText(world, logPath))?.trim() || `no response within ${startTimeoutMs / 1000} s`;
-    throw new RuntimeError(`no namespaces for the pod: ${reason}`);
+    throw new RuntimeError(`cannot create the pod's Linux namespaces: ${reason}`);
   }
   if (!hostNetwork) await attachPod(world, network, { pid: pause.pid, address: ip, ipv6 });
   return pause;

@@ -252,7 +252,7 @@ export class ProcessRuntime implements ContainerRuntime {
     await this.#assertExecutable(program, env.PATH ?? path);
     if (!(await this.#options.world.disk.exists(workingDirectory)))
       throw new RuntimeError(
-        `working directory ${workingDirectory} does not exist (no mount namespace: see README)`,
+        `working directory ${workingDirectory} does not exist on the host, whose files the process runtime uses`,
       );
     // Shells drop environment variables whose names are not valid in a shell, so `env` sets them.
     const nonShellVariables = Object.entries(env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name));

@@ -29,7 +29,7 @@ export function layersOf(
   pathOf: (digest: string) => string,
 ): Layer[] {
   if (layers.length > layersMax)
-    throw new RuntimeError(`an image of more than ${layersMax} layers: ${layers.length}`);
+    throw new RuntimeError(`the image has more than ${layersMax} layers: ${layers.length}`);
   return layers.map(({ digest, size = 0 }, index) => ({
     blobPath: pathOf(digest),
     digest,

@@ -3,7 +3,7 @@ import { deletesVolumesAnnotation, deleteVolumePrefix, type Node } from '@kubela
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { deleteRequestedVolumes } from '../src/node/deleted-volumes.js';
+import { deleteRequestedVolumes } from '../src/deleted-volumes.js';
 
 t.test('the kubelet deletes requested volumes, and no other folders', async (t) => {
   const [deleted, kept] = [`pvc-${'a'.repeat(36)}`, `pvc-${'b'.repeat(36)}`];

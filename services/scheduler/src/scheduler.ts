@@ -250,10 +250,7 @@ export class Scheduler {
     const { world, log } = this.#dependencies;
     return world.timers.setInterval(() => {
       for (const { key, pod } of this.#cache.expire(world.clock.monotonicMs())) {
-        log.warn(
-          { pod: key },
-          'the binding of a pod was not observed in time; releasing its reserved resources',
-        );
+        log.warn({ pod: key }, 'a pod binding was not observed in time; releasing its reserved resources');
         queue.handleEvent({ kind: 'AssignedPod/Delete', pod: { before: pod } });
       }
     }, expiryIntervalMs);

@@ -15,7 +15,7 @@ interface VolumeDeleterDependencies {
   readonly client: Client;
 }
 
-/** Deletes the local volumes that the Node's annotations name (see `deleteVolumePrefix`). Retries failures. */
+/** Deletes the local volumes that the Node's annotations name (see `deleteVolumePrefix`). */
 export function startVolumeDeleter(
   { world, log, client }: VolumeDeleterDependencies,
   ownNode: Pick<Informer<Node>, 'addHandlers' | 'get'>,
@@ -44,7 +44,7 @@ export async function deleteRequestedVolumes(
   const errors: unknown[] = [];
   for (const [key, path] of Object.entries(annotations)) {
     if (!key.startsWith(deleteVolumePrefix)) continue;
-    const { removeFolder } = await import('../backup/folders.adapter.js');
+    const { removeFolder } = await import('./backup/folders.adapter.js');
     try {
       if (isProvisionedFolder({ name: key.slice(deleteVolumePrefix.length), path })) await removeFolder(path);
       else

@@ -104,8 +104,9 @@ t.test('the least recently used entries are evicted, and a failed save is a warn
   await entries.restore('unpacked/a', async () => {});
   await entries.save('unpacked/d', 251, async () => void t.fail('larger than the cache'));
   await entries.save('unpacked/e', 1, () => Promise.reject(new Error('no space')));
+  await entries.save('unpacked/f', 1, () => Promise.reject(new Error('read-only')));
   mkdirSync(`${root}/unpacked/without-size`);
-  t.equal(await cache.close(), 'a layer was not cached: no space');
+  t.equal(await cache.close(), 'a layer was not cached: no space; a layer was not cached: read-only');
   t.strictSame(readdirSync(`${root}/unpacked`), ['a', 'c']);
 });
 

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
-import { mkdtemp, rename, utimes, writeFile } from 'node:fs/promises';
+import { appendFile, mkdtemp, rename, utimes, writeFile } from 'node:fs/promises';
 import { codeOf, messageOf } from '@kubelab/world/helpers';
 import type { CacheBinding, CacheEntries, EntryKey } from './contract.js';
 
 /** The file in each cache entry that holds the entry's size in bytes. */
 export const sizeFile = 'size';
 /**
- * The file that holds the most recent cache error. It is in the scratch folder, a temporary folder of the CLI
+ * The file that holds a line per cache error. It is in the scratch folder, a temporary folder of the CLI
  * command that opened the cache.
  */
 export const warningFile = 'warning';
@@ -22,7 +22,8 @@ export function cacheEntries(binding: CacheBinding): CacheEntries {
   const { root, scratch, bytesMax } = binding;
   // Ignore errors when writing the warning: a full or missing cache disk must not prevent a pod from
   // starting.
-  const warn = (text: string) => writeFile(`${scratch}/${warningFile}`, text).catch(() => undefined);
+  const warn = (text: string) =>
+    appendFile(`${scratch}/${warningFile}`, `${text.replaceAll('\n', ' ')}\n`).catch(() => undefined);
   const touch = (key: EntryKey): Promise<boolean> =>
     utimes(`${root}/${key}`, new Date(), new Date()).then(
       () => true,

@@ -52,13 +52,24 @@ export async function openCache(
   const close = async (): Promise<string | undefined> => {
     try {
       await trimCache();
-      return await readFile(`${scratch}/${warningFile}`, 'utf8').catch(ignoreMissing);
+      const warnings = await readFile(`${scratch}/${warningFile}`, 'utf8').catch(ignoreMissing);
+      return warnings && summarizeWarnings(warnings);
     } finally {
       await lock.release();
       await disk.remove(scratch);
     }
   };
   return { binding, close };
+}
+
+const shownWarningsMax = 5;
+
+function summarizeWarnings(lines: string): string {
+  const warnings = [...new Set(lines.trimEnd().split('\n'))];
+  const omittedCount = warnings.length - shownWarningsMax;
+  return (
+    warnings.slice(0, shownWarningsMax).join('; ') + (omittedCount > 0 ? `; and ${omittedCount} more` : '')
+  );
 }
 
 export async function cacheUsage(directory: string): Promise<CacheUsage> {

@@ -42,7 +42,7 @@ export const subPathExprChecks: readonly ConformanceCheck[] = [
   nodeAreaCheck('subPathExpr cannot be absolute', (lab) => expectConfigError(lab, '/tmp'), needsNodes),
   nodeAreaCheck('subPathExpr cannot leave the volume', (lab) => expectConfigError(lab, '..'), needsNodes),
   nodeAreaCheck(
-    'subPathExpr is mended by an annotation',
+    'subPathExpr is corrected by an annotation',
     async (lab) => {
       const env = [
         { name: 'FOLDER', valueFrom: { fieldRef: { fieldPath: "metadata.annotations['folder']" } } },

@@ -94,6 +94,7 @@ export {
 } from './validate/formats.js';
 export { validate } from './validate/index.js';
 export {
+  clusterIpsOf,
   hasSameFamilies,
   type IpFamily,
   ipFamilyOf,

@@ -1,4 +1,4 @@
-import { isIP, type Node, parseCidr } from '@kubelab/api';
+import { clusterIpsOf, isIP, type Node, parseCidr } from '@kubelab/api';
 import type { NftablesWatch } from '@kubelab/component';
 import { packetFilterCondition, serviceTableName } from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
@@ -84,6 +84,8 @@ export class NodeServices {
         nodeIp,
         pinsSynRetransmits: this.#options.world.isStrict,
         listeners: [...hostPorts, ...listeners].filter(({ host }) => isOfFamily(host)),
+        clusterIps: serviceState.services.flatMap(({ spec = {} }) => clusterIpsOf(spec)).filter(isOfFamily),
+        userspaceListeners: this.userspaceListeners(listeners),
         localPodCidrs: node === undefined ? [] : podCidrsOf(node),
         colocatedNodes: new Map(otherNodes.map((other) => [other.metadata.name, podCidrsOf(other)])),
       });

@@ -13,6 +13,10 @@ export interface ServiceTableInput {
    * key, the first listener is used.
    */
   readonly listeners: readonly DesiredListener[];
+  /** ClusterIPs, which refuse connections to the ports that their Service lacks. */
+  readonly clusterIps?: readonly string[];
+  /** The listeners of the userspace proxy, whose ports stay open. */
+  readonly userspaceListeners?: readonly DesiredListener[];
   readonly nodeName: string;
   readonly nodeIp: string;
   /** The CIDRs of this node's pods. */
@@ -79,7 +83,13 @@ const baseChains = (nodeIp: string): [string, readonly string[]][] => {
         skipForeignTraffic,
         `${address} vmap @no-endpoint-services`,
         `${nodePort} vmap @no-endpoint-nodeports`,
+        `${ip} daddr @cluster-ips goto unknown-ports`,
       ],
+    ],
+    // A ClusterIP is a local address, so a host program on the wildcard address would get these connections.
+    [
+      'unknown-ports',
+      [`${address} vmap @userspace-ports`, 'tcp flags syn goto reject-chain', 'meta l4proto udp reject'],
     ],
     // Reject TCP with a reset, because the kernel rate-limits ICMP errors.
     ['reject-chain', ['meta l4proto tcp reject with tcp reset', 'reject']],
@@ -165,6 +175,12 @@ export function buildServiceTable(input: ServiceTableInput): NftTable {
     elements: new Map(cidrs.map((cidr) => [cidr, ''])),
   });
   const addressMapType = `${family.type} . inet_proto . inet_service : verdict`;
+  const clusterIps = new Map(input.clusterIps?.filter(isRoutable).map((host) => [host, '']));
+  const userspacePorts = new Map(
+    input.userspaceListeners
+      ?.filter(({ host }) => clusterIps.has(host))
+      .map((listener) => [`${listener.host} . ${protocolOf(listener)} . ${listener.port}`, 'accept']),
+  );
   const sets = new Map([
     ['own-pods', createCidrSet(input.localPodCidrs)],
     ['other-pods', createCidrSet([...input.colocatedNodes.values()].flat())],
@@ -173,6 +189,8 @@ export function buildServiceTable(input: ServiceTableInput): NftTable {
     ['no-endpoint-services', createMap(addressMapType, maps.emptyServices)],
     ['no-endpoint-nodeports', createMap(nodePortMapType, maps.emptyNodePorts)],
     ['firewall-ips', createMap(addressMapType, maps.firewall)],
+    ['cluster-ips', createMap(family.type, clusterIps)],
+    ['userspace-ports', createMap(addressMapType, userspacePorts)],
     ...parts.sets,
   ]);
   const table = { sets, chains: parts.chains, hooks };

@@ -227,6 +227,17 @@ async function testFamily(t: Test, sharedMachine: SharedMachine, addresses: Fami
     t.equal(await a.request(serviceAddress, udp), `${ipA} ${fromIpv4('10.94.1.1')}`);
   });
 
+  await t.test(
+    'a port that the Service lacks is refused, even if a host program listens on it',
+    async (t) => {
+      const hostProgramAddress = joinHostPort(addresses.clusterIp, 8080);
+      await applyServices([], {});
+      t.match(await b.request(hostProgramAddress), /^machine /);
+      await applyServices([webService], { web: [ipA] });
+      t.equal(await b.request(hostProgramAddress), 'ECONNREFUSED');
+    },
+  );
+
   await t.test('an address without endpoints refuses connections immediately', async (t) => {
     await applyServices([webService], {});
     for (const from of [b, machine]) {

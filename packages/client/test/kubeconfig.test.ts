@@ -59,7 +59,7 @@ t.test('the error for an invalid kubeconfig names the problem and the file', asy
     [{ cluster: { 'certificate-authority-data': 'eA==' } }, 'not in PEM format'],
     [{ user: { 'client-key': 'a.pem' } }, 'needs both'],
     [{ user: { 'client-key': 'missing.pem' } }, 'missing.pem'],
-    [{ user: { token: 5 } }, 'must be a text'],
+    [{ user: { token: 5 } }, 'must be a string'],
   ] as const)
     await t.rejects(writeAndReadKubeconfig(config), { message: new RegExp(`^/kube/.*${reason}`) });
 });

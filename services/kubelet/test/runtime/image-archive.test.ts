@@ -91,7 +91,7 @@ t.test('invalid archives are rejected', async (t) => {
     ['an unknown type', [{ name: 'x', type: 'S' }], /unknown type "S"/],
     ['a folder with data', [{ name: 'x', type: '5', text: 'x' }], /directory with data/],
     ['a name with a NUL byte', [{ name: 'x', pax: { path: 'x\0y' } }], /zero byte/],
-    ['a very long name', [{ name: 'x', pax: { path: 'x'.repeat(5000) } }], /more than 4096 bytes/],
+    ['a very long name', [{ name: 'x', pax: { path: 'x'.repeat(5000) } }], /longer than 4096 bytes/],
     ['a very long header', [{ name: 'x', type: 'L', size: 2 ** 30 }], /1073741824 bytes/],
     ['endless global headers', Array(3000).fill({ name: 'x', type: 'g' }), /global headers of/],
     ['a truncated file', [{ name: 'x', size: 1_000_000 }], /ends in the middle/],

@@ -183,6 +183,8 @@ export class Inventory<Sandbox extends StoredSandbox> {
     const { world } = this.#options;
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     await world.disk.makeDirectory(this.containerDirectory(id));
+    // Remove the log of an interrupted start now, before the node's /var/log links to the new log.
+    if (this.#containers.has(id)) await world.disk.remove(`${this.containerDirectory(id)}/log`);
     await this.saveContainer(id, {
       config,
       podSandboxId,

@@ -217,7 +217,6 @@ export class NamespaceRuntime implements ContainerRuntime {
       'stdout',
       'stderr',
       'piped',
-      'log',
       ...startupFiles,
     ];
     // Remove the files that a kubelet left when it exited during a start.

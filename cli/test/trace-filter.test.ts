@@ -8,6 +8,7 @@ import { TraceMerger } from '../src/actions/trace/merger.js';
 import { createNamedObject } from '../src/cluster/named-object.js';
 import { matchesFilter, requireKnownComponent } from '../src/features/trace/message-filter.js';
 import { RoutineMessages } from '../src/features/trace/routine-messages.js';
+import { searchMessages } from '../src/features/trace/search.js';
 
 const makeRecord = (n: number): MessageRecord => ({
   timeMs: n,
@@ -20,7 +21,7 @@ const makeRecord = (n: number): MessageRecord => ({
   trace: undefined,
 });
 
-function printedKeys(follow: boolean, limit: number): string[] {
+function followedKeys(limit: number): string[] {
   const lines: string[] = [];
   const terminal = {
     print: (line: string) => void lines.push(line),
@@ -29,7 +30,7 @@ function printedKeys(follow: boolean, limit: number): string[] {
     colour: false,
   };
   const world = createSimulation({ seed: 1 }).world('cli');
-  const merger = new TraceMerger({ world, terminal }, { all: false, follow, output: 'text', limit });
+  const merger = new TraceMerger({ world, terminal }, { all: false, follow: true, output: 'text', limit });
   for (const n of [5, 1, 4, 2, 3]) {
     merger.add(makeRecord(n));
     merger.flush(false);
@@ -39,8 +40,17 @@ function printedKeys(follow: boolean, limit: number): string[] {
 }
 
 t.test('a limit selects the latest recorded messages, or the first ones with --follow', async (t) => {
-  t.strictSame(printedKeys(false, 3), ['key-3', 'key-4', 'key-5']);
-  t.equal(printedKeys(true, 3).length, 3);
+  const { records } = searchMessages([5, 1, 4, 2, 3].map(makeRecord), {
+    all: false,
+    follow: false,
+    output: 'text',
+    limit: 3,
+  });
+  t.strictSame(
+    records.map(({ key }) => key),
+    ['key-3', 'key-4', 'key-5'],
+  );
+  t.equal(followedKeys(3).length, 3);
 });
 
 t.test('for an unknown component, the error lists the existing ones', async (t) => {

@@ -1,11 +1,11 @@
 // Tests how `kubelab trace` merges the sender's and the receiver's record of each message. A record's `key`
 // numbers the message.
 
+import { mergeLogs } from '@kubelab/history/merge-logs';
 import type { MessageLog, MessageRecord } from '@kubelab/telemetry';
 import fc from 'fast-check';
 import t from 'tap';
 import { LiveMessages } from '../src/features/trace/live-messages.js';
-import { mergeLogs } from '../src/features/trace/merge-logs.js';
 import { describeGaps } from '../src/features/trace/past-messages.js';
 
 const componentNames = ['a-0', 'a-1', 'a-2'];

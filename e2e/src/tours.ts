@@ -33,7 +33,11 @@ export const afterComposeUp: readonly Step[] = [
 
 const leaderKillSteps: readonly Step[] = [
   { command: 'docker compose kill "$(./kubelab which leader)"', outputPattern: /etcd-raft-\d/ },
-  { command: './kubelab trace --kind RequestVote', outputPattern: / > .*RequestVote/, mayRetry: true },
+  {
+    command: './kubelab trace --incident last',
+    outputPattern: / > .*RequestVote[\s\S]*first successful write/,
+    mayRetry: true,
+  },
   { command: './kubelab incidents last', outputPattern: /etcd-raft-\d \(the leader\)/, mayRetry: true },
 ];
 

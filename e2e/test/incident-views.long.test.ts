@@ -83,6 +83,8 @@ t.test('the dashboard shows the timeline, step links, a download and new inciden
   const [download] = await Promise.all([page.waitForEvent('download'), page.click('text=Save as HTML')]);
   const readTitle = (path: string) => /<title>.*<\/title>/.exec(readFileSync(path, 'utf8'))?.[0];
   t.equal(readTitle(await download.path()), readTitle(htmlPath));
+  await page.click('.incident-actions >> text=Traffic');
+  await page.waitForSelector('.incident-traffic >> text=the first successful write');
   await dashboard.open('#/incidents/last');
   await page.waitForSelector('.report-step');
   await cluster.kubelab('stop', 'dns-0');

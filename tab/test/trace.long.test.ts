@@ -179,9 +179,27 @@ t.test('`kubelab status` does not mistake a slow API for an outage', async (t) =
   await sh('kubelab chaos heal; sleep 1');
 });
 
+t.test("an incident's traffic is the same after the components have lost their logs", async (t) => {
+  const leader = (await sh('sleep 15; kubelab which leader')).trim();
+  await sh(`kubelab kill ${leader}; kubectl create configmap after-kill; sleep 15`);
+  const summary = await sh('kubelab trace --incident last 2>/dev/null');
+  t.match(summary, /last recorded message.*RequestVote.*is the leader.*the first successful write/s);
+  t.ok(summary.split('\n').length <= 45, 'it fits on a screen');
+  const [, id] = /^Incident (\d+)/.exec(summary) ?? [];
+  const search = `kubelab trace --incident ${id} --about configmap/after-kill 2>/dev/null`;
+  const messages = await sh(search);
+  await sh('kubelab stop etcd-raft apiserver history; kubelab start etcd-raft apiserver history; sleep 15');
+  t.equal(await sh(search), messages);
+  t.match(await sh(`kubelab trace ${/[0-9a-f]{8}$/m.exec(messages)?.[0]}`), /store.txn ok .*after-kill/);
+  t.match(await runShell(simulation, 'kubelab trace 0000000f'), { code: 1, output: 'no stored message' });
+});
+
 t.test('elections and the last messages of a component can still be traced after it stops', async (t) => {
   const readTraceLines = async (flags: string) =>
-    (await sh(`kubelab trace ${flags} 2>/dev/null`)).trim().split('\n');
+    (await sh(`kubelab trace ${flags} 2>/dev/null`))
+      .trim()
+      .split('\n')
+      .filter((line) => !line.includes('  -- '));
   const leader = (await sh('kubelab which leader')).trim();
   const firstElection = await readTraceLines('--kind RequestVote');
   await sh(`kubectl create configmap last; kubelab stop ${leader}`);

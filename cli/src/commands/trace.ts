@@ -1,22 +1,16 @@
 import { UsageError } from '@kubelab/terminal';
-import { InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import type { ActionHost } from '../actions/action-host.js';
 import { resolveNamespace, resolveObjectNamespace } from '../features/kubeconfig/chosen-namespace.js';
+import { incidentPattern, parseId, type SearchFlags } from '../features/trace/search-flags.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 import { parseDurationMs, parseWholeNumber } from '../host/option-values.js';
 
-interface TraceOptions {
+interface TraceOptions extends SearchFlags {
   readonly follow: boolean;
   readonly bodies: boolean;
-  readonly from?: string;
-  readonly to?: string;
-  readonly kind?: string;
-  readonly about?: string;
-  readonly limit?: number;
   readonly namespace?: string;
-  readonly all: boolean;
-  readonly output: 'text' | 'json';
 }
 
 interface ApplyOptions {
@@ -31,7 +25,10 @@ export const addTraceCommand: AddCommand<ActionHost> = (program, host, getDataDi
   const command = program
     .command('trace')
     .description('show messages between components, or the history of the object KIND/NAME')
-    .argument('[object]', 'show each change to this object (such as deployment/web), who made it and why')
+    .argument(
+      '[object]',
+      'KIND/NAME: show each change, who made it and why. A printed ID: show that trace or connection',
+    )
     .option('-f, --follow', 'show new messages until Ctrl-C', false)
     .option(
       '--bodies',
@@ -56,40 +53,85 @@ export const addTraceCommand: AddCommand<ActionHost> = (program, host, getDataDi
     .addHelpText(
       'after',
       examples(
-        'kubelab trace --follow --from scheduler',
+        'kubelab trace --incident last',
+        'kubelab trace --since 10m --failed',
+        'kubelab trace 21f66e4b',
         'kubelab trace --follow --about deployment/web',
         'kubelab trace --bodies --from scheduler',
         'kubelab trace -f --kind AppendEntries -o json',
         'kubelab trace apply -f examples/echo.yaml',
         'kubelab trace deployment/echo',
-        'kubelab trace record /tmp/failover.ndjson.gz --duration 60s',
-        'kubelab trace replay /tmp/failover.ndjson.gz --speed 2x --kind AppendEntries',
+        'kubelab trace --incident last --save failover.ndjson.gz',
       ),
     )
-    .action(
-      async (object: string | undefined, flags: Omit<TraceOptions, 'namespace'> & { namespace?: string }) => {
-        // When following, the object may not exist yet, so it is not looked up to determine the namespace.
-        const lookupObject = object ?? (flags.follow || flags.bodies ? undefined : flags.about);
-        const namespace = await resolveObjectNamespace(
-          host,
-          getDataDirectory(),
-          flags.namespace,
-          lookupObject ? [lookupObject] : [],
-        );
-        const options = { ...flags, namespace };
-        if (object === undefined) {
-          const { trace } = host.preloadedActions ?? (await import('../actions/trace/trace.js'));
-          return trace(host, getDataDirectory(), { ...options, object: options.about });
-        }
-        if (options.bodies)
-          throw new UsageError(`--bodies shows new messages; try --bodies --about ${object}`, 2);
-        const { traceObject } = host.preloadedActions ?? (await import('../actions/trace/trace-object.js'));
-        return withExitCode(traceObject(host, getDataDirectory(), { object, ...options }));
-      },
-    );
+    .action(async (argument: string | undefined, typedFlags: TraceOptions) => {
+      const id = argument === undefined ? undefined : parseId(argument);
+      const object = id === undefined ? argument : undefined;
+      const flags = { ...typedFlags, ...id, save: resolveSavePath(host, typedFlags) };
+      rejectConflicts(flags, object);
+      // When following, the object may not exist yet, so it is not looked up to determine the namespace.
+      const lookupObject = object ?? (flags.follow || flags.bodies ? undefined : flags.about);
+      const namespace = await resolveObjectNamespace(
+        host,
+        getDataDirectory(),
+        flags.namespace,
+        lookupObject ? [lookupObject] : [],
+      );
+      if (object === undefined) {
+        const { trace } = host.preloadedActions ?? (await import('../actions/trace/trace.js'));
+        return trace(host, getDataDirectory(), { ...flags, namespace });
+      }
+      const { traceObject } = host.preloadedActions ?? (await import('../actions/trace/trace-object.js'));
+      return withExitCode(traceObject(host, getDataDirectory(), { object, ...flags, namespace }));
+    });
+  addSearchOptions(command);
   addApplyCommand(command, host, getDataDirectory, withExitCode);
   addRecordingCommands(command, host, getDataDirectory, withExitCode);
 };
+
+function addSearchOptions(command: Command): void {
+  command
+    .option(
+      '--incident <id>',
+      "summarize an incident's traffic, or filter it: a number, or 'last'",
+      parseIncident,
+    )
+    .option(
+      '--since <time>',
+      'start time: a duration (90s, 5m), a UTC time of day (14:30:05), or 2026-01-31T14:30:00Z',
+    )
+    .option('--until <time>', 'end time, in the same formats as --since')
+    .option('--failed', 'only requests and connections that failed or were retried')
+    .option('--save <file>', 'write the selection to a recording (compressed if named *.gz)');
+}
+
+function parseIncident(text: string): string {
+  if (incidentPattern.test(text)) return text;
+  throw new InvalidArgumentError("expected an incident's number, or 'last'.");
+}
+
+function resolveSavePath(host: ActionHost, { save }: SearchFlags): string | undefined {
+  if (save === undefined) return undefined;
+  requireRealCluster(host);
+  if (save === '' || save.startsWith('-'))
+    throw new UsageError('--save needs a file, such as failover.ndjson.gz', 2);
+  return host.resolvePath(save);
+}
+
+function rejectConflicts(flags: TraceOptions, object: string | undefined): void {
+  const pastFlag = (['incident', 'since', 'until', 'save'] as const).find(
+    (name) => flags[name] !== undefined,
+  );
+  if (object !== undefined && flags.bodies)
+    throw new UsageError(`--bodies shows new messages; try --bodies --about ${object}`, 2);
+  if (object !== undefined && (pastFlag !== undefined || flags.failed))
+    throw new UsageError(`--${pastFlag ?? 'failed'} applies to messages; use it with --about ${object}`, 2);
+  if ((flags.follow || flags.bodies) && (pastFlag ?? flags.id) !== undefined)
+    throw new UsageError(
+      `${flags.bodies ? '--bodies' : '--follow'} shows new messages, but ${pastFlag ? `--${pastFlag}` : 'an ID'} is for past ones`,
+      2,
+    );
+}
 
 const addApplyCommand: AddCommand<ActionHost> = (command, host, getDataDirectory, withExitCode) => {
   command
@@ -120,14 +162,9 @@ const addApplyCommand: AddCommand<ActionHost> = (command, host, getDataDirectory
     });
 };
 
-interface ReplayCommandOptions {
+interface ReplayCommandOptions extends SearchFlags {
   readonly speed: number;
-  readonly from?: string;
-  readonly to?: string;
-  readonly kind?: string;
-  readonly all: boolean;
-  readonly limit?: number;
-  readonly output: 'text' | 'json';
+  readonly namespace: string;
 }
 
 const addRecordingCommands: AddCommand = (command, host, getDataDirectory, withExitCode) => {
@@ -142,35 +179,51 @@ const addRecordingCommands: AddCommand = (command, host, getDataDirectory, withE
       'how long to record, such as 60s or 5m (default: until Ctrl-C)',
       parseDurationMs,
     )
-    .addHelpText('after', examples('kubelab trace record /tmp/failover.ndjson.gz --duration 60s'))
+    .addHelpText('after', examples('kubelab trace record failover.ndjson.gz --duration 60s'))
     .action(async (file: string, { duration: durationMs }: { duration?: number }) => {
       requireRealCluster(host);
       const { traceRecord } = await import('../actions/trace/trace-record.js');
       await withExitCode(traceRecord(host, getDataDirectory(), { path: host.resolvePath(file), durationMs }));
     });
-  command
+  const replay = command
     .command('replay')
     .description('print the messages in a recording; without a filter, also print state changes')
-    .argument('<file>', "a file from 'trace record' or 'npm run sim -- --seed N --record FILE'")
+    .argument(
+      '<file>',
+      "a file from 'trace --save', 'trace record' or 'npm run sim -- --seed N --record FILE'",
+    )
+    .argument('[id]', 'only this trace or connection')
     .option('--speed <factor>', '2x is twice the original speed; max prints without pauses', parseSpeed, 1)
     .option('--from <component>', 'only messages from this component (a name or a kind)')
     .option('--to <component>', 'only messages to this component')
     .option('--kind <text>', 'only messages whose kind contains the text')
+    .option('--about <object>', 'only messages about this object, given as KIND/NAME')
+    .option('-n, --namespace <name>', 'namespace of the object', 'default')
     .option('--all', 'include routine messages (leases, heartbeats, health checks)', false)
     .option('--limit <n>', 'exit after n messages', parseWholeNumber)
     .addOption(outputOption('text'))
     .addHelpText(
       'after',
       examples(
-        'kubelab trace replay /tmp/failover.ndjson.gz --speed 2x',
-        'kubelab trace replay /tmp/failover.ndjson.gz --speed max --kind AppendEntries -o json',
+        'kubelab trace replay failover.ndjson.gz --speed 2x',
+        'kubelab trace replay failover.ndjson.gz --speed max --kind AppendEntries -o json',
       ),
     )
-    .action(async (file: string, options: ReplayCommandOptions) => {
+    .action(async (file: string, idText: string | undefined, options: ReplayCommandOptions) => {
       requireRealCluster(host);
+      const id = idText === undefined ? {} : parseId(idText);
+      if (id === undefined) throw new UsageError(`expected an ID such as 21f66e4b, not '${idText}'`, 2);
       const { traceReplay } = await import('../actions/trace/trace-replay.js');
-      await withExitCode(traceReplay(host, { ...options, path: host.resolvePath(file) }));
+      await withExitCode(
+        traceReplay(host, {
+          ...options,
+          ...id,
+          save: resolveSavePath(host, options),
+          path: host.resolvePath(file),
+        }),
+      );
     });
+  addSearchOptions(replay);
 };
 
 function requireRealCluster({ simulatedCluster }: ActionHost): void {

@@ -119,7 +119,7 @@ function messagesStream({ world, telemetry: { messages } }: DebugOptions): Strea
   return async (stream, { head }) => {
     if (!isRecord(head) || head.asLog !== true)
       return streamFeed(world, stream, messagesFeed(messages, parseSinceMs(head), head), wantsFollow(head));
-    const log = messageLog(messages, typeof head.kind === 'string' ? head.kind : '');
+    const log = messageLog(messages, typeof head.kind === 'string' ? head.kind : '', parseSinceMs(head));
     stream.send({ head: {}, payload: new TextEncoder().encode(JSON.stringify(log)) });
     await stream.waitUntilWritable();
   };

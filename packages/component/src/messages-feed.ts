@@ -25,14 +25,15 @@ const monitoringMethods = new Set([
 const isClusterTraffic = ({ kind }: CapturedRecord) => !monitoringMethods.has(kind.split(' ', 1)[0] ?? '');
 
 /**
- * The response to `debug.messages { asLog: true, kind? }`. With `kind`, the log contains the messages of that
- * kind, plus the records needed to correlate connections across components. It also keeps one message of
- * every other kind per sender and receiver, so that the reader can suggest other kinds.
+ * The response to `debug.messages { asLog: true, kind?, since? }`. With `kind`, the log contains the messages
+ * of that kind, plus the records needed to correlate connections across components. It also keeps one message
+ * of every other kind per sender and receiver, so that the reader can suggest other kinds.
  */
-export function messageLog(messages: MessageCollector, kind: string): MessageLog {
+export function messageLog(messages: MessageCollector, kind: string, sinceMs: number): MessageLog {
   const log = messages.readLog();
   const seenRoutes = new Set<string>();
   const records = log.records.filter((record) => {
+    if (record.timeMs < sinceMs) return false;
     if (matchesKind(record.kind, kind) || record.hop !== undefined || record.source !== undefined)
       return true;
     const routeKey = `${record.from} ${record.to} ${record.kind}`;

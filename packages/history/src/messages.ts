@@ -1,13 +1,97 @@
+// The messages between components that history-0 stores. Only operators may read them.
+
 import type { MessageRecord } from '@kubelab/telemetry';
+import type { QueryHistory } from './incident-handover.js';
+
+/** An incident's traffic begins this long before its first step, and ends this long after its last step. */
+export const incidentMarginMs = 5_000;
+const pagesMax = 8;
+
+export interface MessagePeriod {
+  readonly sinceMs?: number | undefined;
+  readonly untilMs?: number | undefined;
+}
+
+/** The filters of `kubelab trace`. `id` is the beginning of a trace ID or a connection ID. */
+export interface MessageQuery extends MessagePeriod {
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+  readonly kind?: string | undefined;
+  readonly id?: string | undefined;
+}
 
 /**
- * The response to `history.messages { from?, to?, kind? }`: the messages between components that the history
- * service has stored. These are election messages, and the last messages before a connection was lost. The
- * filters are those of `kubelab trace`. Only operators may call it.
+ * The response to `history.messages`, which takes a MessageQuery: elections, failures with their retries, and
+ * the last messages before a connection was lost.
  */
 export interface StoredMessages {
   /** A message appears twice if both its sender and its receiver saved it. */
   readonly records: readonly MessageRecord[];
   /** True if older messages also match, and were left out to limit the size. */
   readonly isTruncated: boolean;
+  /** The periods for which `records` has a component's whole log, except heartbeats. */
+  readonly copies?: readonly LogCopy[] | undefined;
+}
+
+export interface LogCopy {
+  readonly component: string;
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** The component had already dropped messages, so any time before `fromMs` that no copy covers is a gap. */
+  readonly hasDropped: boolean;
+}
+
+/**
+ * The response to `history.incidentMessages`, which takes a MessageQuery and `before`: the message logs that
+ * were copied during incidents. The first page has the latest copies.
+ */
+export interface IncidentMessages {
+  readonly records: readonly MessageRecord[];
+  readonly copies: readonly LogCopy[];
+  /** The `before` of the next page, if there is one. */
+  readonly next?: number | undefined;
+}
+
+/** Reads the stored messages. The copied logs are large, so they are searched only for a period or an ID. */
+export async function readStoredMessages(
+  queryHistory: QueryHistory,
+  query: MessageQuery,
+): Promise<StoredMessages> {
+  const saved = await queryHistory<StoredMessages>('messages', query);
+  // A history-0 of an earlier version sends no `copies`, and lacks the second method.
+  if (saved.copies === undefined || (query.sinceMs ?? query.untilMs ?? query.id) === undefined) return saved;
+  const pages: IncidentMessages[] = [];
+  do {
+    pages.unshift(
+      await queryHistory<IncidentMessages>('incidentMessages', { ...query, before: pages[0]?.next }),
+    );
+  } while (pages[0]?.next !== undefined && pages.length < pagesMax);
+  return {
+    records: unionOf([pages.flatMap(({ records }) => records), saved.records]),
+    isTruncated: saved.isTruncated || pages[0]?.next !== undefined,
+    copies: pages.flatMap(({ copies }) => copies),
+  };
+}
+
+/** Joins lists that may share records. Equal records within one list are separate messages. */
+export function unionOf(lists: readonly (readonly MessageRecord[])[]): MessageRecord[] {
+  const seen = new Set<string>();
+  const identityOf = ({ timeMs, direction, from, to, kind, key, requestId, answerTo, hop }: MessageRecord) =>
+    `${timeMs} ${direction} ${from} ${to} ${kind} ${key} ${requestId ?? answerTo ?? hop?.id}`;
+  return lists.flatMap((list) => {
+    const newRecords = list.filter((record) => !seen.has(identityOf(record)));
+    for (const record of newRecords) seen.add(identityOf(record));
+    return newRecords;
+  });
+}
+
+export function isInPeriod(
+  { timeMs }: { readonly timeMs: number },
+  { sinceMs, untilMs }: MessagePeriod,
+): boolean {
+  return timeMs >= (sinceMs ?? timeMs) && timeMs <= (untilMs ?? timeMs);
+}
+
+export function hasId({ trace, hop }: MessageRecord, id: string): boolean {
+  return hop?.id === id || trace?.startsWith(id, '00-'.length) === true;
 }

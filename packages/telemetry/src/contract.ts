@@ -56,6 +56,13 @@ export interface MessageRecord {
   /** The number of a request on its connection. Its response has the same number in `answerTo`. */
   readonly requestId?: number | undefined;
   readonly answerTo?: number | undefined;
+  /**
+   * Why the sender stopped waiting for a request or a stream. Nothing is sent for such a record, and its kind
+   * ends in `unanswered` or `broken`.
+   */
+  readonly noResponse?: string | undefined;
+  /** With `noResponse`: the number of the request. */
+  readonly abandonedId?: number | undefined;
 }
 
 /** The messages that a component has in memory. */

@@ -8,6 +8,7 @@ export const lanes = [
   'steps',
   'elections',
   'lastMessages',
+  'failures',
   'connections',
   'sockets',
   'logs',
@@ -24,8 +25,9 @@ export type Lane = (typeof lanes)[number];
  */
 const laneBytesMax: Readonly<Record<Lane, number>> = {
   steps: 2 ** 20,
-  elections: 2 ** 19,
+  elections: 2 ** 18,
   lastMessages: 2 ** 19,
+  failures: 2 ** 18,
   connections: 2 ** 20,
   sockets: 2 ** 20,
   logs: 2 ** 20,

@@ -1,5 +1,6 @@
 import { isRecord } from '@kubelab/world/helpers';
 import type { MessageRecord, SpanRecord } from './contract.js';
+import { entryValidators, formatValue, isListOf, truncate, validateIncident } from './recording-shapes.js';
 
 /**
  * A recording contains the messages and states of a real or simulated cluster as lines of JSON. `kubelab
@@ -37,6 +38,28 @@ export interface RecordingHeader {
   /** Seed of a simulation; `npm run sim -- --seed N` repeats it. */
   readonly seed?: number | undefined;
   readonly components: readonly RecordedComponent[];
+  /**
+   * Set by `trace --save`: the file has all stored messages of a period, or those that matched a filter. Each
+   * message appears once, possibly as its receiver recorded it.
+   */
+  readonly selection?: 'period' | 'filtered' | undefined;
+}
+
+/** A step of an incident. `text` begins with the component that acted. */
+export interface RecordedEvent {
+  readonly timeMs: number;
+  readonly kind: string;
+  readonly subject: string;
+  readonly text: string;
+}
+
+/** An incident, with the period of its traffic. It accompanies a note, so that earlier readers accept it. */
+export interface RecordedIncident {
+  readonly id: number;
+  readonly title: string;
+  readonly sinceMs: number;
+  readonly untilMs: number;
+  readonly events: readonly RecordedEvent[];
 }
 
 /** Status of a component, as shown by `kubelab status`. */
@@ -128,7 +151,7 @@ interface RecordingContents {
 
 type EntryKind = keyof RecordingContents;
 export type RecordingEntry = {
-  [K in EntryKind]: { readonly t: number } & Pick<RecordingContents, K>;
+  [K in EntryKind]: { readonly t: number; readonly incident?: RecordedIncident } & Pick<RecordingContents, K>;
 }[EntryKind];
 
 export interface Recording {
@@ -294,7 +317,7 @@ function parseHeader(value: unknown, line: number): RecordingHeader {
       line,
       'this is not a recording: it does not begin with {"kubelab":"recording","version":1,...}',
     );
-  const { version, startedAtMs, source, seed, components } = value;
+  const { version, startedAtMs, source, seed, components, selection } = value;
   if (version !== recordingVersion)
     throw new RecordingError(line, `version ${String(version)} is not known; this reads ${recordingVersion}`);
   if (typeof startedAtMs !== 'number')
@@ -306,7 +329,13 @@ function parseHeader(value: unknown, line: number): RecordingHeader {
   if (!isListOf(components, { name: 'string', kind: 'string' }))
     throw new RecordingError(line, 'components is a list of { name, kind }');
   const parsedComponents = components.map(({ name, kind }) => ({ name: String(name), kind: String(kind) }));
-  return { startedAtMs, source, components: parsedComponents, ...(seed === undefined ? {} : { seed }) };
+  return {
+    startedAtMs,
+    source,
+    components: parsedComponents,
+    ...(seed === undefined ? {} : { seed }),
+    ...(selection === 'period' || selection === 'filtered' ? { selection } : {}),
+  };
 }
 
 function parseEntry(value: unknown, line: number): RecordingEntry {
@@ -321,6 +350,8 @@ function parseEntry(value: unknown, line: number): RecordingEntry {
     );
   const problem = entryValidators[kind].findError(value[kind]);
   if (problem !== '') throw new RecordingError(line, `${kind}${problem}`);
+  const incidentProblem = value.incident === undefined ? '' : validateIncident(value.incident);
+  if (incidentProblem !== '') throw new RecordingError(line, `incident${incidentProblem}`);
   if (!isEntry(value, kind)) throw new RecordingError(line, `no ${kind}`);
   return value;
 }
@@ -332,125 +363,4 @@ function isEntry(value: object, kind: EntryKind): value is RecordingEntry {
 
 function isKind(kind: string | undefined): kind is EntryKind {
   return kind !== undefined && kind in entryValidators;
-}
-
-/* ---------------------------------------------------------------- shapes */
-
-type FieldType = 'string' | 'number' | 'boolean' | 'number|null' | 'string|null' | 'object' | 'array';
-type FieldTypes = Readonly<Record<string, FieldType>>;
-
-const messageFields: FieldTypes = {
-  timeMs: 'number',
-  direction: 'string',
-  from: 'string',
-  to: 'string',
-  kind: 'string',
-  key: 'string',
-  bytes: 'number',
-};
-const statusFields: FieldTypes = {
-  name: 'string',
-  kind: 'string',
-  state: 'string',
-  role: 'string',
-  ready: 'boolean',
-  pid: 'number|null',
-  address: 'string',
-  restarts: 'number',
-  memoryBytes: 'number|null',
-  lastError: 'string|null',
-};
-const raftFields: FieldTypes = {
-  name: 'string',
-  role: 'string',
-  term: 'number',
-  vote: 'string',
-  leader: 'string',
-  commitIndex: 'number',
-  appliedIndex: 'number',
-  lastIndex: 'number',
-  firstIndex: 'number',
-};
-const spanFields: FieldTypes = {
-  traceId: 'string',
-  spanId: 'string',
-  parentSpanId: 'string',
-  name: 'string',
-  kind: 'string',
-  component: 'string',
-  instance: 'string',
-  startMs: 'number',
-  endMs: 'number',
-  attributes: 'object',
-  links: 'array',
-  error: 'string',
-};
-const faultFields: FieldTypes = {
-  id: 'string',
-  text: 'string',
-  origin: 'string',
-  state: 'string',
-  injectedAtMs: 'number',
-};
-
-/**
- * A validator for each kind of entry. It returns '' for a valid value, and otherwise text to append to the
- * field name, such as '.from: must be a string'.
- */
-const entryValidators: Readonly<Record<EntryKind, { readonly findError: (value: unknown) => string }>> = {
-  message: { findError: (value) => validateFields(value, messageFields) },
-  status: { findError: (value) => validateList(value, statusFields) },
-  raft: { findError: (value) => validateList(value, raftFields) || validateRaftDetails(value) },
-  span: { findError: (value) => validateFields(value, spanFields) },
-  fault: { findError: (value) => validateFields(value, faultFields) },
-  note: { findError: (value) => (typeof value === 'string' ? '' : ': must be a string') },
-};
-
-/** Checks the optional fields in a list of RaftMemberStatus. */
-function validateRaftDetails(members: unknown): string {
-  for (const [index, { terms, electionTimer }] of (isListOf(members, {}) ? members : []).entries()) {
-    const termsError = terms === undefined ? '' : validateList(terms, { index: 'number', term: 'number' });
-    if (termsError !== '') return `[${index}].terms${termsError}`;
-    const timerError =
-      electionTimer === undefined
-        ? ''
-        : validateFields(electionTimer, { timeoutMs: 'number', leftMs: 'number' });
-    if (timerError !== '') return `[${index}].electionTimer${timerError}`;
-  }
-  return '';
-}
-
-function validateFields(value: unknown, fields: FieldTypes): string {
-  if (!isRecord(value)) return ': must be an object';
-  const invalidField = Object.entries(fields).find(([name, type]) => !isOfType(value[name], type));
-  return invalidField === undefined
-    ? ''
-    : `.${invalidField[0]}: must be ${invalidField[1]}, not ${formatValue(value[invalidField[0]])}`;
-}
-
-function validateList(value: unknown, fields: FieldTypes): string {
-  if (!Array.isArray(value)) return ': must be a list';
-  for (const [index, item] of value.entries()) {
-    const problem = validateFields(item, fields);
-    if (problem !== '') return `[${index}]${problem}`;
-  }
-  return '';
-}
-
-function isListOf(value: unknown, fields: FieldTypes): value is readonly Record<string, unknown>[] {
-  return validateList(value, fields) === '';
-}
-
-function isOfType(value: unknown, type: FieldType): boolean {
-  if (type === 'object') return isRecord(value);
-  if (type === 'array') return Array.isArray(value);
-  return type.split('|').includes(value === null ? 'null' : typeof value);
-}
-
-function formatValue(value: unknown): string {
-  return value === undefined ? 'nothing' : truncate(JSON.stringify(value));
-}
-
-function truncate(text: string): string {
-  return text.length > 60 ? `${text.slice(0, 57)}...` : text;
 }

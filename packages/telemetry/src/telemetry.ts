@@ -6,6 +6,7 @@ import { createJournal } from './journal.js';
 import { LogFile, logFileMiB } from './log-file.adapter.js';
 import { createMessageCollector } from './message-collector.js';
 import { Metrics } from './metrics.js';
+import { saveFailures } from './saved-failures.js';
 import { traceIdOf } from './trace-context.js';
 import { createTracer } from './tracer.js';
 import { truncateText } from './truncate-text.js';
@@ -53,6 +54,7 @@ export function createTelemetry(options: TelemetryOptions): Telemetry {
   const log = wrapPinoLogger(pinoLogger);
   const tracer = createTracer({ ...options, journal, log });
   const messages = createMessageCollector(world.clock);
+  if (journal.isEnabled) messages.follow(saveFailures(journal));
   return { component, instance, log, messages, tracer, journal, metrics: new Metrics() };
 }
 

@@ -2,7 +2,7 @@ import type { Connection } from '@kubelab/world';
 import { type DialOptions, type Message, type WireContext, WireError } from './contract.js';
 import { type Frame, ProtocolError } from './frame.js';
 import { limits } from './limits.js';
-import { type FrameLabel, labelOf, responseLabel, Session } from './session.js';
+import { type FrameLabel, labelOf, responseLabel, responseOutcome, Session } from './session.js';
 import { createStreamTransport, type StreamEndpoint } from './stream.js';
 
 interface PendingCall {
@@ -155,6 +155,8 @@ export class ClientSession {
   }
 
   cancel(id: number): void {
+    const pending = this.#requests.get(id);
+    if (pending !== undefined) this.#reportNoResponse(pending, 'the caller gave up');
     if (this.#requests.delete(id)) this.#session.send({ type: 'cancel', id });
     this.#retireIfIdle();
   }
@@ -217,7 +219,7 @@ export class ClientSession {
     this.#requests.delete(frame.id);
     pending.sentOn = undefined;
     const { label } = pending;
-    const outcome = frame.type === 'response' ? 'ok' : frame.error.code;
+    const outcome = frame.type === 'response' ? responseOutcome(frame.message) : frame.error.code;
     this.#session.reportReceived(frame, responseLabel(label, outcome));
     if (frame.type === 'response') pending.resolve(frame.message);
     else pending.reject(frame.error);
@@ -233,6 +235,7 @@ export class ClientSession {
       }
       this.#requests.delete(id);
       this.#session.send({ type: 'cancel', id });
+      this.#reportNoResponse(pending, 'timed out');
       const errorText = `${this.peerName} did not answer ${pending.method} in time`;
       failPending(pending, new WireError('deadlineExceeded', errorText, { mayHaveExecuted: true }));
     }
@@ -243,12 +246,21 @@ export class ClientSession {
     return nextDeadlineAtMs;
   }
 
+  #reportNoResponse(call: PendingRequest | PendingStream, reason: string): void {
+    this.#session.reportNoResponse(
+      responseLabel(call.label, 'end' in call ? 'broken' : 'unanswered'),
+      reason,
+      call.sentOn?.id,
+    );
+  }
+
   #onClosed(reason: string, wasAbrupt: boolean): void {
     const errorText = `the connection to ${this.peerName} closed (${reason})`;
     const error = new WireError('unavailable', errorText, { mayHaveExecuted: true });
     const pending = [...this.#requests.values(), ...this.#streams.values()];
     this.#requests.clear();
     this.#streams.clear();
+    for (const call of pending) this.#reportNoResponse(call, 'the connection closed');
     this.#handlers.onClose(errorText, wasAbrupt);
     for (const call of pending) failPending(call, error);
   }

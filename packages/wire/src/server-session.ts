@@ -13,7 +13,7 @@ import {
 } from './contract.js';
 import { type Frame, ProtocolError } from './frame.js';
 import { closeCodes, limits } from './limits.js';
-import { type FrameLabel, labelOf, responseLabel, Session } from './session.js';
+import { type FrameLabel, labelOf, responseLabel, responseOutcome, Session } from './session.js';
 import { createStreamTransport, StreamEndpoint } from './stream.js';
 
 /** All methods of a listener with their services. */
@@ -193,7 +193,7 @@ export class ServerSession {
   /** If the response cannot be sent, the caller must still learn that the request was executed. */
   #respond(id: number, message: Message, label: FrameLabel): void {
     try {
-      this.#session.send({ type: 'response', id, message }, responseLabel(label, 'ok'));
+      this.#session.send({ type: 'response', id, message }, responseLabel(label, responseOutcome(message)));
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       throw new WireError(error.code, `done, but the answer is ${error.message}`, { mayHaveExecuted: true });

@@ -1,5 +1,6 @@
 import { type MessageContent, SavedMessages } from '@kubelab/telemetry';
 import type { Connection, Timer } from '@kubelab/world';
+import { isRecord } from '@kubelab/world/helpers';
 import { type Message, type WireContext, WireError, type WireService } from './contract.js';
 import { decodeFrames, type Frame, FrameBatch, ProtocolError, protocolVersion } from './frame.js';
 import { KeepAlive } from './keep-alive.js';
@@ -57,6 +58,11 @@ const unaryFrameTypes: ReadonlySet<Frame['type']> = new Set(['request', 'respons
 /** The label of a response to the message with this label. */
 export function responseLabel({ kind, key, trace }: FrameLabel, outcome: string): FrameLabel {
   return { kind: `${kind} ${outcome}`, key, trace };
+}
+
+/** Returns `ok`, or the HTTP status if the response carries an error of the Kubernetes API. */
+export function responseOutcome({ head }: Message): string {
+  return isRecord(head) && typeof head.code === 'number' && head.code >= 400 ? String(head.code) : 'ok';
 }
 
 /**
@@ -229,6 +235,22 @@ export class Session {
       this.#currentFrameBytes,
       this.#context.telemetry.messages.nowMs(),
     );
+  }
+
+  /** Reports that this side has stopped waiting for a request or a stream. */
+  reportNoResponse(label: FrameLabel, noResponse: string, abandonedId: number | undefined): void {
+    const { messages, instance: from } = this.#context.telemetry;
+    const timeMs = messages.nowMs();
+    messages.record({
+      timeMs,
+      direction: 'send',
+      from,
+      to: this.peerName,
+      bytes: 0,
+      noResponse,
+      abandonedId,
+      ...label,
+    });
   }
 
   close(code: number, reason: string): void {

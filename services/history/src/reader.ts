@@ -43,6 +43,14 @@ export interface Reader {
   require(permission: Permission): Promise<void>;
 }
 
+/** history-0 itself, when one recorder queries another. */
+export const ownReader: Reader = {
+  isOperator: true,
+  requireOperator: () => undefined,
+  isAllowed: async () => true,
+  require: async () => undefined,
+};
+
 /**
  * Creates the `Reader` for an authenticated peer. `impersonation` is the user that the dashboard server
  * impersonates, if any.

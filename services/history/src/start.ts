@@ -35,7 +35,7 @@ const maintenanceEveryMs = 60_000;
  * Each recorder claims a fraction of the disk budget, and all fractions must add up to less than 1
  * (docs/tasks/logs.md).
  */
-const recorderFactories = [recordLogs, recordDecisions, recordUsage, recordSockets, recordMessages];
+const recorderFactories = [recordLogs, recordDecisions, recordUsage, recordSockets];
 
 export interface HistoryConfig extends ComponentConfig {
   /** The internal RPC addresses of all other components, and of the supervisor if there is one. */
@@ -82,7 +82,8 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
     stopping: stopController.signal,
   };
   const activeRecorders: Recorder[] = [createStatusRecorder(context)];
-  activeRecorders.push(await recordIncidents(context, activeRecorders));
+  const incidentRecorder = await recordIncidents(context, activeRecorders);
+  activeRecorders.push(incidentRecorder, await recordMessages(context, incidentRecorder));
   for (const startRecorder of recorderFactories) activeRecorders.push(await startRecorder(context));
   const api = connectApiserver(wire, { addresses: config.apiservers, tls });
   const changeRecorder = await recordChanges(context);

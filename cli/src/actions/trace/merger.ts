@@ -1,12 +1,15 @@
+import { describeAttempts, sortByTime } from '@kubelab/history/traffic';
 import type { MessageRecord } from '@kubelab/telemetry';
 import { ConnectionJoiner } from '@kubelab/telemetry/connections';
-import { connectionMatches, unrecordedConnectionsHint } from '../../features/trace/connection-filter.js';
-import { matchesFilter, type TraceFilter } from '../../features/trace/message-filter.js';
+import { type Attempts, RetryTracker } from '@kubelab/telemetry/contents';
+import { unrecordedConnectionsHint } from '../../features/trace/connection-filter.js';
+import type { TraceFilter } from '../../features/trace/message-filter.js';
 import { isTraffic } from '../../features/trace/pod-traffic.js';
-import { RoutineMessages, routineDescription } from '../../features/trace/routine-messages.js';
+import { isSelected } from '../../features/trace/record-filter.js';
+import { RoutineMessages } from '../../features/trace/routine-messages.js';
 import { SeenMessageKinds } from '../../features/trace/seen-message-kinds.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { BodyPrinter, formatRecord } from './message-lines.js';
+import { BodyPrinter, formatJson, formatRow } from './message-lines.js';
 
 /**
  * How long records are buffered, so that records from different components can be printed in timestamp order.
@@ -18,12 +21,10 @@ export const reorderWindowMs = 150;
  */
 const responseWaitMs = 600;
 const pendingMax = 50_000;
-const dayMs = 86_400_000;
 
 /**
- * Produces the output of `kubelab trace`. Sorts the message records of all components by time and prints
- * those that match the filter. With a limit, prints the first matches when following, otherwise the latest
- * stored ones.
+ * Produces the output of `kubelab trace --follow`. Sorts the message records of all components by time and
+ * prints those that match the filter, up to its limit.
  */
 export class TraceMerger {
   readonly #host: Pick<CommandHost, 'world' | 'terminal'>;
@@ -33,6 +34,7 @@ export class TraceMerger {
   readonly #routineFilter = new RoutineMessages();
   readonly #bodyPrinter = new BodyPrinter();
   readonly #connectionJoiner = new ConnectionJoiner();
+  readonly #retries = new RetryTracker();
   #pendingRecords: MessageRecord[] = [];
   #printedCount = 0;
   /**
@@ -41,8 +43,6 @@ export class TraceMerger {
    */
   #hasHiddenMatch = false;
   #lastHint = '';
-  /** The time of the first printed message if the limit has cut off earlier messages, otherwise 0. */
-  shownSinceMs = 0;
 
   constructor(
     host: Pick<CommandHost, 'world' | 'terminal'>,
@@ -55,89 +55,62 @@ export class TraceMerger {
   }
 
   add(record: MessageRecord): void {
-    // A traffic record describes a flow between pods. It is matched without the filter's object, `about`.
-    if (isTraffic(record)) {
-      if (matchesFilter(record, { ...this.#filter, about: undefined })) this.#pendingRecords.push(record);
-      return;
-    }
-    this.#seenMessages.add(record);
+    if (!isTraffic(record)) this.#seenMessages.add(record);
     this.#routineFilter.observe(record);
     // The joiner takes the records of a proxied connection's hops, and `flush` later gets them as one record.
     if (this.#connectionJoiner.add(record, this.#host.world.clock.monotonicMs())) return;
-    const storedRecord = this.#filter.bodies ? this.#bodyPrinter.add(record) : record;
-    if (matchesFilter(record, this.#filter)) this.#pendingRecords.push(storedRecord);
-    // Without `follow`, the components' own limits bound the number of records.
-    if (this.#filter.follow && this.#pendingRecords.length > pendingMax) this.flush(true);
+    this.#pendingRecords.push(this.#filter.bodies ? this.#bodyPrinter.add(record) : record);
+    if (this.#pendingRecords.length > pendingMax) this.flush(true);
   }
 
   explainNoOutput(): void {
-    if (this.#filter.limit === 0) return;
-    if (this.#printedCount > 0 || this.#pendingRecords.some((record) => this.#isVisible(record))) return;
+    if (this.#filter.limit === 0 || this.#printedCount > 0) return;
+    const isVisible = (record: MessageRecord) =>
+      isSelected(record, this.#filter) && !this.#routineFilter.hides(record, this.#filter);
+    if (this.#pendingRecords.some(isVisible)) return;
     const hint = this.#noOutputHint();
     if (hint !== this.#lastHint) this.#host.terminal.progress(hint);
     this.#lastHint = hint;
   }
 
   #noOutputHint(): string {
-    const { follow, about } = this.#filter;
-    if (about?.kind.kind === 'Service')
-      return `no connection${follow ? ' yet' : ''}. ${unrecordedConnectionsHint}`;
-    if (this.#hasHiddenMatch || this.#pendingRecords.length > 0)
-      return follow ? 'no other messages yet' : `there were only ${routineDescription}; --all shows them`;
-    return `no message matches${follow ? ' yet' : ''}; ${this.#seenMessages.hint(this.#filter)}`;
-  }
-
-  /** Returns a date prefix for a stored message that is not from today. */
-  #datePrefix({ timeMs }: MessageRecord): string {
-    const isToday = Math.floor(timeMs / dayMs) === Math.floor(this.#host.world.clock.nowMs() / dayMs);
-    return isToday || this.#filter.follow ? '' : `${new Date(timeMs).toISOString().slice(0, 10)} `;
-  }
-
-  #isVisible(record: MessageRecord): boolean {
-    return isTraffic(record) || !this.#routineFilter.hides(record, this.#filter);
-  }
-
-  /** With a limit and without `follow`, printing waits for the end, when the latest records are known. */
-  get #wantsLatest(): boolean {
-    return !this.#filter.follow && this.#filter.limit !== undefined;
+    if (this.#filter.failed) return 'no failure yet';
+    if (this.#filter.about?.kind.kind === 'Service') return `no connection yet. ${unrecordedConnectionsHint}`;
+    if (this.#hasHiddenMatch) return 'no other messages yet';
+    return `no message matches yet; ${this.#seenMessages.hint(this.#filter)}`;
   }
 
   flush(flushesAll: boolean): void {
-    const nowMs = flushesAll ? Number.POSITIVE_INFINITY : this.#host.world.clock.monotonicMs();
-    for (const record of this.#connectionJoiner.take(nowMs))
-      if (connectionMatches(record, this.#filter)) this.#pendingRecords.push(record);
-    if (this.#wantsLatest) {
-      if (!flushesAll) return;
-      this.#pendingRecords = sortByTime(
-        this.#pendingRecords.filter((record) => this.#isVisible(record)),
-      ).slice(-(this.#filter.limit ?? 0));
-      if (this.#pendingRecords.length === this.#filter.limit)
-        this.shownSinceMs = this.#pendingRecords[0]?.timeMs ?? 0;
-    }
+    const { clock } = this.#host.world;
+    for (const record of this.#connectionJoiner.take(
+      flushesAll ? Number.POSITIVE_INFINITY : clock.monotonicMs(),
+    ))
+      this.#pendingRecords.push(record);
     const cutoffMs = flushesAll
       ? Number.POSITIVE_INFINITY
-      : this.#host.world.clock.nowMs() - (this.#filter.bodies ? responseWaitMs : reorderWindowMs);
+      : clock.nowMs() - (this.#filter.bodies ? responseWaitMs : reorderWindowMs);
     const dueRecords = sortByTime(this.#pendingRecords.filter((record) => record.timeMs <= cutoffMs));
     this.#pendingRecords = this.#pendingRecords.filter((record) => record.timeMs > cutoffMs);
-    const visibleRecords = dueRecords.filter((record) => this.#isVisible(record));
-    this.#hasHiddenMatch ||= visibleRecords.length < dueRecords.length;
-    for (const record of visibleRecords) {
-      if (this.#printedCount >= (this.#filter.limit ?? Number.POSITIVE_INFINITY)) return;
-      const { terminal } = this.#host;
-      const { output } = this.#filter;
-      const lines = this.#bodyPrinter.formatMessage(terminal, record, output) ?? [
-        output === 'json'
-          ? JSON.stringify(record)
-          : this.#datePrefix(record) + formatRecord(terminal, record),
-      ];
-      if (lines.length === 0) continue;
-      for (const line of lines) terminal.print(line);
-      this.#printedCount += 1;
-      if (this.#printedCount === this.#filter.limit) this.#onLimitReached();
+    for (const record of dueRecords) {
+      const attempts = this.#retries.add(record);
+      if (!isSelected(record, this.#filter, attempts)) continue;
+      if (this.#routineFilter.hides(record, this.#filter, attempts !== undefined))
+        this.#hasHiddenMatch = true;
+      else this.#print(record, attempts);
     }
   }
-}
 
-function sortByTime(records: readonly MessageRecord[]): MessageRecord[] {
-  return [...records].sort((a, b) => a.timeMs - b.timeMs);
+  #print(record: MessageRecord, attempts: Attempts | undefined): void {
+    const { terminal } = this.#host;
+    const { output, limit = Number.POSITIVE_INFINITY } = this.#filter;
+    if (this.#printedCount >= limit) return;
+    const row = { timeMs: record.timeMs, record, count: 1, note: describeAttempts(record, attempts) };
+    const lines =
+      this.#bodyPrinter.formatMessage(terminal, record, output) ??
+      (output === 'json' ? [formatJson(record, attempts)] : formatRow(terminal, row));
+    if (lines.length === 0) return;
+    for (const line of lines) terminal.print(line);
+    this.#printedCount += 1;
+    if (this.#printedCount === limit) this.#onLimitReached();
+  }
 }

@@ -1,15 +1,18 @@
+import { isConnection, type TrafficRow, timeOfDay } from '@kubelab/history/traffic';
 import type { MessageRecord } from '@kubelab/telemetry';
 import {
+  type Attempts,
   type CapturedRecord,
   formatBodyLines,
+  isFailure,
   type ListedMessage,
   MessageArchive,
   type MessageWithBody,
   type OpenedMessage,
+  shortTraceId,
 } from '@kubelab/telemetry/contents';
 import { styled, type Terminal } from '@kubelab/terminal';
 import { bytesText } from '@kubelab/world/helpers';
-import { isConnection } from '../../features/trace/connection-filter.js';
 import { isTraffic } from '../../features/trace/pod-traffic.js';
 import { formatComponentName } from '../component-text.js';
 import { formatConnection, formatTraffic } from './connection-line.js';
@@ -17,22 +20,41 @@ import { formatConnection, formatTraffic } from './connection-line.js';
 const messagesPerList = 1_000;
 const printedResponsesMax = 10_000;
 const routeWidth = 40;
+const noteIndent = ' '.repeat(16);
+
+/** Formats an event, or a message with its note below it. */
+export function formatRow(terminal: Terminal, row: TrafficRow): [string, ...string[]] {
+  if (!('record' in row)) return [formatEvent(terminal, row)];
+  const repeats = row.count > 1 ? `  (and ${row.count - 1} similar)` : '';
+  const notes = row.note === '' ? [] : row.note.split('\n');
+  return [formatRecord(terminal, row.record) + repeats, ...notes.map((note) => `${noteIndent}^ ${note}`)];
+}
+
+export function formatEvent(
+  terminal: Terminal,
+  { timeMs, text }: { readonly timeMs: number; readonly text: string },
+): string {
+  return `${styled(terminal, 'dim', timeOfDay(timeMs))}  ${styled(terminal, 'yellow', `-- ${text}`)}`;
+}
+
+export function formatJson(record: MessageRecord, attempts: Attempts | undefined): string {
+  return JSON.stringify(attempts === undefined ? record : { ...record, attempts });
+}
 
 /**
  * Formats a record: `12:00:01.234  etcd-raft-0 > etcd-raft-1  AppendEntries  term
  * 3 idx 17..20  412 B  4bf92f35`.
  */
-export function formatRecord(terminal: Terminal, record: MessageRecord): string {
+function formatRecord(terminal: Terminal, record: MessageRecord): string {
   if (isConnection(record)) return formatConnection(terminal, record);
   if (isTraffic(record)) return formatTraffic(terminal, record);
-  const time = new Date(record.timeMs).toISOString().slice(11, 23);
-  // Takes the first eight digits of the trace ID from the W3C traceparent.
-  const traceId = record.trace?.slice(3, 11) ?? '';
+  const time = timeOfDay(record.timeMs);
+  const traceId = shortTraceId(record);
   const { from, to } = record;
   const width = routeWidth - from.length - ' > '.length;
   const route = `${formatComponentName(terminal, from)} > ${formatComponentName(terminal, to, width)}`;
-  const kind = styled(terminal, 'bold', record.kind);
-  const size = bytesText(record.bytes);
+  const kind = styled(terminal, isFailure(record) ? 'red' : 'bold', record.kind);
+  const size = record.noResponse === undefined ? bytesText(record.bytes) : `(${record.noResponse})`;
   const keyText = record.key === '' ? '' : `  ${record.key}`;
   return `${styled(terminal, 'dim', time)}  ${route}  ${kind}${keyText}  ${size}  ${styled(terminal, 'dim', traceId)}`.trimEnd();
 }

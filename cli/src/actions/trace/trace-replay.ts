@@ -1,11 +1,17 @@
-import type { RecordingEntry } from '@kubelab/telemetry';
-import { styled, type Terminal } from '@kubelab/terminal';
+import { findResourceByName } from '@kubelab/api';
+import { sortByTime } from '@kubelab/history/traffic';
+import { incidentsOf } from '@kubelab/history/traffic-recording';
+import type { RecordedIncident, Recording, RecordingEntry } from '@kubelab/telemetry';
+import { type Terminal, UsageError } from '@kubelab/terminal';
+import { createNamedObject, type NamedObject, parseObjectName } from '../../cluster/named-object.js';
+import { parsePeriod } from '../../features/logs/filter.js';
 import { sleepUnlessAborted } from '../../features/trace/component-feed.js';
-import { matchesFilter, type TraceFilter } from '../../features/trace/message-filter.js';
 import { readRecordingFile } from '../../features/trace/recording-file.js';
-import { RoutineMessages } from '../../features/trace/routine-messages.js';
+import { searchMessages, selectEvents, toRows, unjoin } from '../../features/trace/search.js';
+import { isFiltered, narrowToIncident, type SearchFlags } from '../../features/trace/search-flags.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { formatRecord } from './message-lines.js';
+import { formatEvent, formatRow } from './message-lines.js';
+import { outputSearch, type Search } from './search-output.js';
 
 /**
  * Entries that are due within this time are printed without waiting, because so short a delay is
@@ -13,82 +19,152 @@ import { formatRecord } from './message-lines.js';
  */
 const batchWindowMs = 5;
 
-export interface ReplayOptions extends Omit<TraceFilter, 'follow'> {
+const halfDayMs = 43_200_000;
+
+export interface ReplayOptions extends SearchFlags {
   readonly path: string;
+  readonly namespace: string;
   /** The speed relative to the original. Infinity prints everything immediately. */
   readonly speed: number;
 }
 
+type ReplayHost = Pick<CommandHost, 'world' | 'terminal' | 'onInterrupt'>;
+
+interface TimedLines {
+  readonly timeMs: number;
+  readonly lines: readonly string[];
+  readonly isMessage: boolean;
+}
+
 /**
- * Replays a file written by `kubelab trace record`, in the format of `trace --follow`. Without a filter, it
- * also prints changes of roles, states and faults, and notes.
+ * Replays a recording in the format of `trace --follow`. Without a filter, it also prints changes of roles,
+ * states and faults, and notes. A search by time, incident, outcome or ID is printed at once, as by `trace`,
+ * unless it has another speed.
  */
-export async function traceReplay(host: CommandHost, options: ReplayOptions): Promise<number> {
-  const { header, entries, truncated } = await readRecordingFile(host.world.disk, options.path);
-  const abortController = new AbortController();
-  host.onInterrupt(async () => abortController.abort());
-  // Routine messages, such as heartbeats, are hidden by default.
-  const routineFilter = new RoutineMessages();
-  for (const entry of entries) if ('message' in entry) routineFilter.observe(entry.message);
-  const formatter = new EntryFormatter(host.terminal, header.startedAtMs, { ...options, routineFilter });
-  const { clock, timers } = host.world;
-  const replayStartMs = clock.monotonicMs();
-  const [firstEntry] = entries;
-  for (const entry of entries) {
-    const lines = formatter.formatEntry(entry);
-    if (lines.length === 0) continue;
-    // `entry.t` is the time since the recording began, in milliseconds.
-    const dueAtMs = replayStartMs + (entry.t - (firstEntry?.t ?? 0)) / options.speed;
-    const waitMs = dueAtMs - clock.monotonicMs();
-    if (waitMs > batchWindowMs) await sleepUnlessAborted(timers, waitMs, abortController.signal);
-    if (abortController.signal.aborted) return 0;
-    for (const line of lines) host.terminal.print(line);
-    if (formatter.isLimitReached) return 0;
+export async function traceReplay(host: ReplayHost, options: ReplayOptions): Promise<number> {
+  const recording = await readRecordingFile(host.world.disk, options.path);
+  const { since, until, incident, id, save, failed } = options;
+  const isSearch = failed === true || (since ?? until ?? incident ?? id) !== undefined;
+  const hasOwnPace = options.speed !== 1 && Number.isFinite(options.speed);
+  if (save !== undefined || (isSearch && !hasOwnPace)) {
+    await outputSearch(host, searchRecording(recording, options));
+  } else {
+    const search = searchRecording(recording, { ...options, limit: undefined });
+    await play(host, formatRecording(host.terminal, recording, search), options);
+    for (const note of search.result.notes) host.terminal.progress(note);
   }
-  if (truncated) host.terminal.progress('the recording is incomplete and ends here');
+  if (recording.truncated) host.terminal.progress('the recording is incomplete and ends here');
   return 0;
 }
 
-type FormatterOptions = ReplayOptions & { readonly routineFilter: RoutineMessages };
+function searchRecording(recording: Recording, flags: ReplayOptions): Search {
+  const { header, entries } = recording;
+  const nowMs = header.startedAtMs + (entries.at(-1)?.t ?? 0);
+  const incidents = incidentsOf(recording);
+  const incident = flags.incident === undefined ? undefined : findIncident(incidents, flags.incident);
+  // A duration counts back from the end of the recording, and a time of day is the one nearest to it.
+  const period = parsePeriod(flags, nowMs, nowMs + halfDayMs);
+  const about = flags.about === undefined ? undefined : parseAbout(flags.about, flags.namespace);
+  const all = flags.all || (header.selection === 'filtered' && !flags.failed);
+  const filter = { ...flags, ...narrowToIncident(period, incident), about, all, follow: false };
+  const allRecords = entries.flatMap((entry) => ('message' in entry ? entry.message : []));
+  const result = searchMessages(allRecords, filter);
+  const gaps = [
+    ...(header.selection === 'filtered' ? ['the recording has only the messages that matched a filter'] : []),
+    ...entries.flatMap((entry) =>
+      header.selection && 'note' in entry && !entry.note.startsWith('incident ') ? entry.note : [],
+    ),
+  ];
+  return {
+    flags,
+    filter,
+    allRecords,
+    result,
+    incident,
+    incidents,
+    components: header.components,
+    gaps,
+    nowMs,
+  };
+}
 
-class EntryFormatter {
-  readonly #terminal: Terminal;
-  readonly #startedAtMs: number;
-  readonly #options: FormatterOptions;
-  readonly #hasFilter: boolean;
+function findIncident(incidents: readonly RecordedIncident[], name: string): RecordedIncident {
+  const found = incidents.findLast(
+    ({ id, events }) =>
+      name === 'last' || name === String(id) || events.some(({ subject }) => subject === `fault/${name}`),
+  );
+  if (found !== undefined) return found;
+  const others = incidents.length === 0 ? '' : ` ${name}; it has ${incidents.map(({ id }) => id).join(', ')}`;
+  throw new UsageError(`the recording has no incident${others}`);
+}
+
+function parseAbout(text: string, namespace: string): NamedObject {
+  const { kindName, name } = parseObjectName(text);
+  const kind = findResourceByName(kindName);
+  if (kind !== undefined) return createNamedObject(kind, { name, namespace });
+  throw new UsageError(`unknown kind '${kindName}'; a recording can be searched for built-in kinds`, 2);
+}
+
+function formatRecording(
+  terminal: Terminal,
+  { header, entries }: Recording,
+  { flags, filter, result, allRecords, incidents }: Search,
+): TimedLines[] {
+  if (filter.output === 'json')
+    return unjoin(allRecords, result.records).map((record) => ({
+      timeMs: record.timeMs,
+      lines: [JSON.stringify(record)],
+      isMessage: true,
+    }));
+  const changes = new StateChanges();
+  const events =
+    isFiltered(flags) || (filter.sinceMs ?? filter.untilMs) !== undefined
+      ? selectEvents(incidents, result, filter)
+      : entries.flatMap((entry) => {
+          // The states in a saved selection only repeat its notes.
+          if ('message' in entry || (header.selection !== undefined && 'status' in entry)) return [];
+          return changes.describe(entry).map((text) => ({ timeMs: header.startedAtMs + entry.t, text }));
+        });
+  return sortByTime([
+    ...events.map((event) => ({
+      timeMs: event.timeMs,
+      lines: [formatEvent(terminal, event)],
+      isMessage: false,
+    })),
+    ...toRows(result, [], filter).map((row) => ({
+      timeMs: row.timeMs,
+      lines: formatRow(terminal, row),
+      isMessage: true,
+    })),
+  ]);
+}
+
+async function play(
+  host: ReplayHost,
+  items: readonly TimedLines[],
+  { speed, limit }: ReplayOptions,
+): Promise<void> {
+  const { clock, timers } = host.world;
+  const abortController = new AbortController();
+  host.onInterrupt(async () => abortController.abort());
+  const replayStartMs = clock.monotonicMs();
+  let messageCount = 0;
+  for (const { timeMs, lines, isMessage } of items) {
+    if (messageCount === limit) return;
+    const waitMs = replayStartMs + (timeMs - (items[0]?.timeMs ?? 0)) / speed - clock.monotonicMs();
+    if (waitMs > batchWindowMs) await sleepUnlessAborted(timers, waitMs, abortController.signal);
+    if (abortController.signal.aborted) return;
+    for (const line of lines) host.terminal.print(line);
+    if (isMessage) messageCount += 1;
+  }
+}
+
+class StateChanges {
   /** The last printed state of each component, member and fault, by name. */
   readonly #lastTextByKey = new Map<string, string>();
-  #messageCount = 0;
-
-  constructor(terminal: Terminal, startedAtMs: number, options: FormatterOptions) {
-    this.#terminal = terminal;
-    this.#startedAtMs = startedAtMs;
-    this.#options = options;
-    this.#hasFilter = [options.from, options.to, options.kind].some((option) => option !== undefined);
-  }
-
-  get isLimitReached(): boolean {
-    return this.#messageCount >= (this.#options.limit ?? Number.POSITIVE_INFINITY);
-  }
-
-  formatEntry(entry: RecordingEntry): string[] {
-    if ('message' in entry) {
-      const { routineFilter } = this.#options;
-      if (!matchesFilter(entry.message, this.#options)) return [];
-      if (routineFilter.hides(entry.message, this.#options)) return [];
-      this.#messageCount += 1;
-      return [
-        this.#options.output === 'json'
-          ? JSON.stringify(entry.message)
-          : formatRecord(this.#terminal, entry.message),
-      ];
-    }
-    if (this.#hasFilter || this.#options.output === 'json') return [];
-    return this.#describeChanges(entry).map((text) => this.#formatChange(entry.t, text));
-  }
 
   /** Returns what has changed since the last printed state. */
-  #describeChanges(entry: Exclude<RecordingEntry, { message: unknown }>): string[] {
+  describe(entry: Exclude<RecordingEntry, { message: unknown }>): string[] {
     if ('note' in entry) return [entry.note];
     if ('span' in entry) return [];
     if ('fault' in entry) {
@@ -114,10 +190,5 @@ class EntryFormatter {
     if (this.#lastTextByKey.get(key) === text) return [];
     this.#lastTextByKey.set(key, text);
     return [text];
-  }
-
-  #formatChange(offsetMs: number, text: string): string {
-    const time = new Date(this.#startedAtMs + offsetMs).toISOString().slice(11, 23);
-    return `${styled(this.#terminal, 'dim', time)}  ${styled(this.#terminal, 'yellow', `-- ${text}`)}`;
   }
 }

@@ -1,17 +1,21 @@
+import { outlineIncident } from '@kubelab/history/traffic';
 import { components } from '@kubelab/supervisor/cluster';
+import type { MessageRecord } from '@kubelab/telemetry';
 import { withQueries } from '../../cluster/component-queries.js';
+import { waitWhileBusy, withHistory } from '../../cluster/history-client.js';
 import { parseObjectName, resolveNamedObject } from '../../cluster/named-object.js';
 import { clusterOf, requireRunning } from '../../cluster/running-cluster.js';
+import { parsePeriod } from '../../features/logs/filter.js';
 import { requireKnownComponent, type TraceFilter } from '../../features/trace/message-filter.js';
-import { describeGaps, readPastMessages } from '../../features/trace/past-messages.js';
+import { readIncident } from '../../features/trace/past-incidents.js';
 import { readPodTraffic } from '../../features/trace/read-pod-traffic.js';
+import { narrowToIncident, type SearchFlags } from '../../features/trace/search-flags.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { TraceMerger } from './merger.js';
 import { followMessages } from './trace-follow.js';
+import { tracePast } from './trace-past.js';
 
-export interface TraceCommand extends Omit<TraceFilter, 'about'> {
-  /** KIND/NAME: only messages about this object. */
-  readonly object?: string | undefined;
+export interface TraceCommand extends SearchFlags, Pick<TraceFilter, 'follow' | 'bodies'> {
   readonly namespace: string;
 }
 
@@ -19,50 +23,53 @@ export interface TraceCommand extends Omit<TraceFilter, 'about'> {
  * Implements `kubelab trace`: prints the messages between components, similar to tcpdump. Each message
  * appears once.
  */
-export async function trace(
-  host: CommandHost,
-  dataDirectory: string,
-  { object, namespace, ...flags }: TraceCommand,
-): Promise<void> {
-  // Validates KIND/NAME before connecting.
+export async function trace(host: CommandHost, dataDirectory: string, flags: TraceCommand): Promise<void> {
+  const { about: object, namespace, incident: incidentName } = flags;
+  const { clock } = host.world;
+  // Validates the arguments before connecting.
   if (object !== undefined) parseObjectName(object);
+  const period = parsePeriod(flags, clock.nowMs());
   const knownCluster = await clusterOf(host, dataDirectory);
-  const specs = components(knownCluster.cluster);
-  for (const name of [flags.from, flags.to]) requireKnownComponent(name, specs);
+  for (const name of [flags.from, flags.to]) requireKnownComponent(name, components(knownCluster.cluster));
   // `--bodies` implies `--follow`, because components capture message contents only on request.
   const follow = flags.follow || flags.bodies === true;
   if (follow || object !== undefined) await requireRunning(host.world, knownCluster);
   const context = host.createWireContext('kubelab-trace');
-  const targetObject =
+  const about =
     object === undefined
       ? undefined
       : await resolveNamedObject(context, knownCluster, { text: object, namespace });
-  const filter: TraceFilter = { ...flags, about: targetObject, follow };
+  const report =
+    incidentName === undefined
+      ? undefined
+      : await withHistory(
+          host,
+          dataDirectory,
+          ({ query }) => readIncident(host.world, query, incidentName),
+          waitWhileBusy,
+        );
+  const incident = report && outlineIncident(report, clock.nowMs());
+  const filter: TraceFilter = { ...flags, ...narrowToIncident(period, incident), about, follow };
   const abortController = new AbortController();
   const { signal } = abortController;
-  const merger = new TraceMerger(host, filter, () => abortController.abort());
   const warn = (text: string) => host.terminal.progress(text);
   await withQueries(context, knownCluster, async (queries) => {
-    const pod =
-      targetObject?.kind.kind === 'Pod' && !filter.bodies
-        ? `${targetObject.namespace}/${targetObject.name}`
-        : undefined;
-    const onRecord = merger.add.bind(merger);
-    const trafficReader =
-      pod && readPodTraffic({ context, knownCluster, queries, pod, follow, signal, onRecord, warn });
+    const readFlows = async (onRecord: (record: MessageRecord) => void) => {
+      // Flows describe the present.
+      if (about?.kind.kind !== 'Pod' || filter.bodies || (filter.untilMs ?? flags.save) !== undefined) return;
+      const pod = `${about.namespace}/${about.name}`;
+      await readPodTraffic({ context, knownCluster, queries, pod, follow, signal, onRecord, warn });
+    };
     if (follow) {
+      const merger = new TraceMerger(host, filter, () => abortController.abort());
       await Promise.all([
         followMessages(host, { context, knownCluster, filter, merger, abortController }),
-        trafficReader,
+        readFlows((record) => merger.add(record)),
       ]);
       return;
     }
-    const [storedMessages] = await Promise.all([readPastMessages(queries, specs, filter), trafficReader]);
-    // No component returned its message log, so the cluster may be down.
-    if (storedMessages.logs.size === 0) await requireRunning(host.world, knownCluster);
-    for (const record of storedMessages.records) merger.add(record);
-    merger.flush(true);
-    merger.explainNoOutput();
-    for (const note of describeGaps(storedMessages, filter, merger.shownSinceMs)) warn(note);
+    const records: MessageRecord[] = [];
+    const flows = readFlows((record) => records.push(record)).then(() => records);
+    await tracePast(host, { knownCluster, queries, flags, filter, incident, flows });
   });
 }

@@ -1,5 +1,7 @@
 import type { QueryHistory } from '@kubelab/history/incident-handover';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
+import { outlineIncident } from '@kubelab/history/traffic';
+import { outlineEntry } from '@kubelab/history/traffic-recording';
 import type { RecordingEntry } from '@kubelab/telemetry';
 
 /**
@@ -13,10 +15,12 @@ export async function incidentEntries(
 ): Promise<RecordingEntry[]> {
   const { incidents } = await queryHistory<IncidentList>('incidents', { sinceMs: startedAtMs });
   const entries: RecordingEntry[] = [];
+  const outlines: RecordingEntry[] = [];
   for (const { id } of incidents) {
-    const { title, state, startMs, lastMs, subjects, steps } = await queryHistory<Incident>('incident', {
-      id,
-    });
+    const incident = await queryHistory<Incident>('incident', { id });
+    const { title, state, startMs, lastMs, subjects, steps, freshness } = incident;
+    const nowMs = freshness === undefined ? lastMs : freshness.asOfMs + freshness.ageMs;
+    outlines.push(outlineEntry(outlineIncident(incident, nowMs), startedAtMs));
     for (const { timeMs, instance, text, isMain } of steps)
       if (isMain && timeMs >= startedAtMs)
         entries.push({ t: timeMs - startedAtMs, note: `incident ${id}: ${instance} ${text}` });
@@ -32,5 +36,5 @@ export async function incidentEntries(
     if (state === 'resolved')
       entries.push({ t: lastMs - startedAtMs, fault: { ...fault, state: 'healed', healedAtMs: lastMs } });
   }
-  return entries;
+  return [...entries, ...outlines];
 }

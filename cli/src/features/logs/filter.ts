@@ -33,11 +33,8 @@ const workloadKinds = [
  * UsageError.
  */
 export function buildLogFilter(selection: Selection, nowMs: number, contextNamespace = 'default'): LogFilter {
-  const { since, until, grep, trace } = selection;
-  const sinceMs = since === undefined ? undefined : parseTime('--since', since, nowMs);
-  const untilMs = until === undefined ? undefined : parseUntil(until, sinceMs, nowMs);
-  if (sinceMs !== undefined && untilMs !== undefined && untilMs < sinceMs)
-    throw new UsageError(`--until ${until} is before --since ${since}`, 2);
+  const { grep, trace } = selection;
+  const { sinceMs, untilMs } = parsePeriod(selection, nowMs);
   if (trace !== undefined && !/^[0-9a-f]{8,32}$/i.test(trace))
     throw new UsageError(`--trace needs 8 to 32 hexadecimal digits of a trace ID, not '${trace}'`, 2);
   return {
@@ -47,6 +44,20 @@ export function buildLogFilter(selection: Selection, nowMs: number, contextNames
     grep,
     traceId: trace?.toLowerCase(),
   };
+}
+
+/** Parses `--since` and `--until`. A time of day is at most `latestMs`. Throws UsageError. */
+export function parsePeriod(
+  { since, until }: { readonly since?: string | undefined; readonly until?: string | undefined },
+  nowMs: number,
+  latestMs = nowMs,
+): Pick<LogFilter, 'sinceMs' | 'untilMs'> {
+  const referenceMs = (text: string) => (timeOfDayPattern.test(text) ? latestMs : nowMs);
+  const sinceMs = since === undefined ? undefined : parseTime('--since', since, referenceMs(since));
+  const untilMs = until === undefined ? undefined : parseUntil(until, sinceMs, referenceMs(until));
+  if (sinceMs !== undefined && untilMs !== undefined && untilMs < sinceMs)
+    throw new UsageError(`--until ${until} is before --since ${since}`, 2);
+  return { sinceMs, untilMs };
 }
 
 function buildSourceFilter(

@@ -1,6 +1,6 @@
 // Decides which proxied connections `kubelab trace` shows.
 
-import { type MessageRecord, matchesComponent, matchesKind } from '@kubelab/telemetry';
+import { matchesComponent, matchesKind } from '@kubelab/telemetry';
 import {
   type Connection,
   type ConnectionRecord,
@@ -16,10 +16,6 @@ export const unrecordedConnectionsHint =
   'Connections that the kernel handles by itself are not recorded: those to a Service without endpoints, ' +
   "those to a pod's own address, and, with --proxy-mode nftables, all connections to a cluster IP. " +
   '--about pod/NAME shows all open connections of a pod';
-
-export function isConnection(record: MessageRecord): record is ConnectionRecord {
-  return 'connection' in record;
-}
 
 /**
  * `from` and `to` match any hop of the connection. A long-lived connection matches at each change of state.

@@ -1,5 +1,5 @@
+import { MessageCounts } from '@kubelab/history/merge-logs';
 import type { MessageRecord } from '@kubelab/telemetry';
-import { MessageCounts } from './merge-logs.js';
 
 /**
  * How many receiver-side records to retain per sender. This must cover the messages that a component sent but

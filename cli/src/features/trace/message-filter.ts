@@ -1,19 +1,24 @@
+import type { MessagePeriod } from '@kubelab/history/messages';
 import { type MessageRecord, matchesComponent, matchesKind } from '@kubelab/telemetry';
 import { subjectOf } from '@kubelab/telemetry/contents';
 import { UsageError } from '@kubelab/terminal';
 import type { NamedObject } from '../../cluster/named-object.js';
 
 /** The options of `kubelab trace` that select which messages between components are shown. */
-export interface TraceFilter {
+export interface TraceFilter extends MessagePeriod {
   /** The name of a component or of its kind: `etcd-raft-0`, `etcd-raft`. */
   readonly from?: string | undefined;
   readonly to?: string | undefined;
   readonly kind?: string | undefined;
   /** Only messages that name this object in a request, an etcd key or a watch event. */
   readonly about?: NamedObject | undefined;
+  /** Only failures and their retries. */
+  readonly failed?: boolean | undefined;
+  /** A connection ID, or the beginning of a trace ID. */
+  readonly id?: string | undefined;
   /**
-   * Includes routine messages, such as heartbeats (routine-messages.ts). They are also included if `kind` or
-   * `about` is set.
+   * Includes routine messages, such as heartbeats (routine-messages.ts). They are also included if `kind`,
+   * `about`, `failed` or `id` is set.
    */
   readonly all: boolean;
   /** Shows new messages as they are sent. Otherwise, prints the stored messages once. */
@@ -52,8 +57,14 @@ function isAbout(record: MessageRecord, { kind, name, namespace, key: storeKey }
 }
 
 /** Reports whether routine messages are hidden. */
-export function hidesRoutine({ all, kind, about }: Pick<TraceFilter, 'all' | 'kind' | 'about'>): boolean {
-  return !all && kind === undefined && about === undefined;
+export function hidesRoutine({
+  all,
+  kind,
+  about,
+  failed,
+  id,
+}: Pick<TraceFilter, 'all' | 'kind' | 'about' | 'failed' | 'id'>): boolean {
+  return !all && !failed && (kind ?? about ?? id) === undefined;
 }
 
 /**

@@ -1,9 +1,11 @@
-import type { StoredMessages } from '@kubelab/history/messages';
+import type { QueryHistory } from '@kubelab/history/incident-handover';
+import { mergeLogs } from '@kubelab/history/merge-logs';
+import { type MessageQuery, readStoredMessages, type StoredMessages } from '@kubelab/history/messages';
+import { describeUncovered } from '@kubelab/history/traffic';
 import type { ComponentSpec } from '@kubelab/supervisor/cluster';
 import { electionKinds, type MessageLog, type MessageRecord, matchesComponent } from '@kubelab/telemetry';
 import { describeMissing, type MissingComponent, noBytes, type QueryWork } from '@kubelab/wire';
 import type { ComponentQueries } from '../../cluster/component-queries.js';
-import { mergeLogs } from './merge-logs.js';
 import { matchesFilter, type TraceFilter } from './message-filter.js';
 import { parseMessageRecords } from './message-records.js';
 
@@ -16,6 +18,7 @@ export interface PastMessages {
   readonly storedMessages: StoredMessages | undefined;
 }
 
+const searchTimeoutMs = 15_000;
 const decoder = new TextDecoder();
 
 /**
@@ -25,29 +28,42 @@ const decoder = new TextDecoder();
 export async function readPastMessages(
   queries: ComponentQueries,
   specs: readonly ComponentSpec[],
-  { from, to, kind }: TraceFilter,
+  { from, to, kind, id, failed, sinceMs, untilMs }: TraceFilter,
 ): Promise<PastMessages> {
-  const head = { from: from ?? null, to: to ?? null, kind: kind ?? null };
-  const readStored: QueryWork<StoredMessages> = async (client, callOptions) =>
-    JSON.parse(
-      decoder.decode(
-        (await client.request('history.messages', { head, payload: noBytes }, callOptions)).payload,
-      ),
-    );
-  const [history, { values, missing: missingComponents }] = await Promise.all([
-    queries.queryAll(
-      specs.filter((spec) => spec.kind === 'history'),
-      readStored,
-    ),
-    queries.queryAll(specs, createLogQuery(kind)),
+  // Retries, connections and routine messages are recognized from the messages around them, so a search reads
+  // its whole period.
+  const isSearch = failed === true || (sinceMs ?? untilMs ?? id) !== undefined;
+  const query: MessageQuery = isSearch ? { id, sinceMs, untilMs } : { from, to, kind };
+  const [storedMessages, { values, missing: missingComponents }] = await Promise.all([
+    tryHistory(queries, specs, (queryHistory) => readStoredMessages(queryHistory, query)),
+    queries.queryAll(specs, createLogQuery(query)),
   ]);
   const logs = new Map(values.map(({ name, value }) => [name, value]));
-  const storedMessages = history.values[0]?.value;
   return { records: mergeLogs(logs, storedMessages?.records ?? []), logs, missingComponents, storedMessages };
 }
 
-function createLogQuery(kind: string | undefined): QueryWork<MessageLog> {
-  const head = { follow: false, asLog: true, kind: kind ?? null };
+/** Returns undefined if the cluster has no history-0, or if it does not respond. */
+export async function tryHistory<T>(
+  queries: ComponentQueries,
+  specs: readonly ComponentSpec[],
+  work: (queryHistory: QueryHistory) => Promise<T>,
+): Promise<T | undefined> {
+  const { values } = await queries.queryAll(
+    specs.filter((spec) => spec.kind === 'history'),
+    (client, callOptions) =>
+      work(async (method, fields = {}) => {
+        // The round trip through JSON drops undefined fields.
+        const request = { head: JSON.parse(JSON.stringify(fields)), payload: noBytes };
+        const { payload } = await client.request(`history.${method}`, request, callOptions);
+        return JSON.parse(decoder.decode(payload));
+      }),
+    { connectedTimeoutMs: searchTimeoutMs },
+  );
+  return values[0]?.value;
+}
+
+function createLogQuery({ kind, sinceMs }: MessageQuery): QueryWork<MessageLog> {
+  const head = { follow: false, asLog: true, kind: kind ?? null, since: sinceMs ?? 0 };
   return async (client, callOptions) => {
     // Components of kubelab 0.14 ignore `asLog`, and send batches of records in `message.head` instead of one
     // log in the payload.
@@ -73,10 +89,24 @@ export function describeGaps(messages: PastMessages, filter: TraceFilter, shownS
   const sources = storedMessages === undefined ? 'peers' : 'peers and history-0';
   const notes = missing.map((text) => `${text}: showing the messages that ${sources} recorded`);
   if (storedMessages?.isTruncated)
-    notes.push('older stored messages are omitted; select fewer with --kind, --from or --to');
+    notes.push('older stored messages are omitted; select fewer with --since, --until or --incident');
   const isElection = [...electionKinds].some((kind) => kind.toLowerCase() === filter.kind?.toLowerCase());
   if (isElection && storedMessages !== undefined)
     return [...notes, ...describeMissingTerms(messages, filter, shownSinceMs)];
+  if (storedMessages === undefined)
+    notes.push('without history-0, earlier elections and the messages of earlier incidents are missing');
+  if (filter.id !== undefined) return notes;
+  const { sinceMs, untilMs } = filter;
+  if (sinceMs !== undefined && untilMs !== undefined) {
+    const inMemory = [...logs].map(([component, log]) => ({
+      component,
+      fromMs: log.sinceMs,
+      toMs: untilMs,
+      hasDropped: log.hasDropped,
+    }));
+    const period = { sinceMs: Math.max(sinceMs, shownSinceMs), untilMs };
+    return notes.concat(describeUncovered([...inMemory, ...(storedMessages?.copies ?? [])], period) ?? []);
+  }
   const restartedSenders = new Set(
     messages.records
       .filter(({ from, timeMs }) => timeMs < (logs.get(from)?.sinceMs ?? 0))
@@ -97,13 +127,9 @@ export function describeGaps(messages: PastMessages, filter: TraceFilter, shownS
   if (completeSinceMs > shownSinceMs) {
     const time = new Date(completeSinceMs).toISOString().slice(11, 19);
     notes.push(
-      `some messages from before ${time} are missing, because components keep only their latest messages`,
+      `some messages from before ${time} are missing, because components keep only their latest messages; --incident and --since also search those saved during incidents`,
     );
   }
-  if (storedMessages === undefined)
-    notes.push(
-      'without history-0, earlier elections and the last messages before earlier failures are missing',
-    );
   return notes;
 }
 

@@ -1,16 +1,11 @@
 import type { MessageRecord } from '@kubelab/telemetry';
-import { isRoutineMessage } from '@kubelab/telemetry/contents';
+import { isObserver, isObserverMessage, isRoutineMessage } from '@kubelab/telemetry/contents';
 import { hidesRoutine, type TraceFilter } from './message-filter.js';
+import { isTraffic } from './pod-traffic.js';
 
 /** Names the hidden routine messages in help texts and messages. */
 export const routineDescription = "leases, heartbeats, health checks and kubelab's own requests";
 
-/**
- * kubelab's commands (`kubelab`, `kubelab-trace`) and history-0 only observe the cluster, so their messages
- * are hidden by default.
- */
-const observerPattern = /^(kubelab(-|$)|history-\d+$)/;
-const mutationPattern = /^(POST|PUT|PATCH|DELETE)\b/;
 const readPattern = /^(GET|store\.range)\b/;
 /** The reads that apiservers and etcd members make to serve a request. */
 const storeReadPattern = /^(store\.range|ReadIndex)/;
@@ -45,13 +40,14 @@ export class RoutineMessages {
   }
 
   /** Reports whether a message that matches the filter is left out, because the user has not asked for it. */
-  hides(record: MessageRecord, filter: Omit<TraceFilter, 'follow' | 'output'>): boolean {
-    if (filter.all || filter.kind !== undefined) return false;
+  hides(record: MessageRecord, filter: Omit<TraceFilter, 'follow' | 'output'>, isAttempt = false): boolean {
+    if (filter.all || (filter.kind ?? filter.id) !== undefined || isTraffic(record)) return false;
     const isRequested = [filter.from && record.from, filter.to && record.to].some((name) =>
-      observerPattern.test(name ?? ''),
+      isObserver(name ?? ''),
     );
     if (isObserverMessage(record) && !isRequested) return true;
-    return hidesRoutine(filter) && this.isRoutine(record);
+    // A Lease renewal that fails or is retried is not routine.
+    return !isAttempt && hidesRoutine(filter) && this.isRoutine(record);
   }
 
   /**
@@ -71,12 +67,6 @@ export class RoutineMessages {
       !this.#nonRoutineWrites.hasTimeNear(timeMs)
     );
   }
-}
-
-/** Whether a kubelab command or history-0 is only reading. Writes, as by `trace apply`, do not count. */
-function isObserverMessage({ from, to, kind }: MessageRecord): boolean {
-  const observer = [from, to].find((name) => observerPattern.test(name));
-  return observer !== undefined && !(observer.startsWith('kubelab') && mutationPattern.test(kind));
 }
 
 /** A set of times with a resolution of `bucketWidthMs`. */

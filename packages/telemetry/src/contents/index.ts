@@ -14,6 +14,16 @@ export {
 } from './archive.js';
 export { formatBodyLines } from './body-lines.js';
 export { ContentBudget } from './budget.js';
-export { isRoutineMessage, subjectOf } from './message-ranks.js';
+export { isObserver, isObserverMessage, isRoutineMessage, isStoreWrite, subjectOf } from './message-ranks.js';
 export { describeChanges } from './object-changes.js';
+export {
+  type Attempts,
+  isDisruption,
+  isFailure,
+  outcomeOf,
+  RetryTracker,
+  requestOf,
+  retryWindowMs,
+  shortTraceId,
+} from './outcomes.js';
 export { decodeForDisplay } from './values.js';

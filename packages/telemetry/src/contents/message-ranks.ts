@@ -37,3 +37,20 @@ export function retentionRankOf(record: MessageRecord): RetentionRank {
   if (isRoutineMessage(record)) return 'routine';
   return /^(POST|PUT|PATCH|DELETE|PreVote|RequestVote)/.test(record.kind) ? 'decisive' : 'ordinary';
 }
+
+/** kubelab's commands (`kubelab`, `kubelab-trace`) and history-0 only observe the cluster. */
+export function isObserver(name: string): boolean {
+  return /^(kubelab(-|$)|history-\d+$)/.test(name);
+}
+
+/** Whether a message serves only kubelab's monitoring. Writes, as by `trace apply`, do not count. */
+export function isObserverMessage({ from, to, kind }: MessageRecord): boolean {
+  const observer = [from, to].find(isObserver);
+  if (observer === undefined) return kind.startsWith('debug.');
+  return !(observer.startsWith('kubelab') && /^(POST|PUT|PATCH|DELETE)\b/.test(kind));
+}
+
+/** Whether etcd acknowledges a write. kubelab's probes do not count. */
+export function isStoreWrite({ kind, key }: MessageRecord): boolean {
+  return kind === 'store.txn ok' && !/^\/kubelab\/(write-)?probe$/.test(key);
+}

@@ -10,6 +10,7 @@ import { ApiError } from '../api.js';
 import { link, route, setQuery } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { FreshnessBanner } from './freshness-banner.js';
+import { IncidentTraffic } from './incident-traffic.js';
 import { useHistoryQuery } from './use-history-query.js';
 
 /** The polling interval for each incident state. */
@@ -62,6 +63,7 @@ function IncidentReport(props: {
   const { incident, routeId, children } = props;
   const { query } = route.value;
   const showAll = query.has('all');
+  const showsTraffic = query.has('traffic');
   const selectedStep = Number(query.get('step'));
   useEffect(
     () => document.getElementById(`step-${selectedStep}`)?.scrollIntoView({ block: 'nearest' }),
@@ -80,11 +82,14 @@ function IncidentReport(props: {
           <a class="button button-quiet" href="#/incidents">
             All incidents
           </a>
-          {collapsedRows.length === incident.steps.length ? null : (
+          {showsTraffic || collapsedRows.length === incident.steps.length ? null : (
             <button type="button" class="button" onClick={() => setQuery({ all: showAll ? undefined : '1' })}>
               {showAll ? 'Collapse repeated steps' : `Show all ${incident.steps.length} steps`}
             </button>
           )}
+          <a class="button" href={link('/incidents', routeId) + (showsTraffic ? '' : '?traffic=1')}>
+            {showsTraffic ? 'Report' : 'Traffic'}
+          </a>
           <a class="button" href={viewLink('/logs', paddedPeriod(incident))}>
             Logs
           </a>
@@ -101,13 +106,17 @@ function IncidentReport(props: {
         </nav>
       </div>
       {children}
-      {renderMarkup(
-        incidentMarkup(incident, rows, {
-          step: stepLink,
-          selectedStep,
-          related: linksForStep,
-          incident: (id) => link('/incidents', String(id)),
-        }),
+      {showsTraffic ? (
+        <IncidentTraffic key={incident.id} incident={incident} />
+      ) : (
+        renderMarkup(
+          incidentMarkup(incident, rows, {
+            step: stepLink,
+            selectedStep,
+            related: linksForStep,
+            incident: (id) => link('/incidents', String(id)),
+          }),
+        )
       )}
     </article>
   );

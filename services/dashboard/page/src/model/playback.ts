@@ -126,7 +126,9 @@ export class Playback {
    * component.
    */
   #isCounted({ direction, from }: MessageRecord): boolean {
-    return direction === 'send' || !this.#componentNames.has(from);
+    return (
+      this.recording.header.selection !== undefined || direction === 'send' || !this.#componentNames.has(from)
+    );
   }
 }
 

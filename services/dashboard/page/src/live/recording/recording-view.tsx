@@ -94,7 +94,8 @@ export default function RecordingView() {
       )}
       {recording === undefined ? (
         <Notice title={isLoading.value ? 'Reading …' : 'Drop a recording here'}>
-          <code>kubelab trace record FILE</code> records a running cluster. A failed run of{' '}
+          <code>kubelab trace record FILE</code> records a running cluster, and{' '}
+          <code>kubelab trace --incident last --save FILE</code> saves past traffic. A failed run of{' '}
           <code>npm run sim</code> writes a recording, too. The file stays in your browser.
         </Notice>
       ) : (

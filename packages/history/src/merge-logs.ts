@@ -60,15 +60,13 @@ function orderWithinMillisecond(records: readonly MessageRecord[]): MessageRecor
   }
 }
 
-function groupBy(
-  records: readonly MessageRecord[],
-  keyOf: (record: MessageRecord) => unknown,
-): MessageRecord[][] {
-  const groups = new Map<unknown, MessageRecord[]>();
-  for (const record of records) {
-    const group = groups.get(keyOf(record));
-    if (group === undefined) groups.set(keyOf(record), [record]);
-    else group.push(record);
+/** The groups, and the items in each group, keep their order. */
+export function groupBy<T>(items: readonly T[], keyOf: (item: T) => unknown): [T, ...T[]][] {
+  const groups = new Map<unknown, [T, ...T[]]>();
+  for (const item of items) {
+    const group = groups.get(keyOf(item));
+    if (group === undefined) groups.set(keyOf(item), [item]);
+    else group.push(item);
   }
   return [...groups.values()];
 }

@@ -1,0 +1,138 @@
+// Prints or saves the result of a search, for both `trace` and `trace replay`.
+
+import { pluralize } from '@kubelab/history/incident-text';
+import { isInPeriod } from '@kubelab/history/messages';
+import { isConnection, isLandmark, sortByTime, type TrafficRow, timeOfDay } from '@kubelab/history/traffic';
+import { toRecording } from '@kubelab/history/traffic-recording';
+import { summarizeIncident } from '@kubelab/history/traffic-summary';
+import {
+  type MessageRecord,
+  type RecordedComponent,
+  type RecordedIncident,
+  RecordingWriter,
+} from '@kubelab/telemetry';
+import { describeAttempt } from '@kubelab/telemetry/connections';
+import { styled, UsageError } from '@kubelab/terminal';
+import type { TraceFilter } from '../../features/trace/message-filter.js';
+import { type SearchResult, selectEvents, toRows, unjoin } from '../../features/trace/search.js';
+import { isFiltered, type SearchFlags, wantsSummary } from '../../features/trace/search-flags.js';
+import type { CommandHost } from '../../host/command-host.js';
+import { formatJson, formatRow } from './message-lines.js';
+
+const longListRows = 200;
+
+export interface Search {
+  readonly flags: SearchFlags;
+  readonly filter: TraceFilter;
+  readonly allRecords: readonly MessageRecord[];
+  readonly result: SearchResult;
+  /** The incident that the flags select. */
+  readonly incident: RecordedIncident | undefined;
+  readonly incidents: readonly RecordedIncident[];
+  readonly components: readonly RecordedComponent[];
+  /** Sentences about missing messages. */
+  readonly gaps: readonly string[];
+  /** Rows from another day than this time begin with their date. */
+  readonly nowMs: number;
+}
+
+type Host = Pick<CommandHost, 'world' | 'terminal'>;
+
+export async function outputSearch(host: Host, search: Search): Promise<void> {
+  const { flags, incident } = search;
+  if (flags.save !== undefined) await saveSelection(host, flags.save, search);
+  else if (incident !== undefined && wantsSummary(flags)) printSummary(host, incident, search);
+  else printList(host, search);
+  for (const note of search.gaps) host.terminal.progress(note);
+}
+
+function printSummary({ terminal }: Host, incident: RecordedIncident, { result, incidents }: Search): void {
+  const { id, title, sinceMs, untilMs } = incident;
+  const { rows, totals } = summarizeIncident(incident, result.traffic);
+  // The failures of the period may be due to another incident.
+  const otherStarts = incidents
+    .filter((other) => other.id !== id)
+    .flatMap((other) => {
+      const event = other.events.find((each) => isLandmark(each) && isInPeriod(each, incident));
+      return event === undefined ? [] : { ...event, text: `incident ${other.id}: ${event.text}` };
+    });
+  const period = `${dateOf(sinceMs)} ${timeOfDay(sinceMs).slice(0, 8)} to ${timeOfDay(untilMs).slice(0, 8)} UTC`;
+  terminal.print(`${styled(terminal, 'bold', `Incident ${id}: ${title}`)} (traffic from ${period})`);
+  for (const row of sortByTime([...rows, ...otherStarts]))
+    for (const line of formatRow(terminal, row)) terminal.print(line);
+  terminal.print(totals);
+  terminal.print(
+    styled(
+      terminal,
+      'dim',
+      'For more, add --failed, --from COMPONENT, --about KIND/NAME, --all, or an ID from above.',
+    ),
+  );
+}
+
+function printList({ terminal }: Host, { filter, result, incidents, nowMs }: Search): void {
+  if (filter.output === 'json') {
+    for (const record of result.records)
+      terminal.print(formatJson(record, result.traffic.attempts.get(record)));
+  } else {
+    const rows = toRows(result, selectEvents(incidents, result, filter), filter);
+    for (const row of rows) {
+      const [first, ...rest] = formatRow(terminal, filter.id === undefined ? row : withHops(row, filter.id));
+      const date = dateOf(row.timeMs) === dateOf(nowMs) ? '' : `${dateOf(row.timeMs)} `;
+      for (const line of [date + first, ...rest]) terminal.print(line);
+    }
+    if (rows.some((row) => 'count' in row && row.count > 1))
+      terminal.progress('similar messages are folded; --all shows each');
+    if (rows.length > longListRows && filter.sinceMs === undefined)
+      terminal.progress(`to narrow these ${rows.length} lines, add --incident last, --since 10s or --failed`);
+  }
+  for (const note of result.notes) terminal.progress(note);
+}
+
+function withHops(row: TrafficRow, id: string): TrafficRow {
+  if (!('record' in row && isConnection(row.record))) return row;
+  const { hops } = row.record.connection;
+  if (!hops.some((hop) => hop.id === id))
+    return { ...row, note: `opened by the same pod while it served ${id} (matched by time)` };
+  const lines = hops.flatMap(({ by, source, destination, attempts }) => [
+    `${by}: accepted ${source} at ${destination}`,
+    ...attempts.map((attempt) => `${by}: after ${attempt.afterMs} ms, ${describeAttempt(attempt)}`),
+  ]);
+  return { ...row, note: lines.join('\n') };
+}
+
+async function saveSelection({ world, terminal }: Host, path: string, search: Search): Promise<void> {
+  const { flags, filter, allRecords, result, components, gaps } = search;
+  const withAttempts = (record: MessageRecord) => {
+    const attempts = result.traffic.attempts.get(record);
+    return attempts === undefined ? record : [attempts.first, record, attempts.last];
+  };
+  // A whole period keeps its routine messages, so that every filter works on the file.
+  const records = isFiltered(flags)
+    ? unjoin(allRecords, result.records.flatMap(withAttempts))
+    : allRecords.filter((record) => isInPeriod(record, filter));
+  if (records.length === 0) throw new UsageError(['nothing to save', ...result.notes].join(': '));
+  const period = { sinceMs: filter.sinceMs ?? records[0]?.timeMs, untilMs: filter.untilMs };
+  const incidents = search.incidents
+    .map((incident) => ({
+      ...incident,
+      events: incident.events.filter((event) => isInPeriod(event, period)),
+    }))
+    .filter(({ events }) => events.length > 0);
+  const selection = isFiltered(flags) ? 'filtered' : 'period';
+  const { header, entries } = toRecording({ components, selection, records, incidents, gaps });
+  const { createRecordingFile } = await import('../../features/trace/recording-file.js');
+  const file = await createRecordingFile(world.disk, path);
+  const writer = new RecordingWriter(header, (text) => file.write(text));
+  for (const entry of entries) writer.add(entry);
+  await file.close();
+  terminal.print(
+    `${path}: ${pluralize(records.length, 'message')}, ${pluralize(incidents.length, 'incident')}`,
+  );
+  if (writer.omitted > 0)
+    terminal.progress(`${writer.omitted} entries were dropped because the file is full`);
+}
+
+function dateOf(timeMs: number): string {
+  return new Date(timeMs).toISOString().slice(0, 10);
+}

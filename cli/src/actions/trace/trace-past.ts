@@ -1,0 +1,112 @@
+import type { SpanList, TraceList } from '@kubelab/history/changes';
+import type { QueryHistory } from '@kubelab/history/incident-handover';
+import { incidentMarginMs } from '@kubelab/history/messages';
+import { components, type KnownCluster } from '@kubelab/supervisor/cluster';
+import {
+  isSampled,
+  type MessageRecord,
+  type RecordedIncident,
+  type SpanRecord,
+  traceIdOf,
+} from '@kubelab/telemetry';
+import { UsageError } from '@kubelab/terminal';
+import type { ComponentQueries } from '../../cluster/component-queries.js';
+import { requireRunning } from '../../cluster/running-cluster.js';
+import type { TraceFilter } from '../../features/trace/message-filter.js';
+import { readIncidents } from '../../features/trace/past-incidents.js';
+import { describeGaps, readPastMessages, tryHistory } from '../../features/trace/past-messages.js';
+import { searchMessages } from '../../features/trace/search.js';
+import type { SearchFlags } from '../../features/trace/search-flags.js';
+import type { CommandHost } from '../../host/command-host.js';
+import { outputSearch } from './search-output.js';
+import { formatSpanTree } from './trace-spans.js';
+
+interface PastOptions {
+  readonly knownCluster: KnownCluster;
+  readonly queries: ComponentQueries;
+  readonly flags: SearchFlags;
+  readonly filter: TraceFilter;
+  readonly incident: RecordedIncident | undefined;
+  /** The current flows of the pod that the filter names. */
+  readonly flows: Promise<readonly MessageRecord[]>;
+}
+
+/** Implements `kubelab trace` without `--follow`: searches what the components and history-0 have kept. */
+export async function tracePast(host: CommandHost, options: PastOptions): Promise<void> {
+  const { knownCluster, queries, flags, filter, incident } = options;
+  const specs = components(knownCluster.cluster);
+  const nowMs = host.world.clock.nowMs();
+  const [past, flows] = await Promise.all([readWithContext(options), options.flows]);
+  // No component returned its message log, so the cluster may be down.
+  if (past.logs.size === 0) await requireRunning(host.world, knownCluster);
+  const askHistory = async <T>(work: (queryHistory: QueryHistory) => Promise<T>) =>
+    past.storedMessages && tryHistory(queries, specs, work);
+  const allRecords = [...past.records, ...flows];
+  const result = searchMessages(allRecords, filter);
+  const { id, output, untilMs, sinceMs = result.records[0]?.timeMs ?? nowMs } = filter;
+  const isText = output === 'text' && flags.save === undefined;
+  const [marks, spans = []] = await Promise.all([
+    isText || flags.save !== undefined
+      ? askHistory((query) => readIncidents(query, { sinceMs, untilMs }, nowMs))
+      : { incidents: [], notes: [] },
+    id !== undefined && isText ? askHistory((query) => readSpans(query, id, result.records)) : [],
+  ]);
+  const gaps = [
+    ...describeGaps(past, { ...filter, untilMs: Math.min(nowMs, untilMs ?? nowMs) }, result.shownSinceMs),
+    ...(marks?.notes ?? ['kills, restarts and elections are not marked, because history-0 did not respond']),
+  ];
+  if (id !== undefined && result.records.length + spans.length === 0)
+    throw new UsageError(
+      [...result.notes, ...gaps, `'kubelab logs --trace ${id}' searches the logs`].join('; '),
+    );
+  const incidents = [
+    ...(marks?.incidents ?? []).filter((other) => other.id !== incident?.id),
+    ...(incident ? [incident] : []),
+  ];
+  const recorded = specs.map(({ name, kind }) => ({ name, kind }));
+  await outputSearch(host, {
+    flags,
+    filter,
+    allRecords,
+    result,
+    incident,
+    incidents,
+    components: recorded,
+    gaps,
+    nowMs,
+  });
+  if (spans.length === 0) return;
+  for (const line of ['', ...formatSpanTree(host.terminal, { spans, unresponsiveNames: [] }, flags.all)])
+    host.terminal.print(line);
+}
+
+/** The other hops of a connection have other IDs, so they are read by time. */
+async function readWithContext({ knownCluster, queries, filter }: PastOptions) {
+  const specs = components(knownCluster.cluster);
+  const past = await readPastMessages(queries, specs, filter);
+  const hop = filter.id && past.records.findLast((record) => record.hop?.id === filter.id)?.hop;
+  if (!hop) return past;
+  const period = {
+    sinceMs: hop.startMs - incidentMarginMs,
+    untilMs: hop.startMs + hop.durationMs + incidentMarginMs,
+  };
+  return readPastMessages(queries, specs, { ...filter, ...period, id: undefined });
+}
+
+/** The spans of a sampled trace outlive its messages. */
+async function readSpans(
+  queryHistory: QueryHistory,
+  id: string,
+  records: readonly MessageRecord[],
+): Promise<readonly SpanRecord[]> {
+  const candidates =
+    records.length > 0
+      ? records.map(({ trace }) => (isSampled(trace) ? traceIdOf(trace) : undefined))
+      : (await queryHistory<TraceList>('traces', { search: id, routine: true })).traces.map(
+          ({ traceId }) => traceId,
+        );
+  const traceId = [...candidates, id].find(
+    (candidate) => candidate?.length === 32 && candidate.startsWith(id),
+  );
+  return traceId === undefined ? [] : (await queryHistory<SpanList>('spans', { traceIds: [traceId] })).spans;
+}

@@ -1,0 +1,24 @@
+import { hasFailure, isConnection } from '@kubelab/history/traffic';
+import type { MessageRecord } from '@kubelab/telemetry';
+import { type Attempts, requestOf } from '@kubelab/telemetry/contents';
+import { connectionMatches } from './connection-filter.js';
+import { matchesFilter, type TraceFilter } from './message-filter.js';
+import { isTraffic } from './pod-traffic.js';
+
+/**
+ * Whether a message, a connection or a flow between pods passes the filter. With `failed`, a response also
+ * matches the sender and receiver of its request.
+ */
+export function isSelected(record: MessageRecord, filter: TraceFilter, attempts?: Attempts): boolean {
+  if (isTraffic(record)) {
+    // Flows are read only for the pod that `about` names.
+    const isFailing = ['stalled', 'cut'].includes(record.traffic.state);
+    return (isFailing || !filter.failed) && matchesFilter(record, { ...filter, about: undefined });
+  }
+  if (filter.failed && attempts === undefined && !hasFailure(record)) return false;
+  if (isConnection(record)) return connectionMatches(record, filter);
+  return (
+    matchesFilter(record, filter) ||
+    (filter.failed === true && matchesFilter({ ...record, ...requestOf(record) }, filter))
+  );
+}

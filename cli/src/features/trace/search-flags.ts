@@ -1,0 +1,54 @@
+import type { MessagePeriod } from '@kubelab/history/messages';
+import { timeOfDay } from '@kubelab/history/traffic';
+import type { RecordedIncident } from '@kubelab/telemetry';
+import { UsageError } from '@kubelab/terminal';
+import type { TraceFilter } from './message-filter.js';
+
+/** The flags that `trace` and `trace replay` share, as the user typed them. */
+export interface SearchFlags extends Omit<TraceFilter, 'about' | 'follow' | 'bodies' | keyof MessagePeriod> {
+  /** KIND/NAME */
+  readonly about?: string | undefined;
+  readonly since?: string | undefined;
+  readonly until?: string | undefined;
+  /** An incident's number, `last`, or the ID of the fault that caused it. */
+  readonly incident?: string | undefined;
+  /** The path of a recording to write. */
+  readonly save?: string | undefined;
+}
+
+export const incidentPattern = /^(last|f?[1-9]\d{0,6})$/;
+
+/** Recognizes the IDs that kubelab prints: of a trace, a connection, an incident or a fault. */
+export function parseId(text: string): Pick<SearchFlags, 'id' | 'incident'> | undefined {
+  const [, id] = /^(?:trace\/|connection\/|00-)?([0-9a-f]{8,32})(?:-[0-9a-f]{16}-0[01])?$/i.exec(text) ?? [];
+  if (id !== undefined) return { id: id.toLowerCase() };
+  return incidentPattern.test(text) ? { incident: text } : undefined;
+}
+
+/** Whether the flags select by anything but time. */
+export function isFiltered({ from, to, kind, about, id, limit, failed }: SearchFlags): boolean {
+  return failed === true || (from ?? to ?? kind ?? about ?? id ?? limit) !== undefined;
+}
+
+/** An incident without any other filter is condensed to one screen. */
+export function wantsSummary(flags: SearchFlags): boolean {
+  return (
+    !isFiltered(flags) && !flags.all && flags.output === 'text' && (flags.since ?? flags.until) === undefined
+  );
+}
+
+/** Throws UsageError if the period lies outside the incident. */
+export function narrowToIncident(
+  period: MessagePeriod,
+  incident: RecordedIncident | undefined,
+): MessagePeriod {
+  if (incident === undefined) return period;
+  const sinceMs = Math.max(incident.sinceMs, period.sinceMs ?? 0);
+  const untilMs = Math.min(incident.untilMs, period.untilMs ?? incident.untilMs);
+  if (sinceMs <= untilMs) return { sinceMs, untilMs };
+  const range = `${timeOfDay(incident.sinceMs)} to ${timeOfDay(incident.untilMs)} UTC`;
+  throw new UsageError(
+    `--since and --until exclude incident ${incident.id}, whose traffic is from ${range}`,
+    2,
+  );
+}

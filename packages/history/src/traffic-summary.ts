@@ -1,0 +1,262 @@
+// Condenses the traffic of an incident to one screen.
+
+import type { MessageRecord } from '@kubelab/telemetry';
+import { resultOf } from '@kubelab/telemetry/connections';
+import {
+  isDisruption,
+  isObserverMessage,
+  isRoutineMessage,
+  isStoreWrite,
+  outcomeOf,
+  requestOf,
+} from '@kubelab/telemetry/contents';
+import type { RecordedEvent, RecordedIncident } from '@kubelab/telemetry/recording';
+import { formatTimeSpan, pluralize } from './incident-text.js';
+import { groupBy } from './merge-logs.js';
+import { isInPeriod } from './messages.js';
+import {
+  describeFate,
+  downPattern,
+  hasFailure,
+  isConnection,
+  isLandmark,
+  type MessageRow,
+  sortByTime,
+  type Traffic,
+  type TrafficRow,
+  upPattern,
+} from './traffic.js';
+
+const rowsMax = { events: 14, lastMessages: 5, election: 8, failures: 6, services: 2 } as const;
+/** A component's last messages can arrive this long after its exit was noticed. */
+const inFlightMs = 500;
+const electionPattern = /^(PreVote|RequestVote|TimeoutNow)/;
+const writePattern = /^(POST|PUT|PATCH|DELETE)\b/;
+
+export interface TrafficSummary {
+  readonly rows: readonly TrafficRow[];
+  /** Counts the failures, and what the rows leave out. */
+  readonly totals: string;
+}
+
+type Records = readonly MessageRecord[];
+
+/**
+ * Selects the last messages of the components that went down, the election, the requests that failed or
+ * waited, and the first successes afterwards.
+ */
+export function summarizeIncident(incident: RecordedIncident, traffic: Traffic): TrafficSummary {
+  const { events } = incident;
+  const records = traffic.records.filter(
+    (record) => isInPeriod(record, incident) && !isObserverMessage(record),
+  );
+  const failures = records.filter((record) =>
+    isConnection(record)
+      ? hasFailure(record)
+      : isDisruption(record) && (traffic.attempts.get(record)?.first ?? record) === record,
+  );
+  const electedMs = events.find(({ kind }) => kind === 'raft.elected')?.timeMs;
+  const shownFailures = failureRows(failures, traffic);
+  const candidates = [
+    ...shownFailures,
+    ...lastMessageRows(events, records),
+    ...electionRows(records),
+    ...(electedMs === undefined
+      ? []
+      : [...firstWriteRows(electedMs, records), ...delayedRows(electedMs, records)]),
+    ...takeoverRows(events, records),
+    ...reconnectionRows(failures, records),
+  ];
+  const rowsByRecord = new Map(
+    groupBy(candidates, ({ record }) => record).map((rows) => [rows[0].record, rows]),
+  );
+  const messageRows = records.flatMap((record) => {
+    const rows = rowsByRecord.get(record);
+    return rows === undefined ? [] : { ...rows[0], note: rows.flatMap(({ note }) => note || []).join('; ') };
+  });
+  const shownEvents = keepEnds(events.length > rowsMax.events ? foldEvents(events) : events, rowsMax.events);
+  const hidden = [
+    pluralize(Math.max(0, records.length - countOf(messageRows)), 'other message'),
+    ...(failures.length > countOf(shownFailures)
+      ? [pluralize(failures.length - countOf(shownFailures), 'failure')]
+      : []),
+    ...(events.length > shownEvents.length ? [pluralize(events.length - shownEvents.length, 'event')] : []),
+  ];
+  return {
+    rows: sortByTime([...messageRows, ...shownEvents]),
+    totals: `${countFailures(failures)} Not shown: ${hidden.join(', ')}.`,
+  };
+}
+
+function countFailures(failures: Records): string {
+  const nounOf = (record: MessageRecord) => {
+    if (isConnection(record)) return 'proxied connection';
+    if (outcomeOf(record) === 'broken') return 'stream';
+    return isClient(requestOf(record).from) ? 'client request' : 'internal request';
+  };
+  const counts = groupBy(failures, nounOf).map((group) => pluralize(group.length, nounOf(group[0])));
+  return `Recorded as failed or retried: ${counts.join(', ') || 'nothing'}.`;
+}
+
+function foldEvents(events: readonly RecordedEvent[]): RecordedEvent[] {
+  return groupBy(events, (event) => (isLandmark(event) ? event : event.kind)).map(([first]) => first);
+}
+
+function lastMessageRows(events: readonly RecordedEvent[], records: Records): MessageRow[] {
+  const exits = groupBy(
+    events.filter(({ kind, subject }) => downPattern.test(kind) && subject.startsWith('component/')),
+    ({ subject }) => subject,
+  ).slice(0, rowsMax.lastMessages);
+  return exits.flatMap(([{ subject, timeMs }]) => {
+    const name = subject.slice('component/'.length);
+    const back = events.find(
+      (event) => event.subject === subject && upPattern.test(event.kind) && event.timeMs > timeMs,
+    );
+    const untilMs = Math.min(timeMs + inFlightMs, back?.timeMs ?? Number.POSITIVE_INFINITY);
+    const sent = records.filter(
+      (record) => record.from === name && record.timeMs < untilMs && record.noResponse === undefined,
+    );
+    // Of each kind, the latest message says the most.
+    const latest = groupBy(sent.toReversed(), ({ kind }) => kind).slice(
+      0,
+      Math.floor(rowsMax.lastMessages / exits.length),
+    );
+    return latest.map(([record], index) =>
+      toRow(record, index === 0 ? `the last recorded message of ${name}` : ''),
+    );
+  });
+}
+
+function electionRows(records: Records): MessageRow[] {
+  const votes = records.filter(({ kind }) => electionPattern.test(kind));
+  const groups = groupBy(votes, ({ from, kind, key }) => `${from} ${kind} ${key}`);
+  // Of an election with several rounds, the votes say more than the pre-votes.
+  const realVotes = groups.filter(([{ kind }], index) => index === 0 || !kind.startsWith('PreVote'));
+  return keepEnds(
+    groups.length > rowsMax.election && realVotes.length > 1 ? realVotes : groups,
+    rowsMax.election,
+  ).map((group) => toRow(group[0], '', group.length));
+}
+
+function failureRows(failures: Records, traffic: Traffic): MessageRow[] {
+  const groups = groupBy(failures, (record) => {
+    if (isConnection(record)) return `${record.connection.service} ${resultOf(record.connection)}`;
+    const { from, to, kind } = requestOf(record);
+    const last = traffic.attempts.get(record)?.last ?? record;
+    return [
+      isClient(from),
+      to.replace(/-\d+$/, ''),
+      kind.split(' ')[0],
+      outcomeOf(record),
+      outcomeOf(last),
+    ].join();
+  });
+  // What a user's own clients saw matters most.
+  const rankOf = (record: MessageRecord) =>
+    isConnection(record) || isClient(requestOf(record).from)
+      ? 3
+      : Number(requestOf(record).to.startsWith('apiserver-')) + Number(!isRoutineMessage(record));
+  return groups
+    .sort(([a], [b]) => rankOf(b) - rankOf(a))
+    .slice(0, rowsMax.failures)
+    .map((group) => {
+      const record = group.find((each) => !isRoutineMessage(each)) ?? group[0];
+      return toRow(record, describeFate(record, traffic), group.length);
+    });
+}
+
+function firstWriteRows(electedMs: number, records: Records): MessageRow[] {
+  const later = records.filter(({ timeMs }) => timeMs >= Math.floor(electedMs));
+  const firstCommit = later.find(({ kind }) => kind === 'store.txn ok');
+  const firstWrite = later.find(isStoreWrite);
+  return [
+    ...optionalRow(firstCommit === firstWrite ? undefined : firstCommit, 'a probe finds that writes work'),
+    ...optionalRow(firstWrite, 'the first successful write'),
+    ...optionalRow(
+      later.find(
+        (record) =>
+          isClient(record.to) && isSuccessfulWrite(record) && record.timeMs >= (firstWrite?.timeMs ?? 0),
+      ),
+      'the first recorded write of a client',
+    ),
+  ];
+}
+
+/** Returns the slowest of the API requests that waited for the new leader, and then succeeded. */
+function delayedRows(electedMs: number, records: Records): MessageRow[] {
+  const sentAtMs = new Map<string, number>();
+  const delayed: { readonly record: MessageRecord; readonly waitMs: number }[] = [];
+  for (const record of records) {
+    const { timeMs, requestId, answerTo } = record;
+    const { from, to } = requestOf(record);
+    if (!to.startsWith('apiserver-') || (requestId ?? answerTo) === undefined) continue;
+    const exchange = `${from} ${to} ${requestId ?? answerTo}`;
+    if (requestId !== undefined) sentAtMs.set(exchange, timeMs);
+    const startMs = sentAtMs.get(exchange) ?? timeMs;
+    if (startMs < electedMs && timeMs >= electedMs && !hasFailure(record))
+      delayed.push({ record, waitMs: timeMs - startMs });
+  }
+  const [slowest] = delayed.sort((a, b) => b.waitMs - a.waitMs);
+  if (slowest === undefined) return [];
+  const others =
+    delayed.length > 1
+      ? `, the longest of ${delayed.length} API requests that spanned the election`
+      : ', across the election';
+  return [toRow(slowest.record, `took ${formatTimeSpan(slowest.waitMs)}${others}`)];
+}
+
+/** Returns the first successful write of each instance that has taken over a Lease. */
+function takeoverRows(events: readonly RecordedEvent[], records: Records): MessageRow[] {
+  const takeovers = events.filter(({ kind }) => kind === 'lease.acquired');
+  return groupBy(takeovers, ({ subject }) => subject).flatMap(([{ timeMs, text }]) => {
+    const [holder] = text.split(' ');
+    const write = records.find(
+      (record) =>
+        record.timeMs >= timeMs &&
+        record.to === holder &&
+        isSuccessfulWrite(record) &&
+        !isRoutineMessage(record),
+    );
+    return optionalRow(write, `the first recorded write of ${holder}`);
+  });
+}
+
+function reconnectionRows(failures: Records, records: Records): MessageRow[] {
+  const connections = records.filter(isConnection);
+  return groupBy(failures.filter(isConnection).toReversed(), ({ connection }) => connection.service)
+    .slice(0, rowsMax.services)
+    .flatMap(([last]) =>
+      optionalRow(
+        connections.find(
+          ({ connection }) =>
+            connection.service === last.connection.service && connection.startMs > last.timeMs,
+        ),
+        'the first recorded connection after the last failure',
+      ),
+    );
+}
+
+/** In a browser tab, kubectl has its own name. */
+function isClient(name: string): boolean {
+  return name === 'client' || name === 'kubectl';
+}
+
+function isSuccessfulWrite(record: MessageRecord): boolean {
+  return record.answerTo !== undefined && writePattern.test(record.kind) && !hasFailure(record);
+}
+
+function toRow(record: MessageRecord, note: string, count = 1): MessageRow {
+  return { timeMs: record.timeMs, record, count, note };
+}
+
+function optionalRow(record: MessageRecord | undefined, note: string): MessageRow[] {
+  return record === undefined ? [] : [toRow(record, note)];
+}
+
+function countOf(rows: readonly MessageRow[]): number {
+  return rows.reduce((sum, { count }) => sum + count, 0);
+}
+
+function keepEnds<T>(items: readonly T[], countMax: number): readonly T[] {
+  return items.length <= countMax ? items : [...items.slice(0, countMax / 2), ...items.slice(-countMax / 2)];
+}

@@ -3,7 +3,9 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 import type { QueryHistory } from './incident-handover.js';
 
-/** An incident's traffic begins this long before its first step, and ends this long after its last step. */
+/** An incident's traffic begins this long before its first step, to include a kubelet's last message. */
+export const incidentLeadMs = 11_000;
+/** An incident's traffic ends this long after its last step. */
 export const incidentMarginMs = 5_000;
 const pagesMax = 8;
 

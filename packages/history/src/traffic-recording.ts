@@ -10,7 +10,7 @@ import type {
   RecordingHeader,
 } from '@kubelab/telemetry/recording';
 import { groupBy } from './merge-logs.js';
-import { incidentMarginMs } from './messages.js';
+import { incidentLeadMs, incidentMarginMs } from './messages.js';
 import { downPattern, upPattern } from './traffic.js';
 
 export interface SavedTraffic extends Pick<RecordingHeader, 'components' | 'selection'> {
@@ -54,7 +54,7 @@ export function toRecording({ components, selection, records, incidents, gaps }:
 }
 
 export function outlineEntry(incident: RecordedIncident, startedAtMs: number): RecordingEntry {
-  const t = Math.max(0, incident.sinceMs + incidentMarginMs - startedAtMs);
+  const t = Math.max(0, incident.sinceMs + incidentLeadMs - startedAtMs);
   return { t, note: `incident ${incident.id}: ${incident.title}`, incident };
 }
 
@@ -71,7 +71,7 @@ export function incidentsOf({ header, entries }: Recording): RecordedIncident[] 
       group.find(({ outline }) => outline !== undefined)?.outline ?? {
         id: group[0].id,
         title: group[0].text,
-        sinceMs: group[0].timeMs - incidentMarginMs,
+        sinceMs: group[0].timeMs - incidentLeadMs,
         untilMs: (group.at(-1) ?? group[0]).timeMs + incidentMarginMs,
         events: group.map(({ timeMs, text }) => ({ timeMs, text, kind: '', subject: '' })),
       },

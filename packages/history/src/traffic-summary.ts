@@ -30,6 +30,8 @@ import {
 const rowsMax = { events: 14, lastMessages: 5, election: 8, failures: 6, services: 2 } as const;
 /** A component's last messages can arrive this long after its exit was noticed. */
 const inFlightMs = 500;
+/** Failures and votes from longer before an incident's first event have another cause. */
+const detectionMs = 2_000;
 const electionPattern = /^(PreVote|RequestVote|TimeoutNow)/;
 const writePattern = /^(POST|PUT|PATCH|DELETE)\b/;
 
@@ -50,7 +52,9 @@ export function summarizeIncident(incident: RecordedIncident, traffic: Traffic):
   const records = traffic.records.filter(
     (record) => isInPeriod(record, incident) && !isObserverMessage(record),
   );
-  const failures = records.filter((record) =>
+  const startMs = (events[0]?.timeMs ?? incident.sinceMs) - detectionMs;
+  const sinceStart = records.filter(({ timeMs }) => timeMs >= startMs);
+  const failures = sinceStart.filter((record) =>
     isConnection(record)
       ? hasFailure(record)
       : isDisruption(record) && (traffic.attempts.get(record)?.first ?? record) === record,
@@ -60,7 +64,7 @@ export function summarizeIncident(incident: RecordedIncident, traffic: Traffic):
   const candidates = [
     ...shownFailures,
     ...lastMessageRows(events, records),
-    ...electionRows(records),
+    ...electionRows(sinceStart),
     ...(electedMs === undefined
       ? []
       : [...firstWriteRows(electedMs, records), ...delayedRows(electedMs, records)]),

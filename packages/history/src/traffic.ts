@@ -15,7 +15,7 @@ import {
 import type { RecordedEvent, RecordedIncident } from '@kubelab/telemetry/recording';
 import { formatTimeSpan } from './incident-text.js';
 import type { Incident, IncidentStep } from './incidents.js';
-import { incidentMarginMs, type LogCopy } from './messages.js';
+import { incidentLeadMs, incidentMarginMs, type LogCopy } from './messages.js';
 
 export interface Traffic {
   /** Oldest first. The hops of a connection are joined into one record. */
@@ -68,7 +68,7 @@ export function outlineIncident(incident: Incident, nowMs: number): RecordedInci
       text: `${instance} ${text}`,
     }));
   const untilMs = state === 'ongoing' ? nowMs : Math.min(nowMs, lastMs + incidentMarginMs);
-  return { id, title, sinceMs: Math.max(0, startMs - incidentMarginMs), untilMs, events: sortByTime(events) };
+  return { id, title, sinceMs: Math.max(0, startMs - incidentLeadMs), untilMs, events: sortByTime(events) };
 }
 
 /** `records` has each message once, oldest first. */

@@ -1,6 +1,6 @@
 import { deflateRawSync } from 'node:zlib';
 import type { IncidentSummary } from '@kubelab/history/incidents';
-import { incidentMarginMs, isInPeriod, type LogCopy } from '@kubelab/history/messages';
+import { incidentLeadMs, incidentMarginMs, isInPeriod, type LogCopy } from '@kubelab/history/messages';
 import type { MessageLog } from '@kubelab/telemetry';
 import { noBytes, queryComponent } from '@kubelab/wire';
 import { waitForAbort } from '@kubelab/world';
@@ -10,6 +10,8 @@ import type { SegmentLog } from '../storage/segment-log.js';
 
 /** The delay before each round of copying, which also keeps the work out of a short failover. */
 const roundDelayMs = 3_000;
+/** On a busy machine, an incident is listed several seconds after its first step. */
+const roundsPerWake = 4;
 /** Of a long pause between two steps of an incident, only the end is copied. */
 const lookBackMs = 60_000;
 /** Copying stops for an incident at this compressed size, so that a crash loop leaves room for others. */
@@ -38,19 +40,19 @@ export class LogCopier {
   readonly #resumedAtMs: number;
   #progressById = new Map<number, { readonly bytes: number; readonly untilMs: number }>();
   #blockNumber = 0;
-  #isDue = false;
+  #roundsLeft = 0;
   #task: Promise<void> | undefined;
 
   constructor(context: RecorderContext, log: SegmentLog<CopyHead>, listIncidents: ListIncidents) {
     this.#context = context;
     this.#log = log;
     this.#listIncidents = listIncidents;
-    this.#resumedAtMs = log.segments().at(-1)?.toMs ?? 0;
+    this.#resumedAtMs = Math.max(0, ...log.segments().map(({ toMs }) => toMs));
   }
 
   /** Call this when an incident may have begun or continued. */
   wake(): void {
-    this.#isDue = true;
+    this.#roundsLeft = roundsPerWake;
     this.#task ??= this.#run()
       .catch((error: unknown) => this.#context.telemetry.log.error({ error }, 'message logs were not copied'))
       .finally(() => {
@@ -64,8 +66,8 @@ export class LogCopier {
 
   async #run(): Promise<void> {
     const { world, stopping } = this.#context;
-    while (this.#isDue) {
-      this.#isDue = false;
+    while (this.#roundsLeft > 0) {
+      this.#roundsLeft -= 1;
       await world.timers.sleep(roundDelayMs, stopping).catch(() => waitForAbort(stopping));
       if (stopping.aborted) return;
       await this.#copyRound();
@@ -84,7 +86,7 @@ export class LogCopier {
     );
     if (active.length === 0) return;
     const sinceMs = Math.min(
-      ...active.map(({ startMs, lastMs }) => Math.max(startMs - incidentMarginMs, lastMs - lookBackMs)),
+      ...active.map(({ startMs, lastMs }) => Math.max(startMs - incidentLeadMs, lastMs - lookBackMs)),
     );
     let bytes = 0;
     for (const source of this.#sources()) {
@@ -92,7 +94,7 @@ export class LogCopier {
       bytes += await this.#copy(source, { sinceMs, untilMs });
     }
     for (const { id } of active) this.#progressById.set(id, { bytes: progressOf(id).bytes + bytes, untilMs });
-    this.#isDue ||= active.some(({ lastMs }) => untilMs < lastMs + incidentMarginMs);
+    if (active.some(({ lastMs }) => untilMs < lastMs + incidentMarginMs)) this.#roundsLeft ||= 1;
   }
 
   /** The components with the most traffic come first, because their logs cover the shortest time. */

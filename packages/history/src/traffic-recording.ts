@@ -10,7 +10,7 @@ import type {
   RecordingHeader,
 } from '@kubelab/telemetry/recording';
 import { groupBy } from './merge-logs.js';
-import { incidentLeadMs, incidentMarginMs } from './messages.js';
+import { incidentLeadMs, incidentMarginMs, type LogCopy } from './messages.js';
 import { downPattern, upPattern } from './traffic.js';
 
 export interface SavedTraffic extends Pick<RecordingHeader, 'components' | 'selection'> {
@@ -20,21 +20,29 @@ export interface SavedTraffic extends Pick<RecordingHeader, 'components' | 'sele
   readonly incidents: readonly RecordedIncident[];
   /** Sentences about missing messages. */
   readonly gaps: readonly string[];
+  /** A copied log proves that its component ran, even if it sent nothing. */
+  readonly copies?: readonly LogCopy[] | undefined;
 }
 
-export function toRecording({ components, selection, records, incidents, gaps }: SavedTraffic): Recording {
+export function toRecording({
+  components,
+  selection,
+  records,
+  incidents,
+  gaps,
+  copies = [],
+}: SavedTraffic): Recording {
   const events = incidents.flatMap((incident) => incident.events);
   const startedAtMs = Math.min(...[...records.slice(0, 1), ...events].map(({ timeMs }) => timeMs));
-  const senders = new Set(records.map(({ from }) => from));
+  const running = new Set([...records.map(({ from }) => from), ...copies.map(({ component }) => component)]);
   const isUpAtFirst = ({ name }: RecordedComponent) => {
     const change = events.find(
       (event) => event.subject === `component/${name}` && stateAfter(event) !== undefined,
     );
-    return change === undefined ? senders.has(name) : stateAfter(change) !== 'running';
+    return change === undefined ? running.has(name) : stateAfter(change) !== 'running';
   };
   const entries: RecordingEntry[] = [
     statusEntry(0, components.filter(isUpAtFirst), 'running'),
-    ...gaps.map((note) => ({ t: 0, note })),
     ...records.map((message) => ({ t: message.timeMs - startedAtMs, message })),
     ...incidents.flatMap((incident) => [
       outlineEntry(incident, startedAtMs),
@@ -49,6 +57,8 @@ export function toRecording({ components, selection, records, incidents, gaps }:
       return state === undefined ? [] : statusEntry(event.timeMs - startedAtMs, changed, state);
     }),
   ];
+  const endMs = entries.reduce((latest, { t }) => Math.max(latest, t), 0);
+  for (const note of gaps) entries.push({ t: endMs, note });
   const header: RecordingHeader = { startedAtMs, source: 'cluster', components, selection };
   return { header, entries: entries.sort((a, b) => a.t - b.t), truncated: false };
 }

@@ -18,10 +18,10 @@ import {
   describeFate,
   downPattern,
   hasFailure,
+  interleave,
   isConnection,
   isLandmark,
   type MessageRow,
-  sortByTime,
   type Traffic,
   type TrafficRow,
   upPattern,
@@ -87,7 +87,7 @@ export function summarizeIncident(incident: RecordedIncident, traffic: Traffic):
     ...(events.length > shownEvents.length ? [pluralize(events.length - shownEvents.length, 'event')] : []),
   ];
   return {
-    rows: sortByTime([...messageRows, ...shownEvents]),
+    rows: interleave(messageRows, shownEvents),
     totals: `${countFailures(failures)} Not shown: ${hidden.join(', ')}.`,
   };
 }

@@ -126,7 +126,11 @@ export function describeFate(record: MessageRecord, traffic: Traffic): string {
   const noRetry = isDisruption(record)
     ? `no retry was recorded${wasApplied ? ', but watchers saw the change' : ''}`
     : '';
-  return [retries || noRetry, response && `the client got ${outcomeOf(response)}`].filter(Boolean).join('; ');
+  // A repetition in another trace can be the next renewal of a Lease, after a write that took effect.
+  const isSeparateWrite = wasApplied && !attempts.isSameTrace && isDisruption(record);
+  return [(isSeparateWrite ? '' : retries) || noRetry, response && `the client got ${outcomeOf(response)}`]
+    .filter(Boolean)
+    .join('; ');
 }
 
 /**
@@ -161,6 +165,20 @@ export function describeUncovered(
 /** `12:00:01.234`, in UTC. */
 export function timeOfDay(timeMs: number): string {
   return new Date(timeMs).toISOString().slice(11, 23);
+}
+
+/** Within one millisecond, an event follows the messages, but precedes the requests that it cut off. */
+export function interleave(messages: readonly MessageRow[], events: readonly RecordedEvent[]): TrafficRow[] {
+  // Only events have fractions of a millisecond.
+  const eventRows = events.map((event) => ({ ...event, timeMs: Math.floor(event.timeMs) }));
+  const eventTimes = new Set(eventRows.map(({ timeMs }) => timeMs));
+  const isCutOff = ({ record, timeMs }: MessageRow) =>
+    record.noResponse !== undefined && eventTimes.has(timeMs);
+  return sortByTime([
+    ...messages.filter((row) => !isCutOff(row)),
+    ...eventRows,
+    ...messages.filter(isCutOff),
+  ]);
 }
 
 export function sortByTime<T extends { readonly timeMs: number }>(items: readonly T[]): T[] {

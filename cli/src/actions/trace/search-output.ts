@@ -1,7 +1,7 @@
 // Prints or saves the result of a search, for both `trace` and `trace replay`.
 
 import { pluralize } from '@kubelab/history/incident-text';
-import { isInPeriod } from '@kubelab/history/messages';
+import { isInPeriod, type LogCopy } from '@kubelab/history/messages';
 import { isConnection, isLandmark, sortByTime, type TrafficRow, timeOfDay } from '@kubelab/history/traffic';
 import { toRecording } from '@kubelab/history/traffic-recording';
 import { summarizeIncident } from '@kubelab/history/traffic-summary';
@@ -32,6 +32,7 @@ export interface Search {
   readonly components: readonly RecordedComponent[];
   /** Sentences about missing messages. */
   readonly gaps: readonly string[];
+  readonly copies?: readonly LogCopy[] | undefined;
   /** Rows from another day than this time begin with their date. */
   readonly nowMs: number;
 }
@@ -102,7 +103,7 @@ function withHops(row: TrafficRow, id: string): TrafficRow {
 }
 
 async function saveSelection({ world, terminal }: Host, path: string, search: Search): Promise<void> {
-  const { flags, filter, allRecords, result, components, gaps } = search;
+  const { flags, filter, allRecords, result, components, gaps, copies } = search;
   const withAttempts = (record: MessageRecord) => {
     const attempts = result.traffic.attempts.get(record);
     return attempts === undefined ? record : [attempts.first, record, attempts.last];
@@ -120,7 +121,7 @@ async function saveSelection({ world, terminal }: Host, path: string, search: Se
     }))
     .filter(({ events }) => events.length > 0);
   const selection = isFiltered(flags) ? 'filtered' : 'period';
-  const { header, entries } = toRecording({ components, selection, records, incidents, gaps });
+  const { header, entries } = toRecording({ components, selection, records, incidents, gaps, copies });
   const { createRecordingFile } = await import('../../features/trace/recording-file.js');
   const file = await createRecordingFile(world.disk, path);
   const writer = new RecordingWriter(header, (text) => file.write(text));

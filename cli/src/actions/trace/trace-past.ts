@@ -72,6 +72,7 @@ export async function tracePast(host: CommandHost, options: PastOptions): Promis
     incident,
     incidents,
     components: recorded,
+    copies: past.storedMessages?.copies,
     gaps,
     nowMs,
   });

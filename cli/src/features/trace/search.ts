@@ -5,10 +5,10 @@ import { hasId, isInPeriod } from '@kubelab/history/messages';
 import {
   analyzeTraffic,
   describeFate,
+  interleave,
   isConnection,
   isLandmark,
   type MessageRow,
-  sortByTime,
   type Traffic,
   type TrafficRow,
   timeOfDay,
@@ -19,7 +19,7 @@ import {
   type RecordedEvent,
   type RecordedIncident,
 } from '@kubelab/telemetry';
-import { lastHop } from '@kubelab/telemetry/connections';
+import { explainConnection, lastHop, resultOf, routeNamesOf } from '@kubelab/telemetry/connections';
 import { isObserverMessage, outcomeOf, shortTraceId } from '@kubelab/telemetry/contents';
 import { unrecordedConnectionsHint } from './connection-filter.js';
 import type { TraceFilter } from './message-filter.js';
@@ -145,7 +145,7 @@ export function toRows(
     return [{ timeMs: record.timeMs, record, count: 1, note: describeFate(record, traffic) }];
   });
   const rows: TrafficRow[] = [];
-  for (const row of sortByTime([...messageRows, ...events])) {
+  for (const row of interleave(messageRows, events)) {
     const previous = rows.at(-1);
     if (
       folds &&
@@ -164,13 +164,13 @@ function likenessOf({ record, note }: MessageRow): string {
   const { from, to, kind, key } = record;
   // All streams of a connection break together.
   if (outcomeOf(record) === 'broken') return [from, to, kind, note.replace(/ after .*/, '')].join();
+  if (!isConnection(record)) return [from, to, kind, key, note, shortTraceId(record)].join();
   return [
-    from,
-    to,
+    routeNamesOf(record.connection),
     kind,
     key,
-    note,
-    isConnection(record) ? record.connection.id : shortTraceId(record),
+    resultOf(record.connection),
+    explainConnection(record.connection),
   ].join();
 }
 

@@ -13,6 +13,7 @@ import {
   summaryLines,
   timelineLines,
 } from '../src/actions/incidents/timeline-lines.js';
+import { createAdviceAdapter } from '../src/cluster/data-directory.js';
 import { NoHistoryError } from '../src/cluster/history-client.js';
 import { followIncident, waitForIncident } from '../src/features/incidents/follow.js';
 import { latestKillReport } from '../src/features/incidents/kill-report.js';
@@ -97,17 +98,18 @@ t.test('an incident report shows times, actors, causes, waits and inferences', a
   ]);
   t.ok(rowLines({ ...terminal, columns: 80 }, incident, rows).every((line) => line.length < 80));
   const closingText = closingLines(terminal, incident, (words) => `./kubelab ${words}`).join('\n');
-  const remedies = ['To bring node-1 back, run: kubelab start node-1'];
-  t.strictSame(
-    summaryLines(terminal, { ...incident, remedies }, (words) => `./kubelab ${words}`),
-    [
-      'Impact     Unknown.',
-      'Recovery   Recovered after 90 ms. Timers account for 80 ms.',
-      '           Still open: node-1 is down.',
-      'Next step  To bring node-1 back, run: ./kubelab start node-1',
-      'Caveats    Incomplete: the timeline is too long, so it leaves out 1 step.',
-    ],
+  const adaptAdvice = createAdviceAdapter(
+    { dataDirectory: '/state', env: { KUBELAB_COMMAND: './kubelab' } },
+    '/state',
   );
+  const remedies = ['To bring node-1 back, run: kubelab start node-1'];
+  t.strictSame(summaryLines(terminal, { ...incident, remedies }, adaptAdvice), [
+    'Impact     Unknown.',
+    'Recovery   Recovered after 90 ms. Timers account for 80 ms.',
+    '           Still open: node-1 is down.',
+    'Next step  To bring node-1 back, run: ./kubelab start node-1',
+    'Caveats    Incomplete: the timeline is too long, so it leaves out 1 step.',
+  ]);
   t.notMatch(timelineLines(terminal, incident, { all: false }).join(), 'is ready');
   t.match(timelineLines(terminal, incident, { all: true }).join(), 'is ready');
   t.notMatch(formatIncidentList(terminal, [{ ...incident, open: [incident.title] }])[1], 'open:');
@@ -251,4 +253,20 @@ t.test('a recording includes the kill and the main steps of its incident', async
       { t: 1_600, fault: { state: 'healed' } },
     ],
   );
+});
+
+t.test('suggested commands are rewritten for the way in which kubelab was started', async (t) => {
+  const adapt = createAdviceAdapter(
+    { dataDirectory: '/state', env: { KUBELAB_COMMAND: '../kubelab' } },
+    '/state',
+  );
+  t.equal(
+    adapt("Run 'kubelab why pod/a' or 'kubectl logs a'."),
+    "Run '../kubelab why pod/a' or '../kubelab kubectl logs a'.",
+  );
+  t.equal(
+    adapt('To fix it, run: ./kubelab start a; kubelab start b'),
+    'To fix it, run: ../kubelab start a; ../kubelab start b',
+  );
+  t.equal(adapt("'./kubelab kubectl edit a'; kubelab waits"), "'../kubelab kubectl edit a'; kubelab waits");
 });

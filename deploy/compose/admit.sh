@@ -8,6 +8,10 @@ shift
 keys=${KUBELAB_KEYS_DIRECTORY:-/pki}
 data=${KUBELAB_DATA_DIRECTORY:-/data}
 
+# The open FIFO shows that this container runs (packages/component/src/container-probe.adapter.ts).
+alive=${KUBELAB_MACHINES_DIRECTORY:-/nodes/alive}/$name
+[ ! -p "$alive" ] || exec 8<>"$alive"
+
 is_admitted() { [ -e "$keys/$name.peers.json" ] && [ ! -e "$keys/held" ]; }
 
 if ! is_admitted; then

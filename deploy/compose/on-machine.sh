@@ -15,6 +15,12 @@ if ! grep -q on-machine.sh /proc/1/cmdline; then
   exit 2
 fi
 
+# As in admit.sh, the open FIFO shows that this container runs, also while it waits for its machine.
+for argument; do
+  alive=${lock%/*}/alive/${argument#--name=}
+  case $argument in --name=*) [ ! -p "$alive" ] || exec 8<>"$alive" ;; esac
+done
+
 # Leaves the machine's file open as descriptor 9.
 wait_for_machine() {
   until [ -e "$lock" ] && exec 9<"$lock" && ! flock --shared --nonblock 9; do sleep 0.25; done

@@ -9,6 +9,7 @@ import { isBriefRun } from '../src/brief.js';
 import { type Load, listNames, measureOutageMs, startHttpLoad, startWriteLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
+import { runNextSteps, untilIncidentsClose } from './next-steps.js';
 import { untilConsistencyCheckPasses, untilEchoPodsReady } from './recovery-checks.js';
 
 /** The pause between two client requests. It is long, so that the containers get enough CPU time. */
@@ -247,9 +248,33 @@ const longPartitionTest: ClusterTest = {
   },
 };
 
+/** e2e/incidents runs the next steps of single faults on every kind of container. */
+const nextStepsTest: ClusterTest = {
+  title: 'the next steps of the reports repair overlapping faults, and close their incidents',
+  run: async (t, cluster) => {
+    await pauseService(cluster, 'dns-0');
+    await docker('network', 'disconnect', cluster.network, await cluster.containerIdOf('machine-2'));
+    await cluster.compose('kill', 'scheduler-0');
+    const subjects = ['dns-0', 'node-2', 'scheduler-0'].map((name) => `component/${name}`);
+    const showsUnreachable = async () =>
+      /node-2 +unreachable[\s\S]*docker network connect --ip/.test(
+        (await cluster.runKubelabScript(['status'])).stdout,
+      );
+    await until('status shows the disconnected node', showsUnreachable, { timeoutMs: waitTimeoutMs });
+    t.match((await runNextSteps(cluster, subjects)).sort(), [
+      'start scheduler-0',
+      'unpause dns-0',
+      'network connect',
+    ]);
+    await cluster.untilReady();
+    await untilEchoPodsReady(cluster);
+    await t.resolves(untilIncidentsClose(cluster, subjects));
+  },
+};
+
 /**
  * These tests need examples/echo.yaml, and the consistency checker (`kubelab verdict start`) must be running.
  */
 export const dockerFaultTests: readonly ClusterTest[] = isBriefRun
-  ? perKindTests
-  : [...perKindTests, longPartitionTest];
+  ? [...perKindTests, nextStepsTest]
+  : [...perKindTests, nextStepsTest, longPartitionTest];

@@ -4,14 +4,12 @@ import { topologyOf } from '@kubelab/supervisor/cluster';
 import { descriptions, instancesOf } from '@kubelab/topology';
 import { isBriefRun } from '../src/brief.js';
 import { curl } from '../src/http.js';
-import { mustRun, until } from '../src/run.js';
+import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, waitTimeoutMs } from './compose-cluster.js';
+import { runShell } from './next-steps.js';
 import { untilEchoPodsReady } from './recovery-checks.js';
 
 const recreateCommand = 'docker compose up -d --force-recreate';
-
-const runShell = ({ checkout, env }: ComposeCluster, command: string): Promise<string> =>
-  mustRun('sh', ['-c', command], { cwd: checkout, env, timeoutMs: 2 * waitTimeoutMs });
 
 async function untilRecovered(cluster: ComposeCluster): Promise<void> {
   await cluster.untilReady();

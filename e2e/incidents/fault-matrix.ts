@@ -13,7 +13,8 @@ export interface FaultCase {
 interface InjectedFault {
   /** The components or faults that the incident reports must name. */
   readonly subjects: readonly string[];
-  heal(): Promise<unknown>;
+  /** Absent if the next steps of the reports have to repair the fault. */
+  readonly heal?: (() => Promise<unknown>) | undefined;
 }
 
 interface ContainerType {
@@ -44,7 +45,7 @@ const containerTypes: readonly ContainerType[] = [
   { kind: 'supervisor', services: ['supervisor'], hasOwnNetwork: true },
 ];
 
-type DockerAction = (cluster: ComposeCluster, services: readonly string[]) => Promise<InjectedFault['heal']>;
+type DockerAction = (cluster: ComposeCluster, services: readonly string[]) => Promise<() => Promise<unknown>>;
 
 const dockerActions: Readonly<Record<string, DockerAction>> = {
   kill: async (cluster, services) => {
@@ -53,12 +54,14 @@ const dockerActions: Readonly<Record<string, DockerAction>> = {
     return () => docker('start', ...ids);
   },
   pause: async (cluster, services) => {
-    // A machine container only provides the network namespace, so also pause the containers that use it.
+    // A machine container only provides the network namespace, so pause the containers that use it.
     const hostedInstances = instances.filter((instance) =>
       services.includes(`machine-${hostNodeOf(instance)}`),
     );
     const ids = await Promise.all(
-      [...services, ...hostedInstances.map(({ name }) => name)].map(cluster.containerIdOf),
+      (hostedInstances.length > 0 ? hostedInstances.map(({ name }) => name) : services).map(
+        cluster.containerIdOf,
+      ),
     );
     await Promise.all(ids.map(untilPausable));
     await docker('pause', ...ids);
@@ -84,7 +87,9 @@ function buildDockerCases({ kind, services, hasOwnNetwork, role }: ContainerType
         const singleTarget = role ? [(await cluster.kubelab('which', role)).trim()] : services.slice(0, 1);
         const targets = extent === 'all' ? services : singleTarget;
         const subjects = targets.map((service) => `component/${service.replace('machine', 'node')}`);
-        return { subjects, heal: await runAction(cluster, targets) };
+        const heal = await runAction(cluster, targets);
+        // There is no report while history-0 is away.
+        return { subjects, heal: kind === 'history' ? heal : undefined };
       },
     })),
   );
@@ -115,7 +120,11 @@ const chaosCases = Object.entries(chaosArgsByName).map(
       const { id } = JSON.parse(
         await kubelab('chaos', 'inject', ...chaosArgs.replace('POD', pod).split(' '), '-o', 'json'),
       );
-      return { subjects: [`fault/${id}`], heal: () => kubelab('chaos', 'heal') };
+      // A kill does not last, so it has no next step.
+      return {
+        subjects: [`fault/${id}`],
+        heal: name.startsWith('kill') ? () => kubelab('chaos', 'heal') : undefined,
+      };
     },
   }),
 );

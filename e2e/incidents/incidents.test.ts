@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
 import { createComposeCluster, waitTimeoutMs } from '../containers/compose-cluster.js';
+import { runNextSteps, untilIncidentsClose } from '../containers/next-steps.js';
 import { untilEchoPodsReady } from '../containers/recovery-checks.js';
 import { root } from '../src/cluster.js';
 import { compareWithClient } from '../src/incident-judge.js';
@@ -57,12 +58,14 @@ async function runFaultCase(t: Test, faultCase: FaultCase): Promise<void> {
   const fromMs = Date.now();
   const { subjects, heal } = await faultCase.inject(cluster);
   await sleep(faultDurationMs);
-  await heal();
+  if (heal === undefined) t.comment((await runNextSteps(cluster, subjects)).join('; '));
+  else await heal();
   await cluster.untilReady();
   await untilEchoPodsReady(cluster);
   await untilServed(clients);
   const period = { fromMs, toMs: Date.now() };
   await sleep(settleMs);
+  await t.resolves(untilIncidentsClose(cluster, subjects), 'the incidents are resolved');
   const incidents = await fetchIncidentsSince(fromMs);
   const reportedSubjects = incidents.flatMap((incident) => incident.subjects);
   t.strictSame(

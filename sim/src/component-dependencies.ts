@@ -50,6 +50,7 @@ export function runSimulated(
   recorder?.recordTelemetry(telemetry);
   const links = createLinks();
   const processInfo = () => ({ pid: 0, memoryBytes: 0 });
+  let running: RunningComponent | undefined;
   const debug = debugService({
     world,
     name,
@@ -57,8 +58,11 @@ export function runSimulated(
     telemetry,
     links,
     processInfo,
-    running: () => undefined,
+    running: () => running,
   });
-  const run = () => start({ name, telemetry, links, debug });
+  const run = async () => {
+    running = await start({ name, telemetry, links, debug });
+    return running;
+  };
   return withHistory ? withLifecycleSteps(world, telemetry, run) : run();
 }

@@ -79,3 +79,18 @@ await t.test('reports of a node crash and a paused leader match what clients obs
       `${bug} is noticed`,
     );
 });
+
+await t.test(
+  'a leader that is killed and started while history-0 is away has one closed incident',
+  async (t) => {
+    const trial = await IncidentTrial.start(2);
+    for (const action of ['pause', 'kill'] as const) {
+      const { truth, incidents } = await trial.runSchedule([
+        { action, role: 'history', gapMs: 0, durationMs: 15_000 },
+        { action: 'kill', role: 'leader', gapMs: 2_000, durationMs: 4_000 },
+      ]);
+      t.strictSame(findMismatches(truth, incidents), []);
+      t.match(incidents, { length: 2, 1: { title: /^etcd-raft-\d \(the leader\) went down$/ } }, action);
+    }
+  },
+);

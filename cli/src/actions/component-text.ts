@@ -22,6 +22,7 @@ const stateStyles: Readonly<Record<DisplayState, Style>> = {
   running: 'green',
   starting: 'yellow',
   restarting: 'yellow',
+  unreachable: 'red',
   paused: 'yellow',
   unresponsive: 'red',
   stopped: 'red',

@@ -1,4 +1,5 @@
 import { basename, dirname, join } from 'node:path';
+import { rewriteCommands } from '@kubelab/history/suggested-commands';
 import { shellQuote } from '@kubelab/terminal';
 import type { CommandHost } from '../host/command-host.js';
 import { commandName } from '../host/invoked-command.js';
@@ -80,6 +81,25 @@ export function adaptQuotedCommands(
   message: string,
 ): string {
   return withClusterFlag(message, clusterFlag(host.dataDirectory, dataDirectory), commandName(host));
+}
+
+/** Returns a function that rewrites the kubelab and kubectl commands in a diagnosis or an incident report. */
+export function createAdviceAdapter(
+  host: Parameters<typeof adaptQuotedCommands>[0],
+  dataDirectory: string,
+): (advice: string) => string {
+  const kubelab = kubelabCommandFor(host, dataDirectory);
+  // A user of the Docker wrapper script may have no kubectl.
+  const kubectl = host.env.KUBELAB_COMMAND === undefined ? 'kubectl' : `${kubelab} kubectl`;
+  return (advice) => rewriteCommands(advice, { kubelab, kubectl });
+}
+
+/** Returns the start of a command line for this cluster, such as `./kubelab` or `kubelab --name a`. */
+export function kubelabCommandFor(
+  host: Parameters<typeof adaptQuotedCommands>[0],
+  dataDirectory: string,
+): string {
+  return `${commandName(host) ?? 'kubelab'}${clusterFlag(host.dataDirectory, dataDirectory)}`;
 }
 
 /**

@@ -97,5 +97,6 @@ async function explainNoResponse(
       : "no cluster is running here; start one with 'npm start'";
   if (missingComponent.error?.code === 'unauthenticated')
     return `${describeMissing([missingComponent])[0]}; check 'kubelab status'`;
+  if (knownCluster.cluster.containers) return `${name} is not responding; check 'kubelab status'`;
   return `${name} is not responding, because it is down; check 'kubelab status', or start it with 'kubelab start ${name}'`;
 }

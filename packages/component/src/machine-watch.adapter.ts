@@ -38,16 +38,24 @@ export function withMachineWatch(network: Network, directory: string): Network {
  * down.
  */
 function openLivenessPipe(path: string): Socket {
+  const fd = openHeldPipe(path);
+  if (fd === undefined) throw new MachineDownError(basename(realpathSync(path)));
+  return new Socket({ fd, writable: false }).resume().unref();
+}
+
+/** Opens a FIFO for reading. Returns undefined if no process holds it open for writing. */
+export function openHeldPipe(path: string): number | undefined {
   const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     // An empty FIFO gives EAGAIN while it has a writer, and otherwise the end of the file.
     readSync(fd, new Uint8Array(1));
-    throw new MachineDownError(basename(realpathSync(path)));
   } catch (error) {
-    if (codeOf(error) === 'EAGAIN') return new Socket({ fd, writable: false }).resume().unref();
+    if (codeOf(error) === 'EAGAIN') return fd;
     closeSync(fd);
     throw error;
   }
+  closeSync(fd);
+  return undefined;
 }
 
 function closeOnMachineExit(livenessPipe: Socket, connection: Connection): Connection {

@@ -2,7 +2,7 @@
 // entries).
 
 import { formatTimeSpan, missingStepsTexts, outcomeText } from './incident-text.js';
-import type { Incident } from './incidents.js';
+import type { Incident, RecoveryDelay } from './incidents.js';
 import { timelineRows, totalTimerWaitMs } from './timeline.js';
 
 export interface SummarySection {
@@ -54,7 +54,7 @@ function causeTexts({ effect, steps }: Incident): string[] {
 }
 
 function recoveryTexts(incident: Incident): string[] {
-  const { startMs, recoveredMs, open, title, notes = [] } = incident;
+  const { startMs, recoveredMs, open, title, notes = [], delays = [] } = incident;
   const timerWaitMs =
     recoveredMs === undefined
       ? 0
@@ -64,8 +64,18 @@ function recoveryTexts(incident: Incident): string[] {
   const openProblems = open.filter((text) => text !== title);
   return [
     [`${outcome}.`, ...timerTexts, ...notes].join(' '),
+    ...delays.map(delayText),
     ...(openProblems.length === 0
       ? []
       : [`${incident.isStale ? 'Last seen' : 'Still open'}: ${openProblems.join('; ')}.`]),
   ];
+}
+
+function delayText({ fromMs, toMs, reason, incident }: RecoveryDelay): string {
+  const cause = incident === undefined ? 'Another incident' : `Incident ${incident.id} (${incident.title})`;
+  const effect =
+    toMs === undefined
+      ? 'is blocking the recovery'
+      : `blocked the recovery for ${formatTimeSpan(toMs - fromMs)}`;
+  return `${cause} ${effect}: ${reason}.`;
 }

@@ -43,6 +43,8 @@ export interface IncidentSummary {
    * Sentences about delays that no timer explains: a lost quorum, a wait for manual action, a busy machine.
    */
   readonly notes?: readonly string[] | undefined;
+  /** The periods in which another incident held up the recovery. */
+  readonly delays?: readonly RecoveryDelay[] | undefined;
   /** history-0 cannot store new steps, so whatever is listed as open may have been repaired. */
   readonly isStale?: true | undefined;
   /** The components that are still down. */
@@ -57,6 +59,16 @@ export interface IncidentSummary {
   readonly isPartial?: true | undefined;
   /** Later evidence showed that this was not an incident. It is not listed, but its ID still works. */
   readonly isWithdrawn?: true | undefined;
+}
+
+export interface RecoveryDelay extends Interval {
+  /** `no controller-manager was available` */
+  readonly reason: string;
+  /** The start and the first subject of the other incident. */
+  readonly incidentStartMs: number;
+  readonly subject: string;
+  /** Only in `history.incident`, and only until the other incident expires. */
+  readonly incident?: Pick<IncidentSummary, 'id' | 'title'> | undefined;
 }
 
 /** Describes how up to date a response of history-0 is. Earlier kubelab releases do not send it. */

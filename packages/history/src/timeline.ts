@@ -3,7 +3,7 @@
 // which means collapsed into one row.
 
 import type { StepWait } from '@kubelab/telemetry';
-import type { Incident, IncidentStep } from './incidents.js';
+import type { Incident, IncidentStep, RecoveryDelay } from './incidents.js';
 
 /** A kind of step is folded if it is repeated for more pods or connections than this. */
 const unfoldedMax = 4;
@@ -33,7 +33,10 @@ export interface TimelineRow {
  * Returns the rows of a timeline. Without `all`, repeated steps are folded and inference rules are not named.
  * The main chain is never folded, and each cause of a row has a row.
  */
-export function timelineRows({ steps }: Incident, { all }: { readonly all: boolean }): TimelineRow[] {
+export function timelineRows(
+  { steps, delays = [] }: Incident,
+  { all }: { readonly all: boolean },
+): TimelineRow[] {
   const stepByNumber = stepsByNumber(steps);
   const groups = all ? [] : groupRepeatedSteps(steps);
   const hiddenSteps = new Set(groups.flat());
@@ -56,7 +59,7 @@ export function timelineRows({ steps }: Incident, { all }: { readonly all: boole
     .filter((step) => !hiddenSteps.has(step))
     .map((step) => ({
       step: all ? step : withoutRuleNames(step),
-      wait: waitOf(step, stepByNumber),
+      wait: withoutDelays(waitOf(step, stepByNumber), delays),
       folded: foldedByStep.get(step) ?? [],
     }));
 }
@@ -118,6 +121,13 @@ function waitOf(step: IncidentStep, stepByNumber: ReadonlyMap<number, IncidentSt
   const causeTimes = causesOf(step, stepByNumber).map(({ timeMs }) => timeMs);
   const fromMs = causeTimes.length === 0 ? step.timeMs : Math.min(step.timeMs, Math.max(...causeTimes));
   return { ...step.wait, fromMs, toMs: step.timeMs };
+}
+
+/** If another incident has made a wait too long for its timer, the timer began when that delay ended. */
+function withoutDelays(wait: Wait | undefined, delays: readonly RecoveryDelay[]): Wait | undefined {
+  if (wait === undefined || classifyWait(wait) !== 'longer') return wait;
+  const endsMs = delays.flatMap(({ toMs }) => (toMs !== undefined && toMs <= wait.toMs ? toMs : []));
+  return { ...wait, fromMs: Math.max(wait.fromMs, ...endsMs) };
 }
 
 /** A timer is checked periodically, so it may end this much later than its setting says. */

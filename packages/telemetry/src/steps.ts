@@ -33,13 +33,17 @@ export type Step =
       | 'component.ready',
       'component'
     >
-  | StepVariant<
-      'component.answering' | 'component.added' | 'component.removed' | 'history.stopped' | 'history.resumed',
-      'component'
-    >
-  | StepVariant<'component.ended', 'component', 'machine'>
+  | StepVariant<'component.added' | 'component.removed' | 'history.stopped' | 'history.resumed', 'component'>
+  | StepVariant<'component.ended', 'component', 'machine' | 'connectedAtMs'>
+  | StepVariant<'component.answering', 'component', 'survivedSinceMs'>
+  // `condition/TYPE/NAME`: the live cluster no longer has a problem that an incident lists as open.
+  | StepVariant<'condition.cleared', 'condition'>
   // A component reports its own stall or lack of CPU time after it has recovered.
-  | StepVariant<'component.silent' | 'component.stalled', 'component', 'untilMs'>
+  | StepVariant<
+      'component.silent' | 'component.stalled',
+      'component',
+      'untilMs' | 'connectedAtMs' | 'containerState'
+    >
   | StepVariant<'machine.overloaded', 'component', 'untilMs' | 'cpuLimit'>
   // The history service infers the next four variants from other observations.
   | StepVariant<'machine.ended' | 'machine.silent', 'machine'>
@@ -154,6 +158,12 @@ interface StepDetails {
   readonly untilMs: number;
   /** The component went down because this machine is down. */
   readonly machine: string;
+  /** When history-0 opened the connection that it has lost. */
+  readonly connectedAtMs: number;
+  /** The container of the unresponsive component was seen running, with or without its network. */
+  readonly containerState: 'running' | 'disconnected';
+  /** The process to which history-0 connected at this time is still running, although it seemed to exit. */
+  readonly survivedSinceMs: number;
   /**
    * Components that a command or a fault acts on. A StepCause can also refer to this step as
    * `component/TARGET`.

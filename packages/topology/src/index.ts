@@ -1,4 +1,5 @@
 export * from './command-line.js';
+export * from './containers.js';
 export type * from './contract.js';
 export { groups } from './groups.js';
 export * from './instances.js';

@@ -3,6 +3,7 @@
 
 import { readFileSync } from 'node:fs';
 import { FlagError, runComponent } from '@kubelab/component';
+import { ComposeProbe } from '@kubelab/component/container-probe';
 import { historyHours, historyMiB, type Limit } from '@kubelab/history/limits';
 import { startHistory } from './start.js';
 
@@ -44,7 +45,9 @@ void runComponent({
       apiservers: flags.apiserver,
       dataDirectory: flags['data-dir'],
       limits: { bytesMax: flags['max-size'] * 2 ** 20, ageMaxMs: flags['max-age'] * 3_600_000 },
-      compose: flags.compose ? { container: containerId() } : undefined,
+      compose: flags.compose
+        ? { container: containerId(), probe: ComposeProbe.open(process.env) }
+        : undefined,
       isProxyInKernel: flags['proxy-mode'] === 'nftables',
       otel: Object.fromEntries(Object.entries(process.env).filter(([name]) => name.startsWith('OTEL_'))),
     });

@@ -3,6 +3,7 @@
 
 import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
 import type { Lane, Telemetry } from '@kubelab/telemetry';
+import type { ContainerProbe } from '@kubelab/topology';
 import type { ConnectionLoss, WireClient } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { CollectionProgress } from './collect/progress.js';
@@ -71,7 +72,9 @@ export interface RecorderContext {
    */
   readonly hasNodeNetworks?: boolean | undefined;
   /** Set in docker compose, with the id of history-0's container if that is known. */
-  readonly compose?: { readonly container: string | undefined } | undefined;
+  readonly compose?:
+    | { readonly container: string | undefined; readonly probe?: ContainerProbe | undefined }
+    | undefined;
   /** Aborts when history-0 stops. */
   readonly stopping: AbortSignal;
 }

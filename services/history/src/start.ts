@@ -82,10 +82,10 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
     stopping: stopController.signal,
   };
   const activeRecorders: Recorder[] = [createStatusRecorder(context)];
-  const incidentRecorder = await recordIncidents(context, activeRecorders);
+  const api = connectApiserver(wire, { addresses: config.apiservers, tls });
+  const incidentRecorder = await recordIncidents(context, api, activeRecorders);
   activeRecorders.push(incidentRecorder, await recordMessages(context, incidentRecorder));
   for (const startRecorder of recorderFactories) activeRecorders.push(await startRecorder(context));
-  const api = connectApiserver(wire, { addresses: config.apiservers, tls });
   const changeRecorder = await recordChanges(context);
   activeRecorders.push(changeRecorder, await recordServices(context, api, changeRecorder.changes));
   activeRecorders.push(recordLastKnown(context, api, changeRecorder.changes));

@@ -275,7 +275,7 @@ t.test('with a full disk, the recovery is unknown, and the report suggests no re
     notStoringSinceMs: atSecond(-1),
   });
   t.strictSame([state, outcome], ['ongoing', 'unknown, because history-0 cannot store new steps']);
-  t.strictSame(remedies, ['history-0 needs disk space. To see the current state, run: kubelab status']);
+  t.strictSame(remedies, ['history-0 needs disk space. To see the current state, run: ./kubelab status']);
 });
 
 t.test('a Service with stalled sockets is degraded if a pod is unaffected, otherwise down', async (t) => {

@@ -12,6 +12,8 @@ import type { Fault } from './schedule.js';
 const toleranceMs = 500;
 /** The start of a pause or partition cannot be observed, so its reported time is less exact. */
 const estimateToleranceMs = 2_500;
+/** history-0 learns the state of a component within this time after a change, or after its own return. */
+export const catchUpMs = 17_000;
 
 /** What happened during one fault schedule, recorded independently of the history service. */
 export interface GroundTruth {
@@ -24,6 +26,8 @@ export interface GroundTruth {
   readonly failures: ServiceCaller['failures'];
   /** The incidents as they were reported just before each fault. */
   readonly earlierReports: readonly IncidentSummary[];
+  /** If history-0 failed too: the incidents as they were reported `catchUpMs` after its return. */
+  readonly snapshot?: { readonly atMs: number; readonly reports: readonly IncidentSummary[] } | undefined;
 }
 
 type Check = (truth: GroundTruth, incidents: readonly Incident[]) => Iterable<string>;
@@ -82,7 +86,7 @@ function* compareOutages(
   }
 }
 
-/** Each fault must appear in exactly one incident, and each incident must have a fault and be resolved. */
+/** Each fault must appear in exactly one incident, and each incident must have a fault. */
 function* checkOneIncidentPerFault(
   { faults }: GroundTruth,
   incidents: readonly Incident[],
@@ -96,8 +100,6 @@ function* checkOneIncidentPerFault(
   }
   for (const incident of incidents) {
     if (!faults.some((fault) => reportsFault(incident, fault))) yield `no fault explains '${incident.title}'`;
-    if (incident.state !== 'resolved')
-      yield `'${incident.title}' is ${incident.state} after all repairs: ${incident.open}`;
   }
 }
 
@@ -235,19 +237,59 @@ function* checkNoFalseHealth(truth: GroundTruth, incidents: readonly Incident[])
   }
 }
 
-const checks: Readonly<Record<string, Check>> = {
+/** The reports must list exactly the components that are failing, and nothing after the last repair. */
+function* checkPresent({ faults, snapshot }: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
+  for (const { title, state, open } of incidents)
+    if (state !== 'resolved') yield `'${title}' is ${state} after all repairs: ${open}`;
+  if (snapshot === undefined) return;
+  const { atMs, reports } = snapshot;
+  const listedNames = reports
+    .flatMap(({ open }) => open)
+    .flatMap((text) => /^(\S+) is (down|not responding)$/.exec(text)?.[1] ?? []);
+  for (const name of listedNames)
+    if (!faults.some(({ victim, toMs }) => victim === name && toMs > atMs - 5_000))
+      yield `${name} is running, but is listed as failed`;
+  for (const { victim, fromMs, toMs } of faults)
+    if (fromMs < atMs - catchUpMs && atMs < toMs && !listedNames.includes(victim))
+      yield `${victim} has failed, but is not listed`;
+}
+
+/** Each reported exit must lie within a kill, and each killed component must have one. */
+function* checkExits({ faults }: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
+  const kills = faults.filter(({ action }) => action === 'kill');
+  const exits = incidents.flatMap(({ steps }) => steps.filter(({ kind }) => kind === 'component.ended'));
+  for (const { instance, timeMs } of exits)
+    if (
+      !kills.some(
+        ({ victim, fromMs, toMs }) =>
+          victim === instance && fromMs - estimateToleranceMs <= timeMs && timeMs <= toMs,
+      )
+    )
+      yield `${instance} was not dead at ${new Date(timeMs).toISOString()}`;
+  for (const { victim } of kills)
+    if (!exits.some(({ instance }) => instance === victim)) yield `the exit of ${victim} is missing`;
+}
+
+/** These checks hold even if history-0 has failed too. */
+const basicChecks: Readonly<Record<string, Check>> = {
+  present: checkPresent,
+  exits: checkExits,
+  noFalseHealth: checkNoFalseHealth,
+  invariants: (_truth, incidents) => incidents.flatMap(violatedInvariants),
+};
+
+const allChecks: Readonly<Record<string, Check>> = {
   oneStory: checkOneIncidentPerFault,
   trueSteps: checkStepsHappened,
   toldWrites: checkWriteOutages,
   toldConnections: checkConnectionFailures,
   workedAgain: checkRecoveryTime,
-  noFalseHealth: checkNoFalseHealth,
-  invariants: (_truth, incidents) => incidents.flatMap(violatedInvariants),
+  ...basicChecks,
 };
 
 /** Returns each disagreement between the reports and the truth, with the name of its check. */
 export function findMismatches(truth: GroundTruth, incidents: readonly Incident[]): string[] {
-  return Object.entries(checks).flatMap(([name, check]) =>
+  return Object.entries(truth.snapshot === undefined ? allChecks : basicChecks).flatMap(([name, check]) =>
     [...check(truth, incidents)].map((text) => `${name}: ${text}`),
   );
 }

@@ -5,11 +5,13 @@ import type { Incident } from '@kubelab/history/incidents';
 import { type HistoryBug, historyBugs } from '../planted/bugs.js';
 import { runSeeds } from '../seeds.adapter.js';
 import { findMismatches } from './checks.js';
-import { drawSchedule } from './schedule.js';
+import { drawSchedule, drawUnobservedSchedule } from './schedule.js';
 import { IncidentTrial } from './trial.js';
 
 /** Several schedules share a cluster, because starting a cluster takes as long as running a schedule. */
-export const schedulesPerSeed = 8;
+export const schedulesPerSeed = 10;
+/** In this many of them, history-0 fails too. */
+const unobservedSchedules = 2;
 
 interface IncidentsCommand {
   /**
@@ -47,7 +49,9 @@ async function runSeed(seed: number, { planted, mode, print }: IncidentsCommand)
   const { random } = trial.incidentCluster.simulation;
   const violations: string[] = [];
   for (let scheduleNumber = 1; scheduleNumber <= schedulesPerSeed; scheduleNumber += 1) {
-    const { truth, incidents } = await trial.runSchedule(drawSchedule(random));
+    const draw =
+      scheduleNumber > schedulesPerSeed - unobservedSchedules ? drawUnobservedSchedule : drawSchedule;
+    const { truth, incidents } = await trial.runSchedule(draw(random));
     violations.push(...findMismatches(truth, incidents).map((text) => `schedule ${scheduleNumber}: ${text}`));
     if (mode !== 'print') continue;
     const faults = truth.faults.map(

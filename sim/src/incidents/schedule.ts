@@ -26,7 +26,7 @@ const faultChoices = [
 
 export interface PlannedFault {
   readonly action: (typeof faultChoices)[number][0];
-  readonly role: (typeof faultChoices)[number][1];
+  readonly role: (typeof faultChoices)[number][1] | 'history';
   /** The time since the previous fault. */
   readonly gapMs: number;
   /** How long the fault lasts before it is repaired. */
@@ -67,4 +67,19 @@ export function drawSchedule(random: Random): PlannedFault[] {
       durationMs: (role === 'node' ? 8_000 : durationMsMin[action]) + Math.round(random.next() ** 2 * 15_000),
     };
   });
+}
+
+const historyActions = ['pause', 'pause', 'kill', 'isolate'] as const;
+
+/** Returns a fault of history-0, and component faults that begin meanwhile. Some of them outlast it. */
+export function drawUnobservedSchedule(random: Random): PlannedFault[] {
+  const action = historyActions[random.int(historyActions.length)] ?? 'pause';
+  const faults = drawSchedule(random)
+    .filter((fault) => fault.action !== 'change')
+    .map((fault) => ({
+      ...fault,
+      gapMs: 500 + random.int(5_000),
+      durationMs: random.int(4) === 0 ? 55_000 : fault.durationMs,
+    }));
+  return [{ action, role: 'history', gapMs: 0, durationMs: 9_000 + random.int(20_000) }, ...faults];
 }

@@ -3,7 +3,7 @@ import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import { makeDeployment, makeService } from '../kubernetes/manifests.js';
 import type { HistoryBug } from '../planted/bugs.js';
 import { importWithBug } from '../planted/load.adapter.js';
-import type { GroundTruth } from './checks.js';
+import { catchUpMs, type GroundTruth } from './checks.js';
 import { podPort, ServiceCaller, SteadyWriter } from './clients.js';
 import { IncidentCluster } from './incident-cluster.js';
 import type { Fault, PlannedFault } from './schedule.js';
@@ -86,7 +86,8 @@ export class IncidentTrial {
       await incidentCluster.advanceSeconds(Math.max(0, plannedFault.gapMs - warmUpMs) / 1_000);
       this.#writer.fullRateUntilMs = incidentCluster.nowMs + fullRateDurationMs;
       await incidentCluster.advanceSeconds(warmUpMs / 1_000);
-      if (plannedFault.gapMs > 0) earlierReports.push(...(await incidentCluster.listSummaries(startedAtMs)));
+      if (plannedFault.gapMs > 0 && faults[0]?.role !== 'history')
+        earlierReports.push(...(await incidentCluster.listSummaries(startedAtMs)));
       const isUnaffected = (name: string) =>
         faults.every(({ victim, toMs }) => victim !== name || toMs < incidentCluster.nowMs - 3_000);
       const fallbackVictims = plannedFault.action === 'change' ? [] : incidentCluster.cluster.etcd.members();
@@ -100,6 +101,7 @@ export class IncidentTrial {
       faults.push(fault);
       repairs.push(this.#injectAndRepair(fault));
     }
+    const snapshot = faults[0]?.role === 'history' ? await this.#takeSnapshot(faults[0]) : undefined;
     await incidentCluster.runUntilSettled(Promise.all(repairs));
     await incidentCluster.advanceSeconds(resolveWaitSeconds.first);
     for (
@@ -111,6 +113,7 @@ export class IncidentTrial {
     const truth = {
       faults,
       earlierReports,
+      snapshot,
       observedEvents: incidentCluster.observedEvents.splice(0),
       electionTimesMs: incidentCluster.cluster.etcd.electedAtMs
         .map((ms) => incidentCluster.simulation.startMs + ms)
@@ -138,6 +141,12 @@ export class IncidentTrial {
     );
   }
 
+  async #takeSnapshot(historyFault: Fault): Promise<GroundTruth['snapshot']> {
+    const { incidentCluster } = this;
+    await incidentCluster.runUntil(() => incidentCluster.nowMs > historyFault.toMs + catchUpMs);
+    return { atMs: incidentCluster.nowMs, reports: await incidentCluster.listSummaries() };
+  }
+
   async #hasRecovered(startMs: number): Promise<boolean> {
     const { incidentCluster } = this;
     const hasLeaders = ['scheduler', 'controller-manager'].every(
@@ -156,6 +165,7 @@ export class IncidentTrial {
   #candidateVictims({ role, action }: PlannedFault): string[] {
     const { etcd, machines } = this.incidentCluster.cluster;
     if (action === 'change') return patchedServices;
+    if (role === 'history') return ['history-0'];
     if (role === 'leader' || role === 'follower')
       return etcd.members().filter((name) => (name === etcd.leader()) === (role === 'leader'));
     const podsOn = (name: string) => machines.get(name)?.runningSandboxes().length ?? 0;

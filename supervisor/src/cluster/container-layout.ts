@@ -1,7 +1,10 @@
 import {
   type ClusterLayout,
+  fixedIp,
   hostNodeOf,
   type Instance,
+  machineIp,
+  machineName,
   portOf,
   type Settings,
   type Topology,
@@ -29,24 +32,6 @@ export const supervisorContainerAddress: Address = {
   host: 'supervisor',
   port: ports(defaultPort).supervisor.port,
 };
-
-/**
- * Returns the name of a node's "machine": the container whose network namespace the node's components share.
- */
-export const machineName = (node: number): string => `machine-${node}`;
-
-/** `networkPrefix` is the first three octets of the containers' network. */
-export const machineIp = (networkPrefix: string, node: number): string => `${networkPrefix}.${100 + node}`;
-
-/** Returns the fixed address that a component has in docker compose. */
-export function fixedIp(networkPrefix: string, instance: Instance): string {
-  // `address` is the last octet for instance 0 of this kind, or 'machine' if the component uses its node's IP
-  // address.
-  const { ipLastByte } = instance.description.container;
-  return ipLastByte === 'machine'
-    ? machineIp(networkPrefix, hostNodeOf(instance) ?? 0)
-    : `${networkPrefix}.${ipLastByte + instance.index}`;
-}
 
 /** Returns the address at which other containers reach a port. Its host is the name of a Docker service. */
 export function containerAddress(instance: Instance, port: string): Address {

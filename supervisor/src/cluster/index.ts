@@ -1,4 +1,12 @@
-export { type OciRuntimeName, ociRuntimeNames, type RuntimeName, runtimeNames } from '@kubelab/topology';
+export {
+  fixedIp,
+  machineIp,
+  machineName,
+  type OciRuntimeName,
+  ociRuntimeNames,
+  type RuntimeName,
+  runtimeNames,
+} from '@kubelab/topology';
 export { addressText, local, networkOf, ports, subnetOf } from './addresses.js';
 export { clusterPaths, DamagedClusterFile, readCluster, writeCluster } from './cluster-file.js';
 export {
@@ -31,9 +39,6 @@ export {
   containerAddress,
   containerLayoutOf,
   containerRanges,
-  fixedIp,
-  machineIp,
-  machineName,
   networkPrefixExpression,
   supervisorContainerAddress,
 } from './container-layout.js';

@@ -1,7 +1,7 @@
 import dns from 'node:dns';
 import { promisify } from 'node:util';
-import { parseInstanceName } from '@kubelab/topology';
-import { containerAddress, fixedIp } from '../cluster/container-layout.js';
+import { fixedIp, parseInstanceName } from '@kubelab/topology';
+import { containerAddress } from '../cluster/container-layout.js';
 
 /**
  * Returns whether a component's container has a different IP address from the one in docker-compose.yml, as

@@ -1,16 +1,14 @@
 import { expiredFilePath } from '@kubelab/component';
 import { adminName, type CertificateSpec, componentCertificates } from '@kubelab/pki/files';
 import { UsageError } from '@kubelab/terminal';
-import { instancesOf, parseInstanceName, type Topology } from '@kubelab/topology';
+import { fixedIp, instancesOf, parseInstanceName, type Topology } from '@kubelab/topology';
 import type { TlsMaterial, World } from '@kubelab/world';
 import { clusterPaths } from '../cluster/cluster-file.js';
 import { type ClusterOptions, topologyOf } from '../cluster/cluster-options.js';
 import { readOperatorTls } from '../cluster/cluster-pki.js';
-
 import {
   containerAddress,
   containerRanges,
-  fixedIp,
   supervisorContainerAddress,
 } from '../cluster/container-layout.js';
 import { swarmAddresses } from './swarm-layout.js';

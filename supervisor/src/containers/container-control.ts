@@ -42,7 +42,7 @@ export async function controlContainers(
   if (refusals.size > 0) throw new WireError('failedPrecondition', [...refusals].join('; '));
   await Promise.all(controls.map((control) => control.perform(action, wholeNode)));
   return previousStatuses.map(({ state }) =>
-    state === 'starting' || state === 'unresponsive' ? 'running' : state,
+    state === 'starting' || state === 'unresponsive' || state === 'unreachable' ? 'running' : state,
   );
 }
 
@@ -79,7 +79,7 @@ class ContainerControl {
     for (;;) {
       this.#status = await this.#target.status();
       const { state, needsDocker } = this.#status;
-      const mayBeBusy = needsDocker !== undefined && (state === 'paused' || state === 'unresponsive');
+      const mayBeBusy = needsDocker !== undefined && ['paused', 'unresponsive', 'starting'].includes(state);
       if (state !== 'restarting' && !mayBeBusy) return this.#status;
       if (clock.monotonicMs() - startedAtMs > (mayBeBusy ? unresponsiveMsMax : restartTimeoutMs))
         return this.#status;

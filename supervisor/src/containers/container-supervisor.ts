@@ -1,4 +1,5 @@
 import { failureCauseOf, type Telemetry } from '@kubelab/telemetry';
+import type { ContainerProbe } from '@kubelab/topology';
 import { serveWire, WireError } from '@kubelab/wire';
 import type { Address } from '@kubelab/world';
 import type { ComponentSpec } from '../cluster/topology.js';
@@ -22,6 +23,8 @@ export interface ContainerSupervisorOptions
   readonly address: Address;
   /** The API URL for kubectl. */
   readonly apiUrl: string;
+  /** Without it, stopped and disconnected containers look the same. */
+  readonly probe?: ContainerProbe | undefined;
   /** Whether a running container has lost its fixed IP address. Default: always false. */
   readonly hasAddressChanged?: (name: string) => Promise<boolean>;
   /**
@@ -46,7 +49,7 @@ export async function startContainerSupervisor(
 ): Promise<ContainerSupervisor> {
   const { context, tls, specs, address, apiUrl } = options;
   const { timers } = context.world;
-  const containers = new WatchedContainers(context, tls, specs);
+  const containers = new WatchedContainers({ ...context, probe: options.probe }, tls, specs);
   const reconfigurer = await options.startReconfigurer?.(containers);
   const getStatus = () => queryClusterStatus(containers.all, apiUrl, options);
   const service = createSupervisorService(context, {

@@ -1,6 +1,5 @@
-import { hostNodeOf, type Instance, instancesOf, type Topology } from '@kubelab/topology';
+import { hostNodeOf, type Instance, instancesOf, machineName, type Topology } from '@kubelab/topology';
 import { topologyOf } from '../cluster/cluster-options.js';
-import { machineName } from '../cluster/container-layout.js';
 
 /** The number of Docker hosts ("machines") in the Swarm. */
 const machineCount = 3;

@@ -1,5 +1,6 @@
 import { callHeldComponent } from '@kubelab/chaos-engine/self-control';
 import { holdPortOffset } from '@kubelab/component';
+import { type ContainerProbe, type ContainerState, inspectContainer, machineNameOf } from '@kubelab/topology';
 import { dialWire, queryTimeoutMs, type WireClient, type WireContext, withQueryTimeout } from '@kubelab/wire';
 import type { NetworkErrorCode, TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
@@ -7,7 +8,7 @@ import type { ComponentSpec } from '../cluster/topology.js';
 import { queryComponentStatus, statusFromResponse } from '../control/component-status.js';
 import { probeForFailure } from '../control/connect-failure.js';
 import type { ComponentStatus } from '../control/contract.js';
-import { dockerAdvice, type UnresponsiveCause } from '../control/docker-advice.js';
+import { disconnectedAdvice, dockerAdvice, type UnresponsiveCause } from '../control/docker-advice.js';
 
 /** A component that responds within this time needs no further connections to determine its state. */
 const fastResponseMs = 100;
@@ -16,15 +17,17 @@ const dockerRestartMs = 3_000;
 /** The timeout for an expected restart. Docker's backoff grows with each quick exit. */
 const expectedRestartMs = 30_000;
 
+type WatchContext = WireContext & { readonly probe?: ContainerProbe | undefined };
+
 /**
- * Determines the state of a component in a container from the network alone. It keeps one connection, and
+ * Determines the state of a component in a container, without access to Docker. It keeps one connection, and
  * does nothing until the connection closes or the status is requested. A component that has paused or stopped
  * itself responds only on a second port, the hold port.
  */
 export class WatchedContainer {
   readonly spec: ComponentSpec;
   readonly client: WireClient;
-  readonly #context: WireContext;
+  readonly #context: WatchContext;
   readonly #tls: TlsMaterial;
   readonly #getComponentNames: () => readonly string[];
   #restarts = 0;
@@ -33,7 +36,7 @@ export class WatchedContainer {
   #expectedRestart: { readonly atMs: number; readonly countsAsCrash: boolean } | undefined;
 
   constructor(
-    context: WireContext,
+    context: WatchContext,
     tls: TlsMaterial,
     spec: ComponentSpec,
     getComponentNames: () => readonly string[],
@@ -76,11 +79,12 @@ export class WatchedContainer {
   }
 
   async status(): Promise<ComponentStatus> {
-    const { world } = this.#context;
+    const { world, probe } = this.#context;
     const statusRequest = this.queryReportedStatus();
     const fastResponse = await Promise.race([statusRequest, world.timers.sleep(fastResponseMs)]);
     if (fastResponse !== undefined && fastResponse.state !== 'unresponsive') return fastResponse;
-    const { listen } = this.spec;
+    const { name, listen } = this.spec;
+    const inspection = probe && inspectContainer(probe, name);
     const probeRpcPort = (signal: AbortSignal) => probeForFailure(world, listen, this.#tls, { signal });
     const rpcPortFailure = withQueryTimeout(world, probeRpcPort, queryTimeoutMs - fastResponseMs).then(
       (result) => ('value' in result ? result.value : 'timeout'),
@@ -100,14 +104,17 @@ export class WatchedContainer {
     const hasExited = !this.client.connected && (cause === 'gone' || cause === 'ended');
     const lateStatus = hasExited ? undefined : await statusRequest;
     if (lateStatus !== undefined && lateStatus.state !== 'unresponsive') return lateStatus;
-    const status = this.#unresponsiveStatus(cause);
-    const mayBeBusy = lateStatus?.mayBeBusy && (cause === undefined || ['frozen', 'unknown'].includes(cause));
+    const status = this.#unresponsiveStatus(cause, await inspection);
+    const mayBeBusy =
+      lateStatus?.mayBeBusy &&
+      !isAbsent(status) &&
+      (cause === undefined || ['frozen', 'unknown'].includes(cause));
     return mayBeBusy ? { ...status, state: 'unresponsive', mayBeBusy } : status;
   }
 
-  /** Whether the component is stopped or restarting. Sends no requests while the component is connected. */
+  /** Whether the component is stopped, restarting or unreachable. Sends no requests while it is connected. */
   async isDown(): Promise<boolean> {
-    return !this.client.connected && ['stopped', 'restarting'].includes((await this.status()).state);
+    return !this.client.connected && isAbsent(await this.status());
   }
 
   /** Returns the status of a component that has stopped or paused itself, or whose certificate is expired. */
@@ -126,8 +133,17 @@ export class WatchedContainer {
     return this.#placeholderStatus(response.held === 'asleep' ? 'paused' : 'stopped');
   }
 
-  #unresponsiveStatus(cause: UnresponsiveCause | undefined): ComponentStatus {
-    if (cause === undefined) return this.#placeholderStatus('starting');
+  #unresponsiveStatus(
+    symptom: UnresponsiveCause | undefined,
+    container: ContainerState = { state: 'unknown' },
+  ): ComponentStatus {
+    if (symptom === undefined) return this.#placeholderStatus('starting');
+    if (container.state === 'restarting') return this.#placeholderStatus('restarting');
+    if (container.state === 'disconnected') {
+      const needsDocker = disconnectedAdvice(container, this.#getComponentNames());
+      return { ...this.#placeholderStatus('unreachable'), needsDocker };
+    }
+    const cause = refineCause(this.spec.name, symptom, container);
     // This message tells the user which Docker command repairs the container.
     const needsDocker = dockerAdvice(this.spec.name, cause, this.#getComponentNames());
     if (cause === 'refusesTls' || cause === 'unknown')
@@ -136,6 +152,7 @@ export class WatchedContainer {
     const nowMs = this.#context.world.clock.monotonicMs();
     if (this.#expectedRestart !== undefined && nowMs - this.#expectedRestart.atMs < expectedRestartMs)
       return this.#placeholderStatus('restarting');
+    if (cause === 'starting') return { ...this.#placeholderStatus('starting'), needsDocker };
     return {
       ...this.#placeholderStatus(nowMs - this.#disconnectedAtMs < dockerRestartMs ? 'restarting' : 'stopped'),
       needsDocker,
@@ -147,6 +164,20 @@ export class WatchedContainer {
   }
 }
 
+const isAbsent = ({ state }: ComponentStatus): boolean =>
+  ['stopped', 'restarting', 'unreachable'].includes(state);
+
+/** Corrects what connection attempts suggest by what is known about the container. */
+function refineCause(name: string, symptom: UnresponsiveCause, container: ContainerState): UnresponsiveCause {
+  if (container.state === 'stopped') {
+    if (container.containers.length > 1) return 'endedWithMachine';
+    return container.containers.includes(machineNameOf(name) ?? name) ? 'stopped' : 'ended';
+  }
+  if (container.state !== 'running') return symptom;
+  if (symptom === 'ended') return 'starting';
+  return symptom === 'gone' ? 'unknown' : symptom;
+}
+
 function unresponsiveCauseOf(failure: NetworkErrorCode | undefined): UnresponsiveCause | undefined {
   if (failure === undefined) return undefined;
   if (failure === 'tls') return 'refusesTls';
@@ -155,11 +186,11 @@ function unresponsiveCauseOf(failure: NetworkErrorCode | undefined): Unresponsiv
 
 /** The containers of a cluster whose topology can change. */
 export class WatchedContainers {
-  readonly #context: WireContext;
+  readonly #context: WatchContext;
   readonly #tls: TlsMaterial;
   #containers: readonly WatchedContainer[] = [];
 
-  constructor(context: WireContext, tls: TlsMaterial, specs: readonly ComponentSpec[]) {
+  constructor(context: WatchContext, tls: TlsMaterial, specs: readonly ComponentSpec[]) {
     this.#context = context;
     this.#tls = tls;
     this.#containers = specs.map((spec) => this.#watchContainer(spec));

@@ -11,8 +11,11 @@ export interface ComponentStatus {
   /** Null while the component is not running. */
   readonly pid: number | null;
   readonly address: string;
-  /** `unresponsive`: the process runs, but its debug service does not respond in time. */
-  readonly state: ProcessState | 'starting' | 'unresponsive';
+  /**
+   * `unresponsive`: the process runs, but its debug service does not respond in time. `unreachable`: its
+   * container runs, but is disconnected from the network.
+   */
+  readonly state: ProcessState | 'starting' | 'unresponsive' | 'unreachable';
   /**
    * The role that the component reports: leader, follower, active, standby, ... Empty if it does not respond.
    */

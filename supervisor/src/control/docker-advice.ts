@@ -1,5 +1,4 @@
-import { hostNodeOf, parseInstanceName } from '@kubelab/topology';
-import { machineName } from '../cluster/container-layout.js';
+import { type ContainerState, findEmptyMachines, machineNameOf, recreateCommand } from '@kubelab/topology';
 import type { ComponentStatus } from './contract.js';
 
 /*
@@ -9,17 +8,28 @@ import type { ComponentStatus } from './contract.js';
  */
 
 /**
- * Why a container does not respond, as inferred from connection attempts. `gone`: its network does not exist.
- * `ended`: its network exists, but nothing listens. `frozen`: the kernel accepts connections, and the process
- * does not handle them. `refusesTls`: the certificates do not match. `unknown`: no response came in time.
+ * `gone`: the container's network does not exist, for an unknown reason. `stopped`: the container that holds
+ * the network does not run. `ended`: the network exists, but the component's container does not run.
  */
-export type UnresponsiveCause = 'gone' | 'ended' | 'frozen' | 'refusesTls' | 'unknown';
+const downCauses = ['gone', 'stopped', 'ended', 'endedWithMachine'] as const;
+
+/**
+ * Why a container does not respond. `starting`: it runs, but nothing listens. `frozen`: the kernel accepts
+ * connections, and the process does not handle them. `refusesTls`: the certificates do not match. `unknown`:
+ * no response came in time.
+ */
+export type UnresponsiveCause =
+  | (typeof downCauses)[number]
+  | 'starting'
+  | 'frozen'
+  | 'refusesTls'
+  | 'unknown';
 
 export const containersDownAdvice =
   "this cluster's containers are not running; start them with 'docker compose up -d'";
 
 export const supervisorDownAdvice =
-  "the supervisor container is not responding; run 'docker compose start supervisor', or 'docker compose unpause supervisor' if it is paused";
+  "the supervisor container is not responding; run 'docker compose start supervisor', or 'docker compose unpause supervisor' if it is paused. If it has lost its network, run 'docker compose up -d --no-deps --force-recreate supervisor'";
 
 export const unfinishedChangeAdvice =
   "components are being added, removed or replaced. If that command was interrupted, run 'kubelab finish'";
@@ -38,8 +48,12 @@ export function dockerAdvice(
 ): string {
   switch (cause) {
     case 'gone':
+    case 'stopped':
     case 'ended':
+    case 'endedWithMachine':
       return downAdvice([{ name, cause }], componentNames);
+    case 'starting':
+      return `${name} is starting; if it does not become ready, 'docker compose logs ${name}' shows why`;
     case 'frozen':
       return `the container ${name} is not responding: if it is paused, run 'docker compose unpause ${name}'. If it is hung, run 'docker compose restart ${name}'`;
     case 'refusesTls':
@@ -54,7 +68,7 @@ export function dockerAdvice(
 /** A component whose container does not run, or has no network. */
 interface DownComponent {
   readonly name: string;
-  readonly cause: 'gone' | 'ended';
+  readonly cause: (typeof downCauses)[number];
 }
 
 /**
@@ -66,7 +80,7 @@ export function mergeDockerAdvice<Component extends Pick<ComponentStatus, 'name'
 ): Component[] {
   const componentNames = components.map(({ name }) => name);
   const downComponents = components.flatMap(({ name, needsDocker }) =>
-    (['gone', 'ended'] as const)
+    downCauses
       .filter((cause) => needsDocker === dockerAdvice(name, cause, componentNames))
       .map((cause) => ({ name, cause })),
   );
@@ -78,28 +92,28 @@ export function mergeDockerAdvice<Component extends Pick<ComponentStatus, 'name'
 }
 
 /**
- * From the network, stopped, removed and disconnected containers look the same. Recreating repairs all of
- * them, but discards their Docker logs, so `startAdvice` comes first if it can work.
+ * Stopped and removed containers look the same. Recreating repairs both, but discards their Docker logs, so
+ * `startAdvice` comes first if it can work.
  */
 function downAdvice(downComponents: readonly DownComponent[], componentNames: readonly string[]): string {
   const containers = unique(
-    downComponents.map(({ name, cause }) => (cause === 'gone' ? (machineNameOf(name) ?? name) : name)),
+    downComponents.flatMap(({ name, cause }) => [
+      ...(cause === 'ended' ? [] : [machineNameOf(name) ?? name]),
+      ...(cause === 'ended' || cause === 'endedWithMachine' ? [name] : []),
+    ]),
   );
   const isSingular = containers.length === 1;
-  const problem = `the ${isSingular ? 'container' : 'containers'} ${containers.join(', ')} ${isSingular ? 'is' : 'are'} not running`;
+  const mayBeDisconnected = downComponents.some(({ cause }) => cause === 'gone');
+  const problem = `the ${isSingular ? 'container' : 'containers'} ${containers.join(', ')} ${isSingular ? 'is' : 'are'} ${mayBeDisconnected ? 'stopped or unreachable' : 'not running'}`;
   const recreateText = recreateCommand(containers, componentNames);
-  // Docker binds a container to the ID of the machine whose network it shares. After that machine is
-  // recreated, none of its components can start.
-  const machinesWithAllDown = unique(componentNames.flatMap((name) => machineNameOf(name) ?? [])).filter(
-    (machine) => componentsOn(machine, componentNames).every((name) => containers.includes(name)),
-  );
+  const machinesWithAllDown = findEmptyMachines(containers, componentNames);
   if (machinesWithAllDown.length > 0)
     return `${problem}. If ${machinesWithAllDown.join(' or ')} was recreated, its components must be recreated too. Run '${recreateText}'`;
   const startAdvice = `'docker compose start ${containers.join(' ')}' starts ${isSingular ? 'it' : 'them'}`;
   const exitedNames = downComponents.filter(({ cause }) => cause === 'ended').map(({ name }) => name);
   const logsAdvice =
     exitedNames.length === 0 ? '' : `, and 'docker compose logs ${exitedNames.join(' ')}' shows errors`;
-  return `${problem}: ${startAdvice}${logsAdvice}. If a container was removed or has lost its network, run '${recreateText}'`;
+  return `${problem}: ${startAdvice}${logsAdvice}. If a container was removed${mayBeDisconnected ? ' or has lost its network' : ''}, run '${recreateText}'`;
 }
 
 /** Returns the advice for a container that was reconnected to the network without its fixed IP address. */
@@ -108,19 +122,11 @@ export function addressChangedAdvice(name: string, componentNames: readonly stri
   return `the container ${container} has an unexpected IP address: '${recreateCommand([container], componentNames)}' restores its address`;
 }
 
-function recreateCommand(containers: readonly string[], componentNames: readonly string[]): string {
-  // Containers that share a network stay attached to the old container's network namespace.
-  const services = containers.flatMap((container) => [container, ...componentsOn(container, componentNames)]);
-  return `docker compose up -d --no-deps --force-recreate ${unique(services).join(' ')}`;
+export function disconnectedAdvice(
+  { container, command }: Extract<ContainerState, { state: 'disconnected' }>,
+  componentNames: readonly string[],
+): string {
+  return `the container ${container} is running, but disconnected from the network: '${command ?? recreateCommand([container], componentNames)}' reconnects it`;
 }
 
 const unique = (names: readonly string[]): string[] => [...new Set(names)];
-
-const componentsOn = (machine: string, componentNames: readonly string[]): string[] =>
-  componentNames.filter((name) => machineNameOf(name) === machine);
-
-function machineNameOf(name: string): string | undefined {
-  const instance = parseInstanceName(name);
-  const machine = instance && hostNodeOf(instance);
-  return machine === undefined ? undefined : machineName(machine);
-}

@@ -1,10 +1,12 @@
 import { dirname } from 'node:path';
 import { oldestVersion, versionText } from '@kubelab/api/version';
+import { createLivenessPipes } from '@kubelab/component/container-probe';
 import { kubeconfig } from '@kubelab/pki/files';
 import {
   apiUrl,
   type ClusterOptions,
   clusterPaths,
+  nodesMax,
   readCluster,
   registryConfigPath,
   topologyOf,
@@ -20,6 +22,7 @@ import {
   toSwarmTopology,
   wildcardAddress,
 } from '@kubelab/supervisor/containers';
+import { descriptions, nameOf } from '@kubelab/topology';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { pendingWorkPath } from '../../features/compose/pending-docker-work.js';
 import { writeRuntimeFile } from '../../features/compose/runtime-file.js';
@@ -90,6 +93,8 @@ export async function setUpContainers(
       host.env[fileTopologyVariable] ?? '',
     );
   await writeRuntimeFile(host, runtime, options);
+  if (options.nodesFolder !== undefined)
+    createLivenessPipes(`${options.nodesFolder}/alive`, ['supervisor', ...possibleInstanceNames()]);
   // `identities` is a directory that gets one folder with a certificate and key for each component.
   if (options.identities !== undefined) {
     const { identities } = options;
@@ -117,6 +122,13 @@ export async function setUpContainers(
   if (!isNewCluster && options.folder !== undefined) return;
   host.terminal.print(
     `certificates in ${dataDirectory}/pki, kubeconfig in ${writtenPaths.at(-1)} (server ${server})`,
+  );
+}
+
+/** Includes the instances that may be added later, because `kubelab add` does not run the set-up. */
+function possibleInstanceNames(): string[] {
+  return descriptions.flatMap((kind) =>
+    Array.from({ length: nodesMax + 1 }, (_, index) => nameOf(kind, index)),
   );
 }
 

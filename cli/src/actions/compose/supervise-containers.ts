@@ -1,4 +1,5 @@
 import { maintainHealthFiles } from '@kubelab/component';
+import { ComposeProbe } from '@kubelab/component/container-probe';
 import {
   apiUrl,
   clusterPaths,
@@ -55,6 +56,8 @@ export async function superviseContainers(
   { net, identities, reshapes }: SuperviseOptions,
 ): Promise<void> {
   const { world, terminal } = host;
+  const probe = ComposeProbe.open(host.env);
+  probe?.markRunning(supervisorContainerAddress.host);
   const sinceMs = world.clock.nowMs();
   const knownCluster = await requireCluster(world, dataDirectory);
   const { cluster, tls } = knownCluster;
@@ -78,6 +81,7 @@ export async function superviseContainers(
     apiUrl: apiUrl(cluster),
     hasAddressChanged: (name) => hasAddressChanged(net, name),
     lacksContainer,
+    probe,
     reissueCertificate,
     setVersion: async (kubernetesVersion) => {
       await storeChange({ context, net, identities }, currentCluster(), { kubernetesVersion });

@@ -4,7 +4,7 @@ import { renderIncidentHtml } from '@kubelab/history/incident-file';
 import type { Freshness, Incident, IncidentList } from '@kubelab/history/incidents';
 import { withoutRuleNames } from '@kubelab/history/timeline';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
-import { adaptQuotedCommands } from '../../cluster/data-directory.js';
+import { createAdviceAdapter, kubelabCommandFor } from '../../cluster/data-directory.js';
 import { type HistoryClient, waitWhileBusy, withHistory } from '../../cluster/history-client.js';
 import { followIncident, waitForIncident } from '../../features/incidents/follow.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -63,11 +63,8 @@ export async function incidents(
       return;
     }
     if (savePath !== undefined && !follow) return;
-    // `adaptQuotedCommands` adds the cluster's flags only to commands that follow a quote, so a quote is
-    // added and removed.
-    const formatCommand = (args: string) =>
-      adaptQuotedCommands(host, dataDirectory, `'kubelab ${args}`).slice(1);
-    const summary = ['', ...summaryLines(terminal, incident, formatCommand)];
+    const formatCommand = (args: string) => `${kubelabCommandFor(host, dataDirectory)} ${args}`;
+    const summary = ['', ...summaryLines(terminal, incident, createAdviceAdapter(host, dataDirectory))];
     const report = follow
       ? summary
       : [titleLine(terminal, incident), ...summary, '', ...timelineLines(terminal, incident, { all })];

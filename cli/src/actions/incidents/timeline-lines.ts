@@ -78,20 +78,18 @@ type CommandFormatter = (args: string) => string;
 export function summaryLines(
   terminal: Terminal,
   incident: Incident,
-  formatCommand: CommandFormatter,
+  adaptAdvice: (advice: string) => string,
 ): string[] {
   const availableWidth = (terminal.columns ?? 0) - headingWidth - 1;
   const width = availableWidth < textWidthMin ? Number.POSITIVE_INFINITY : availableWidth;
   const overlapTexts = (incident.overlapping ?? []).map((other) => overlapText(incident, other));
   // Advice is not wrapped, so that the commands in it can be copied.
-  const formatAdvice = (text: string) =>
-    printable(text).replace(/(?<=[:;] )kubelab ([^;]*)/g, (_, args: string) => formatCommand(args));
   return [...summaryOf(incident), { heading: 'Related', paragraphs: overlapTexts }].flatMap(
     ({ heading, paragraphs }) =>
       paragraphs
         .flatMap((text) =>
           heading === 'Next step'
-            ? styled(terminal, 'yellow', formatAdvice(text))
+            ? styled(terminal, 'yellow', adaptAdvice(printable(text)))
             : wrapWithHangingIndent(width, text),
         )
         .map(

@@ -63,6 +63,9 @@ export function formatOutage({ reason, source, asOfMs, ageMs = 0 }: LastKnown): 
   return [`The API is unavailable: ${reason}.`, ...sourceLines].map(printable);
 }
 
+/** Whether a line has a log message, or an indented detail such as a field's value, and no advice. */
+export const quotesUserText = (line: string): boolean => /^(Last log line:| {2})/.test(line);
+
 export function formatNotes(notes: readonly string[]): string[] {
   return notes.map((note) => printable(`Note: ${note}.`));
 }

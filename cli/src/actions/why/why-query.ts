@@ -1,6 +1,7 @@
 import { ApiError, findResourceByName } from '@kubelab/api';
 import { diagnosedKinds, type Evidence, getObject, type Target } from '@kubelab/history-service/diagnosis';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
+import { createAdviceAdapter } from '../../cluster/data-directory.js';
 import { findServicePort, parseTarget } from '../../features/why/connection-target.js';
 import { extractPod } from '../../features/why/decisions.js';
 import { diagnoseObject } from '../../features/why/diagnose-object.js';
@@ -10,7 +11,7 @@ import { type LiveEvidence, type WhySession, withSession } from '../../features/
 import type { CommandHost } from '../../host/command-host.js';
 import { readManifestFile } from '../../host/manifest-file.js';
 import { formatConnectionReport, whyConnection } from './why-connection.js';
-import { formatDiagnosis, formatNotes, formatOutage } from './why-object.js';
+import { formatDiagnosis, formatNotes, formatOutage, quotesUserText } from './why-object.js';
 import { explainScheduling, predictScheduling, type WhyOptions } from './why-scheduled.js';
 
 export interface WhyQuery extends WhyOptions {
@@ -30,7 +31,10 @@ type Explainer = (terminal: Terminal, session: WhySession) => Promise<number>;
 
 /** Handles all forms of `kubelab why`. Returns the exit code. */
 export async function runWhy(host: CommandHost, dataDirectory: string, query: WhyQuery): Promise<number> {
-  const { terminal } = host;
+  const adaptAdvice = createAdviceAdapter(host, dataDirectory);
+  const print = (line: string) =>
+    host.terminal.print(query.output === 'json' || quotesUserText(line) ? line : adaptAdvice(line));
+  const terminal = { ...host.terminal, print };
   const explain = await parseQuery(host, query);
   const tryExplain = () =>
     withSession(host, dataDirectory, (session) => {

@@ -87,9 +87,10 @@ async function queryContainersDirectly(
   const specs = components(cluster);
   if (runsInContainerNetwork(cluster)) {
     const { WatchedContainers } = await import('@kubelab/supervisor/watched-container');
+    const { ComposeProbe } = await import('@kubelab/component/container-probe');
     return Promise.all(
-      new WatchedContainers(context, tls, specs).all.map((container) =>
-        container.status().finally(() => container.client.close()),
+      new WatchedContainers({ ...context, probe: ComposeProbe.open(host.env) }, tls, specs).all.map(
+        (container) => container.status().finally(() => container.client.close()),
       ),
     );
   }

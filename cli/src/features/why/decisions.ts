@@ -136,7 +136,7 @@ async function querySchedulers<T>(
   const failures = (await Promise.all(results)).filter((result) => 'reason' in result);
   if (failures.every(({ reason }) => reason === 'down'))
     throw new UsageError(
-      "no scheduler runs, so new pods stay Pending; 'kubelab start scheduler' starts the schedulers",
+      "no scheduler runs, so new pods stay Pending; 'kubelab start scheduler' starts the schedulers, or names the Docker command that does",
     );
   const failedSchedulers = failures.filter(({ error }) => error?.code !== 'failedPrecondition');
   const standbys = schedulers.filter((spec) => failedSchedulers.every(({ name }) => name !== spec.name));

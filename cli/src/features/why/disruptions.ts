@@ -31,14 +31,14 @@ export function findComponentFailure(
   const { state = 'up' } = components.find((component) => component.name === name) ?? {};
   if (state === 'up') return undefined;
   const ref = { kind: kindOf(name) === 'kubelet' ? 'Kubelet' : 'Component', namespace: '', name };
-  const text = state === 'down' ? 'is down' : 'is not responding';
+  const text = state === 'down' ? 'is down or unreachable' : 'is not responding';
   const fault = faults.find(
     (record) =>
       record.targets.includes(name) &&
       ['kill', 'stop', 'pause', 'powerOff', 'certificate'].includes(record.fault.kind),
   );
   if (fault !== undefined) return prependSymptom(ref, text, faultFinding(fault));
-  const remedy = "'kubelab incidents' shows what happened, and how to bring it back.";
+  const remedy = "'kubelab incidents' shows what happened, and each report says how to repair it.";
   return { ...createFinding('broken', ref, text), remedy, isFault: true };
 }
 

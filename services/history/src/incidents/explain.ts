@@ -9,6 +9,7 @@ import { closingTimeMs, originOf } from './inference/episodes.js';
 import type { IncidentGraph, Incidents } from './inference/graph.js';
 import { groupIntoIncidents } from './inference/grouping.js';
 import { buildModel, type ClusterModel } from './model/cluster-model.js';
+import type { Condition } from './model/conditions.js';
 import { canOpenIncident } from './model/events.js';
 import type { Evidence } from './model/evidence.js';
 import { clipSpans, forever, intervalOf, mergeSpans, overlap, type Span } from './model/spans.js';
@@ -27,6 +28,7 @@ export interface ExplainedIncident {
   readonly marks: readonly string[];
   /** Evidence after this time cannot change the report. Infinite until the incident is resolved. */
   readonly finalMs: number;
+  readonly openConditions?: readonly Condition[];
 }
 
 /** The intermediate and final results of `analyze`. */
@@ -67,6 +69,7 @@ export function analyze(
       incident: { ...buildReport(assessment, model), origin: originOf(graph, model), isPartial },
       marks: identityKeysOf(graph, evidence),
       finalMs: finalMsOf(assessment),
+      openConditions: assessment.progress.open,
     };
   });
   return { model, measurements, incidents, ownerOf: incidentGroups.ownerOf };

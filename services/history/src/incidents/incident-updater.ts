@@ -8,6 +8,7 @@ import type { DataFolder } from '../storage/data-folder.js';
 import type { SegmentLog } from '../storage/segment-log.js';
 import { type IncidentArchive, isOpen } from './archive.js';
 import { availabilityIn } from './explain.js';
+import type { Condition } from './model/conditions.js';
 import { canOpenIncident } from './model/events.js';
 import { forever } from './model/spans.js';
 import { detectionMs, settlingMaxMs, timingErrorMs } from './model/tolerances.js';
@@ -42,6 +43,8 @@ interface Dependencies extends Pick<EvidenceSource, 'loadClusterEvidence'> {
   readonly folder: DataFolder;
   readonly steps: SegmentLog;
   readonly archive: IncidentArchive;
+  /** Gets the open conditions of all incidents after each update. */
+  readonly onUpdated?: (open: readonly Condition[]) => void;
 }
 
 /**
@@ -206,6 +209,8 @@ export class IncidentUpdater {
       originMs: Math.max(update.originMs, oldestMs) - 1,
     });
     this.#asOfMs = nowMs;
+    if (!this.#isClosed)
+      this.#dependencies.onUpdated?.(update.incidents.flatMap(({ openConditions = [] }) => openConditions));
     if (update.incidents.length > 0 || fullSinceMs !== undefined) {
       this.#activeUntilMs = Math.max(this.#activeUntilMs, nowMs);
     }

@@ -1,5 +1,6 @@
+import { type ApiTransport, Client } from '@kubelab/client';
 import { freshnessWarnings } from '@kubelab/history/freshness';
-import type { Incident, IncidentList, IncidentSummary } from '@kubelab/history/incidents';
+import type { Incident, IncidentList, IncidentSummary, RecoveryDelay } from '@kubelab/history/incidents';
 import type { StepRecord } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { Query, Recorder, RecorderContext } from '../recorder.js';
@@ -10,10 +11,12 @@ import { IncidentArchive, isOpen } from './archive.js';
 import { FreshnessMeter } from './freshness.js';
 import { IncidentUpdater } from './incident-updater.js';
 import { resolveLastIncident } from './last-incident.js';
+import { LiveCheck } from './live-check.js';
+import { LiveState } from './live-state.js';
 import { isComponentKind } from './model/names.js';
 import { intervalOf, overlap } from './model/spans.js';
 import type { EvidenceSource } from './updates/tracker.js';
-import { watchSources } from './watcher.js';
+import { type Watcher, watchSources } from './watcher.js';
 
 const periodDefaultMs = 900_000;
 const overlappingIncidentsMax = 4;
@@ -32,21 +35,34 @@ const stepsBytesMax = 16 * 2 ** 20;
  */
 export async function recordIncidents(
   context: RecorderContext,
+  api: ApiTransport,
   otherRecorders: readonly Recorder[],
 ): Promise<Recorder> {
-  const { world, folder, gaps } = context;
+  const { world, folder } = context;
   const { limits } = folder;
   const stepLog = await folder.openLog('steps', Math.min(stepsShare, stepsBytesMax / limits.bytesMax));
   const bytesMax = Math.floor(limits.bytesMax * incidentsShare);
   const archive = await IncidentArchive.open(world, `${folder.path}/incidents`, { ...limits, bytesMax });
   folder.add('incidents', archive);
-  const updater = new IncidentUpdater({
+  const loadEvidence = createEvidenceLoader(context, stepLog, otherRecorders);
+  const liveCheck = new LiveCheck({
+    instance: context.telemetry.instance,
+    nowMs: () => context.telemetry.tracer.nowMs(),
+    readLiveState: () => new LiveState(context.sources, new Client(api)),
+    store: (record) => updater.recordOwnStep(record),
+  });
+  let watcher: Watcher | undefined;
+  const updater: IncidentUpdater = new IncidentUpdater({
     world,
     folder,
     steps: stepLog,
     archive,
     log: context.telemetry.log,
-    loadClusterEvidence: createEvidenceLoader(context, stepLog, otherRecorders),
+    loadClusterEvidence: async (period) => ({
+      ...(await loadEvidence(period)),
+      containers: watcher?.containers(),
+    }),
+    onUpdated: (open) => void liveCheck.run(open),
   });
   const freshnessMeter = new FreshnessMeter(context, stepLog, archive);
   // A lane is one type of record that the history service stores, such as steps or connection counts.
@@ -56,7 +72,7 @@ export async function recordIncidents(
   // A run identifies one process of a component by its start time.
   const earlierRuns = new Map(context.sources.list().map(({ name }) => [name, stepLog.cursor(name)?.run]));
   const summaries = archive.entries().map(({ summary }) => summary);
-  const watcher = await watchSources(context, {
+  watcher = await watchSources(context, {
     store: (record) => updater.recordOwnStep(record),
     previousRunIdOf: (source) => earlierRuns.get(source),
     // An expired incident lists a component as down forever, so also check that the component has not
@@ -67,11 +83,6 @@ export async function recordIncidents(
       ),
     openSubjects: summaries.filter(isOpen).flatMap(({ subjects }) => subjects),
   });
-  const loadCurrentIncidents = async ({ reader }: Query) => {
-    reader.requireOperator('incidents');
-    const freshness = freshnessMeter.read(await updater.refresh());
-    return { allIncidents: archive.entries().map(({ summary }) => summary), freshness };
-  };
   return {
     lanes: {
       steps: {
@@ -83,48 +94,65 @@ export async function recordIncidents(
         append: (head, body) => updater.append(head.cursor, parseLines<StepRecord>(body), body),
       },
     },
-    methods: {
-      availability: async ({ reader, fields }) => {
-        reader.requireOperator('the availability');
-        const { untilMs = world.clock.nowMs(), sinceMs = untilMs - periodDefaultMs } = readPeriod(fields);
-        return updater.availability({ sinceMs, untilMs });
-      },
-      incidents: async (query): Promise<IncidentList> => {
-        const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(query.fields);
-        const { allIncidents, freshness } = await loadCurrentIncidents(query);
-        return {
-          incidents: allIncidents.filter(({ startMs, lastMs }) => lastMs >= sinceMs && startMs <= untilMs),
-          freshness,
-        };
-      },
-      incident: async (query): Promise<Incident> => {
-        const { allIncidents, freshness } = await loadCurrentIncidents(query);
-        const id =
-          query.fields.id === 'last' ? resolveLastIncident(allIncidents)?.id : readNumber(query.fields, 'id');
-        const incident = id === undefined ? undefined : await archive.read(archive.resolveMergedId(id));
-        if (incident === undefined)
-          throw new WireError(
-            'notFound',
-            [notFoundMessage(id, allIncidents), ...freshnessWarnings(freshness)].join('. '),
-          );
-        const period = { sinceMs: incident.startMs, untilMs: incident.lastMs + 60_000 };
-        return {
-          ...incident,
-          requestedId: id === incident.id ? undefined : id,
-          freshness: {
-            ...freshness,
-            incomplete: freshness.incomplete.filter(
-              ({ reason }) => reason !== 'data-lost' || incident.isPartial,
-            ),
-          },
-          overlapping: findOverlapping(incident, allIncidents),
-          gaps: await gaps.find(period, ({ lane }) => lane === 'steps'),
-        };
-      },
-    },
+    methods: createMethods(context, { updater, archive, freshnessMeter }),
     close: async () => {
       await watcher.stop();
       await updater.close();
+    },
+  };
+}
+
+function createMethods(
+  { world, gaps }: RecorderContext,
+  {
+    updater,
+    archive,
+    freshnessMeter,
+  }: { updater: IncidentUpdater; archive: IncidentArchive; freshnessMeter: FreshnessMeter },
+): Recorder['methods'] {
+  const loadCurrentIncidents = async ({ reader }: Query) => {
+    reader.requireOperator('incidents');
+    const freshness = freshnessMeter.read(await updater.refresh());
+    return { allIncidents: archive.entries().map(({ summary }) => summary), freshness };
+  };
+  return {
+    availability: async ({ reader, fields }) => {
+      reader.requireOperator('the availability');
+      const { untilMs = world.clock.nowMs(), sinceMs = untilMs - periodDefaultMs } = readPeriod(fields);
+      return updater.availability({ sinceMs, untilMs });
+    },
+    incidents: async (query): Promise<IncidentList> => {
+      const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(query.fields);
+      const { allIncidents, freshness } = await loadCurrentIncidents(query);
+      return {
+        incidents: allIncidents.filter(({ startMs, lastMs }) => lastMs >= sinceMs && startMs <= untilMs),
+        freshness,
+      };
+    },
+    incident: async (query): Promise<Incident> => {
+      const { allIncidents, freshness } = await loadCurrentIncidents(query);
+      const id =
+        query.fields.id === 'last' ? resolveLastIncident(allIncidents)?.id : readNumber(query.fields, 'id');
+      const incident = id === undefined ? undefined : await archive.read(archive.resolveMergedId(id));
+      if (incident === undefined)
+        throw new WireError(
+          'notFound',
+          [notFoundMessage(id, allIncidents), ...freshnessWarnings(freshness)].join('. '),
+        );
+      const period = { sinceMs: incident.startMs, untilMs: incident.lastMs + 60_000 };
+      return {
+        ...incident,
+        requestedId: id === incident.id ? undefined : id,
+        freshness: {
+          ...freshness,
+          incomplete: freshness.incomplete.filter(
+            ({ reason }) => reason !== 'data-lost' || incident.isPartial,
+          ),
+        },
+        delays: incident.delays?.map((delay) => identifyDelay(delay, allIncidents)),
+        overlapping: findOverlapping(incident, allIncidents),
+        gaps: await gaps.find(period, ({ lane }) => lane === 'steps'),
+      };
     },
   };
 }
@@ -164,6 +192,14 @@ function notFoundMessage(id: number | undefined, allIncidents: readonly Incident
   if (allIncidents.length === 0) return 'there has been no incident';
   const wasUsed = id !== undefined && id > 0 && allIncidents.some((other) => other.id > id);
   return `there is no incident ${id}${wasUsed ? ': it has expired' : ''}`;
+}
+
+function identifyDelay(delay: RecoveryDelay, allIncidents: readonly IncidentSummary[]): RecoveryDelay {
+  const cause =
+    allIncidents.find(
+      ({ startMs, subjects }) => startMs === delay.incidentStartMs && subjects.includes(delay.subject),
+    ) ?? allIncidents.find(({ startMs }) => startMs === delay.incidentStartMs);
+  return { ...delay, incident: cause && { id: cause.id, title: cause.title } };
 }
 
 function findOverlapping(

@@ -4,7 +4,7 @@ import { isOnServicePath, type MeasuredService, type Measurements } from '../ava
 import type { ProxyOutage } from '../availability/node-proxies.js';
 import { pointsIn, type ReadyEndpointCounts, readyEndpointCountsIn } from '../availability/readiness.js';
 import { clipStates, spansWithState, type TargetStates } from '../availability/states.js';
-import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
+import { type ClusterModel, type TotalFailure, workingAgainMs } from '../model/cluster-model.js';
 import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
 import { Multimap } from '../model/multimap.js';
@@ -18,6 +18,7 @@ import {
   simultaneousMs,
 } from '../model/tolerances.js';
 import { type ApiImpact, attributeApiOutages, fatalConditionsOf } from './api-impact.js';
+import { type Delay, findDelays } from './delays.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 import { type Progress, progressOf, threatensTraffic } from './progress.js';
 import { inferLinks } from './rules.js';
@@ -60,6 +61,10 @@ export interface Assessment extends Impact {
   readonly overlapsClusterCrash: boolean;
   /** When the incident's last outage ended. Undefined if an outage continues, or if there was no outage. */
   readonly servedMs: number | undefined;
+  /** The periods in which other incidents blocked the recovery. */
+  readonly delays: readonly Delay[];
+  /** The Services whose outage another incident caused, while this one blocked their recovery. */
+  readonly prolongedServices: readonly string[];
   /** The events at which the report's main cause-and-effect chain ends. */
   readonly outcomes: readonly Event[];
   /** The measurements during the incident, whatever caused them. */
@@ -86,21 +91,19 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
     nowMs,
   });
   const clusterCrashes = model.events.filter((event) => is(event, 'cluster.ended'));
+  const totalFailures = model.totalFailures.map((failure) => ({
+    ...failure,
+    toMs: workingAgainMs(failure, model),
+  }));
+  const delays = findDelays(graphs, { ...model, totalFailures });
   return [...progressByGraph].map(([graph, progress]) => {
-    // A condition is a problem that one event opens and a later event closes.
-    const appFailures = graph.conditions
-      .filter(({ type }) => type === 'appFailing')
-      .map(({ openedBy, closedBy }) => ({
-        onset: openedBy,
-        fromMs: openedBy.timeMs,
-        toMs: closedBy?.timeMs ?? forever,
-      }));
+    const appFailures = appFailuresOf(graph);
     const impact: Impact = {
       graph,
       progress,
       api: apiImpactOf(graph),
       services: serviceImpacts.list(graph).toSorted((a, b) => b.failed - a.failed),
-      totalFailures: model.totalFailures.filter(({ onset }) => ownerOf(onset) === graph),
+      totalFailures: totalFailures.filter(({ onset }) => ownerOf(onset) === graph),
       proxyOutages: measurements.proxyOutages.filter(({ onset }) => ownerOf(onset) === graph),
       failedChecks: appFailures.filter(({ onset }) => isComponentKind(onset.instance, 'chaos')),
       symptoms: appFailures.filter(({ onset }) => !isComponentKind(onset.instance, 'chaos')),
@@ -118,7 +121,9 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
     const isUndecided = isStale && progress.recovery === undefined && endMs === undefined;
     const state = isUndecided ? 'ongoing' : stateOf(impact, endMs, nowMs);
     // While pods are still missing, more connections may fail.
-    const isFinal = state !== 'ongoing' || (impact.services.length === 0 && !threatensTraffic(graph));
+    const isFinal =
+      state !== 'ongoing' ||
+      (impact.services.length === 0 && !threatensTraffic(graph) && !hasFailingService(impact));
     const toMs = Math.max(
       progress.exposure.toMs,
       endMs ?? 0,
@@ -133,10 +138,24 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
         ({ timeMs, untilMs = timeMs }) => timeMs <= toMs && graph.startMs <= untilMs,
       ),
       servedMs: isFinal && endMs !== forever ? endMs : undefined,
+      delays: delays.filter(({ delayed }) => delayed === graph),
+      prolongedServices: delays
+        .filter(({ cause }) => cause === graph)
+        .flatMap((delay) => servicesDownIn(delay, serviceImpacts.list(delay.delayed))),
       outcomes: outcomesOf(impact, endMs),
       observed: clipMeasurements({ fromMs: graph.startMs, toMs: toMs + sampleGapMs }, measurements),
     };
   });
+}
+
+function appFailuresOf({ conditions }: IncidentGraph): Disturbance[] {
+  return conditions
+    .filter(({ type }) => type === 'appFailing')
+    .map(({ openedBy, closedBy }) => ({
+      onset: openedBy,
+      fromMs: openedBy.timeMs,
+      toMs: closedBy?.timeMs ?? forever,
+    }));
 }
 
 /**
@@ -160,7 +179,31 @@ function outageEndMs(
   return Math.max(graph.startMs, ...[...outages, ...networkPathFailures].map(({ toMs }) => toMs));
 }
 
-function stateOf({ graph, progress, api }: Impact, endMs: number | undefined, nowMs: number): IncidentState {
+function servicesDownIn(period: Span, services: readonly ServiceImpact[]): string[] {
+  return services
+    .filter(({ down }) => down.some((span) => overlap(span, period)))
+    .map(({ measured }) => measured.service);
+}
+
+/** Whether the outage of the Service with this subject has ended, but no client has connected since. */
+export function isUnconfirmed(subject: string, services: readonly ServiceImpact[]): boolean {
+  return services.some(
+    ({ measured, down, isRecoveryObserved }) =>
+      subject === `service/${measured.service}` && !isRecoveryObserved && down.at(-1)?.toMs !== forever,
+  );
+}
+
+function hasFailingService({ symptoms, services }: Impact): boolean {
+  return symptoms.some(
+    ({ onset: { subject }, toMs }) =>
+      toMs === forever && /^(service|ingress)\//.test(subject) && !isUnconfirmed(subject, services),
+  );
+}
+
+function stateOf(impact: Impact, endMs: number | undefined, nowMs: number): IncidentState {
+  const { graph, progress, api } = impact;
+  if (hasFailingService(impact) || impact.totalFailures.some(({ toMs }) => toMs === forever))
+    return 'ongoing';
   const { blocker, recovery, repair, open } = progress;
   if (blocker !== undefined || endMs === forever || api.writes.at(-1)?.toMs === forever) return 'ongoing';
   // The incident stays ongoing for as long as components may still report their reactions or the true cause.

@@ -44,7 +44,7 @@ export function progressOf(graph: IncidentGraph, allGraphs: readonly IncidentGra
 }
 
 /** Returns the open conditions. If several have the same type and name, only the latest is returned. */
-function filterOpen(conditions: readonly Condition[]): Condition[] {
+export function filterOpen(conditions: readonly Condition[]): Condition[] {
   const open = conditions.filter(({ closedBy }) => closedBy === undefined);
   return [...new Map(open.map((condition) => [`${condition.type} ${condition.name}`, condition])).values()];
 }

@@ -1,6 +1,6 @@
 import { type ApiOutages, apiOutagesIn } from './api-outages.js';
 import { addMachineFailures, linkClusterCrashes, shutdownsIn } from './correlated-failures.js';
-import { type Event, is, readEvents, sortByTime } from './events.js';
+import { type Event, is, isExit, readEvents, sortByTime } from './events.js';
 import type { Evidence } from './evidence.js';
 import { mergeFailureReports, refineTimesByRequests } from './failure-reports.js';
 import {
@@ -11,11 +11,12 @@ import {
   type Failure,
   failuresIn,
 } from './failures.js';
+import { correctLateObservations } from './late-observations.js';
 import { collectPerMembership, membershipsOf } from './membership.js';
 import { componentKindOf, isComponentKind, isObserver } from './names.js';
 import { deriveQuorumEvents } from './quorum.js';
-import { covers, intersectSpans, mergeSpans, type Span, widenSpan } from './spans.js';
-import { detectionMs, reactionMs } from './tolerances.js';
+import { covers, forever, intersectSpans, mergeSpans, type Span, widenSpan } from './spans.js';
+import { detectionMs, expiryMs, reactionMs } from './tolerances.js';
 
 /**
  * A period in which every instance of a component kind had failed. `onset` is the failure of the last
@@ -48,7 +49,9 @@ export interface ClusterModel {
 
 export function buildModel(evidence: Evidence): ClusterModel {
   const { components, isCompose } = evidence;
-  const mergedEvents = linkClusterCrashes(mergeFailureReports(readEvents(evidence.records)));
+  const mergedEvents = linkClusterCrashes(
+    mergeFailureReports(correctLateObservations(readEvents(evidence.records))),
+  );
   const linkedEvents = isCompose ? addMachineFailures(mergedEvents, components) : mergedEvents;
   const api = apiOutagesIn(linkedEvents, failuresIn(linkedEvents), evidence);
   const events = refineTimesByRequests(linkedEvents, api.writes);
@@ -95,6 +98,25 @@ function totalFailuresIn(
       return lastDowntime === undefined ? [] : { ...span, componentKind, onset: lastDowntime.onset };
     });
   });
+}
+
+/**
+ * Returns when a kind worked again after a total failure. A restarted scheduler or controller-manager may
+ * first have to wait for the Lease of a dead instance to expire.
+ */
+export function workingAgainMs(
+  { componentKind, onset, fromMs, toMs }: TotalFailure,
+  { events, evidence }: ClusterModel,
+): number {
+  if (!['scheduler', 'controller-manager'].includes(componentKind)) return toMs;
+  const period = { fromMs, toMs: toMs + expiryMs };
+  const eventsOfKind = events.filter(
+    (event) => covers(period, event.timeMs) && isComponentKind(event.instance, componentKind),
+  );
+  if (!isExit(onset) || !eventsOfKind.some((event) => is(event, 'component.ready') && event.timeMs === toMs))
+    return toMs;
+  const takeover = eventsOfKind.find((event) => is(event, 'lease.acquired'));
+  return Math.max(toMs, takeover?.timeMs ?? (evidence.nowMs < period.toMs ? forever : toMs));
 }
 
 function isBriefPause(event: Event, cpuShortages: readonly Span[], api: ApiOutages): boolean {

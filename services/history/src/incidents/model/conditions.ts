@@ -64,6 +64,13 @@ const keyedByReplacedPod = createKeyBuilder(({ causes }) =>
   causes.slice(0, 1).map(({ subject }) => nameOf(subject)),
 );
 
+const isConditionType = (type: string): type is ConditionType => Object.hasOwn(blocksRecoveryByType, type);
+const keyedByCondition: KeysOfEvent = ({ name }) =>
+  name
+    .split('/', 1)
+    .filter(isConditionType)
+    .map((type) => [type, nameOf(name)]);
+
 const opensDown = { opens: [keyedByName('down')] };
 const opensOnExit = { opens: [keyedByName('down'), keyedByKubelet('nodeUndetected')] };
 const closedByResponse = keyedByName('unresponsive', 'paused', 'nodeUndetected');
@@ -116,6 +123,7 @@ const conditionsByEvent: Readonly<
   'pod.bound': { opens: podKeys },
   'pod.ready': { closes: podKeys },
   'pod.removed': { closes: podKeys },
+  'condition.cleared': { closes: [keyedByCondition] },
   'app.failing': { opens: [keyedBySubject('appFailing')] },
   'app.recovered': { closes: [keyedBySubject('appFailing')] },
 };
@@ -125,6 +133,7 @@ const processKeys = (name: string): ConditionKey[] => [
   ['leaderUnknown', name],
   ['deposed', name],
   ['disconnected', `${name}/apiserver`],
+  ['disconnected', `${name}/etcd-raft`],
 ];
 
 function componentKeys(name: string): ConditionKey[] {

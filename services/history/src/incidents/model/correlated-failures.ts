@@ -73,6 +73,7 @@ export function addMachineFailures(events: readonly Event[], components: readonl
       instance: machine,
       subject: `machine/${machine}`,
       timeMs: firstFailure.timeMs,
+      earliestMs: firstFailure.earliestMs,
       inferred: isMachineKnownDown ? undefined : true,
     });
     for (const failure of machineFailures) {

@@ -1,6 +1,7 @@
 import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
 import type { Gap } from '@kubelab/history/status';
 import type { StepRecord } from '@kubelab/telemetry';
+import type { ContainerState } from '@kubelab/topology';
 
 /**
  * Describes the records that were dropped from the middle of a long crash loop to limit the size of the
@@ -31,6 +32,8 @@ export interface Evidence {
   readonly recordingSinceMs?: number | undefined;
   /** The components that the cluster has now. */
   readonly components: readonly string[];
+  /** In Compose, the current containers of the components that history-0 cannot reach. */
+  readonly containers?: Readonly<Record<string, ContainerState>> | undefined;
   readonly isCompose: boolean;
   /**
    * Whether each node has its own network although the cluster does not run in Docker Compose. If so, pods

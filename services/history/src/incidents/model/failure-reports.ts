@@ -99,11 +99,12 @@ function toPauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'compo
 
 /**
  * Whether an unresponsive process had in fact already exited. This is assumed if its next event is an exit or
- * a start, and no command targeted it in between.
+ * a start, its container was not seen running, and no command targeted it in between.
  */
 function revealsExit(lastAccepted: Event, nextEvent: Event, witnesses: readonly Event[]): boolean {
   if (!is(lastAccepted, 'component.silent') || !is(nextEvent, 'component.ended', 'component.started'))
     return false;
+  if (lastAccepted.containerState !== undefined) return false;
   const gap = { fromMs: lastAccepted.timeMs, toMs: nextEvent.timeMs };
   return !witnesses.some((witness) => is(witness, 'command.given') && covers(gap, witness.timeMs));
 }
@@ -156,10 +157,18 @@ function refineExitTime(exit: Event, earlierEvents: readonly Event[], witnesses:
       return [];
   }
   const range = { fromMs: exit.earliestMs - simultaneousMs, toMs: exit.latestMs };
-  const first = witnesses.find(
+  const stopMs =
+    earlierEvents.findLast((event) => is(event, 'component.stopping', 'component.silent'))?.timeMs ?? 0;
+  // history-0 has missed the exit, so its own reports are late too.
+  const peerReports = witnesses.filter(
+    ({ instance, timeMs }) =>
+      covers(range, timeMs) && timeMs >= stopMs && !isComponentKind(instance, 'history'),
+  );
+  const first = peerReports.find(
     (event) =>
-      covers(range, event.timeMs) &&
-      (sawExit(event) || (is(event, 'command.given') && !isPauseCommand(event))),
+      sawExit(event) ||
+      is(event, 'raft.leaderLost') ||
+      (is(event, 'command.given') && !isPauseCommand(event)),
   );
   return [first === undefined ? exit : { ...withExactTime(exit, first.timeMs), wording: undefined }];
 }

@@ -1,6 +1,8 @@
 // Classifies components by their instance names, such as `apiserver-0`.
 
-import { hostNodeOf, parseInstanceName } from '@kubelab/topology';
+import { parseInstanceName } from '@kubelab/topology';
+
+export { machineNameOf } from '@kubelab/topology';
 
 /** Returns `default/web` for the subject `service/default/web`. */
 export const nameOf = (subject: string): string => subject.slice(subject.indexOf('/') + 1);
@@ -22,10 +24,3 @@ export const servesApi = (name: string): boolean =>
 
 export const carriesTraffic = (name: string): boolean =>
   isComponentKind(name, 'kubelet', 'kube-proxy', 'load-balancer');
-
-/** Returns the Docker Compose container, such as `machine-1`, whose network the component shares, if any. */
-export function machineNameOf(component: string): string | undefined {
-  const instance = parseInstanceName(component);
-  const machineNumber = instance && hostNodeOf(instance);
-  return machineNumber === undefined ? undefined : `machine-${machineNumber}`;
-}

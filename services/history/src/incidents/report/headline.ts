@@ -4,7 +4,7 @@ import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
 import { type Event, is, isAbout, roleOf } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
-import { componentKindOf, isComponentKind } from '../model/names.js';
+import { componentKindOf, isComponentKind, machineNameOf } from '../model/names.js';
 import { listText } from './phrases.js';
 import { eventText } from './steps.js';
 
@@ -119,11 +119,21 @@ function describeRoot(graph: IncidentGraph): Headline {
   const title = isAbout(root, 'machine')
     ? `${root.name} ${verb}, with ${root.name.replace('machine', 'node')} and its pods`
     : describeFailures(graph);
-  const isUnexplained =
-    is(root, 'component.silent', 'machine.silent') &&
-    graph.events('component.silent').every(({ untilMs }) => untilMs === undefined);
-  const caveat = isUnexplained ? ' (disconnected, paused or dead: the reason is unknown)' : '';
-  return { title, failure: `${describeSingleFailure(graph, verb) ?? title}${caveat}` };
+  return { title, failure: `${describeSingleFailure(graph, verb) ?? title}${unresponsiveReasonOf(graph)}` };
+}
+
+function unresponsiveReasonOf(graph: IncidentGraph): string {
+  const events = graph.events('component.silent');
+  if (!is(graph.root, 'component.silent', 'machine.silent')) return '';
+  const disconnected = events.flatMap(({ name, containerState }) =>
+    containerState === 'disconnected' ? (machineNameOf(name) ?? name) : [],
+  );
+  if (disconnected.length > 0)
+    return ` (${listText([...new Set(disconnected)])} kept running, disconnected from the network)`;
+  if (events.some(({ untilMs }) => untilMs !== undefined)) return '';
+  return events.every(({ containerState }) => containerState === 'running')
+    ? ' (paused or hung)'
+    : ' (disconnected, paused or dead: the reason is unknown)';
 }
 
 function verbOf(event: Event): string | undefined {

@@ -5,11 +5,13 @@ import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { is, roleOf } from '../model/events.js';
-import { intervalOf, type Span } from '../model/spans.js';
-import { conditionText, notesOf, remediesOf } from './advice.js';
+import { clipSpans, forever, intervalOf, type Span } from '../model/spans.js';
 import { notableServerStalls } from './api-line.js';
 import { headlineOf } from './headline.js';
 import { describeImpact } from './impact.js';
+import { notesOf } from './notes.js';
+import { openProblemsOf } from './open-problems.js';
+import { remediesOf } from './remedies.js';
 import { buildTimelineSteps } from './steps.js';
 
 /**
@@ -21,6 +23,7 @@ const intervalsMax = 50;
 const timelinesMax = 10;
 const timelineIntervalsMax = 20;
 const openConditionsMax = 20;
+const delaysMax = 5;
 const subjectsMax = 100;
 
 export type Report = Omit<Incident, 'id' | 'gaps'>;
@@ -42,15 +45,28 @@ export function buildReport(assessment: Assessment, model: ClusterModel): Report
     repairedMs: progress.open.length > 0 ? undefined : progress.repairedMs,
     effect: { failure, ...effectOf(assessment, model) },
     lastMs: graph.lastMs,
-    open: [...new Set(progress.open.map(conditionText))].slice(0, openConditionsMax),
+    open: openProblemsOf(assessment, model).slice(0, openConditionsMax),
     down: progress.open.filter(({ type }) => type === 'down').map(({ name }) => name),
     isStale: assessment.isStale || undefined,
     stepCount,
     steps,
     omitted: stepCount - steps.length,
     notes: notesOf(assessment, model, recoveredMs),
+    delays: delaysOf(assessment, recoveredMs),
     remedies: remediesOf(assessment, model),
   };
+}
+
+function delaysOf({ delays }: Assessment, recoveredMs = forever): Report['delays'] {
+  const reportedDelays = clipSpans(delays, { fromMs: 0, toMs: recoveredMs })
+    .slice(-delaysMax)
+    .map(({ missingKind, cause, ...span }) => {
+      const [be, have] = span.toMs === forever ? ['is', 'has'] : ['was', 'had'];
+      const reason =
+        missingKind === 'etcd-raft' ? `etcd ${have} no quorum` : `no ${missingKind} ${be} working`;
+      return { ...intervalOf(span), reason, incidentStartMs: cause.startMs, subject: cause.root.subject };
+    });
+  return reportedDelays.length === 0 ? undefined : reportedDelays;
 }
 
 function subjectsOf({ root, roots, links }: IncidentGraph): string[] {

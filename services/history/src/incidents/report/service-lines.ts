@@ -5,6 +5,7 @@ import { systemServices } from '@kubelab/telemetry/connections';
 import type { ReadyEndpointCounts } from '../availability/readiness.js';
 import { spansWithState, type TargetStates } from '../availability/states.js';
 import type { Assessment, ObservedService } from '../inference/assessment.js';
+import { threatensTraffic } from '../inference/progress.js';
 import type { ServiceImpact } from '../inference/service-impact.js';
 import { isAbout } from '../model/events.js';
 import { nameOf } from '../model/names.js';
@@ -33,19 +34,35 @@ export function serviceLines(assessment: Assessment, nowMs: number): ImpactLine[
     ...services.map(({ measured }) => `service/${measured.service}`),
     ...symptoms.map(({ onset }) => onset.subject),
   ]);
+  const otherServices = observed.services.filter(
+    ({ service }) => !describedSubjects.has(`service/${service}`) && !(service in builtInNames),
+  );
+  // Without a load balancer, one statement applies to all Services that have no problem of their own.
+  const groupedServices = otherServices.filter(
+    (service) =>
+      hasLostLoadBalancer(assessment) &&
+      service.outages.length === 0 &&
+      describeReadiness(service, assessment, nowMs).severity === 'unknown',
+  );
+  const subject = servicesText(groupedServices.map(({ service }) => service));
+  const text = `Inside the cluster, where clients need no load balancer, no failure of ${subject} was observed`;
   return [
     ...services.map(
       (impact) => describeClientFailure(impact, assessment, nowMs) ?? describeOutage(impact, nowMs),
     ),
-    ...observed.services
-      .filter(({ service }) => !describedSubjects.has(`service/${service}`) && !(service in builtInNames))
+    ...otherServices
+      .filter((service) => !groupedServices.includes(service))
       .flatMap((service) =>
         service.outages.length > 0
           ? describeUnattributed(service, assessment, nowMs)
           : describeReadiness(service, assessment, nowMs),
       ),
+    ...(groupedServices.length === 0 ? [] : [{ subject, severity: 'unknown', text } as const]),
   ];
 }
+
+const hasLostLoadBalancer = ({ totalFailures, overlapsClusterCrash }: Assessment): boolean =>
+  !overlapsClusterCrash && totalFailures.some(({ componentKind }) => componentKind === 'load-balancer');
 
 const readinessText = ({ initial, lowest }: ReadyEndpointCounts): string =>
   initial === 1 && lowest === 1
@@ -120,10 +137,15 @@ function describeOutage(impact: ServiceImpact, nowMs: number): ImpactLine {
 /** Describes a Service that was down during the incident for another reason. */
 function describeUnattributed(
   { service, ports, outages }: ObservedService,
-  { graph }: Assessment,
+  { graph, prolongedServices }: Assessment,
   nowMs: number,
 ): ImpactLine[] {
   const down = ports.flatMap((port) => spansWithState(port, 'down'));
+  if (prolongedServices.includes(service)) {
+    const subject = servicesText([service]);
+    const text = `${subject} failed for ${durationText(outages, nowMs)}: another incident caused that, and this one blocked the recovery`;
+    return [{ subject, severity: 'degraded', lengthMs: totalDurationMs(outages, nowMs), text }];
+  }
   const methods = new Set(down.flatMap(({ evidence }) => evidence));
   if (methods.size === 1 && methods.has('components')) return [];
   const hasNoEndpoints = methods.has('endpoints');
@@ -152,7 +174,16 @@ function describeReadiness(service: ObservedService, assessment: Assessment, now
   const subject = servicesText([service.service]);
   const isUp = isKnownUp(service, assessment, nowMs);
   const risk = riskText(service, assessment);
-  const facts = [readiness && readinessText(readiness), risk].filter(Boolean).join(', but ');
+  const { graph } = assessment;
+  const isLossUnrelated =
+    readiness?.lowest !== readiness?.initial &&
+    isAbout(graph.root, 'component') &&
+    !threatensTraffic(graph) &&
+    graph.eventsAbout(service.service).length === 0;
+  const endpoints = readiness && readinessText(readiness);
+  const facts = [endpoints && isLossUnrelated ? markUnattributed(endpoints) : endpoints, risk]
+    .filter(Boolean)
+    .join(', but ');
   const clientImpact = isUp ? 'connections succeeded' : 'the impact on clients is unknown';
   const text = `${subject}: ${[facts, clientImpact].filter(Boolean).join('; ')}`;
   if (risk !== undefined || readiness?.lowest !== readiness?.initial)

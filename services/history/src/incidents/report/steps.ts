@@ -18,7 +18,9 @@ const causeNames = ({ causes }: Event) => causes.map(({ subject }) => nameOf(sub
 
 /** Texts for events that the analysis inferred, and that therefore have no recorded text. */
 const derivedTexts: Readonly<Partial<Record<StepKind, (event: Event) => string>>> = {
-  'component.ended': () => 'goes down',
+  'component.ended': ({ earliestMs, latestMs }) =>
+    earliestMs < latestMs ? 'goes down at an uncertain time, which history-0 did not observe' : 'goes down',
+  'component.silent': () => 'stops responding',
   'component.answering': () => 'resumes',
   'machine.ended': () => 'goes down, with all its components and pods',
   'machine.silent': () => 'stops responding, with all its components',

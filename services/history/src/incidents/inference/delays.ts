@@ -1,0 +1,122 @@
+// Finds the periods in which one incident could not recover, because another had taken away what it needed.
+
+import type { ClusterModel } from '../model/cluster-model.js';
+import type { Condition } from '../model/conditions.js';
+import { is } from '../model/events.js';
+import { Multimap } from '../model/multimap.js';
+import { componentKindOf, isComponentKind } from '../model/names.js';
+import { clipSpans, covers, forever, intersectSpans, mergeSpans, type Span } from '../model/spans.js';
+import { lateReportMs, reactionMs } from '../model/tolerances.js';
+import type { IncidentGraph } from './graph.js';
+
+export interface Delay extends Span {
+  /** The kind of component that was unavailable. For `etcd-raft`, that is a quorum. */
+  readonly missingKind: string;
+  readonly delayed: IncidentGraph;
+  readonly cause: IncidentGraph;
+}
+
+const apiKinds = ['etcd-raft', 'apiserver'];
+
+const spanOf = ({ openedBy, closedBy }: Condition): Span => ({
+  fromMs: openedBy.timeMs,
+  toMs: closedBy?.timeMs ?? forever,
+});
+
+export function findDelays(graphs: readonly IncidentGraph[], model: ClusterModel): Delay[] {
+  const outages = graphs.flatMap((cause) => outagesOf(cause, model).map((outage) => ({ ...outage, cause })));
+  if (outages.length === 0) return [];
+  return graphs.flatMap((delayed) => {
+    const needs = delayed.conditions.flatMap((condition) => needsOf(condition, delayed, model));
+    return outages
+      .filter(({ cause }) => cause !== delayed)
+      .flatMap((outage) => {
+        const unmetNeeds = needs.filter(
+          (need) => need.kinds.includes(outage.missingKind) && hasWaitedFor(outage, need),
+        );
+        return intersectSpans([[outage], unmetNeeds])
+          .filter(({ fromMs, toMs }) => toMs - fromMs >= reactionMs)
+          .map((span) => ({ ...outage, ...span, delayed }));
+      });
+  });
+}
+
+/**
+ * A short outage may pass while the recovery waits for a timer. It counts if the next step follows at once.
+ */
+function hasWaitedFor(outage: Span, need: Span): boolean {
+  return (
+    outage.toMs - Math.max(outage.fromMs, need.fromMs) >= lateReportMs ||
+    need.toMs <= outage.toMs + reactionMs
+  );
+}
+
+/** Returns the periods in which an incident left no working instance of a kind, or no active instance. */
+function outagesOf(
+  graph: IncidentGraph,
+  { totalFailures }: ClusterModel,
+): (Span & Pick<Delay, 'missingKind'>)[] {
+  const outages = graph.conditions.flatMap((condition) => {
+    const { type, name } = condition;
+    if (type === 'noQuorum') return { ...spanOf(condition), missingKind: 'etcd-raft' };
+    if (type !== 'noInstance' || name === 'etcd-raft') return [];
+    const { fromMs, toMs } =
+      totalFailures.find(({ onset }) => onset === condition.openedBy) ?? spanOf(condition);
+    return { fromMs, toMs, missingKind: name };
+  });
+  const takeovers = graph.events('lease.holderLost').flatMap(({ instance, timeMs }) => {
+    const missingKind = componentKindOf(instance) ?? '';
+    const failure = graph
+      .events('component.ended', 'component.silent')
+      .findLast((event) => isComponentKind(event.name, missingKind) && event.timeMs < timeMs);
+    return failure === undefined ? [] : { fromMs: failure.timeMs, toMs: timeMs, missingKind };
+  });
+  return [...Multimap.of([...outages, ...takeovers], ({ missingKind }) => [missingKind])].flatMap(
+    ([missingKind, spans]) => mergeSpans(spans).map((span) => ({ ...span, missingKind })),
+  );
+}
+
+/** Returns the kinds of components that have to work for a condition to close, and when they are needed. */
+function needsOf(
+  condition: Condition,
+  graph: IncidentGraph,
+  { failures }: ClusterModel,
+): (Span & { kinds: readonly string[] })[] {
+  const { type, name, openedBy } = condition;
+  const span = spanOf(condition);
+  const needs = (...kinds: readonly string[]) => [{ ...span, kinds: [...apiKinds, ...kinds] }];
+  switch (type) {
+    case 'nodeUndetected':
+    case 'nodeCutOff':
+      return needs('controller-manager');
+    case 'evictionPending':
+      return needs('controller-manager', 'kubelet');
+    case 'podUnavailable':
+      if (is(openedBy, 'container.crashed')) return [];
+      if (is(openedBy, 'pod.bound')) return needs('kubelet');
+      if (!is(openedBy, 'pod.created', 'pod.unschedulable')) return needs('controller-manager');
+      return clipSpans(needs('scheduler', 'kubelet'), {
+        fromMs: span.fromMs,
+        toMs:
+          graph.events('pod.bound').find((event) => event.name === name && covers(span, event.timeMs))
+            ?.timeMs ?? forever,
+      });
+    case 'leaseVacant':
+      return needs();
+    case 'noLeader':
+    case 'leaderUnknown':
+      return [{ ...span, kinds: ['etcd-raft'] }];
+    case 'noInstance': {
+      // A new process becomes ready only when it has read its objects.
+      const restart = failures.find(
+        ({ component, restart }) =>
+          isComponentKind(component, name) && restart && covers(span, restart.timeMs),
+      )?.restart;
+      return restart === undefined || name === 'etcd-raft'
+        ? []
+        : clipSpans(needs(), { fromMs: restart.timeMs, toMs: forever });
+    }
+    default:
+      return [];
+  }
+}

@@ -1,0 +1,111 @@
+import { ApiError, type Lease, leaseKind, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
+import type { Client } from '@kubelab/client';
+import { noBytes, WireError } from '@kubelab/wire';
+import type { Sources } from '../recorder.js';
+import type { Condition } from './model/conditions.js';
+import { is } from './model/events.js';
+import { isComponentKind } from './model/names.js';
+
+const callOptions = { deadlineMs: 2_000 };
+
+const hasReadyCondition = ({ status }: Pod | Node): boolean =>
+  status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') === true;
+
+/** Asks the running cluster about an incident's open conditions. An instance serves one round of checks. */
+export class LiveState {
+  readonly #sources: Sources;
+  readonly #client: Client;
+  readonly #readiness = new Map<string, Promise<boolean>>();
+
+  constructor(sources: Sources, client: Client) {
+    this.#sources = sources;
+    this.#client = client;
+  }
+
+  /** Whether the cluster shows that the problem is over. Without a response, the result is false. */
+  async refutes(condition: Condition): Promise<boolean> {
+    try {
+      return await this.#check(condition);
+    } catch (error) {
+      if (error instanceof ApiError || error instanceof WireError) return false;
+      throw error;
+    }
+  }
+
+  async #check({ type, name, openedBy }: Condition): Promise<boolean> {
+    switch (type) {
+      case 'down':
+      case 'unresponsive':
+      case 'paused':
+        return this.#isReady(name);
+      case 'deposed':
+      case 'leaderUnknown':
+        return (await this.#isReady(name)) && this.#hasRenewedLease(openedBy.timeMs);
+      case 'noLeader':
+        return this.#hasRenewedLease(openedBy.timeMs);
+      case 'leaseVacant':
+        return this.#hasRenewedLease(openedBy.timeMs, name);
+      case 'nodeUndetected':
+      case 'nodeNotReady':
+      case 'evictionPending':
+        return this.#isNodeReady(name);
+      case 'podUnavailable':
+        return this.#isPodSettled(name, is(openedBy, 'pod.evicted'));
+      // The others follow from the conditions above, or end with their process, or are watched continuously.
+      default:
+        return false;
+    }
+  }
+
+  #isReady(name: string): Promise<boolean> {
+    const ask = async () => {
+      const client = this.#sources.list().find((source) => source.name === name)?.client;
+      if (!client?.connected) return false;
+      // The supervisor has no debug service, and is ready as soon as it listens.
+      if (name === 'supervisor') return true;
+      return (await client.request('debug.ready', { head: {}, payload: noBytes }, callOptions)).head === true;
+    };
+    const result = this.#readiness.get(name) ?? ask();
+    this.#readiness.set(name, result);
+    return result;
+  }
+
+  /** A renewal shows that the Lease has a holder, and that etcd has had a leader. */
+  async #hasRenewedLease(sinceMs: number, name?: string): Promise<boolean> {
+    const { items } = await this.#client
+      .for<Lease>(leaseKind)
+      .list({ namespace: 'kube-system' }, callOptions);
+    return items.some(
+      ({ metadata, spec }) =>
+        metadata.name === (name ?? metadata.name) &&
+        spec?.holderIdentity &&
+        Date.parse(spec.renewTime ?? '') > sinceMs,
+    );
+  }
+
+  async #isNodeReady(name: string): Promise<boolean> {
+    return (
+      (await this.#isReady(name)) &&
+      hasReadyCondition(await this.#client.for<Node>(nodeKind).get(undefined, name, callOptions))
+    );
+  }
+
+  /** A pod that no longer exists needs nothing more, unless it is still waiting for a replacement. */
+  async #isPodSettled(key: string, needsReplacement: boolean): Promise<boolean> {
+    const [namespace = '', name] = key.split('/');
+    const pods = this.#client.for<Pod>(podKind);
+    const [pod] = (await pods.list({ namespace, fieldSelector: `metadata.name=${name}` }, callOptions)).items;
+    if (pod === undefined)
+      return (
+        !needsReplacement ||
+        this.#sources
+          .list()
+          .some(({ name, client }) => isComponentKind(name, 'controller-manager') && client.connected)
+      );
+    return (
+      pod.metadata.deletionTimestamp === undefined &&
+      hasReadyCondition(pod) &&
+      this.#isNodeReady(pod.spec?.nodeName ?? '')
+    );
+  }
+}

@@ -38,7 +38,8 @@ const repairHintTest = (command: string): ClusterTest => ({
     const findSuggestedCommand = async () => {
       const { stdout } = await cluster.runKubelabScript(['status']);
       const [suggestion, ...otherSuggestions] = stdout.match(/docker compose [^']+/g) ?? [];
-      if (suggestion === undefined || otherSuggestions.length > 0) throw new Error(stdout);
+      if (suggestion === undefined || otherSuggestions.length > 0 || stdout.includes(' restarting '))
+        throw new Error(stdout);
       return suggestion;
     };
     await runShell(

@@ -63,8 +63,7 @@ function recoveryTexts(incident: Incident): string[] {
   const timerTexts = timerWaitMs < 1 ? [] : [`Timers account for ${formatTimeSpan(timerWaitMs)}.`];
   const openProblems = open.filter((text) => text !== title);
   return [
-    [`${outcome}.`, ...timerTexts, ...notes].join(' '),
-    ...delays.map(delayText),
+    [`${outcome}.`, ...delays.map(delayText), ...timerTexts, ...notes].join(' '),
     ...(openProblems.length === 0
       ? []
       : [`${incident.isStale ? 'Last seen' : 'Still open'}: ${openProblems.join('; ')}.`]),

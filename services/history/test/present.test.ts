@@ -31,6 +31,18 @@ t.test('an exit that history-0 notices after its own pause is dated before the r
   });
 });
 
+t.test('a machine that goes down while history-0 is paused has one incident', async (t) => {
+  const incidents = incidentReports([
+    createStep(0, 'history-0', 'component.stalled', { untilMs: atSecond(30) }),
+    createStep(2, 'controller-manager-0', 'node.missed', {
+      subject: 'node/node-1',
+      causes: [failureCauseOf('node-1')],
+    }),
+    ...['node-1', 'kube-proxy-1'].map((name) => createStep(30, name, 'component.ended', { connectedAtMs })),
+  ]);
+  t.match(incidents, { length: 2, 1: { title: /^machine-1 went down/, startMs: atSecond(2) } });
+});
+
 t.test('a process that responds again has not exited', async (t) => {
   const records = [
     createStep(0, 'scheduler-0', 'component.ended', { connectedAtMs }),
@@ -67,7 +79,10 @@ t.test('two checks of the live cluster close the problems whose last steps were 
 });
 
 t.test("the next step follows the container's current state, and the cause does not", async (t) => {
-  const records = [createStep(0, 'scheduler-0', 'component.silent', { containerState: 'disconnected' })];
+  const records = [
+    createStep(0, 'scheduler-0', 'component.silent'),
+    createStep(0, 'scheduler-0', 'component.silent', { containerState: 'disconnected' }),
+  ];
   const cases: readonly (readonly [ContainerState, string, RegExp])[] = [
     [
       { state: 'disconnected', container: 'scheduler-0', command: 'connect' },

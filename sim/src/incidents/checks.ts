@@ -257,6 +257,8 @@ function* checkPresent({ faults, snapshot }: GroundTruth, incidents: readonly In
 /** Each reported exit must lie within a kill, and each killed component must have one. */
 function* checkExits({ faults }: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   const kills = faults.filter(({ action }) => action === 'kill');
+  // A simulated kill is a power cut, in which history-0 loses the records that would date the exits.
+  if (kills.some(({ role }) => role === 'history')) return;
   const exits = incidents.flatMap(({ steps }) => steps.filter(({ kind }) => kind === 'component.ended'));
   for (const { instance, timeMs } of exits)
     if (

@@ -1,7 +1,8 @@
 import type { StepRecord } from '@kubelab/telemetry';
 import type { LiveState } from './live-state.js';
 import type { Condition } from './model/conditions.js';
-import { lateReportMs, timingErrorMs } from './model/tolerances.js';
+import { type Event, is, isExit } from './model/events.js';
+import { lateReportMs, longestTimeoutMs, timingErrorMs } from './model/tolerances.js';
 import { conditionText } from './report/open-problems.js';
 
 /** Further conditions wait for a later round, so that a large outage does not flood the API with reads. */
@@ -13,6 +14,10 @@ interface Dependencies {
   readonly readLiveState: () => Pick<LiveState, 'refutes'>;
   readonly store: (record: StepRecord) => Promise<void>;
 }
+
+/** A component may stay ready while it shuts down. */
+const minimumAgeMs = (openedBy: Event) =>
+  is(openedBy, 'component.stopping') ? longestTimeoutMs : lateReportMs;
 
 const keyOf = ({ type, name, openedBy }: Condition) => `${type} ${name} ${openedBy.timeMs}`;
 
@@ -43,7 +48,8 @@ export class LiveCheck {
     const checkedAtMs = (condition: Condition) => this.#results.get(keyOf(condition))?.atMs ?? 0;
     const dueConditions = open
       .filter(
-        ({ type, openedBy }) => atMs - openedBy.timeMs > lateReportMs && (!isFaultActive || type === 'down'),
+        ({ openedBy }) =>
+          atMs - openedBy.timeMs > minimumAgeMs(openedBy) && (!isFaultActive || isExit(openedBy)),
       )
       .sort((a, b) => checkedAtMs(a) - checkedAtMs(b))
       .slice(0, checksPerRoundMax);

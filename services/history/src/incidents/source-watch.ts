@@ -147,6 +147,10 @@ export class SourceWatch {
       const container = await inspectContainer(probe, this.name);
       if (this.#inspectTimer !== timer) return;
       this.container = container;
+      // On a busy machine, the first result can come after the failure was recorded.
+      const lacksContainerState =
+        this.#state === 'silent' && this.#isUnresponsiveRecorded && !this.#hasOutlivedConnection;
+      if (lacksContainerState && this.#runningContainerState() !== undefined) this.#recordUnresponsive();
       if (container.state === 'stopped')
         this.#onRefused(container.containers.find((name) => name !== this.name));
       this.#scheduleInspection();
@@ -219,6 +223,10 @@ export class SourceWatch {
       if (isIsolated) this.#lostAtMs = telemetry.tracer.nowMs();
       return;
     }
+    this.#recordUnresponsive();
+  }
+
+  #recordUnresponsive(): void {
     const containerState = this.#runningContainerState();
     this.#hasOutlivedConnection = containerState !== undefined;
     this.#isUnresponsiveRecorded = true;
@@ -257,7 +265,7 @@ export class SourceWatch {
 
   #recordExit(text: string, timeMs: number | undefined): void {
     this.#isExitRecorded = true;
-    this.#hasLastKnownProcessExited = true;
+    this.#hasLastKnownProcessExited = this.#connectedAtMs !== undefined;
     // With `otherwise`, a cause counts only if none of the causes before it is found.
     const reportedCauses = (['component.failed', 'component.stopping'] as const).map(
       (kind): StepCause => ({ kind, subject: this.#subject, otherwise: true }),

@@ -56,8 +56,11 @@ export function addMachineFailures(events: readonly Event[], components: readonl
     if (machine === undefined || replacements.has(firstFailure)) continue;
     const machineComponents = allComponents.filter((name) => machineNameOf(name) === machine);
     const isSimultaneous = ({ timeMs }: Event) => Math.abs(timeMs - firstFailure.timeMs) < timingErrorMs;
+    // A failure that history-0 did not observe may have happened at any time in its range.
+    const mayCoincide = ({ earliestMs, timeMs }: Event) =>
+      covers({ fromMs: earliestMs, toMs: timeMs }, firstFailure.timeMs);
     const hitsMachine = (event: Event) =>
-      isSimultaneous(event) &&
+      (isSimultaneous(event) || mayCoincide(event)) &&
       [event.name, ...event.targets].some((name) => machineComponents.includes(name));
     const machineFailures = failures.filter((event) => hitsMachine(event) && !replacements.has(event));
     const isMachineKnownDown = machineFailures.some((failure) => failure.machine !== undefined);
@@ -66,7 +69,10 @@ export function addMachineFailures(events: readonly Event[], components: readonl
       machineComponents.every((name) => machineFailures.some((failure) => failure.name === name));
     const hasOtherCause =
       actions.some(hitsMachine) ||
-      failures.some((event) => isSimultaneous(event) && isComponentKind(event.name, 'history'));
+      failures.some(
+        (event) =>
+          isSimultaneous(event) && event.kind === firstFailure.kind && isComponentKind(event.name, 'history'),
+      );
     if (!isMachineKnownDown && (!haveAllFailed || hasOtherCause)) continue;
     const commonCause = createEvent({
       kind: machineFailures.some(isExit) ? 'machine.ended' : 'machine.silent',

@@ -57,6 +57,8 @@ function mergeComponentEvents(componentEvents: readonly Event[], witnesses: read
         lastAccepted !== undefined && (is(lastAccepted, 'component.silent') || isExit(lastAccepted));
       if (!isRepeat || event.untilMs !== undefined)
         acceptedEvents.push(refineUnresponsiveTime(event, witnesses));
+      else if (lastAccepted.kind === 'component.silent' && lastAccepted.containerState === undefined)
+        acceptedEvents.splice(-1, 1, { ...lastAccepted, containerState: event.containerState });
     } else if (lastAccepted !== undefined && revealsExit(lastAccepted, event, witnesses)) {
       acceptedEvents.splice(-1, 1, asExit(withExactTime(lastAccepted, lastAccepted.timeMs), event.machine));
       if (!isExit(event)) acceptedEvents.push(event);

@@ -132,7 +132,7 @@ function unresponsiveReasonOf(graph: IncidentGraph): string {
     return ` (${listText([...new Set(disconnected)])} kept running, disconnected from the network)`;
   if (events.some(({ untilMs }) => untilMs !== undefined)) return '';
   return events.every(({ containerState }) => containerState === 'running')
-    ? ' (paused or hung)'
+    ? ' (paused, hung or starved of CPU time)'
     : ' (disconnected, paused or dead: the reason is unknown)';
 }
 

@@ -56,9 +56,10 @@ export function notesOf(
     ...earlierFailureNotes(graph, model),
   );
   const period = { fromMs: startMs, toMs: recoveredAtMs ?? Math.min(lastMs, startMs + longestTimeoutMs) };
-  const isExplained = graph.has('machine.overloaded') || delays.length > 0;
-  if (!isExplained && model.cpuShortages.some((shortage) => overlap(shortage, period))) {
-    notes.push('The machine was short of CPU time, which slows every step.');
+  if (!graph.has('machine.overloaded') && model.cpuShortages.some((shortage) => overlap(shortage, period))) {
+    notes.push(
+      `The machine was ${delays.length > 0 ? 'also ' : ''}short of CPU time, which slows every step.`,
+    );
   }
   return notes.slice(0, sentencesMax);
 }

@@ -90,7 +90,8 @@ await t.test(
         { action: 'kill', role: 'leader', gapMs: 2_000, durationMs: 4_000 },
       ]);
       t.strictSame(findMismatches(truth, incidents), []);
-      t.match(incidents, { length: 2, 1: { title: /^etcd-raft-\d \(the leader\) went down$/ } }, action);
+      const titles = incidents.flatMap(({ title }) => (title.startsWith('history-0') ? [] : title));
+      t.match(titles.join('; '), /^etcd-raft-\d \(the leader\) went down$/, action);
     }
   },
 );

@@ -38,7 +38,8 @@ t.test('a machine that goes down while history-0 is paused has one incident', as
       subject: 'node/node-1',
       causes: [failureCauseOf('node-1')],
     }),
-    ...['node-1', 'kube-proxy-1'].map((name) => createStep(30, name, 'component.ended', { connectedAtMs })),
+    ...['node-1', 'kube-proxy-1'].map((name) => createStep(36, name, 'component.ended', { connectedAtMs })),
+    createStep(30, 'history-0', 'machine.overloaded', { untilMs: atSecond(35) }),
   ]);
   t.match(incidents, { length: 2, 1: { title: /^machine-1 went down/, startMs: atSecond(2) } });
 });

@@ -7,18 +7,31 @@ import { createEvent, type Event, is, isAbout, sortByTime } from './events.js';
 import { Multimap } from './multimap.js';
 import { isComponentKind } from './names.js';
 import { covers, forever, type Span, widenSpan } from './spans.js';
-import { detectionMs, lateReportMs, reactionMs, simultaneousMs, timingErrorMs } from './tolerances.js';
+import {
+  detectionMs,
+  expiryMs,
+  lateReportMs,
+  reactionMs,
+  simultaneousMs,
+  timingErrorMs,
+} from './tolerances.js';
 
 export function correctLateObservations(events: readonly Event[]): Event[] {
   const byComponent = Multimap.of(events, (event) => (isAbout(event, 'component') ? [event.name] : []));
   const absences = [...byComponent].flatMap(([name, list]) =>
     isComponentKind(name, 'history') ? absencesIn(list) : [],
   );
+  const shortages = events.filter(
+    (event) => is(event, 'machine.overloaded') && isComponentKind(event.name, 'history'),
+  );
+  // Short of CPU time, history-0 needs much longer to work through the backlog of its connections.
+  const catchUpMs = ({ toMs }: Span) =>
+    shortages.some(({ timeMs }) => Math.abs(timeMs - toMs) < detectionMs) ? expiryMs : timingErrorMs;
   const correct = (event: Event): Event[] => {
     const { connectedAtMs, name, timeMs } = event;
     if (connectedAtMs === undefined) return [event];
     const absence = absences.find(
-      (span) => connectedAtMs < span.toMs && covers(widenSpan(span, reactionMs, timingErrorMs), timeMs),
+      (span) => connectedAtMs < span.toMs && covers(widenSpan(span, reactionMs, catchUpMs(span)), timeMs),
     );
     const laterEvents = byComponent.list(name).filter((other) => other.timeMs > connectedAtMs);
     const observation = hasSurvived(event, laterEvents) ? asUnresponsive(event) : event;
@@ -72,7 +85,7 @@ function correctExit(exit: Event, laterEvents: readonly Event[], absence: Span |
   );
   const timeMs = Math.min(exit.timeMs, lastPossibleMs);
   if (absence === undefined && timeMs === exit.timeMs) return exit;
-  const earliestMs = Math.min(timeMs, Math.max(connectedAtMs, absence?.fromMs ?? timeMs - detectionMs));
+  const earliestMs = Math.min(timeMs, Math.max(connectedAtMs, absence?.fromMs ?? timeMs - expiryMs));
   const latestMs = lastPossibleMs === forever ? timeMs : lastPossibleMs;
   return { ...exit, earliestMs, timeMs, latestMs, inferred: true, wording: undefined };
 }

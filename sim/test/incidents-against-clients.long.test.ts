@@ -2,6 +2,7 @@ import type { Incident } from '@kubelab/history/incidents';
 import { timelineRows, totalTimerWaitMs } from '@kubelab/history/timeline';
 import t from 'tap';
 import { findMismatches } from '../src/incidents/checks.js';
+import { IncidentCluster } from '../src/incidents/incident-cluster.js';
 import { IncidentTrial } from '../src/incidents/trial.js';
 import type { HistoryBug } from '../src/planted/bugs.js';
 
@@ -95,3 +96,24 @@ await t.test(
     }
   },
 );
+
+await t.test('an incident closes even if its last step is lost with a controller-manager', async (t) => {
+  const cluster = await IncidentCluster.start(3);
+  cluster.crash('node-1', true);
+  await cluster.advanceSeconds(8);
+  cluster.isolate('history-0');
+  await cluster.advanceSeconds(7);
+  cluster.restart('node-1');
+  await cluster.advanceSeconds(7);
+  const manager = cluster.leaderOf('controller-manager');
+  cluster.crash(manager);
+  cluster.restart(manager);
+  cluster.rejoin('history-0');
+  await cluster.advanceSeconds(30);
+  const incidents = await cluster.fetchIncidents();
+  t.strictSame(
+    incidents.flatMap(({ open }) => open),
+    [],
+  );
+  t.match(incidents[0]?.steps.map(({ text }) => text).join(), 'no longer true: node-1 is NotReady');
+});

@@ -1,10 +1,11 @@
-import { ApiError, type Lease, leaseKind, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
+import { ApiError, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { noBytes, WireError } from '@kubelab/wire';
+import { propertiesOf } from '@kubelab/world/helpers';
 import type { Sources } from '../recorder.js';
 import type { Condition } from './model/conditions.js';
 import { is } from './model/events.js';
-import { isComponentKind } from './model/names.js';
+import { componentKindOf, isComponentKind } from './model/names.js';
 
 const callOptions = { deadlineMs: 2_000 };
 
@@ -35,16 +36,18 @@ export class LiveState {
   async #check({ type, name, openedBy }: Condition): Promise<boolean> {
     switch (type) {
       case 'down':
-      case 'unresponsive':
       case 'paused':
         return this.#isReady(name);
+      case 'unresponsive':
+        // A disconnected history-0 still reaches itself.
+        return !isComponentKind(name, 'history') && this.#isReady(name);
       case 'deposed':
       case 'leaderUnknown':
-        return (await this.#isReady(name)) && this.#hasRenewedLease(openedBy.timeMs);
+        return (await this.#isReady(name)) && this.#hasInstanceInRole('etcd-raft', 'leader');
       case 'noLeader':
-        return this.#hasRenewedLease(openedBy.timeMs);
+        return this.#hasInstanceInRole('etcd-raft', 'leader');
       case 'leaseVacant':
-        return this.#hasRenewedLease(openedBy.timeMs, name);
+        return this.#hasInstanceInRole(componentKindOf(openedBy.instance) ?? '', 'active');
       case 'nodeUndetected':
       case 'nodeNotReady':
       case 'evictionPending':
@@ -70,24 +73,22 @@ export class LiveState {
     return result;
   }
 
-  /** A renewal shows that the Lease has a holder, and that etcd has had a leader. */
-  async #hasRenewedLease(sinceMs: number, name?: string): Promise<boolean> {
-    const { items } = await this.#client
-      .for<Lease>(leaseKind)
-      .list({ namespace: 'kube-system' }, callOptions);
-    return items.some(
-      ({ metadata, spec }) =>
-        metadata.name === (name ?? metadata.name) &&
-        spec?.holderIdentity &&
-        Date.parse(spec.renewTime ?? '') > sinceMs,
-    );
+  async #hasInstanceInRole(kind: string, role: string): Promise<boolean> {
+    for (const { name, client } of this.#sources.list()) {
+      if (!isComponentKind(name, kind) || !client.connected) continue;
+      const { head } = await client.request('debug.status', { head: {}, payload: noBytes }, callOptions);
+      if (propertiesOf(head).role === role) return this.#isReady(name);
+    }
+    return false;
   }
 
+  /** history-0 has the permission to list objects, but not to get them. */
   async #isNodeReady(name: string): Promise<boolean> {
-    return (
-      (await this.#isReady(name)) &&
-      hasReadyCondition(await this.#client.for<Node>(nodeKind).get(undefined, name, callOptions))
-    );
+    if (!(await this.#isReady(name))) return false;
+    const { items } = await this.#client
+      .for<Node>(nodeKind)
+      .list({ fieldSelector: `metadata.name=${name}` }, callOptions);
+    return items.some(hasReadyCondition);
   }
 
   /** A pod that no longer exists needs nothing more, unless it is still waiting for a replacement. */
@@ -96,12 +97,7 @@ export class LiveState {
     const pods = this.#client.for<Pod>(podKind);
     const [pod] = (await pods.list({ namespace, fieldSelector: `metadata.name=${name}` }, callOptions)).items;
     if (pod === undefined)
-      return (
-        !needsReplacement ||
-        this.#sources
-          .list()
-          .some(({ name, client }) => isComponentKind(name, 'controller-manager') && client.connected)
-      );
+      return !needsReplacement || this.#hasInstanceInRole('controller-manager', 'active');
     return (
       pod.metadata.deletionTimestamp === undefined &&
       hasReadyCondition(pod) &&

@@ -191,11 +191,18 @@ export class SourceWatch {
     this.#isExitRecorded = false;
     this.#deadMachine = undefined;
     if (reason === 'silent') this.#confirmLater(() => this.#onUnresponsive());
+    // A component closes its connection to a paused history-0, and may become unreachable afterwards.
+    if (reason === 'cut') this.#confirmLater(() => this.#suspectUnresponsive(), limits.silenceMaxMs);
   }
 
-  #confirmLater(confirm: () => void): void {
+  #suspectUnresponsive(): void {
+    this.#state = 'silent';
+    this.#confirmLater(() => this.#onUnresponsive());
+  }
+
+  #confirmLater(confirm: () => void, delayMs = confirmDelayMs): void {
     this.#confirmTimer?.cancel();
-    this.#confirmTimer = this.#context.world.timers.setTimeout(confirm, confirmDelayMs);
+    this.#confirmTimer = this.#context.world.timers.setTimeout(confirm, delayMs);
   }
 
   /** Only a refusal proves that the process of a running container has exited. */
@@ -204,8 +211,7 @@ export class SourceWatch {
     if (isRefused || !this.#probe?.isRunning(this.name)) {
       this.#onRefused(machine);
     } else if (this.#state === 'cut') {
-      this.#state = 'silent';
-      this.#confirmLater(() => this.#onUnresponsive());
+      this.#suspectUnresponsive();
     }
   }
 

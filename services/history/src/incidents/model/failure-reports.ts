@@ -35,6 +35,7 @@ function witnessedComponents(event: Event): readonly string[] {
   if (provesReachable(event)) return [event.instance];
   if (is(event, 'component.exited')) return [event.name];
   const [cause] = event.causes;
+  if (is(event, 'lease.holderLost') && cause !== undefined) return [nameOf(cause.subject)];
   const reportsPeerFailure = cause?.kind === 'failure' && event.causes.length === 1;
   return reportsPeerFailure && !isAbout(event, 'component', 'command') ? [nameOf(cause.subject)] : [];
 }

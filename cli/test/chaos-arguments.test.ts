@@ -5,6 +5,7 @@ import { findIgnoredFlags, parseFaultArguments } from '../src/features/faults/ch
 /** Each case has the arguments of `kubelab chaos inject`, its flags, and the expected fault. */
 const validCases: readonly (readonly [string, FaultOptions, Fault])[] = [
   ['kill leader', {}, { kind: 'kill', target: 'leader' }],
+  ['power-off node-1', { dropUnsynced: true }, { kind: 'powerOff', target: 'node-1', dropUnsynced: true }],
   ['power-off node-of/shop/role=primary', {}, { kind: 'powerOff', target: 'node-of/shop/role=primary' }],
   ['kill zone=a', {}, { kind: 'kill', target: 'zone=a', wholeNode: true }],
   ['isolate pod/db-0', { from: 'api' }, { kind: 'isolate', target: 'pod/db-0', from: 'api' }],

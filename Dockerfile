@@ -10,11 +10,14 @@ COPY . .
 RUN mkdir /packages \
   && cp --parents package-lock.json .npmrc scripts/install.mjs scripts/prepare.mjs $(find . -name package.json) /packages
 
-# Compiles the sources. Only /out is copied into the final image.
-FROM ${BASE_IMAGE} AS build
+# The `reload` service runs this stage, to rebuild single components (docs/tasks/changing-components.md).
+FROM ${BASE_IMAGE} AS dependencies
 WORKDIR /kubelab
 COPY --from=packages /packages ./
 RUN node scripts/install.mjs
+
+# Compiles the sources. Only /out is copied into the final image.
+FROM dependencies AS build
 COPY . .
 RUN node scripts/build/image.mjs /out
 

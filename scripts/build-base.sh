@@ -33,7 +33,8 @@ mkdir -p kubelab
 # Tests, checks and browsers stay out: a third of all packages by number, two thirds by size.
 # A part of kubelab that needs another version of a package than the rest has it in a node_modules of its own.
 (cd "$root" && find . -name node_modules -prune) >"$work/packages"
-excluded='.kubelab-built .kubelab-compiled .cache @typescript @biomejs @rumdl @kubernetes @tapjs @oxc-parser @oxc-resolver knip playwright-core tshy'
+excluded='.kubelab-built .kubelab-compiled .cache @typescript/native-preview* @biomejs @rumdl @kubernetes @tapjs @oxc-parser @oxc-resolver knip playwright-core tshy'
+set -f
 # shellcheck disable=SC2086,SC2046
 tar -C "$root" -cf "$work/packages.tar" $(printf -- '--exclude=node_modules/%s ' $excluded) --files-from="$work/packages"
 tar -C kubelab -xf "$work/packages.tar"

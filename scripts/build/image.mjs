@@ -5,6 +5,8 @@ import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, statSync, wri
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { root } from '../prepare.mjs';
+import { componentKinds } from './bundles.mjs';
+import { recordImage } from './reload/builds.mjs';
 import { importSource } from './sources.mjs';
 
 const [outputFolder] = process.argv.slice(2);
@@ -31,7 +33,6 @@ const nativePackage = 'lmdb';
 const buildOnlyPattern = /\/lmdb\/(dependencies|src)$|\.map$|\.d\.c?ts$|\/node_modules\/\.bin$|\.musl\.node$/;
 
 await import('./cluster.mjs');
-const { componentKinds } = await importSource('packages/topology/src/index.ts');
 const cachedPrograms = [...componentKinds, 'kubelab'];
 // Importing a build script runs it. tab.mjs bundles the cluster that runs in a browser.
 await Promise.all([import('./tab.mjs'), ...cachedPrograms.map(writeCodeCache)]);
@@ -44,6 +45,7 @@ for (const path of findPackageFolders(nativePackage))
   });
 const { containerStart } = await importSource('cli/src/features/compose/start-script.ts');
 writeFileSync(join(outputFolder, 'start'), containerStart(), { mode: 0o755 });
+recordImage(join(outputFolder, 'builds'), [...matchFiles(files), ...extraFiles]);
 
 /**
  * Runs a program once to create its V8 code cache. Otherwise each new container would compile its whole

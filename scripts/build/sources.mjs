@@ -23,7 +23,7 @@ export const manifests = Object.values(readJson('package-lock.json').packages)
   .map(({ resolved }) => `${resolved}/package.json`);
 
 /** Source files by import specifier, such as `@kubelab/wire/grpc`. */
-const exportedSources = new Map(
+export const exportedSources = new Map(
   manifests.flatMap((manifest) => {
     const { name, exports = {} } = readJson(manifest);
     return Object.entries(exports).map(([subpath, target]) => [

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 const distUrl = new URL(import.meta.url.replace(/\/dist\/.*/, '/dist/'));
 const root = fileURLToPath(new URL('..', distUrl));
 /**
- * The line tables that programs.mjs wrote, by bundle file. Each bundled line has two numbers: the index of
+ * The line tables that bundles.mjs wrote, by bundle file. Each bundled line has two numbers: the index of
  * its source file, and its source line.
  */
 const lineTables = new Map();

@@ -17,7 +17,8 @@ const stepEntries = {
   compare: /^compare\/src\/main\.ts$/,
   namespaces: /^\.ci\/test-namespaces$|\/runtime-suite\/namespace|^e2e\/test\/images\.test\.ts$/,
   systems: /^e2e\/systems\//,
-  containers: /^(e2e\/containers\/|Dockerfile$|\.dockerignore$|docker-compose|kubelab$)/,
+  containers:
+    /^(e2e\/containers\/|scripts\/build\/reload\/|Dockerfile$|\.dockerignore$|docker-compose|kubelab$)/,
   swarm: /^(e2e\/swarm\/|Dockerfile$)/,
 };
 

@@ -39,7 +39,7 @@ t.test(
     );
     for (const [service, { command = [], volumes = [] }] of Object.entries(services)) {
       if (service === 'set-up' || service === 'supervisor') continue;
-      const identity = ['kubelab', 'cli'].includes(service) ? 'admin' : service;
+      const identity = ['kubelab', 'cli', 'reload'].includes(service) ? 'admin' : service;
       const keyMounts = volumes.filter((volume) => volume.startsWith('pki'));
       if (!identities.has(identity)) t.strictSame(keyMounts, [], service);
       else t.match(keyMounts, [new RegExp(`^pki-${identity}:/(state/)?pki:ro$`)], service);

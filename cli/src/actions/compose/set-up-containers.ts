@@ -25,6 +25,7 @@ import {
 import { descriptions, nameOf } from '@kubelab/topology';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { pendingWorkPath } from '../../features/compose/pending-docker-work.js';
+import { prepareReloadFolder } from '../../features/compose/reload-folder.adapter.js';
 import { writeRuntimeFile } from '../../features/compose/runtime-file.js';
 import { type ContainerOptions, lacksHistory, writeHostFiles } from '../../features/compose/set-up-files.js';
 import { requireUsableAuditVariable, requireUsableVariables } from '../../features/settings/tuning.js';
@@ -95,6 +96,7 @@ export async function setUpContainers(
   await writeRuntimeFile(host, runtime, options);
   if (options.nodesFolder !== undefined)
     createLivenessPipes(`${options.nodesFolder}/alive`, ['supervisor', ...possibleInstanceNames()]);
+  if (options.nodesFolder !== undefined) prepareReloadFolder(`${options.nodesFolder}/reload`);
   // `identities` is a directory that gets one folder with a certificate and key for each component.
   if (options.identities !== undefined) {
     const { identities } = options;

@@ -37,7 +37,7 @@ const userFileCapabilities = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER'];
 
 /**
  * Returns the docker-compose.yml services that run the kubelab CLI instead of a cluster component: set-up,
- * supervisor, kubelab and cli.
+ * supervisor, kubelab, cli and reload.
  */
 export function buildToolServices(fileTopology: FileTopology): ComposeService[] {
   const topology = topologyOfFile(fileTopology);
@@ -46,6 +46,7 @@ export function buildToolServices(fileTopology: FileTopology): ComposeService[] 
     buildSetUpService(topology, topologyEnv),
     buildSupervisorService(topology, topologyEnv),
     ...buildCliServices(topologyEnv),
+    buildReloadService(topologyEnv),
   ];
 }
 
@@ -139,6 +140,34 @@ function buildSupervisorService(topology: Topology, topologyEnv: EnvVariables): 
       networks: ['cluster'],
       ports: [`127.0.0.1:${portExpression(port)}:${port}`],
       depends_on: { 'set-up': '*completed' },
+    },
+  };
+}
+
+function buildReloadService(topologyEnv: EnvVariables): ComposeService {
+  return {
+    name: 'reload',
+    comment: [
+      '`docker compose run --rm reload` rebuilds and restarts the components whose sources you have changed.',
+    ],
+    fields: {
+      '<<': '*confined',
+      build: { '<<': '*build', target: 'dependencies' },
+      profiles: ['tools'],
+      init: true,
+      cap_add: userFileCapabilities,
+      security_opt: hostMountSecurityOptions,
+      // Concurrent runs take turns.
+      entrypoint: ['flock', '/cache', 'node', `${mountPoint}/scripts/build/reload/main.mjs`],
+      environment: { KUBELAB_COMMAND: './kubelab', ...topologyEnv },
+      volumes: [
+        'state:/state:ro',
+        'pki-admin:/state/pki:ro',
+        nodesVolume,
+        'reload:/cache',
+        `.:${mountPoint}`,
+      ],
+      networks: ['cluster'],
     },
   };
 }

@@ -1,12 +1,13 @@
 import { allocatorOverrides, allocatorSettings, memoryFlags } from '@kubelab/supervisor/processes';
 import { componentKinds, descriptionOf } from '@kubelab/topology';
+import { nodesFolder } from './compose-nodes.js';
 
 /**
  * Returns the entry point of the containers' image, a shell script: `start dist/NAME.mjs FLAG...` runs the
  * program with the memory settings that `kubelab up` gives it. Variables that the container sets itself take
- * precedence.
+ * precedence. If the `reload` service has left a newer build in `reloadFolder`, that build runs.
  */
-export function containerStart(): string {
+export function containerStart(reloadFolder: string = `${nodesFolder}/reload`): string {
   const caseBranches = componentKinds.flatMap((kind) => {
     const flags = memoryFlags(kind);
     const commands = exportCommands(allocatorOverrides(kind));
@@ -22,9 +23,18 @@ export function containerStart(): string {
   // Each export sets its variable only if it is still unset, so the per-component values must precede these
   // general defaults.
   const defaultExports = exportCommands(allocatorSettings);
-  return ['#!/bin/sh', 'case $1 in', ...caseBranches, 'esac', ...defaultExports, 'exec node "$@"', ''].join(
-    '\n',
-  );
+  return [
+    '#!/bin/sh',
+    `program=\${1%.mjs}`,
+    `archive="${reloadFolder}/\${program#dist/}.tar"`,
+    'if [ -f "$archive" ]; then tar --extract --recursive-unlink --no-same-owner --file "$archive" || exit; fi',
+    'case $1 in',
+    ...caseBranches,
+    'esac',
+    ...defaultExports,
+    'exec node "$@"',
+    '',
+  ].join('\n');
 }
 
 function exportCommands(defaults: Readonly<Record<string, string>>): string[] {

@@ -2,10 +2,11 @@
 // variables that it receives.
 
 import { execFileSync } from 'node:child_process';
-import { chmodSync, writeFileSync } from 'node:fs';
+import { chmodSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { allocatorSettings, memoryFlags } from '@kubelab/supervisor/processes';
 import t from 'tap';
+import { prepareReloadFolder } from '../src/features/compose/reload-folder.adapter.js';
 import { containerStart } from '../src/features/compose/start-script.js';
 
 const folder = t.testdir();
@@ -54,4 +55,22 @@ t.test('the settings of a kind replace the general ones', async (t) => {
 
 t.test('environment variables of the container have precedence', async (t) => {
   t.ok(runStartScript(['dist/apiserver.mjs'], { MALLOC_ARENA_MAX: '4' }).includes('MALLOC_ARENA_MAX=4'));
+});
+
+t.test('a reloaded build replaces the one of the image, until there is a new image', async (t) => {
+  const cli = { kubelab: {}, 'kubelab.mjs': '', 'load-program.cjs': '' };
+  const parent = t.testdir({
+    image: { 'package.json': '', builds: { id: 'first', records: {} }, dist: { ...cli, dns: { old: '' } } },
+    dist: { dns: { new: '' } },
+  });
+  const [imageRoot, reloadFolder] = [join(parent, 'image'), join(parent, 'reload')];
+  prepareReloadFolder(reloadFolder, { imageRoot });
+  execFileSync('tar', ['-cf', 'reload/dns.tar', 'dist/dns'], { cwd: parent });
+  prepareReloadFolder(reloadFolder, { imageRoot });
+  const env = { PATH: `${folder}:/usr/bin:/bin` };
+  execFileSync('sh', ['-c', containerStart(reloadFolder), 'start', 'dist/dns.mjs'], { cwd: imageRoot, env });
+  t.strictSame(readdirSync(join(imageRoot, 'dist/dns')), ['new']);
+  writeFileSync(join(imageRoot, 'builds/id'), 'second');
+  prepareReloadFolder(reloadFolder, { imageRoot });
+  t.notOk(readdirSync(reloadFolder).includes('dns.tar'));
 });

@@ -34,6 +34,7 @@ import { nodeTests } from './nodes.js';
 import { blockUpstreamDns, takeTourWithDashboard } from './offline-tour.js';
 import { reconfigureTests, replaceMemberTest } from './reconfigure.js';
 import { untilEchoPodsReady } from './recovery-checks.js';
+import { reloadTests } from './reload.js';
 import { restartTests } from './restarts.js';
 import { serviceTests } from './services.js';
 import { createWindowsCheckout } from './windows-checkout.js';
@@ -188,6 +189,7 @@ runTests([
   ...nodeTests,
   ...faultContractTests,
   ...courseTests,
+  ...reloadTests,
 ]);
 
 t.test('the tour in docs/start/tour.md works from the tools container', async (t) => {

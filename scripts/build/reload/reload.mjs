@@ -1,6 +1,6 @@
 // Rebuilds the changed components, hands them to their containers, and restarts them (../README.md).
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chownSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { chownSync, existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { root } from '../../prepare.mjs';
@@ -21,7 +21,12 @@ export async function reload({ checkout, reloadFolder, cacheFolder }) {
     console.error(
       "warning: changes outside the components, such as in the CLI, need 'docker compose up --build'",
     );
+  const unprovenPath = join(reloadFolder, 'unproven');
   await restartOutdated({
+    unproven: {
+      read: () => (existsSync(unprovenPath) ? readFileSync(unprovenPath, 'utf8') : ''),
+      write: (name) => writeFileSync(unprovenPath, name),
+    },
     builtAtMs: (kind) => statSync(archiveOf(kind), { throwIfNoEntry: false })?.mtimeMs,
     listComponents: () => JSON.parse(runCli(reloadFolder, ['status', '-o', 'json'])).components,
     restart: (name) => runCli(reloadFolder, ['restart', name]),
@@ -43,7 +48,9 @@ async function compile(kinds, cacheFolder) {
   }
 }
 
-/** Without this, `up --build` after an undone edit would find its image up to date, and keep the edit running. */
+/**
+ * Without this, `up --build` after an undone edit would find its image up to date, and keep the edit running.
+ */
 function invalidateImage(checkout) {
   const path = join(checkout, '.reloaded');
   writeFileSync(path, `${new Date().toISOString()}\n`);

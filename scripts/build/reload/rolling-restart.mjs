@@ -1,31 +1,39 @@
 const pollMs = 400;
-const readyTimeoutMs = 60_000;
-const crashesMax = 2;
+const slowAfterMs = 8_000;
+/** Docker waits up to a minute before it restarts a container that keeps crashing. */
+const readyTimeoutMs = 75_000;
 
 /**
  * Restarts the instances whose process is older than their build, one at a time. Throws if an instance that
  * was ready does not become ready again, so that the other instances keep running. Stopped and paused
  * instances are left alone. `cluster.builtAtMs(kind)` is undefined if the kind runs the image's build.
+ * `cluster.unproven` stores the name of the instance that is awaited, so that the next run begins with it.
  */
 export async function restartOutdated(cluster) {
   const isCurrent = ({ kind, startTime }) => Date.parse(startTime) >= cluster.builtAtMs(kind);
-  const outdated = cluster
+  const unprovenName = cluster.unproven.read();
+  const isUnproven = ({ name }) => name === unprovenName;
+  const instances = cluster
     .listComponents()
-    .filter(
-      (instance) =>
-        cluster.builtAtMs(instance.kind) !== undefined && !instance.program && !isCurrent(instance),
-    )
-    .sort((a, b) => restartOrder(a) - restartOrder(b));
-  if (outdated.length === 0) cluster.print('All components are up to date.');
-  for (const instance of outdated) {
-    if (instance.startTime === undefined) {
-      cluster.print(`${instance.name} is ${instance.state}; it runs the new code after its next start.`);
+    .filter(({ kind, program }) => cluster.builtAtMs(kind) !== undefined && program === undefined)
+    .filter((instance) => isUnproven(instance) || !isCurrent(instance))
+    .sort((a, b) => isUnproven(b) - isUnproven(a) || restartOrder(a) - restartOrder(b));
+  if (instances.length === 0) cluster.print('All components are up to date.');
+  for (const instance of instances) {
+    const { name, state, ready, startTime } = instance;
+    if (isUnproven(instance)) {
+      cluster.print(`Waiting for ${name} ...`);
+    } else if (startTime === undefined) {
+      cluster.print(`${name} is ${state}; it runs the new code after its next start.`);
       continue;
     }
-    cluster.restart(instance.name);
     // An instance that was not ready may depend on another one, as etcd members do.
-    await waitFor(cluster, instance, (status) => isCurrent(status) && (status.ready || !instance.ready));
-    cluster.print(`${instance.name} runs the new code.`);
+    const mustBeReady = ready || isUnproven(instance);
+    if (mustBeReady) cluster.unproven.write(name);
+    if (startTime !== undefined && !isCurrent(instance)) cluster.restart(name);
+    await waitFor(cluster, name, (status) => isCurrent(status) && (status.ready || !mustBeReady));
+    cluster.unproven.write('');
+    cluster.print(`${name} runs the new code.`);
   }
 }
 
@@ -35,16 +43,20 @@ function restartOrder({ ready, role }) {
   return role === 'leader' || role === 'active' ? 2 : 1;
 }
 
-async function waitFor(cluster, { name, restarts }, isDone) {
-  const deadlineMs = cluster.nowMs() + readyTimeoutMs;
-  while (cluster.nowMs() < deadlineMs) {
-    await cluster.sleep(pollMs);
-    const status = cluster.listComponents().find((instance) => instance.name === name);
-    if (status === undefined || status.restarts > restarts + crashesMax) break;
-    if (isDone(status)) return;
+async function waitFor(cluster, name, isDone) {
+  const startedAtMs = cluster.nowMs();
+  let isSlow = false;
+  while (cluster.nowMs() - startedAtMs < readyTimeoutMs) {
+    await cluster.sleep(isSlow ? 5 * pollMs : pollMs);
+    if (cluster.listComponents().some((status) => status.name === name && isDone(status))) return;
+    if (isSlow || cluster.nowMs() - startedAtMs < slowAfterMs) continue;
+    isSlow = true;
+    cluster.print(
+      `${name} is not ready yet; 'docker compose logs ${name}' shows its errors. Ctrl+C stops waiting.`,
+    );
   }
   throw new Error(
-    `${name} does not become ready with the new code, so no further component was restarted.\n` +
-      `'docker compose logs ${name}' shows why. Fix or undo your change, and reload again.`,
+    `${name} does not become ready, so no further instance was restarted. Fix or undo your change, and reload.\n` +
+      "To start all instances with this code anyway, run 'docker compose restart'.",
   );
 }

@@ -13,8 +13,8 @@ const copiedPaths = [
 ];
 
 /**
- * Gives the `reload` service the image's CLI and build records (scripts/build/README.md). If the image is new,
- * discards the reloaded components. Does nothing outside an image.
+ * Gives the `reload` service the image's CLI and build records (scripts/build/README.md). If the image is
+ * new, discards the reloaded components. Does nothing outside an image.
  */
 export function prepareReloadFolder(folder: string, { imageRoot = '/kubelab' } = {}): void {
   const readId = (parent: string) =>

@@ -8,6 +8,8 @@ import { benchApi } from './api/main.js';
 import { benchCluster } from './cluster.js';
 import { benchContainers } from './containers/main.js';
 import { benchObservers } from './containers/observers.js';
+import { benchReload } from './containers/reload.js';
+import { benchDashboard } from './dashboard.js';
 import { benchEnvtest } from './envtest.js';
 import { benchFairness } from './fairness/main.js';
 import { benchHistory } from './history/main.js';
@@ -59,6 +61,8 @@ Usage: npm run bench -- BENCHMARK [flags]
               one of --megabytes N (default 220)
   containers  docker compose: image size, build, start, idle CPU time (Linux, a Docker engine)
   observers   docker compose: trace, status, why, incidents and logs, healthy and after each fault (--only FAULT)
+  reload      docker compose: a one-line edit with the reload service and with up --build
+  dashboard   time until Topology shows pods, and the CPU usage that it adds, visible and hidden (Linux, Chromium)
   load        false alarms on a busy machine: lost nodes, evictions, failed requests
   proxy       kube-proxy compared with HAProxy: connections, requests, throughput (needs nginx, haproxy, wrk); as root
               also the mode nftables
@@ -75,7 +79,7 @@ Usage: npm run bench -- BENCHMARK [flags]
   --kube-apiserver FILE   api: measure Kubernetes' own apiserver, with the installed etcd;
                    kubernetes: take it, and the programs beside it, instead of conda-forge's
   --assets DIR     envtest: also measure the real etcd and kube-apiserver of this folder
-  --directory DIR  containers, observers: measure another checkout; images: compare with that built checkout
+  --directory DIR  containers, observers: measure another checkout; images, dashboard: compare with that built checkout
   --build-base     --against: build each side's base image instead of pulling one (root)
   --heap-snapshots DIR   memory --only steady: write heap snapshots in the middle and at the end, and print what grew
   --chart FILE     draw store's table as SVG
@@ -182,6 +186,10 @@ else if (!values.help && benchmark === 'api') {
   await benchImages({ root, directory, rounds, only, archive, megabytes: Number(values.megabytes), json });
 } else if (!values.help && benchmark === 'containers') {
   await benchContainers({ root, directory: values.directory, json });
+} else if (!values.help && benchmark === 'reload') {
+  benchReload({ root, rounds, json });
+} else if (!values.help && benchmark === 'dashboard') {
+  await benchDashboard({ root, directory: values.directory, rounds, json });
 } else if (!values.help && benchmark === 'observers') {
   await benchObservers({ root, directory: values.directory, rounds, only: values.only, json });
 } else if (!values.help && benchmark === 'scheduler') {

@@ -108,10 +108,10 @@ function findVisibleTextNodes() {
 
 /** Returns the font size on the screen, which is smaller in a scaled diagram. */
 function fontPixels(element) {
-  // `.plane-layer` is the element that carries a diagram's zoom transform.
+  // `.plane-layer` is the element that carries a diagram's zoom or transform.
   const layer = element.closest('.plane-layer');
   const scale = layer === null ? 1 : new DOMMatrix(getComputedStyle(layer).transform).a;
-  return scale * Number.parseFloat(getComputedStyle(element).fontSize);
+  return scale * (element.currentCSSZoom ?? 1) * Number.parseFloat(getComputedStyle(element).fontSize);
 }
 
 function findOverlaps(lines) {

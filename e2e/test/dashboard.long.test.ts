@@ -182,16 +182,13 @@ t.test('the topology shows components, traffic, and the messages of a link', asy
   await page.getByLabel('Filter messages by kind or key').fill('no such kind');
   await page.waitForSelector('text=No message matches.');
   await page.getByLabel('Close the details').click();
-  const countFrames = () =>
-    page
-      .locator('canvas')
-      .evaluate((canvas) => Number('framesDrawn' in canvas ? canvas.framesDrawn : undefined));
-  const framesBefore = await countFrames();
+  await page.emulateMedia({ reducedMotion: 'no-preference' });
+  const readDotStyle = () => page.locator('.message-dots > *').first().getAttribute('style');
+  const styleBefore = await readDotStyle();
   await t.resolves(
-    until('a new frame is drawn', async () => (await countFrames()) > framesBefore, {
-      timeoutMs: waitTimeoutMs,
-    }),
+    until('a dot moves', async () => (await readDotStyle()) !== styleBefore, { timeoutMs: waitTimeoutMs }),
   );
+  await page.emulateMedia({ reducedMotion: 'reduce' });
 });
 
 t.test('a component is killed in the dashboard, which shows its recovery', async (t) => {

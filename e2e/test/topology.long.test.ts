@@ -43,10 +43,10 @@ t.test('the topology and the navigation fit on a projector and on a phone, with 
     await until(
       'the diagram fits its frame',
       async () => {
-        const [frame, canvas] = await Promise.all(
-          ['.plane', 'canvas'].map((part) => page.locator(part).boundingBox()),
+        const [frame, wires] = await Promise.all(
+          ['.plane', '.wires'].map((part) => page.locator(part).boundingBox()),
         );
-        return Math.abs((frame?.width ?? 0) - (canvas?.width ?? Number.NaN)) < 4;
+        return Math.abs((frame?.width ?? 0) - (wires?.width ?? Number.NaN)) < 4;
       },
       { timeoutMs: waitTimeoutMs },
     );

@@ -107,10 +107,13 @@ await page.routeWebSocket('**/dashboard/live', (socket) => {
 await page.reload();
 await page.locator('[data-component=etcd-raft-0]').waitFor();
 await page.waitForTimeout(4_000);
+const frameCounter = await page.locator('.message-dots').evaluateHandle((layer) => {
+  const counter = { frames: 0 };
+  new MutationObserver(() => (counter.frames += 1)).observe(layer, { attributes: true, subtree: true });
+  return counter;
+});
 const takeSample = async () => {
-  const framesDrawn = await page
-    .locator('canvas')
-    .evaluate((canvas) => Number(Reflect.get(canvas, 'framesDrawn')));
+  const framesDrawn = await frameCounter.evaluate(({ frames }) => frames);
   const { metrics } = await devtools.send('Performance.getMetrics');
   const busySeconds = metrics.find(({ name }) => name === 'TaskDuration')?.value ?? 0;
   return { drawn: framesDrawn, busyMs: busySeconds * 1_000, atMs: performance.now() };

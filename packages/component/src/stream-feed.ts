@@ -17,6 +17,11 @@ export interface Feed<T> {
   readonly serialize: (record: T) => Readonly<Record<string, unknown>> | undefined;
   /** Called whenever all pending records have been sent. */
   readonly onDrained?: () => void;
+  /**
+   * Sends batches only at multiples of this time, and runs no timer while there are no records. A reader of
+   * many feeds then wakes up once for all of them.
+   */
+  readonly batchMs?: number | undefined;
 }
 
 /** Whether a request also asks for future records. That is the default, unless it has `{ follow: false }`. */
@@ -33,8 +38,12 @@ export async function streamFeed<T>(
   shouldFollow = true,
 ): Promise<void> {
   let pendingRecords: T[] = [...feed.recentRecords];
+  let wake = () => {};
+  const onAbort = () => wake();
+  stream.signal.addEventListener('abort', onAbort);
   const unsubscribe = feed.subscribe((record) => {
     if (shouldFollow && pendingRecords.length < pendingMax) pendingRecords.push(record);
+    wake();
   });
   try {
     while (!stream.signal.aborted) {
@@ -43,10 +52,19 @@ export async function streamFeed<T>(
       await stream.waitUntilWritable();
       if (pendingRecords.length === 0) feed.onDrained?.();
       if (!shouldFollow && pendingRecords.length === 0) return;
-      await world.timers.sleep(batchIntervalMs);
+      if (feed.batchMs === undefined || pendingRecords.length > 0) {
+        await world.timers.sleep(batchIntervalMs);
+      } else if (!stream.signal.aborted) {
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+        });
+        if (!stream.signal.aborted)
+          await world.timers.sleep(feed.batchMs - (world.clock.nowMs() % feed.batchMs));
+      }
     }
   } finally {
     pendingRecords = [];
+    stream.signal.removeEventListener('abort', onAbort);
     unsubscribe();
   }
 }

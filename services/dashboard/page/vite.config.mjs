@@ -16,7 +16,18 @@ export default defineConfig({
     assetsInlineLimit: 0,
     target: 'es2022',
     modulePreload: { polyfill: false },
-    // Turn off warnings about slow build steps, which appear whenever the machine is busy.
-    rolldownOptions: { checks: { bundlerTimings: false } },
+    rolldownOptions: {
+      // Turn off warnings about slow build steps, which appear whenever the machine is busy.
+      checks: { bundlerTimings: false },
+      // Otherwise the first load has forty small files, because other views share its modules.
+      output: {
+        codeSplitting: {
+          groups: [
+            { name: 'shell', tags: ['$initial'], priority: 1 },
+            { name: 'topology-diagram', test: /topology-view\.tsx$/ },
+          ],
+        },
+      },
+    },
   },
 });

@@ -12,6 +12,8 @@ import { serveSocket } from './live/socket.adapter.js';
 import { handleDashboardRequest, isOperator } from './request-router.js';
 import { createSessions, sessionTtlMs } from './sessions.js';
 
+const livePacing = { batchMs: 250, startDelayMs: 600, staggerMs: 30 };
+
 export interface DashboardConfig extends ComponentConfig {
   /** The directory of the dashboard's built static files. */
   readonly staticFilesDir: string;
@@ -40,10 +42,11 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
   const sessions = createSessions(world, tls.keyPem, isTestCluster === true ? sessionTtlMs : undefined);
   const clients = createComponentClients(context, tls, config.components);
   const proxy = createApiProxy({ apiservers: config.apiservers, tls, log: telemetry.log });
-  const liveData = createLiveData(context, clients, (name) => {
+  const disconnectFrom = (name: string) => {
     const address = secureAddressOf(name, config);
     if (address !== undefined) proxy.disconnectFrom(address);
-  });
+  };
+  const liveData = createLiveData(context, clients, disconnectFrom, livePacing);
   const store =
     isTestCluster === true
       ? undefined

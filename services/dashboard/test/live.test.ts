@@ -125,3 +125,50 @@ t.test('a browser that joins late or misses a frame still decodes later traffic 
   for (const { to, kind } of [...firstBrowser.flows, ...secondBrowser.flows]) t.equal(to, `of ${kind}`);
   viewers.stop();
 });
+
+t.test('a hidden page closes the message streams, and later gets a limited backlog', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const address = { host: 'dns-0', port: 1 };
+  const serverContext = createContext(simulation, 'dns-0');
+  const { messages } = serverContext.telemetry;
+  const debug = debugService({
+    ...serverContext,
+    name: 'dns-0',
+    component: 'dns',
+    running: () => undefined,
+    processInfo: () => ({ pid: 1, memoryBytes: 0 }),
+  });
+  const serverStarted = serveWire(serverContext, { address, tls, services: [debug] });
+  const context = createContext(simulation, 'dashboard-0');
+  const clients = createComponentClients(context, tls, { 'dns-0': address });
+  const feed = new MessageFeed(context, clients, { batchMs: 250, startDelayMs: 400, staggerMs: 30 });
+  const viewers = new Viewers(context, clients, feed, () => []);
+  const handler = viewers.createSocketHandler();
+  const advance = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
+  const record = (kind: string) =>
+    messages.record({
+      direction: 'send',
+      from: 'dns-0',
+      to: 'b',
+      kind,
+      key: '',
+      bytes: 1,
+      timeMs: messages.nowMs(),
+      trace: undefined,
+    });
+  const count = (kind: string) => feed.archive.select((message) => message.kind === kind).length;
+  handler.onOpen(() => true, t.fail);
+  await advance(2_000);
+  await serverStarted;
+  record('PUT');
+  await advance(300);
+  t.strictSame([messages.watchers.size, count('PUT')], [1, 1]);
+  handler.onMessage({ hidden: true });
+  await advance(11_000);
+  t.equal(messages.watchers.size, 0);
+  for (const kind of ['PUT', ...Array(500).fill('Heartbeat')]) record(kind);
+  handler.onMessage({ hidden: false });
+  await advance(1_000);
+  t.strictSame([messages.watchers.size, count('PUT'), count('Heartbeat')], [1, 2, 10]);
+  viewers.stop();
+});

@@ -92,3 +92,29 @@ t.test("a member's report is not held back by a member that does not respond", a
   await simulation.run({ untilMs: 7_000 });
   t.ok(agesMs.length >= 8 && Math.max(...agesMs) < 50, `ages in ms: ${agesMs}`);
 });
+
+t.test(
+  'Raft is polled often only for details or during an election, and not for a hidden page',
+  async (t) => {
+    let leader = 'etcd-raft-0';
+    let requestCount = 0;
+    const { simulation, viewers } = await startViewers(t, () => {
+      requestCount += 1;
+      return { leader };
+    });
+    const handler = viewers.createSocketHandler();
+    handler.onOpen(() => true, t.fail);
+    const pollsPerSecond = async (request: object) => {
+      handler.onMessage(request);
+      await simulation.run({ untilMs: simulation.nowMs + 2_000 });
+      requestCount = 0;
+      await simulation.run({ untilMs: simulation.nowMs + 4_000 });
+      return Math.round(requestCount / memberNames.length / 4);
+    };
+    t.equal(await pollsPerSecond({}), 5);
+    t.equal(await pollsPerSecond({ raftDetails: false }), 1);
+    t.equal(await pollsPerSecond({ hidden: true }), 0);
+    leader = '';
+    t.equal(await pollsPerSecond({ raftDetails: false }), 5);
+  },
+);

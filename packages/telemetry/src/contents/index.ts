@@ -14,7 +14,14 @@ export {
 } from './archive.js';
 export { formatBodyLines } from './body-lines.js';
 export { ContentBudget } from './budget.js';
-export { isObserver, isObserverMessage, isRoutineMessage, isStoreWrite, subjectOf } from './message-ranks.js';
+export {
+  isObserver,
+  isObserverMessage,
+  isRoutineMessage,
+  isStoreWrite,
+  retentionRankOf,
+  subjectOf,
+} from './message-ranks.js';
 export { describeChanges } from './object-changes.js';
 export {
   type Attempts,

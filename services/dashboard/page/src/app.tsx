@@ -1,5 +1,5 @@
 import { computed, useComputed } from '@preact/signals';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useLayoutEffect } from 'preact/hooks';
 import './styles/frame.css';
 import { type LazyModule, LazyView, preloadView } from './lazy.js';
 import { LabNotice } from './learn/lab-notice.js';
@@ -44,7 +44,7 @@ export function App() {
     // start page.
     if (location.hash === '') navigate(hasOnlyCustomMaterial ? '#/exercises' : '#/start', { replace: true });
   }, []);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (session.value?.operator === true) connectLiveData();
     if (session.value && browserCluster.value === undefined) followApiHealth();
   }, [session.value]);
@@ -143,7 +143,7 @@ function Navigation() {
       </ul>
       <div class="nav-foot">
         {session.value?.operator === true ? <Health /> : null}
-        {session.value?.operator === true && !isClusterUnavailable.value ? <ServiceHealth /> : null}
+        {socketState.value !== 'connecting' && !isClusterUnavailable.value ? <ServiceHealth /> : null}
         <ThemeSwitch />
         <p class="nav-user" title={session.value?.groups.join(', ')}>
           {session.value?.user}

@@ -1,7 +1,7 @@
 import { messageOf } from '@kubelab/world/helpers';
 import { useSignal } from '@preact/signals';
 import type { ComponentType } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useLayoutEffect } from 'preact/hooks';
 import { Notice } from './ui/notice.js';
 import type { View } from './view.js';
 
@@ -30,7 +30,7 @@ export function preloadView(view: LazyModule | undefined): void {
 export function LazyView({ view }: { readonly view: LazyModule }) {
   const currentComponent = useSignal(loadedComponents.get(view));
   const errorMessage = useSignal('');
-  useEffect(() => {
+  useLayoutEffect(() => {
     let isCancelled = false;
     currentComponent.value = loadedComponents.get(view);
     errorMessage.value = '';

@@ -21,6 +21,8 @@ const buildHash = document.querySelector<HTMLMetaElement>('meta[name=kubelab-tab
 void (buildHash === undefined ? loadSession() : startBrowserCluster(buildHash).then(loadSession));
 preloadView(findView(route.value.path));
 startTheme();
+// A font that arrives after the first view would make the browser lay out that view twice.
+if (buildHash === undefined) void Promise.allSettled([document.fonts.load('1em "Inter Variable"')]);
 const root = document.getElementById('app');
 if (root === null) throw new Error('index.html has no element #app');
 render(<App />, root);

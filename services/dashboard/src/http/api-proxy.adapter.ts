@@ -2,6 +2,7 @@ import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders, ServerRespons
 import { Agent, request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { createSecureContext } from 'node:tls';
 import type { Logger } from '@kubelab/telemetry';
 import { currentValueOf, type MaybeLive } from '@kubelab/wire';
 import type { Address, Identity, TlsMaterial } from '@kubelab/world';
@@ -159,6 +160,8 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
 class UpstreamPool {
   readonly #options: ApiProxyOptions;
   readonly #agent: Agent;
+  /** Opens a new connection for each WebSocket. */
+  readonly #upgradeAgent: Agent;
   #lastResponsive: Address | undefined;
   /** Open connections with their apiservers, including those of streams. */
   readonly #sockets = new Map<Socket, Address>();
@@ -166,7 +169,10 @@ class UpstreamPool {
   constructor(options: ApiProxyOptions) {
     this.#options = options;
     const { caPem: ca, certPem: cert, keyPem: key } = options.tls;
-    this.#agent = new Agent({ ca, cert, key, keepAlive: true, maxSockets: socketsMax });
+    // Without a shared context, each connection would parse the certificates and the key again.
+    const secureContext = createSecureContext({ ca, cert, key });
+    this.#upgradeAgent = new Agent({ secureContext, maxCachedSessions: 0 });
+    this.#agent = new Agent({ secureContext, keepAlive: true, maxSockets: socketsMax });
   }
 
   close(): void {
@@ -256,18 +262,16 @@ class UpstreamPool {
     { path, impersonation, address, accept }: UpstreamAttempt,
     upgrade?: string,
   ): ClientRequest {
-    const { tls } = this.#options;
     const headers = {
       ...buildUpstreamHeaders(request, impersonation),
       ...(accept === undefined ? {} : { accept }),
     };
-    const { caPem: ca, certPem: cert, keyPem: key } = tls;
     const commonOptions = { ...address, method: request.method, path };
     const upgradeHeaders = { ...headers, connection: 'Upgrade', upgrade };
     const upstream =
       upgrade === undefined
         ? httpsRequest({ ...commonOptions, agent: this.#agent, headers })
-        : httpsRequest({ ...commonOptions, agent: false, ca, cert, key, headers: upgradeHeaders });
+        : httpsRequest({ ...commonOptions, agent: this.#upgradeAgent, headers: upgradeHeaders });
     upstream.on('socket', (socket) => this.#trackSocket(socket, address));
     return upstream;
   }

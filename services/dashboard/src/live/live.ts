@@ -2,7 +2,7 @@ import type { WireContext } from '@kubelab/wire';
 import type { Identity } from '@kubelab/world';
 import type { ComponentClients } from '../component-clients.js';
 import { ApiMonitor } from './api-monitor.js';
-import { MessageFeed } from './message-feed.js';
+import { MessageFeed, type Pacing } from './message-feed.js';
 import { relay } from './relay.js';
 import type { SocketHandler } from './socket.adapter.js';
 import { type ComponentState, pollStatus } from './status-polls.js';
@@ -36,8 +36,9 @@ export function createLiveData(
   context: WireContext,
   clients: ComponentClients,
   disconnectFrom: (name: string) => void,
+  pacing?: Pacing,
 ): LiveData {
-  const feed = new MessageFeed(context, clients);
+  const feed = new MessageFeed(context, clients, pacing);
   const viewers = new Viewers(context, clients, feed, () => statusPolls.states());
   const apiMonitor: ApiMonitor = new ApiMonitor(context.world, () => statusPolls.states());
   const statusPolls = pollStatus(context, clients, {

@@ -15,6 +15,16 @@ const liveWindowMs = 2_000;
  */
 const messagesPerList = 100;
 
+/** Trades latency for CPU time. A simulated cluster has none, because its users slow down time. */
+export interface Pacing {
+  /** The interval at which components report their messages, and at which browsers get them. */
+  readonly batchMs: number;
+  /** The streams open after this time, so that their backlogs do not delay the page's first requests. */
+  readonly startDelayMs: number;
+  /** The time between opening two streams. */
+  readonly staggerMs: number;
+}
+
 /**
  * Collects the messages that components exchange, by reading each component's `debug.messages` stream while a
  * browser is connected. Each message counts once: as recorded by its sender or, if the sender is not a
@@ -24,6 +34,7 @@ export class MessageFeed {
   readonly traffic = new Traffic();
   readonly archive = new MessageArchive(messagesPerList);
   readonly connections: ConnectionFeed;
+  readonly pacing: Pacing | undefined;
   readonly #context: WireContext;
   readonly #clients: ComponentClients;
   readonly #lastSeenAtMs = new Map<string, number>();
@@ -32,7 +43,8 @@ export class MessageFeed {
   #wantsContents = false;
   #listener: (record: ListedMessage) => void = () => {};
 
-  constructor(context: WireContext, clients: ComponentClients) {
+  constructor(context: WireContext, clients: ComponentClients, pacing?: Pacing) {
+    this.pacing = pacing;
     this.#context = context;
     this.#clients = clients;
     this.connections = new ConnectionFeed(context.world.clock);
@@ -43,7 +55,9 @@ export class MessageFeed {
     this.#listener = listener;
     this.#runController = new AbortController();
     const { signal } = this.#runController;
-    for (const name of this.#clients.names) void this.#streamMessages(name, signal);
+    const { startDelayMs = 0, staggerMs = 0 } = this.pacing ?? {};
+    for (const [index, name] of this.#clients.names.entries())
+      void this.#streamMessages(name, signal, startDelayMs + index * staggerMs);
     const unsubscribe = this.#clients.onConnection((name, change) => {
       if (change === 'added') void this.#streamMessages(name, signal);
     });
@@ -76,22 +90,28 @@ export class MessageFeed {
     return this.archive.open(matchingMessage);
   }
 
+  /** Closes the streams. The archive is kept. */
   stop(): void {
-    this.setCapture(false);
     this.#runController?.abort();
     for (const stream of this.#streamControllers) stream.abort();
     this.#runController = undefined;
     this.#listener = () => {};
   }
 
-  async #streamMessages(name: string, signal: AbortSignal): Promise<void> {
+  async #streamMessages(name: string, signal: AbortSignal, delayMs = 0): Promise<void> {
     const { timers } = this.#context.world;
     const client = this.#clients.client(name);
     if (client === undefined) return;
+    if (delayMs > 0) await timers.sleep(delayMs);
     while (!signal.aborted && this.#clients.client(name) === client) {
       const captureOptions = this.#wantsContents && { contentsOf: this.#clients.names };
+      const pacingOptions = this.pacing && {
+        batchMs: this.pacing.batchMs,
+        exceptFrom: this.#clients.names,
+        backlogMax: messagesPerList,
+      };
       const request = {
-        head: { ...captureOptions, since: this.#lastSeenAtMs.get(name) ?? 0 },
+        head: { ...captureOptions, ...pacingOptions, since: this.#lastSeenAtMs.get(name) ?? 0 },
         payload: noBytes,
       };
       const controller = new AbortController();
@@ -119,10 +139,8 @@ export class MessageFeed {
         record.direction === 'send' ? record.from === name : !this.#clients.names.includes(record.from);
       if (!isCounted || record.kind.startsWith('debug.')) continue;
       for (const message of this.connections.add(record)) {
-        const archivedMessage = this.archive.add(message);
-        if (message.timeMs < nowMs - liveWindowMs) continue;
-        this.traffic.add(message);
-        this.#listener(archivedMessage);
+        this.#listener(this.archive.add(message));
+        if (message.timeMs >= nowMs - liveWindowMs) this.traffic.add(message);
       }
     }
   }

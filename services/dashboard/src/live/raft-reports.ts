@@ -44,6 +44,12 @@ export class RaftReports {
     this.#latestStatuses.clear();
   }
 
+  /** Whether all members that respond follow the same leader, which also responds. */
+  get isSettled(): boolean {
+    const [leader, ...others] = new Set([...this.#latestStatuses.values()].map((status) => status.leader));
+    return others.length === 0 && this.#latestStatuses.has(String(leader)) && this.#pendingMembers.size === 0;
+  }
+
   async poll(states: readonly ComponentState[]): Promise<void> {
     const configuredMembers = states.filter(({ component }) => component === 'etcd-raft');
     // Only the status polls decide whether a member responds. Two sources would make its state flicker.

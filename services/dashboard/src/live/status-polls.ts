@@ -7,7 +7,7 @@ const pollMs = 1_000;
 /** The interval while the dashboard is not in use, when only restarts are counted. */
 const idlePollMs = 15_000;
 /** The dashboard counts as in use for this long after its last request. */
-const idleAfterMs = 30_000;
+const idleAfterMs = 10_000;
 /** The base timeout of a status request. It is extended automatically when the machine is busy. */
 const timeoutMs = 800;
 /** After this many polls without a response, a component counts as unresponsive and not just busy. */

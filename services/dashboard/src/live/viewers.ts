@@ -11,8 +11,8 @@ const frameIntervalMs = 100;
 const raftPollMs = 200;
 const statesIntervalMs = 1_000;
 /**
- * Streams stay open for this long after the last browser has disconnected, so that a page reload does not
- * restart them.
+ * Streams stay open for this long after the last browser has disconnected or hidden the page, so that a page
+ * reload does not restart them.
  */
 const lingerMs = 10_000;
 const viewersMax = 50;
@@ -33,13 +33,17 @@ interface Viewer {
   selectedEdge: readonly [string, string] | undefined;
   unsentMessages: MessageRecord[];
   wantsContents: boolean;
+  wantsRaftDetails: boolean;
+  isHidden: boolean;
 }
 
 /**
  * Sends live data to the connected browsers, each over one WebSocket. A browser receives { hello }, then {
- * states }, { traffic } ten times a second, { raft } after changes, and { messages } of the link that it
+ * states }, { traffic } several times a second, { raft } after changes, and { messages } of the link that it
  * selects with { edge: [from, to] | null }; `*` stands for any component. Message contents are captured while
- * any browser requests { contents: true }.
+ * any browser requests { contents: true }. After { raftDetails: false }, a Raft group with a leader is polled
+ * only once a second. After { hidden: true }, the browser gets only states and Raft reports, and keeps no
+ * stream or poll running.
  */
 export class Viewers {
   readonly #context: WireContext;
@@ -74,13 +78,14 @@ export class Viewers {
           selectedEdge: undefined,
           unsentMessages: [],
           wantsContents: false,
+          wantsRaftDetails: true,
+          isHidden: false,
         };
         this.#startStreams();
         send(
           JSON.stringify({ hello: { nowMs: this.#context.world.clock.nowMs() }, states: this.#getStates() }),
         );
-        const connections = this.#feed.connections.recentConnections.all();
-        if (connections.length > 0) send(JSON.stringify({ connections }));
+        this.#sendRecentConnections(viewer);
         this.#viewers.add(viewer);
         this.#raftReports.resendAll();
       },
@@ -89,15 +94,16 @@ export class Viewers {
       },
       onClose: () => {
         if (viewer !== undefined) this.#viewers.delete(viewer);
-        if (this.#viewers.size > 0) return this.#updateCapture();
-        this.#lingerTimer?.cancel();
-        this.#lingerTimer = this.#context.world.timers.setTimeout(() => this.#stopStreams(), lingerMs);
+        if (this.#viewers.size > 0) this.#updateCapture();
+        this.#stopStreamsIfUnwatched();
       },
     };
   }
 
   statesChanged(): void {
-    if (this.#viewers.size > 0) this.#broadcast({ states: this.#getStates() });
+    if (this.#viewers.size === 0) return;
+    this.#broadcast({ states: this.#getStates() });
+    if (!this.#pollsRaftOften()) void this.#raftReports.poll(this.#getStates());
   }
 
   stop(): void {
@@ -108,7 +114,9 @@ export class Viewers {
   #handleRequest(viewer: Viewer, value: unknown): void {
     if (!isRecord(value)) return;
     viewer.wantsContents = value.contents === true;
+    viewer.wantsRaftDetails = value.raftDetails !== false;
     this.#updateCapture();
+    this.#setHidden(viewer, value.hidden === true);
     const [from, to] = Array.isArray(value.edge) ? value.edge.map(String) : [];
     if (from === undefined || to === undefined) {
       viewer.selectedEdge = undefined;
@@ -128,6 +136,40 @@ export class Viewers {
     );
   }
 
+  #setHidden(viewer: Viewer, isHidden: boolean): void {
+    if (viewer.isHidden === isHidden) return;
+    viewer.isHidden = isHidden;
+    viewer.hasNameTables = false;
+    if (isHidden) {
+      this.#stopStreamsIfUnwatched();
+    } else {
+      this.#startStreams();
+      this.statesChanged();
+      this.#sendRecentConnections(viewer);
+    }
+  }
+
+  #visibleViewers(): Viewer[] {
+    return [...this.#viewers].filter(({ isHidden }) => !isHidden);
+  }
+
+  #pollsRaftOften(): boolean {
+    return this.#visibleViewers().some(
+      ({ wantsRaftDetails }) => wantsRaftDetails || !this.#raftReports.isSettled,
+    );
+  }
+
+  #sendRecentConnections({ send }: Viewer): void {
+    const connections = this.#feed.connections.recentConnections.all();
+    if (connections.length > 0) send(JSON.stringify({ connections }));
+  }
+
+  #stopStreamsIfUnwatched(): void {
+    if (this.#visibleViewers().length > 0) return;
+    this.#lingerTimer?.cancel();
+    this.#lingerTimer = this.#context.world.timers.setTimeout(() => this.#stopStreams(), lingerMs);
+  }
+
   #updateCapture(): void {
     this.#feed.setCapture([...this.#viewers].some(({ wantsContents }) => wantsContents));
   }
@@ -141,9 +183,13 @@ export class Viewers {
     void this.#raftReports.poll(this.#getStates());
     this.#feed.start((record) => this.#bufferMessage(record));
     this.#timers = [
-      timers.setInterval(() => this.#sendFrame(), frameIntervalMs),
-      timers.setInterval(() => this.statesChanged(), statesIntervalMs),
-      timers.setInterval(() => void this.#raftReports.poll(this.#getStates()), raftPollMs),
+      timers.setInterval(() => this.#sendFrame(), this.#feed.pacing?.batchMs ?? frameIntervalMs),
+      timers.setInterval(() => {
+        if (this.#visibleViewers().length > 0) this.statesChanged();
+      }, statesIntervalMs),
+      timers.setInterval(() => {
+        if (this.#pollsRaftOften()) void this.#raftReports.poll(this.#getStates());
+      }, raftPollMs),
     ];
   }
 
@@ -151,6 +197,7 @@ export class Viewers {
     for (const timer of this.#timers) timer.cancel();
     this.#timers = [];
     this.#feed.stop();
+    this.#updateCapture();
   }
 
   #bufferMessage(record: MessageRecord): void {
@@ -166,8 +213,8 @@ export class Viewers {
   #sendFrame(): void {
     this.#sendTraffic();
     const connections = this.#feed.connections.takeAssembled();
-    if (connections.length > 0) this.#broadcast({ connections });
-    for (const viewer of this.#viewers) {
+    if (connections.length > 0) this.#broadcast({ connections }, this.#visibleViewers());
+    for (const viewer of this.#visibleViewers()) {
       if (viewer.selectedEdge === undefined || viewer.unsentMessages.length === 0) continue;
       viewer.send(
         JSON.stringify({ messages: { edge: viewer.selectedEdge, records: viewer.unsentMessages } }),
@@ -185,7 +232,7 @@ export class Viewers {
     const frame = traffic.takeFrame();
     if (frame.flow.length === 0) return;
     const text = JSON.stringify({ traffic: frame });
-    for (const viewer of this.#viewers) {
+    for (const viewer of this.#visibleViewers()) {
       const viewerText = viewer.hasNameTables
         ? text
         : JSON.stringify({ traffic: { ...frame, ...traffic.nameTables() } });
@@ -193,9 +240,9 @@ export class Viewers {
     }
   }
 
-  #broadcast(frame: object): void {
+  #broadcast(frame: object, viewers: Iterable<Viewer> = this.#viewers): void {
     const text = JSON.stringify(frame);
-    for (const { send } of this.#viewers) send(text);
+    for (const { send } of viewers) send(text);
   }
 }
 

@@ -1,13 +1,16 @@
+import type { IncidentList } from '@kubelab/history/incidents';
+import { useHistoryQuery } from '../incidents/use-history-query.js';
 import { ageText } from '../model/format.js';
-import { quorumAt } from '../model/quorum.js';
+import { quorumAt, quorumRemedies } from '../model/quorum.js';
 import { nowMs } from '../objects/clock.js';
 import { browserCluster } from '../tab/browser-cluster.js';
 import { Banner } from '../ui/banner.js';
-import { socketState, statesReceivedAtMs } from './live.js';
+import { components, socketState, statesReceivedAtMs } from './live.js';
 import { memberStates, raftChangeCount, raftHistory, raftNowMs } from './raft/history.js';
 
 /** Component states older than this count as stale. The server normally sends them every second. */
 const staleAfterMs = 10_000;
+const remedyPollMs = 2_000;
 
 /** A banner above every view that warns when etcd has lost quorum or the dashboard's data is stale. */
 export function ClusterBanner() {
@@ -39,7 +42,7 @@ export function ClusterBanner() {
   if (state === 'unknown' && outageDescriptions.length > 0 && outageDescriptions.length === voterCount)
     return (
       <Banner tone="warn" title="Quorum unknown.">
-        {outageDescriptions.join(', ')}.
+        {outageDescriptions.join(', ')}. <Remedies />
       </Banner>
     );
   if (state !== 'lost') return null;
@@ -49,7 +52,22 @@ export function ClusterBanner() {
       : [...outageDescriptions, 'the running members cannot elect a leader'];
   return (
     <Banner tone="bad" title="Quorum lost.">
-      etcd needs {quorumSize} of {voterCount} members to accept writes: {reasons.join(', ')}.
+      etcd needs {quorumSize} of {voterCount} members to accept writes: {reasons.join(', ')}. <Remedies />
     </Banner>
   );
+}
+
+/** Only the incident reports know whether Docker, the CLI or a fault has stopped a member. */
+function Remedies() {
+  const { data, error } = useHistoryQuery<IncidentList>('incidents', {}, () => remedyPollMs);
+  const remedies = quorumRemedies(error ? [] : (data?.incidents ?? []));
+  if (remedies.length > 0)
+    return remedies.map((text) => (
+      <span key={text} class="banner-remedy">
+        {text}
+      </span>
+    ));
+  const isCompose = components.value.some(({ component }) => component === 'load-balancer');
+  const program = browserCluster.value ? 'kubelab' : isCompose ? './kubelab' : 'npx --no kubelab';
+  return <span class="banner-remedy">For details, run: {program} status</span>;
 }

@@ -63,6 +63,7 @@ const flowListeners = new Set<FlowListener>();
 const raftListeners = new Set<RaftListener>();
 let flowReader = new FlowReader();
 let wantsContents = false;
+let raftDetailViewCount = 0;
 let socket: Socket | undefined;
 let edgeSubscription:
   | { readonly edge: readonly [string, string]; readonly listener: MessagesListener }
@@ -106,10 +107,26 @@ export function setContentCapture(isWanted: boolean): void {
   sendSubscription();
 }
 
-function sendSubscription(): void {
-  if (socket?.readyState === WebSocket.OPEN)
-    socket.send(JSON.stringify({ edge: edgeSubscription?.edge ?? null, contents: wantsContents }));
+/** Requests frequent Raft reports, for log indexes and election timers. Returns a function that ends this. */
+export function followRaftDetails(): () => void {
+  raftDetailViewCount += 1;
+  sendSubscription();
+  return () => {
+    raftDetailViewCount -= 1;
+    sendSubscription();
+  };
 }
+
+function sendSubscription(): void {
+  if (socket?.readyState !== WebSocket.OPEN) return;
+  // An in-browser cluster handles a hidden tab itself, and can be paused at any moment to inspect Raft.
+  const savings = browserCluster.peek()
+    ? {}
+    : { hidden: document.hidden, raftDetails: raftDetailViewCount > 0 };
+  socket.send(JSON.stringify({ edge: edgeSubscription?.edge ?? null, contents: wantsContents, ...savings }));
+}
+
+document.addEventListener('visibilitychange', sendSubscription);
 
 export function connectLiveData(): void {
   if (socket !== undefined) return;
@@ -118,7 +135,7 @@ export function connectLiveData(): void {
   flowReader = new FlowReader();
   newSocket.addEventListener('open', () => {
     socketState.value = 'open';
-    if (edgeSubscription !== undefined || wantsContents) sendSubscription();
+    sendSubscription();
   });
   newSocket.addEventListener('message', ({ data }: MessageEvent<string>) => handleFrame(JSON.parse(data)));
   newSocket.addEventListener('close', () => {

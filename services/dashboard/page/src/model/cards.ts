@@ -53,6 +53,7 @@ export function buildCard(
   name: string,
   report: ComponentReport | undefined,
   members: readonly MemberSnapshot[],
+  { isQuorumLost = false } = {},
 ): Card {
   if (name === clientName)
     return {
@@ -62,9 +63,18 @@ export function buildCard(
       isLeader: false,
       restarts: 0,
     };
-  const { statusText, variant, isLeader = false } = cardStatusOf(name, report, members);
+  const kind = parseInstanceName(name)?.description.kind;
+  const ownStatus = cardStatusOf(name, report, members);
+  // An apiserver reports that it is ready for a while after etcd has stopped working.
+  const lacksEtcd =
+    kind === 'apiserver' && isQuorumLost && ['running', 'unready'].includes(ownStatus.variant);
+  const {
+    statusText,
+    variant,
+    isLeader = false,
+  }: CardStatus = lacksEtcd ? { variant: 'unready', statusText: 'no etcd quorum' } : ownStatus;
   // A kubelet is named after its node. The box around the card already shows that name.
-  const title = parseInstanceName(name)?.description.kind === 'kubelet' ? 'kubelet' : name;
+  const title = kind === 'kubelet' ? 'kubelet' : name;
   return { title, statusText, variant, isLeader, restarts: report?.restarts ?? 0 };
 }
 

@@ -176,9 +176,10 @@ function exitCorners(waypoint: Waypoint, gutterX: number): Point[] {
   if (waypoint.kind === 'proxy') return [{ x: railXOf(waypoint.machine), y: middle.y }];
   if (waypoint.kind !== 'pod') return [middle, { x: gutterX, y: middle.y }];
   const { machine } = waypoint.box;
-  if (waypoint.box.x === machine.x + railWidth)
-    return [middle.x, machine.x - gap / 2].map((x) => ({ x, y: middle.y + 6 }));
-  const [x, y] = [waypoint.box.x + waypoint.box.width / 4, bottomOf([waypoint.box]) + 2];
+  const [x, y] = [
+    waypoint.box.x + waypoint.box.width / 4,
+    bottomOf([waypoint.box]) + spaceAbove(waypoint.box) / 4,
+  ];
   return [
     { x, y: middle.y },
     { x, y },
@@ -221,7 +222,6 @@ function entryCorners(
     }
     case 'pod': {
       const { band, machine } = waypoint.box;
-      if (isAdjacent(machine) && box.x === machine.x + railWidth) return [leftEdge];
       const laneY = band.y + laneHeight / 2;
       const isDirect = isAdjacent(machine) || laneY === laneAbovePod(box);
       return [

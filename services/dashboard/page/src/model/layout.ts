@@ -52,7 +52,7 @@ export const otherNodesBoxName = 'other nodes';
 /** The space between the two columns of a narrow layout. */
 export const columnGap = 82;
 
-const loadBalancerName = 'load-balancer-0';
+export const loadBalancerName = 'load-balancer-0';
 const cardSpacing = cardHeight + 5;
 const captionHeight = 20;
 /** The space next to a column, in the middle of which its links run. */

@@ -23,8 +23,8 @@ export interface Machine extends Box {
 }
 
 /**
- * `containers`, `full` and `line` show a pod's name and state, `wide` shows only the name, `named` only the
- * name's suffix, and `small` no text.
+ * `containers`, `full` and `line` show a pod's name and state. `wide` shows the state as a symbol if its text
+ * does not fit, `named` shows the name's suffix and that symbol, and `small` no text.
  */
 export type PodVariant = 'containers' | 'full' | 'line' | 'wide' | 'named' | 'small';
 
@@ -105,8 +105,8 @@ const stretchedStyles = [
 const podGap = 6;
 const machineWidthMin = 2 * (cardWidthMin + padding) + gap;
 
-const gutterWidthOf = ({ rows }: MachineContents) =>
-  rows?.some(({ headerCount }) => headerCount > 0) ? gutterWidth : 0;
+const gutterWidthOf = ({ rows, hasExternalClients }: MachineContents) =>
+  hasExternalClients || rows?.some(({ headerCount }) => headerCount > 0) ? gutterWidth : 0;
 
 function machineWidthMinOf({ isCompact, hasLargePods, cardsByMachine, rows = [] }: MachineContents): number {
   const needsRoom =

@@ -1,3 +1,4 @@
+import type { IncidentSummary } from '@kubelab/history/incidents';
 import type { ComponentReport } from './cards.js';
 import { pluralize } from './format.js';
 import type { RaftHistory, RaftMemberSnapshot } from './raft-history.js';
@@ -76,6 +77,17 @@ export function quorumAt(
     state: hasMajority && history.leaderlessMs(atMs) < electionMsMax ? 'electing' : 'lost',
     ...counts,
   };
+}
+
+/** Returns the next steps of the open incidents of etcd members. */
+export function quorumRemedies(
+  incidents: readonly Pick<IncidentSummary, 'subjects' | 'open' | 'remedies'>[],
+): string[] {
+  const memberIncidents = incidents.filter(
+    ({ subjects, open }) =>
+      open.length > 0 && [...subjects, ...open].some((text) => text.includes('etcd-raft-')),
+  );
+  return [...new Set(memberIncidents.flatMap(({ remedies = [] }) => remedies))];
 }
 
 /** Returns a text such as `quorum lost: 1 of 3 voters responding, 2 needed`. */

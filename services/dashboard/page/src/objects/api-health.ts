@@ -22,12 +22,22 @@ export function markLastKnown(list: object, metadata: LastKnownTableMetadata | u
   else if (lists.delete(list)) lastKnownLists.value = lists;
 }
 
+/** Disconnects while the tab is hidden, because the socket makes the server poll all components. */
 export function followApiHealth(): void {
+  if (document.hidden) {
+    document.addEventListener('visibilitychange', followApiHealth, { once: true });
+    return;
+  }
   const socket = transport.openSocket('/dashboard/api-health');
   socket.addEventListener('message', ({ data }: MessageEvent<string>) => {
     apiHealth.value = JSON.parse(data);
   });
-  socket.addEventListener('close', () => setTimeout(followApiHealth, reconnectMs));
+  const disconnect = () => socket.close();
+  document.addEventListener('visibilitychange', disconnect);
+  socket.addEventListener('close', () => {
+    document.removeEventListener('visibilitychange', disconnect);
+    setTimeout(followApiHealth, reconnectMs);
+  });
 }
 
 /**

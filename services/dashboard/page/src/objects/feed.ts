@@ -13,6 +13,8 @@ import { type Column, parseTable, type RawRow, type Table } from './model/table.
 const itemsMax = 20_000;
 /** The number of objects per page of the list. */
 const pageSize = 500;
+/** A view draws its lists before it opens their watches. No change is lost in between. */
+const watchDelayMs = 250;
 const retryMinMs = 500;
 const retryMaxMs = 10_000;
 /** The interval for resources that cannot be watched (metrics). */
@@ -111,7 +113,7 @@ export class Feed<Item extends { readonly key: string }> {
     const { signal } = this.#abortController;
     const isListedByApi = await this.#loadList(signal);
     if (signal.aborted) return;
-    if (isListedByApi) this.#watch();
+    if (isListedByApi) this.#cancelTimer = runLater(() => this.#watch(), watchDelayMs);
     else this.#retryLater(() => void this.#listAndWatch());
   }
 
@@ -212,7 +214,9 @@ export class Feed<Item extends { readonly key: string }> {
     this.items.replace(items);
     this.#state.value = { kind: lastKnown === undefined ? 'live' : 'last-known' };
     markLastKnown(this, lastKnown);
-    this.#scheduleDraw();
+    // The first list does not wait for the next render.
+    if (this.#version.peek() === 0) this.#incrementVersion();
+    else this.#scheduleDraw();
   }
 
   #watch(): void {

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { Feed, type FeedOptions } from './feed.js';
 
 /**
@@ -10,7 +10,8 @@ export function useFeed<Item extends { readonly key: string }>(
   getOptions: () => FeedOptions<Item>,
 ): Feed<Item> | undefined {
   const [feed, setFeed] = useState<Feed<Item> | undefined>(undefined);
-  useEffect(() => {
+  // A layout effect sends the request before the browser paints.
+  useLayoutEffect(() => {
     if (key === undefined) return;
     const newFeed = new Feed(getOptions());
     setFeed(newFeed);

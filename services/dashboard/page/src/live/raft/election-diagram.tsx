@@ -7,7 +7,7 @@ import { buildCard } from '../../model/cards.js';
 import { electionLayout, lineBetween } from '../../model/election-layout.js';
 import { useSize } from '../../ui/use-size.js';
 import { activeFaults } from '../chaos/chaos.js';
-import { components, onFlow } from '../live.js';
+import { components, followRaftDetails, onFlow } from '../live.js';
 import { nextMessage } from '../next-message.js';
 import { findBrokenLinks } from '../topology/broken-links.js';
 import { ElectionMember } from './election-member.js';
@@ -32,6 +32,7 @@ export function ElectionDiagram(props: {
 }) {
   const frameRef = useRef<HTMLDivElement>(null);
   const size = useSize(frameRef);
+  useEffect(followRaftDetails, []);
   // Reading the signal redraws the diagram whenever an etcd member reports its state.
   void raftChangeCount.value;
   const states = components.value.filter(({ component }) => component === 'etcd-raft');

@@ -2,6 +2,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import './raft.css';
 
+import { followRaftDetails } from '../live.js';
 import { useEarlierElections } from './earlier-elections.js';
 import { memberStates, raftChangeCount, raftHistory, raftNowMs } from './history.js';
 import { RaftPanel } from './raft-panel.js';
@@ -11,6 +12,7 @@ const redrawIntervalMs = 1_000;
 /** Shows the etcd members now, or at any time since the dashboard was opened. */
 export default function RaftView() {
   const earlierElections = useEarlierElections();
+  useEffect(followRaftDetails, []);
   const redrawCount = useSignal(0);
   useEffect(() => {
     const timer = setInterval(() => {

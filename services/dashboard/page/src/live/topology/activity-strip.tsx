@@ -7,11 +7,12 @@ import type { ActivityEntry } from '../../model/activity-entry.js';
 import { findRelatedIncident } from '../../model/activity-log.js';
 import { mergeActivity } from '../../model/collapse-repeats.js';
 import { clockText } from '../../model/format.js';
-import { usePods } from '../../objects/cluster-feeds.js';
+import type { PodInfo } from '../../objects/model/pods.js';
 import { link, setQuery } from '../../router.js';
 import { activityEntries, updateActivity } from '../activity-feed.js';
 import { chaosError, chaosMessage, injectFault } from '../chaos/chaos.js';
 import { lacksComponent } from '../live.js';
+import { quorumState } from '../raft/history.js';
 import { servicesWithoutEndpoints } from '../service-health.js';
 import { type RecentIncidents, useIncidents } from './incidents.js';
 import { ServiceAlerts } from './service-alerts.js';
@@ -26,9 +27,9 @@ const incidentLink = ({ id }: IncidentSummary) => link('/incidents', String(id))
  * Describes recent events below the diagram, links to the reports of the latest incidents, and offers a
  * first experiment: to kill the leader.
  */
-export function ActivityStrip() {
+export function ActivityStrip({ pods }: { readonly pods: readonly PodInfo[] }) {
   const recentIncidents = useIncidents();
-  const lines = useActivityEntries();
+  const lines = useActivityEntries(pods);
   const isHealthy = servicesWithoutEndpoints.value.length === 0 && recentIncidents.incidents.length === 0;
   return (
     <>
@@ -65,13 +66,10 @@ export function ActivityStrip() {
 }
 
 /** Returns the events that the dashboard has seen, and the changes that users have made. */
-function useActivityEntries(): ActivityEntry[] {
-  const podFeed = usePods('');
+function useActivityEntries(pods: readonly PodInfo[]): ActivityEntry[] {
   useEffect(() => {
-    const podCells = podFeed?.items.toSortedArray() ?? [];
-    if (podCells.length > 0)
-      updateActivity((activityLog) => activityLog.recordPods(podCells, clusterNowMs()));
-  }, [podFeed?.version.value]);
+    if (pods.length > 0) updateActivity((activityLog) => activityLog.recordPods(pods, clusterNowMs()));
+  }, [pods]);
   return mergeActivity({ events: activityEntries.value, changes: useUserChanges() }, clusterNowMs());
 }
 
@@ -148,6 +146,7 @@ function IncidentLinks({ incidents, receivedAtMs, error }: RecentIncidents) {
 
 function KillLeaderButton() {
   const unavailableReason = lacksComponent('chaos') ? 'needs chaos-0' : 'chaos-0 is not responding';
+  const statusText = quorumState.value === 'lost' ? 'etcd has no leader' : chaosMessage.value;
   const isKilling = useSignal(false);
   const killLeader = async () => {
     isKilling.value = true;
@@ -159,13 +158,13 @@ function KillLeaderButton() {
       <button
         type="button"
         class="button button-danger"
-        disabled={isKilling.value || chaosError.value !== ''}
+        disabled={isKilling.value || quorumState.value !== 'held' || chaosError.value !== ''}
         onClick={() => void killLeader()}
       >
         Kill the leader
       </button>
       <p class="muted" role="status" title={chaosMessage.value}>
-        {chaosError.value === '' ? chaosMessage.value : unavailableReason}
+        {chaosError.value === '' ? statusText : unavailableReason}
       </p>
     </div>
   );

@@ -2,6 +2,7 @@ import type { Connection } from '@kubelab/telemetry/connections';
 import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
 import type { ConnectionRoute } from '../../model/connection-routes.js';
 import { buildTrack, computePointOnTrack, type Track } from '../../model/track.js';
+import { onNextFrame } from './frames.js';
 
 /** The maximum number of dots that move at the same time. */
 const dotsMax = 120;
@@ -29,7 +30,6 @@ export class ConnectionDots {
   readonly #onOpen: (connection: Connection) => void;
   readonly #dots = new Set<Dot>();
   readonly #unsubscribeClock: () => void;
-  #frameId: number | undefined;
 
   constructor(parent: HTMLElement, onOpen: (connection: Connection) => void) {
     this.#parent = parent;
@@ -63,23 +63,23 @@ export class ConnectionDots {
   }
 
   #animate(): void {
-    if (this.#dots.size === 0) return;
-    this.#frameId ??= requestAnimationFrame(() => {
-      this.#frameId = undefined;
-      const [nowMs, point] = [animationNowMs(), { x: 0, y: 0 }];
-      for (const dot of this.#dots) {
-        const { element, track, startMs } = dot;
-        const progress =
-          (nowMs - startMs) / Math.min(travelMs.max, Math.max(travelMs.min, track.length / pixelsPerMs));
-        computePointOnTrack(
-          track,
-          { distance: progress * track.length, isReversed: false, sideOffset: 0 },
-          point,
-        );
-        element.style.transform = `translate(${point.x}px, ${point.y}px)`;
-        if (progress >= 1 && this.#dots.delete(dot)) element.remove();
-      }
-      if (clockSpeed.peek() > 0) this.#animate();
-    });
+    if (this.#dots.size > 0) onNextFrame(this.#draw);
   }
+
+  readonly #draw = (): void => {
+    const [nowMs, point] = [animationNowMs(), { x: 0, y: 0 }];
+    for (const dot of this.#dots) {
+      const { element, track, startMs } = dot;
+      const progress =
+        (nowMs - startMs) / Math.min(travelMs.max, Math.max(travelMs.min, track.length / pixelsPerMs));
+      computePointOnTrack(
+        track,
+        { distance: progress * track.length, isReversed: false, sideOffset: 0 },
+        point,
+      );
+      element.style.transform = `translate(${point.x}px, ${point.y}px)`;
+      if (progress >= 1 && this.#dots.delete(dot)) element.remove();
+    }
+    if (clockSpeed.peek() > 0) this.#animate();
+  };
 }

@@ -42,6 +42,10 @@ export function ConnectionsStrip({ select }: { readonly select: (selection: stri
         </strong>{' '}
         {isBad ? explainConnection(shownConnection) : routeText(shownConnection)}
       </button>
+      <p class="connections-legend">
+        <span class="swatch way-good" aria-hidden="true" /> connection <b aria-hidden="true">✕</b> failed
+        attempt
+      </p>
     </section>
   );
 }

@@ -46,6 +46,8 @@ export interface Placement {
   readonly error: string;
   /** The text shown instead of the pods until they have been listed. */
   readonly placeholder: string | undefined;
+  /** A list that determines the layout has not arrived yet. */
+  readonly isLoading: boolean;
   readonly nodes: readonly NodeInfo[];
 }
 
@@ -68,13 +70,15 @@ export function usePlacement(
   const [podsVersion = 0, nodesVersion = 0] = [podFeed?.version.value, nodeFeed?.version.value];
   const pods = useMemo(() => podFeed?.items.toSortedArray() ?? [], [podsVersion]);
   const nodes = useMemo(() => nodeFeed?.items.toSortedArray() ?? [], [nodesVersion]);
+  const serviceList = useObjects({ path: '/api/v1/services' }, toServiceCard);
+  const ingressList = useObjects({ path: '/apis/networking.k8s.io/v1/ingresses' }, toIngressCard);
+  const [services, ingresses] = [serviceList.items, ingressList.items];
+  const isLoading = podsVersion === 0 || nodesVersion === 0 || serviceList.isLoading || ingressList.isLoading;
   const [replicaSets, statefulSets] = [useReplicaSets(''), useWorkloads('statefulsets', '')];
   const listOwners = () => [
     ...(replicaSets?.items.toSortedArray() ?? []),
     ...(statefulSets?.items.toSortedArray() ?? []),
   ];
-  const services = useObjects({ path: '/api/v1/services' }, toServiceCard).items;
-  const ingresses = useObjects({ path: '/apis/networking.k8s.io/v1/ingresses' }, toIngressCard).items;
   const slices = useObjects(slicesWithoutSelector, toSliceCard).items;
   const moveTracker = useMemo(() => new PodMoveTracker(), []);
   const moves = useMemo(
@@ -89,19 +93,8 @@ export function usePlacement(
   const placeholderText = error === '' ? 'Loading pods…' : 'Pods unknown';
   const placeholder = podsVersion === 0 ? placeholderText : undefined;
   return useMemo(() => {
-    const contentsByBox = new Map<string, { nodes: NodeInfo[]; pods: PodInfo[] }>();
     const foreignNodes = externalNodeNames(nodes, componentNames);
-    // The empty name collects the unscheduled pods.
-    const boxNames = new Set(['', ...componentNames, ...foreignNodes]);
-    const boxOf = (node: string) => (boxNames.has(node) ? node : otherNodesBoxName);
-    const getOrCreateContents = (node: string) => {
-      const box = boxOf(node);
-      const contents = contentsByBox.get(box) ?? { nodes: [], pods: [] };
-      contentsByBox.set(box, contents);
-      return contents;
-    };
-    for (const node of nodes) getOrCreateContents(node.name).nodes.push(node);
-    for (const pod of pods) getOrCreateContents(pod.node).pods.push(pod);
+    const { contentsByBox, boxOf } = groupByBox({ nodes, pods }, [...componentNames, ...foreignNodes]);
     return {
       contentsOf: (box) => contentsByBox.get(box) ?? emptyBox,
       hasOtherNodes: contentsByBox.has(otherNodesBoxName),
@@ -114,6 +107,7 @@ export function usePlacement(
       moves,
       error,
       placeholder,
+      isLoading,
       nodes,
     };
   }, [
@@ -126,9 +120,26 @@ export function usePlacement(
     moves,
     error,
     placeholder,
+    isLoading,
     show?.join(),
     filter,
   ]);
+}
+
+function groupByBox({ nodes, pods }: BoxContents, names: readonly string[]) {
+  const contentsByBox = new Map<string, { nodes: NodeInfo[]; pods: PodInfo[] }>();
+  // The empty name collects the unscheduled pods.
+  const boxNames = new Set(['', ...names]);
+  const boxOf = (node: string) => (boxNames.has(node) ? node : otherNodesBoxName);
+  const getOrCreateContents = (node: string) => {
+    const box = boxOf(node);
+    const contents = contentsByBox.get(box) ?? { nodes: [], pods: [] };
+    contentsByBox.set(box, contents);
+    return contents;
+  };
+  for (const node of nodes) getOrCreateContents(node.name).nodes.push(node);
+  for (const pod of pods) getOrCreateContents(pod.node).pods.push(pod);
+  return { contentsByBox, boxOf };
 }
 
 function reportMoves(moves: readonly PodMove[]): void {

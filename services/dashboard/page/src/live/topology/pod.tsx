@@ -9,6 +9,9 @@ import { boxStyle } from './box-style.js';
 import { podProblems } from './pod-traffic-state.js';
 import { highlightClass } from './scene.js';
 
+/** A pod on one line needs this width for its name and the text of its state. */
+const stateTextWidthMin = 160;
+
 /**
  * Draws a pod in the topology diagram as a link. `variant` sets the level of detail, and the pod's `tone`
  * (its status category) sets the colour.
@@ -32,9 +35,11 @@ export function Pod(props: {
   const stateLabel = `${networkProblem?.state ?? reportedState}${restarts > 0 ? `, ${pluralize(restarts, 'restart')}` : ''}`;
   // Always show the name's suffix, which distinguishes the pods of a workload. Only the prefix is truncated.
   const nameSuffix = name.slice(name.lastIndexOf('-') + 1).slice(-6);
+  const isWideEnough = variant === 'wide' && (box?.width ?? 0) >= stateTextWidthMin;
+  const look = isWideEnough ? 'line' : variant;
   return (
     <a
-      class={`pod pod-${isUnknown ? 'lost' : (networkProblem?.tone ?? (isUnconfirmed ? 'unconfirmed' : tone))} pod-${variant} ${highlightClass(partsOfPod(pod))}`}
+      class={`pod pod-${isUnknown ? 'lost' : (networkProblem?.tone ?? (isUnconfirmed ? 'unconfirmed' : tone))} pod-${look} ${highlightClass(partsOfPod(pod))}`}
       style={box && boxStyle(box)}
       href={podLink(namespace, name)}
       title={`${name}: ${stateLabel}`}
@@ -47,7 +52,7 @@ export function Pod(props: {
           {nameSuffix}
         </span>
       )}
-      {variant === 'line' ? <span class="pod-state">{stateLabel}</span> : null}
+      {look === 'line' ? <span class="pod-state">{stateLabel}</span> : null}
       {variant === 'full' || variant === 'containers' ? (
         <span class="pod-state">Pod · {stateLabel}</span>
       ) : null}

@@ -1,6 +1,7 @@
 import './topology-diagram.css';
 import { parseInstanceName } from '@kubelab/topology';
-import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
+import { useSignal } from '@preact/signals';
+import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
 import { buildCard, type ComponentReport, type MemberSnapshot } from '../../model/cards.js';
 import type { Flow } from '../../model/flows.js';
@@ -8,16 +9,16 @@ import { type Layout, runsInContainers } from '../../model/layout.js';
 import type { MessageGroup } from '../../model/message-groups.js';
 import type { LinkRate } from '../../model/rates.js';
 import { declaredLinkKeys } from '../../model/routes.js';
-import { effectiveTheme } from '../../theme.js';
 import { useSize } from '../../ui/use-size.js';
 import { findBrokenLinks } from './broken-links.js';
 import { ComponentCard } from './component-card.js';
-import { type AnimationClock, FlowCanvas } from './flow-canvas.js';
 import { lazyComponent } from './lazy-component.js';
 import { MachineBox } from './machine-box.js';
 import { MessageArrow } from './message-arrow.js';
+import { type AnimationClock, MessageDots } from './message-dots.js';
 import type { Placement } from './placement.js';
 import { useChart } from './use-chart.js';
+import { type DrawnLink, memoizeWires, type WireLookup, Wires } from './wires.js';
 
 interface TopologyDiagramProps {
   /**
@@ -28,6 +29,7 @@ interface TopologyDiagramProps {
   readonly states: readonly ComponentReport[];
   /** The Raft state of each etcd member. */
   readonly members: readonly MemberSnapshot[];
+  readonly isQuorumLost?: boolean;
   /** Undefined in a recording, which has no nodes and pods. */
   readonly placement: Placement | undefined;
   readonly faults: Parameters<typeof findBrokenLinks>[0];
@@ -45,6 +47,13 @@ interface TopologyDiagramProps {
 /** Below this scale, the smallest labels get a larger font. */
 const smallScale = 0.8;
 
+/**
+ * With a transform, a browser without a GPU takes six times as long to compose a frame. Small scales still
+ * need one, because browsers may not zoom text below a minimum size.
+ */
+const scaleStyleOf = (scale: number) =>
+  scale < smallScale ? { transform: `scale(${scale})` } : { zoom: String(scale) };
+
 /** The clock for the dots that move along the links to represent messages. */
 const liveClock: AnimationClock = { nowMs: animationNowMs, isPaused: () => clockSpeed.peek() === 0 };
 const recordingClock: AnimationClock = { nowMs: () => performance.now(), isPaused: () => false };
@@ -55,46 +64,20 @@ const PodLinks = lazyComponent(async () => (await import('./pod-links.js')).PodL
 const isObserver = (name: string) => parseInstanceName(name)?.description.isExemptFromFaults === true;
 
 /**
- * Matches links that the canvas omits: load balancer traffic is drawn as connections, and DNS queries are
+ * Matches links that get no wire: load balancer traffic is drawn as connections, and DNS queries are
  * drawn from the kube-proxies.
  */
 const isDrawnElsewhere = (key: string) => /load-balancer|^client\|dns/.test(key);
 
-/** Maintains the canvas with its links and flows. */
-function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, scale: number) {
-  const { componentNames, faults, onFlow, links, hiddenGroups, selected } = props;
-  const canvas = useRef<HTMLCanvasElement>(null);
-  const flowCanvas = useRef<FlowCanvas | undefined>(undefined);
-  useLayoutEffect(() => {
-    const element = canvas.current;
-    const context = element?.getContext('2d');
-    if (element === null || context === null || context === undefined) return;
-    const clock = props.placement === undefined ? recordingClock : liveClock;
-    const newCanvas = new FlowCanvas(element, context, clock);
-    flowCanvas.current = newCanvas;
-    const unsubscribeFlows = onFlow((flows) => newCanvas.addFlows(flows));
-    const unsubscribeTheme = effectiveTheme.subscribe(() =>
-      requestAnimationFrame(() => newCanvas.recolour()),
-    );
-    // scripts/measurements/dashboard.mjs reads the number of drawn frames, which is not exposed otherwise.
-    Object.defineProperty(element, 'framesDrawn', { get: () => newCanvas.framesDrawn });
-    return () => {
-      unsubscribeFlows();
-      unsubscribeTheme();
-      newCanvas.stop();
-    };
-  }, []);
-  // The links must move in the same frame as the cards.
-  useLayoutEffect(() => {
-    if (layout !== undefined) flowCanvas.current?.setLayout(layout, scale);
-  }, [layout, scale]);
-  // The names are joined into a string, so that the effect below can compare them by value.
+function useDrawnLinks(props: TopologyDiagramProps): readonly DrawnLink[] {
+  const { componentNames, faults, links, selected } = props;
+  // The names are joined into a string, so that the memo below can compare them by value.
   const joinedInactiveNames = props.states
     .filter(({ state }) => state !== 'running' && state !== 'starting')
     .map(({ name }) => name)
     .join();
   const expectedLinkKeys = useMemo(() => declaredLinkKeys(componentNames), [componentNames]);
-  useEffect(() => {
+  return useMemo(() => {
     const brokenKeys = findBrokenLinks(faults, componentNames);
     const isInactive = (name: string) => joinedInactiveNames.split(',').includes(name);
     // Monitoring components (observers) poll every component. Their links would clutter the diagram, so they
@@ -110,7 +93,7 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
         )
         .map(({ key }) => key),
     );
-    const drawnLinks = [...new Set([...busyKeys, ...expectedLinkKeys])].map((key) => ({
+    return [...new Set([...busyKeys, ...expectedLinkKeys])].sort().map((key) => ({
       key,
       style: brokenKeys.has(key)
         ? ('faulty' as const)
@@ -118,12 +101,40 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
           ? ('busy' as const)
           : ('quiet' as const),
     }));
-    flowCanvas.current?.setLinks(drawnLinks, { selected, hiddenGroups });
-  }, [links, selected, hiddenGroups, faults, expectedLinkKeys, joinedInactiveNames]);
-  return { canvas, flowCanvas };
+  }, [links, selected, faults, expectedLinkKeys, joinedInactiveNames]);
 }
 
-/** The diagram: machines with their pods, a canvas with the links, and a button for each component. */
+/** Returns the geometry of links by key. Each is computed on first use, and again only if the cards move. */
+function useWireGeometry(layout: Layout | undefined) {
+  const cardPositions = useMemo(
+    () => JSON.stringify(layout && [layout.width, ...layout.cardsByName.values()]),
+    [layout],
+  );
+  return useMemo(() => memoizeWires(layout), [cardPositions]);
+}
+
+/** Animates the messages on the drawn links, in the element of the returned reference. */
+function useMessageDots(props: TopologyDiagramProps, links: readonly DrawnLink[], wireOf: WireLookup) {
+  const layer = useRef<HTMLDivElement>(null);
+  const latest = useRef({ links, hiddenGroups: props.hiddenGroups });
+  latest.current = { links, hiddenGroups: props.hiddenGroups };
+  useEffect(() => {
+    if (layer.current === null) return;
+    const dots = new MessageDots(layer.current, props.placement === undefined ? recordingClock : liveClock);
+    const trackOf = (key: string, group: MessageGroup) =>
+      latest.current.links.some((link) => link.key === key) && !latest.current.hiddenGroups.has(group)
+        ? wireOf(key)?.track
+        : undefined;
+    const unsubscribe = props.onFlow((flows) => dots.add(flows, trackOf));
+    return () => {
+      unsubscribe();
+      dots.stop();
+    };
+  }, [wireOf]);
+  return layer;
+}
+
+/** The diagram: machines with their pods, the links, and a button for each component. */
 export function TopologyDiagram(props: TopologyDiagramProps) {
   const { componentNames, states, members, placement, selected, select } = props;
   const frameRef = useRef<HTMLDivElement>(null);
@@ -134,11 +145,13 @@ export function TopologyDiagram(props: TopologyDiagramProps) {
   const { chart, scale } = useChart(componentNames, placement, size, downComponents);
   const layout = chart?.layout;
   const height = Math.floor((layout?.height ?? 0) * scale);
-  const { canvas, flowCanvas } = useFlowCanvas(props, layout, scale);
-  const linkAt = (event: MouseEvent) => flowCanvas.current?.linkAt(event.offsetX, event.offsetY);
+  const links = useDrawnLinks(props);
+  const wireOf = useWireGeometry(layout);
+  const dotLayer = useMessageDots(props, links, wireOf);
+  const hoveredName = useSignal('');
   const statesByName = new Map(states.map((state) => [state.name, state]));
-  const getCard = (name: string) => buildCard(name, statesByName.get(name), members);
-  const scaleStyle = { transform: `scale(${scale})` };
+  const getCard = (name: string) => buildCard(name, statesByName.get(name), members, props);
+  const scaleStyle = scaleStyleOf(scale);
   return (
     <div class={`plane card ${scale < smallScale ? 'plane-small' : ''}`} ref={frameRef}>
       {layout?.cardsByName.size === 0 && layout.machines.length === 0 ? (
@@ -154,22 +167,17 @@ export function TopologyDiagram(props: TopologyDiagramProps) {
               {text}
             </span>
           ))}
-        </div>
-        <canvas
-          ref={canvas}
-          onMouseMove={(event) => {
-            const key = linkAt(event);
-            flowCanvas.current?.hover(key ?? '');
-            event.currentTarget.style.cursor = key === undefined ? 'default' : 'pointer';
-          }}
-          onMouseLeave={() => flowCanvas.current?.hover('')}
-          onClick={(event) => {
-            const key = linkAt(event);
-            if (key !== undefined) select(key);
-          }}
-        />
-        <div class="plane-layer" style={scaleStyle}>
-          {chart?.headers.length ? <Bands chart={chart} selected={selected} select={select} /> : null}
+          <Wires
+            links={links}
+            wireOf={wireOf}
+            width={layout?.width ?? 0}
+            hoveredName={hoveredName}
+            selected={selected}
+            select={select}
+          />
+          {chart?.headers.length || chart?.layout.externalClientsBox ? (
+            <Bands chart={chart} selected={selected} select={select} />
+          ) : null}
           {placement && chart?.pods.size ? (
             <PodLinks chart={chart} pods={placement.pods} select={select} />
           ) : null}
@@ -194,13 +202,19 @@ export function TopologyDiagram(props: TopologyDiagramProps) {
               card={getCard(position.name)}
               isSelected={selected === position.name}
               select={select}
-              onHover={(name) => flowCanvas.current?.hover(name)}
+              onHover={(name) => (hoveredName.value = name)}
             />
           ))}
         </ul>
         <div class="plane-layer" style={scaleStyle}>
           {layout === undefined || placement === undefined ? null : <MessageArrow layout={layout} />}
         </div>
+        <div
+          class="plane-layer message-dots"
+          style={{ zoom: String(scale) }}
+          ref={dotLayer}
+          aria-hidden="true"
+        />
       </div>
     </div>
   );

@@ -9,6 +9,7 @@ import { groupTitles, type MessageGroup, messageGroups } from '../../model/messa
 import { type LinkRate, LinkRateTracker } from '../../model/rates.js';
 import { declaredLinkKeys } from '../../model/routes.js';
 import { type Scene, showsAny } from '../../model/scene.js';
+import { poll, runLater } from '../../objects/clock.js';
 import { route, setQuery } from '../../router.js';
 import { onClusterRewind } from '../../tab/browser-cluster.js';
 import { CollapsibleFilters } from '../../ui/collapsible-filters.js';
@@ -16,7 +17,7 @@ import { isPhone } from '../../ui/phone.js';
 import { activeFaults, subscribeToChaos } from '../chaos/chaos.js';
 import { connections } from '../connections.js';
 import { components, onFlow } from '../live.js';
-import { raftChangeCount, raftHistory } from '../raft/history.js';
+import { quorumState, raftChangeCount, raftHistory } from '../raft/history.js';
 import { ActivityStrip } from './activity-strip.js';
 import { lazyComponent } from './lazy-component.js';
 import { type Placement, usePlacement } from './placement.js';
@@ -25,7 +26,9 @@ import { animatePodMoves } from './pod-move-animation.js';
 import { scene } from './scene.js';
 import { TopologyDiagram } from './topology-diagram.js';
 
-const ratesRefreshMs = 500;
+const ratesRefreshMs = 1_000;
+/** The diagram waits this long for pods and Services, so that it is usually laid out only once. */
+const layoutWaitMs = 1_500;
 /** Each new pod has no node for a moment. Pods are shown as waiting only after this time. */
 const unscheduledDelayMs = 1_000;
 const unscheduledMax = 5;
@@ -55,7 +58,6 @@ onFlow((flows) => {
  */
 export default function TopologyView() {
   const hiddenGroups = useSignal<ReadonlySet<MessageGroup>>(new Set());
-  useEffect(subscribeToChaos, []);
   useMessageCapture();
   // Joining and splitting the names keeps the array's identity stable until a name changes.
   const joinedNames = useComputed(() => components.value.map(({ name }) => name).join()).value;
@@ -67,6 +69,9 @@ export default function TopologyView() {
   const partsShownByGuide = scene.value.show;
   const show = partsShownByGuide ?? (query.get('show') === 'application' ? applicationParts : undefined);
   const placement = usePlacement(componentNames, show, partsShownByGuide ? '' : (query.get('filter') ?? ''));
+  const isWaitOver = useDelayed(placement.isLoading, layoutWaitMs);
+  const isDrawn = componentNames.length > 0 && (!placement.isLoading || isWaitOver);
+  useEffect(() => (isDrawn ? subscribeToChaos() : undefined), [isDrawn]);
   const mainRef = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     if (mainRef.current !== null) animatePodMoves(mainRef.current, placement.moves);
@@ -102,7 +107,7 @@ export default function TopologyView() {
       {isPhone.value && !show ? <NodeSummary placement={placement} /> : null}
       <div class="topology-body">
         <div class="topology-main" ref={mainRef}>
-          {componentNames.length === 0 ? (
+          {!isDrawn ? (
             <div class="plane card">
               <div class="loading" aria-busy="true" />
             </div>
@@ -117,6 +122,7 @@ export default function TopologyView() {
               componentNames={componentNames}
               states={components.value}
               members={members}
+              isQuorumLost={quorumState.value === 'lost'}
               placement={placement}
               faults={activeFaults.value}
               onFlow={onFlow}
@@ -138,7 +144,9 @@ export default function TopologyView() {
         {connections.value.length > 0 && placement.rows.some(({ headers }) => headers.length > 0) ? (
           <ConnectionsStrip select={select} />
         ) : null}
-        {showsAny(partsShownByGuide, ['etcd-raft']) ? <ActivityStrip /> : null}
+        {isDrawn && showsAny(partsShownByGuide, ['etcd-raft']) ? (
+          <ActivityStrip pods={placement.pods} />
+        ) : null}
       </div>
     </div>
   );
@@ -147,12 +155,13 @@ export default function TopologyView() {
 /** Returns the links between the drawn components, busiest first, including links without messages so far. */
 function useLinks(componentNames: readonly string[]): readonly LinkRate[] {
   const measuredLinks = useSignal<readonly LinkRate[]>(rates.list(clusterNowMs()));
-  useEffect(() => {
-    const timer = setInterval(() => {
-      measuredLinks.value = rates.list(clusterNowMs());
-    }, ratesRefreshMs);
-    return () => clearInterval(timer);
-  }, []);
+  useEffect(
+    () =>
+      poll(async () => {
+        measuredLinks.value = rates.list(clusterNowMs());
+      }, ratesRefreshMs),
+    [],
+  );
   const plannedKeys = useMemo(() => declaredLinkKeys(componentNames), [componentNames]);
   return useMemo(() => {
     // Leave out the dashboard's own server and the messages that it receives.
@@ -169,16 +178,18 @@ function useLinks(componentNames: readonly string[]): readonly LinkRate[] {
   }, [measuredLinks.value, plannedKeys]);
 }
 
-function UnscheduledPods({ pods }: { readonly pods: Placement['unscheduledPods'] }) {
-  const isShown = useSignal(false);
-  const hasPods = pods.length > 0;
+/** Returns whether `condition` has been true for `delayMs`. */
+function useDelayed(condition: boolean, delayMs: number): boolean {
+  const hasElapsed = useSignal(false);
   useEffect(() => {
-    isShown.value = false;
-    if (!hasPods) return;
-    const timer = setTimeout(() => (isShown.value = true), unscheduledDelayMs);
-    return () => clearTimeout(timer);
-  }, [hasPods]);
-  if (!hasPods || !isShown.value) return null;
+    hasElapsed.value = false;
+    return condition ? runLater(() => (hasElapsed.value = true), delayMs) : undefined;
+  }, [condition]);
+  return condition && hasElapsed.value;
+}
+
+function UnscheduledPods({ pods }: { readonly pods: Placement['unscheduledPods'] }) {
+  if (!useDelayed(pods.length > 0, unscheduledDelayMs)) return null;
   return (
     <section class="unscheduled card" aria-label="Pods without a node">
       <strong>Waiting for a node</strong>

@@ -1,7 +1,7 @@
 import { useMemo } from 'preact/hooks';
 import type { Size } from '../../model/boxes.js';
 import { buildChart, type Chart, rowSizeOf } from '../../model/chart.js';
-import { fitLayout, showsNodes } from '../../model/layout.js';
+import { fitLayout, loadBalancerName, showsNodes } from '../../model/layout.js';
 import { noMachine } from '../../model/machine-layout.js';
 import type { PodInfo } from '../../objects/model/pods.js';
 import type { Placement } from './placement.js';
@@ -23,9 +23,12 @@ export function useChart(
     () => rows?.map((row) => rowSizeOf(row, machineOf, show?.includes('containers') ?? false)),
     [placement],
   );
-  // The diagram shows external clients only if some row has a Service or an Ingress.
+  // External clients are shown if a row has a Service or an Ingress. The whole cluster's diagram always shows
+  // them with its load balancer, which would otherwise move when the first Service appears.
   const hasExternalClients =
-    rows?.some(({ headers }) => headers.some(({ kind }) => kind !== 'workload')) ?? false;
+    rows !== undefined &&
+    ((show === undefined && componentNames.includes(loadBalancerName)) ||
+      rows.some(({ headers }) => headers.some(({ kind }) => kind !== 'workload')));
   const contents = { componentNames, show, rows: rowSizes, hasExternalClients, hasOtherNodes, foreignNodes };
   const scaledLayout = useMemo(
     () => (frame.width > 0 ? fitLayout(contents, frame) : undefined),

@@ -53,7 +53,9 @@ export function checkTypes(modules, cacheFolder) {
   const compiler = provideCompiler(cacheFolder);
   if (compiler === undefined) return;
   const entryPoints = modules.filter((path) => path.endsWith('main.ts'));
-  const projects = { components: { extends: './tsconfig.base.json', files: [...new Set(entryPoints)] } };
+  const projects = {
+    components: { extends: join(root, 'tsconfig.base.json'), files: [...new Set(entryPoints)] },
+  };
   if (modules.includes(join(pageFolder, 'src/main.tsx')))
     projects.page = { extends: join(pageFolder, 'tsconfig.json') };
   for (const [name, project] of Object.entries(projects)) {
@@ -61,20 +63,28 @@ export function checkTypes(modules, cacheFolder) {
       rootDir: root,
       paths: Object.fromEntries([...exportedSources].map(([specifier, path]) => [specifier, [path]])),
       types: ['node'],
+      typeRoots: [root, cacheFolder].map((folder) => join(folder, 'node_modules/@types')),
       noEmit: true,
       composite: false,
       declaration: false,
       declarationMap: false,
       incremental: true,
       tsBuildInfoFile: join(cacheFolder, `${name}.tsbuildinfo`),
+      // Sources reveal private fields that declarations hide, which would make some generic classes invariant.
+      strictFunctionTypes: false,
       noUnusedLocals: false,
       noUnusedParameters: false,
     };
-    const configPath = join(root, `tsconfig.${name}.json`);
+    const configPath = join(cacheFolder, `tsconfig.${name}.json`);
     writeFileSync(configPath, JSON.stringify({ ...project, compilerOptions }));
     // Several checkers would repeat work, and take CPU time from the cluster.
     const args = [compiler, '--project', configPath, '--checkers', '1'];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8' });
-    if (status !== 0) throw new Error(`${stdout}${stderr}`.trim() || 'tsc was killed');
+    if (status !== 0 && stdout === '') throw new Error(stderr.trim() || 'tsc was killed');
+    // The packages that the page imports are not written for a browser's types.
+    const errors = stdout
+      .split(/^(?=\S)/m)
+      .filter((error) => name !== 'page' || !error.startsWith('packages/'));
+    if (status !== 0 && errors.length > 0) throw new Error(errors.join('').trim());
   }
 }

@@ -27,7 +27,7 @@ export function useHistoryQuery<Result>(
   const receivedAtMs = useSignal<number | undefined>(undefined);
   useEffect(() => {
     const abortController = new AbortController();
-    let timer: number | undefined;
+    let timer: ReturnType<typeof setTimeout> | undefined;
     const poll = async () => {
       let waitMs = retryMs;
       try {

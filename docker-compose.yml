@@ -221,11 +221,11 @@ services:
     init: true
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
     security_opt: ["no-new-privileges:${KUBELAB_NO_NEW_PRIVILEGES:-true}", label=disable]
-    entrypoint: [flock, /cache, node, /work/scripts/build/reload/main.mjs]
+    entrypoint: [flock, /nodes, node, /work/scripts/build/reload/main.mjs]
     environment:
       KUBELAB_COMMAND: ./kubelab
       KUBELAB_FILE_SHAPE: '{"nodes":2,"members":3,"nodePorts":"30080-30099"}'
-    volumes: [state:/state:ro, pki-admin:/state/pki:ro, nodes:/nodes, reload:/cache, .:/work]
+    volumes: [state:/state:ro, pki-admin:/state/pki:ro, nodes:/nodes, .:/work]
     networks: [cluster]
 
   # An etcd member: stores all objects, and replicates each write to the other members with Raft.
@@ -1088,7 +1088,6 @@ volumes:
   pki-prometheus:
   pki-admin:
   images:
-  reload:
   etcd-raft-0:
   etcd-raft-1:
   etcd-raft-2:

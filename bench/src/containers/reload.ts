@@ -41,7 +41,6 @@ export function benchReload(options: {
   } finally {
     project.down();
     project.tryRun('docker', 'image', 'rm', `${project.name}-reload`);
-    project.tryRun('docker', 'volume', 'rm', `${project.name}_reload`);
     rmSync(folder, { recursive: true, force: true });
   }
 }

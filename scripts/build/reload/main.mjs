@@ -6,6 +6,7 @@ import { join } from 'node:path';
 const checkout = '/work';
 const copyRoot = '/kubelab';
 const reloadFolder = '/nodes/reload';
+const cacheFolder = '/nodes/reload-cache';
 const sourceFolders = [
   'cli',
   'deploy',
@@ -43,13 +44,14 @@ if (!existsSync(join(reloadFolder, 'builds/id'))) {
   console.error("There is no cluster to reload; run 'docker compose up --build --detach --wait' first.");
   process.exit(1);
 }
+mkdirSync(cacheFolder, { recursive: true });
 sourceFolders.forEach(copyFolder);
 ['package.json', 'package-lock.json', 'tsconfig.base.json'].forEach(copyFile);
 const { install } = await import(`${copyRoot}/scripts/prepare.mjs`);
 install({ development: false });
 try {
   const { reload } = await import(`${copyRoot}/scripts/build/reload/reload.mjs`);
-  await reload({ checkout, reloadFolder, cacheFolder: '/cache' });
+  await reload({ checkout, reloadFolder, cacheFolder });
 } catch (error) {
   console.error(error.message);
   process.exit(1);

@@ -158,13 +158,13 @@ function buildReloadService(topologyEnv: EnvVariables): ComposeService {
       cap_add: userFileCapabilities,
       security_opt: hostMountSecurityOptions,
       // Concurrent runs take turns.
-      entrypoint: ['flock', '/cache', 'node', `${mountPoint}/scripts/build/reload/main.mjs`],
+      entrypoint: ['flock', nodesFolder, 'node', `${mountPoint}/scripts/build/reload/main.mjs`],
       environment: { KUBELAB_COMMAND: './kubelab', ...topologyEnv },
       volumes: [
         'state:/state:ro',
         'pki-admin:/state/pki:ro',
         nodesVolume,
-        'reload:/cache',
+
         `.:${mountPoint}`,
       ],
       networks: ['cluster'],

@@ -43,8 +43,10 @@ export function ConnectionsStrip({ select }: { readonly select: (selection: stri
         {isBad ? explainConnection(shownConnection) : routeText(shownConnection)}
       </button>
       <p class="connections-legend">
-        <span class="swatch way-good" aria-hidden="true" /> connection <b aria-hidden="true">✕</b> failed
-        attempt
+        <span>
+          <i class="swatch way-good" /> connection
+        </span>
+        <b aria-hidden="true">✕</b> failed
       </p>
     </section>
   );

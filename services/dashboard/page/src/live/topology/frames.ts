@@ -1,7 +1,7 @@
 // Paces the diagram's animations. Without a GPU, each frame takes CPU time from the cluster.
 
 /** The time between two frames without a GPU. */
-const softwareFrameMs = 66;
+const softwareFrameMs = 80;
 /** Looking for a GPU takes time, so it waits until the page has loaded. */
 const gpuProbeAfterMs = 3_000;
 

@@ -8,7 +8,7 @@ import { findRelatedIncident } from '../../model/activity-log.js';
 import { poll } from '../../objects/clock.js';
 import { activityEntries, updateActivity } from '../activity-feed.js';
 
-const pollMs = 1_500;
+const pollMs = 2_000;
 const lookbackMs = 3_600_000;
 
 export interface RecentIncidents {

@@ -10,7 +10,7 @@ import { collapseRepeats } from '../../model/collapse-repeats.js';
 import { poll } from '../../objects/clock.js';
 import { session } from '../../session.js';
 
-const pollMs = 1_000;
+const pollMs = 2_000;
 const lookbackMs = 3_600_000;
 const changesPerPollMax = 200;
 const entriesMax = 30;

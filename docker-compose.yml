@@ -138,6 +138,7 @@ services:
     volumes:
       - state:/state
       - pki:/state/pki
+      - nodes:/nodes:ro
       - pki-etcd-raft-0:/identities/etcd-raft-0
       - pki-etcd-raft-1:/identities/etcd-raft-1
       - pki-etcd-raft-2:/identities/etcd-raft-2
@@ -183,10 +184,12 @@ services:
       KUBELAB_COMMAND: docker compose run --rm kubelab
       KUBELAB_PORT_PREFIX: ${KUBELAB_PORT_PREFIX:-}
       KUBELAB_NODE_IMAGES: /images
+      KUBELAB_MACHINES_DIRECTORY: /nodes/alive
       KUBELAB_FILE_SHAPE: '{"nodes":2,"members":3,"nodePorts":"30080-30099"}'
     volumes:
       - state:/state:ro
       - pki-admin:/state/pki:ro
+      - nodes:/nodes:ro
       - images:/images
       - ${KUBELAB_DATA:-./.kubelab}:/out
     networks: [cluster]
@@ -201,10 +204,12 @@ services:
     environment:
       KUBELAB_PORT_PREFIX: ${KUBELAB_PORT_PREFIX:-}
       KUBELAB_NODE_IMAGES: /images
+      KUBELAB_MACHINES_DIRECTORY: /nodes/alive
       KUBELAB_FILE_SHAPE: '{"nodes":2,"members":3,"nodePorts":"30080-30099"}'
     volumes:
       - state:/state:ro
       - pki-admin:/state/pki:ro
+      - nodes:/nodes:ro
       - images:/images
       - ${KUBELAB_DATA:-./.kubelab}:/out
       - .:/work

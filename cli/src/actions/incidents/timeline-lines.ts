@@ -192,6 +192,7 @@ function furtherCommands(incident: Incident): string[] {
   return [
     ...(state === 'ongoing' ? [`incidents ${id} --follow`] : []),
     ...(mainRows(incident).length < steps.length ? [`incidents ${id} --all`] : []),
+    `trace --incident ${id}`,
     `logs ${periodFlags}`,
     ...(podArgs === undefined
       ? []

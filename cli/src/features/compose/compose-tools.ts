@@ -132,6 +132,7 @@ function buildSupervisorService(topology: Topology, topologyEnv: EnvVariables): 
       volumes: [
         'state:/state',
         'pki:/state/pki',
+        `${nodesVolume}:ro`,
         ...[...instancesOf(topology).map((instance) => instance.name), 'prometheus'].map(identityVolume),
       ],
       // The supervisor reads cluster.json only at its start, so a new topology must make Compose recreate it.
@@ -177,9 +178,16 @@ function buildCliServices(topologyEnv: EnvVariables): ComposeService[] {
   const environment = {
     KUBELAB_PORT_PREFIX: `\${KUBELAB_PORT_PREFIX:-}`,
     [imageStoreVariable]: imageStore,
+    KUBELAB_MACHINES_DIRECTORY: `${nodesFolder}/alive`,
     ...topologyEnv,
   };
-  const volumes = ['state:/state:ro', 'pki-admin:/state/pki:ro', imagesVolume, `${hostDataExpression}:/out`];
+  const volumes = [
+    'state:/state:ro',
+    'pki-admin:/state/pki:ro',
+    `${nodesVolume}:ro`,
+    imagesVolume,
+    `${hostDataExpression}:/out`,
+  ];
   return [
     {
       name: 'kubelab',

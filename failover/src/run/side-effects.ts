@@ -82,7 +82,8 @@ function describeFallback(
   pods: readonly RecordedPod[],
   { verdict, faults, accepted }: Row,
 ): string[] {
-  if (accepted !== undefined) return [];
+  // These rows pass despite errors.
+  if (accepted !== undefined || faults.some(({ kind }) => kind === 'outage')) return [];
   const wasDownThroughout = ({ fromMs, healedMs, pods: hitPods = [] }: FaultPeriod): boolean =>
     healedMs !== undefined &&
     pods.every(({ pod, changes }) => {

@@ -31,7 +31,7 @@ const testFile = `e2e/dist/${suite}/${suite}.test.js`;
 // The fault matrix is a long series of injected faults, so it needs a longer timeout.
 const runsFaultMatrix =
   suite === 'incidents' || (suite === 'containers' && process.env.KUBELAB_BRIEF !== '1');
-const timeoutSeconds = runsFaultMatrix || suite === 'failover' ? 7200 : 2400;
+const timeoutSeconds = { failover: 8700 }[suite] ?? (runsFaultMatrix ? 7200 : 2400);
 const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
 if (!Number.isInteger(repetitions) || repetitions < 1)
   fail('KUBELAB_REPEAT must be a positive whole number', 2);

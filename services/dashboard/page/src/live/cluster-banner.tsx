@@ -61,13 +61,11 @@ export function ClusterBanner() {
 function Remedies() {
   const { data, error } = useHistoryQuery<IncidentList>('incidents', {}, () => remedyPollMs);
   const remedies = quorumRemedies(error ? [] : (data?.incidents ?? []));
-  if (remedies.length > 0)
-    return remedies.map((text) => (
-      <span key={text} class="banner-remedy">
-        {text}
-      </span>
-    ));
   const isCompose = components.value.some(({ component }) => component === 'load-balancer');
   const program = browserCluster.value ? 'kubelab' : isCompose ? './kubelab' : 'npx --no kubelab';
-  return <span class="banner-remedy">For details, run: {program} status</span>;
+  return (remedies.length > 0 ? remedies : ['For details, run: kubelab status']).map((text) => (
+    <span key={text} class="banner-remedy">
+      {text.replaceAll(/([:;&] )kubelab /g, `$1${program} `)}
+    </span>
+  ));
 }

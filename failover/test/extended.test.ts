@@ -253,4 +253,9 @@ t.test('an upgrade row ties its errors to the change before them', async (t) => 
   t.strictSame(causesOf('Job', 'applied', 'status 500'), ['incompatible-migration']);
   t.strictSame(causesOf('Service', 'deleted', 'ENOTFOUND prices'), ['removed-too-early']);
   t.strictSame(causesOf('Deployment', 'applied', 'status 500'), ['version-skew']);
+  const lines = [
+    `${new Date(13_000).toISOString()} [error] connect() failed, upstream: "http://10.96.0.7:80/"`,
+  ];
+  pods[0] = makePod('web-a', '0 ready', { logs: [{ container: 'web', run: 'current', lines }] });
+  t.strictSame(causesOf('Service', 'deleted', 'status 502'), ['removed-too-early']);
 });

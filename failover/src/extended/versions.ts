@@ -41,7 +41,7 @@ export function keepGeneratedValues({
   return objects;
 }
 
-/** Whether one direct probe fits both versions: they have the workload, behind the same Services and ports. */
+/** Whether one direct probe fits both versions: they have the workload at the same addresses. */
 export function isComparable({ previous, upgrade }: Versions, id: ObjectId, namespace: string): boolean {
   const [before = [], after = []] = [previous, upgrade].map((list) =>
     list.map((object) => withDefaultNamespace(object, namespace)),

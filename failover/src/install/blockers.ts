@@ -16,7 +16,6 @@ import { storageRemedy } from '../cluster/storage-plan.js';
 import { hooksOf } from '../file/manifests.js';
 import { hasFinished, jobObstacle, rolloutObstacle } from '../readiness.js';
 import type { Session } from '../session.js';
-import { findDiskBlockers } from './cloud-disks.js';
 import { isWorkload, podTemplateOf, titleOf } from './objects.js';
 import { groupIntoPhases } from './order.js';
 import { pvcTemplateNames, type Reference, referencesOf, serviceAccountOf } from './references.js';
@@ -49,7 +48,7 @@ export async function findBlockers(session: Session, obstacle: string): Promise<
         isPermanent: !(await mayBeProvided(session, need, namespace)),
       });
   }
-  return [...blockers, ...(await findDiskBlockers(session))];
+  return blockers;
 }
 
 /** Before the last hook, only the current hook counts, because a later one may supply the workloads. */

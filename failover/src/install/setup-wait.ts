@@ -3,6 +3,7 @@ import { UsageError } from '@kubelab/terminal';
 import { hooksOf } from '../file/manifests.js';
 import { pollMs, pollUntilClear, type Session } from '../session.js';
 import { type Blocker, findBlockers } from './blockers.js';
+import { findDiskBlockers } from './cloud-disks.js';
 import type { TestImages } from './images.js';
 import { containersOf, isWorkload, podTemplateOf, titleOf } from './objects.js';
 
@@ -35,7 +36,7 @@ export async function awaitSetup(
     if (obstacle === undefined) return undefined;
     if (clock.monotonicMs() - blockersCheckedAtMs >= blockerCheckIntervalMs) {
       const earlierBlockers = blockers;
-      blockers = await findBlockers(session, obstacle);
+      blockers = [...(await findBlockers(session, obstacle)), ...(await findDiskBlockers(session))];
       blockersCheckedAtMs = clock.monotonicMs();
       rejectConfirmed(blockers, earlierBlockers);
     }

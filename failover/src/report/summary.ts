@@ -166,7 +166,8 @@ export function formatTotals(report: TestReport): string {
   ]
     .filter(Boolean)
     .join(', ');
-  const counts = `${countVerdicts(report, 'passed')} passed${remarks && ` (${remarks})`}, ${countVerdicts(report, 'failed')} failed${skippedCount > 0 ? `, ${skippedCount} skipped` : ''}`;
+  const passed = `${countVerdicts(report, 'passed')} passed${remarks && ` (${remarks})`}`;
+  const counts = `${passed}, ${countVerdicts(report, 'failed')} failed${skippedCount > 0 ? `, ${skippedCount} skipped` : ''}`;
   return [incompleteText(report), shardText(report), counts].filter(Boolean).join('; ');
 }
 

@@ -1,4 +1,4 @@
-/** The rule `survives`: liveness probes and memory limits must not kill the callers of a failed dependency. */
+/** The rule `survives`: no liveness probe or memory limit may kill the caller of a failed dependency. */
 import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod, Violation } from '../contract.js';
 import { stateAt } from '../diagnosis/timeline.js';

@@ -114,7 +114,7 @@ export class FaultPhase {
     }
     try {
       await this.#awaitRecovery();
-      // Pooled connections can fail one by one after an outage, so the observation starts over after an error.
+      // Pooled connections can fail one by one, so the observation starts over after an error.
       for (let isStable = false; !isStable && !this.#hasFailed() && findKills().length === 0; ) {
         const fromMs = this.#nowMs();
         await this.#observeStability();

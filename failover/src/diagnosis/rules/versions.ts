@@ -120,7 +120,14 @@ export function detectEarlyRemoval(row: Row): Finding[] {
   for (const change of removals) {
     const symptoms = row.symptoms.filter(({ toMs }) => toMs > change.timeMs);
     const pattern = hostPattern([change.name]);
-    const line = loggedErrors(runningPods, periodOf(symptoms)).find(({ text }) => pattern.test(text));
+    const addresses = [...row.services, ...row.pods].map(({ address }) => address);
+    // A proxy logs only the cluster IP, which no longer belongs to anything.
+    const namesLostAddress = (text: string): boolean =>
+      change.kind === 'Service' &&
+      (text.match(/\b(?!127\.)\d+(\.\d+){3}(?=:\d)/g) ?? []).some((address) => !addresses.includes(address));
+    const line = loggedErrors(runningPods, periodOf(symptoms)).find(
+      ({ text }) => pattern.test(text) || namesLostAddress(text),
+    );
     const tier = row.scope?.tiers.find(({ id }) => isSameObject(id, change));
     if (!line && !tier?.isReached && !symptoms.some(({ message }) => pattern.test(message))) continue;
     if (symptoms.length > 0)

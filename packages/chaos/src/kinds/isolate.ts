@@ -21,7 +21,7 @@ import { requireValidTarget, selectsPods } from '../placement-target.js';
 export interface IsolateFault extends WithDuration {
   readonly kind: 'isolate';
   readonly target: string;
-  /** Isolates the target only from the Kubernetes API, or pods only from DNS. The default is to block all traffic. */
+  /** Blocks only the Kubernetes API or, for pods, only DNS. The default is to block all traffic. */
   readonly from?: ClusterService;
   /** Drops only the packets that the target sends. */
   readonly oneWay?: boolean;

@@ -2,8 +2,6 @@ import {
   chmodSync,
   chownSync,
   constants,
-  fdatasyncSync,
-  fsyncSync,
   lchownSync,
   lutimesSync,
   readlinkSync,
@@ -48,13 +46,17 @@ export function fileHandlers(inodes: InodeTable, log: UndoLog): Handlers {
       const openFlags = body.readUInt32LE(32);
       const bytes = body.subarray(40);
       log.write(inode, offset, bytes);
-      // O_SYNC includes this bit. The kernel sends no fsync after an asynchronous direct write.
-      if (openFlags & constants.O_DSYNC) log.sync(inode);
+      // O_SYNC includes this bit.
+      if (openFlags & constants.O_DSYNC) {
+        // The kernel sends an fsync after a buffered write, but not after an asynchronous direct write.
+        if (openFlags & constants.O_DIRECT) inode.flush('data');
+        log.sync(inode);
+      }
       return encodeStruct([], [bytes.length, 0]);
     },
     fsync: ({ nodeId, body }) => {
       const inode = inodes.get(nodeId);
-      inode.withDescriptor(body.readUInt32LE(8) & FUSE_FSYNC_FDATASYNC ? fdatasyncSync : fsyncSync);
+      inode.flush(body.readUInt32LE(8) & FUSE_FSYNC_FDATASYNC ? 'data' : 'all');
       log.sync(inode);
     },
     fallocate: ({ nodeId, body }) => {

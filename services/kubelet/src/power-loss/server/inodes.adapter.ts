@@ -1,7 +1,9 @@
 import {
   closeSync,
   constants,
+  fdatasyncSync,
   fstatSync,
+  fsyncSync,
   ftruncateSync,
   lstatSync,
   openSync,
@@ -43,6 +45,8 @@ export class Inode implements UndoableFile {
   /** Counts the kernel's lookups, the inodes located in this one, open files and the undo log. */
   #references = 0;
   #openCount = 0;
+  /** Whether the content is on the real disk. An earlier server may have left unsynced writes. */
+  #content: 'unknown' | 'dirty' | 'flushed' = 'unknown';
   #descriptor: number | undefined;
 
   constructor(id: number, location: Location, onUnused: () => void) {
@@ -140,6 +144,7 @@ export class Inode implements UndoableFile {
   }
 
   write(offset: number, bytes: Uint8Array): void {
+    this.#content = 'dirty';
     this.withDescriptor((descriptor) => {
       let count = 0;
       while (count < bytes.length)
@@ -148,7 +153,19 @@ export class Inode implements UndoableFile {
   }
 
   resize(size: number): void {
+    this.#content = 'dirty';
     this.withDescriptor((descriptor) => ftruncateSync(descriptor, size));
+  }
+
+  get isDirty(): boolean {
+    return this.#content === 'dirty';
+  }
+
+  /** Syncs the file to the real disk. */
+  flush(scope: 'data' | 'all'): void {
+    if (scope === 'data' && this.#content === 'flushed') return;
+    this.withDescriptor(scope === 'data' ? fdatasyncSync : fsyncSync);
+    this.#content = 'flushed';
   }
 
   #leaveLocation(): void {
@@ -172,6 +189,10 @@ export class InodeTable {
     const inode = this.#byId.get(id);
     if (inode === undefined) throw systemError(errno.ESTALE);
     return inode;
+  }
+
+  flushDirtyFiles(): void {
+    for (const inode of this.#byId.values()) if (inode.isDirty) inode.flush('all');
   }
 
   forget(id: number, lookupCount: number): void {

@@ -43,7 +43,11 @@ export async function serveVolume({ source, directory, onReady }: ServeOptions):
     keeper.once('error', reject).once('exit', () => reject(new Error('the volume was not mounted')));
   });
   const { pid: keeperPid = -1 } = keeper;
-  const detector = new SyncDetector(keeperPid, () => keeper.stdin?.write('.'));
+  const detector = new SyncDetector(
+    keeperPid,
+    () => keeper.stdin?.write('.'),
+    () => inodes.flushDirtyFiles(),
+  );
   let isReady = false;
   for (const request of readRequests(device)) {
     const { operation } = request;

@@ -28,12 +28,15 @@ const firstSentinelId = 2 ** 52;
 export class SyncDetector {
   readonly #keeperPid: number;
   readonly #wakeKeeper: () => void;
+  readonly #flushFiles: () => void;
   #state: 'armed' | 'flushing' | 'arming' = 'arming';
   #nextId = firstSentinelId;
 
-  constructor(keeperPid: number, wakeKeeper: () => void) {
+  /** `flushFiles` is called when a sync is detected, and again when the mapped pages have arrived. */
+  constructor(keeperPid: number, wakeKeeper: () => void, flushFiles: () => void) {
     this.#keeperPid = keeperPid;
     this.#wakeKeeper = wakeKeeper;
+    this.#flushFiles = flushFiles;
   }
 
   /** While this is false, a sync has just happened or could be missed, so all writes count as durable. */
@@ -62,11 +65,14 @@ export class SyncDetector {
     write: ({ body }) => {
       if (this.#state !== 'flushing') this.#wakeKeeper();
       this.#state = 'flushing';
+      this.#flushFiles();
       return encodeStruct([], [body.readUInt32LE(16), 0]);
     },
     statfs: ({ nodeId }) => {
-      if (nodeId === rootId) this.#state = 'arming';
-      else if (this.#state === 'arming') this.#state = 'armed';
+      if (nodeId === rootId) {
+        this.#state = 'arming';
+        this.#flushFiles();
+      } else if (this.#state === 'arming') this.#state = 'armed';
       return Buffer.alloc(80);
     },
   };

@@ -15,17 +15,24 @@ interface VolumeDeleterDependencies {
   readonly client: Client;
 }
 
+interface ProtectedVolumes {
+  /** Machine disks have the same names as local volumes, but only their driver may delete them. */
+  readonly diskDirectory: string | undefined;
+  readonly isMounted: (name: string) => boolean;
+}
+
 /** Deletes the local volumes that the Node's annotations name (see `deleteVolumePrefix`). */
 export function startVolumeDeleter(
   { world, log, client }: VolumeDeleterDependencies,
   ownNode: Pick<Informer<Node>, 'addHandlers' | 'get'>,
+  protectedVolumes: ProtectedVolumes,
 ): { stop(): void } {
   const queue = new WorkQueue(world);
   ownNode.addHandlers({ changed: (node) => queue.add(node.metadata.name) });
   const reconcile = async (name: string): Promise<undefined> => {
     const node = ownNode.get(name);
     if (node === undefined) return;
-    await deleteRequestedVolumes(node, log, (annotations) =>
+    await deleteRequestedVolumes(node, log, protectedVolumes, (annotations) =>
       client.for(nodeKind).patch({ name }, 'merge', { metadata: { annotations } }),
     );
   };
@@ -33,10 +40,11 @@ export function startVolumeDeleter(
   return queue;
 }
 
-/** Rejects if a volume could not be deleted, after trying all others. */
+/** Rejects if a volume is still mounted or could not be deleted, after trying all others. */
 export async function deleteRequestedVolumes(
   { metadata: { annotations = {} } }: Node,
   log: Logger,
+  { diskDirectory, isMounted }: ProtectedVolumes,
   annotate: (changes: Readonly<Record<string, string | null>>) => Promise<unknown>,
 ): Promise<void> {
   if (annotations[deletesVolumesAnnotation] !== 'true')
@@ -45,9 +53,12 @@ export async function deleteRequestedVolumes(
   for (const [key, path] of Object.entries(annotations)) {
     if (!key.startsWith(deleteVolumePrefix)) continue;
     const { removeFolder } = await import('./backup/folders.adapter.js');
+    const name = key.slice(deleteVolumePrefix.length);
     try {
-      if (isProvisionedFolder({ name: key.slice(deleteVolumePrefix.length), path })) await removeFolder(path);
-      else
+      if (isProvisionedFolder({ name, path }) && isAllowedPath(path, diskDirectory)) {
+        if (isMounted(name)) throw new Error(`the volume ${name} will be deleted when no pod mounts it`);
+        await removeFolder(path);
+      } else
         log.warn(
           { annotation: key, path },
           'ignored a request to delete a folder that is not a local volume',
@@ -58,4 +69,10 @@ export async function deleteRequestedVolumes(
     }
   }
   if (errors.length > 0) throw errors[0];
+}
+
+function isAllowedPath(path: string, diskDirectory: string | undefined): boolean {
+  const segments = path.split('/').filter((segment) => segment !== '' && segment !== '.');
+  if (!path.startsWith('/') || segments.includes('..')) return false;
+  return diskDirectory === undefined || !`/${segments.join('/')}/`.startsWith(`${diskDirectory}/`);
 }

@@ -183,7 +183,10 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   await csi.start();
   housekeeping.start();
   podSyncLoop.start();
-  const volumeDeleter = startVolumeDeleter(commonOptions, heartbeat.nodeInformer);
+  const volumeDeleter = startVolumeDeleter(commonOptions, heartbeat.nodeInformer, {
+    diskDirectory: config.diskDirectory,
+    isMounted: (name) => faults.powerLoss.isMounted(name),
+  });
   heartbeat.start();
   for (const reconciler of networkReconcilers) reconciler.start();
   stats.start();

@@ -1,9 +1,12 @@
 import { readdirSync } from 'node:fs';
+import { relative } from 'node:path';
 import { deletesVolumesAnnotation, deleteVolumePrefix, type Node } from '@kubelab/api';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { deleteRequestedVolumes } from '../src/deleted-volumes.js';
+
+const { log } = silentTelemetry(createSimulation({ seed: 1 }).world('node-1'), 'kubelet', 'node-1');
 
 t.test('the kubelet deletes requested volumes, and no other folders', async (t) => {
   const [deleted, kept] = [`pvc-${'a'.repeat(36)}`, `pvc-${'b'.repeat(36)}`];
@@ -14,12 +17,39 @@ t.test('the kubelet deletes requested volumes, and no other folders', async (t) 
     [`${deleteVolumePrefix}home`]: `${root}/home`,
   };
   const node: Node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1', annotations } };
-  const { log } = silentTelemetry(createSimulation({ seed: 1 }).world('node-1'), 'kubelet', 'node-1');
   const patches: object[] = [];
-  await deleteRequestedVolumes(node, log, async (changes) => patches.push(changes));
+  await deleteRequestedVolumes(
+    node,
+    log,
+    { diskDirectory: undefined, isMounted: () => false },
+    async (changes) => patches.push(changes),
+  );
   t.strictSame(readdirSync(root).sort(), ['home', kept]);
   t.strictSame(patches, [
     { [deletesVolumesAnnotation]: 'true' },
     ...Object.keys(annotations).map((key) => ({ [key]: null })),
   ]);
+});
+
+t.test('indirect paths and machine disks are refused, and a mounted volume is postponed', async (t) => {
+  const name = `pvc-${'a'.repeat(36)}`;
+  const root = t.testdir({ [name]: {}, disks: { [name]: {} }, other: {} });
+  const patches: object[] = [];
+  const request = (folder: string, isMounted = false) => {
+    const annotations = {
+      [deletesVolumesAnnotation]: 'true',
+      [deleteVolumePrefix + name]: `${folder}/${name}`,
+    };
+    const node: Node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1', annotations } };
+    const volumes = { diskDirectory: `${root}/disks`, isMounted: () => isMounted };
+    return deleteRequestedVolumes(node, log, volumes, async (changes) => patches.push(changes));
+  };
+  await t.rejects(request(root, true), /when no pod mounts it/);
+  t.strictSame(patches, [], 'the request stays');
+  for (const folder of [relative('.', root), `${root}/other/..`, `${root}/disks`, `${root}/.//disks`])
+    await request(folder);
+  t.ok(readdirSync(root).includes(name));
+  t.strictSame(readdirSync(`${root}/disks`), [name]);
+  await request(root);
+  t.notOk(readdirSync(root).includes(name));
 });

@@ -90,3 +90,33 @@ t.test('an apply with a uid does not recreate a deleted object', async (t) => {
   });
   t.match(rejection, { code: 409, text: 'uid mismatch' });
 });
+
+t.test('asking a node to erase a volume needs permission to delete the volume', async (t) => {
+  const clusterRbacPath = '/apis/rbac.authorization.k8s.io/v1';
+  const rules = [
+    { apiGroups: [''], resources: ['nodes', 'nodes/status'], verbs: ['create', 'patch'] },
+    { apiGroups: [''], resources: ['persistentvolumes'], verbs: ['delete'], resourceNames: ['own'] },
+  ];
+  await create(`${clusterRbacPath}/clusterroles`, 'nodes', { rules });
+  await create(`${clusterRbacPath}/clusterrolebindings`, 'nodes', {
+    roleRef: { kind: 'ClusterRole', name: 'nodes' },
+    subjects: [{ kind: 'User', name: 'bob' }],
+  });
+  const user = { name: 'bob', groups: ['system:authenticated'] };
+  const nodeWith = (volume: string, path: string | null) => ({
+    metadata: { name: 'worker', annotations: { [`delete-volume.kubelab.dev/${volume}`]: path } },
+  });
+  const post = (body: object) => server.call('POST', '/api/v1/nodes', { user, body });
+  const patch = (body: object, suffix = '') =>
+    server.call('PATCH', `/api/v1/nodes/worker${suffix}`, { user, headers, body });
+  const refusal = { code: 403, text: 'permission to delete that PersistentVolume' };
+  await eventually('the role applies', async () => (await post(nodeWith('own', '/a'))).code === 201);
+  const body = nodeWith('other', '/a');
+  t.match(await post({ metadata: { ...body.metadata, name: 'second' } }), refusal);
+  t.match(await patch(body), refusal);
+  t.match(await patch(body, '/status'), refusal);
+  t.match(await server.call('PATCH', '/api/v1/nodes/worker', { headers, body }), { code: 200 });
+  t.match(await patch(nodeWith('other', '/b')), refusal);
+  t.match(await patch(nodeWith('own', '/b')), { code: 200 }, 'an unchanged request may stay');
+  t.match(await patch(nodeWith('other', null)), { code: 200 });
+});

@@ -83,6 +83,10 @@ export class NodeVolumes implements PowerLossVolumes {
     });
   }
 
+  isMounted(name: string): boolean {
+    return this.#volumes.some((volume) => volume.name === name);
+  }
+
   async areIntact(podUid: string): Promise<boolean> {
     for (const { pods, server } of this.#volumes) {
       const directory = pods.find(({ uid }) => uid === podUid)?.directory;

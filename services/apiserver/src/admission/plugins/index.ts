@@ -26,6 +26,7 @@ import { serviceAccount } from './service-account.js';
 import { storageObjectInUseProtection } from './storage-protection.js';
 import { taintNodesByCondition } from './taint-nodes.js';
 import { podTopologyLabels } from './topology-labels.js';
+import { volumeDeletion } from './volume-deletion.js';
 
 const offByDefault = ['DenyPrivileged', 'OwnerReferencesPermissionEnforcement'];
 
@@ -38,6 +39,7 @@ export function admissionPlugins(dependencies: PluginDependencies): readonly Adm
     serviceAccount(dependencies),
     nodeRestriction(dependencies),
     roleEscalation(dependencies),
+    volumeDeletion(dependencies),
     taintNodesByCondition,
     podSecurity(dependencies),
     priority(dependencies),

@@ -5,7 +5,7 @@ import { dialWire, queryTimeoutMs, type WireClient, type WireContext, withQueryT
 import type { NetworkErrorCode, TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { ComponentSpec } from '../cluster/topology.js';
-import { queryComponentStatus, statusFromResponse } from '../control/component-status.js';
+import { isAbsent, queryComponentStatus, statusFromResponse } from '../control/component-status.js';
 import { probeForFailure } from '../control/connect-failure.js';
 import type { ComponentStatus } from '../control/contract.js';
 import { disconnectedAdvice, dockerAdvice, type UnresponsiveCause } from '../control/docker-advice.js';
@@ -112,7 +112,7 @@ export class WatchedContainer {
     return mayBeBusy ? { ...status, state: 'unresponsive', mayBeBusy } : status;
   }
 
-  /** Whether the component is stopped, restarting or unreachable. Sends no requests while it is connected. */
+  /** See isAbsent(). Sends no requests while the component is connected. */
   async isDown(): Promise<boolean> {
     return !this.client.connected && isAbsent(await this.status());
   }
@@ -163,9 +163,6 @@ export class WatchedContainer {
     return { ...statusFromResponse(this.spec, undefined), state, restarts: this.#restarts };
   }
 }
-
-const isAbsent = ({ state }: ComponentStatus): boolean =>
-  ['stopped', 'restarting', 'unreachable'].includes(state);
 
 /** Corrects what connection attempts suggest by what is known about the container. */
 function refineCause(name: string, symptom: UnresponsiveCause, container: ContainerState): UnresponsiveCause {

@@ -51,3 +51,16 @@ export function statusFromResponse(
     ...(typeof startTime === 'string' ? { startTime } : {}),
   };
 }
+
+/**
+ * Whether the component has no process that can be reached. That includes a running container in which the
+ * component has not started, such as an etcd member that is being removed.
+ */
+export function isAbsent({
+  state,
+  needsDocker,
+  startTime,
+}: Pick<ComponentStatus, 'state' | 'needsDocker' | 'startTime'>): boolean {
+  if (state === 'starting') return needsDocker !== undefined && startTime === undefined;
+  return state === 'stopped' || state === 'restarting' || state === 'unreachable';
+}

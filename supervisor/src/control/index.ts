@@ -6,7 +6,7 @@ export {
   NoSupervisorError,
   type SupervisorClient,
 } from './client.js';
-export { queryComponentStatus } from './component-status.js';
+export { isAbsent, queryComponentStatus } from './component-status.js';
 export { probeForFailure } from './connect-failure.js';
 export {
   type ClusterStatus,

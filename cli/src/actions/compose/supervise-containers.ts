@@ -178,7 +178,9 @@ export function createSlowStartReporter(): (status: ClusterStatus, overload?: st
 function formatStallAdvice({ components: allComponents }: ClusterStatus): string[] {
   const pendingComponents = allComponents.filter(({ ready }) => !ready);
   // Components are listed in dependency order, so the first one that is stuck is the likely cause.
-  const likelyCause = pendingComponents.find(({ state }) => state !== 'starting') ?? pendingComponents[0];
+  const likelyCause =
+    pendingComponents.find(({ state, needsDocker }) => state !== 'starting' || needsDocker !== undefined) ??
+    pendingComponents[0];
   if (likelyCause === undefined) return [];
   const pendingNames = pendingComponents.map(({ name, state }) => `${name} (${state})`).join(', ');
   return [

@@ -3,7 +3,12 @@ import { backupMethods, type RestorableMember } from '@kubelab/etcd-raft/backup'
 import { restoringRole } from '@kubelab/etcd-raft/roles';
 import { volumeMethods } from '@kubelab/kubelet/backup';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
-import { type ComponentStatus, connectSupervisor, type SupervisorClient } from '@kubelab/supervisor/control';
+import {
+  type ComponentStatus,
+  connectSupervisor,
+  isAbsent,
+  type SupervisorClient,
+} from '@kubelab/supervisor/control';
 import { instanceNames } from '@kubelab/supervisor/reconfigure';
 import { type RestoreAction, restoreMethod, restoreVersionMethod } from '@kubelab/supervisor/service';
 import { UsageError } from '@kubelab/terminal';
@@ -24,8 +29,6 @@ const statusTimeoutMs = 120_000;
 const readyTimeoutMs = 45_000;
 const admitTimeoutMs = 15_000;
 const pollMs = 150;
-
-const isDown = ({ state }: ComponentStatus) => state === 'stopped' || state === 'restarting';
 
 interface BackupInfo {
   /** Describes the backup in the title of the incident that records the restore. */
@@ -71,7 +74,7 @@ export class RunningClusterDriver implements RestoreDriver {
     const members = await this.#fetchStatuses(instanceNames(cluster, 'etcd-raft'));
     // With Docker Compose, skips a member that is being removed and is already down.
     this.#members = members
-      .filter((member) => remainingMembers.includes(member.name) || !this.#hasContainers || !isDown(member))
+      .filter((member) => remainingMembers.includes(member.name) || !this.#hasContainers || !isAbsent(member))
       .map(({ name }) => name);
     const requiredComponents = [
       ...(this.#hasContainers ? this.#members : []),

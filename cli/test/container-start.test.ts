@@ -68,6 +68,12 @@ t.test('a reloaded build replaces the one of the image, until there is a new ima
   execFileSync('tar', ['-cf', 'reload/dns.tar', 'dist/dns'], { cwd: parent });
   prepareReloadFolder(reloadFolder, { imageRoot });
   const env = { PATH: `${folder}:/usr/bin:/bin` };
+  execFileSync('cp', ['dns.tar', 'kubelab.tar'], { cwd: reloadFolder });
+  execFileSync('sh', ['-c', containerStart(reloadFolder), 'start', 'dist/kubelab.mjs'], {
+    cwd: imageRoot,
+    env,
+  });
+  t.strictSame(readdirSync(join(imageRoot, 'dist/dns')), ['old'], 'only components are reloaded');
   execFileSync('sh', ['-c', containerStart(reloadFolder), 'start', 'dist/dns.mjs'], { cwd: imageRoot, env });
   t.strictSame(readdirSync(join(imageRoot, 'dist/dns')), ['new']);
   writeFileSync(join(imageRoot, 'builds/id'), 'second');

@@ -8,7 +8,7 @@ import { inputsAreUnchanged, readRecordedInputs, recordInputs } from '../inputs.
 
 const site = 'services/dashboard/dist/site';
 /** The programs that a component starts. */
-const helperBundles = { kubelet: ['end-pod', 'log-writer', 'prepare-images'] };
+const helperBundles = { kubelet: ['end-pod', 'log-writer', 'prepare-images', 'volume-server'] };
 const bundlesOf = (kind) => [kind, ...(helperBundles[kind] ?? [])];
 const forSite = (kind, path) => (kind === 'dashboard' ? [path] : []);
 

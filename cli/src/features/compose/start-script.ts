@@ -5,7 +5,7 @@ import { nodesFolder } from './compose-nodes.js';
 /**
  * Returns the entry point of the containers' image, a shell script: `start dist/NAME.mjs FLAG...` runs the
  * program with the memory settings that `kubelab up` gives it. Variables that the container sets itself take
- * precedence. If the `reload` service has left a newer build in `reloadFolder`, that build runs.
+ * precedence. If the `reload` service has left a component's build in `reloadFolder`, that build runs.
  */
 export function containerStart(reloadFolder: string = `${nodesFolder}/reload`): string {
   const caseBranches = componentKinds.flatMap((kind) => {
@@ -27,7 +27,10 @@ export function containerStart(reloadFolder: string = `${nodesFolder}/reload`): 
     '#!/bin/sh',
     `program=\${1%.mjs}`,
     `archive="${reloadFolder}/\${program#dist/}.tar"`,
-    'if [ -f "$archive" ]; then tar --extract --recursive-unlink --no-same-owner --file "$archive" || exit; fi',
+    // The CLI always runs from the image, because `set-up` and `supervisor` have all keys.
+    `case $1 in ${componentKinds.map((kind) => `dist/${kind}.mjs`).join('|')})`,
+    '  if [ -f "$archive" ]; then tar --extract --recursive-unlink --no-same-owner --file "$archive" || exit; fi',
+    'esac',
     'case $1 in',
     ...caseBranches,
     'esac',

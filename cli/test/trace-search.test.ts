@@ -145,6 +145,14 @@ t.test("an idle leader's messages end with its exit, and the hidden ones are cou
   );
 });
 
+t.test('a search prints the same JSON at every speed', async (t) => {
+  for (const search of [{ failed: true }, { incident: '3' }])
+    t.equal(
+      await replay({ ...search, output: 'json', speed: 1e6 }),
+      await replay({ ...search, output: 'json' }),
+    );
+});
+
 t.test('printed IDs can be looked up', async (t) => {
   t.match(
     await replay({ ...parseId('21F66E4B') }),

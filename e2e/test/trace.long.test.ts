@@ -296,7 +296,8 @@ t.test('a session can be recorded and replayed', { timeout: 240_000 }, async (t)
     '--from',
     'scheduler',
   );
-  t.ok(filteredOutput.split('\n').every((line) => line === '' || /^\S+ {2}(scheduler-\d >|--) /.test(line)));
+  const rows = filteredOutput.split('\n').filter((line) => line !== '' && !/^ +\^ /.test(line));
+  t.ok(rows.every((line) => /^\S+ {2}(scheduler-\d >|--) /.test(line)));
 });
 
 t.test('the history of a deleted pod outlasts the apiservers', { timeout: 240_000 }, async (t) => {

@@ -10,7 +10,7 @@ import { readRecordingFile } from '../../features/trace/recording-file.js';
 import { searchMessages, selectEvents, toRows, unjoin } from '../../features/trace/search.js';
 import { isFiltered, narrowToIncident, type SearchFlags } from '../../features/trace/search-flags.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { formatEvent, formatRow } from './message-lines.js';
+import { formatEvent, formatJson, formatRow } from './message-lines.js';
 import { outputSearch, type Search } from './search-output.js';
 
 /**
@@ -43,10 +43,8 @@ interface TimedLines {
  */
 export async function traceReplay(host: ReplayHost, options: ReplayOptions): Promise<number> {
   const recording = await readRecordingFile(host.world.disk, options.path);
-  const { since, until, incident, id, save, failed } = options;
-  const isSearch = failed === true || (since ?? until ?? incident ?? id) !== undefined;
   const hasOwnPace = options.speed !== 1 && Number.isFinite(options.speed);
-  if (save !== undefined || (isSearch && !hasOwnPace)) {
+  if (options.save !== undefined || (isSearch(options) && !hasOwnPace)) {
     await outputSearch(host, searchRecording(recording, options));
   } else {
     const search = searchRecording(recording, { ...options, limit: undefined });
@@ -55,6 +53,10 @@ export async function traceReplay(host: ReplayHost, options: ReplayOptions): Pro
   }
   if (recording.truncated) host.terminal.progress('the recording is incomplete and ends here');
   return 0;
+}
+
+function isSearch({ since, until, incident, id, failed }: SearchFlags): boolean {
+  return failed === true || (since ?? until ?? incident ?? id) !== undefined;
 }
 
 function searchRecording(recording: Recording, flags: ReplayOptions): Search {
@@ -110,6 +112,12 @@ function formatRecording(
   { header, entries }: Recording,
   { flags, filter, result, allRecords, incidents }: Search,
 ): TimedLines[] {
+  if (filter.output === 'json' && isSearch(flags))
+    return result.records.map((record) => ({
+      timeMs: record.timeMs,
+      lines: [formatJson(record, result.traffic.attempts.get(record))],
+      isMessage: true,
+    }));
   if (filter.output === 'json')
     return unjoin(allRecords, result.records).map((record) => ({
       timeMs: record.timeMs,

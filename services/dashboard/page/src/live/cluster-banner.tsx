@@ -5,7 +5,8 @@ import { quorumAt, quorumRemedies } from '../model/quorum.js';
 import { nowMs } from '../objects/clock.js';
 import { browserCluster } from '../tab/browser-cluster.js';
 import { Banner } from '../ui/banner.js';
-import { components, socketState, statesReceivedAtMs } from './live.js';
+import { cliCommand } from './cli-command.js';
+import { socketState, statesReceivedAtMs } from './live.js';
 import { memberStates, raftChangeCount, raftHistory, raftNowMs } from './raft/history.js';
 
 /** Component states older than this count as stale. The server normally sends them every second. */
@@ -61,11 +62,9 @@ export function ClusterBanner() {
 function Remedies() {
   const { data, error } = useHistoryQuery<IncidentList>('incidents', {}, () => remedyPollMs);
   const remedies = quorumRemedies(error ? [] : (data?.incidents ?? []));
-  const isCompose = components.value.some(({ component }) => component === 'load-balancer');
-  const program = browserCluster.value ? 'kubelab' : isCompose ? './kubelab' : 'npx --no kubelab';
   return (remedies.length > 0 ? remedies : ['For details, run: kubelab status']).map((text) => (
     <span key={text} class="banner-remedy">
-      {text.replaceAll(/([:;&] )kubelab /g, `$1${program} `)}
+      {text.replaceAll(/([:;&] )kubelab /g, `$1${cliCommand()} `)}
     </span>
   ));
 }

@@ -1,6 +1,7 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import { objectLink } from '../../objects/links.js';
 import { link } from '../../router.js';
+import { cliCommand } from '../cli-command.js';
 import { servicesWithoutEndpoints } from '../service-health.js';
 
 const alertsMax = 2;
@@ -32,7 +33,7 @@ export function ServiceAlerts({ incidents }: { readonly incidents: readonly Inci
             has no ready pod.{' '}
             {incident === undefined ? (
               <code>
-                kubelab why service/{name} -n {namespace}
+                {cliCommand()} why service/{name} -n {namespace}
               </code>
             ) : (
               <a href={link('/incidents', String(incident.id))}>Why? →</a>

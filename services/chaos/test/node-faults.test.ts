@@ -51,6 +51,17 @@ t.test('a power-off with dropUnsynced keeps the volume reports of all nodes afte
   t.strictSame(entry.record.volumes, volumes);
 });
 
+t.test('isolation from DNS cuts only the traffic between pods and the DNS Service', async (t) => {
+  const fault = { kind: 'isolate', target: 'pod/db-0', from: 'dns' };
+  const peers = (service: string) => (service === 'dns' ? [{ range: '10.96.0.10', port: 53 }] : []);
+  const cluster = { instanceNames, activeInstances: new Map(), lookupResults: { ...fakeLookups({}), peers } };
+  const effects = resolveEffects(parseFault(fault), cluster);
+  t.equal(effects.length, 1);
+  t.match(effects[0], { kind: 'node', fault: { action: 'cut', pods: [String], peers: [{ port: 53 }] } });
+  t.throws(() => planFault({ ...fault, target: 'node-1' }), /must select pods/);
+  t.throws(() => planFault(fault), /kube-dns cannot be read/);
+});
+
 t.test('a one-way partition drops what the first group sends, at both ends', async (t) => {
   const { effects } = planFault({ kind: 'partition', groups: [['zone=a'], ['*']], oneWay: true });
   t.strictSame(

@@ -128,3 +128,13 @@ await t.test('an incident in the older format, without an effect field, can stil
     /Recovered after.*90 ms/,
   );
 });
+
+await t.test('a restarted history-0 reports a paused component within seconds', async (t) => {
+  const { simulation, run, advanceSeconds, history, restartAndListIncidents, queryHistory } = await setUp();
+  simulation.pause('endpoint-0');
+  await run(history.running.stop());
+  await restartAndListIncidents();
+  await advanceSeconds(2);
+  const { incidents } = await run(queryHistory<IncidentList>('incidents'));
+  t.match(incidents, [{ title: 'endpoint-0 stopped responding', state: 'ongoing' }]);
+});

@@ -11,9 +11,10 @@ import { SourceWatch } from './source-watch.js';
 /**
  * How long a restarted history-0 waits for a component before it records the component as failed. If the
  * cluster kept running, `refusing` applies to components that refuse connections, and `running` to all
- * others. If the whole cluster is starting, `starting` applies.
+ * others, or `outlier` if most components have connected, which shows that history-0 itself is not slow. If
+ * the whole cluster is starting, `starting` applies.
  */
-const missingAfterMs = { refusing: 3_000, running: 15_000, starting: 60_000 };
+const missingAfterMs = { refusing: 3_000, outlier: 6_000, running: 15_000, starting: 60_000 };
 
 interface WatcherDependencies {
   readonly store: (record: StepRecord) => Promise<void>;
@@ -74,11 +75,13 @@ export async function watchSources(
   const missingChecks = Object.values(missingAfterMs).map((afterMs) =>
     world.timers.setTimeout(() => {
       if (!downtime.hasClusterKeptRunning && afterMs < missingAfterMs.starting) return;
+      const connectedCount = sources.list().filter(({ client }) => client.connected).length;
+      const timeoutMs = missingAfterMs[connectedCount > sources.list().length / 2 ? 'outlier' : 'running'];
       for (const watch of initialWatches) {
         if (!watches.has(watch) || previousRunIdOf(watch.name) === undefined || !watch.isMissing) continue;
         if (watch.isRefusing && downtime.hasClusterKeptRunning)
           watch.recordUnobservedExit(downtime.inferExit(watch.name));
-        else if (afterMs > missingAfterMs.refusing)
+        else if (afterMs >= timeoutMs)
           watch.recordMissing(downtime.hasClusterKeptRunning ? run.lastRun.lastHeartbeatAtMs : undefined);
       }
     }, afterMs),

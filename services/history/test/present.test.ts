@@ -145,3 +145,23 @@ t.test('an incident has not recovered while one of its Services cannot be reache
   ]);
   t.strictSame([incident?.state, incident?.recoveredMs], ['ongoing', undefined]);
 });
+
+t.test('components that were paused together stay in one incident when they resume', async (t) => {
+  const pause = (seconds: number, name: string) =>
+    createStep(seconds, name, 'component.stalled', {
+      earliestMs: atSecond(seconds - 1),
+      latestMs: atSecond(seconds + 1),
+      untilMs: atSecond(24),
+    });
+  const records = [
+    pause(0.1, 'scheduler-0'),
+    createStep(0.65, 'node-2', 'component.ended'),
+    pause(0.7, 'scheduler-1'),
+  ];
+  const titles = [{ title: 'scheduler-0 and scheduler-1 stopped responding' }, { title: 'node-2 went down' }];
+  t.match(incidentReports(records), titles);
+  const pings = ['scheduler-0', 'scheduler-1'].map((name) => createStep(0, name, 'component.silent'));
+  const incidents = incidentReports([...pings, ...records]);
+  t.match(incidents, titles);
+  t.equal(incidents[0]?.startMs, atSecond(0));
+});

@@ -63,10 +63,12 @@ export function findSimultaneousIncident(
     is(event, 'component.silent') &&
     machineNameOf(event.name) === undefined &&
     event.timeMs - root.timeMs > sampleGapMs;
-  return graphs.findLast(
+  const candidates = graphs.filter(
     (graph) =>
       graph.roots.some((root) => areSimultaneous(root, event)) && !isTooLate(graph) && !hasRecovered(graph),
   );
+  // Failures of one kind are the most likely to come from one command.
+  return candidates.findLast(({ root }) => root.kind === event.kind) ?? candidates.at(-1);
 }
 
 /**

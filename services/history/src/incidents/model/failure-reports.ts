@@ -79,13 +79,23 @@ function applySelfReportedPauses(componentEvents: readonly Event[]): Event[] {
   );
   let isReplaced = false;
   const replace = (event: Event): Event[] => {
-    if (event.kind === 'component.stalled') return toPauseEvents(event);
+    if (event.kind === 'component.stalled')
+      return toPauseEvents({ ...event, ...narrowOnset(event, componentEvents) });
     const endsReplacedPause = isReplaced && is(event, 'component.answering');
     isReplaced =
       is(event, 'component.silent') && pauses.some((pause) => covers(pause, event.timeMs + sampleGapMs));
     return isReplaced || endsReplacedPause ? [] : [event];
   };
   return sortByTime(componentEvents.flatMap(replace));
+}
+
+/** A process knows the start of its pause only to a timer tick. An unanswered ping can narrow that range. */
+function narrowOnset(stall: Event, componentEvents: readonly Event[]): Pick<Event, 'timeMs' | 'latestMs'> {
+  const { latestMs } =
+    componentEvents.find(
+      (event) => is(event, 'component.silent') && covers(rangeOf(stall), event.latestMs),
+    ) ?? stall;
+  return { timeMs: Math.min(stall.timeMs, latestMs), latestMs };
 }
 
 function toPauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'component.stalled' }>): Event[] {

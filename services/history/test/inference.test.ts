@@ -154,7 +154,7 @@ t.test('the API is down if its endpoint fails, but stays up if one apiserver fai
   );
   t.match(
     impactText(createStep(0, 'apiserver-0', 'component.stalled', { untilMs: atSecond(4) })),
-    /^API writes stalled through apiserver-0 for 4\.0 s\./,
+    /^API writes stalled through apiserver-0 for 4\.0 s, while another apiserver kept serving\./,
   );
   t.match(
     impactText(...apiStall(0, 20)),

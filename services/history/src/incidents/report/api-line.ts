@@ -20,13 +20,17 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
   const { nowMs } = model.evidence;
   if (api.writes.length > 0) return describeOutage(assessment, model);
   const serverStalls = serverStallText(assessment, model);
-  if (serverStalls !== undefined) return { subject, severity: 'degraded', text: serverStalls };
   const downSpans = mergeSpans(spansWithState(observed.api, 'down'));
+  const isFullyObserved = spansWithState(observed.api, 'not-observed').length === 0;
+  if (serverStalls !== undefined) {
+    const others = isFullyObserved && downSpans.length === 0 ? ', while another apiserver kept serving' : '';
+    return { subject, severity: 'degraded', text: serverStalls + others };
+  }
   if (downSpans.length > 0) {
     const text = markUnattributed(`API writes stalled for ${durationText(downSpans, nowMs)}`);
     return { subject, severity: 'unattributed', lengthMs: totalDurationMs(downSpans, nowMs), text };
   }
-  if (spansWithState(observed.api, 'not-observed').length > 0) {
+  if (!isFullyObserved) {
     return { subject, severity: 'unknown', text: 'The impact on API clients is unknown' };
   }
   const failedServers = graph

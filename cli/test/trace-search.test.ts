@@ -16,6 +16,7 @@ const write = {
   key: '/registry/core/pods/default/web',
   trace: `00-${'21f66e4b'.repeat(4)}-${'1'.repeat(16)}-00`,
 };
+const creation = { trace: `00-${'c'.repeat(32)}-${'1'.repeat(16)}-00` };
 
 function message(
   offsetMs: number,
@@ -87,6 +88,16 @@ const records = [
   message(5_020, 'etcd-raft-1 > etcd-raft-2', 'RequestVote'),
   message(5_021, 'etcd-raft-1 > etcd-raft-2', 'RequestVote'),
   message(5_082, 'etcd-raft-1 > apiserver-0', 'store.txn ok', { answerTo: 2, ...write }),
+  message(12_000, 'client > apiserver-0', 'POST /api/v1/namespaces/shop/pods', { requestId: 9, ...creation }),
+  message(12_001, 'apiserver-0 > etcd-raft-1', 'store.txn', {
+    key: '/registry/core/pods/shop/db',
+    ...creation,
+  }),
+  message(12_700, 'apiserver-0 > client', 'POST /api/v1/namespaces/shop/pods 201', {
+    answerTo: 9,
+    ...creation,
+  }),
+  message(13_000, 'node-1 > apiserver-0', 'GET', { key: '/api/v1/namespaces/shop/pods/db' }),
   connection(20_000, 'aaaaaaaa', 'front'),
   connection(20_002, 'bbbbbbbb', 'redis', { clientPod: 'default/front-0', outcome: 'reset' }),
   connection(21_000, 'cccccccc', 'redis', { clientPod: 'default/front-0' }),
@@ -198,4 +209,10 @@ t.test('an unanswered write without a retry shows what its trace proves', async 
     describeFate(lost, analyzeTraffic([lost, ...sequel])),
     'no retry was recorded, but watchers saw the change; the client got 201',
   );
+});
+
+t.test("a search for an object finds the client's POST, or suggests the object's namespace", async (t) => {
+  t.match(await replay({ about: 'pod/db', namespace: 'shop' }), /POST.*store.txn.*pods 201/s);
+  t.notMatch(await replay({ about: 'pod/web' }), 'POST');
+  t.equal(await replay({ about: 'pod/db' }), 'no message matches in namespace default; try -n shop');
 });

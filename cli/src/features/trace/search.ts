@@ -20,7 +20,13 @@ import {
   type RecordedIncident,
 } from '@kubelab/telemetry';
 import { explainConnection, lastHop, resultOf, routeNamesOf } from '@kubelab/telemetry/connections';
-import { isObserverMessage, outcomeOf, shortTraceId } from '@kubelab/telemetry/contents';
+import {
+  isObserverMessage,
+  outcomeOf,
+  requestOf,
+  shortTraceId,
+  subjectOf,
+} from '@kubelab/telemetry/contents';
 import { unrecordedConnectionsHint } from './connection-filter.js';
 import type { TraceFilter } from './message-filter.js';
 import { isSelected } from './record-filter.js';
@@ -43,8 +49,15 @@ export function searchMessages(allRecords: readonly MessageRecord[], filter: Tra
   const routine = new RoutineMessages();
   for (const record of allRecords) routine.observe(record);
   const candidates = filter.id === undefined ? traffic.records : findById(traffic, filter.id);
+  const isCreation = matchCreations(allRecords, filter);
   const matches = candidates.filter(
-    (record) => isInPeriod(record, filter) && isSelected(record, filter, traffic.attempts.get(record)),
+    (record) =>
+      isInPeriod(record, filter) &&
+      isSelected(
+        record,
+        isCreation(record) ? { ...filter, about: undefined } : filter,
+        traffic.attempts.get(record),
+      ),
   );
   const isHidden = (record: MessageRecord) => routine.hides(record, filter, traffic.attempts.has(record));
   const visible = matches.filter((record) => !isHidden(record));
@@ -56,6 +69,22 @@ export function searchMessages(allRecords: readonly MessageRecord[], filter: Tra
       ? [explainNoMatch(allRecords, filter, hidden.length > 0)]
       : describeHidden(hidden, filter);
   return { traffic, records, shownSinceMs, notes: filter.limit === 0 ? [] : notes };
+}
+
+/** A client's POST does not name the object that it creates, but the etcd write in the same trace does. */
+function matchCreations(
+  records: readonly MessageRecord[],
+  { about }: TraceFilter,
+): (record: MessageRecord) => boolean {
+  if (about === undefined) return () => false;
+  const writes = records.filter(
+    ({ kind, key, trace }) => kind.startsWith('store.txn') && key === about.key && trace !== undefined,
+  );
+  const traceIds = new Set(writes.map(shortTraceId));
+  return (record) =>
+    record.kind.startsWith('POST /') &&
+    requestOf(record).kind.endsWith(`/${about.kind.resource}`) &&
+    traceIds.has(shortTraceId(record));
 }
 
 /** A trace includes the retries of its requests, and a connection those that its pod opened meanwhile. */
@@ -94,8 +123,21 @@ function describeHidden(hidden: readonly MessageRecord[], { failed }: TraceFilte
   ];
 }
 
+/** Returns a namespace in which requests name the filter's object, unless some do so in its own namespace. */
+function findOtherNamespace(records: readonly MessageRecord[], { about }: TraceFilter): string | undefined {
+  if (about === undefined) return undefined;
+  const namespaces = records.flatMap((record) => {
+    const [namespace = '', resource, name] = subjectOf(record).split('/namespaces/')[1]?.split('/') ?? [];
+    return resource === about.kind.resource && name === about.name ? namespace : [];
+  });
+  return namespaces.includes(about.namespace) ? undefined : namespaces[0];
+}
+
 function explainNoMatch(records: readonly MessageRecord[], filter: TraceFilter, hasHidden: boolean): string {
   if (filter.id !== undefined) return `no stored message or connection with the ID ${filter.id} matches`;
+  const namespace = findOtherNamespace(records, filter);
+  if (namespace !== undefined)
+    return `no message matches in namespace ${filter.about?.namespace}; try -n ${namespace}`;
   if (filter.failed) return 'no recorded failure or retry matches';
   if (filter.about?.kind.kind === 'Service') return `no connection. ${unrecordedConnectionsHint}`;
   if (hasHidden) return `there were only ${routineDescription}; --all shows them`;

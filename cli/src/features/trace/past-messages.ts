@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import type { QueryHistory } from '@kubelab/history/incident-handover';
 import { mergeLogs } from '@kubelab/history/merge-logs';
 import { type MessageQuery, readStoredMessages, type StoredMessages } from '@kubelab/history/messages';
@@ -52,6 +53,8 @@ export async function tryHistory<T>(
     specs.filter((spec) => spec.kind === 'history'),
     (client, callOptions) =>
       work(async (method, fields = {}) => {
+        // Concurrent requests share this signal.
+        setMaxListeners(0, callOptions.signal);
         // The round trip through JSON drops undefined fields.
         const request = { head: JSON.parse(JSON.stringify(fields)), payload: noBytes };
         const { payload } = await client.request(`history.${method}`, request, callOptions);

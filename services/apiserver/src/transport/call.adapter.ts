@@ -50,7 +50,7 @@ export async function handleRequest(
   const { headers, repeated } = toCallHeaders(request.handlerHeaders);
   const requestHead = { method, path, query, headers, user };
   const { trace, parent } = deriveTraceContext(headers.traceparent, options, requestHead);
-  const recordResponse = recordRequest(options, requestHead, trace);
+  const recordResponse = recordRequest(options, requestHead, trace, request.signal);
   if (user === undefined) {
     if (isMethod(method))
       await options.auditor?.recordUnauthorized({ method, path, query, search, headers, trace, remoteHost });
@@ -84,6 +84,7 @@ function recordRequest(
   options: HttpsOptions,
   head: ApiRequestHead,
   trace: string,
+  signal: AbortSignal,
 ): (reply: ApiReply) => ApiReply {
   requestCount += 1;
   const requestId = requestCount;
@@ -94,6 +95,21 @@ function recordRequest(
   );
   return (reply) => {
     if (reply.isDroppedByFault === true) return reply;
+    if (signal.aborted) {
+      options.messages.record({
+        timeMs: options.messages.nowMs(),
+        direction: 'receive',
+        from: 'client',
+        to: options.name,
+        kind: `${kind} unanswered`,
+        key: '',
+        bytes: 0,
+        trace,
+        noResponse: `the connection had closed; the result was ${reply.code}`,
+        abandonedId: requestId,
+      });
+      return reply;
+    }
     const sentBytes = reply.body instanceof Uint8Array ? reply.body.byteLength : 0;
     recordMessage(
       options,

@@ -6,6 +6,8 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { gunzipSync } from 'node:zlib';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
+import { createTelemetry } from '@kubelab/telemetry';
+import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { WebSocket } from 'ws';
 import { bodyMemoryMax } from '../../src/request/body-memory.js';
@@ -345,4 +347,33 @@ t.test('HTTPS', async (t) => {
     const { text } = await sendRequest(server, '/metrics', { keyPair });
     t.match(text, /apiserver_request_total\{verb="LIST",.*resource="pods",.*code="200"\} \d+/);
   });
+});
+
+t.test('a request whose client has disconnected is traced as unanswered', async (t) => {
+  const telemetry = createTelemetry({
+    component: 'apiserver',
+    instance: 'apiserver-0',
+    world: createRealWorld({ host: 'test' }),
+    destination: { write: () => undefined },
+  });
+  const server = await startReadyServer(undefined, undefined, undefined, { telemetry });
+  t.teardown(() => server.stop());
+  const { admin } = server.identities;
+  const path = '/api/v1/namespaces/default/configmaps';
+  const { port } = server.apiserver.secureAddress;
+  const socket = connect({
+    host: '127.0.0.1',
+    port,
+    ca: server.caPem,
+    cert: admin?.certPem,
+    key: admin?.keyPem,
+  });
+  socket.write(
+    `POST ${path} HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: 9\r\n\r\n`,
+  );
+  const records = () => telemetry.messages.recent().filter(({ kind }) => kind.startsWith(`POST ${path}`));
+  await eventually('the request arrives', () => records().length === 1);
+  socket.destroy();
+  await eventually('the request ends', () => records().length === 2);
+  t.match(records()[1], { from: 'client', kind: `POST ${path} unanswered`, noResponse: /had closed/ });
 });

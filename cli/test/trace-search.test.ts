@@ -216,3 +216,11 @@ t.test("a search for an object finds the client's POST, or suggests the object's
   t.notMatch(await replay({ about: 'pod/web' }), 'POST');
   t.equal(await replay({ about: 'pod/db' }), 'no message matches in namespace default; try -n shop');
 });
+
+t.test('slow requests are found with their durations, also in a saved selection', async (t) => {
+  const path = `${folder}/slow`;
+  await replay({ slowerThan: 500, save: path });
+  t.match(await replay({ path, slowerThan: 500, from: 'client' }), /^.*pods 201.*\n.*took 700 ms/);
+  t.match(await replay({ slowerThan: 10, incident: '3' }), /unanswered.*\n.*took 12 ms; retried/);
+  t.match(await replay({ slowerThan: 700 }), /^no matching request/);
+});

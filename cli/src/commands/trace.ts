@@ -102,6 +102,7 @@ function addSearchOptions(command: Command): void {
     )
     .option('--until <time>', 'end time, in the same formats as --since')
     .option('--failed', 'only requests and connections that failed or were retried')
+    .option('--slower-than <duration>', 'only requests that took longer, such as 500ms', parseDurationMs)
     .option('--save <file>', 'write the selection to a recording (compressed if named *.gz)');
 }
 
@@ -119,9 +120,10 @@ function resolveSavePath(host: ActionHost, { save }: SearchFlags): string | unde
 }
 
 function rejectConflicts(flags: TraceOptions, object: string | undefined): void {
-  const pastFlag = (['incident', 'since', 'until', 'save'] as const).find(
-    (name) => flags[name] !== undefined,
-  );
+  const pastFlag =
+    flags.slowerThan !== undefined
+      ? 'slower-than'
+      : (['incident', 'since', 'until', 'save'] as const).find((name) => flags[name] !== undefined);
   if (object !== undefined && flags.bodies)
     throw new UsageError(`--bodies shows new messages; try --bodies --about ${object}`, 2);
   if (object !== undefined && (pastFlag !== undefined || flags.failed))

@@ -24,6 +24,8 @@ export interface Traffic {
   readonly attempts: ReadonlyMap<MessageRecord, Attempts>;
   /** The records that follow the first failure in a trace, by its short ID. */
   readonly sequels: ReadonlyMap<string, readonly MessageRecord[]>;
+  /** Maps each response or `unanswered` record to its request, if that was recorded. */
+  readonly exchanges: ReadonlyMap<MessageRecord, MessageRecord>;
 }
 
 export interface MessageRow {
@@ -85,7 +87,29 @@ export function analyzeTraffic(records: readonly MessageRecord[]): Traffic {
     attempts.set(record, found);
     if (traceId !== '' && !sequels.has(traceId)) sequels.set(traceId, []);
   }
-  return { records: sortByTime([...messages, ...joiner.take(Number.POSITIVE_INFINITY)]), attempts, sequels };
+  return {
+    records: sortByTime([...messages, ...joiner.take(Number.POSITIVE_INFINITY)]),
+    attempts,
+    sequels,
+    exchanges: pairRequests(messages),
+  };
+}
+
+function pairRequests(messages: readonly MessageRecord[]): Map<MessageRecord, MessageRecord> {
+  const pending = new Map<string, MessageRecord>();
+  const exchanges = new Map<MessageRecord, MessageRecord>();
+  for (const record of messages) {
+    const id = record.requestId ?? record.answerTo ?? record.abandonedId;
+    if (id === undefined) continue;
+    const { from, to } = requestOf(record);
+    // A new connection reuses request numbers.
+    const exchange = `${from} ${to} ${id} ${shortTraceId(record)}`;
+    const request = pending.get(exchange);
+    pending.delete(exchange);
+    if (record.requestId !== undefined) pending.set(exchange, record);
+    else if (request !== undefined) exchanges.set(record, request);
+  }
+  return exchanges;
 }
 
 export function isConnection(record: MessageRecord): record is ConnectionRecord {

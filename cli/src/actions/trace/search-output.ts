@@ -106,7 +106,8 @@ async function saveSelection({ world, terminal }: Host, path: string, search: Se
   const { flags, filter, allRecords, result, components, gaps, copies } = search;
   const withAttempts = (record: MessageRecord) => {
     const attempts = result.traffic.attempts.get(record);
-    return attempts === undefined ? record : [attempts.first, record, attempts.last];
+    const request = filter.slowerThan === undefined ? undefined : result.traffic.exchanges.get(record);
+    return [request, attempts?.first, record, attempts?.last].filter((each) => each !== undefined);
   };
   // A whole period keeps its routine messages, so that every filter works on the file.
   const records = isFiltered(flags)

@@ -55,8 +55,8 @@ export async function traceReplay(host: ReplayHost, options: ReplayOptions): Pro
   return 0;
 }
 
-function isSearch({ since, until, incident, id, failed }: SearchFlags): boolean {
-  return failed === true || (since ?? until ?? incident ?? id) !== undefined;
+function isSearch({ since, until, incident, id, slowerThan, failed }: SearchFlags): boolean {
+  return failed === true || (since ?? until ?? incident ?? id ?? slowerThan) !== undefined;
 }
 
 function searchRecording(recording: Recording, flags: ReplayOptions): Search {

@@ -14,11 +14,13 @@ export interface TraceFilter extends MessagePeriod {
   readonly about?: NamedObject | undefined;
   /** Only failures and their retries. */
   readonly failed?: boolean | undefined;
+  /** Only the outcomes of requests that took more than this many milliseconds. */
+  readonly slowerThan?: number | undefined;
   /** A connection ID, or the beginning of a trace ID. */
   readonly id?: string | undefined;
   /**
    * Includes routine messages, such as heartbeats (routine-messages.ts). They are also included if `kind`,
-   * `about`, `failed` or `id` is set.
+   * `about`, `failed`, `slowerThan` or `id` is set.
    */
   readonly all: boolean;
   /** Shows new messages as they are sent. Otherwise, prints the stored messages once. */
@@ -63,8 +65,9 @@ export function hidesRoutine({
   about,
   failed,
   id,
-}: Pick<TraceFilter, 'all' | 'kind' | 'about' | 'failed' | 'id'>): boolean {
-  return !all && !failed && (kind ?? about ?? id) === undefined;
+  slowerThan,
+}: Pick<TraceFilter, 'all' | 'kind' | 'about' | 'failed' | 'id' | 'slowerThan'>): boolean {
+  return !all && !failed && (kind ?? about ?? id ?? slowerThan) === undefined;
 }
 
 /**

@@ -29,11 +29,11 @@ const decoder = new TextDecoder();
 export async function readPastMessages(
   queries: ComponentQueries,
   specs: readonly ComponentSpec[],
-  { from, to, kind, id, failed, sinceMs, untilMs }: TraceFilter,
+  { from, to, kind, id, failed, slowerThan, sinceMs, untilMs }: TraceFilter,
 ): Promise<PastMessages> {
   // Retries, connections and routine messages are recognized from the messages around them, so a search reads
   // its whole period.
-  const isSearch = failed === true || (sinceMs ?? untilMs ?? id) !== undefined;
+  const isSearch = failed === true || (sinceMs ?? untilMs ?? id ?? slowerThan) !== undefined;
   const query: MessageQuery = isSearch ? { id, sinceMs, untilMs } : { from, to, kind };
   const [storedMessages, { values, missing: missingComponents }] = await Promise.all([
     tryHistory(queries, specs, (queryHistory) => readStoredMessages(queryHistory, query)),

@@ -6,8 +6,8 @@ import { matchesFilter, type TraceFilter } from './message-filter.js';
 import { isTraffic } from './pod-traffic.js';
 
 /**
- * Whether a message, a connection or a flow between pods passes the filter. With `failed`, a response also
- * matches the sender and receiver of its request.
+ * Whether a message, a connection or a flow between pods passes the filter. With `failed` or `slowerThan`,
+ * a response also matches the sender and receiver of its request.
  */
 export function isSelected(record: MessageRecord, filter: TraceFilter, attempts?: Attempts): boolean {
   if (isTraffic(record)) {
@@ -19,6 +19,7 @@ export function isSelected(record: MessageRecord, filter: TraceFilter, attempts?
   if (isConnection(record)) return connectionMatches(record, filter);
   return (
     matchesFilter(record, filter) ||
-    (filter.failed === true && matchesFilter({ ...record, ...requestOf(record) }, filter))
+    ((filter.failed === true || filter.slowerThan !== undefined) &&
+      matchesFilter({ ...record, ...requestOf(record) }, filter))
   );
 }

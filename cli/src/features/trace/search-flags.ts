@@ -26,8 +26,8 @@ export function parseId(text: string): Pick<SearchFlags, 'id' | 'incident'> | un
 }
 
 /** Whether the flags select by anything but time. */
-export function isFiltered({ from, to, kind, about, id, limit, failed }: SearchFlags): boolean {
-  return failed === true || (from ?? to ?? kind ?? about ?? id ?? limit) !== undefined;
+export function isFiltered({ from, to, kind, about, id, limit, failed, slowerThan }: SearchFlags): boolean {
+  return failed === true || (from ?? to ?? kind ?? about ?? id ?? limit ?? slowerThan) !== undefined;
 }
 
 /** An incident without any other filter is condensed to one screen. */

@@ -1,6 +1,6 @@
 // Applies the filters of `kubelab trace` to the past traffic of a cluster or of a recording.
 
-import { pluralize } from '@kubelab/history/incident-text';
+import { formatTimeSpan, pluralize } from '@kubelab/history/incident-text';
 import { hasId, isInPeriod } from '@kubelab/history/messages';
 import {
   analyzeTraffic,
@@ -53,6 +53,7 @@ export function searchMessages(allRecords: readonly MessageRecord[], filter: Tra
   const matches = candidates.filter(
     (record) =>
       isInPeriod(record, filter) &&
+      (filter.slowerThan === undefined || durationMsOf(record, traffic) > filter.slowerThan) &&
       isSelected(
         record,
         isCreation(record) ? { ...filter, about: undefined } : filter,
@@ -69,6 +70,10 @@ export function searchMessages(allRecords: readonly MessageRecord[], filter: Tra
       ? [explainNoMatch(allRecords, filter, hidden.length > 0)]
       : describeHidden(hidden, filter);
   return { traffic, records, shownSinceMs, notes: filter.limit === 0 ? [] : notes };
+}
+
+function durationMsOf(record: MessageRecord, { exchanges }: Traffic): number {
+  return record.timeMs - (exchanges.get(record) ?? record).timeMs;
 }
 
 /** A client's POST does not name the object that it creates, but the etcd write in the same trace does. */
@@ -138,6 +143,8 @@ function explainNoMatch(records: readonly MessageRecord[], filter: TraceFilter, 
   const namespace = findOtherNamespace(records, filter);
   if (namespace !== undefined)
     return `no message matches in namespace ${filter.about?.namespace}; try -n ${namespace}`;
+  if (filter.slowerThan !== undefined)
+    return `no matching request is known to have taken more than ${formatTimeSpan(filter.slowerThan)}`;
   if (filter.failed) return 'no recorded failure or retry matches';
   if (filter.about?.kind.kind === 'Service') return `no connection. ${unrecordedConnectionsHint}`;
   if (hasHidden) return `there were only ${routineDescription}; --all shows them`;
@@ -184,7 +191,10 @@ export function toRows(
     // The row of the first attempt has the outcome.
     if (folds && filter.failed && attempts && attempts.first !== record && selected.has(attempts.first))
       return [];
-    return [{ timeMs: record.timeMs, record, count: 1, note: describeFate(record, traffic) }];
+    const duration =
+      filter.slowerThan !== undefined && `took ${formatTimeSpan(durationMsOf(record, traffic))}`;
+    const note = [duration, describeFate(record, traffic)].filter(Boolean).join('; ');
+    return [{ timeMs: record.timeMs, record, count: 1, note }];
   });
   const rows: TrafficRow[] = [];
   for (const row of interleave(messageRows, events)) {

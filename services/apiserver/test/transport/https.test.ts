@@ -115,7 +115,8 @@ t.test('HTTPS', async (t) => {
       [keyPair, podsPath, jsonType, 3 * 2 ** 20 + 1, 413],
       [keyPair, podsPath, 'application/yaml', 2 * 2 ** 20, 413],
       [reader, reviewsPath, 'application/yaml', 300_000, 413],
-      [reader, '/healthz', jsonType, 2 ** 20, 200],
+      [reader, '/healthz', jsonType, 2 ** 20, 403],
+      [keyPair, '/healthz', jsonType, 2 ** 20, 200],
     ] as const) {
       const headers = { 'content-type': type, 'content-length': String(bytes) };
       // Without permission, the request is rejected before the client sends its body.

@@ -53,7 +53,7 @@ export function IncidentTraffic({ incident }: { readonly incident: Incident }) {
       } catch (failure) {
         if (!signal.aborted) error.value = messageOf(failure);
       }
-      if (!signal.aborted && (!isSettled || error.value !== '')) timer = setTimeout(load, reloadMs);
+      if (!signal.aborted && (!isSettled || error.value !== '')) timer = window.setTimeout(load, reloadMs);
     };
     void load();
     return () => {

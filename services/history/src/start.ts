@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { isObject } from '@kubelab/api';
 import { type ApiTransport, connectApiserver } from '@kubelab/client';
 import {
@@ -62,6 +63,8 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   const folder = await DataFolder.open(world, telemetry.log, config.dataDirectory, config.limits);
   const gaps = await Gaps.open(folder, telemetry.metrics);
   const stopController = new AbortController();
+  // One log copier for each component waits on this signal.
+  setMaxListeners(0, stopController.signal);
   const addresses = mapLiveValue(config.components, (others) => ({
     ...others,
     [config.name]: localDialAddress(config.listen),

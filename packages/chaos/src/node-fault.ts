@@ -30,7 +30,7 @@ export type NodeDisturbance =
    */
   | { readonly action: 'powerOff'; readonly dropUnsynced?: boolean };
 
-/** What a power-off with `dropUnsynced` did to a mounted PersistentVolume. */
+/** The effect of a power-off with `dropUnsynced` on a mounted PersistentVolume. */
 export interface VolumeLoss {
   readonly name: string;
   /**

@@ -155,7 +155,7 @@ function failureRows(failures: Records, traffic: Traffic): MessageRow[] {
       outcomeOf(last),
     ].join();
   });
-  // What a user's own clients saw matters most.
+  // The requests of the user's own clients matter most.
   const rankOf = (record: MessageRecord) =>
     isConnection(record) || isClient(requestOf(record).from)
       ? 3

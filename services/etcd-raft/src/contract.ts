@@ -136,8 +136,8 @@ export interface RaftNode {
    */
   changeMembership(changes: readonly MembershipChange[], context: Uint8Array): Promise<unknown>;
   /**
-   * Leader only. Resolves when `to` leads. Rejects after one election timeout; this
-   * member then continues to lead.
+   * Leader only. Resolves when `to` leads. If `to` has not taken over after one election timeout, this member
+   * accepts proposals again. Rejects `takeoverMsMax` later.
    */
   transferLeadership(to: MemberId): Promise<void>;
   /**

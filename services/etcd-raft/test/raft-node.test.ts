@@ -254,6 +254,24 @@ t.test('leadership can be transferred, but only by the leader and to a known mem
   });
 });
 
+t.test('a transfer to a briefly paused member succeeds, and one to a stuck member times out', async (t) => {
+  const group = await startGroup(4);
+  const pauseFollower = () => {
+    const id = initialVoterIds.find((id) => id !== group.leader().node.status().id) ?? '';
+    group.simulation.pause(id);
+    return id;
+  };
+  await group.run(async () => {
+    await group.wait(100);
+    const slowId = pauseFollower();
+    group.simulation.schedule(450, () => group.simulation.resume(slowId));
+    await group.leader().node.transferLeadership(slowId);
+    t.equal(group.leader().node.status().id, slowId);
+    const transfer = group.leader().node.transferLeadership(pauseFollower());
+    t.match(await rejectionOf(transfer), { reason: 'transferTimeout' });
+  });
+});
+
 t.test('a leader with a stalled disk steps down, and its proposals have an unknown outcome', async (t) => {
   const group = await startGroup(5);
   const { node } = group.leader();

@@ -3,6 +3,12 @@ import type { Timer, World } from '@kubelab/world';
 import { RaftUnavailableError } from '../../contract.js';
 import type { Raft } from '../../raft/raft.js';
 
+/**
+ * The leader abandons a transfer after one election timeout, but a slow transferee can still win its election
+ * afterwards. The caller waits this much longer, so that such a transfer is not reported as failed.
+ */
+export const takeoverMsMax = 4_000;
+
 interface Transfer {
   readonly to: MemberId;
   readonly resolve: () => void;

@@ -21,7 +21,7 @@ import { DiskLock } from './disk-lock.js';
 import { ElectionSteps } from './election-steps.js';
 import { LogCompressor } from './log-compressor.js';
 import { PendingReads } from './pending-reads.js';
-import { PendingTransfer } from './pending-transfer.js';
+import { PendingTransfer, takeoverMsMax } from './pending-transfer.js';
 import { Proposals } from './proposals.js';
 import { RaftClock, type RaftClockOptions } from './raft-clock.js';
 import { createCommitTimer, createFsyncRecorder } from './raft-metrics.js';
@@ -248,7 +248,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     if (outcome === 'badTransferee') return Promise.reject(this.#transfer.badTransfereeError(to));
     if (to === this.#raft.id) return Promise.resolve();
     this.#scheduleRun();
-    return this.#transfer.wait(to, this.#timeouts.electionTimeoutMs);
+    return this.#transfer.wait(to, this.#timeouts.electionTimeoutMs + takeoverMsMax);
   }
 
   setTimeouts(timeouts: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number }): void {

@@ -8,6 +8,8 @@ import { BenchProject } from './containers/project.js';
 import { measureComposeWaits } from './containers/waits.js';
 import { cloneCommit, measureFirstStart } from './first-start.js';
 import { measureSeconds, runKubelab } from './images/commands.js';
+import { boundPodsSuite } from './kubernetes/control-plane.js';
+import { runSuite } from './kubernetes/main.js';
 import { measureLibrary } from './library/main.js';
 import { describeMachine } from './machine.js';
 import { median } from './median.js';
@@ -46,6 +48,17 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   processes: async (checkout) => {
     await buildAndWarmUp(checkout);
     return () => measureProcesses(checkout);
+  },
+  'bound-pods': async (checkout) => {
+    await buildAndWarmUp(checkout);
+    return async () => {
+      const results = await runSuite(boundPodsSuite, {
+        root: checkout,
+        seconds: 0,
+        kubeApiserver: undefined,
+      });
+      return new Map(results.map(({ name, unit, value }) => [`${name},${unit}`, value]));
+    };
   },
   'failover-test': async (checkout, { root }) => {
     await buildAndWarmUp(checkout);
@@ -173,8 +186,9 @@ interface Comparison extends ReturnType<typeof describeMachine> {
 }
 
 function formatTable(result: Comparison): string {
+  const titleWidth = Math.max(...result.rows.map(({ title }) => title.length));
   const formatRow = (title: string, ...cells: string[]) =>
-    title.padEnd(38) + cells.map((cell) => cell.padStart(10)).join('');
+    title.padEnd(titleWidth) + cells.map((cell) => cell.padStart(10)).join('');
   const lines = result.rows.map(({ title, ours, theirs }) => {
     const ratios = ours.map((value, round) => (theirs[round] ?? Number.NaN) / value);
     return formatRow(

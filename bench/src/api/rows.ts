@@ -21,6 +21,11 @@ export interface ApiRow {
   measure(cluster: ApiCluster, seconds: number): Promise<ApiMeasurement>;
 }
 
+interface LoadLimit {
+  readonly seconds?: number;
+  readonly count?: number;
+}
+
 const namespacePath = '/api/v1/namespaces/bench';
 const podsPath = `${namespacePath}/pods`;
 /** A namespace with only 100 pods, for the small list. */
@@ -36,6 +41,7 @@ const coldFanOutWrites = 20;
  * still compiling and collecting garbage from the TLS handshakes.
  */
 const warmFanOutWrites = 200;
+const protobufFormat = 'vnd.kubernetes.protobuf';
 const mergePatchType = 'application/merge-patch+json';
 
 function buildPod(name: string): object {
@@ -83,7 +89,7 @@ function summarizeLatencies(latencies: readonly number[], elapsedMs: number, not
  */
 export async function runLoad(
   clientCount: number,
-  limit: { readonly seconds?: number; readonly count?: number },
+  limit: LoadLimit,
   sendRequest: (n: number, latencies: number[]) => Promise<unknown>,
 ): Promise<ApiMeasurement> {
   const latencies: number[] = [];
@@ -165,18 +171,23 @@ export const apiRows: readonly ApiRow[] = [
       return { ...measurement, note: `${(bytes / 2 ** 20).toFixed(1)} MiB each` };
     },
   },
-  ...(['yaml', 'vnd.kubernetes.protobuf'] as const).map(
-    (format): ApiRow => ({
-      name: `list 10,000 pods as ${format}, 1 client`,
-      measure: (cluster, seconds) =>
-        runLoad(1, { seconds }, (_n, latencies) =>
-          timeRequest(
-            cluster.call('GET', podsPath, undefined, { accept: `application/${format}` }),
-            latencies,
-          ),
-        ),
-    }),
-  ),
+  {
+    name: 'list 10,000 pods as yaml, 1 client',
+    measure: (cluster, seconds) => listPodsAs(cluster, 'yaml', { seconds }),
+  },
+  // kubelab keeps the protobuf encoding of each pod, so only the first list has to encode them.
+  {
+    name: 'first list of 10,000 pods as protobuf',
+    measure: (cluster) => listPodsAs(cluster, protobufFormat, { count: 1 }),
+  },
+  {
+    name: 'later lists of 10,000 pods as protobuf, 1 client',
+    measure: async (cluster, seconds) => {
+      // `--only` may have left out the previous row.
+      await listPodsAs(cluster, protobufFormat, { count: 1 });
+      return listPodsAs(cluster, protobufFormat, { seconds: Math.max(3, seconds) });
+    },
+  },
   {
     name: 'list 10,000 pods at a revision (Exact), 1 client',
     measure: async (cluster, seconds) => {
@@ -241,6 +252,12 @@ export const apiRows: readonly ApiRow[] = [
     bundleInstallRow(bundle, 'apply', ['apply', '--server-side']),
   ]),
 ];
+
+function listPodsAs(cluster: ApiCluster, format: string, limit: LoadLimit): Promise<ApiMeasurement> {
+  return runLoad(1, limit, (_n, latencies) =>
+    timeRequest(cluster.call('GET', podsPath, undefined, { accept: `application/${format}` }), latencies),
+  );
+}
 
 async function createLabelledPods(cluster: ApiCluster): Promise<ApiMeasurement> {
   await until(

@@ -10,12 +10,10 @@ const nodeCount = 500;
 const podsPerNode = 10;
 const namespaceObjectCount = 5_000;
 const waitOptions = { timeoutMs: 900_000, everyMs: 20 };
+const containers = [{ name: 'c', image: 'app', resources: { requests: { cpu: '1', memory: '64Mi' } } }];
 
-/**
- * The control plane part of the comparison with Kubernetes: startup, scheduling, preemption and namespace
- * deletion. The Nodes have no kubelets, so pods are bound but never start.
- */
-export const controlPlaneSuite: Suite = async function* (cluster) {
+/** Starts a control plane, and fills its Nodes. They have no kubelets, so pods are bound but never start. */
+export const boundPodsSuite: Suite = async function* (cluster) {
   const startedAtMs = performance.now();
   await cluster.startControlPlane();
   yield elapsedMeasurement(startedAtMs, 'control plane: start to first response');
@@ -26,11 +24,18 @@ export const controlPlaneSuite: Suite = async function* (cluster) {
   yield measureMemory('control plane: memory when idle', cluster.pids);
 
   await addNodes(cluster, 1, nodeCount);
-  const containers = [{ name: 'c', image: 'app', resources: { requests: { cpu: '1', memory: '64Mi' } } }];
   yield await measureDuration(cluster, '5,000 pods of a Deployment created and bound on 500 nodes', () =>
     deploy(cluster, 'low', nodeCount * podsPerNode, { containers, terminationGracePeriodSeconds: 0 }),
   );
   yield measureMemory('control plane: memory with these pods', cluster.pids);
+};
+
+/**
+ * The control plane part of the comparison with Kubernetes: startup, scheduling, preemption and namespace
+ * deletion.
+ */
+export const controlPlaneSuite: Suite = async function* (cluster, seconds) {
+  yield* boundPodsSuite(cluster, seconds);
 
   await createObject(cluster, '/apis/scheduling.k8s.io/v1/priorityclasses', {
     metadata: { name: 'high' },

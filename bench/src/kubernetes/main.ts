@@ -68,7 +68,11 @@ function formatNumber(value: number): string {
   return value.toLocaleString('en-US', { maximumSignificantDigits: 3 });
 }
 
-async function runSuite(suite: Suite, { root, seconds, kubeApiserver }: Options): Promise<Measurement[]> {
+/** Runs a suite on the programs of the checkout `root`, or on Kubernetes if `kubeApiserver` is set. */
+export async function runSuite(
+  suite: Suite,
+  { root, seconds, kubeApiserver }: Pick<Options, 'root' | 'seconds' | 'kubeApiserver'>,
+): Promise<Measurement[]> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-kubernetes-'));
   const cluster = await ApiCluster.create({
     root,

@@ -63,7 +63,7 @@ const productWorkspaces = [
 ];
 
 /**
- * Installs packages, unless node_modules was made from this package-lock.json for this Node.js. Development
+ * Installs packages, unless node_modules was made from this package-lock.json for this platform. Development
  * packages stay once they are installed.
  */
 export function install({ development = true } = {}) {
@@ -92,9 +92,13 @@ export function markInstalled() {
   writeFileSync(join(root, installedStamp), installationKey());
 }
 
-/** npm leaves out the native packages that do not suit the version of Node.js or the platform. */
+/**
+ * npm leaves out the native packages that do not suit the version of Node.js or the platform. All supported
+ * versions get the packages that kubelab needs, and these use Node-API, so they can share an installation.
+ */
 function installationKey() {
-  return `${hashOfLock()} ${process.versions.node} ${process.platform} ${process.arch}`;
+  const node = isNodeSupported() ? 'supported' : process.versions.node;
+  return `${hashOfLock()} ${node} ${process.platform} ${process.arch}`;
 }
 
 /**
@@ -117,12 +121,14 @@ export function entryPointOf(workspace) {
   return join(root, workspace === 'cli' ? 'dist/kubelab.mjs' : `${workspace}/dist/src/main.js`);
 }
 
-/**
- * Requires a Node.js version that Vite and Rolldown support. `engines` in package.json states the same range.
- */
-function requireNode() {
+/** Whether Vite and Rolldown support this Node.js. `engines` in package.json states the same range. */
+function isNodeSupported() {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  if ((major === 20 && minor >= 19) || (major === 22 && minor >= 12) || major > 22) return;
+  return (major === 20 && minor >= 19) || (major === 22 && minor >= 12) || major > 22;
+}
+
+function requireNode() {
+  if (isNodeSupported()) return;
   console.error(`kubelab needs Node.js 20.19+, or 22.12 or newer; this is ${process.versions.node}.`);
   process.exit(1);
 }

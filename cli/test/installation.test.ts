@@ -10,7 +10,7 @@ t.test('the package requires the versions of Node.js that its bundler needs', as
 });
 
 t.test(
-  'an unsupported Node.js is rejected, and a new version or architecture triggers a reinstall',
+  'an unsupported Node.js is rejected, and its packages or those of another architecture are reinstalled',
   async (t) => {
     const cwd = t.testdir({
       scripts: { 'prepare.mjs': readRepoFile('scripts/prepare.mjs') },
@@ -19,15 +19,17 @@ t.test(
       npm: '#!/bin/sh\necho installed\n',
     });
     chmodSync(`${cwd}/npm`, 0o755);
-    const installWith = (version: string, arch = 'x64') => {
+    const installWith = (version: string, arch = 'x64', step = 'install') => {
       const script = `Object.defineProperty(process.versions, 'node', { value: '${version}' });
       Object.defineProperty(process, 'arch', { value: '${arch}' });
-      import('./scripts/prepare.mjs').then(({ install }) => install());`;
+      import('./scripts/prepare.mjs').then((steps) => steps.${step}());`;
       return spawnSync(process.execPath, ['-e', script], { cwd, env: { PATH: cwd }, encoding: 'utf8' });
     };
     for (const version of ['20.18.3', '21.7.3', '22.11.0'])
       t.match(installWith(version), { status: 1, stdout: /^$/, stderr: /20\.19.*22\.12/ }, version);
     t.equal(installWith('20.19.0').stdout, 'installed\n');
+    t.has(installWith('24.0.0'), { status: 0, stdout: '' });
+    t.has(installWith('20.18.3', 'x64', 'markInstalled'), { status: 0 });
     t.equal(installWith('22.12.0').stdout, 'installed\n');
     t.has(installWith('22.12.0'), { status: 0, stdout: '' });
     t.equal(installWith('22.12.0', 'arm64').stdout, 'installed\n');

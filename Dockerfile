@@ -1,7 +1,7 @@
 # All components share this image. docker-compose.yml selects the component that each container runs.
 # The base is any Debian-based image with Node.js 20.19+ or 22.12+. Without a registry, run scripts/build-base.sh and then
 # `BASE_IMAGE=kubelab/base docker compose up --build`.
-ARG BASE_IMAGE=node:22-bookworm-slim
+ARG BASE_IMAGE=node:24-bookworm-slim
 
 # Collects the files that list the dependencies, so that a source change does not invalidate the cached install layer.
 FROM ${BASE_IMAGE} AS packages

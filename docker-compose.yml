@@ -9,7 +9,7 @@
 x-build: &build
   context: .
   args:
-    BASE_IMAGE: ${BASE_IMAGE:-node:22-bookworm-slim}
+    BASE_IMAGE: ${BASE_IMAGE:-node:24-bookworm-slim}
 
 # Each container has only the capabilities in its cap_add. Nodes get more from deploy/compose/rights.yml.
 x-confined: &confined

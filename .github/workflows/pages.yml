@@ -17,7 +17,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 24
       - run: npm run build
       - run: npx --no kubelab site public
       - uses: actions/upload-pages-artifact@v4

@@ -18,7 +18,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 24
       - run: npm pack
       - name: The tag names the version of the package
         run: ls "kubelab-${GITHUB_REF_NAME#v}.tgz"

@@ -1,6 +1,6 @@
 // @ts-check
 const dockerAdvice = `With Docker, run this in the checkout to test the last commit:
-  docker run --rm --init --volume .:/src:ro node:22 sh -c "git config --global safe.directory '*' && git clone /src /kubelab && cd /kubelab && npm test"`;
+  docker run --rm --init --volume .:/src:ro node:24 sh -c "git config --global safe.directory '*' && git clone /src /kubelab && cd /kubelab && npm test"`;
 
 /**
  * Returns what to do instead if the tests cannot run on `platform`. The full suite needs Linux; other Unix

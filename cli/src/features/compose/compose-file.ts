@@ -16,7 +16,7 @@ const fileHeader = `# A kubelab cluster with a container for each component: \`d
 x-build: &build
   context: .
   args:
-    BASE_IMAGE: \${BASE_IMAGE:-node:22-bookworm-slim}
+    BASE_IMAGE: \${BASE_IMAGE:-node:24-bookworm-slim}
 `;
 
 /**

@@ -1,9 +1,10 @@
 #!/bin/sh
-# Builds the base image from Debian's packages and this machine's Node.js, for places where no registry can be reached.
+# Builds the base image from Debian's packages and a local Node.js, for places where no registry can be reached.
 # It also carries the packages that build the cluster, so that building its image needs no network at all.
-# usage: sudo scripts/build-base.sh [IMAGE]        (default kubelab/base; needs debootstrap, docker, node)
+# usage: sudo scripts/build-base.sh [IMAGE [NODE]]   (defaults: kubelab/base, and the node in PATH; needs debootstrap and docker)
 set -eu
 image=${1:-kubelab/base}
+node=$("${2:-node}" -p process.execPath)
 root=$(cd "$(dirname "$0")/.." && pwd)
 node "$root/scripts/install.mjs"
 work=$(mktemp -d)
@@ -26,7 +27,7 @@ debootstrap --variant=minbase --include=libstdc++6,iproute2,nftables,conntrack,r
 cd "$work/rootfs"
 rm -rf etc/dpkg/dpkg.cfg.d/build-base var/cache/apt var/cache/debconf var/lib/apt/lists usr/share/doc usr/share/info usr/share/locale usr/share/man var/log/*
 
-install -D -m 755 "$(node -p process.execPath)" usr/local/bin/node
+"$root/scripts/copy-node.sh" "$node" .
 # Names for debuggers of Node.js itself.
 if command -v strip >/dev/null; then strip --strip-unneeded usr/local/bin/node; fi
 mkdir -p kubelab

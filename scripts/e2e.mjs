@@ -89,7 +89,12 @@ function fail(message, code = 1) {
 /** The tag of the base image, which changes with the lock file, its recipe and the version of Node.js. */
 function baseTag() {
   const hash = createHash('sha256').update(process.version);
-  for (const path of ['package-lock.json', 'scripts/build-base.sh', 'scripts/prepare.mjs'])
+  for (const path of [
+    'package-lock.json',
+    'scripts/build-base.sh',
+    'scripts/copy-node.sh',
+    'scripts/prepare.mjs',
+  ])
     hash.update(readFileSync(join(root, path)));
   return hash.digest('hex').slice(0, 12);
 }

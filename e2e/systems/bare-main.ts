@@ -1,6 +1,6 @@
 // Runs a command in a copy of the checkout, on a Debian 13 with only Node.js, npm and git, as an ordinary
 // user and without a network. Needs root.
-//   usage: node e2e/dist/systems/bare-main.js COMMAND...
+//   usage: node e2e/dist/systems/bare-main.js [--node=MAJOR] COMMAND...
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
@@ -8,11 +8,14 @@ import { join } from 'node:path';
 import { root as checkout } from '../src/cluster.js';
 import { cacheFolder } from '../src/foreign-clients.js';
 import { mustRun } from '../src/run.js';
+import { fetchNode } from './downloads.js';
 import { accountOf, installDebian } from './install.js';
 import { bareSystem } from './table.js';
 
 const copyTimeoutMs = 600_000;
 const { name, id, home } = accountOf(bareSystem);
+const nodeMajor = /^--node=(\d+)$/.exec(process.argv[2] ?? '')?.[1];
+const command = process.argv.slice(nodeMajor === undefined ? 2 : 3);
 
 /** Copies the contents of a folder. Keeps modification times, so that the copy is not compiled again. */
 async function copyEntries(from: string, to: string, excludePattern: RegExp): Promise<void> {
@@ -22,8 +25,9 @@ async function copyEntries(from: string, to: string, excludePattern: RegExp): Pr
 }
 
 async function installNodeAndCheckout(rootfs: string): Promise<void> {
-  // node_modules was installed for this exact version of Node.js.
-  await mustRun('install', [process.execPath, join(rootfs, 'usr/local/bin/node')]);
+  const node =
+    nodeMajor === undefined ? process.execPath : join(await fetchNode(Number(nodeMajor)), 'bin/node');
+  await mustRun(join(checkout, 'scripts/copy-node.sh'), [node, rootfs]);
   const npmCli = (await mustRun('sh', ['-c', 'readlink -f "$(command -v npm)"'])).trim();
   await copyEntries(join(npmCli, '../..'), join(rootfs, 'usr/local/lib/node_modules/npm'), /^(docs|man)$/);
   for (const program of ['npm', 'npx']) {
@@ -67,7 +71,7 @@ try {
     `USER=${name}`,
     'PATH=/usr/local/bin:/usr/bin',
   ];
-  const child = spawn('bash', [...enterCommand, ...envCommand, ...process.argv.slice(2)], {
+  const child = spawn('bash', [...enterCommand, ...envCommand, ...command], {
     stdio: 'inherit',
   });
   // The pid namespace and all its processes exit with this child.

@@ -47,7 +47,7 @@ export async function fetchDebian(version: System['debian']): Promise<string> {
  * Returns a folder with `bin/node`. Uses the running Node.js if its major version matches, and otherwise
  * downloads conda-forge's build.
  */
-export async function fetchNode(major: System['node']): Promise<string> {
+export async function fetchNode(major: number): Promise<string> {
   if (!process.version.startsWith(`v${major}.`)) return fetchFromCondaForge(`nodejs=${major}`);
   return ensureCached(`node-${process.version}`, async (directory) =>
     cpSync(process.execPath, join(directory, 'bin/node')),

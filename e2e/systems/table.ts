@@ -137,7 +137,7 @@ export const systems: readonly System[] = [
   },
 ];
 
-/** The system on which CI runs `npm test` (bare-main.ts). It has the Node.js of this machine. */
+/** The system on which CI runs `npm test` (bare-main.ts). */
 export const bareSystem: RootFileSystem = {
   debian: 13,
   user: 'without ids',

@@ -14,13 +14,15 @@ import { bundlesPseudoPath, compiledPathOf, FileGraph, workspaceOf } from './fil
 import { unsupportedPlatformMessage } from './platform.mjs';
 import { isRedundant } from './redundant-tests.mjs';
 import { runTests, testEnvironment } from './run-tests.mjs';
+import { isSlow } from './slow-tests.mjs';
 
 const usage = `usage: npm test [-- [FLAG...] [WORD...]]
        npm test -- --changed [COMMIT]
 
-Runs all tests but the long ones, or those whose path has one of the words.
+Runs all tests but the slow and the long ones, or those whose path has one of the words.
   --changed   the tests that the changes since the last commit, or since COMMIT, can reach. It names the
               tests of whole clusters, the long tests and the steps of CI that it leaves out
+  --slow      the slow tests instead: further clusters, other clients, containers. Words select them too
   --long      the long tests (*.long.test.ts) instead: browser, faults, older kubectls. A word with ".long"
               selects them too
   --time=T    with --long, only the tests that run in "virtual" time, or only those in "real" time
@@ -102,8 +104,13 @@ function selectByPath() {
   const allTests = testsOf(graph);
   const matchesLongFlag = (/** @type {string} */ test) => isLong(test) === values.long;
   const isSkipped = (/** @type {string} */ test) => isBriefRun && isRedundant(test);
-  if (pathFilters.length === 0)
-    return { tests: allTests.filter((test) => matchesLongFlag(test) && !isSkipped(test)), notes: [] };
+  if (pathFilters.length === 0) {
+    const tests = allTests.filter((test) => matchesLongFlag(test) && !isSkipped(test));
+    const selectedTests = tests.filter((test) => isSlow(test) === values.slow);
+    const slowCount = values.slow ? 0 : tests.length - selectedTests.length;
+    const notes = slowCount === 0 ? [] : [`${slowCount} slow files did not run: npm test -- --slow`];
+    return { tests: selectedTests, notes };
+  }
   const selectedTests = pathFilters.flatMap((word) => {
     const matchingTests = allTests.filter(
       (test) => test.includes(word) || compiledPathOf(test).includes(word),
@@ -172,6 +179,7 @@ function parseArgsOrExit() {
     again: { type: 'string', default: '0' },
     time: { type: 'string' },
     changed: booleanOption,
+    slow: booleanOption,
     long: booleanOption,
     list: booleanOption,
     isolate: booleanOption,
@@ -185,6 +193,8 @@ function parseArgsOrExit() {
     if (values.time !== undefined && !(values.long && ['real', 'virtual'].includes(values.time)))
       throw new Error('--time takes real or virtual, and needs --long');
     if (values.changed && positionals.length > 1) throw new Error('--changed takes one commit, and no words');
+    if (values.slow && (values.long || values.changed || positionals.length > 0))
+      throw new Error('--slow takes no words, and cannot be combined with --long or --changed');
     if (!values.help) return { values, positionals };
     console.log(usage);
     process.exit(0);

@@ -1,5 +1,5 @@
 /**
- * Reads and writes the tar archive that `kubelab backup` produces. docs/tasks/backup.md describes its format.
+ * Reads and writes the tar archive that `kubelab backup` produces. README.md describes its format.
  */
 import { createHash } from 'node:crypto';
 import type { SnapshotSource } from '@kubelab/etcd-raft/backup';

@@ -5,7 +5,7 @@ export async function pipeBody(body: AsyncIterable<Uint8Array>, request: Writabl
   try {
     for await (const chunk of body) {
       if (request.destroyed) return;
-      if (!request.write(chunk)) await waitForDrain(request);
+      await write(request, chunk);
     }
     request.end();
   } catch (error) {
@@ -13,13 +13,17 @@ export async function pipeBody(body: AsyncIterable<Uint8Array>, request: Writabl
   }
 }
 
-/** Removes both listeners after each wait, because this function runs thousands of times for a large body. */
-function waitForDrain(request: Writable): Promise<void> {
+/**
+ * Resolves when the request accepts more data. Waits for the write's callback, because Node.js 24 emits no
+ * 'drain' for data that was written before the request had a socket, if that socket has a larger buffer.
+ */
+function write(request: Writable, chunk: Uint8Array): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {
-      request.off('drain', done).off('close', done);
+      request.off('close', done);
       resolve();
     };
-    request.on('drain', done).on('close', done);
+    request.on('close', done);
+    if (request.write(chunk, done)) done();
   });
 }

@@ -1,4 +1,6 @@
-import { Writable } from 'node:stream';
+import { once } from 'node:events';
+import { request as httpRequest } from 'node:http';
+import { Duplex, Writable } from 'node:stream';
 import t from 'tap';
 import { pipeBody } from '../../src/streaming/pipe-body.js';
 
@@ -20,3 +22,24 @@ t.test('piping a body under backpressure does not leak event listeners', async (
   t.equal(receivedBytes, 500);
   t.ok(peakListenerCount < 5, `${peakListenerCount} listeners`);
 });
+
+t.test(
+  'a body continues if its first chunk fills the buffer of the request but not of its socket',
+  async (t) => {
+    let sentBytes = 0;
+    const socket = new Duplex({
+      writableHighWaterMark: 2 ** 20,
+      read: () => {},
+      write: (chunk, _encoding, done) => {
+        sentBytes += chunk.length;
+        setImmediate(done);
+      },
+    });
+    const request = httpRequest({ method: 'PUT', createConnection: () => socket });
+    const body = async function* () {
+      for (let count = 0; count < 3; count += 1) yield Buffer.alloc(100_000);
+    };
+    await Promise.all([pipeBody(body(), request), once(request, 'finish')]);
+    t.ok(sentBytes > 300_000);
+  },
+);

@@ -47,6 +47,6 @@ t.test('a gRPC probe calls the health service, and closes its connection', async
   t.match(await probe('old'), { ok: false, output: /does not implement/ });
   t.match(await probe('silent', 100), { ok: false, output: /^timeout: .* within 0.1s/ });
   // The server closes only after all its connections have closed.
-  await once(server.close(), 'close');
+  await new Promise((resolve) => server.close(resolve));
   t.match(await probe(''), { ok: false, output: /ECONNREFUSED/ });
 });

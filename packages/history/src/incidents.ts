@@ -90,6 +90,7 @@ export type InferenceRule =
   | 'failed-peer'
   | 'active-fault'
   | 'failed-reporter'
+  | 'resumed-candidate'
   | 'pending-election'
   | 'same-failure'
   | 'deposed-leader'

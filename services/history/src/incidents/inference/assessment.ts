@@ -18,7 +18,7 @@ import {
   simultaneousMs,
 } from '../model/tolerances.js';
 import { type ApiImpact, attributeApiOutages, fatalConditionsOf } from './api-impact.js';
-import { type Delay, findDelays } from './delays.js';
+import { contributorsTo, type Delay, findDelays } from './delays.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 import { type Progress, progressOf, threatensTraffic } from './progress.js';
 import { inferLinks } from './rules.js';
@@ -63,6 +63,8 @@ export interface Assessment extends Impact {
   readonly servedMs: number | undefined;
   /** The periods in which other incidents blocked the recovery. */
   readonly delays: readonly Delay[];
+  /** The other incidents whose failures add up to this one's lost quorum, or to its loss of all instances. */
+  readonly contributors: readonly IncidentGraph[];
   /** The Services whose outage another incident caused, while this one blocked their recovery. */
   readonly prolongedServices: readonly string[];
   /** The events at which the report's main cause-and-effect chain ends. */
@@ -139,6 +141,7 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
       ),
       servedMs: isFinal && endMs !== forever ? endMs : undefined,
       delays: delays.filter(({ delayed }) => delayed === graph),
+      contributors: contributorsTo(graph, graphs),
       prolongedServices: delays
         .filter(({ cause }) => cause === graph)
         .flatMap((delay) => servicesDownIn(delay, serviceImpacts.list(delay.delayed))),

@@ -8,6 +8,7 @@ import { componentKindOf, isComponentKind } from '../model/names.js';
 import { clipSpans, covers, forever, intersectSpans, mergeSpans, type Span } from '../model/spans.js';
 import { lateReportMs, reactionMs } from '../model/tolerances.js';
 import type { IncidentGraph } from './graph.js';
+import { filterOpen } from './progress.js';
 
 export interface Delay extends Span {
   /** The kind of component that was unavailable. For `etcd-raft`, that is a quorum. */
@@ -39,6 +40,21 @@ export function findDelays(graphs: readonly IncidentGraph[], model: ClusterModel
           .map((span) => ({ ...outage, ...span, delayed }));
       });
   });
+}
+
+/**
+ * If an incident still lacks the etcd quorum or all instances of a kind, returns the other incidents in which
+ * a component of that kind is still failing.
+ */
+export function contributorsTo(graph: IncidentGraph, graphs: readonly IncidentGraph[]): IncidentGraph[] {
+  const missingKinds = filterOpen(graph.conditions).flatMap(({ type, name }) => {
+    if (type === 'noQuorum') return 'etcd-raft';
+    return type === 'noInstance' ? name : [];
+  });
+  if (missingKinds.length === 0) return [];
+  const isContributing = ({ type, name }: Condition) =>
+    ['down', 'unresponsive', 'paused'].includes(type) && isComponentKind(name, ...missingKinds);
+  return graphs.filter((other) => other !== graph && filterOpen(other.conditions).some(isContributing));
 }
 
 /**

@@ -94,6 +94,26 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
       return failure && { isObserved, hasEnded: failure.toMs <= effect.timeMs, ...failure };
     },
   },
+  'resumed-candidate': {
+    // After a pause, a member counts the pre-votes that it was granted meanwhile. Its campaign then deposes a
+    // leader that the other members have long agreed on.
+    appliesTo: (event, { findOpeningEvent }) =>
+      is(event, 'raft.campaign') &&
+      findOpeningEvent(['noQuorum', 'etcd'], ['noLeader', 'etcd']) === undefined,
+    causeOf: ({ instance, timeMs }, { model }) => {
+      const preVote = model.events.findLast(
+        (event) => is(event, 'raft.preCampaign') && event.instance === instance && event.timeMs <= timeMs,
+      );
+      return model.failures.findLast(
+        (failure) =>
+          failure.component === instance &&
+          failure.mode === 'unresponsive' &&
+          covers(widenSpan(failure, 0, reactionMs), timeMs) &&
+          preVote !== undefined &&
+          preVote.timeMs <= failure.onset.latestMs,
+      )?.onset;
+    },
+  },
   'pending-election': {
     appliesTo: isElection,
     causeOf: ({ instance }, { findOpeningEvent }) =>

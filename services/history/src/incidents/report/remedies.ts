@@ -18,10 +18,13 @@ import { listText } from './phrases.js';
 const remediesMax = 8;
 const composeInvocations = { kubelab: './kubelab', kubectl: './kubelab kubectl' };
 
-/** Returns the repairs of the incidents that block this one, and then its own. */
-export function remediesOf({ graph, isStale, delays }: Assessment, model: ClusterModel): string[] {
+/** Returns the repairs of the incidents that block this one, its own, and those of its contributors. */
+export function remediesOf(
+  { graph, isStale, delays, contributors }: Assessment,
+  model: ClusterModel,
+): string[] {
   const blockers = delays.flatMap(({ toMs, cause }) => (toMs === forever ? cause : []));
-  const remedies = [...blockers, graph].flatMap((incident) => [
+  const remedies = [...blockers, graph, ...contributors].flatMap((incident) => [
     ...diagnosedFailuresOf(incident).flatMap(({ openedBy }) => openedBy.wording?.remedy?.split('. ') ?? []),
     ...(isStale ? [] : componentRemedies(incident, model)),
     ...otherRemedies(incident, model),

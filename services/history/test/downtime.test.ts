@@ -10,7 +10,7 @@ import { createRunner, createSimulatedHistory } from './simulated-history.js';
 
 const componentNames = ['dns-0', 'dns-1', 'scheduler-0', 'endpoint-0'];
 
-async function setUp() {
+async function setUp({ recordsLifecycle = false } = {}) {
   // `container` is the ID of the Docker Compose container in which history-0 runs.
   const compose = { container: 'first' };
   const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory(componentNames, {
@@ -26,11 +26,11 @@ async function setUp() {
     tracer.recordStep({ kind: 'component.ready', ...step });
   };
   for (const name of componentNames) await startComponent(name);
-  const history = await run(startHistory());
+  const history = await run(startHistory({ recordsLifecycle }));
   await advanceSeconds(40);
   const fromMs = simulation.startMs + simulation.nowMs;
   const restartAndListIncidents = async () => {
-    await run(startHistory());
+    await run(startHistory({ recordsLifecycle }));
     await advanceSeconds(5);
     return (await run(queryHistory<IncidentList>('incidents'))).incidents;
   };
@@ -122,7 +122,8 @@ await t.test('an incident in the older format, without an effect field, can stil
   const head = { fromMs: startMs, toMs: startMs, summary, marks: [] };
   const data = Buffer.concat(encodeBlock(head, Buffer.from('{"steps":[],"omitted":0}')));
   await run(simulation.world('history-0').disk.writeFileAtomic('/data/incidents/7.incident', data));
-  t.strictSame(await restartAndListIncidents(), [summary]);
+  const [storedIncident, ...laterIncidents] = await restartAndListIncidents();
+  t.strictSame([storedIncident, laterIncidents.map(({ title }) => title)], [summary, ['history-0 stopped']]);
   t.match(
     renderIncidentHtml(await run(queryHistory<Incident>('incident', { id: 7 })), { all: true }),
     /Recovered after.*90 ms/,
@@ -137,4 +138,18 @@ await t.test('a restarted history-0 reports a paused component within seconds', 
   await advanceSeconds(2);
   const { incidents } = await run(queryHistory<IncidentList>('incidents'));
   t.match(incidents, [{ title: 'endpoint-0 stopped responding', state: 'ongoing' }]);
+});
+
+await t.test('a graceful restart of history-0 in a running cluster is an incident', async (t) => {
+  const { run, advanceSeconds, history, fromMs, restartAndListIncidents } = await setUp({
+    recordsLifecycle: true,
+  });
+  await run(history.running.stop());
+  await advanceSeconds(20);
+  const incidents = await restartAndListIncidents();
+  t.match(incidents, {
+    length: 1,
+    0: { title: 'history-0 stopped', state: 'resolved', effect: { noticed: /Not fully observed/ } },
+  });
+  t.ok(Math.abs((incidents[0]?.startMs ?? 0) - fromMs) <= 500);
 });

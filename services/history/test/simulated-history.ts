@@ -1,4 +1,4 @@
-import { debugService, faultyWorld, operatorsGroup } from '@kubelab/component';
+import { debugService, faultyWorld, operatorsGroup, withLifecycleSteps } from '@kubelab/component';
 import { createTelemetry, silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, dialWire, noBytes, serveWire, type WireService } from '@kubelab/wire';
 import { createSimulation, type Simulation, type TlsMaterial, type World } from '@kubelab/world';
@@ -53,17 +53,22 @@ export function createSimulatedHistory(sourceNames: readonly string[], options: 
       await serveWire({ world, telemetry, links }, { address: listen, tls, services: [debug, ...services] });
       return telemetry;
     },
-    /** Starts history-0, which sends its access reviews to the host `apiserver-0`. */
-    startHistory: async () => {
+    /**
+     * Starts history-0, which sends its access reviews to the host `apiserver-0`. With `recordsLifecycle`, it
+     * records its own start and stop, as its process does.
+     */
+    startHistory: async ({ recordsLifecycle = false } = {}) => {
       const { world, faults } = faultyWorld(simulation.world('history-0'));
-      const running = await startHistory(world, {
+      const config = {
         ...createConfig(world, tlsOf('kubelab:history', operatorsGroup)),
         components: Object.fromEntries(sourceNames.map((name) => [name, { host: name, port }])),
         apiservers: [{ host: 'apiserver-0', port }],
         dataDirectory: '/data',
         limits: { bytesMax: 64 * 2 ** 20, ageMaxMs: 24 * 3_600_000 },
         ...options,
-      });
+      };
+      const start = () => startHistory(world, config);
+      const running = await (recordsLifecycle ? withLifecycleSteps(world, config.telemetry, start) : start());
       return { running, faults };
     },
     queryHistory: async <T>(method: string, head: object = {}, tls = adminTls): Promise<T> => {

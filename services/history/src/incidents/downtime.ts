@@ -67,9 +67,7 @@ export class DowntimeDetector {
     const { telemetry, sources } = this.#context;
     const { lastHeartbeatAtMs, stoppedWithoutDownCommand } = this.#lastRun;
     if (startedAtMs === earlierRun || startedAtMs < (lastHeartbeatAtMs ?? 0)) {
-      const step = { subject: `component/${telemetry.instance}`, text: 'finds the cluster running' } as const;
-      if (!this.hasClusterKeptRunning)
-        void this.#recordStep(telemetry.instance, { kind: 'history.resumed', ...step });
+      if (!this.hasClusterKeptRunning) this.#recordResumption();
       this.hasClusterKeptRunning = true;
     } else if (
       earlierRun !== undefined &&
@@ -84,6 +82,29 @@ export class DowntimeDetector {
     }
     for (const [instance, exit] of this.#pendingExits) void this.#recordStep(instance, exit);
     this.#pendingExits.clear();
+  }
+
+  /**
+   * Records that the cluster kept running. Only this shows that a graceful stop of history-0 was not part of a
+   * cluster shutdown, so that stop is recorded now.
+   */
+  #recordResumption(): void {
+    const { instance } = this.#context.telemetry;
+    const subject = `component/${instance}` as const;
+    const record = (step: Step) => void this.#recordStep(instance, step);
+    if (this.#lastRun.wasGraceful && this.#lastRun.lastHeartbeatAtMs !== undefined) {
+      const timeMs = this.#estimateExitTimeMs();
+      const causes = signalCausesOf(instance);
+      record({ kind: 'component.stopping', subject, text: 'is told to stop', causes, timeMs });
+      record({
+        kind: 'component.ended',
+        subject,
+        text: 'has stopped; the components buffer their records until it is back',
+        causes: [{ kind: 'component.stopping', subject }],
+        timeMs,
+      });
+    }
+    record({ kind: 'history.resumed', subject, text: 'finds the cluster running' });
   }
 
   #recordClusterCrash(): void {

@@ -176,3 +176,41 @@ await t.test('an evicted incident does not return under a new ID', async (t) => 
     [],
   );
 });
+
+await t.test('a merged ID works for as long as the incident into which it was merged', async (t) => {
+  const { advanceSeconds, tracer, getIncident, crashAndRestart } = await setUp(300_000);
+  const timeMs = tracer.nowMs();
+  tracer.recordStep(crashStep);
+  await advanceSeconds(10);
+  tracer.recordStep({ ...crashStep, subject: 'pod/default/db' });
+  await advanceSeconds(11);
+  const pods = ['default/web', 'default/db'];
+  tracer.recordStep({ kind: 'fault.injected', subject: 'fault/f1', text: 'kills', pods, timeMs: timeMs - 1 });
+  await advanceSeconds(200);
+  tracer.recordStep({ kind: 'fault.healed', subject: 'fault/f1', text: 'heals' });
+  for (const pod of pods) tracer.recordStep({ kind: 'pod.ready', subject: `pod/${pod}`, text: 'is ready' });
+  await advanceSeconds(200);
+  await crashAndRestart();
+  t.match(await getIncident(2), { id: 1, requestedId: 2 });
+  await advanceSeconds(200);
+  await t.rejects(getIncident(2), /has expired/);
+});
+
+await t.test('an incident keeps its ID if a component dates its own pause much earlier', async (t) => {
+  const { advanceSeconds, tracer, getIncident, listIncidents } = await setUp();
+  const subject = 'component/scheduler-0';
+  await advanceSeconds(60);
+  const timeMs = Math.round(tracer.nowMs()) - 20_000;
+  // history-0 dates a pause this late if it was down or paused itself when the pause began.
+  tracer.recordStep({
+    kind: 'component.silent',
+    subject,
+    text: 'is unreachable',
+    earliestMs: timeMs - 1_000,
+  });
+  await advanceSeconds(15);
+  t.match(await getIncident(1), { title: 'scheduler-0 stopped responding' });
+  tracer.recordStep({ kind: 'component.stalled', subject, text: 'pauses', timeMs, untilMs: tracer.nowMs() });
+  await advanceSeconds(11);
+  t.match((await listIncidents()).incidents, { length: 1, 0: { id: 1, startMs: timeMs, state: 'resolved' } });
+});

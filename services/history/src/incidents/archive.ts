@@ -165,14 +165,20 @@ export class IncidentArchive implements Part {
   async runMaintenance(): Promise<void> {
     const cutoffMs = this.#world.clock.nowMs() - this.#limits.ageMaxMs;
     let { bytes } = this.status();
-    const entriesByAge = [...this.#entries.values()].sort((a, b) => a.summary.lastMs - b.summary.lastMs);
-    const openCount = entriesByAge.filter(({ summary }) => isOpen(summary)).length;
+    // A merged ID has to work for as long as its successor, so it ages with the successor's report.
+    const entriesByAge = [...this.#entries.values()]
+      .map((entry) => {
+        const { summary: report } = this.#entries.get(this.resolveMergedId(entry.summary.id)) ?? entry;
+        return { entry, report };
+      })
+      .sort((a, b) => a.report.lastMs - b.report.lastMs);
+    const openCount = entriesByAge.filter(({ report }) => isOpen(report)).length;
     const previousEvictedUntilMs = this.#evictedUntilMs;
-    for (const entry of entriesByAge) {
+    for (const { entry, report } of entriesByAge) {
       const isOverLimit = bytes > this.#limits.bytesMax || this.#entries.size > incidentsMax;
-      if (!isOverLimit && entry.summary.lastMs >= cutoffMs) break;
+      if (!isOverLimit && report.lastMs >= cutoffMs) break;
       // The next update would store an open incident again, under a new ID.
-      if (isOpen(entry.summary) && openCount <= incidentsMax / 2) continue;
+      if (isOpen(report) && openCount <= incidentsMax / 2) continue;
       bytes -= entry.bytes;
       if (isOverLimit && entry.summary.state === 'resolved')
         this.#evictedUntilMs = Math.max(this.#evictedUntilMs, entry.summary.lastMs);

@@ -2,7 +2,7 @@ import type { IncidentSummary } from '@kubelab/history/incidents';
 import { type ArchiveEntry, type IncidentArchive, isNotWithdrawn, isOpen } from '../archive.js';
 import type { ExplainedIncident } from '../explain.js';
 import { Multimap } from '../model/multimap.js';
-import { covers, forever, widenSpan } from '../model/spans.js';
+import { covers, forever, overlap, widenSpan } from '../model/spans.js';
 import { timingErrorMs } from '../model/tolerances.js';
 import type { Update } from './tracker.js';
 
@@ -96,7 +96,26 @@ function matchToEntries(
       ),
     );
   }
+  const matchedEntries = new Set(matches.values());
+  for (const entry of candidates.filter((other) => isNotWithdrawn(other) && !matchedEntries.has(other))) {
+    const redated = incidents.find((other) => !matches.has(other) && isSameFailure(entry.summary, other));
+    if (redated !== undefined) matches.set(redated, entry);
+  }
   return matches;
+}
+
+/**
+ * Whether both reports describe the failure of one subject in overlapping periods. Later evidence can replace
+ * the first step and move it far, as when a component resumes and reports when its pause began.
+ */
+function isSameFailure(summary: IncidentSummary, { incident }: ExplainedIncident): boolean {
+  return (
+    incident.subjects.some((subject) => summary.subjects.includes(subject)) &&
+    overlap(
+      { fromMs: summary.startMs, toMs: summary.lastMs },
+      { fromMs: incident.startMs, toMs: incident.lastMs },
+    )
+  );
 }
 
 function beginsWith({ startMs, subjects }: IncidentSummary, subject: string, timeMs: number): boolean {
@@ -123,7 +142,9 @@ function successorOf(
   return (
     incidents.find(({ incident }) =>
       incident.steps.some(({ subject, timeMs }) => beginsWith(summary, subject, timeMs)),
-    ) ?? incidents.find(ownsStall)
+    ) ??
+    incidents.find(ownsStall) ??
+    incidents.find((incident) => isSameFailure(summary, incident))
   );
 }
 

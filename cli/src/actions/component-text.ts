@@ -1,4 +1,4 @@
-import { dataLostRole } from '@kubelab/etcd-raft/roles';
+import { dataLostRole, restoringRole } from '@kubelab/etcd-raft/roles';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { columns, type Style, styled, type Terminal } from '@kubelab/terminal';
 import { parseInstanceName } from '@kubelab/topology';
@@ -9,18 +9,23 @@ export function formatComponentName(terminal: Terminal, name: string, width = 0)
   return `${style === undefined ? name : styled(terminal, style, name)}${' '.repeat(Math.max(0, width - name.length))}`;
 }
 
-type DisplayState = ComponentStatus['state'] | 'failed';
+type DisplayState = ComponentStatus['state'] | 'failed' | 'no-leader' | 'not-ready';
 
 /**
- * An etcd member that has lost its data appears to be starting but never becomes ready, so it is displayed as
- * failed.
+ * The supervisor reports every component that is not ready as `starting`. A component that has a role has
+ * already started, so it is displayed with its actual problem.
  */
-const displayState = ({ state, role }: ComponentStatus): DisplayState =>
-  role === dataLostRole ? 'failed' : state;
+function displayState({ kind, state, role }: ComponentStatus): DisplayState {
+  if (role === dataLostRole) return 'failed';
+  if (state !== 'starting' || role === '') return state;
+  return kind === 'etcd-raft' && role !== restoringRole ? 'no-leader' : 'not-ready';
+}
 
 const stateStyles: Readonly<Record<DisplayState, Style>> = {
   running: 'green',
   starting: 'yellow',
+  'no-leader': 'yellow',
+  'not-ready': 'yellow',
   restarting: 'yellow',
   unreachable: 'red',
   paused: 'yellow',

@@ -23,11 +23,17 @@ void runComponent({
       isReloadable: true,
       description: 'components to show: NAME=HOST:PORT,...',
     },
+    'data-dir': {
+      kind: 'string',
+      description: 'directory for the sign-outs, so that signed-out sessions stay invalid after a restart',
+      default: '',
+    },
   },
   start: (world, config, flags) =>
     startDashboard(world, {
       ...config,
       staticFilesDir,
+      dataDirectory: flags['data-dir'] === '' ? undefined : flags['data-dir'],
       secureListen: flags['secure-listen'],
       plainListen: flags['plain-listen'],
       apiservers: flags.apiserver,

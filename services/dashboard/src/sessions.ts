@@ -1,11 +1,10 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Identity, World } from '@kubelab/world';
+import { type SignOuts, sessionTtlMs } from './sign-outs.js';
 
 /** A sign-in link from the terminal expires after this time. The user can request another. */
 const tokenTtlMsDefault = 5 * 60_000;
 const tokensMax = 100;
-export const sessionTtlMs = 12 * 3_600_000;
-const revokedMax = 1_000;
 
 export interface Sessions {
   /** Creates a token with which its holder can sign in once as `identity`. */
@@ -18,7 +17,8 @@ export interface Sessions {
   createSession(identity: Identity): string;
   /** Returns the session's identity, or undefined if the session is forged, expired or revoked. */
   verifySession(session: string): Identity | undefined;
-  revoke(session: string): void;
+  /** Ends the session at once. Rejects with DiskError if the sign-out would be lost in a restart. */
+  revoke(session: string): Promise<void>;
 }
 
 /**
@@ -29,6 +29,7 @@ export interface Sessions {
 export function createSessions(
   world: Pick<World, 'clock' | 'random'>,
   secret: string,
+  signOuts: SignOuts,
   tokenTtlMs = tokenTtlMsDefault,
 ): Sessions {
   // The HMAC label below must differ from the label of older releases, which gave browsers a session cookie.
@@ -37,9 +38,18 @@ export function createSessions(
     .update('kubelab dashboard session, kept by its origin')
     .digest();
   const tokens = new Map<string, { readonly identity: Identity; readonly untilMs: number }>();
-  const revokedSignatures = new Set<string>();
   const sign = (encodedPayload: string) =>
     createHmac('sha256', signingKey).update(encodedPayload).digest('base64url');
+  const parseValidSession = (session: string) => {
+    const [encodedPayload = '', signature = ''] = session.split('.', 2);
+    const [givenBytes, expectedBytes] = [Buffer.from(signature), Buffer.from(sign(encodedPayload))];
+    if (givenBytes.length !== expectedBytes.length || !timingSafeEqual(givenBytes, expectedBytes))
+      return undefined;
+    const payload: unknown = JSON.parse(Buffer.from(encodedPayload, 'base64url').toString());
+    const fields = parseUnexpiredPayload(payload, world.clock.nowMs());
+    if (fields === undefined || signOuts.has({ signature, ...fields })) return undefined;
+    return { signature, ...fields };
+  };
   return {
     mintToken: (identity) => {
       const nowMs = world.clock.nowMs();
@@ -65,28 +75,18 @@ export function createSessions(
       );
       return `${encodedPayload}.${sign(encodedPayload)}`;
     },
-    verifySession: (session) => {
-      const [encodedPayload = '', givenSignature = ''] = session.split('.', 2);
-      const [givenBytes, expectedBytes] = [Buffer.from(givenSignature), Buffer.from(sign(encodedPayload))];
-      if (
-        givenBytes.length !== expectedBytes.length ||
-        !timingSafeEqual(givenBytes, expectedBytes) ||
-        revokedSignatures.has(givenSignature)
-      )
-        return undefined;
-      const payload: unknown = JSON.parse(Buffer.from(encodedPayload, 'base64url').toString());
-      return parseUnexpiredIdentity(payload, world.clock.nowMs());
-    },
-    revoke: (session) => {
-      const oldest = revokedSignatures.values().next();
-      if (revokedSignatures.size >= revokedMax && oldest.done !== true)
-        revokedSignatures.delete(oldest.value);
-      revokedSignatures.add(session.split('.', 2)[1] ?? '');
+    verifySession: (session) => parseValidSession(session)?.identity,
+    revoke: async (session) => {
+      const validSession = parseValidSession(session);
+      if (validSession !== undefined) await signOuts.add(validSession);
     },
   };
 }
 
-function parseUnexpiredIdentity(payload: unknown, nowMs: number): Identity | undefined {
+function parseUnexpiredPayload(
+  payload: unknown,
+  nowMs: number,
+): { readonly identity: Identity; readonly untilMs: number } | undefined {
   if (typeof payload !== 'object' || payload === null) return undefined;
   const {
     commonName,
@@ -95,5 +95,5 @@ function parseUnexpiredIdentity(payload: unknown, nowMs: number): Identity | und
   }: { commonName?: unknown; organizations?: unknown; untilMs?: unknown } = payload;
   if (typeof commonName !== 'string' || !Array.isArray(organizations)) return undefined;
   if (typeof untilMs !== 'number' || untilMs <= nowMs) return undefined;
-  return { commonName, organizations: organizations.map(String) };
+  return { identity: { commonName, organizations: organizations.map(String) }, untilMs };
 }

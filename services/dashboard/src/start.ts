@@ -10,13 +10,16 @@ import { serveWeb } from './http/web-server.adapter.js';
 import { createLiveData } from './live/live.js';
 import { serveSocket } from './live/socket.adapter.js';
 import { handleDashboardRequest, isOperator } from './request-router.js';
-import { createSessions, sessionTtlMs } from './sessions.js';
+import { createSessions } from './sessions.js';
+import { openSignOuts, sessionTtlMs } from './sign-outs.js';
 
 const livePacing = { batchMs: 250, startDelayMs: 600, staggerMs: 30 };
 
 export interface DashboardConfig extends ComponentConfig {
   /** The directory of the dashboard's built static files. */
   readonly staticFilesDir: string;
+  /** Stores the sign-outs. Without it, a restart forgets them. */
+  readonly dataDirectory?: string | undefined;
   readonly secureListen: Address;
   /** The HOST:PORT for plain HTTP, or '' to serve only HTTPS. */
   readonly plainListen: string;
@@ -39,7 +42,13 @@ export interface RunningDashboard extends RunningComponent {
 export async function startDashboard(world: World, config: DashboardConfig): Promise<RunningDashboard> {
   const { telemetry, links, tls, isTestCluster } = config;
   const context = { world, telemetry, links };
-  const sessions = createSessions(world, tls.keyPem, isTestCluster === true ? sessionTtlMs : undefined);
+  const signOuts = await openSignOuts(world, config.dataDirectory, telemetry.log);
+  const sessions = createSessions(
+    world,
+    tls.keyPem,
+    signOuts,
+    isTestCluster === true ? sessionTtlMs : undefined,
+  );
   const clients = createComponentClients(context, tls, config.components);
   const proxy = createApiProxy({ apiservers: config.apiservers, tls, log: telemetry.log });
   const disconnectFrom = (name: string) => {

@@ -10,6 +10,7 @@ import type { Asset } from '../src/http/assets.js';
 import { serveWeb } from '../src/http/web-server.adapter.js';
 import { serveSocket } from '../src/live/socket.adapter.js';
 import { createSessions } from '../src/sessions.js';
+import { openSignOuts } from '../src/sign-outs.js';
 
 const host = '127.0.0.1';
 const admin: Identity = { commonName: 'kubernetes-admin', organizations: ['kubelab:operators'] };
@@ -29,7 +30,8 @@ async function startWebServer() {
   const authority = await createAuthority('test-ca', options);
   const subject = { commonName: 'dashboard-0', organizations: [], hosts: [host] };
   const serverCertificate = await issueCertificate(authority, subject, options);
-  const sessions = createSessions(world, serverCertificate.keyPem);
+  const { log } = silentTelemetry(world, 'dashboard', 'dashboard-0');
+  const sessions = createSessions(world, serverCertificate.keyPem, await openSignOuts(world, undefined, log));
   const indexPage: Asset = {
     type: 'text/html',
     etag: '"1"',
@@ -62,7 +64,7 @@ async function startWebServer() {
           onClose: () => undefined,
         }),
     },
-    log: silentTelemetry(world, 'dashboard', 'dashboard-0').log,
+    log,
   });
   t.teardown(() => webServer.close());
   return { origin: `http://${host}:${httpPort}`, port: httpPort, mintToken: () => sessions.mintToken(admin) };

@@ -11,6 +11,7 @@ import type { Logger } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import {
   type Address,
+  DiskError,
   type Identity,
   NetworkError,
   parseRequestUrl,
@@ -260,15 +261,21 @@ function signInWithCookie(
   response.end();
 }
 
-function logout(
+async function logout(
   options: WebServerOptions,
   request: IncomingMessage,
   response: ServerResponse,
   { sessionToken = '', cookieName }: RequestContext,
 ) {
   if (request.method !== 'POST') return sendJson(response, 405, { message: 'only POST is allowed' });
-  options.sessions.revoke(sessionToken);
   response.setHeader('set-cookie', `${cookieName}=; Path=/; HttpOnly; SameSite=Strict; Max-Age=0`);
+  try {
+    await options.sessions.revoke(sessionToken);
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    const message = `you are signed out, but the sign-out could not be saved, so the session may work again after a restart of dashboard-0: ${error.message}`;
+    return sendJson(response, 500, { message });
+  }
   sendJson(response, 200, {});
 }
 

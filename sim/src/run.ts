@@ -336,7 +336,7 @@ class SimulationRun {
     this.#etcdCluster.crash(name);
     const revision = await this.#writeWithRetries(store, this.#simulation.nowMs + recoveryTimeoutMs);
     if (revision !== undefined || this.#hasViolation()) return undefined;
-    const message = `no write went through in ${recoveryTimeoutMs / 1000} s without ${name}, of ${members.join(', ')}`;
+    const message = `no write succeeded within ${recoveryTimeoutMs / 1000} s after ${name} crashed (members: ${members.join(', ')})`;
     return new Violation('availability', message);
   }
 

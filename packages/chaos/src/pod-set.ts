@@ -12,7 +12,7 @@ export function parsePodSet(input: unknown, path: string): PodSet {
     );
   const unknownField = Object.keys(value).find((field) => !['namespace', 'selector', 'name'].includes(field));
   if (unknownField !== undefined)
-    throw new FaultError(`${path}.${unknownField}`, 'pods are chosen by namespace, and selector or name');
+    throw new FaultError(`${path}.${unknownField}`, 'unknown field; valid fields: namespace, selector, name');
   const fields = new FieldReader(value, path, 'pods');
   const podSet: PodSet = {
     namespace: 'default',

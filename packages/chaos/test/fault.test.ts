@@ -148,7 +148,7 @@ const invalidFaults: readonly (readonly [unknown, string, RegExp])[] = [
   [{ kind: 'kill' }, 'fault.target', /leader.*not nothing/],
   [{ kind: 'kill', target: 'etcd' }, 'fault.target', /not "etcd"/],
   [{ kind: 'kill', target: 'active apiserver' }, 'fault.target', /active controller-manager/],
-  [{ kind: 'kill', target: 'leader', wholeNode: true }, 'fault.wholeNode', /only for a node/],
+  [{ kind: 'kill', target: 'leader', wholeNode: true }, 'fault.wholeNode', /only to a node/],
   [
     { kind: 'kill', target: 'leader', skew: '1s' },
     'fault.skew',
@@ -173,10 +173,14 @@ const invalidFaults: readonly (readonly [unknown, string, RegExp])[] = [
   [{ kind: 'podKill', name: 'a', selector: 'b=c' }, 'fault.selector', /either/],
   [{ kind: 'podKill', name: 'a', count: 0 }, 'fault.count', /1 to 1000/],
   [{ kind: 'api', effect: 'fail', code: 404 }, 'fault.code', /409, 429, 500, not 404/],
-  [{ kind: 'api', effect: 'fail', code: 409, verbs: ['get'] }, 'fault.verbs', /409 is possible for create/],
+  [
+    { kind: 'api', effect: 'fail', code: 409, verbs: ['get'] },
+    'fault.verbs',
+    /409 applies only to the verbs create/,
+  ],
   [{ kind: 'api', effect: 'lagWatch' }, 'fault.delay', /needs a duration/],
   [{ kind: 'api', effect: 'holdWatch', resource: 'pods/status' }, 'fault.resource', /subresources/],
-  [{ kind: 'api', effect: 'loseAnswer', code: 500 }, 'fault.code', /only for the effect fail/],
+  [{ kind: 'api', effect: 'loseAnswer', code: 500 }, 'fault.code', /only to the effect fail/],
   [{ kind: 'api', effect: 'loseAnswer', user: '' }, 'fault.user', /not ""/],
   [{ kind: 'api', effect: 'loseAnswer', user: 'a\nb' }, 'fault.user', /name of a user/],
   [{ kind: 'api', effect: 'loseAnswer', user: 'kubelab:chaos-0' }, 'fault.user', /exempt from faults/],
@@ -184,7 +188,11 @@ const invalidFaults: readonly (readonly [unknown, string, RegExp])[] = [
   [{ kind: 'podPartition', from: 'a' }, 'fault.to', /shop\/app=db/],
   [{ kind: 'podPartition', from: 'a', to: 'default/a' }, 'fault.to', /different pods/],
   [{ kind: 'podPartition', from: 'a', to: 'shop/' }, 'fault.to.selector', /label selector/],
-  [{ kind: 'podPartition', from: 'a', to: { labels: 'b=c' } }, 'fault.to.labels', /selector or name/],
+  [
+    { kind: 'podPartition', from: 'a', to: { labels: 'b=c' } },
+    'fault.to.labels',
+    /namespace, selector, name/,
+  ],
   [{ kind: 'podDelay', from: 'a', to: 'b' }, 'fault.delay', /200ms/],
 ];
 

@@ -37,7 +37,10 @@ export function createOtlpClient(options: OtlpClientOptions): OtlpPost {
     // Avoids AbortSignal.any(), which would leak one reference per request into a long-lived `signal`.
     const controller = new AbortController();
     const cancel = () => controller.abort();
-    const timer = setTimeout(() => controller.abort(new Error('no answer in time')), options.deadlineMs);
+    const timer = setTimeout(
+      () => controller.abort(new Error(`no response within ${options.deadlineMs} ms`)),
+      options.deadlineMs,
+    );
     signal?.addEventListener('abort', cancel);
     try {
       const response = await fetch(options.url, { method: 'POST', headers, body, signal: controller.signal });
@@ -85,7 +88,7 @@ function parseHeaders({ headers: { variable, value: headerList }, log }: OtlpCli
     try {
       headers.append(decodeURIComponent(name.trim()), decodeURIComponent(value.trim()));
     } catch {
-      log.warn({ name: name.trim() }, `${variable}: this header is not NAME=VALUE, or not valid`);
+      log.warn({ name: name.trim() }, `${variable}: ignoring an invalid header; the format is NAME=VALUE`);
     }
   }
   return headers;

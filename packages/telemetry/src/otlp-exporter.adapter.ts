@@ -61,7 +61,7 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
         exportedCounter.add({ error_type: '' }, batch.length);
       } else {
         if (consecutiveFailures === 0)
-          log.warn({ error: response.problem, url }, 'the collector does not accept spans');
+          log.warn({ error: response.problem, url }, 'could not export spans to the OTLP collector');
         consecutiveFailures += 1;
         if (response.isRetryable)
           return Math.min(

@@ -262,12 +262,15 @@ export class RecordingReader {
   push(text: string): RecordingEntry[] {
     this.#bytes += text.length;
     if (this.#bytes > recordingBytesMax)
-      throw new RecordingError(this.#lineNumber + 1, `a recording has at most ${recordingBytesMax} bytes`);
+      throw new RecordingError(
+        this.#lineNumber + 1,
+        `a recording may have at most ${recordingBytesMax} bytes`,
+      );
     const lines = (this.#partialLine + text).split('\n');
     this.#partialLine = lines.pop() ?? '';
     const entries = lines.flatMap((line) => this.#parseLine(line));
     if (this.#partialLine.length > lineBytesMax)
-      throw new RecordingError(this.#lineNumber + 1, `a line has at most ${lineBytesMax} bytes`);
+      throw new RecordingError(this.#lineNumber + 1, `a line may have at most ${lineBytesMax} bytes`);
     return entries;
   }
 
@@ -319,15 +322,18 @@ function parseHeader(value: unknown, line: number): RecordingHeader {
     );
   const { version, startedAtMs, source, seed, components, selection } = value;
   if (version !== recordingVersion)
-    throw new RecordingError(line, `version ${String(version)} is not known; this reads ${recordingVersion}`);
+    throw new RecordingError(
+      line,
+      `unsupported recording version ${String(version)}; this kubelab reads version ${recordingVersion}`,
+    );
   if (typeof startedAtMs !== 'number')
-    throw new RecordingError(line, 'startedAtMs is missing: milliseconds since the epoch');
+    throw new RecordingError(line, 'startedAtMs must be a time in milliseconds since the epoch');
   if (source !== 'cluster' && source !== 'simulation')
-    throw new RecordingError(line, `source is cluster or simulation, not ${formatValue(source)}`);
+    throw new RecordingError(line, `source must be cluster or simulation, not ${formatValue(source)}`);
   if (seed !== undefined && typeof seed !== 'number')
-    throw new RecordingError(line, `seed is a number, not ${formatValue(seed)}`);
+    throw new RecordingError(line, `seed must be a number, not ${formatValue(seed)}`);
   if (!isListOf(components, { name: 'string', kind: 'string' }))
-    throw new RecordingError(line, 'components is a list of { name, kind }');
+    throw new RecordingError(line, 'components must be a list of { name, kind }');
   const parsedComponents = components.map(({ name, kind }) => ({ name: String(name), kind: String(kind) }));
   return {
     startedAtMs,
@@ -340,7 +346,7 @@ function parseHeader(value: unknown, line: number): RecordingHeader {
 
 function parseEntry(value: unknown, line: number): RecordingEntry {
   if (!isRecord(value) || typeof value.t !== 'number' || !Number.isFinite(value.t))
-    throw new RecordingError(line, 'the field t is missing: milliseconds since the start');
+    throw new RecordingError(line, 'the field t must be a time in milliseconds since the start');
   const kinds = Object.keys(entryValidators).filter((kind) => kind in value);
   const [kind] = kinds;
   if (!isKind(kind) || kinds.length > 1)

@@ -144,14 +144,18 @@ const invalidRecordings: readonly (readonly [string, string, RegExp])[] = [
   ['an empty file', '', /^line 1: the file is empty/],
   ['another kind of file', '{"kind":"List"}\n', /^line 1: this is not a recording/],
   ['no JSON', 'hello\n', /^line 1: not JSON: hello$/],
-  ['a later version', headerLine.replace('"version":1', '"version":2'), /^line 1: version 2 is not known/],
+  [
+    'a later version',
+    headerLine.replace('"version":1', '"version":2'),
+    /^line 1: unsupported recording version 2/,
+  ],
   [
     'an unknown source',
     headerLine.replace('cluster', 'dream'),
-    /^line 1: source is cluster or simulation, not "dream"/,
+    /^line 1: source must be cluster or simulation, not "dream"/,
   ],
-  ['components without names', headerLine.replace('"name":', '"nom":'), /^line 1: components is a list/],
-  ['an entry without time', `${headerLine}{"note":"x"}\n`, /^line 2: the field t is missing/],
+  ['components without names', headerLine.replace('"name":', '"nom":'), /^line 1: components must be a list/],
+  ['an entry without time', `${headerLine}{"note":"x"}\n`, /^line 2: the field t must be a time/],
   [
     'an entry without a kind',
     `${headerLine}{"t":1,"rumour":1}\n`,

@@ -247,7 +247,7 @@ export class ChaosEngine {
       if (problems.length > 0 && !effects.some(isLasting)) {
         const warnings = [
           ...(entry.warnings ?? []),
-          ...problems.map((problem) => `the fault missed ${problem}`),
+          ...problems.map((problem) => `the fault was not applied to ${problem}`),
         ];
         this.#store.update(id, { effects, warnings });
       }
@@ -277,7 +277,7 @@ export class ChaosEngine {
     const onExpiry = () => {
       this.#expiryTimers.delete(id);
       this.heal(id).catch((error: unknown) =>
-        this.#dependencies.log.error({ id, error }, 'cannot be healed'),
+        this.#dependencies.log.error({ id, error }, 'an expired fault could not be healed'),
       );
     };
     this.#expiryTimers.get(id)?.cancel();

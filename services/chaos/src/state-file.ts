@@ -84,7 +84,7 @@ export class StateFile {
     try {
       const state = decodeDocument(this.#path, await this.#world.disk.readFile(this.#path), formatVersion);
       if (isState(state)) return state;
-      throw new DamagedDocumentError('no list of faults');
+      throw new DamagedDocumentError('its list of faults is missing or invalid');
     } catch (error) {
       if (error instanceof DiskError && error.code === 'notFound') return emptyState;
       if (!(error instanceof DamagedDocumentError)) throw error;

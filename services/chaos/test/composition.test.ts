@@ -255,7 +255,7 @@ const testCases: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<
       { kind: 'restart', target: 'node-1', wholeNode: true },
       fromCommand,
     );
-    assert.equal(record.warnings?.at(-1), 'the fault missed kube-proxy-1: busy');
+    assert.equal(record.warnings?.at(-1), 'the fault was not applied to kube-proxy-1: busy');
   },
   'an unresponsive component does not delay the faults of a restarted one': async (cluster) => {
     for (const target of ['node-1', 'dns-0'])

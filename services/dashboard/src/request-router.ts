@@ -12,7 +12,8 @@ export function isOperator(user: Identity): boolean {
   return user.organizations.includes(operatorsGroup);
 }
 
-const noHistoryError = () => new WireError('unavailable', 'a test cluster has no history');
+const noHistoryError = () =>
+  new WireError('unavailable', 'a test cluster does not run history-0, which records this data');
 
 interface Dependencies {
   readonly world: World;

@@ -91,7 +91,10 @@ function resolveImpersonation(peer: Identity, impersonation: unknown): Identity 
   const { commonName, organizations } = isObject(impersonation) ? impersonation : {};
   if (typeof commonName === 'string' && Array.isArray(organizations))
     return { commonName, organizations: organizations.map(String) };
-  throw new WireError('invalidArgument', 'expected as: { commonName, organizations }');
+  throw new WireError(
+    'invalidArgument',
+    'the field "as" must be an object with commonName and organizations',
+  );
 }
 
 async function reviewAccess(api: ApiTransport, spec: object): Promise<boolean> {

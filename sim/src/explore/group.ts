@@ -208,7 +208,7 @@ export class RaftGroup {
   #deliver(queueIndex: number): void {
     if (queueIndex > 0) this.#remainingBudget.deviate -= 1;
     const [item] = this.#pendingItems.splice(queueIndex, 1);
-    if (item === undefined) throw new RangeError(`nothing waits at ${queueIndex}`);
+    if (item === undefined) throw new RangeError(`no message is queued at ${queueIndex}`);
     const member = this.#memberAt(item.type === 'write' ? item.at : memberNames.indexOf(item.message.to));
     if (item.type === 'write') this.#finishWrite(member);
     else member.raft.step(item.message);

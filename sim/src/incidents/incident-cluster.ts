@@ -144,7 +144,7 @@ export class IncidentCluster {
 
   async runUntil(condition: () => boolean): Promise<void> {
     await this.simulation.run({ untilMs: this.simulation.nowMs + 120_000, until: condition });
-    if (!condition()) throw new Error('not within two minutes');
+    if (!condition()) throw new Error('the condition was not met within two simulated minutes');
   }
 
   /** Runs the simulation until the promise settles. */

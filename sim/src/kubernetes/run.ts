@@ -218,7 +218,12 @@ class ClusterRun {
     // Leases are renewed all the time, so the etcd members may differ for a moment. Repeat the check.
     if (await this.#runUntil(finalCheckMs, () => this.#convergenceProblems().length === 0)) return;
     const problems = this.#convergenceProblems();
-    this.#fail(new Violation('convergence', `not at rest any more: ${problems.slice(0, 5).join('; ')}`));
+    this.#fail(
+      new Violation(
+        'convergence',
+        `the cluster has diverged after it had converged: ${problems.slice(0, 5).join('; ')}`,
+      ),
+    );
   }
 
   #convergenceProblems(): string[] {

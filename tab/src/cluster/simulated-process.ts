@@ -139,7 +139,7 @@ export class SimulatedProcess {
       if (run.component.failed !== undefined) throw await run.component.failed;
     } catch (error) {
       const exitReason = this.#recordFailure(error);
-      telemetry.log.error({ error }, 'cannot go on');
+      telemetry.log.error({ error }, 'cannot continue');
       recordCrash(telemetry, this.#lastError ?? '');
       world.timers.setTimeout(() => this.#exitAndRestart(exitReason), logFlushMs);
     }

@@ -192,7 +192,7 @@ function parseEffect(fields: FieldReader): EffectSettings {
     ...(fields.readFlag('anyVersion') ? { anyVersion: true as const } : {}),
   };
   const onlyValidForError = (field: string, validContext: string) =>
-    new FaultError(fields.pathOf(field), `is only for ${validContext}`);
+    new FaultError(fields.pathOf(field), `applies only to ${validContext}`);
   const needsDelay = effect === 'delay' || effect === 'lagWatch';
   if (effect !== 'fail' && fields.readRaw('code') !== undefined)
     throw onlyValidForError('code', 'the effect fail');
@@ -217,7 +217,7 @@ function parseVerbs(fields: FieldReader, effect: EffectSettings): Pick<ApiFault,
     const cause = effect.code === undefined ? `the effect ${effect.effect}` : `the code ${effect.code}`;
     throw new FaultError(
       fields.pathOf('verbs'),
-      `${cause} is possible for ${allowedVerbs.join(', ')}, not for ${formatForError(givenVerb)}`,
+      `${cause} applies only to the verbs ${allowedVerbs.join(', ')}, not to ${formatForError(givenVerb)}`,
     );
   });
   return verbs === undefined ? {} : { verbs };

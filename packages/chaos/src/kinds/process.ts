@@ -83,7 +83,7 @@ export const processFaultType = (kind: ProcessFault['kind']): FaultType<ProcessF
     const isWholeNode =
       fields.readFlag('wholeNode') || (parsePlacementTarget(target) !== undefined && selectsNodes(target));
     if (isWholeNode && !selectsNodes(target))
-      throw new FaultError(fields.pathOf('wholeNode'), `is only for a node (node-1), not for ${target}`);
+      throw new FaultError(fields.pathOf('wholeNode'), `applies only to a node (node-1), not to ${target}`);
     return { kind, target, ...(isWholeNode ? { wholeNode: true } : {}) };
   },
   describe: ({ target, wholeNode }) => `${kind} ${target}${wholeNode === true ? ' (whole node)' : ''}`,

@@ -49,7 +49,7 @@ export class ProgressFile {
     try {
       const progress = decodeDocument(this.#path, await this.#disk.readFile(this.#path), formatVersion);
       if (isProgress(progress)) return progress;
-      throw new DamagedDocumentError('no list of exercises');
+      throw new DamagedDocumentError('its list of exercises is missing or invalid');
     } catch (error) {
       if (!(error instanceof DamagedDocumentError)) throw error;
       throw new WireError('failedPrecondition', `${this.#path} is damaged (${error.message}); remove it`);

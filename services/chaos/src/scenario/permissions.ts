@@ -71,7 +71,10 @@ export async function requirePermissions(
       listNeededPermissions().map((entry) => [JSON.stringify(entry), entry]),
     ).values()) {
       if (permission.name === temporaryGrantName)
-        throw new WireError('invalidArgument', `the name ${temporaryGrantName} is reserved`);
+        throw new WireError(
+          'invalidArgument',
+          `the name ${temporaryGrantName} is reserved for kubelab's temporary permissions; rename the object`,
+        );
       // An administrator can also start a scenario while the API is down.
       if (user.organizations.includes(groups.masters) || (await isAllowed(client, user, permission)))
         continue;

@@ -48,7 +48,7 @@ export class ScenarioService {
     this.#undoLogLoaded = this.#undoLog.load().then(
       () => this.#scheduleUndo(),
       (error: unknown) => {
-        log.error({ path, error }, 'the last scenario cannot be undone');
+        log.error({ path, error }, 'cannot read the undo log, so the changes of the last scenario remain');
         this.#loadError = `${path} cannot be read (${String(error)}); remove it, and restart chaos-0`;
       },
     );

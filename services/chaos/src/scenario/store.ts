@@ -41,7 +41,8 @@ export async function rewriteConfigMap(
       throw error;
     }
   }
-  if (untilFull) throw new StepFailure(`etcd still has free space after ${times} writes`);
+  if (untilFull)
+    throw new StepFailure(`etcd is not full after ${times} writes; write more data, or lower the quota`);
   return `${times} writes`;
 }
 
@@ -61,7 +62,10 @@ export async function restoreQuota({ calls }: ScenarioDependencies): Promise<voi
     { action: 'disarm' },
   );
   if (members.length > 0 && disarmResults.every(({ status }) => status === 'rejected'))
-    throw new WireError('unavailable', 'no etcd member can clear the alarm');
+    throw new WireError(
+      'unavailable',
+      'could not clear the etcd alarm, because the request failed on every member',
+    );
   if (unresponsiveMembers.length > 0)
     throw new StepFailure(
       `no response from ${unresponsiveMembers.join(' and ')}; restarting a member restores its original quota`,

@@ -60,7 +60,7 @@ export class UndoLog {
     if (!(await disk.exists(path))) return;
     const content = decodeDocument(path, await disk.readFile(path), formatVersion);
     if (!isRecord(content) || !Array.isArray(content.leftovers))
-      throw new DamagedDocumentError('no list of leftovers');
+      throw new DamagedDocumentError('the field "leftovers" is not a list');
     this.#entries = new Map(content.leftovers.map((entry: UndoEntry) => [keyOf(entry), entry]));
   }
 

@@ -233,7 +233,7 @@ export function exec(
   });
   socket.addEventListener('close', ({ reason }) => {
     const { message, code } = exitStatus ?? {
-      message: reason === '' ? 'the connection ended' : reason,
+      message: reason === '' ? 'the connection closed before the command exited' : reason,
       code: null,
     };
     handlers.onClose(message, code);

@@ -69,7 +69,7 @@ async function differencesBetween({ store, query }: HistorySources, fields: Json
   const namespace = typeof fields.namespace === 'string' ? fields.namespace : undefined;
   const isRevision = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) > 0;
   if (!isRevision(from) || !isRevision(to))
-    throw new WireError('invalidArgument', "'from' and 'to' must be revisions of the store");
+    throw new WireError('invalidArgument', "'from' and 'to' must be etcd revisions (positive integers)");
   const differences = await ignoreUnavailable(storeDifferences(store, { from, to, namespace }));
   return differences === undefined ? query('differences', fields) : { differences };
 }
@@ -82,7 +82,7 @@ async function readObjectAt({ world, store, query }: HistorySources, fields: Jso
   const { revision } = fields;
   const location = parseObjectRef(fields);
   if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision < 1)
-    throw new WireError('invalidArgument', "'revision' must be a revision of the store");
+    throw new WireError('invalidArgument', "'revision' must be an etcd revision (a positive integer)");
   const key = Buffer.from(etcdKeyOf(location));
   const rangeResponse = await queryStore(world, (signal) => store.range({ key, revision }, { signal }));
   if (rangeResponse === undefined) {
@@ -93,7 +93,7 @@ async function readObjectAt({ world, store, query }: HistorySources, fields: Jso
     if (change !== undefined) return object === undefined ? { revision } : { revision, modRevision, object };
     throw new WireError(
       'failedPrecondition',
-      'neither the store nor the history has the object at that revision',
+      'neither etcd nor history-0 has the object at that revision; choose a later revision',
     );
   }
   const [kv] = rangeResponse.kvs;

@@ -308,7 +308,7 @@ function isStream(path: string): boolean {
 }
 
 function startReadTimeout(upstream: ClientRequest): NodeJS.Timeout {
-  const timeoutError = new Error(`no answer within ${readTimeoutMs} ms`);
+  const timeoutError = new Error(`no response within ${readTimeoutMs} ms`);
   return setTimeout(() => upstream.destroy(timeoutError), readTimeoutMs);
 }
 
@@ -384,8 +384,8 @@ async function readBody(request: IncomingMessage): Promise<Buffer | undefined> {
 }
 
 const cannotImpersonateMessage =
-  'the name or a group of your certificate is empty, or has spaces at its ends or control characters: ' +
-  'no request can tell an apiserver who you are';
+  'the dashboard cannot impersonate you, because the name or a group in your certificate is empty, ' +
+  'has leading or trailing spaces, or has control characters; use another certificate';
 
 function sendFailureStatus(
   response: ServerResponse,

@@ -86,7 +86,8 @@ export class MessageFeed {
           (name) => (messageRef[name] ?? message[name]) === message[name],
         ),
     );
-    if (matchingMessage === undefined) throw new WireError('notFound', 'this message is no longer kept');
+    if (matchingMessage === undefined)
+      throw new WireError('notFound', 'the dashboard keeps only recent messages, and has discarded this one');
     return this.archive.open(matchingMessage);
   }
 

@@ -29,7 +29,7 @@ export async function collectTrace(
   user: Identity,
 ): Promise<TraceResponse> {
   if (!/^[0-9a-f]{32}$/.test(traceId))
-    throw new WireError('invalidArgument', 'a trace id has 32 hexadecimal digits');
+    throw new WireError('invalidArgument', 'a trace ID must be 32 hexadecimal digits');
   const storedTrace = await loadStoredSpans(clients, traceId, user);
   if (storedTrace !== undefined && storedTrace.spans.length > 0)
     return { ...storedTrace, ...buildTraceTree(storedTrace.spans), silent: [] };

@@ -67,7 +67,7 @@ export async function listSpans(log: SpanLog, { fields, reader, signal }: Query)
   reader.requireOperator('traces');
   const traceIds = readStrings(fields, 'traceIds', traceIdsMax);
   if (!traceIds.every((id) => /^[0-9a-f]{32}$/.test(id)))
-    throw new WireError('invalidArgument', 'a trace id has 32 hexadecimal digits');
+    throw new WireError('invalidArgument', 'a trace ID must be 32 hexadecimal digits');
   const spans = new Map<string, SpanRecord>();
   const toResponse = (isCut: boolean) => ({
     spans: [...spans.values()].sort((a, b) => a.startMs - b.startMs),

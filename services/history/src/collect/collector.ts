@@ -79,7 +79,8 @@ async function storeBatches(
       if (dropped > 0) await gaps.add({ source, lane, count: dropped, timeMs: fromMs });
     });
     progress.markIdle(source);
-    if (!isStored) return stream.fail(new WireError('resourceExhausted', 'the history cannot be written'));
+    if (!isStored)
+      return stream.fail(new WireError('resourceExhausted', 'history-0 cannot write to its disk'));
     progress.reportStored(lane, fromMs);
     const bytes = (unackedBytes.get(lane) ?? 0) + payload.length;
     unackedBytes.set(lane, bytes < acknowledgeAfterBytes ? bytes : 0);

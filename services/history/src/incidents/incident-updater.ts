@@ -202,7 +202,11 @@ export class IncidentUpdater {
     for (const { incident } of update.incidents) {
       // Throwing would make the history unreadable for as long as these steps are stored.
       const broken = violatedInvariants(incident);
-      if (broken.length > 0) log.error({ title: incident.title, broken }, 'an incident is inconsistent');
+      if (broken.length > 0)
+        log.error(
+          { title: incident.title, broken },
+          'an incident report is inconsistent; this is a bug in kubelab',
+        );
     }
     const hasNewId = await applyUpdate(archive, {
       ...update,

@@ -62,6 +62,7 @@ async function receiveLogs(
       const gap: LogGap = { source, lane: 'logs', count, timeMs, origin: { node, ...origin } };
       await gaps.add(gap);
     });
-    if (!isStored) return stream.fail(new WireError('resourceExhausted', 'the history cannot be written'));
+    if (!isStored)
+      return stream.fail(new WireError('resourceExhausted', 'history-0 cannot write to its disk'));
   }
 }

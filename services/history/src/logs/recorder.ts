@@ -29,9 +29,13 @@ export async function recordLogs(context: RecorderContext): Promise<Recorder> {
     methods: {
       logs: async (query) => {
         if (activeSearches >= searchesMax)
-          throw new WireError('resourceExhausted', `${searchesMax} searches are running; try again`, {
-            retryable: true,
-          });
+          throw new WireError(
+            'resourceExhausted',
+            `${searchesMax} log searches are already running, which is the limit; try again`,
+            {
+              retryable: true,
+            },
+          );
         activeSearches += 1;
         try {
           return await searchLogs(context, store, query);

@@ -130,7 +130,7 @@ function readCount(fields: Query['fields'], name: string, max: number): number |
 function readPaging(fields: Query['fields'], store: LogStore): { after?: LogOffset[]; before?: LineKey } {
   const [position, older] = [readString(fields, 'after'), readString(fields, 'before')];
   if (position !== undefined && older !== undefined)
-    throw new WireError('invalidArgument', `'after' and 'before' exclude each other`);
+    throw new WireError('invalidArgument', `set either 'after' or 'before', not both`);
   if (position !== undefined) {
     const after = parsePosition(store, position);
     if (after !== undefined) return { after };

@@ -54,7 +54,12 @@ export class LogCopier {
   wake(): void {
     this.#roundsLeft = roundsPerWake;
     this.#task ??= this.#run()
-      .catch((error: unknown) => this.#context.telemetry.log.error({ error }, 'message logs were not copied'))
+      .catch((error: unknown) =>
+        this.#context.telemetry.log.error(
+          { error },
+          "could not copy the components' messages, so an incident's traffic may be incomplete",
+        ),
+      )
       .finally(() => {
         this.#task = undefined;
       });

@@ -272,7 +272,7 @@ export class OutageWatch {
         // An unexpected object must not crash history-0. It is examined again after its pause.
         log[error instanceof ApiError ? 'debug' : 'warn'](
           { object: subjectOf(suspect.target), reason: String(error) },
-          'an object cannot be examined',
+          'could not diagnose an object; retrying later',
         );
       }
     }

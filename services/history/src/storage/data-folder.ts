@@ -128,7 +128,11 @@ export class DataFolder {
 
   #recordWriteError(error: unknown): void {
     if (!(error instanceof DiskError)) throw error;
-    if (this.writeError === undefined) this.#logger.error({ error }, 'the history cannot be written');
+    if (this.writeError === undefined)
+      this.#logger.error(
+        { error },
+        'cannot write to the data directory, so nothing is recorded; check its free space and permissions',
+      );
     const nowMs = this.#world.clock.nowMs();
     this.#failurePeriod = { fromMs: this.notStoringSinceMs() ?? nowMs, toMs: nowMs };
     this.writeError ??= error.message;

@@ -24,7 +24,8 @@ export async function recordUsage({
   const serveUsage = async ({ fields, reader, signal }: Query): Promise<UsageResponse> => {
     const selection = readSelection(fields);
     const { untilMs = clock.nowMs(), sinceMs = Math.max(0, untilMs - periodDefaultMs) } = readPeriod(fields);
-    if (sinceMs > untilMs) throw new WireError('invalidArgument', 'the period ends before it begins');
+    if (sinceMs > untilMs)
+      throw new WireError('invalidArgument', 'the start of the period must not be later than its end');
     await authorize(reader, selection);
     return buildUsageResponse(store.read(Math.floor(sinceMs), untilMs), selection, signal);
   };

@@ -43,7 +43,11 @@ export function useObject(
   const object = item?.object ?? lastSeenObject;
   // During an API outage, the list contains only the last known objects from the history service.
   if (state.kind === 'last-known' && object === undefined)
-    return { object, error: new Error('it is not among the last known objects'), isDeleted: false };
+    return {
+      object,
+      error: new Error('the API is unavailable, and history-0 has no copy of this object'),
+      isDeleted: false,
+    };
   const isGone = state.kind === 'live' && item === undefined;
   if (isGone && object === undefined)
     return { object, error: new Error(`there is no ${kind.kind} called ${name}`), isDeleted: true };

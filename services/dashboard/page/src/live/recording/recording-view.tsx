@@ -16,7 +16,7 @@ const bytesMax = 100 * 2 ** 20;
 async function readRecordingText(file: File): Promise<string> {
   if (!file.name.endsWith('.gz')) {
     if (file.size > bytesMax)
-      throw new Error(`${file.name} is too large: a recording has at most ${bytesMax} bytes`);
+      throw new Error(`${file.name} is too large: a recording may have at most ${bytesMax} bytes`);
     return file.text();
   }
   const reader = file.stream().pipeThrough(new DecompressionStream('gzip')).getReader();
@@ -28,7 +28,7 @@ async function readRecordingText(file: File): Promise<string> {
     totalBytes += value.byteLength;
     // A small compressed file may contain a lot of data, so limit the uncompressed size.
     if (totalBytes > bytesMax)
-      throw new Error(`${file.name} is too large: a recording has at most ${bytesMax} bytes of text`);
+      throw new Error(`${file.name} is too large: a recording may have at most ${bytesMax} bytes of text`);
     chunks.push(value);
   }
   return new Blob(chunks).text();

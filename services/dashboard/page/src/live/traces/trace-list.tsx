@@ -72,7 +72,7 @@ export function TraceList() {
         <TraceApplyButton />
       </header>
       {error === undefined ? null : (
-        <Notice tone="bad" title="The list could not be read">
+        <Notice tone="bad" title="Traces could not be loaded">
           {error.message}
         </Notice>
       )}

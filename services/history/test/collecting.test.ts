@@ -149,9 +149,10 @@ await t.test('an incident stays readable under the same ID after its steps have 
     freshness: incidentAfter.freshness,
   });
   t.strictSame(incidentAfter.effect?.timelines, incidentBefore.effect?.timelines);
-  await t.rejects(queryHistory('incident', { id: 2 }), {
+  t.match(await queryHistory('incident', { id: 2 }), { title: 'history-0 stopped' });
+  await t.rejects(queryHistory('incident', { id: 3 }), {
     code: 'notFound',
-    message: 'there is no incident 2',
+    message: 'there is no incident 3',
   });
 
   const { tracer } = await startSource('dns-0');
@@ -193,7 +194,7 @@ for (const isClusterStop of [true, false])
       const { incidents } = await queryHistory<IncidentList>('incidents');
       t.strictSame(
         incidents.map(({ title }) => title),
-        isClusterStop ? [] : ['scheduler-0 stopped'],
+        isClusterStop ? [] : ['scheduler-0 stopped', 'history-0 stopped'],
       );
     },
   );

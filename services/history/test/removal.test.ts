@@ -113,7 +113,8 @@ await t.test("a failed component's incident ends if it is removed while history-
   components.set(addressesOf('supervisor'));
   await startHistory();
   await advanceSeconds(5);
-  t.strictSame(await listIncidents(), ['scheduler-0 went down: resolved']);
+  // This fixture's history-0 does not report its own readiness, which would resolve its incident.
+  t.strictSame(await listIncidents(), ['scheduler-0 went down: resolved', 'history-0 stopped: recovered']);
 });
 
 for (const isHistoryRunning of [true, false])

@@ -85,8 +85,8 @@ export class DowntimeDetector {
   }
 
   /**
-   * Records that the cluster kept running. Only this shows that a graceful stop of history-0 was not part of a
-   * cluster shutdown, so that stop is recorded now.
+   * Records that the cluster kept running. Only this shows that a graceful stop of history-0 was not part of
+   * a cluster shutdown, so that stop is recorded now.
    */
   #recordResumption(): void {
     const { instance } = this.#context.telemetry;

@@ -668,10 +668,11 @@ services:
       - --peers-file=/pki/dashboard-0.peers.json
       - --secure-listen=0.0.0.0:8443
       - --plain-listen=0.0.0.0:8080
+      - --data-dir=/data
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, dashboard-0]
-    volumes: [pki-dashboard-0:/pki:ro, nodes:/nodes:ro]
+    volumes: [pki-dashboard-0:/pki:ro, dashboard-0:/data, nodes:/nodes:ro]
     hostname: dashboard-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.70"}}
     ports:
@@ -1098,6 +1099,7 @@ volumes:
   etcd-raft-2:
   chaos-0:
   history-0:
+  dashboard-0:
   disks:
   node-1:
   node-2:

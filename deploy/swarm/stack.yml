@@ -545,11 +545,13 @@ services:
       - --plain-listen=0.0.0.0:8080
       - --apiserver=apiserver-0:6443,apiserver-1:6443
       - --components=etcd-raft-0=etcd-raft-0:2380,etcd-raft-1=etcd-raft-1:2380,etcd-raft-2=etcd-raft-2:2380,apiserver-0=apiserver-0:6444,apiserver-1=apiserver-1:6444,endpoint-0=endpoint-0:6495,endpoint-1=endpoint-1:6495,endpoint-2=endpoint-2:6495,controller-manager-0=controller-manager-0:6500,controller-manager-1=controller-manager-1:6500,cloud-controller-manager-0=machine-1:10258,cloud-controller-manager-1=machine-2:10258,scheduler-0=scheduler-0:6500,scheduler-1=scheduler-1:6500,node-1=machine-1:10250,kube-proxy-1=machine-1:10256,node-2=machine-2:10250,kube-proxy-2=machine-2:10256,node-3=machine-3:10250,kube-proxy-3=machine-3:10256,dns-0=dns-0:6500,dns-1=dns-1:6500,chaos-0=chaos-0:6500,history-0=history-0:6500
+      - --data-dir=/data
     secrets:
       - {source: kubelab-ca.crt, target: /pki/ca.crt}
       - {source: kubelab-dashboard-0.crt, target: /pki/dashboard-0.crt}
       - {source: kubelab-dashboard-0.key, target: /pki/dashboard-0.key}
       - {source: kubelab-kubernetes-version, target: /pki/kubernetes-version}
+    volumes: [dashboard-0:/data]
     ports: [{target: 8443, published: "${KUBELAB_DASHBOARD_PORT:-6498}", mode: host}]
     healthcheck:
       <<: *health
@@ -802,6 +804,7 @@ volumes:
   etcd-raft-2:
   chaos-0:
   history-0:
+  dashboard-0:
   node-1:
   node-2:
   node-3:

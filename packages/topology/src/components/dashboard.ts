@@ -31,7 +31,8 @@ export const dashboard = defineComponent({
     'plain-listen': context.listenAddress('plain'),
     apiserver: addressList(context.peers('apiserver', 'secure')),
     components: memberList(context.otherInstances()),
+    'data-dir': context.dataDirectory,
   }),
-  container: { ipLastByte: 70 },
+  container: { ipLastByte: 70, hasDataVolume: true },
   appearance: { zone: 'others', task: 'serves the dashboard' },
 });

@@ -47,7 +47,8 @@ export async function serveGrpc(
   }
   return {
     close: async () => {
-      const closed = once(server.close(), 'close');
+      const closed = once(server, 'close');
+      server.close();
       for (const session of sessions) session.destroy();
       await closed;
     },

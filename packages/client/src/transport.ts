@@ -23,7 +23,8 @@ export interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /** `/api/v1/namespaces/default/pods/web` */
   readonly path: string;
-  readonly query?: Readonly<Record<string, string | undefined>>;
+  /** A list is sent as a repeated parameter. */
+  readonly query?: Readonly<Record<string, string | readonly string[] | undefined>>;
   /**
    * Names are in lower case. A list is sent as several headers. Content-Type and
    * Accept default to application/json.

@@ -60,11 +60,8 @@ function toWireMessage({ method, path, query, headers, body }: ApiRequest): Mess
   };
 }
 
-function withoutUndefined(query: ApiRequest['query']): Record<string, string> {
-  const entries = Object.entries(query ?? {}).flatMap(([name, value]): [string, string][] =>
-    value === undefined ? [] : [[name, value]],
-  );
-  return Object.fromEntries(entries);
+function withoutUndefined(query: ApiRequest['query']): ApiRequest['query'] {
+  return Object.fromEntries(Object.entries(query ?? {}).filter(([, value]) => value !== undefined));
 }
 
 /** Retries until the deadline. A write is retried only if it was certainly not executed. */

@@ -159,3 +159,10 @@ t.test('a request aborted after sending fails with 504, and an untrusted server 
   await t.rejects(untrustedConnection.transport.request(listPodsRequest), { code: 503 });
   t.match(untrustedConnection.logMessages, [/cannot be reached/]);
 });
+
+t.test('a repeated query parameter keeps all values, and the first decides on streaming', async (t) => {
+  const { api, transport } = await connectToGateway(t);
+  const query = { path: ['a', 'b'], watch: ['false', 'true'] };
+  await transport.request({ ...listPodsRequest, query });
+  t.strictSame(api.requests[0]?.query, query);
+});

@@ -128,7 +128,7 @@ async function readHistory(
     missingDataNotes.push(
       'history-0 knows only the objects whose writes it has recorded, so others may exist',
     );
-  const selector = parseFieldSelector(request.query?.fieldSelector ?? '');
+  const selector = parseFieldSelector(String(request.query?.fieldSelector ?? ''));
   const items = recordedObjects.items.filter((item) => matchesFields(selector, item, false));
   const body = name === '' ? { metadata: {}, items } : items.find(({ metadata }) => metadata.name === name);
   if (body === undefined) throw statusErrors.notFound(kind, name);

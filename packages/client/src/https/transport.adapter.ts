@@ -81,7 +81,7 @@ async function send(
 ) {
   const url = new URL(`${server.url}${path}`);
   for (const [name, value] of Object.entries(query))
-    if (value !== undefined) url.searchParams.set(name, value);
+    for (const text of [value ?? []].flat()) url.searchParams.append(name, text);
   const token = await server.token?.();
   const headers = {
     'user-agent': server.userAgent,

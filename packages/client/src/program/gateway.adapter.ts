@@ -98,12 +98,21 @@ async function readApiRequest(httpRequest: IncomingMessage, token: string): Prom
   return {
     method,
     path: url.pathname,
-    query: Object.fromEntries(url.searchParams),
+    query: queryOf(url),
     headers,
     body: await readBody(httpRequest),
     trace: typeof traceparent === 'string' ? traceparent : undefined,
     deadlineMs,
   };
+}
+
+function queryOf({ searchParams }: URL): NonNullable<ApiRequest['query']> {
+  return Object.fromEntries(
+    [...searchParams].map(([name, value]) => {
+      const values = searchParams.getAll(name);
+      return [name, values.length > 1 ? values : value];
+    }),
+  );
 }
 
 function tokensEqual(presentedToken: string, token: string): boolean {
@@ -123,7 +132,8 @@ async function readBody(httpRequest: IncomingMessage): Promise<Uint8Array> {
 }
 
 function isStream({ method, path, query: { watch, follow } = {} }: ApiRequest): boolean {
-  const isSet = (value: string | undefined) => value !== undefined && !/^(false|0)$/i.test(value);
+  // Like the apiserver, reads the first value of a repeated parameter.
+  const isSet = (value: typeof watch) => !/^(false|0)$/i.test([value ?? []].flat()[0] ?? 'false');
   return (
     method === 'GET' && (isSet(watch) || isSet(follow) || /^\/(api|apis\/[^/]+)\/[^/]+\/watch\//.test(path))
   );

@@ -20,7 +20,7 @@ export function createInProcessTransport(world: World, handler: ApiHandler, user
     path: request.path,
     query: Object.fromEntries(
       Object.entries(request.query ?? {}).flatMap(([name, value]): [string, string[]][] =>
-        value === undefined ? [] : [[name, [value]]],
+        value === undefined ? [] : [[name, typeof value === 'string' ? [value] : [...value]]],
       ),
     ),
     ...toCallHeaders({ 'content-type': 'application/json', ...request.headers }),

@@ -105,6 +105,7 @@ t.test('scripts beyond the limits fail with a message', async (t) => {
     ['echo {1..200}{1..200}', /at most 10000 arguments/],
     ["awk 'BEGIN { while (1) {} }'", /at most 2000000 steps/],
     ["jq -n 'repeat(1)'", /more than 100000 results/],
+    ["jq -n 'def f: f; f'", /at most 100000000 steps/],
     ['ls -Z', /not supported in the browser: the option -Z \(supported: -l/],
     ['curl https://web', /no HTTPS/],
   ] as const;

@@ -9,14 +9,21 @@ import { Options } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
 import { readInputs, resolvePath } from '../system/task.js';
 import { jqBinary } from './jq-binary.adapter.js';
+import { stepsLeftExport, withStepLimit } from './wasm-step-limit.js';
+
+interface JqInstance {
+  readonly exports: { readonly [stepsLeftExport]: { readonly value: number } };
+}
 
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object;
-  readonly Instance: new (module: object, imports: unknown) => object;
+  readonly Instance: new (module: object, imports: unknown) => JqInstance;
   readonly RuntimeError: new () => Error;
 };
 
 const resultsMax = 100_000;
+/** jq shares its thread with the cluster, so this limit ends a filter that loops without output. */
+const stepsMax = 100_000_000;
 const forwardedFlags = ['c', 's', 'n', 'e', 'S', 'R'];
 /** The accepted options. `|` separates aliases. */
 const jqOptions =
@@ -26,10 +33,12 @@ let compiledModule: object | undefined;
 
 /** Runs the real jq. It is compiled synchronously, so that no virtual time passes. */
 async function runJq(task: Task, filter: string, { input, flags }: { input: string; flags: string[] }) {
+  let instance: JqInstance | undefined;
   const program = await loadJq({
     instantiateWasm: (imports, done) => {
-      compiledModule ??= new WebAssembly.Module(jqBinary());
-      done(new WebAssembly.Instance(compiledModule, imports), compiledModule);
+      compiledModule ??= new WebAssembly.Module(withStepLimit(jqBinary(), stepsMax));
+      instance = new WebAssembly.Instance(compiledModule, imports);
+      done(instance, compiledModule);
     },
   });
   // The clock, the time zone and the environment must come from the simulation, not from the browser, to keep
@@ -48,6 +57,8 @@ async function runJq(task: Task, filter: string, { input, flags }: { input: stri
     if (stderr !== '') task.stderr(`${stderr}\n`);
     return { lines: stdout === '' ? [] : enforceLengthLimit(stdout).split('\n'), exitCode };
   } catch (error) {
+    if ((instance?.exports[stepsLeftExport].value ?? 0) < 0)
+      throw new ProgramError(`a filter may take at most ${stepsMax} steps; check it for an endless loop`, 2);
     if (error instanceof WebAssembly.RuntimeError || error instanceof RangeError)
       throw new ProgramError('out of memory', 2);
     throw error;

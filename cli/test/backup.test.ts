@@ -349,6 +349,27 @@ t.test('objects are adapted to another cluster', async (t) => {
   t.strictSame(objectAt('core/secrets/default/token').data, {});
 });
 
+t.test('in containers, a shared volume and its pods move to one node', async (t) => {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+  const { keys, objectAt } = makeBackupKeys({
+    'core/persistentvolumes/pvc-1': {
+      metadata: { annotations: { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local' } },
+      spec: { hostPath: { path: '/old/volumes/pvc-1' }, claimRef: { namespace: 'default', name: 'data' } },
+    },
+    'core/pods/default/stays': { spec: { nodeName: 'node-1', volumes } },
+    'core/pods/default/moves': { spec: { nodeName: 'node-2', volumes } },
+  });
+  const restoreInto = (options: object) => {
+    adaptToTarget(keys, restoreTargetOf({ ...cluster, nodes: 2, ...options }, ''));
+    return [
+      objectAt('core/persistentvolumes/pvc-1').spec.nodeAffinity,
+      ...['stays', 'moves'].map((name) => objectAt(`core/pods/default/${name}`).spec.nodeName),
+    ];
+  };
+  t.strictSame(restoreInto({}), [undefined, 'node-1', 'node-2']);
+  t.strictSame(restoreInto({ containers: true }), [affinityTo('node-1'), 'node-1', undefined]);
+});
+
 t.test('Nodes keep the labels and taints that the cluster configures for them', async (t) => {
   const savedNode = {
     metadata: { labels: { old: 'a', mine: 'b' }, annotations: { 'kubelab.dev/given': 'old' } },

@@ -143,6 +143,7 @@ export {
   localVolumeFolder,
   powerLossAnnotation,
   provisionedByAnnotation,
+  separateFileSystemAnnotation,
 } from './volumes/local-volumes.js';
 export { warningsFor } from './warnings/index.js';
 export { decodeYamlBody, parseYaml } from './yaml/yaml.js';

@@ -279,3 +279,18 @@ t.test('an ephemeral volume has a PVC that exists as long as its pod', async (t)
   await cluster.delete(podKind, 'user');
   await cluster.waitUntil('gone', async () => (await cluster.list(persistentVolumeClaimKind)).length === 0);
 });
+
+t.test('a shared volume is provisioned only if the nodes share their files', async (t) => {
+  const cluster = await startCluster(t);
+  const sharedClaim = (name: string) => makeClaim(name, '1Gi', { storageClassName: 'shared' });
+  await cluster.create(storageClassKind, makeStorageClass('shared', { parameters: { shared: 'true' } }));
+  await cluster.create(persistentVolumeClaimKind, sharedClaim('first'));
+  await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster, 'first')) === 'Bound');
+  const annotations = { 'kubelab.dev/separate-file-system': 'true' };
+  await cluster.patch(nodeKind, 'node-2', { metadata: { annotations } });
+  await cluster.advance(1_000);
+  await cluster.create(persistentVolumeClaimKind, sharedClaim('second'));
+  await cluster.advance(20_000);
+  t.equal(await getClaimPhase(cluster, 'second'), 'Pending');
+  t.match(await cluster.events('ProvisioningFailed'), [/node-2 has its own file system/]);
+});

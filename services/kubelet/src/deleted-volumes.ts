@@ -4,6 +4,7 @@ import {
   isProvisionedFolder,
   type Node,
   nodeKind,
+  separateFileSystemAnnotation,
 } from '@kubelab/api';
 import { type Client, type Informer, runWorkers, WorkQueue } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
@@ -19,6 +20,8 @@ interface ProtectedVolumes {
   /** Machine disks have the same names as local volumes, but only their driver may delete them. */
   readonly diskDirectory: string | undefined;
   readonly isMounted: (name: string) => boolean;
+  /** Whether other nodes cannot see this node's local volumes. */
+  readonly hasSeparateFileSystem?: boolean;
 }
 
 /** Deletes the local volumes that the Node's annotations name (see `deleteVolumePrefix`). */
@@ -44,9 +47,12 @@ export function startVolumeDeleter(
 export async function deleteRequestedVolumes(
   { metadata: { annotations = {} } }: Node,
   log: Logger,
-  { diskDirectory, isMounted }: ProtectedVolumes,
+  { diskDirectory, isMounted, hasSeparateFileSystem = false }: ProtectedVolumes,
   annotate: (changes: Readonly<Record<string, string | null>>) => Promise<unknown>,
 ): Promise<void> {
+  // A Node that was restored from another cluster's backup may have the wrong value.
+  if (hasSeparateFileSystem !== (annotations[separateFileSystemAnnotation] === 'true'))
+    await annotate({ [separateFileSystemAnnotation]: hasSeparateFileSystem ? 'true' : null });
   if (annotations[deletesVolumesAnnotation] !== 'true')
     await annotate({ [deletesVolumesAnnotation]: 'true' });
   const errors: unknown[] = [];

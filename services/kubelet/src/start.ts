@@ -186,6 +186,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const volumeDeleter = startVolumeDeleter(commonOptions, heartbeat.nodeInformer, {
     diskDirectory: config.diskDirectory,
     isMounted: (name) => faults.powerLoss.isMounted(name),
+    hasSeparateFileSystem: config.network === 'interface',
   });
   heartbeat.start();
   for (const reconciler of networkReconcilers) reconciler.start();

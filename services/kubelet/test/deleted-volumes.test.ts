@@ -53,3 +53,19 @@ t.test('indirect paths and machine disks are refused, and a mounted volume is po
   await request(root);
   t.notOk(readdirSync(root).includes(name));
 });
+
+t.test('the Node shows whether it has its own file system', async (t) => {
+  const key = 'kubelab.dev/separate-file-system';
+  for (const [hasSeparateFileSystem, oldAnnotations, expectedPatches] of [
+    [true, {}, [{ [key]: 'true' }]],
+    [true, { [key]: 'true' }, []],
+    [false, { [key]: 'true' }, [{ [key]: null }]],
+  ] as const) {
+    const annotations = { [deletesVolumesAnnotation]: 'true', ...oldAnnotations };
+    const node: Node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1', annotations } };
+    const volumes = { diskDirectory: undefined, isMounted: () => false, hasSeparateFileSystem };
+    const patches: object[] = [];
+    await deleteRequestedVolumes(node, log, volumes, async (changes) => patches.push(changes));
+    t.strictSame(patches, expectedPatches);
+  }
+});

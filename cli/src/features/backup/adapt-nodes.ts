@@ -1,4 +1,4 @@
-import { mergePatch, type Node, type PersistentVolume, type Pod } from '@kubelab/api';
+import { isLocallyProvisioned, mergePatch, type Node, type PersistentVolume, type Pod } from '@kubelab/api';
 import { labelsAndTaintsPatch } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import { parseInstanceName } from '@kubelab/topology';
@@ -47,16 +47,43 @@ export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: 
     node.status = { ...node.status, addresses: [], conditions: [] };
     return undefined;
   });
+  const [firstNode = ''] = target.nodes;
+  const pinnedClaims = target.nodesShareFiles || firstNode === '' ? [] : pinSharedVolumes(keys, firstNode);
+  const usesPinnedClaim = ({ metadata, spec }: Pod) =>
+    (spec?.volumes ?? []).some(({ persistentVolumeClaim }) =>
+      pinnedClaims.includes(`${metadata.namespace}/${persistentVolumeClaim?.claimName}`),
+    );
   editObjects<Pod>(keys, 'core/pods/', (pod) => {
     const node = pod.spec?.nodeName ?? '';
+    const mustMove = isNodeMissing(node) || (node !== '' && node !== firstNode && usesPinnedClaim(pod));
     if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return undefined;
-    if (isNodeMissing(node) && isTiedToNode(pod)) return 'delete';
-    if (isNodeMissing(node)) delete pod.spec?.nodeName;
-    if (isNodeMissing(node) || changedNodes.has(node)) resetStatus(pod);
+    if (mustMove && isTiedToNode(pod)) return 'delete';
+    if (mustMove) delete pod.spec?.nodeName;
+    if (mustMove || changedNodes.has(node)) resetStatus(pod);
     return undefined;
   });
   const volumeNotes = adaptVolumes(keys, target, isNodeMissing);
+  if (pinnedClaims.length > 0)
+    volumeNotes.push(`no shared directory, so only ${firstNode} can use ${pinnedClaims.join(', ')}`);
   return [...[...missingNodes].map((name) => `no ${name}, so its pods are rescheduled`), ...volumeNotes];
+}
+
+/**
+ * Ties the volumes of classes with `shared: "true"` to one node, because each node would otherwise use its
+ * own directory. Returns their PVCs as NAMESPACE/NAME.
+ */
+function pinSharedVolumes(keys: BackupKeys, node: string): string[] {
+  const claims: string[] = [];
+  editObjects<PersistentVolume>(keys, 'core/persistentvolumes/', (volume) => {
+    const { spec } = volume;
+    if (!isLocallyProvisioned(volume) || spec === undefined || spec.nodeAffinity !== undefined)
+      return undefined;
+    const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }];
+    spec.nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions }] } };
+    if (spec.claimRef !== undefined) claims.push(`${spec.claimRef.namespace}/${spec.claimRef.name}`);
+    return undefined;
+  });
+  return claims;
 }
 
 function isTiedToNode({ metadata }: Pod): boolean {

@@ -22,15 +22,30 @@ export interface RestoreTarget {
   readonly instanceSettings: ClusterOptions['own'];
   readonly caPem: string;
   readonly volumeDirectory: ClusterLayout['settings']['volumeDirectory'];
+  readonly nodesShareFiles: boolean;
 }
 
 export function restoreTargetOf(cluster: ClusterOptions, caPem: string): RestoreTarget {
   const nodes = instanceNames(cluster, 'kubelet');
   const { own: instanceSettings } = cluster;
   if (cluster.containers === true)
-    return { network: containerRanges, nodes, instanceSettings, caPem, volumeDirectory: '/data/volumes' };
+    return {
+      network: containerRanges,
+      nodes,
+      instanceSettings,
+      caPem,
+      volumeDirectory: '/data/volumes',
+      nodesShareFiles: false,
+    };
   const { network, settings } = processLayoutOf(cluster);
-  return { network, nodes, instanceSettings, caPem, volumeDirectory: settings.volumeDirectory };
+  return {
+    network,
+    nodes,
+    instanceSettings,
+    caPem,
+    volumeDirectory: settings.volumeDirectory,
+    nodesShareFiles: true,
+  };
 }
 
 /** Returns the peer address of each member of the restored etcd cluster, by name. */

@@ -32,6 +32,9 @@ export async function localVolumeFolder(
   return isInDefaultFolder && !(await disk.exists(specPath)) ? pathInDefaultFolder : specPath;
 }
 
+/** Set to `true` on a Node that cannot see the local volumes of other nodes, as in Compose and Swarm. */
+export const separateFileSystemAnnotation = 'kubelab.dev/separate-file-system';
+
 /** Set to `true` on a Node whose kubelet handles `deleteVolumePrefix`. */
 export const deletesVolumesAnnotation = 'kubelab.dev/deletes-local-volumes';
 

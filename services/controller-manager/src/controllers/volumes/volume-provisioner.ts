@@ -15,6 +15,7 @@ import {
   powerLossAnnotation,
   provisionedByAnnotation,
   type StorageClass,
+  separateFileSystemAnnotation,
 } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
 import { ignoringNotFound } from '../../common/claim.js';
@@ -53,6 +54,17 @@ function explainUnsupported({ spec }: PersistentVolumeClaim): string | undefined
   return spec?.volumeAttributesClassName ? 'volumeAttributesClassName is not supported' : undefined;
 }
 
+/** A shared volume would be a different directory on each node that has its own file system. */
+function explainUnshareable(context: ControllerContext, { parameters }: StorageClass): string | undefined {
+  if (parameters?.shared !== 'true') return undefined;
+  const separateNode = context
+    .informer<Node>(nodeKind)
+    .list()
+    .find(({ metadata }) => metadata.annotations?.[separateFileSystemAnnotation] === 'true');
+  if (separateNode === undefined) return undefined;
+  return `the parameter "shared" needs a directory that all nodes share, but ${separateNode.metadata.name} has its own file system. Use a class without that parameter, or start a cluster with 'kubelab up'`;
+}
+
 /**
  * Creates a hostPath PV for a PVC. The node's kubelet creates the folder when a pod mounts it for the first
  * time.
@@ -68,7 +80,7 @@ export async function provisionLocalVolume(
     context.events.record(claim, { type, reason, message, trace: callContext.trace });
   const node = chooseNode(context, selectedNode);
   const volumeDescription = `volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}`;
-  const rejectionReason = explainUnsupported(claim);
+  const rejectionReason = explainUnsupported(claim) ?? explainUnshareable(context, storageClass);
   if (node === undefined || rejectionReason !== undefined) {
     const failureReason = rejectionReason ?? 'no node is ready to hold it';
     recordEvent(

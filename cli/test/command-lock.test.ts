@@ -9,6 +9,12 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { withCommandLock } from '../src/cluster/command-lock.js';
 import type { CommandLock } from '../src/cluster/lock-contract.js';
+import {
+  hostComposeMountPath,
+  noPendingWork,
+  requireNoDockerSteps,
+  writePendingWork,
+} from '../src/features/compose/pending-docker-work.js';
 
 const tls = {
   caPem: '',
@@ -83,4 +89,19 @@ t.test('a command starts without a supervisor, and keeps the lock across supervi
     await runLockedCommand('add', 0);
   });
   t.strictSame(lines, [inUseMessage, inUseMessage, 'backup done', 'add done']);
+});
+
+t.test('a restore is refused while Docker starts or removes the containers of a change', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('cli');
+  const runChecks = async () => {
+    await world.disk.makeDirectory(hostComposeMountPath);
+    await requireNoDockerSteps(world, containers.cluster);
+    await writePendingWork(world, hostComposeMountPath, { start: ['etcd-raft-3'], remove: ['etcd-raft-0'] });
+    await t.rejects(requireNoDockerSteps(world, containers.cluster), /removing etcd-raft-0, etcd-raft-3/);
+    await t.resolves(requireNoDockerSteps(world, processes.cluster), 'another cluster is not affected');
+    await writePendingWork(world, hostComposeMountPath, noPendingWork);
+    await t.resolves(requireNoDockerSteps(world, containers.cluster), 'a waiting change allows a restore');
+  };
+  await Promise.all([runChecks(), simulation.run({ untilMs: 60_000 })]);
 });

@@ -18,6 +18,7 @@ import { runRestore } from '../../features/backup/run-restore.js';
 import { RunningClusterDriver } from '../../features/backup/running-cluster-driver.js';
 import { resolveBackupPath } from '../../features/backup/sources.js';
 import { createStoppedDriver } from '../../features/backup/stopped-cluster-driver.js';
+import { requireNoDockerSteps } from '../../features/compose/pending-docker-work.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withInterruptSignal } from '../../host/signals.adapter.js';
 
@@ -66,6 +67,7 @@ async function restoreInto(
   const isClusterRunning = await isSupervisorRunning(world, known);
   if (!isClusterRunning && (cluster.containers === true || cluster.byHand))
     throw new NoSupervisorError(cluster);
+  await requireNoDockerSteps(world, cluster);
   const plan = planRestore(backup, { cluster, caPem: tls.caPem, withVolumes: options.volumes !== false });
   for (const note of plan.notes) terminal.progress(`note: ${note}`);
   const location = cluster.containers === true ? 'docker compose' : cluster.dataDirectory;

@@ -1,4 +1,5 @@
 import type { ClusterOptions } from '@kubelab/supervisor/cluster';
+import { UsageError } from '@kubelab/terminal';
 import { decodeDocument, encodeDocument, type World } from '@kubelab/world';
 
 /**
@@ -26,6 +27,23 @@ export async function hasPendingWork(
   return (
     containers === true && disk.exists(pendingWorkPath(fromMachine ? dataDirectory : hostComposeMountPath))
   );
+}
+
+/**
+ * Throws UsageError while Docker has containers to start or remove. No command holds the command lock during
+ * that time. A change that only waits for the cluster passes, because a restore may be needed to unblock it.
+ */
+export async function requireNoDockerSteps(
+  world: World,
+  { containers, fromMachine, dataDirectory }: ClusterOptions,
+): Promise<void> {
+  if (containers !== true) return;
+  const work = await readPendingWork(world, fromMachine ? dataDirectory : hostComposeMountPath);
+  const services = [...(work?.remove ?? []), ...(work?.start ?? [])];
+  if (services.length > 0)
+    throw new UsageError(
+      `another command has not finished starting or removing ${services.join(', ')}. Try again when it has finished; if it was interrupted, run './kubelab finish' first`,
+    );
 }
 
 export async function readPendingWork(

@@ -148,7 +148,7 @@ t.test('environment variables add controllers and nodes', async (t) => {
   const firstApiserver = await startApiserver(
     ['--feature-gates=Foo=true', '--authorization-mode=AlwaysAllow'],
     {
-      KUBELAB_ENVTEST_CONTROLLERS: 'garbage-collector,namespace',
+      KUBELAB_ENVTEST_CONTROLLERS: 'garbage-collector,namespace,root-ca-publisher',
     },
   );
   t.equal(
@@ -156,6 +156,13 @@ t.test('environment variables add controllers and nodes', async (t) => {
     201,
   );
   await waitUntilGone(`${corePath}/configmaps/orphan`);
+  const getRootCa = () => callApi(`GET ${corePath}/configmaps/kube-root-ca.crt`);
+  await waitUntil('the CA is published', async () => (await getRootCa()).code === 200);
+  t.match(
+    JSON.parse((await getRootCa()).text).data['ca.crt'],
+    readFileSync(join(directory, 'apiserver.crt'), 'utf8').trim(),
+    'the published bundle verifies the serving certificate',
+  );
   await callApi('POST /api/v1/namespaces', objectNamed('shop'));
   t.equal((await callApi('DELETE /api/v1/namespaces/shop')).code, 200);
   await waitUntilGone('/api/v1/namespaces/shop');

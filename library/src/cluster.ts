@@ -37,6 +37,8 @@ const defaultTolerationSeconds = 5;
 /** Changes the apiserver beyond the public options, so that it can stand in for kube-apiserver. */
 export interface ApiserverOverrides {
   readonly tokenKeys?: ServiceAccountKeys;
+  /** The serving certificate, if `configure` replaces it with one from another CA. */
+  readonly servingCertPem?: string;
   configure(defaults: ApiserverConfig): ApiserverConfig;
   /** Opens a store to use instead of the default store. The cluster closes it on stop. */
   openStore?(world: World, config: ApiserverConfig): Promise<Store>;
@@ -183,6 +185,7 @@ async function startControlPlane(startup: StartupState): Promise<Internals & { r
         controllers: options.controllers,
         tokenKey: startup.tokenKeys.signingKey,
         signer: credentials.authority,
+        servingCertPem: startup.apiserverOverrides?.servingCertPem,
         nodeMonitorGraceMs: nodeMonitorGraceMsDefault,
         localVolumeDir: `${startup.directory}/volumes`,
       }),

@@ -29,6 +29,8 @@ export interface ControllerOptions {
   readonly localVolumeDir: string;
   /** The CA that is published in the ConfigMap kube-root-ca.crt. */
   readonly caPem: string;
+  /** Is published in kube-root-ca.crt too, if `caPem` did not sign the apiserver's certificate. */
+  readonly servingCertPem?: string | undefined;
   /** Signs certificate requests. If not set, approved requests wait for another signer. */
   readonly signer?: CertificateKeyPair | undefined;
   /** Signs the tokens that are stored in Secrets. If not set, no such tokens are created. */

@@ -30,6 +30,8 @@ export interface ControllerManagerConfig extends ComponentConfig {
    */
   readonly nodeRestartGraceMs?: number;
   readonly localVolumeDir: string;
+  /** The apiserver's certificate, if the cluster's CA did not sign it. */
+  readonly servingCertPem?: string | undefined;
   /** Signs certificate requests. If not set, approved requests wait for another signer. */
   readonly signer?: CertificateKeyPair | undefined;
   /** Signs the tokens that are stored in Secrets. If not set, no such tokens are created. */
@@ -76,9 +78,9 @@ export async function startControllerManager(
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: 'kube-controller-manager' });
   const { nodeMonitorGraceMs, nodeRestartGraceMs, terminatedPodsMax } = config;
-  const { localVolumeDir, tokenKey, signer } = config;
+  const { localVolumeDir, tokenKey, signer, servingCertPem } = config;
   const limits = { nodeMonitorGraceMs, nodeRestartGraceMs, terminatedPodsMax };
-  const options = { ...limits, localVolumeDir, tokenKey, signer, caPem: caPem ?? '' };
+  const options = { ...limits, localVolumeDir, tokenKey, signer, servingCertPem, caPem: caPem ?? '' };
   const queueMetrics = new QueueMetrics(world, telemetry.metrics);
   let hasObservedLease = false;
   const services = [config.debug];

@@ -69,6 +69,8 @@ async function startWithComponents(
     { ...components, logLevel, readyTimeoutMs, port: config.secureListen.port },
     {
       tokenKeys: config.tokens.keys,
+      // envtest does not pass the CA of this certificate, so clients have to trust the certificate itself.
+      servingCertPem: certificate.certPem,
       openStore: dependencies.openStore,
       configure: (defaults) => ({
         ...defaults,

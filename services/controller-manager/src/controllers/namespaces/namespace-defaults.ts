@@ -77,7 +77,8 @@ export const rootCaPublisher: Controller = {
     configMaps.addHandlers({ changed: enqueueIfRootCa, deleted: enqueueIfRootCa });
     return async (namespace, callContext) => {
       if (context.informer<Namespace>(namespaceKind).get(namespace) === undefined) return undefined;
-      const data = { 'ca.crt': context.options.caPem };
+      const { caPem, servingCertPem } = context.options;
+      const data = { 'ca.crt': servingCertPem === undefined ? caPem : `${servingCertPem.trim()}\n${caPem}` };
       const existingConfigMap = configMaps.get(`${namespace}/${rootCaName}`);
       const client = context.client.for<ConfigMap>(configMapKind);
       const annotations = {

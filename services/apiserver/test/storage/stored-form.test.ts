@@ -43,6 +43,23 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
     t.strictSame(deployment.at('status'), {});
   });
 
+  t.test('empty fields do not change the template generation of a DaemonSet', async (t) => {
+    const path = '/apis/apps/v1/namespaces/default/daemonsets';
+    const daemonSetWith = (fields: object) => ({
+      metadata: { name: 'agent' },
+      spec: {
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec: { containers: [{ ...container, ...fields }] } },
+      },
+    });
+    const emptyFields = { args: [], env: [], workingDir: '', tty: false, resources: { limits: {} } };
+    await create(path, daemonSetWith(emptyFields));
+    for (const fields of [{}, emptyFields]) {
+      const response = await server.call('PUT', `${path}/agent`, { body: daemonSetWith(fields) });
+      t.strictSame(response.at('metadata.annotations'), { 'deprecated.daemonset.template.generation': '1' });
+    }
+  });
+
   t.test('an empty list does not change an immutable field', async (t) => {
     const patchResponse = await patch(`${deploymentsPath}/web`, {
       spec: { selector: { matchExpressions: [] } },

@@ -136,21 +136,27 @@ const denialChecks: readonly ConformanceCheck[] = [
     await lab.remove('labs', 'two');
   }),
   check('webhooks refuse pods and ConfigMaps, but not of other namespaces', async (lab) => {
-    const respond = async ({ name, object: sentObject }: AdmissionRequest): Promise<Verdict> => {
-      if (name === 'hangs') await lab.sleep(3_000);
-      return name?.startsWith('bad') || propertiesOf(sentObject?.data).bad === 'yes' ? refuse() : {};
+    const respond = ({ name, object: sentObject }: AdmissionRequest): Verdict =>
+      name?.startsWith('bad') || propertiesOf(sentObject?.data).bad === 'yes' ? refuse() : {};
+    const respondLate = async (): Promise<Verdict> => {
+      await lab.sleep(3_000);
+      return {};
     };
+    // Only the pod that must time out gets the short timeout, which any request can miss on a busy machine.
+    const labels = { hangs: 'yes' };
+    const extraFields = { timeoutSeconds: 1, objectSelector: { matchLabels: labels } };
     const resources = ['/v1/pods', '/v1/configmaps'];
     const operations = ['CREATE', 'UPDATE'];
     await installWebhooks(lab, 'validating', [
-      { respond, resources, operations, extraFields: { timeoutSeconds: 1 } },
+      { respond, resources, operations },
+      { name: 'late', respond: respondLate, resources, extraFields },
     ]);
     const denialPattern = /the lab refuses this/;
     await lab.expectRejected(isErrorCode, denialPattern, lab.create('pods', makePod('bad')));
     await lab.expectRejected(
       isErrorCode,
       /timeout|deadline|timed out/i,
-      lab.create('pods', makePod('hangs')),
+      lab.create('pods', { ...makePod('hangs'), metadata: { name: 'hangs', labels } }),
     );
     await lab.untilGone('pods', 'hangs');
     await createConfigMap(lab, 'good');

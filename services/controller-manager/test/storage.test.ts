@@ -293,4 +293,10 @@ t.test('a shared volume is provisioned only if the nodes share their files', asy
   await cluster.advance(20_000);
   t.equal(await getClaimPhase(cluster, 'second'), 'Pending');
   t.match(await cluster.events('ProvisioningFailed'), [/node-2 has its own file system/]);
+  for (const { metadata } of await cluster.list(nodeKind))
+    if (metadata.name !== 'node-2') await cluster.delete(nodeKind, metadata.name);
+  await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster, 'second')) === 'Bound');
+  const volumes = await cluster.list<PersistentVolume>(persistentVolumeKind);
+  const { spec } = volumes.find(({ spec }) => spec?.claimRef?.name === 'second') ?? {};
+  t.match(JSON.stringify(spec?.nodeAffinity), /node-2/, 'a single node has its own volume');
 });

@@ -54,14 +54,19 @@ function explainUnsupported({ spec }: PersistentVolumeClaim): string | undefined
   return spec?.volumeAttributesClassName ? 'volumeAttributesClassName is not supported' : undefined;
 }
 
-/** A shared volume would be a different directory on each node that has its own file system. */
+function hasSeparateFileSystem({ metadata }: Node): boolean {
+  return metadata.annotations?.[separateFileSystemAnnotation] === 'true';
+}
+
+/**
+ * A shared volume would be a different directory on each node that has its own file system. In a cluster with
+ * a single such node, the volume is tied to that node instead.
+ */
 function explainUnshareable(context: ControllerContext, { parameters }: StorageClass): string | undefined {
   if (parameters?.shared !== 'true') return undefined;
-  const separateNode = context
-    .informer<Node>(nodeKind)
-    .list()
-    .find(({ metadata }) => metadata.annotations?.[separateFileSystemAnnotation] === 'true');
-  if (separateNode === undefined) return undefined;
+  const nodes = context.informer<Node>(nodeKind).list();
+  const separateNode = nodes.find(hasSeparateFileSystem);
+  if (separateNode === undefined || nodes.length === 1) return undefined;
   return `the parameter "shared" needs a directory that all nodes share, but ${separateNode.metadata.name} has its own file system. Use a class without that parameter, or start a cluster with 'kubelab up'`;
 }
 
@@ -93,6 +98,7 @@ export async function provisionLocalVolume(
   const name = `pvc-${claim.metadata.uid}`;
   // The parameter `path` overrides the parent directory. With `shared`, the PV gets no node affinity.
   const { path, shared, powerLoss } = storageClass.parameters ?? {};
+  const isShared = shared === 'true' && !hasSeparateFileSystem(node);
   const rootDirectory = path ?? context.options.localVolumeDir;
   const annotations = {
     [provisionedByAnnotation]: localProvisioner,
@@ -121,7 +127,7 @@ export async function provisionLocalVolume(
         ...(uid === undefined ? {} : { uid }),
       },
       hostPath: { path: `${rootDirectory}/${name}`, type: 'DirectoryOrCreate' },
-      ...(shared !== 'true' && { nodeAffinity: { required: { nodeSelectorTerms: [nodeSelectorTerm] } } }),
+      ...(!isShared && { nodeAffinity: { required: { nodeSelectorTerms: [nodeSelectorTerm] } } }),
     },
   };
   try {

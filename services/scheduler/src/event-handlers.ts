@@ -138,6 +138,8 @@ class PodEventHandler {
     if (before !== undefined && before.status?.nominatedNodeName !== pod.status?.nominatedNodeName)
       // An assumed pod needs no nomination, because its resources already count on its node.
       nominator.set(info, cache.isAssumed(key) ? '' : (pod.status?.nominatedNodeName ?? ''));
+    // Other pods are checked against the nominated pod's current labels.
+    else nominator.set(info, nominator.nodeOf(key) ?? '');
     // `targetPodEvents` describes the changes to the pending pod itself, which may make the pod schedulable.
     if (before !== undefined && schedulingQueue.has(key))
       schedulingQueue.update(info, targetPodEvents(before, pod));

@@ -3,6 +3,7 @@
 
 import type { Namespace, Pod, PodAffinityTerm } from '@kubelab/api';
 import t from 'tap';
+import { createPodInfo } from '../src/framework/pod-info.js';
 import {
   type ClusterOptions,
   chosenNodeOrMessage,
@@ -224,6 +225,26 @@ for (const { title, incomingPod, expected, ...options } of filterCases) {
     t.equal(chosenNodeOrMessage(createCluster({ nodes, ...options }).schedule(incomingPod)), expected),
   );
 }
+
+t.test('the anti-affinity of a nominated pod', async (t) => {
+  const scheduleWithNomination = (incomingPod: Pod, pods: readonly Pod[] = []) => {
+    const { nominator, schedule } = createCluster({ nodes, pods });
+    const nominatedPod = makePod('db', { priority: 10, ...withAntiAffinity(termForApp('web', perHost)) });
+    nominator.set(createPodInfo(nominatedPod), 'a1');
+    return chosenNodeOrMessage(schedule(incomingPod));
+  };
+  const webPod = (overrides: Parameters<typeof makePod>[1] = {}) =>
+    makePod('p', { labels: { app: 'web' }, nodeSelector: { [perHost.topologyKey]: 'a1' }, ...overrides });
+  const ownTerm = withAntiAffinity(termForApp('other'));
+  const conflict = /1 node\(s\) didn't satisfy existing pods anti-affinity rules/;
+  t.match(scheduleWithNomination(webPod(ownTerm)), conflict, 'applies although no bound pod has its term');
+  const otherConflict = dbPodOn('b1', withAntiAffinity(termForApp('web')));
+  t.match(scheduleWithNomination(webPod(), [otherConflict]), conflict, 'applies with a different bound term');
+  t.equal(scheduleWithNomination(webPod({ ...ownTerm, labels: {} })), 'a1', 'applies only to matching pods');
+  t.equal(scheduleWithNomination(webPod({ ...ownTerm, priority: 11 })), 'a1', 'yields to a higher priority');
+  // kube-scheduler 1.34.3 binds this pod too, because its preFilter skips the plugin.
+  t.equal(scheduleWithNomination(webPod()), 'a1', 'is skipped if no other term concerns the incoming pod');
+});
 
 const weightedTerms = (weight: number, app: string) => [{ weight, podAffinityTerm: termForApp(app) }];
 const preferredAffinity = (weight: number, app: string) => ({

@@ -444,3 +444,20 @@ t.test('a pod that waits for its volume is nominated to its node, until the bind
   t.equal(nominatedNode(), undefined);
   t.ok(api.writeCount('PATCH persistentvolumeclaims') < 8, 'the attempts have a back-off');
 });
+
+t.test('anti-affinity is checked against the current labels of a nominated pod', async (t) => {
+  const { api, advance: advanceTime, putPod, nodeOf } = await setUp(t);
+  api.put('nodes', node('a'));
+  // The pod does not fit, and keeps its nomination because it may not preempt.
+  const pendingPod = makePod('db', { priority: 10, preemptionPolicy: 'Never', ...withRequests('99') });
+  putPod({ ...pendingPod, status: { nominatedNodeName: 'a' } });
+  await advanceTime(1_000);
+  const nominatedPod = api.get('pods', 'default/db') as Pod;
+  putPod({ ...nominatedPod, metadata: { ...nominatedPod.metadata, labels: { app: 'db' } } });
+  const term = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'db' } } };
+  const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [term] };
+  putPod(makePod('web', { affinity: { podAntiAffinity } }));
+  putPod(makePod('other'));
+  await advanceTime(100);
+  t.strictSame([nodeOf('web'), nodeOf('other')], [undefined, 'a']);
+});

@@ -127,7 +127,10 @@ interface TopologyCounts {
 class AffinityFilter implements NodeFilter {
   readonly #affinity: readonly TopologyCounts[];
   readonly #antiAffinity: readonly TopologyCounts[];
-  readonly #existingAntiAffinity: readonly TopologyCounts[];
+  readonly #existingAntiAffinity: TopologyCounts[] = [];
+  /** The `text` of each term in `#existingAntiAffinity`. */
+  readonly #existingTermTexts = new Set<string>();
+  readonly #matchesIncomingPod: (term: AffinityTerm) => boolean;
   /**
    * Whether the pod matches its own terms and no other pod does. Such a pod, the first
    * of its group, may run anywhere.
@@ -168,22 +171,24 @@ class AffinityFilter implements NodeFilter {
         matchesPod: matches,
       };
     });
-    const existingAntiAffinity: TopologyCounts[] = [];
-    for (const { term, podCountByDomain } of snapshot.affinityTerms.byKind.requiredAnti.values()) {
-      if (!termMatches(term, info, labelsOf)) continue;
-      const hasTerm = (otherPod: PodInfo) =>
-        otherPod.affinities.requiredAnti.some(({ text }) => text === term.text);
-      const { topologyKey } = term;
-      existingAntiAffinity.push({
-        topologyKey,
-        podsIn: (domain) => podCountByDomain.get(domain) ?? 0,
-        adjustments: new Map(),
-        matchesPod: hasTerm,
-      });
-    }
-    this.#existingAntiAffinity = existingAntiAffinity;
+    this.#matchesIncomingPod = (term) => termMatches(term, info, labelsOf);
+    for (const { term, podCountByDomain } of snapshot.affinityTerms.byKind.requiredAnti.values())
+      this.#trackExistingTerm(term, podCountByDomain);
   }
 
+  /** Starts to count the pods with this anti-affinity term, if the term matches the incoming pod. */
+  #trackExistingTerm(term: AffinityTerm, podCountByDomain?: ReadonlyMap<string, number>): void {
+    if (!this.#matchesIncomingPod(term) || this.#existingTermTexts.has(term.text)) return;
+    this.#existingTermTexts.add(term.text);
+    this.#existingAntiAffinity.push({
+      topologyKey: term.topologyKey,
+      podsIn: (domain) => podCountByDomain?.get(domain) ?? 0,
+      adjustments: new Map(),
+      matchesPod: (otherPod) => otherPod.affinities.requiredAnti.some(({ text }) => text === term.text),
+    });
+  }
+
+  /** Like kube-scheduler, this ignores nominated pods: an empty filter is skipped despite their terms. */
   get isEmpty(): boolean {
     return this.#affinity.length + this.#antiAffinity.length + this.#existingAntiAffinity.length === 0;
   }
@@ -210,6 +215,8 @@ class AffinityFilter implements NodeFilter {
   }
 
   addPod(added: PodInfo, node: NodeInfo): void {
+    // The snapshot has only the terms of bound pods, and a nominated pod may have others.
+    for (const term of added.affinities.requiredAnti) this.#trackExistingTerm(term);
     this.#adjustCounts(added, node, 1);
   }
 

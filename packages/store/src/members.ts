@@ -1,5 +1,5 @@
 import { currentValueOf, type MaybeLive, onChange, type WireClient, type WireError } from '@kubelab/wire';
-import type { Address, World } from '@kubelab/world';
+import { type Address, type Clock, ObservedTime, type World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { storeError } from './errors.js';
 
@@ -24,6 +24,11 @@ const avoidLeaderMs = 5_000;
  */
 const pollMinMs = 1;
 const pollMaxMs = 25;
+/**
+ * A longer gap between two checks of a connection attempt counts as only this long. The client itself was
+ * busy or paused, and dialing another member would add to its load.
+ */
+const connectCheckMaxMs = 4 * pollMaxMs;
 
 type MembersWorld = Pick<World, 'clock' | 'timers' | 'random'>;
 
@@ -37,8 +42,8 @@ export class Member {
   #client: WireClient | undefined;
   /** The member's name, learned when it connects. */
   #name: string | undefined;
-  /** Start of the current attempt to connect. */
-  #connectingSinceMs: number | undefined;
+  /** Measures the current attempt to connect. */
+  #connectingTime: ObservedTime | undefined;
   /** Number of requests that wait for a response. */
   pendingRequests = 0;
   #isRetired = false;
@@ -66,7 +71,7 @@ export class Member {
     const client = this.#client;
     if (client?.connected !== true) return false;
     this.#name = client.server;
-    this.#connectingSinceMs = undefined;
+    this.#connectingTime = undefined;
     return true;
   }
 
@@ -78,12 +83,13 @@ export class Member {
   }
 
   /**
-   * Whether the member is still connecting: no attempt has failed, and `failoverAfterMs` has not elapsed.
+   * Whether the member is still connecting: no attempt has failed, and the client has not yet waited for
+   * `failoverAfterMs`.
    */
-  isConnecting(nowMs: number): boolean {
+  isConnecting(clock: Clock): boolean {
     if (this.#client === undefined || this.#client.dialFailures > 0) return false;
-    this.#connectingSinceMs ??= nowMs;
-    return nowMs - this.#connectingSinceMs < failoverAfterMs;
+    this.#connectingTime ??= new ObservedTime(clock, connectCheckMaxMs);
+    return this.#connectingTime.sample() < failoverAfterMs;
   }
 
   /** Stops connecting to a member that cannot be reached. The next dial() starts again. */
@@ -91,7 +97,7 @@ export class Member {
     if (this.#client === undefined || this.connected || this.pendingRequests > 0) return;
     void this.#client.close();
     this.#client = undefined;
-    this.#connectingSinceMs = undefined;
+    this.#connectingTime = undefined;
   }
 
   /**
@@ -274,24 +280,23 @@ export class Members {
     if (leader !== undefined) return leader;
     const membersFromHome = this.#members.map((_, offset) => this.#memberAt(this.#homeIndex + offset));
     const [home] = membersFromHome;
-    if (home !== undefined && (isUsable(home) || this.#keepConnecting(home, nowMs)))
-      return isUsable(home) ? this.#setHome(home, nowMs) : undefined;
+    if (home !== undefined && (isUsable(home) || this.#keepConnecting(home)))
+      return isUsable(home) ? this.#setHome(home) : undefined;
     // The home member fails. Use another connected member; if there is none, try the others one at a time.
     const fallback = membersFromHome.find((member) => isUsable(member));
-    if (fallback !== undefined) return this.#setHome(fallback, nowMs);
-    if (membersFromHome.some((member) => member.dialed && this.#keepConnecting(member, nowMs)))
-      return undefined;
+    if (fallback !== undefined) return this.#setHome(fallback);
+    if (membersFromHome.some((member) => member.dialed && this.#keepConnecting(member))) return undefined;
     const undialedMember = membersFromHome.find((member) => !member.dialed);
     if (undialedMember === undefined) return membersFromHome.find((member) => member.connected);
-    this.#keepConnecting(undialedMember, nowMs);
+    this.#keepConnecting(undialedMember);
     return undefined;
   }
 
   /** Starts to connect if necessary. Returns true only while the attempt is still in progress. */
-  #keepConnecting(member: Member, nowMs: number): boolean {
+  #keepConnecting(member: Member): boolean {
     if (member.connected) return false;
     member.dial();
-    return member.isConnecting(nowMs);
+    return member.isConnecting(this.#world.clock);
   }
 
   /**
@@ -308,7 +313,7 @@ export class Members {
         : [leaderMember];
     for (const member of candidates) {
       if (isUsable(member)) return member;
-      if (this.#keepConnecting(member, nowMs)) return 'wait';
+      if (this.#keepConnecting(member)) return 'wait';
     }
     // The leader is gone, or no configured member has its name. The other members will report the new leader.
     this.#unreachableLeader = { leader, untilMs: nowMs + avoidLeaderMs };
@@ -317,9 +322,9 @@ export class Members {
   }
 
   /** Makes `member` the new home, and stops connecting to members that could not be reached. */
-  #setHome(member: Member, nowMs: number): Member {
+  #setHome(member: Member): Member {
     this.#homeIndex = this.#members.indexOf(member);
-    for (const other of this.#members) if (!other.isConnecting(nowMs)) other.stopDialing();
+    for (const other of this.#members) if (!other.isConnecting(this.#world.clock)) other.stopDialing();
     return member;
   }
 }

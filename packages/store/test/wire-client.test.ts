@@ -309,6 +309,28 @@ t.test('a member that is unreachable from the start delays a client by less than
   }
 });
 
+t.test('a client that stalls while it connects or waits for a response dials no other member', async (t) => {
+  for (const seed of seeds.slice(0, 5)) {
+    const cluster = new FakeCluster(seed);
+    const { simulation } = cluster;
+    for (const host of hosts) simulation.network.setFaults(host, 'client', { delayMs: 40 });
+    const stallClient = (forMs: number) => {
+      simulation.schedule(5, () => simulation.pause('client'));
+      simulation.schedule(5 + forMs, () => simulation.resume('client'));
+    };
+    await cluster.run(async () => {
+      const store = cluster.connectClient('client');
+      stallClient(2_000);
+      await store.range(rangeRequest);
+      t.equal(cluster.dialedHosts.length, 1, 'during the handshake');
+      stallClient(3_000);
+      await store.range(rangeRequest);
+      t.equal(cluster.dialedHosts.length, 1, 'during a request');
+      await store.close();
+    });
+  }
+});
+
 t.test('a client waits out a short election, but fails over if its member stays leaderless', async (t) => {
   for (const seed of seeds) {
     const cluster = new FakeCluster(seed);

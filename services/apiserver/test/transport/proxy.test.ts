@@ -178,6 +178,16 @@ t.test('proxy and log subresources', async (t) => {
   const openWebSocket = (path: string, protocols: string[]) =>
     new WebSocket(`wss://127.0.0.1:${port}${path}`, protocols, tls);
 
+  t.test('the pod proxy rejects a pod until it has an IP address', async (t) => {
+    const { code, text } = await sendRequest(`${podsPath}/box/proxy/`);
+    t.strictSame([code, text.includes('"address not allowed"')], [400, true]);
+    await server.call('PATCH', `${podsPath}/box/status`, {
+      body: { status: { podIP: '127.0.0.1' } },
+      headers: { 'content-type': 'application/merge-patch+json' },
+    });
+    t.equal((await sendRequest(`${podsPath}/box/proxy/`)).code, 200);
+  });
+
   t.test('a webhook in an unrouted range is called through the kubelet', (t) =>
     testWebhookViaKubelet(t, server),
   );

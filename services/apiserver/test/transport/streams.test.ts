@@ -103,6 +103,10 @@ async function startServerWithPod() {
   await server.call('POST', `${podsPath}/box/binding`, {
     body: { target: { kind: 'Node', name: 'node-1' } },
   });
+  await server.call('PATCH', `${podsPath}/box/status`, {
+    body: { status: { podIP: '127.0.0.1' } },
+    headers: { 'content-type': 'application/merge-patch+json' },
+  });
   return { server, close: () => Promise.all([kubelet.close(0), server.stop()]) };
 }
 

@@ -79,11 +79,12 @@ async function connectToPod(
 ): Promise<Target> {
   const { apiObjects, namespace } = request;
   const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;
-  if (!pod.spec?.nodeName) throw statusErrors.badRequest('address not allowed');
+  if (!pod.spec?.nodeName || !pod.status?.podIP) throw statusErrors.badRequest('address not allowed');
   if (/^\d+$/.test(port)) return connectViaKubelet(request, pod, Number(port), context, tls);
   const ports = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []);
   const declaredPort = ports.find((declared) => (port === '' ? true : declared.name === port))?.containerPort;
-  // Kubernetes passes the name to its dialer, and reports the dial error with this status and prefix.
+  // kube-apiserver 1.34.3 panics and drops the request for any port name, so it has no response to imitate.
+  // This is its status and prefix for a port that it cannot reach.
   if (port !== '' && declaredPort === undefined)
     throw statusErrors.serviceUnavailable(
       `error trying to reach service: pod "${name}" has no port named "${port}"`,

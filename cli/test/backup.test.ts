@@ -110,7 +110,7 @@ t.test('a backup file has mode 0600, and a failed write preserves the previous f
   await t.rejects(writeAtomically(`${folder}/no/lab.tar`, failingStream()), /no such file or directory/);
 });
 
-t.test('a gzipped file is read without leaving a copy, and bzip2 is refused with a hint', async (t) => {
+t.test('a gzipped file is read without leaving a copy, and other compressions are named', async (t) => {
   const whole = gzipSync(await buildArchive());
   const folder = t.testdir({ whole, cut: whole.subarray(0, -9), other: 'BZh91AY' });
   const file = await openFile(`${folder}/whole`);
@@ -119,6 +119,14 @@ t.test('a gzipped file is read without leaving a copy, and bzip2 is refused with
   await file.close();
   await t.rejects(openFile(`${folder}/cut`), /cut is damaged/);
   await t.rejects(openFile(`${folder}/other`), /unpack it with bunzip2/);
+  for (const [program, magic] of Object.entries({
+    unxz: 'fd377a585a00',
+    unzstd: '28b52ffd',
+    unzip: '504b0304',
+  })) {
+    writeFileSync(`${folder}/other`, Buffer.from(magic, 'hex'));
+    await t.rejects(openFile(`${folder}/other`), new RegExp(`unpack it with ${program} first`));
+  }
 });
 
 t.test('a volume in any state is saved or named', async (t) => {

@@ -1,3 +1,8 @@
+import { configMapKind } from '@kubelab/api';
+import { Client, Informer } from '@kubelab/client';
+import { connectKubeconfig } from '@kubelab/client/https';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { echoManifest, echoUrl, listReadyPods, untilPodsReady, waitTimeoutMs } from '../src/echo.js';
@@ -76,29 +81,60 @@ t.test('standbys replace a killed scheduler and controller-manager, and complete
   await cluster.untilReady();
 });
 
-t.test('a new watch works after each apiserver has been killed', async (t) => {
+t.test('a watch resumes after each apiserver is killed, and misses or repeats no event', async (t) => {
   const kubectl = cluster.kubectl();
-  const watch = kubectl.background('get', 'configmaps', '-w', '-o', 'name');
-  await sleep(1_000);
-  await killComponent(cluster, 'apiserver-0');
-  await cluster.untilReady();
-  await kubectl('create', 'configmap', 'after-the-kill');
-  await killComponent(cluster, 'apiserver-1');
-  await cluster.untilReady();
-  // kubectl ends a watch when its connection breaks, unlike clients with informers. The test therefore starts
-  // a second watch.
-  const secondWatch = kubectl.background('get', 'configmaps', '-w', '-o', 'name');
-  await kubectl('create', 'configmap', 'after-both-kills');
-  await until(
-    'the watch shows the write',
-    async () => secondWatch.output().stdout.includes('after-both-kills'),
-    {
-      timeoutMs: waitTimeoutMs,
-    },
+  const world = createRealWorld({ host: 'e2e' });
+  const { log } = silentTelemetry(world, 'client', 'e2e');
+  const { transport } = await connectKubeconfig(
+    { world, log },
+    { path: cluster.kubeconfig, userAgent: 'e2e' },
   );
-  await watch.stop();
-  await secondWatch.stop();
-  t.pass('the watch shows the write after both kills');
+  const counts = { lists: 0, watches: 0 };
+  const client = new Client({
+    request: (request) => {
+      counts.lists += 1;
+      return transport.request(request);
+    },
+    stream: (request) => {
+      counts.watches += 1;
+      return transport.stream(request);
+    },
+    close: () => transport.close(),
+  });
+  // kubectl exits when its connection breaks. An informer resumes at the last resourceVersion.
+  const informer = new Informer(client, configMapKind, { world, log, namespace: 'default' });
+  t.teardown(async () => {
+    informer.stop();
+    await transport.close();
+  });
+  const seenNames: string[] = [];
+  informer.start();
+  await until('the informer is synced', async () => informer.synced, { timeoutMs: waitTimeoutMs });
+  informer.addHandlers({
+    changed: ({ metadata: { name } }) => name.startsWith('watched-') && seenNames.push(name),
+  });
+  const createdNames: string[] = [];
+  const createAndAwaitEvent = async (name: string) => {
+    await kubectl('create', 'configmap', name);
+    createdNames.push(name);
+    await until(`the watch shows ${name}`, async () => seenNames.includes(name), {
+      timeoutMs: waitTimeoutMs,
+    });
+  };
+  await createAndAwaitEvent('watched-first');
+  const countsBefore = { ...counts };
+  for (const name of ['apiserver-0', 'apiserver-1']) {
+    const { pid } = await cluster.component(name);
+    await killComponent(cluster, name);
+    await until(`${name} restarts`, async () => ![pid, null].includes((await cluster.component(name)).pid), {
+      timeoutMs: waitTimeoutMs,
+    });
+    await cluster.untilReady();
+    await createAndAwaitEvent(`watched-after-${name}`);
+  }
+  t.strictSame(seenNames, createdNames);
+  t.ok(counts.watches > countsBefore.watches, 'a kill has broken the connection of the watch');
+  t.equal(counts.lists, countsBefore.lists, 'the informer did not have to list again');
 });
 
 t.test('pods keep running when their kubelet is killed, and the restarted kubelet adopts them', async (t) => {

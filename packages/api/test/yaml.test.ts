@@ -164,7 +164,8 @@ t.test('a key that is not a string is refused', async (t) => {
   t.strictSame(parseYaml('1: a\ntrue: b\n'), { 1: 'a', true: 'b' });
 });
 
-t.test('a body of 600 kB is parsed quickly', async (t) => {
+t.test('the largest YAML body that the apiserver accepts is parsed quickly', async (t) => {
+  const lengthMax = 1.5 * 2 ** 20;
   const podYaml =
     '- kind: Pod\n  metadata: {name: a, labels: {a: b}}\n  spec:\n    containers:\n      - name: "c"\n';
   for (const [label, repeatedText, suffix] of [
@@ -174,9 +175,9 @@ t.test('a body of 600 kB is parsed quickly', async (t) => {
     ['empty lines before the document', '\n', '---\na: 1'],
     ['empty lines with CRLF endings', ' \r\n', '---\na: 1'],
   ] as const) {
-    const text = repeatedText.repeat(600_000 / repeatedText.length) + suffix;
+    const text = repeatedText.repeat((lengthMax - suffix.length) / repeatedText.length) + suffix;
     const cpuBefore = process.cpuUsage();
-    parseYaml(text);
+    parseYaml(text, lengthMax);
     const { user, system } = process.cpuUsage(cpuBefore);
     t.ok(user + system < 2_500_000, `${label}: ${user + system} µs`);
   }

@@ -66,7 +66,7 @@ t.test('a certificate contains its owner, groups and hosts, and works for server
   });
 });
 
-t.test('a certificate is reissued if its subject or hosts change, or if it is about to expire', async (t) => {
+t.test('a certificate is reissued only if its subject or hosts change, or it expires soon', async (t) => {
   await withSimulatedWorld(async (world, skewClock) => {
     const ensureCertificate = async (overrides: Partial<CertificateSpec> = {}) => {
       await ensurePki(world, directory, [{ ...request, ...overrides }]);
@@ -82,6 +82,8 @@ t.test('a certificate is reissued if its subject or hosts change, or if it is ab
     t.not(withFewerHosts, await ensureCertificate({ hosts: ['node-1', 'node-9'] }), 'other hosts');
     const latestPem = await ensureCertificate();
     // A certificate is valid for 365 days, and is renewed in the last 30.
+    skewClock(330 * dayMs);
+    t.equal(await ensureCertificate(), latestPem, 'old, but not about to expire');
     skewClock(340 * dayMs);
     t.not(await ensureCertificate(), latestPem, 'about to expire');
   });

@@ -5,7 +5,6 @@ import t from 'tap';
 import {
   parseRecording,
   type RecordingEntry,
-  RecordingError,
   type RecordingHeader,
   RecordingReader,
   RecordingWriter,
@@ -188,10 +187,17 @@ for (const [title, text, expected] of invalidRecordings) {
   });
 }
 
-t.test('a line above the size limit is rejected', async (t) => {
-  const reader = new RecordingReader();
-  reader.push(headerLine);
-  t.throws(() => reader.push('x'.repeat(5 * 2 ** 20)), RecordingError);
+t.test('a line or a recording above its size limit is rejected', async (t) => {
+  const startReading = () => {
+    const reader = new RecordingReader();
+    reader.push(headerLine);
+    return reader;
+  };
+  t.throws(() => startReading().push('x'.repeat(5 * 2 ** 20)), /a line has at most/);
+  const reader = startReading();
+  const blankLine = `${' '.repeat(2 ** 20 - 1)}\n`;
+  for (let mebibytes = 1; mebibytes < 100; mebibytes += 1) reader.push(blankLine);
+  t.throws(() => reader.push(blankLine), /a recording has at most 104857600 bytes/);
 });
 
 t.test('Raft terms and election timers are read back, and invalid values are rejected', async (t) => {

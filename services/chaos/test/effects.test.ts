@@ -130,22 +130,34 @@ t.test('impossible faults are rejected with a suggested alternative', async (t) 
   t.throws(() => resolveEffects(fault, { ...cluster, leader: undefined }), { code: 'unavailable' });
 });
 
-t.test('several faults of a component are combined, and do not affect another component', async (t) => {
-  const effects = [
-    ...planEffects({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', delay: '1s' }),
-    ...planEffects({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', lossRate: 0.5 }),
-    ...planEffects({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '1s' }),
-    ...planEffects({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '2s', full: true }),
-    ...planEffects({ kind: 'clock', target: 'etcd-raft-0', skew: '5s' }),
-    ...planEffects({ kind: 'clock', target: 'etcd-raft-0', skew: '-2s' }),
-    ...planEffects({ kind: 'pause', target: 'etcd-raft-0' }),
-    ...planEffects({ kind: 'stop', target: 'etcd-raft-0' }),
-  ];
-  const desiredFaults = desiredFaultsOf('etcd-raft-0', effects);
-  t.match(desiredFaults, { process: 'down', disk: { fsyncDelayMs: 2_000, full: true }, skewMs: 3_000 });
-  t.strictSame([...desiredFaults.linkFaults], [['etcd-raft-1', [{ delayMs: 1_000 }, { lossRate: 0.5 }]]]);
-  t.match(desiredFaultsOf('etcd-raft-1', effects), { process: 'running', disk: undefined, skewMs: 0 });
-});
+t.test(
+  'several faults of a component are combined, and each ends without affecting the others',
+  async (t) => {
+    const plans = [
+      planEffects({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', delay: '1s' }),
+      planEffects({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', lossRate: 0.5 }),
+      planEffects({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '1s' }),
+      planEffects({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '2s', full: true }),
+      planEffects({ kind: 'clock', target: 'etcd-raft-0', skew: '5s' }),
+      planEffects({ kind: 'clock', target: 'etcd-raft-0', skew: '-2s' }),
+      planEffects({ kind: 'pause', target: 'etcd-raft-0' }),
+      planEffects({ kind: 'stop', target: 'etcd-raft-0' }),
+    ];
+    const effects = plans.flat();
+    const desiredFaults = desiredFaultsOf('etcd-raft-0', effects);
+    t.match(desiredFaults, { process: 'down', disk: { fsyncDelayMs: 2_000, full: true }, skewMs: 3_000 });
+    t.strictSame([...desiredFaults.linkFaults], [['etcd-raft-1', [{ delayMs: 1_000 }, { lossRate: 0.5 }]]]);
+    t.match(desiredFaultsOf('etcd-raft-1', effects), { process: 'running', disk: undefined, skewMs: 0 });
+    const without = (index: number) =>
+      desiredFaultsOf('etcd-raft-0', plans.filter((_, at) => at !== index).flat());
+    const linkFaultsWithout = (index: number) => without(index).linkFaults.get('etcd-raft-1');
+    t.strictSame([linkFaultsWithout(0), linkFaultsWithout(1)], [[{ lossRate: 0.5 }], [{ delayMs: 1_000 }]]);
+    t.match(without(2).disk, { fsyncDelayMs: 2_000, full: true });
+    t.strictSame([without(3).disk?.fsyncDelayMs, without(3).disk?.full === true], [1_000, false]);
+    t.strictSame([without(4).skewMs, without(5).skewMs], [-2_000, 5_000]);
+    t.strictSame([without(6).process, without(7).process], ['down', 'asleep']);
+  },
+);
 
 t.test('the planned calls change exactly the faults that differ', async (t) => {
   const fault = { blocked: true, delayMs: 1 };

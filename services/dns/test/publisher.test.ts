@@ -23,15 +23,14 @@ const slicesPath = '/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointsli
 class FakeApi {
   readonly slicesByName = new Map<string, EndpointSlice>();
   service: Service | undefined;
-  /** The error of the next write. */
-  nextError: ApiError | undefined;
+  /** Returns the error with which a write fails, if any. */
+  errorFor: ((path: string) => ApiError | undefined) | undefined;
   readonly #handlers: ((slice: EndpointSlice) => void)[] = [];
   #version = 0;
 
   readonly client = new Client({
     request: async ({ path, body }) => {
-      const error = this.nextError;
-      this.nextError = undefined;
+      const error = this.errorFor?.(path);
       if (error !== undefined) return jsonResponse(error.code, error.status);
       const object = JSON.parse(new TextDecoder().decode(body));
       this.#version += 1;
@@ -126,18 +125,29 @@ t.test('DNS servers create their Service and add themselves to it', async (t) =>
   t.strictSame(api.readyServers(), ['dns-1'], 'a server removes itself when it stops');
 });
 
-t.test('a running server that is wrongly reported as exited ends up ready again', async (t) => {
-  const { api, exitCallbacks } = await startTwoServers();
-  const originalSlice = api.slicesByName.get('kube-dns-dns-1');
-  exitCallbacks.get('dns-0')?.();
-  await advanceTime(0);
-  // The exit report was false: dns-0 still runs, and marks itself ready again when its informer shows the
-  // change.
-  t.ok(api.readyServers().includes('dns-1'));
-  await advanceTime(10);
-  t.strictSame(api.readyServers(), ['dns-0', 'dns-1']);
-  t.equal(api.slicesByName.get('kube-dns-dns-1'), originalSlice, 'the slice of dns-1 is unchanged');
-});
+t.test(
+  'a server is removed when its process has exited, and a running server adds itself again',
+  async (t) => {
+    const { api, servers, exitCallbacks } = await startTwoServers();
+    const writes: string[] = [];
+    api.slices.addHandlers({
+      changed: ({ endpoints = [] }) =>
+        writes.push(`${endpoints[0]?.hostname} ${endpoints[0]?.conditions?.ready}`),
+    });
+    // This report is false: dns-0 still runs, and its informer shows the removal.
+    exitCallbacks.get('dns-0')?.();
+    await advanceTime(10);
+    t.strictSame(writes, ['dns-0 false', 'dns-0 true']);
+    // dns-0 crashes: the server is gone, and its slice stays ready.
+    const slice = api.slicesByName.get('kube-dns-dns-0');
+    await servers[0].stop();
+    if (slice !== undefined) api.writeSlice(slice);
+    t.strictSame(api.readyServers(), ['dns-0', 'dns-1']);
+    exitCallbacks.get('dns-0')?.();
+    await advanceTime(10);
+    t.strictSame(api.readyServers(), ['dns-1']);
+  },
+);
 
 t.test('an unresponsive server is removed, but is not removed again after it adds itself back', async (t) => {
   const { api, servers, unresponsiveServers } = await startTwoServers();
@@ -175,15 +185,27 @@ t.test('a removed peer is taken out of the endpoints, and a new peer is watched'
   t.ok(exitCallbacks.has('dns-2'));
 });
 
-t.test('publishing continues after one attempt to create the Service fails', async (t) => {
+t.test('failed writes are retried, but only ten times if another Service has the address', async (t) => {
   const api = new FakeApi();
-  api.nextError = statusErrors.serviceUnavailable('no leader');
+  api.errorFor = () => statusErrors.serviceUnavailable('no leader');
   await startTwoServers(api);
-  t.equal(api.service?.metadata.name, 'kube-dns', 'the second server has created the Service');
+  await advanceTime(15_000);
+  t.strictSame([api.service, api.readyServers()], [undefined, []]);
+  api.errorFor = undefined;
+  await advanceTime(1_100);
+  t.strictSame([api.service?.metadata.name, api.readyServers()], ['kube-dns', ['dns-0', 'dns-1']]);
+
   const conflictingApi = new FakeApi();
-  conflictingApi.nextError = statusErrors.invalid(serviceKind, 'kube-dns', [
-    fieldErrors.invalid('spec.clusterIPs', '', 'taken'),
-  ]);
+  let attempts = 0;
+  conflictingApi.errorFor = (path) => {
+    if (path.startsWith(slicesPath)) return undefined;
+    attempts += 1;
+    return statusErrors.invalid(serviceKind, 'kube-dns', [
+      fieldErrors.invalid('spec.clusterIPs', '', 'taken'),
+    ]);
+  };
   await startTwoServers(conflictingApi);
+  await advanceTime(60_000);
+  t.equal(attempts, 2 * 10, 'each server gives up');
   t.strictSame(conflictingApi.readyServers(), ['dns-0', 'dns-1'], 'the servers keep running');
 });

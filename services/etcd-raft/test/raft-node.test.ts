@@ -242,7 +242,7 @@ t.test('a replacement is acknowledged after the group leaves the joint configura
   });
 });
 
-t.test('leadership can be transferred, but only by the leader and to a known member', async (t) => {
+t.test('leadership can be transferred and returned, only by the leader and to a known member', async (t) => {
   const group = await startGroup(4);
   const oldLeader = group.leader().node;
   const transfereeId = initialVoterIds.find((id) => id !== oldLeader.status().id) ?? '';
@@ -251,6 +251,8 @@ t.test('leadership can be transferred, but only by the leader and to a known mem
     t.equal(group.leader().node.status().id, transfereeId);
     t.match(await rejectionOf(oldLeader.transferLeadership(transfereeId)), { reason: 'notLeader' });
     t.match(await rejectionOf(group.leader().node.transferLeadership('x')), { reason: 'badTransferee' });
+    await group.leader().node.transferLeadership(oldLeader.status().id);
+    t.equal(group.leader().node.status().id, oldLeader.status().id);
   });
 });
 

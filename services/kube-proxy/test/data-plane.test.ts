@@ -2,6 +2,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { createTelemetry, silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
+import { Balancer } from '../src/proxy/balancer.js';
 import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
 import type { Backend } from '../src/rules/endpoints.js';
 import type { DesiredListener } from '../src/rules/rules.js';
@@ -154,6 +155,19 @@ t.test('connections skip a backend that refuses them, and are reset if all backe
   t.strictSame(new Set(backendNames), new Set(['alive']));
   proxy.apply([createListener(port, [deadBackend])]);
   t.equal(await backendNameAt(port), 'ECONNRESET', 'when all backends refuse, the client is reset');
+});
+
+t.test('a backend that refused a connection is tried last for a second', async (t) => {
+  const dead = { host: '127.0.0.1', port: 1, name: 'dead' };
+  const alive = { host: '127.0.0.1', port: 2, name: 'alive' };
+  const listener = createListener(80, [dead, alive]);
+  const balancer = new Balancer();
+  const chooseAt = (nowMs: number, ...refusedBackends: Backend[]) =>
+    balancer.choose(listener, { client: '127.0.0.1', nowMs, refusedBackends })?.name;
+  balancer.markFailed(dead, 0);
+  t.strictSame([chooseAt(0), chooseAt(500), chooseAt(999)], ['alive', 'alive', 'alive']);
+  t.equal(chooseAt(999, alive), 'dead', 'it is still tried if all others refuse');
+  t.strictSame([chooseAt(1_000), chooseAt(1_000)], ['dead', 'alive']);
 });
 
 t.test('changed endpoints apply to new connections; existing ones continue', async (t) => {

@@ -403,3 +403,24 @@ t.test('concurrent creates with generateName get distinct names', async (t) => {
   );
   t.equal(new Set(created.map((response) => response.at('metadata.name'))).size, 20);
 });
+
+t.test('if a generated name exists, another one is generated, for up to eight attempts', async (t) => {
+  const server = await startReadyServer();
+  t.teardown(() => server.stop());
+  const { random } = server.world;
+  const realInt = random.int.bind(random);
+  // A name has five random characters, so every five zeros give the name g-bbbbb.
+  const createWithCollisions = (count: number) => {
+    let zerosLeft = 5 * count;
+    random.int = (maxExclusive) => (zerosLeft-- > 0 ? 0 : realInt(maxExclusive));
+    return server.call('POST', configMapsPath, { body: { metadata: { generateName: 'g-' } } });
+  };
+  t.teardown(() => {
+    random.int = realInt;
+  });
+  t.equal((await createWithCollisions(1)).at('metadata.name'), 'g-bbbbb');
+  const retried = await createWithCollisions(7);
+  t.equal(retried.code, 201);
+  t.not(retried.at('metadata.name'), 'g-bbbbb');
+  t.match(await createWithCollisions(8), { code: 409, text: /not able to generate a unique name/ });
+});

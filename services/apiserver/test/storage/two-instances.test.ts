@@ -21,8 +21,10 @@ t.test('two apiservers that share a store', async (t) => {
   const serverFor = (index: number) => servers[index % 2] ?? firstServer;
 
   t.test(
-    'objects that one apiserver writes can be read, listed, selected and paged at the other',
+    'objects that one apiserver writes can be read, listed, selected and counted at the other',
     async (t) => {
+      // This object fills the first page, so that the new object is among the remaining items.
+      await firstServer.call('POST', configMapsPath, { body: { metadata: { name: 'a-first' } } });
       for (let index = 0; index < 20; index += 1) {
         const name = `w${index}`;
         const createResponse = await serverFor(index).call('POST', configMapsPath, {
@@ -42,6 +44,7 @@ t.test('two apiservers that share a store', async (t) => {
           Number(firstPage.at('metadata.resourceVersion')) >=
             Number(createResponse.at('metadata.resourceVersion')),
         );
+        t.equal(firstPage.at('metadata.remainingItemCount'), itemsOf(fullList).length - 1);
         await serverFor(index).call('DELETE', `${configMapsPath}/${name}`);
         t.equal((await otherServerFor(index).call('GET', `${configMapsPath}/${name}`)).code, 404);
         t.notOk(

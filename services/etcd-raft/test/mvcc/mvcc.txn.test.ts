@@ -1,4 +1,4 @@
-import { type Operation, StoreError, type TxnRequest } from '@kubelab/store';
+import { decodeTxn, encodeTxn, type Operation, StoreError, type TxnRequest } from '@kubelab/store';
 import t from 'tap';
 import { validateTxn } from '../../src/mvcc/txn.js';
 import { allKeys, backendKinds, bytes, deleteOperation, put, text, txnRequest } from './mvcc-stores.js';
@@ -85,6 +85,21 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
     { succeeded: true, revision: 2 },
     'the branch that is not taken is not checked',
   );
+  await dispose();
+});
+
+t.test('a compare with a negative number works as in etcd, after encoding and decoding', async (t) => {
+  const { store, dispose } = memoryBackend.open();
+  store.txn(txnRequest(put('a', '1')), undefined);
+  // etcd compares signed integers, and the version of a missing key is 0.
+  for (const key of ['a', 'missing']) {
+    for (const result of ['greater', 'notEqual', 'less', 'equal'] as const) {
+      const compare = [{ key: bytes(key), target: 'version', result, number: -1 }] as const;
+      const request = decodeTxn(encodeTxn({ compare, success: [], failure: [] }));
+      const succeeded = result === 'greater' || result === 'notEqual';
+      t.match(store.txn(request, undefined), { succeeded }, `${key}: ${result}`);
+    }
+  }
   await dispose();
 });
 

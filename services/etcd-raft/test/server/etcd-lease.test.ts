@@ -23,48 +23,52 @@ async function waitForDeletion(cluster: EtcdCluster, key: string): Promise<numbe
   return cluster.simulation.nowMs;
 }
 
-t.test("followers serve lease requests; an expired lease's keys are deleted in one revision", async (t) => {
-  const cluster = await startCluster(1);
-  await cluster.run(async () => {
-    const server = cluster.follower();
-    // With the id 0, the server chooses the lease id.
-    const shortLease = await server.leaseGrant({ id: 0n, ttl: 0 }, testCaller());
-    t.equal(shortLease.ttl, 1, 'the minimum TTL is 1.5 election timeouts');
-    t.ok(shortLease.id > 0n && shortLease.id < 2n ** 63n);
-    const { id } = await server.leaseGrant({ id: 7n, ttl: 4 }, testCaller());
-    t.equal(
-      await rejectionMessage(server.leaseGrant({ id, ttl: 4 }, testCaller())),
-      'etcdserver: lease already exists',
-    );
-    const { header } = await server.txn(
-      txnOf(put('x', '1', id), put('y', '1', id), put('z', '1')),
-      testCaller(),
-    );
-    for (let renewal = 0; renewal < 3; renewal += 1) {
-      await cluster.wait(3_000);
-      t.equal((await server.leaseKeepAlive(id, testCaller())).ttl, 4);
-    }
-    const timeToLive = await server.leaseTimeToLive({ id, keys: true }, testCaller());
-    // The remaining TTL is rounded down to whole seconds, as in etcd.
-    t.strictSame([timeToLive.ttl, timeToLive.grantedTtl, timeToLive.keys.map(text)], [3, 4, ['x', 'y']]);
-    t.strictSame((await server.leaseLeases(testCaller())).ids, [7n], 'the short lease has expired');
-    const renewedAtMs = cluster.simulation.nowMs;
-    const deletedAtMs = await waitForDeletion(cluster, 'x');
-    t.ok(
-      deletedAtMs - renewedAtMs >= 4_000 && deletedAtMs - renewedAtMs < 4_000 + revokeDelayMs,
-      `${deletedAtMs - renewedAtMs}`,
-    );
-    const { kvs, header: laterHeader } = await server.range({ key: Buffer.from('z') }, testCaller());
-    t.equal(kvs.length, 1);
-    t.equal(laterHeader.revision, header.revision + 1);
-    t.equal((await server.leaseKeepAlive(id, testCaller())).ttl, 0);
-    t.match(await server.leaseTimeToLive({ id, keys: true }, testCaller()), {
-      ttl: -1,
-      grantedTtl: 0,
-      keys: { length: 0 },
+t.test(
+  "any member grants and renews leases; an expired lease's keys are deleted in one revision",
+  async (t) => {
+    const cluster = await startCluster(1);
+    await cluster.run(async () => {
+      const server = cluster.follower();
+      // With the id 0, the server chooses the lease id.
+      const shortLease = await server.leaseGrant({ id: 0n, ttl: 0 }, testCaller());
+      t.equal(shortLease.ttl, 1, 'the minimum TTL is 1.5 election timeouts');
+      t.ok(shortLease.id > 0n && shortLease.id < 2n ** 63n);
+      const { id } = await server.leaseGrant({ id: 7n, ttl: 4 }, testCaller());
+      t.equal(
+        await rejectionMessage(server.leaseGrant({ id, ttl: 4 }, testCaller())),
+        'etcdserver: lease already exists',
+      );
+      const { header } = await server.txn(
+        txnOf(put('x', '1', id), put('y', '1', id), put('z', '1')),
+        testCaller(),
+      );
+      for (const { server: member } of cluster.members.values()) {
+        t.equal((await member.leaseGrant({ id: 0n, ttl: 2 }, testCaller())).ttl, 2);
+        await cluster.wait(3_000);
+        t.equal((await member.leaseKeepAlive(id, testCaller())).ttl, 4);
+      }
+      const timeToLive = await server.leaseTimeToLive({ id, keys: true }, testCaller());
+      // The remaining TTL is rounded down to whole seconds, as in etcd.
+      t.strictSame([timeToLive.ttl, timeToLive.grantedTtl, timeToLive.keys.map(text)], [3, 4, ['x', 'y']]);
+      t.strictSame((await server.leaseLeases(testCaller())).ids, [7n], 'the short leases have expired');
+      const renewedAtMs = cluster.simulation.nowMs;
+      const deletedAtMs = await waitForDeletion(cluster, 'x');
+      t.ok(
+        deletedAtMs - renewedAtMs >= 4_000 && deletedAtMs - renewedAtMs < 4_000 + revokeDelayMs,
+        `${deletedAtMs - renewedAtMs}`,
+      );
+      const { kvs, header: laterHeader } = await server.range({ key: Buffer.from('z') }, testCaller());
+      t.equal(kvs.length, 1);
+      t.equal(laterHeader.revision, header.revision + 1);
+      t.equal((await server.leaseKeepAlive(id, testCaller())).ttl, 0);
+      t.match(await server.leaseTimeToLive({ id, keys: true }, testCaller()), {
+        ttl: -1,
+        grantedTtl: 0,
+        keys: { length: 0 },
+      });
     });
-  });
-});
+  },
+);
 
 t.test('the response to a renewal has a revision from before the renewal', async (t) => {
   const cluster = await startCluster(6);

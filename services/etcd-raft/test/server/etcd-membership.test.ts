@@ -200,16 +200,24 @@ t.test('leadership is transferred to the named member', async (t) => {
   });
 });
 
-t.test('peer URLs can be updated, and replication resumes once they are correct again', async (t) => {
+t.test('a member that moved is reached at its new address once its peer URLs are updated', async (t) => {
   const cluster = await startCluster(5);
   await cluster.run(async () => {
-    const followerName = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
-    const id = await findMemberId(cluster, followerName);
-    await cluster.leader().memberUpdate({ id, peerUrls: peerUrlsOf('elsewhere') }, testCaller());
+    const name = memberNames.find((other) => other !== cluster.leaderName()) ?? '';
+    const id = await findMemberId(cluster, name);
+    cluster.crash(name);
+    const address = { host: name, port: 2390 };
+    const peerUrls = [`https://${name}:2390`];
+    await cluster.leader().memberUpdate({ id, peerUrls }, testCaller());
     const updatedMember = (await listMembers(cluster)).find((member) => member.id === id);
-    t.strictSame([updatedMember?.peerUrls, updatedMember?.name], [peerUrlsOf('elsewhere'), followerName]);
-    await cluster.leader().memberUpdate({ id, peerUrls: peerUrlsOf(followerName) }, testCaller());
+    t.strictSame([updatedMember?.peerUrls, updatedMember?.name], [peerUrls, name]);
     await cluster.leader().txn(txnOf(put('k', '1')), testCaller());
-    t.equal(await readValue(cluster.server(followerName), 'k'), '1');
+    const oldAddresses = Object.fromEntries(memberNames.map((host) => [host, { host, port: 2380 }]));
+    const { server } = await cluster.start(name, memberNames, {
+      listen: address,
+      initialCluster: { ...oldAddresses, [name]: address },
+      initialClusterState: 'existing',
+    });
+    t.equal(await readValue(server, 'k'), '1');
   });
 });

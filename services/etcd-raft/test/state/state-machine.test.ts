@@ -163,7 +163,7 @@ t.test('a reopened LMDB state reports its applied index and the configuration at
   await reopenedState.store.close('over');
 });
 
-t.test('alarms block the affected operations until they are deactivated', async (t) => {
+t.test('alarms block the affected operations until deactivated, and travel in snapshots', async (t) => {
   const state = openState();
   bootstrap(state);
   // Returns the error message if the command is refused. Success is 'txn' for a transaction and 'done' for
@@ -200,6 +200,10 @@ t.test('alarms block the affected operations until they are deactivated', async 
   t.equal(applyCommand(6, { type: 'compact', revision: 2 }), 'done');
   applyCommand(7, alarmCommand('activate', 'corrupt'));
   t.equal(applyCommand(8, { type: 'compact', revision: 3 }), 'etcdserver: corrupt cluster');
+  const follower = openState();
+  await follower.restore([...state.snapshot()].map((chunk) => new Uint8Array(chunk)));
+  t.strictSame(follower.alarms.list(), state.alarms.list());
+  t.match(follower.apply(9, encodeEntry(put('a'), anonymousOrigin)), { type: 'refused' });
   // The type 'none' selects all alarms.
   applyCommand(9, alarmCommand('deactivate', 'none'));
   t.strictSame(state.alarms.list(), []);

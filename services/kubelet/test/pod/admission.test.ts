@@ -112,7 +112,7 @@ t.test('the latest labels of the node must match the selector', async (t) => {
   t.strictSame(statusOf(kubelet, 'two'), runningStatus, 'a label change does not affect a running pod');
 });
 
-t.test('admission counts the host ports of pods that started before a kubelet restart', async (t) => {
+t.test('pods from before a kubelet restart stay admitted, and keep their host ports', async (t) => {
   const kubelet = virtualKubelet(allocatable);
   t.teardown(() => kubelet.stop());
   await kubelet.runtime.RunPodSandbox({
@@ -139,4 +139,11 @@ t.test('admission counts the host ports of pods that started before a kubelet re
   const podState: PodSyncState = { knownSinceMs: 0, containers: new Map(), terminationMessages: new Map() };
   await admission.admit(createPod('new'), podState);
   t.equal(podState.failure?.reason, 'NodePorts', 'a pod from before the restart keeps its host port');
+  const oldPodState: PodSyncState = {
+    knownSinceMs: 0,
+    containers: new Map(),
+    terminationMessages: new Map(),
+  };
+  await admission.admit(createPod('old'), oldPodState);
+  t.equal(oldPodState.failure, undefined, 'the running pod does not conflict with itself');
 });

@@ -114,9 +114,13 @@ t.test('hooks, deadlines and pull policies', async (t) => {
   t.teardown(() => kubelet.destroy());
   const execHook = (script: string) => ({ exec: { command: ['sh', '-c', script] } });
 
-  t.test('postStart runs, and a deleted pod with a preStop hook exits cleanly', async (t) => {
-    const lifecycle = { postStart: execHook('echo started > post'), preStop: execHook('echo ending > pre') };
-    const script = 'trap "cat post pre > both; exit 0" TERM; while :; do sleep 0.05; done';
+  t.test('postStart runs alongside the container, and preStop finishes before SIGTERM', async (t) => {
+    const lifecycle = {
+      postStart: execHook('while [ ! -e main ]; do sleep 0.05; done; echo started > post'),
+      preStop: execHook('sleep 0.2; echo ending > pre'),
+    };
+    // The exit code is 0 only if the preStop hook has written its file when SIGTERM arrives.
+    const script = 'trap "test -e pre; exit \\$?" TERM; touch main; while :; do sleep 0.05; done';
     const pod = shellPod('hooked', script, { restartPolicy: 'Never' }, { lifecycle });
     api.putPod(pod);
     await eventually('it runs', () => mainContainerStatus(api.pod('hooked'))?.ready);

@@ -126,6 +126,26 @@ t.test('a deleted mirror pod is recreated without restarting the static pod', as
   pods.stop();
 });
 
+t.test('a mirror pod without a manifest is deleted, not run', async (t) => {
+  const { api, pods, staticPods, advance: advanceTime } = await setUp();
+  const annotations = { 'kubernetes.io/config.mirror': 'hash' };
+  api.putPod({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: mirrorPodName, namespace: 'default', uid: 'mirror-uid', annotations },
+    spec: { nodeName: 'node-1', containers: [{ name: 'main', image: 'one' }] },
+  });
+  pods.start();
+  await advanceTime(100);
+  t.ok(pods.get(staticPodKey), 'the informer has the mirror pod');
+  t.equal(staticPods.get(staticPodKey), undefined, 'the kubelet has no pod to run');
+  staticPods.start();
+  await advanceTime(5_000);
+  t.equal(api.pod(mirrorPodName), undefined);
+  staticPods.stop();
+  pods.stop();
+});
+
 t.test('editing a manifest replaces the pod, and removing it deletes the mirror pod', async (t) => {
   const {
     api,

@@ -67,7 +67,7 @@ t.test('faults can be injected into an in-process cluster', async (t) => {
       effect: 'loseAnswer',
       resource: 'secret',
     });
-    t.match(misspelledFault.warnings, [/^secret is no built-in or custom resource/]);
+    t.match(misspelledFault.warnings, [/^secret is not a built-in resource/]);
   });
 
   await t.test('network faults affect traffic between pods through a Service', (t) =>

@@ -217,7 +217,7 @@ export class KindClient<T extends KubeObject> {
 
   #parseEvent(line: string, trace: Traceparent | undefined): TracedEvent<T> {
     const value = parseResponse(line);
-    if (!isEvent<T>(value)) throw statusErrors.internal('a watch event was not understood');
+    if (!isEvent<T>(value)) throw statusErrors.internal('the apiserver sent an invalid watch event');
     if (value.type === 'ERROR') throw watchError(value.object);
     if (value.type === 'BOOKMARK') return { trace, ...value };
     return { type: value.type, object: withoutNulls(this.kind, value.object), trace };
@@ -252,7 +252,7 @@ export class KindClient<T extends KubeObject> {
   #parseList(value: unknown): ListResult<T> {
     const { items, metadata } = propertiesOf(value);
     if (!Array.isArray(items) || typeof metadata !== 'object' || metadata === null)
-      throw statusErrors.internal('a list was not understood');
+      throw statusErrors.internal("the apiserver's response is not a valid list");
     // Kubernetes names the kind and its version only in the list, not in the items.
     const { apiVersion } = propertiesOf(value);
     const typedItems = items.map((item): unknown => ({ kind: this.kind.kind, apiVersion, ...item }));
@@ -322,12 +322,12 @@ function parseResponse(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw statusErrors.internal('the answer is not JSON');
+    throw statusErrors.internal("the apiserver's response is not valid JSON");
   }
 }
 
 function asScale(value: unknown): Scale {
-  if (!isScale(value)) throw statusErrors.internal('a scale was not understood');
+  if (!isScale(value)) throw statusErrors.internal("the apiserver's response is not a valid Scale");
   return value;
 }
 
@@ -360,7 +360,7 @@ function parseStatus(text: string, code: number): Status {
 
 function watchError(object: object): ApiError {
   if (isStatus(object)) return new ApiError(object);
-  return statusErrors.internal('a watch ended with an error that was not understood');
+  return statusErrors.internal('the watch ended with an error that is not a valid Status');
 }
 
 function isStatus(value: unknown): value is Status {

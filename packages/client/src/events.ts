@@ -100,7 +100,10 @@ export class EventRecorder {
     }
     this.#isWriting = false;
     if (this.#droppedCount > 0)
-      this.#log.warn({ dropped: this.#droppedCount }, 'too many events at once; some were dropped');
+      this.#log.warn(
+        { dropped: this.#droppedCount },
+        'the queue of Events is full; some Events were dropped',
+      );
     this.#droppedCount = 0;
   }
 

@@ -200,7 +200,7 @@ export class Informer<T extends KubeObject> {
         if (error.code === 410) version = undefined;
         log.debug(
           { resource: this.#client.kind.resource, error: error.message },
-          'the watch was interrupted; it continues',
+          'the watch was interrupted; reconnecting',
         );
       }
       if (signal.aborted) return;
@@ -241,7 +241,7 @@ export class Informer<T extends KubeObject> {
       this.#firstForbiddenAtMs ??= world.clock.monotonicMs();
       const forbiddenForMs = world.clock.monotonicMs() - this.#firstForbiddenAtMs;
       if (forbiddenForMs < forbiddenAfterMs) return;
-      const logMessage = 'this kind may not be listed; the work that needs it waits';
+      const logMessage = 'listing this kind is forbidden; retrying until the RBAC rules allow it';
       this.#hasWarned = forbiddenForMs >= warnAfterMs;
       if (this.#hasWarned) log.warn({ resource, error: message }, logMessage);
       else if (!this.#isForbidden) log.info({ resource, error: message }, logMessage);

@@ -401,7 +401,7 @@ export class LeaderElector {
       if (!(error instanceof ApiError)) throw error;
       this.#options.log.info(
         { lease: this.#options.name, error: error.message },
-        'the lease could not be released; it expires by itself',
+        'could not release the Lease; a standby can take over when it expires',
       );
     }
   }

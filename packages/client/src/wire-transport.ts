@@ -118,7 +118,7 @@ async function openStream(client: WireClient, request: ApiRequest, deadlineMs: n
     throw error instanceof WireError ? asApiError(error) : error;
   }
   if (firstMessage.done === true)
-    throw statusErrors.serviceUnavailable('the apiserver ended the stream before it began');
+    throw statusErrors.serviceUnavailable('the apiserver closed the stream without a response');
   const { head, payload, trace: firstTrace } = firstMessage.value;
   const readChunks = async function* () {
     if (payload.byteLength > 0) yield { bytes: payload, trace: firstTrace };
@@ -140,7 +140,7 @@ function parseResponseHead(head: unknown): { code: number; headers: Record<strin
   const fields = typeof head === 'object' && head !== null ? head : {};
   const code = propertiesOf(fields).code;
   const headers = propertiesOf(fields).headers;
-  if (typeof code !== 'number') throw statusErrors.internal('the apiserver answered without a code');
+  if (typeof code !== 'number') throw statusErrors.internal("the apiserver's response has no status code");
   return {
     code,
     headers:

@@ -107,7 +107,7 @@ t.test('a watch throws on error responses, ERROR events and malformed lines', as
   for (const value of [null, 5, { type: 'ADDED' }, { object: pod }, { type: 'ERROR', object: {} }])
     await t.rejects(collectWatchEvents(streamOf([jsonLine(value)])), {
       code: 500,
-      message: /not understood/,
+      message: /invalid watch event|not a valid Status/,
     });
 });
 

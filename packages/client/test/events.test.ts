@@ -121,5 +121,5 @@ t.test('a recorder rate-limits bursts, survives API errors, and writes nothing a
   childRecorder.record(pod, pulledEvent);
   await advanceTime(1);
   t.strictSame(api.events, [{ reason: 'Begun', name: 'web', message: 'done' }]);
-  t.strictSame(logMessages, ['warn too many events at once; some were dropped']);
+  t.strictSame(logMessages, ['warn the queue of Events is full; some Events were dropped']);
 });

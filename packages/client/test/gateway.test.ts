@@ -96,7 +96,7 @@ t.test('a token file is read again after a minute, and invalid content is ignore
     await transport.request(listPodsRequest);
     t.equal(api.requests.pop()?.headers?.authorization, `Bearer ${token}`);
   }
-  t.match(logMessages, [/cannot be read again/]);
+  t.match(logMessages, [/could not be reloaded/]);
 });
 
 t.test('a 403 is logged only if the request was for a Lease', async (t) => {

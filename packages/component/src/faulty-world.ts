@@ -69,7 +69,7 @@ function faultyDisk(baseWorld: World, faults: WorldFaults): Disk {
   };
   const requireSpace = (path: string) => {
     if (faults.disk?.full === true)
-      throw new DiskError('noSpace', path, `no space is left for ${path} (a disk fault of kubelab chaos)`);
+      throw new DiskError('noSpace', path, `no space is left for ${path} (an injected disk fault)`);
   };
   const faultyFile = (file: DiskFile): DiskFile => ({
     path: file.path,

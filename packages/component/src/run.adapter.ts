@@ -368,7 +368,7 @@ function logIfCertificateExpired({ log }: Telemetry, expiresAtMs: number, nowMs:
   if (expiresAtMs > nowMs) return;
   log.error(
     { notAfter: new Date(expiresAtMs).toISOString() },
-    'x509: the certificate of this component has expired, so others refuse its connections',
+    'x509: the certificate of this component has expired, so other components reject its connections',
   );
 }
 

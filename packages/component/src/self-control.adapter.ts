@@ -296,9 +296,12 @@ function startPauseHelper(options: SelfControlOptions): Promise<void> {
       child.kill('SIGKILL');
       reject(new WireError('internal', `${name} could not be paused: ${reason}`));
     };
-    const startTimer = setTimeout(() => fail('its helper does not start'), helperStartTimeoutMs);
+    const startTimer = setTimeout(
+      () => fail('the helper process that resumes it did not start'),
+      helperStartTimeoutMs,
+    );
     child.once('error', (error) => fail(error.message));
-    child.once('exit', () => fail('its helper exited'));
+    child.once('exit', () => fail('the helper process that resumes it exited'));
     child.stdout.once('data', () => {
       clearTimeout(startTimer);
       child.removeAllListeners('exit');

@@ -94,12 +94,12 @@ async function ensureAuthority(
     if (problem === undefined) return { certPem, keyPem };
     throw new Error(
       `the certificate authority in ${directory} cannot be used: ${problem}. Stop the cluster and remove ${directory}: ` +
-        'a new one is made at the next start, and no data is lost',
+        'the next start creates a new CA, and no data is lost',
     );
   }
   if (certPem !== undefined)
     throw new Error(
-      `${directory} holds only half of a certificate authority: restore ${baseName}.key, or remove the folder`,
+      `${directory} has the CA certificate, but not its key: restore ${baseName}.key, or remove the folder`,
     );
   const authority = await createAuthority(commonName, issueOptions(world, authorityDays));
   await writePair(world, directory, baseName, authority);

@@ -113,7 +113,7 @@ t.test('ensurePki rejects a mismatched, expiring or incomplete CA, and says what
     skewClock(3_640 * dayMs);
     await t.rejects(ensurePki(world, directory, [request]), /expires on/);
     await world.disk.remove(`${directory}/ca.key`);
-    await t.rejects(ensurePki(world, directory, [request]), /half of a certificate authority/);
+    await t.rejects(ensurePki(world, directory, [request]), /has the CA certificate, but not its key/);
   });
 });
 

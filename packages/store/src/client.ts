@@ -195,7 +195,8 @@ class StoreClient implements Store {
       { head: {}, payload: noBytes },
       resolveCallOptions(options, { write: false }),
     );
-    if (!isStatus(head)) throw storeError('corrupt', { detail: 'status answer not understood' });
+    if (!isStatus(head))
+      throw storeError('corrupt', { detail: 'the etcd member sent an invalid status response' });
     return head;
   }
 

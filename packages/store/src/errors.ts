@@ -27,7 +27,7 @@ const errorsByCode: Readonly<Record<StoreErrorCode, ErrorDefinition>> = {
   requestTooLarge: defineError('invalidArgument', 'request is too large'),
   noSpace: defineError('resourceExhausted', 'mvcc: database space exceeded'),
   tooManyRequests: defineError('resourceExhausted', 'too many requests', true),
-  answerTooLarge: defineError('resourceExhausted', 'done, but the answer is too large'),
+  answerTooLarge: defineError('resourceExhausted', 'the request was executed, but its response is too large'),
   noLeader: defineError('unavailable', 'no leader', true),
   timeout: defineError('unavailable', 'request timed out'),
   unavailable: defineError('unavailable', 'leader changed'),

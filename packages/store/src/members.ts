@@ -148,7 +148,7 @@ export class Members {
   ) {
     const addresses = currentValueOf(configuredAddresses);
     if (addresses.length === 0)
-      throw storeError('invalidArgument', { detail: 'no members of the store are configured' });
+      throw storeError('invalidArgument', { detail: 'no etcd members are configured' });
     this.#world = world;
     this.#members = addresses.map((address) => new Member(address, dial));
     this.#homeIndex = world.random.int(addresses.length);
@@ -209,9 +209,9 @@ export class Members {
       if (this.#closed) throw storeError('unavailable', { detail: 'the client was closed' });
       const member = this.#chooseMember(nowMs, options.forWatch === true);
       if (member !== undefined) return member;
-      if (options.isAborted()) throw storeError('timeout', { detail: 'the caller gave up' });
+      if (options.isAborted()) throw storeError('timeout', { detail: 'the caller canceled the request' });
       if (nowMs + pollMs >= options.untilMs)
-        throw storeError('timeout', { detail: 'no member of the store can be reached' });
+        throw storeError('timeout', { detail: 'no etcd member can be reached' });
       await timers.sleep(pollMs);
     }
   }

@@ -156,7 +156,7 @@ export class ClientSession {
 
   cancel(id: number): void {
     const pending = this.#requests.get(id);
-    if (pending !== undefined) this.#reportNoResponse(pending, 'the caller gave up');
+    if (pending !== undefined) this.#reportNoResponse(pending, 'the caller canceled the request');
     if (this.#requests.delete(id)) this.#session.send({ type: 'cancel', id });
     this.#retireIfIdle();
   }

@@ -391,5 +391,5 @@ class Client implements WireClient {
 }
 
 function canceledError(): WireError {
-  return new WireError('canceled', 'the caller gave up');
+  return new WireError('canceled', 'the caller canceled the request');
 }

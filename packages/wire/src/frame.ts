@@ -235,7 +235,7 @@ function hasSameContent(frame: StreamMessageFrame, other: StreamMessageFrame): b
 }
 
 function tooLargeError(bytes: number): WireError {
-  const text = `a message of ${bytes} bytes is more than the ${limits.messageBytesMax} that a connection takes`;
+  const text = `a message of ${bytes} bytes exceeds the limit of ${limits.messageBytesMax} bytes`;
   return new WireError('resourceExhausted', text);
 }
 

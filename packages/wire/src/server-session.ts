@@ -118,7 +118,7 @@ export class ServerSession {
   }
 
   close(): void {
-    this.#session.close(closeCodes.goingAway, 'the server stops');
+    this.#session.close(closeCodes.goingAway, 'the server is shutting down');
   }
 
   #onFrame(frame: Frame): void {
@@ -127,7 +127,7 @@ export class ServerSession {
         void this.#onRequest(frame);
         break;
       case 'cancel':
-        this.#requests.get(frame.id)?.abort(new WireError('canceled', 'the caller gave up'));
+        this.#requests.get(frame.id)?.abort(new WireError('canceled', 'the caller canceled the request'));
         break;
       case 'streamOpen':
         this.#onStreamOpen(frame);
@@ -196,7 +196,11 @@ export class ServerSession {
       this.#session.send({ type: 'response', id, message }, responseLabel(label, responseOutcome(message)));
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      throw new WireError(error.code, `done, but the answer is ${error.message}`, { mayHaveExecuted: true });
+      throw new WireError(
+        error.code,
+        `the request was executed, but its response cannot be sent: ${error.message}`,
+        { mayHaveExecuted: true },
+      );
     }
   }
 
@@ -224,7 +228,7 @@ export class ServerSession {
     const label = labelOf(describe, method, message, trace);
     const onFinished = () => {
       this.#streams.delete(id);
-      call.abort(new WireError('canceled', 'the stream is over'));
+      call.abort(new WireError('canceled', 'the stream has ended'));
     };
     const transport = createStreamTransport(this.#session, id, (sentMessage, sentTrace) =>
       labelOf(describe, method, sentMessage, sentTrace),
@@ -322,7 +326,7 @@ export class ServerSession {
   }
 
   #handleClose(): void {
-    const disconnectError = new WireError('unavailable', 'the caller is gone');
+    const disconnectError = new WireError('unavailable', 'the caller has disconnected');
     for (const call of this.#requests.values()) call.abort(disconnectError);
     for (const stream of [...this.#streams.values()]) stream.endpoint.failLocally(disconnectError);
     this.#onClosed();

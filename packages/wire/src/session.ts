@@ -173,7 +173,7 @@ export class Session {
         : this.#sendUnbatched(frame, label);
     if (label !== undefined) this.#recordMessage('send', frame, label, bytes, timeMs);
     if (this.bufferedBytes > limits.connectionBufferBytesMax)
-      this.close(closeCodes.overloaded, 'the other side does not read what it is sent');
+      this.close(closeCodes.overloaded, 'the peer is not reading, and the send buffer is full');
   }
 
   #addToBatch(frame: Frame): number {

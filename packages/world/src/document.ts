@@ -62,5 +62,5 @@ function parseJsonObject(documentName: string, text: string): Record<string, unk
     throw new DamagedDocumentError(messageOf(error), { cause: error });
   }
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { ...value };
-  throw new DamagedDocumentError(`${documentName} holds no JSON object`);
+  throw new DamagedDocumentError(`${documentName} does not contain a JSON object`);
 }

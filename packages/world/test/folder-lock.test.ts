@@ -52,7 +52,7 @@ t.test('a holder that is stopped (SIGSTOP) keeps its folder lock', async (t) => 
   const directory = t.testdir();
   const holder = await startHolder(directory);
   holder.kill('SIGSTOP');
-  await t.rejects(disk.lock(directory, noWait), { code: 'inUse', message: /does not answer/ });
+  await t.rejects(disk.lock(directory, noWait), { code: 'inUse', message: /is not responding/ });
   await killAndWait(holder);
 });
 

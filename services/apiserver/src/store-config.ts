@@ -31,21 +31,25 @@ export async function readStoreFlags(
   componentTls: TlsMaterial,
 ): Promise<StoreConfig> {
   const { store: type, certFile, keyFile } = flags;
-  if (type !== 'kubelab' && type !== 'etcd') throw new FlagError(`--store is kubelab or etcd, not '${type}'`);
+  if (type !== 'kubelab' && type !== 'etcd')
+    throw new FlagError(`--store must be kubelab or etcd, not '${type}'`);
   if ((certFile === '') !== (keyFile === ''))
-    throw new FlagError('--etcd-certfile and --etcd-keyfile go together: one is missing');
+    throw new FlagError('--etcd-certfile and --etcd-keyfile must be set together');
   // The server list may be a live value, which changes while the apiserver runs.
   const parsedServers = parseServers(currentValueOf(flags.servers));
   const servers = mapLiveValue(flags.servers, (texts) => parseServers(texts).map(({ address }) => address));
   const httpCount = parsedServers.filter(({ scheme }) => scheme === 'http').length;
   if (httpCount === 0) return { type, servers, tls: await readTls(world, flags, componentTls) };
-  if (httpCount < parsedServers.length) throw new FlagError('--etcd-servers are all http:// or all https://');
+  if (httpCount < parsedServers.length)
+    throw new FlagError('--etcd-servers must be all http:// or all https:// URLs');
   if (type === 'etcd') return { type, servers, plain: true };
-  throw new FlagError("kubelab's own store is never http://: it speaks mutual TLS only");
+  throw new FlagError(
+    "kubelab's etcd members require mutual TLS; use https:// in --etcd-servers, or --store etcd",
+  );
 }
 
 function parseServers(texts: readonly string[]) {
-  if (texts.length === 0) throw new FlagError('--etcd-servers names no server');
+  if (texts.length === 0) throw new FlagError('--etcd-servers must list at least one server');
   return texts.map(parseServer);
 }
 

@@ -21,7 +21,7 @@ export interface TokenFlags {
 export async function readTokenFlags(world: Pick<World, 'disk'>, flags: TokenFlags): Promise<TokenConfig> {
   const { issuer, tokenFile } = flags;
   if (issuer !== '' && !/^https:\/\/[^?#]+$/.test(issuer))
-    throw new FlagError(`--service-account-issuer is an https URL without query, not '${issuer}'`);
+    throw new FlagError(`--service-account-issuer must be an https URL without a query, not '${issuer}'`);
   if (flags.signingKeyFile === '' && flags.keyFile !== '')
     throw new FlagError('--service-account-key-file needs --service-account-signing-key-file, too');
   const readOptionalPem = async (path: string) => (path === '' ? '' : readPemFile(world.disk, path));

@@ -109,7 +109,7 @@ t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted'
   await cluster.delete(volumeAttachmentKind, attachmentKey);
   await cluster.advance(1_000);
   const stuckAttachment = await cluster.get<VolumeAttachment>(volumeAttachmentKind, attachmentKey);
-  t.match(stuckAttachment.status, { attached: true, detachError: { message: /cannot be ended/ } });
+  t.match(stuckAttachment.status, { attached: true, detachError: { message: /cannot be stopped/ } });
   disks.isFrozen = false;
   // The detach and then the clone are each retried after 5 seconds.
   await cluster.advance(11_000);

@@ -74,7 +74,8 @@ export async function startControllerManager(
   const enabledControllers = chooseControllers(config.controllers).filter(
     (controller) => controller !== rootCaPublisher || caPem !== undefined,
   );
-  if (caPem === undefined) log.warn({}, 'the kubeconfig names no CA, so kube-root-ca.crt is not published');
+  if (caPem === undefined)
+    log.warn({}, 'the kubeconfig has no CA certificate, so kube-root-ca.crt is not published');
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: 'kube-controller-manager' });
   const { nodeMonitorGraceMs, nodeRestartGraceMs, terminatedPodsMax } = config;

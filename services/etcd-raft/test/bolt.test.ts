@@ -189,7 +189,7 @@ t.test('truncated and corrupted files are rejected; one valid meta page is enoug
   );
   await t.rejects(
     readCorrupted((bytes) => bytes.writeUInt32LE(9, 3 * pageBytes)),
-    /has the head of page 9/,
+    /has the header of page 9/,
   );
   await t.rejects(
     readCorrupted((bytes) => bytes.writeUInt32LE(2 ** 31, 3 * pageBytes + 12)),

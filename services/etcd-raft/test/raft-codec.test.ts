@@ -63,8 +63,8 @@ t.test('adjacent entries are sent as one view of their buffer', async (t) => {
 t.test('damaged messages and entries are refused', async (t) => {
   // The first byte is the message type, and no type has the number 99.
   const fields = Uint8Array.of(99, 1, 0, 0);
-  t.throws(() => decodeMessage({ fields, entries: bytes('') }), /no such raft message/);
-  t.throws(() => describeMessage(fields), /no such raft message/);
+  t.throws(() => decodeMessage({ fields, entries: bytes('') }), /unknown Raft message type/);
+  t.throws(() => describeMessage(fields), /unknown Raft message type/);
   for (const [entryBytes, count, reason] of [
     [[0, 1, 1, 0], 5, /more entries than bytes/],
     [[2, 1, 1, 0], 1, /no such type/],

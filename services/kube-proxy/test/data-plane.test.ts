@@ -274,7 +274,7 @@ t.test('an address that this machine does not have is logged, and others are ser
   proxy.apply([unbindableListener, createListener(port, [a])]);
   await proxy.whenBindAttempted();
   t.equal(await backendNameAt(port), 'a');
-  t.match(logLines.join(''), /"level":"warn".*192\.0\.2\.1.*cannot be bound/);
+  t.match(logLines.join(''), /"level":"warn".*192\.0\.2\.1.*cannot listen on the address/);
 });
 
 t.test(

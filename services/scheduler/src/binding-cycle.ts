@@ -85,7 +85,7 @@ async function runBindPlugins(
     if (result === 'bound') return undefined;
     if (result !== undefined && result !== 'skip') return withExtensionPoint('Bind', result);
   }
-  return errorStatus('Bind', 'no bind plugin took the pod');
+  return errorStatus('Bind', 'all bind plugins skipped the pod');
 }
 
 /** Adds the extension point and the plugin name to the message of an error status. */

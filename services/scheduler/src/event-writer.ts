@@ -154,7 +154,7 @@ export class EventWriter {
       await Promise.all([...this.#pendingWrites].slice(0, concurrentWritesMax).map(tryWrite));
     this.#isWriting = false;
     if (this.#droppedCount > 0)
-      log.warn({ dropped: this.#droppedCount }, 'too many events at once; some were dropped');
+      log.warn({ dropped: this.#droppedCount }, 'the queue of Events is full; some Events were dropped');
     this.#droppedCount = 0;
   }
 

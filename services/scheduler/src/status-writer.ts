@@ -112,7 +112,7 @@ export class StatusWriter {
       });
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      log.debug({ pod: keyOf(pod), error: error.message }, 'the status could not be written');
+      log.debug({ pod: keyOf(pod), error: error.message }, "could not update the pod's scheduling status");
     }
   }
 }

@@ -43,7 +43,7 @@ export function counterexampleHtml<State, Operation>(
   const finalState = order.placed.at(-1)?.state ?? model.initialState;
   const explanation =
     unplaceableBar === undefined
-      ? 'No order of these operations explains all answers.'
+      ? 'No order of these operations explains all responses.'
       : `After the operations that could be placed, the state is <code>${escapeHtml(model.describeState(finalState))}</code>: ` +
         `<code class="stuck">${escapeHtml(unplaceableBar.call)}</code> cannot have answered <code class="stuck">${escapeHtml(unplaceableBar.answer)}</code>, and no other order does better.`;
   const rows = [...bars]

@@ -94,7 +94,7 @@ async function createTokenReader({ disk, clock }: World, path: string, warn: (pr
       token = await readTokenFile();
     } catch (error) {
       if (!(error instanceof Error)) throw error;
-      warn(`the token cannot be read again: ${error.message}`);
+      warn(`the token file could not be reloaded: ${error.message}`);
     }
     return token;
   };

@@ -24,7 +24,7 @@ const credentialsHint = 'give the user a client certificate, a token or a tokenF
  * route to the server, so they cause an error instead of being ignored.
  */
 const unsupportedFieldHints: Readonly<Record<string, string>> = {
-  exec: `plugins for credentials are not run; ${credentialsHint}`,
+  exec: `credential plugins are not supported; ${credentialsHint}`,
   'auth-provider': credentialsHint,
   username: credentialsHint,
   as: 'use the credentials of that user',

@@ -88,7 +88,7 @@ async function readApiRequest(httpRequest: IncomingMessage, token: string): Prom
   if (!/^Bearer \S+$/i.test(authorization)) throw statusErrors.unauthorized();
   const method = forwardedMethods.find((candidate) => candidate === httpRequest.method);
   if (method === undefined)
-    throw statusErrors.badRequest(`the method ${httpRequest.method} is not passed on`);
+    throw statusErrors.badRequest(`the method ${httpRequest.method} is not supported by the gateway`);
   const headers: Record<string, string | string[]> = {};
   for (const [name, values = []] of Object.entries(httpRequest.headersDistinct))
     if (forwardedHeaderPattern.test(name))

@@ -32,7 +32,7 @@ export class Endpoints {
     },
   ) {
     if (options.endpoints.length === 0)
-      throw storeError('invalidArgument', { detail: 'no endpoints of etcd are configured' });
+      throw storeError('invalidArgument', { detail: 'no etcd endpoints are configured' });
     this.#world = world;
     this.#onHung = options.onHung;
     this.#endpoints = options.endpoints.map((address) => ({
@@ -73,7 +73,7 @@ export class Endpoints {
   #selectedEndpoint(): Endpoint {
     const endpoint = this.#endpoints[this.#currentIndex % this.#endpoints.length];
     if (endpoint === undefined || this.#closed)
-      throw storeError('unavailable', { detail: 'this client of etcd is closed' });
+      throw storeError('unavailable', { detail: 'the etcd client is closed' });
     return endpoint;
   }
 }

@@ -26,7 +26,7 @@ export async function fetchFirstResponse<Request, RequestInput, Response, Respon
   try {
     stream.send(request);
     for await (const response of stream.responses) if (matches(response)) return response;
-    throw storeError('unavailable', { detail: `${method.path} ended without an answer` });
+    throw storeError('unavailable', { detail: `${method.path} ended without a response` });
   } finally {
     deadlineTimer.cancel();
     callOptions.signal?.removeEventListener('abort', cancel);

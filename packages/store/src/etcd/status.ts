@@ -43,7 +43,10 @@ const etcdErrors: Readonly<Record<StoreErrorCode, EtcdError>> = {
   requestTooLarge: { grpcCode: 'invalidArgument', texts: ['request is too large'] },
   noSpace: { grpcCode: 'resourceExhausted', texts: ['mvcc: database space exceeded'] },
   tooManyRequests: { grpcCode: 'resourceExhausted', texts: ['too many requests'] },
-  answerTooLarge: { grpcCode: 'resourceExhausted', texts: ['done, but the answer is too large'] },
+  answerTooLarge: {
+    grpcCode: 'resourceExhausted',
+    texts: ['the request was executed, but its response is too large'],
+  },
   noLeader: { grpcCode: 'unavailable', texts: ['no leader'] },
   timeout: {
     grpcCode: 'unavailable',

@@ -71,7 +71,7 @@ export class GrpcChannel {
         receivedBytes += part.length;
         if (receivedBytes <= this.#responseBytesMax) parts.push(part);
         else {
-          fail(grpcCode.unavailable, `the answer has more than ${this.#responseBytesMax} bytes`);
+          fail(grpcCode.unavailable, `the response has more than ${this.#responseBytesMax} bytes`);
           stream.close();
         }
       });

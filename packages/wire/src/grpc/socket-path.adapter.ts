@@ -17,7 +17,7 @@ export function shortSocketPath(path: string): { readonly path: string; release(
   const name = basename(path);
   if (process.platform !== 'linux' || Buffer.byteLength(`/proc/self/fd/1000000/${name}`) > pathBytesMax)
     throw new Error(
-      `the path of a Unix socket can have ${pathBytesMax} bytes; choose a shorter one than ${path}`,
+      `the path of a Unix socket can have at most ${pathBytesMax} bytes; choose a shorter one than ${path}`,
     );
   const folderFd = openSync(dirname(path), 'r');
   return { path: `/proc/self/fd/${folderFd}/${name}`, release: () => closeSync(folderFd) };

@@ -148,7 +148,9 @@ function queryHolder(path: string): Promise<string | undefined> {
     const socket = connect({ path });
     const resolveAsHeld = () => {
       socket.destroy();
-      resolve(response === '' ? 'a process that does not answer' : response.slice(0, responseCharactersMax));
+      resolve(
+        response === '' ? 'a process that is not responding' : response.slice(0, responseCharactersMax),
+      );
     };
     socket.setEncoding('utf8');
     socket.setTimeout(responseTimeoutMs, resolveAsHeld);

@@ -96,7 +96,7 @@ function refuseRequest(response: ServerResponse): void {
   }
   for (const name of response.getHeaderNames()) response.removeHeader(name);
   response.writeHead(400, { 'content-type': 'text/plain; charset=utf-8', connection: 'close' });
-  response.end('this request cannot be answered\n');
+  response.end('this request could not be processed\n');
 }
 
 /** Refuses a request to upgrade, and closes the connection. */

@@ -61,7 +61,7 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
       if (signal?.aborted === true) throw new NetworkError('aborted', 'given up');
       const listener = listeners.get(addressKey(address));
       if (listener === undefined || connectionCount >= connectionsMax)
-        throw new NetworkError('refused', `nobody listens on ${addressKey(address)}`);
+        throw new NetworkError('refused', `nothing is listening on ${addressKey(address)}`);
       const { options } = listener;
       if (options.tls.caPem !== tls.caPem)
         throw new NetworkError(

@@ -170,7 +170,7 @@ class RealConnection implements Connection {
     this.#handlers = handlers;
     this.#ws.on('message', (data: Buffer, isBinary) => {
       if (isBinary) handlers.message(unpooledBytes(data));
-      else this.close(1003, 'only binary messages are understood');
+      else this.close(1003, 'only binary messages are supported');
     });
     this.#socket.on('drain', () => handlers.drain());
     // ws emits a close event after every error, so the handlers learn of it there.
@@ -278,7 +278,7 @@ async function listen(options: ListenOptions): Promise<Listener> {
   };
 }
 
-const wrongPortText = `this port speaks WebSocket (${subprotocol}) to kubelab's components; kubectl's port is another\n`;
+const wrongPortText = `this port speaks WebSocket (${subprotocol}) to kubelab's components; kubectl needs the API port from the kubeconfig\n`;
 
 async function serveHttpGet(
   options: ListenOptions,

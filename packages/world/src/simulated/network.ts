@@ -129,7 +129,7 @@ export class SimulatedNetwork {
         if (signal?.aborted === true) throw new NetworkError('aborted', 'given up');
         const listener = this.#listeners.get(keyOf(address));
         if (listener === undefined || !listener.isOpen || !kernel.isUp(listener.host)) {
-          throw new NetworkError('refused', `nobody listens on ${address.host}:${address.port}`);
+          throw new NetworkError('refused', `nothing is listening on ${address.host}:${address.port}`);
         }
         const pipe = new Pipe(kernel, this, { host, identity: tls.identity, messageBytesMax }, listener);
         this.#pipes.add(pipe);

@@ -102,7 +102,9 @@ export class ExtensionServer {
     );
     const request: ClientRequest = httpRequest({ method, path, headers: requestHeaders, agent: this.#agent });
     const onAbort = () =>
-      request.destroy(signal.reason instanceof Error ? signal.reason : new Error('the client has gone'));
+      request.destroy(
+        signal.reason instanceof Error ? signal.reason : new Error('the client has disconnected'),
+      );
     const response = new Promise<ExtensionResponse>((resolve, reject) => {
       if (signal.aborted) onAbort();
       else signal.addEventListener('abort', onAbort, { once: true });

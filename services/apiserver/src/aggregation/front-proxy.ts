@@ -27,7 +27,7 @@ export async function readFrontProxyFlags(
   if (setFlagCount === 0) return undefined;
   if (setFlagCount === 3) return loadTls(world, flags);
   const flagNames = '--requestheader-client-ca-file, --proxy-client-cert-file and --proxy-client-key-file';
-  throw new FlagError(`${flagNames} go together: one is missing`);
+  throw new FlagError(`${flagNames} must be set together`);
 }
 
 const usernameHeader = 'X-Remote-User';

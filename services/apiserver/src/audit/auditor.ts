@@ -64,7 +64,8 @@ export class Auditor {
       this.#isFailing = false;
     } catch (error) {
       this.#errorCounter.add({ plugin: 'log' });
-      if (!this.#isFailing) this.#log.error({ error }, 'the audit log loses events');
+      if (!this.#isFailing)
+        this.#log.error({ error }, 'could not write to the audit log; audit events are being dropped');
       this.#isFailing = true;
     }
   }

@@ -87,7 +87,7 @@ class FieldReader {
   readonly #values = new Map<string, YamlNode>();
 
   constructor(node: YamlNode, description: string, knownFields: readonly string[]) {
-    if (node.is !== 'map') throw policyError(node, `${description} must be a map of YAML`);
+    if (node.is !== 'map') throw policyError(node, `${description} must be a YAML mapping`);
     this.#node = node;
     for (const [name, field] of node.fields) {
       if (!knownFields.includes(name))
@@ -125,7 +125,7 @@ class FieldReader {
 
 function requireString(node: YamlNode, description: string): string {
   if (node.is === 'scalar' && typeof node.value === 'string') return node.value;
-  throw policyError(node, `${description} must be a text`);
+  throw policyError(node, `${description} must be a string`);
 }
 
 function requireOneOf<T>(node: YamlNode, description: string, allowedValues: readonly T[]): T {

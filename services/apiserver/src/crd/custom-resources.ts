@@ -291,7 +291,7 @@ export class CustomResources {
       if (error instanceof ApiError && error.reason === 'NotFound') return true;
       this.#log.warn(
         { definition: name, error: error.message },
-        'the CustomResourceDefinition is processed later',
+        'could not process the CustomResourceDefinition; will retry',
       );
       return false;
     }

@@ -247,5 +247,5 @@ const expiredContinueMessage =
 function undecodableWarning(keys: readonly string[]): string {
   const listedKeys = keys.slice(0, warningKeysMax).map((key) => key.replace(/[^\x20-\x7e]/g, '?'));
   const overflowText = keys.length > listedKeys.length ? ` and ${keys.length - listedKeys.length} more` : '';
-  return `left out, since the store holds no object there: ${listedKeys.join(', ')}${overflowText}`;
+  return `omitted from the list, because the stored values are not valid objects: ${listedKeys.join(', ')}${overflowText}`;
 }

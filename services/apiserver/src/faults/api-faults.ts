@@ -187,7 +187,7 @@ function resourceWarnings(fault: ApiFault, kinds: readonly KindInfo[]): string[]
   );
   if (matchingKinds.length === 0)
     return [
-      `${fault.resource} is no built-in or custom resource so far; 'kubectl api-resources' lists their plural names`,
+      `${fault.resource} is not a built-in resource or an installed custom resource; 'kubectl api-resources' lists their plural names`,
     ];
   if (fault.namespace !== undefined && !matchingKinds.some(({ namespaced }) => namespaced))
     return [`${fault.resource} have no namespace, so no request matches`];

@@ -39,7 +39,7 @@ export function httpsLink(options: LinkOptions): KubeletLink {
     fetchUsage: async (deadlineMs) => {
       const path = '/stats/summary?only_cpu_and_memory=true';
       const { code, body } = await kubelet.read(path, { bytesMax: responseBytesMax, deadlineMs });
-      if (code !== 200) throw new WireError('unavailable', `the kubelet answered with status ${code}`);
+      if (code !== 200) throw new WireError('unavailable', `the kubelet responded with status ${code}`);
       return summaryToUsageReport(options.nodeName, new TextDecoder().decode(body));
     },
     close: () => kubelet.close(),

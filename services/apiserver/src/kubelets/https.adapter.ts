@@ -38,7 +38,7 @@ export class KubeletHttps {
   close(): void {
     this.#isClosed = true;
     this.#options.call?.signal.removeEventListener('abort', this.#onAbort);
-    for (const socket of this.#sockets) socket.destroy(new Error('the client has gone'));
+    for (const socket of this.#sockets) socket.destroy(new Error('the client has disconnected'));
   }
 
   /** Returns a whole response, whatever its status. */
@@ -100,7 +100,7 @@ export class KubeletHttps {
   /** The connection breaks after `deadlineMs`, unless `cancelDeadline` is called. */
   async #connect(deadlineMs: number): Promise<Pick<Exchange, 'socket' | 'cancelDeadline'>> {
     const { context, address, tls, call } = this.#options;
-    if (this.#isClosed || call?.signal.aborted === true) throw new Error('the client has gone');
+    if (this.#isClosed || call?.signal.aborted === true) throw new Error('the client has disconnected');
     // A kubelet set up by kubeadm has a self-signed certificate. Kubernetes does not verify it by default,
     // either.
     const socket = connect({ ...address, cert: tls.certPem, key: tls.keyPem, rejectUnauthorized: false });
@@ -151,7 +151,7 @@ export class KubeletHttps {
     let totalBytes = 0;
     for await (const part of this.#readChunks(response)) {
       totalBytes += part.length;
-      if (totalBytes > bytesMax) throw this.#unavailableError(`an answer of more than ${bytesMax} bytes`);
+      if (totalBytes > bytesMax) throw this.#unavailableError(`a response of more than ${bytesMax} bytes`);
       parts.push(part);
     }
     return Buffer.concat(parts);
@@ -162,7 +162,7 @@ export class KubeletHttps {
     const text = new TextDecoder().decode(await this.#readBody(response, errorBodyBytesMax)).trim();
     const code = errorCodes[statusCode];
     if (code !== undefined) return new WireError(code, text);
-    const remedy = statusCode === 403 ? "; 'kubelab join-command' gives the apiservers this right" : '';
+    const remedy = statusCode === 403 ? "; 'kubelab join-command' gives the apiservers this permission" : '';
     return new WireError('internal', `status ${statusCode}: ${text}${remedy}`);
   }
 

@@ -27,7 +27,9 @@ export function kubeletAddressOf({ status }: Node): Address | undefined {
 export function requireKubeletAddress(node: Node): Address {
   const address = kubeletAddressOf(node);
   if (address === undefined)
-    throw statusErrors.serviceUnavailable(`node ${node.metadata.name} has not said where its kubelet is`);
+    throw statusErrors.serviceUnavailable(
+      `node ${node.metadata.name} has not reported its kubelet's address and port yet`,
+    );
   return address;
 }
 

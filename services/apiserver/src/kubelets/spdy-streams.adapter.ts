@@ -35,7 +35,8 @@ export function openCommandStream(
       );
       yield* mergeStreams(outputs);
       const status = await readErrorStream(streams.get(channels.error));
-      if (status.length === 0) throw new WireError('unavailable', 'the connection ended before the command');
+      if (status.length === 0)
+        throw new WireError('unavailable', 'the connection closed before the command exited');
       yield { head: { channel: channels.error }, payload: status };
     };
     return {

@@ -33,7 +33,7 @@ function parseSummary(summaryJson: string): unknown {
   try {
     return JSON.parse(summaryJson);
   } catch {
-    throw new WireError('unavailable', "the kubelet's summary is no JSON");
+    throw new WireError('unavailable', "the kubelet's stats summary is not valid JSON");
   }
 }
 

@@ -458,4 +458,5 @@ function isSameRevision(object: KubeObject, other: KubeObject): boolean {
 }
 
 /** The request is valid, but other requests took the reserved resources in every attempt. */
-const contentionMessage = 'what the object needs was given to others each time; try again';
+const contentionMessage =
+  'concurrent requests took the address, port or quota that the object needs; try again';

@@ -183,7 +183,7 @@ export class Bootstrap {
       this.#storeResponds = error instanceof ApiError && error.code < 500;
       this.#dependencies.log.warn(
         { what, error: error.message },
-        'background maintenance waits for the store',
+        'background maintenance is waiting for etcd',
       );
       return false;
     }

@@ -94,8 +94,7 @@ export class StoreFeed {
         await this.#watchStore();
       } catch (error) {
         if (!(error instanceof StoreError)) throw error;
-        if (!this.#stopped)
-          this.#log.warn({ error }, 'the watch of the store failed; everything is read again');
+        if (!this.#stopped) this.#log.warn({ error }, 'the etcd watch failed; reloading all watch caches');
       }
       if (this.#stopped) return;
       await this.#world.timers.sleep(restartDelayMs);

@@ -318,7 +318,7 @@ export class WatchCache implements FeedListener {
         if (isOutdated()) return;
         this.#log.warn(
           { resource: this.kind.resource, error },
-          'loading from the store failed; it is retried',
+          'could not load the watch cache from etcd; retrying',
         );
         await this.#world.timers.sleep(reloadDelayMs);
       }
@@ -375,7 +375,7 @@ export class WatchCache implements FeedListener {
     this.#undecodableEntries.set(error.key, previousObject);
     this.#log.error(
       { resource: this.kind.resource, key: error.key, error },
-      'a stored value is not an object and is left out',
+      'a value in etcd is not a valid object; omitting it from lists',
     );
   }
 

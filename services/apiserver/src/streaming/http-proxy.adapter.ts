@@ -196,7 +196,7 @@ function sendRequest(world: World, call: ApiCall, target: ProxyTarget): Promise<
           onError: (error) => request.destroy(error),
         }),
     });
-    const onClientDisconnect = () => request.destroy(new Error('the client has gone'));
+    const onClientDisconnect = () => request.destroy(new Error('the client has disconnected'));
     call.signal.addEventListener('abort', onClientDisconnect, { once: true });
     request.on('close', () => call.signal.removeEventListener('abort', onClientDisconnect));
     request.on('error', (error) => {

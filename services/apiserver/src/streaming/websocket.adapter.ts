@@ -90,7 +90,7 @@ export async function commandOverWebSocket(
     }
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    const { status } = apiError('InternalError', `the kubelet's stream broke: ${error.message}`);
+    const { status } = apiError('InternalError', `the stream from the kubelet failed: ${error.message}`);
     const data = new TextEncoder().encode(isV1 ? status.message : JSON.stringify(status));
     await sendOnChannel(ws, channels.error, data, isBase64);
   }

@@ -79,7 +79,7 @@ export function serveHttp2(
     stream.on('error', () => stream.destroy());
     const hasBody = (flags & constants.NGHTTP2_FLAG_END_STREAM) === 0;
     serve(options, stream, { headers, rawHeaders, hasBody, streams, batcher }).catch((error: unknown) => {
-      options.log.warn({ error }, 'a request could not be answered');
+      options.log.warn({ error }, 'could not send the response to a request');
       // Unlike close(), which ends the body first, destroy() signals to the client that the body is
       // incomplete.
       stream.destroy(new Error('the response is incomplete'));
@@ -137,7 +137,7 @@ async function serve(options: HttpsOptions, stream: ServerHttp2Stream, request: 
   });
   // The client gets INTERNAL_ERROR. Unlike REFUSED_STREAM, it leaves open whether the request was applied.
   if (response.isDroppedByFault === true)
-    return void stream.destroy(new Error('a fault has lost the answer'));
+    return void stream.destroy(new Error('an injected fault dropped the response'));
   const onEnd = request.streams.add(abortController, response, target.query);
   await sendReply(options, stream, request, response).finally(onEnd);
   hasResponse = true;

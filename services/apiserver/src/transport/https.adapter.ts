@@ -88,7 +88,7 @@ export async function serveHttps(
       return serve(options, { request, response, streams, batcher });
     },
     upgrade,
-    onError: (error) => options.log.warn({ error }, 'a request could not be answered'),
+    onError: (error) => options.log.warn({ error }, 'could not send the response to a request'),
   });
   server.maxConnections = connectionsMax;
   server.keepAliveTimeout = 60_000;

@@ -61,7 +61,7 @@ export function createWireService(
           return { head: { code, headers }, payload: await collectBody(body) };
         if (!(body instanceof Uint8Array)) {
           controller.abort();
-          throw new WireError('invalidArgument', 'this answer is a stream; use api.stream');
+          throw new WireError('invalidArgument', 'this response is a stream; use api.stream');
         }
         return { head: { code, headers }, payload: body, served };
       },

@@ -174,7 +174,7 @@ function post(
       let length = 0;
       response.on('data', (chunk: Buffer) => {
         length += chunk.length;
-        if (length > responseBytesMax) fail(new Error(`an answer of more than ${responseBytesMax} bytes`));
+        if (length > responseBytesMax) fail(new Error(`a response of more than ${responseBytesMax} bytes`));
         else chunks.push(chunk);
       });
       response.on('error', () => fail(new Error('unexpected EOF')));

@@ -30,7 +30,7 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
   await eventually('the warning appears', async () => (await fetchListWarning()).includes('default/two'));
   t.match(
     await fetchListWarning(),
-    `299 - "left out, since the store holds no object there: ${keyOf('before')}, `,
+    `299 - "omitted from the list, because the stored values are not valid objects: ${keyOf('before')}, `,
   );
   const listNames = async () => {
     const items = (await call('GET', configMapsPath)).at('items');
@@ -41,7 +41,7 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
   t.equal(corruptResponse.code, 500);
   t.match(corruptResponse.at('message'), keyOf('two'));
   const page = await call('GET', configMapsPath, { query: { limit: '1', resourceVersion: '0' } });
-  t.match(page.headers.warning, 'left out', 'a paged list has the warning too');
+  t.match(page.headers.warning, 'omitted from the list', 'a paged list has the warning too');
   t.equal(
     (await call('GET', '/api/v1/namespaces')).headers.warning,
     undefined,

@@ -55,14 +55,14 @@ t.test('readStoreFlags parses the etcd flags', async (t) => {
 
   t.test('invalid values are refused', async (t) => {
     const invalidCases: [Partial<StoreFlags>, RegExp][] = [
-      [{ store: 'mysql' }, /--store is kubelab or etcd, not 'mysql'/],
-      [{ servers: [] }, /names no server/],
+      [{ store: 'mysql' }, /--store must be kubelab or etcd, not 'mysql'/],
+      [{ servers: [] }, /must list at least one server/],
       [{ servers: ['a'] }, /must be HOST:PORT or https:\/\/HOST:PORT, not 'a'/],
       [{ servers: ['ftp://a:1'] }, /not 'ftp:\/\/a:1'/],
       [{ servers: ['a:70000'] }, /not 'a:70000'/],
-      [{ servers: ['http://a:1'] }, /mutual TLS only/],
+      [{ servers: ['http://a:1'] }, /require mutual TLS/],
       [{ store: 'etcd', servers: ['http://a:1', 'https://a:1'] }, /all http/],
-      [{ certFile: 'x' }, /go together/],
+      [{ certFile: 'x' }, /must be set together/],
     ];
     for (const [flags, message] of invalidCases)
       await t.rejects(readConfig(flags), { name: 'FlagError', message });

@@ -150,7 +150,7 @@ class IngressReconciler {
     const rejectionMessage = await ensureNodePorts(client, service, nodePorts, callContext);
     if (rejectionMessage === undefined) return;
     const requirement = `Ingresses need the NodePorts ${nodePorts.http} and ${nodePorts.https}`;
-    const message = `${requirement}. Give other ones to the Service that has them. ${rejectionMessage}`;
+    const message = `${requirement}. Assign other NodePorts to the Service that uses them. ${rejectionMessage}`;
     events.record(service, { type: 'Warning', reason: 'NodePortTaken', message, trace: callContext.trace });
   }
 

@@ -81,7 +81,7 @@ export class RequestReporter {
         trace?.countBytes('sent', socket.bytesRead - (this.#bytesReadBefore.get(socket) ?? 0));
         trace?.countBytes('received', socket.bytesWritten - bytesWrittenBefore);
         this.#bytesReadBefore.set(socket, socket.bytesRead);
-        if (outcome === undefined) trace?.end('reset', 'the client left before a pod answered');
+        if (outcome === undefined) trace?.end('reset', 'the client disconnected before a pod responded');
         else if (outcome !== 'succeeded') trace?.giveUp(route ? undefined : 'no rule of an Ingress matches');
         else if (isComplete) trace?.end('ok');
         else trace?.end('reset', 'the response was cut off');

@@ -116,7 +116,7 @@ function resolveCloneSource(
   if (dataSource === undefined) return undefined;
   if (dataSource.kind !== claimKind.kind || dataSource.apiGroup)
     throw new CloudError(
-      `a dataSource of kind ${dataSource.kind} is not supported; only a claim can be cloned`,
+      `a dataSource of kind ${dataSource.kind} is not supported; only a PVC can be cloned`,
     );
   if ((spec?.dataSourceRef?.namespace || metadata.namespace) !== metadata.namespace)
     throw new CloudError('a dataSource in another namespace is not supported');

@@ -62,7 +62,7 @@ export class Forwarder {
         // NOERROR (0) and NXDOMAIN (3) are final. After any other code, such as SERVFAIL or REFUSED, try the
         // next server.
         if (answer.rcode === 0 || answer.rcode === 3) return answer;
-        lastError = new Error(`${server.host} answered with the status ${answer.rcode}`);
+        lastError = new Error(`${server.host} responded with the status ${answer.rcode}`);
       } catch (error) {
         lastError = error instanceof Error ? error : new Error(String(error));
       }

@@ -79,7 +79,7 @@ export class NetworkUpstreamClient implements UpstreamClient {
       const fail = (error: Error) => finish(() => reject(error));
       const timer = this.#startTimeout(server, fail);
       socket.once('error', fail);
-      socket.once('close', () => fail(new Error(`${server.host} closed the connection without an answer`)));
+      socket.once('close', () => fail(new Error(`${server.host} closed the connection without a response`)));
       const decoder = new FrameDecoder((message) => {
         const response = readUpstreamResponse(message, id, query);
         if (response !== undefined) finish(() => resolve(response));

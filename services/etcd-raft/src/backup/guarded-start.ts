@@ -152,7 +152,7 @@ async function requireNeverStarted(
     (response.clusterId === clusterId ? response.started.includes(id) : record === undefined);
   const unresponsive = new Set(otherMembers(config).map(([memberName]) => memberName));
   const waitingMessage = () =>
-    `${name} has no data, and only founds a new store when all members have none. It waits for ${[...unresponsive].join(', ')}`;
+    `${name} has no data, and bootstraps a new etcd cluster only if no member has data. It is waiting for ${[...unresponsive].join(', ')}`;
   const controller = new AbortController();
   const timer = context.world.timers.setTimeout(() => {
     if (config.remoteRestore === true) context.telemetry.log.warn({}, waitingMessage());

@@ -40,7 +40,8 @@ export function restoreService(
       [backupMethods.fence]: ({ head }) => runStep(head, (id) => folder.fence(id)),
       [backupMethods.install]: ({ head }) => {
         // A member that is standing by runs neither Raft nor the store. Only then can its data be replaced.
-        if (!isStandingBy) throw new WireError('failedPrecondition', 'the member still uses its data');
+        if (!isStandingBy)
+          throw new WireError('failedPrecondition', 'the etcd member is still using its data directory');
         return runStep(head, (id) => folder.install(id, parseNewStore(head)));
       },
     },

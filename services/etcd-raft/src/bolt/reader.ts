@@ -172,7 +172,7 @@ export class BoltReader {
     const bytes = (header.overflowPages + 1) * pageBytes;
     if (header.page !== page || page + header.overflowPages >= pageCount || bytes > nodeBytesMax)
       throw this.#corruptionError(
-        `page ${page} has the head of page ${header.page} and ${header.overflowPages} more`,
+        `page ${page} has the header of page ${header.page} and ${header.overflowPages} more`,
       );
     return header.overflowPages === 0 ? firstPage : this.#read(page * pageBytes, bytes);
   }

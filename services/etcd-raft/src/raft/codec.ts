@@ -90,7 +90,7 @@ function concatBuffers(buffers: readonly Uint8Array[]): Uint8Array {
 export function decodeMessage(encoded: EncodedMessage): RaftMessage {
   const reader = new ByteReader(encoded.fields);
   const type = messageTypes[reader.u8()];
-  if (type === undefined) throw new BytesError('no such raft message');
+  if (type === undefined) throw new BytesError('unknown Raft message type');
   const term = reader.uint();
   const from = reader.text();
   const to = reader.text();
@@ -165,7 +165,7 @@ const traceNames: Readonly<Record<RaftMessage['type'], string>> = {
 export function describeMessage(fields: Uint8Array): { kind: string; key: string } {
   const reader = new ByteReader(fields);
   const type = messageTypes[reader.u8()];
-  if (type === undefined) throw new BytesError('no such raft message');
+  if (type === undefined) throw new BytesError('unknown Raft message type');
   const kind = traceNames[type];
   // The two bytes() calls after the term skip the sender and the recipient.
   const termLabel = `term ${reader.uint()}`;

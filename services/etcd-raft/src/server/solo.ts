@@ -135,7 +135,7 @@ class SoloNode implements RaftNode {
   }
 
   async enqueue(data: Uint8Array): Promise<unknown> {
-    if (this.#isStopped) throw new RaftUnavailableError('stopped', 'this member stops');
+    if (this.#isStopped) throw new RaftUnavailableError('stopped', 'this member is shutting down');
     this.#appliedIndex += 1;
     const result = this.#state.apply(this.#appliedIndex, data);
     this.#state.finishBatch(this.#appliedIndex);
@@ -143,7 +143,7 @@ class SoloNode implements RaftNode {
   }
 
   async readIndex(): Promise<void> {
-    if (this.#isStopped) throw new RaftUnavailableError('stopped', 'this member stops');
+    if (this.#isStopped) throw new RaftUnavailableError('stopped', 'this member is shutting down');
   }
 
   changeMembership(): Promise<never> {

@@ -108,7 +108,7 @@ export class SnapshotStore {
       } finally {
         await reader.close();
       }
-      this.#log.warn({ path }, 'a snapshot does not match its checksum; an older one is used');
+      this.#log.warn({ path }, 'a snapshot does not match its checksum; falling back to an older snapshot');
     }
     return undefined;
   }

@@ -133,7 +133,7 @@ export class Wal {
       if (bytes.subarray(position).some((byte) => byte !== 0)) {
         log.warn(
           { path, position, bytes: bytes.byteLength },
-          'the log ends with an incomplete write, probably from a crash; it is removed',
+          'the log ends with an incomplete write, probably from a crash; discarding that write',
         );
         await truncate(disk, path, position);
         size = position;

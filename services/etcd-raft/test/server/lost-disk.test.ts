@@ -82,7 +82,7 @@ t.test('two wiped members do not bootstrap a new cluster, whether the third is d
     for (const name of ['a', 'b']) await loseDisk(cluster, name);
     const startBoth = (reason: RegExp) =>
       Promise.all(['a', 'b'].map((name) => t.rejects(cluster.start(name, memberNames), reason)));
-    await startBoth(/only founds a new store when all members have none. It waits for c$/);
+    await startBoth(/only if no member has data. It is waiting for c$/);
     const failedStarts = startBoth(/c reports that the etcd cluster already has data/);
     await cluster.wait(3_000);
     await cluster.start('c', memberNames);
@@ -134,7 +134,7 @@ t.test(
         code: 'invalidArgument',
       });
       await t.resolves(callAs('system:masters', 'a', backupMethods.fence));
-      await t.rejects(callAs('system:masters', 'b', backupMethods.install), /still uses its data/);
+      await t.rejects(callAs('system:masters', 'b', backupMethods.install), /still using its data/);
       await cluster.waitUntil(() => cluster.leaderName() !== undefined);
       const client = cluster.connectClient('apiserver');
       t.equal((await client.range({ key: bytes('kept') })).count, 1, 'the other members keep serving');

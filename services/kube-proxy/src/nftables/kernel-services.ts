@@ -151,7 +151,7 @@ export class KernelServices {
     } catch (error) {
       this.#options.log.info(
         { error },
-        'conntrack cannot be run, so UDP clients may keep a removed endpoint',
+        'the conntrack command failed, so UDP clients may keep a removed endpoint; check that it is installed',
       );
     }
     this.#lastClearedEndpoints = endpoints;

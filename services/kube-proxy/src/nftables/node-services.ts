@@ -104,7 +104,7 @@ export class NodeServices {
     this.#hasWarned = true;
     this.#options.telemetry.log.warn(
       { node: this.#options.nodeName },
-      'kubelab cannot filter the packets of these pods, so it does not apply NetworkPolicies to Services in the mode nftables',
+      'kubelab cannot filter the packets of these pods, so it does not apply NetworkPolicies to Services in nftables mode',
     );
   }
 

@@ -114,7 +114,7 @@ export class Binding {
     this.#loggedCode = code;
     const fields = { address, service, reason: message };
     if (code === 'EACCES' && onDenied !== undefined) onDenied(service);
-    else if (code === 'EADDRINUSE') log.info(fields, 'the address is in use; it is retried until it is free');
-    else log.warn(fields, 'the address cannot be bound; it is retried');
+    else if (code === 'EADDRINUSE') log.info(fields, 'the address is in use; retrying until it is free');
+    else log.warn(fields, 'cannot listen on the address; retrying');
   }
 }

@@ -255,7 +255,7 @@ export class TcpConnection implements MonitoredConnection {
     this.#openDirections -= 1;
     if (this.#openDirections === 0) this.trace?.end('ok');
     else if (to === this.#client && this.trace?.awaitsResponse)
-      this.trace.recordBackendFailure('closed the connection without an answer');
+      this.trace.recordBackendFailure('closed the connection without a response');
     if (this.#openDirections > 0) to.end();
     else this.destroy();
   }

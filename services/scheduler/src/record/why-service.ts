@@ -39,7 +39,10 @@ export function whyService(source: WhySource): WireService {
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
   const assertMayRespond = (head: unknown) => {
     if (!source.isLeader && !(source.synced && propertiesOf(head).allowsStandby === true))
-      throw new WireError('failedPrecondition', 'this scheduler stands by: ask the one that leads');
+      throw new WireError(
+        'failedPrecondition',
+        'this scheduler stands by; send the request to the active scheduler',
+      );
   };
   return {
     authorize: ({ organizations, commonName }, method) => {

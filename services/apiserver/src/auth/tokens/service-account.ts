@@ -74,7 +74,7 @@ export function serviceAccountTokenVerifier(dependencies: ServiceAccountTokenDep
     const issuer = unverifiedClaims(token)?.iss;
     if (issuer !== dependencies.issuer && issuer !== legacyIssuer) return undefined;
     const claims = verifySignature(token);
-    if (claims === undefined) return invalidToken('the signature is of none of the accepted keys');
+    if (claims === undefined) return invalidToken('the token is not signed by any of the accepted keys');
     return issuer === legacyIssuer
       ? validateLegacyToken(dependencies, claims, token, audiences)
       : validateBoundToken(dependencies, claims, audiences);

@@ -53,7 +53,7 @@ export async function serveExecOrAttach(
   try {
     const firstMessage = await stream[Symbol.asyncIterator]().next();
     if (firstMessage.done === true)
-      throw new WireError('internal', 'the kubelet ended the stream before it began');
+      throw new WireError('internal', 'the kubelet closed the stream without a response');
   } catch (error) {
     close();
     if (!(error instanceof WireError)) throw error;

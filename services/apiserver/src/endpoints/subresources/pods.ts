@@ -164,7 +164,7 @@ export async function servePodLog(
     // The first message only confirms that the container and its log exist.
     const firstMessage = await iterator.next();
     if (firstMessage.done === true)
-      throw new WireError('internal', 'the kubelet ended the log before it began');
+      throw new WireError('internal', 'the kubelet closed the log stream without a response');
   } catch (error) {
     kubelet.close();
     throw toLogApiError(error, nodeName);

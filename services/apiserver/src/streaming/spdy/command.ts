@@ -83,7 +83,7 @@ async function relayOutput(
     }
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    const { status } = apiError('InternalError', `the kubelet's stream broke: ${error.message}`);
+    const { status } = apiError('InternalError', `the stream from the kubelet failed: ${error.message}`);
     await streamsByChannel.get(channels.error)?.write(new TextEncoder().encode(JSON.stringify(status)));
   }
 }

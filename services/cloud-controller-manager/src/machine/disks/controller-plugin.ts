@@ -52,7 +52,7 @@ export function createDiskController(disks: DiskStore, hasNode: (name: string) =
       const attachedNode = isValidFolderName(volumeId) ? await disks.attachedNodeOf(volumeId) : undefined;
       if (attachedNode === undefined || (nodeId !== '' && nodeId !== attachedNode)) return {};
       if (await disks.detach(volumeId, attachedNode)) return {};
-      const message = `a pod on ${attachedNode} still has the disk and cannot be ended; if the node is frozen, resume or kill it`;
+      const message = `a pod on ${attachedNode} still uses the disk and cannot be stopped; if the node is frozen, resume or kill it`;
       throw new GrpcError(grpcCode.unavailable, message);
     },
     validateVolumeCapabilities: async ({ volumeId, volumeCapabilities }) => {

@@ -167,7 +167,7 @@ function buildEvictionStep(pod: Pod, taints: readonly Taint[]): Step {
     wait: toleratedMs === 0 ? undefined : { setting, value: formatSeconds(toleratedMs), kubernetes: '300 s' },
     remedy:
       ownerKind === 'StatefulSet' && isNodeUnreachable
-        ? `Pod ${keyOf(pod)} waits for ${node}. If that is off for good, release its pods and disks: kubectl taint node ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`
+        ? `Pod ${keyOf(pod)} waits for ${node}. If that node is permanently down, release its pods and disks: kubectl taint node ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`
         : undefined,
     endsHere: ownerKind === undefined ? true : undefined,
   };

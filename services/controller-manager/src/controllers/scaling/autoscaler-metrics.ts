@@ -61,7 +61,7 @@ const invalidResponseStatus = {
   apiVersion: 'v1',
   metadata: {},
   status: 'Failure',
-  message: 'the metrics API answered with something other than a list',
+  message: "the metrics API's response is not a list",
   code: 500,
 } as const;
 

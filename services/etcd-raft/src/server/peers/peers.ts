@@ -279,7 +279,7 @@ function readNumberPair(head: unknown): [number, number] {
     const [first, second]: unknown[] = head;
     if (typeof first === 'number' && typeof second === 'number') return [first, second];
   }
-  throw storeError('corrupt', { detail: 'the answer of a member is not understood' });
+  throw storeError('corrupt', { detail: 'an etcd member sent an invalid member list' });
 }
 
 const changeTypes = ['addVoter', 'addLearner', 'promote', 'remove'] as const;

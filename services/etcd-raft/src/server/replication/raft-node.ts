@@ -317,7 +317,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   }
 
   async stop(): Promise<void> {
-    this.#shutDown(new RaftUnavailableError('stopped', 'this member stops'));
+    this.#shutDown(new RaftUnavailableError('stopped', 'this member is shutting down'));
     await this.#options.transport.close();
     while (!this.#disk.isFree || this.#snapshots.isBusy) await this.#world.timers.sleep(stopPollMs);
     await this.#wal.close();

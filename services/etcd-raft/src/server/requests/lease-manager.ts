@@ -113,7 +113,10 @@ export class LeaseManager {
         this.#scheduleCheck();
         return true;
       } catch (error) {
-        this.#options.log.debug({ error }, 'leases wait until this leader has caught up');
+        this.#options.log.debug(
+          { error },
+          'lease requests are unavailable until the new leader has applied its log',
+        );
         await world.timers.sleep(readyRetryMs);
       }
     }

@@ -163,7 +163,7 @@ export class Quota {
     if (state.alarms.list(memberId, 'noSpace').length === 0) {
       telemetry.log.warn(
         { bytes: state.store.bytes, quotaBytes: this.#bytesMax },
-        'the quota of the store is exceeded',
+        'the etcd database exceeds its quota',
       );
       this.#pendingAlarm ??= this.#raiseAlarm().finally(() => {
         this.#pendingAlarm = undefined;

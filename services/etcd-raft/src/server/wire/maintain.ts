@@ -24,7 +24,7 @@ export async function runMaintenanceAction(
   else if (action === 'disarm') await disarmAlarms(server, caller);
   else
     throw storeError('invalidArgument', {
-      detail: 'action is limit with roomBytes, unlimit, compact, defragment or disarm',
+      detail: 'action must be limit with roomBytes, unlimit, compact, defragment or disarm',
     });
   return { dbBytes: (await server.status(caller)).dbBytes };
 }

@@ -50,6 +50,6 @@ export function memberService(etcd: RunningEtcdServer): WireService {
 
 function requireString(head: unknown, name: string): string {
   const value = propertiesOf(head)[name];
-  if (typeof value !== 'string') throw storeError('invalidArgument', { detail: `${name} must be a text` });
+  if (typeof value !== 'string') throw storeError('invalidArgument', { detail: `${name} must be a string` });
   return value;
 }

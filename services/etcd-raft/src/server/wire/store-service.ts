@@ -146,7 +146,7 @@ function parseCompactRequest(head: unknown): { readonly revision: number; readon
   const readField = (name: string): unknown => propertiesOf(head)[name];
   const revision = readField('revision');
   if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision < 1)
-    throw storeError('invalidArgument', { detail: 'revision is a whole number from 1 on' });
+    throw storeError('invalidArgument', { detail: 'revision must be a positive integer' });
   return { revision, physical: readField('physical') === true };
 }
 

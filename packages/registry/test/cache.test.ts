@@ -97,17 +97,47 @@ t.test('the least recently used entries are evicted, and a failed save is a warn
   const { root, openTestCache } = await setUpCache(t);
   const cache = await openTestCache(250);
   const entries = cacheEntries(cache.binding);
-  for (const [lastUsedSeconds, name] of ['a', 'b', 'c'].entries()) {
+  for (const [lastUsedSeconds, name] of ['a', 'b'].entries()) {
     await entries.save(`unpacked/${name}`, 100, async () => {});
     utimesSync(`${root}/unpacked/${name}`, lastUsedSeconds, lastUsedSeconds);
   }
   await entries.restore('unpacked/a', async () => {});
+  await entries.save('unpacked/c', 100, async () => {});
   await entries.save('unpacked/d', 251, async () => void t.fail('larger than the cache'));
   await entries.save('unpacked/e', 1, () => Promise.reject(new Error('no space')));
   await entries.save('unpacked/f', 1, () => Promise.reject(new Error('read-only')));
   mkdirSync(`${root}/unpacked/without-size`);
   t.equal(await cache.close(), 'a layer was not cached: no space; a layer was not cached: read-only');
   t.strictSame(readdirSync(`${root}/unpacked`), ['a', 'c']);
+});
+
+t.test('the limit holds while the cache is open, and evicted files leave the disk', async (t) => {
+  const { root, openTestCache } = await setUpCache(t);
+  const cache = await openTestCache(250);
+  const entries = cacheEntries(cache.binding);
+  const blobCount = () =>
+    readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('/blob')).length;
+  const write = async (folder: string) => writeFileSync(`${folder}/blob`, '');
+  for (const name of 'abcd')
+    await entries.save(`downloaded/${name}`, 100, async (folder) => {
+      await write(folder);
+      t.ok(blobCount() <= 2, `there is room for ${name}`);
+    });
+  await Promise.all([...'efgh'].map((name) => entries.save(`downloaded/${name}`, 100, write)));
+  t.ok(blobCount() <= 2, 'after concurrent saves');
+  t.equal(await cache.close(), undefined);
+});
+
+t.test('an entry that is evicted while it is read is a miss without a warning', async (t) => {
+  const { openTestCache } = await setUpCache(t);
+  const cache = await openTestCache(100);
+  const entries = cacheEntries(cache.binding);
+  await entries.save('unpacked/a', 100, async () => {});
+  const isRestored = await entries.restore('unpacked/a', async (folder) => {
+    await entries.save('unpacked/b', 100, async () => {});
+    readdirSync(folder);
+  });
+  t.strictSame([isRestored, await cache.close()], [false, undefined]);
 });
 
 t.test('opening the cache removes the scratch folders of killed processes only', async (t) => {

@@ -10,7 +10,9 @@
  * - Concurrent: entries appear and disappear by rename(2). No store refers to a path in the cache, so an
  *   eviction does not affect a running cluster. The next run removes the scratch folder of a run that was
  *   killed.
- * - Bounded: the least recently used entries are evicted whenever a run begins or ends.
+ * - Bounded: the least recently used entries are evicted to make room for a new entry, and whenever a run
+ *   begins or ends. Only entries that are being saved at the same time can exceed the limit, until they are
+ *   complete.
  * - Private: the folder must belong to the user, and gets mode 0700.
  * - Optional: a cache error is treated as a cache miss, and causes a warning.
  */
@@ -47,7 +49,7 @@ export interface CacheEntries {
   restore(key: EntryKey, read: (folder: string) => Promise<void>): Promise<boolean>;
   /**
    * Creates an entry by calling `write` with an empty folder, unless the entry exists or is larger than the
-   * cache.
+   * cache. Evicts other entries if necessary.
    */
   save(key: EntryKey, sizeBytes: number, write: (folder: string) => Promise<void>): Promise<void>;
   /** Delays the eviction of an entry. Returns whether it exists. */

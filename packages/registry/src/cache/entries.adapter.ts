@@ -1,10 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import { appendFile, mkdtemp, rename, utimes, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, rename, rm, utimes, writeFile } from 'node:fs/promises';
 import { codeOf, messageOf } from '@kubelab/world/helpers';
 import type { CacheBinding, CacheEntries, EntryKey } from './contract.js';
+import { discard, evict, sizeFile } from './eviction.adapter.js';
 
-/** The file in each cache entry that holds the entry's size in bytes. */
-export const sizeFile = 'size';
 /**
  * The file that holds a line per cache error. It is in the scratch folder, a temporary folder of the CLI
  * command that opened the cache.
@@ -29,6 +28,10 @@ export function cacheEntries(binding: CacheBinding): CacheEntries {
       () => true,
       () => false,
     );
+  const shrinkTo = async (bytes: number): Promise<void> => {
+    for (const folder of await evict(binding, bytes)) await removeFolder(folder);
+  };
+  const warnOfLeftover = (error: unknown) => warn(`disk space was not freed yet: ${messageOf(error)}`);
   return {
     root,
     touch,
@@ -38,35 +41,38 @@ export function cacheEntries(binding: CacheBinding): CacheEntries {
         await read(`${root}/${key}`);
         return true;
       } catch (error) {
+        // Another process may have evicted the entry meanwhile.
+        if (!(await touch(key))) return false;
         if (resourceErrors.test(`${codeOf(error)} ${messageOf(error)}`)) {
           await warn(`a cached layer was not restored: ${messageOf(error)}`);
           return false;
         }
         await warn(`a cached layer was discarded: ${messageOf(error)}`);
-        await discard(binding, key).catch((failure) => warn(messageOf(failure)));
+        await discard(binding, key).then(removeFolder).catch(warnOfLeftover);
         return false;
       }
     },
     save: async (key, sizeBytes, write) => {
       if (sizeBytes > bytesMax || (await touch(key))) return;
+      const folder = `${scratch}/new-${randomUUID()}`;
       try {
-        const folder = await mkdtemp(`${scratch}/new-`);
+        await shrinkTo(bytesMax - sizeBytes);
+        await mkdir(folder, { mode: 0o700 });
         await write(folder);
         await writeFile(`${folder}/${sizeFile}`, String(sizeBytes));
         await rename(folder, `${root}/${key}`);
       } catch (error) {
         // Another process may have saved the same entry meanwhile.
         if (!(await touch(key))) await warn(`a layer was not cached: ${messageOf(error)}`);
+        await removeFolder(folder).catch(warnOfLeftover);
+        return;
       }
+      // Concurrent saves may have counted on the same free space.
+      await shrinkTo(bytesMax).catch(warnOfLeftover);
     },
   };
 }
 
-/** Moves a folder of the cache to the scratch folder, unless another process has already removed it. */
-export async function discard({ root, scratch }: CacheBinding, path: string): Promise<void> {
-  await rename(`${root}/${path}`, `${scratch}/old-${randomUUID()}`).catch(ignoreMissing);
-}
-
-export function ignoreMissing(error: unknown): undefined {
-  if (!['ENOENT', 'ENOTDIR'].includes(codeOf(error))) throw error;
+function removeFolder(path: string): Promise<void> {
+  return rm(path, { recursive: true, force: true });
 }

@@ -7,26 +7,19 @@ import {
   type CacheBinding,
   type CacheSettings,
   type CacheUsage,
-  type EntryKey,
   type EntryKind,
   entryKinds,
   type OpenCache,
   type RemoveFolder,
 } from './contract.js';
-import { discard, ignoreMissing, sizeFile, warningFile } from './entries.adapter.js';
+import { warningFile } from './entries.adapter.js';
+import { discard, evict, ignoreMissing, listEntries } from './eviction.adapter.js';
 
 /** The cache's root folder. The suffix is the version of the on-disk format. */
 const rootName = 'layers-1';
 /** How the lock's holder is described in error messages. */
 const holder = 'a user of the image cache';
 const lockWaitMs = 10_000;
-
-interface Entry {
-  readonly key: EntryKey;
-  /** Undefined if the entry is damaged. */
-  readonly sizeBytes: number | undefined;
-  readonly usedAtMs: number;
-}
 
 /** Creates the cache if it is missing. Rejects if it is not writable, or belongs to another user. */
 export async function openCache(
@@ -41,7 +34,7 @@ export async function openCache(
   const { binding, lock } = await beginRun(disk, { root, bytesMax });
   const { scratch } = binding;
   const trimCache = async (): Promise<void> => {
-    await evict(binding);
+    await evict(binding, bytesMax);
     for (const entry of await readdir(scratch, { withFileTypes: true }))
       if (entry.isDirectory()) await removeFolder(`${scratch}/${entry.name}`);
   };
@@ -118,26 +111,4 @@ async function isAbandoned(disk: Disk, scratch: string): Promise<boolean> {
     if (error instanceof DiskError) return error.code !== 'inUse';
     throw error;
   }
-}
-
-async function evict(binding: CacheBinding): Promise<void> {
-  const entries = await listEntries(binding.root);
-  let freeBytes = binding.bytesMax;
-  for (const { key, sizeBytes } of entries.sort((a, b) => b.usedAtMs - a.usedAtMs)) {
-    if (sizeBytes === undefined || sizeBytes > freeBytes) await discard(binding, key);
-    else freeBytes -= sizeBytes;
-  }
-}
-
-async function listEntries(root: string): Promise<Entry[]> {
-  const entries: Entry[] = [];
-  for (const kind of entryKinds) {
-    for (const name of (await readdir(`${root}/${kind}`).catch(ignoreMissing)) ?? []) {
-      const key: EntryKey = `${kind}/${name}`;
-      const size = Number(await readFile(`${root}/${key}/${sizeFile}`, 'utf8').catch(ignoreMissing));
-      const stats = await lstat(`${root}/${key}`).catch(ignoreMissing);
-      if (stats) entries.push({ key, sizeBytes: size > 0 ? size : undefined, usedAtMs: stats.mtimeMs });
-    }
-  }
-  return entries;
 }

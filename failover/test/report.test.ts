@@ -4,7 +4,7 @@ import { htmlReport } from '../src/report/html.js';
 import { junitReport } from '../src/report/junit.js';
 import { markdownReport } from '../src/report/markdown.js';
 import { reachLines } from '../src/report/scope.js';
-import { makeCalls, makeTier, shopReport, shopScope } from './shop-report.js';
+import { makeCalls, makeRow, makeTier, shopReport, shopScope } from './shop-report.js';
 
 const formats = [htmlReport, markdownReport, junitReport];
 
@@ -45,4 +45,12 @@ t.test("the application's text stays text", async (t) => {
   const report = { ...shopReport, scope, cases, notes: [text] };
   for (const render of formats) t.notMatch(render(report), /(?<!\\)<img/);
   t.match(markdownReport(report), String.raw`- \<img> \# \[a\](b)\|`);
+});
+
+t.test('JUnit shows a row that does not apply as skipped', async (t) => {
+  const cases = [makeRow('crash', false), makeRow('drain', false, { notApplicable: 'no query' })];
+  const xml = junitReport({ ...shopReport, cases });
+  t.match(xml, /<testsuite [^>]*tests="2" failures="0" errors="0" skipped="1"/);
+  t.match(xml, /name="drain"[^>]*><skipped message="does not apply: no query"/);
+  t.equal(xml.match(/<skipped/g)?.length, 1);
 });

@@ -33,7 +33,7 @@ export function junitReport(report: TestReport): string {
       tests: cases.length + runErrors.length,
       failures: countVerdicts(report, 'failed'),
       errors: runErrors.length,
-      skipped: countVerdicts(report, 'skipped'),
+      skipped: cases.filter(renderSkipped).length,
       time: totalSeconds(cases),
     },
     properties.length === 0 ? undefined : element('properties', {}, ...properties),
@@ -60,7 +60,7 @@ function renderTestCase(report: TestReport, result: CaseResult): Markup {
   return element(
     'testcase',
     { classname: report.title, name: id, time: totalSeconds([result]) },
-    verdict === 'skipped' ? element('skipped', {}) : undefined,
+    renderSkipped(result),
     verdict === 'failed' ? element('failure', { message: failures[0] }, failureText(result)) : undefined,
     // Maven Surefire's elements for repeated tests.
     firstAttempt &&
@@ -85,6 +85,12 @@ function renderTestCase(report: TestReport, result: CaseResult): Markup {
       ].join('\n'),
     ),
   );
+}
+
+/** A row that does not apply has the verdict `passed`, but it has tested nothing. */
+function renderSkipped({ verdict, notApplicable }: CaseResult): Markup | undefined {
+  if (notApplicable !== undefined) return element('skipped', { message: `does not apply: ${notApplicable}` });
+  return verdict === 'skipped' ? element('skipped', {}) : undefined;
 }
 
 function failureText(result: CaseResult): string {

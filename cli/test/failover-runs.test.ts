@@ -77,6 +77,25 @@ t.test('reports of shards are merged, and their rows are remembered', async (t) 
   t.match(merge(), { status: 2, stderr: /all\/1\/report.json cannot be merged/ });
 });
 
+t.test('--plan lists the rows of --shard and --only, and repeats these flags in its command', async (t) => {
+  const cwd = t.testdir();
+  const app = join(root, 'examples/failover/web/naive-app.yaml');
+  const run = (...args: string[]) =>
+    spawnSync(process.execPath, [join(root, 'dist/kubelab.mjs'), ...args, '--app', app], {
+      cwd,
+      env: { ...process.env, INIT_CWD: cwd },
+      encoding: 'utf8',
+    });
+  const selection = ['--only', 'crash,freeze', '--shard'];
+  const saved = run('test', '--plan', 'a.yaml', ...selection, '1/2', '--proxy-mode', 'userspace');
+  t.match(saved.stderr, /^Shard 1\/2 runs these rows of the plan: freeze$/m);
+  t.match(saved.stderr, / --scenario a.yaml --only crash,freeze --shard 1\/2 --proxy-mode userspace$/m);
+  const printed = run('scenario', 'run', '--plan', '-', ...selection, '2/2');
+  t.equal(printed.stderr, 'Shard 2/2 runs these rows of the plan: crash\n');
+  t.match(printed.stdout, /^workload: /m);
+  t.match(run('test', '--plan', '-', '--only', 'nap'), { status: 2, stderr: /this test has no 'nap'/ });
+});
+
 t.test(
   'new files in new folders go to the owner of the closest folder',
   { skip: process.getuid?.() !== 0 && 'needs root' },

@@ -6,11 +6,12 @@ import { dirname, join } from 'node:path';
 import { toKebabCase } from '@kubelab/chaos';
 import { redactFreeText } from '@kubelab/telemetry/redaction';
 import { UsageError } from '@kubelab/terminal';
-import { exitCodes } from '../contract.js';
+import { exitCodes, type Shard } from '../contract.js';
 import type { Renderer } from '../file/manifests.js';
-import { readFailoverTest, type TestSource } from '../file/read.js';
+import { type ReadOptions, readFailoverTest, type TestSource } from '../file/read.js';
 import type { TestHost } from '../host.js';
 import { createRenderer } from '../install/renderer.js';
+import { selectRows, selectShard } from '../schedule/selection.js';
 import { derivePlan } from './plan.js';
 
 export interface AppFlags {
@@ -62,12 +63,31 @@ export async function derivePlanSource(
   return { path, text, isDerived: true };
 }
 
-/** Prints or saves the plan for `--plan`. `command` is shown to the user as the way to run the saved file. */
-export async function writePlan(host: TestHost, flags: AppFlags, command: string): Promise<number> {
+interface RowSelection extends ReadOptions {
+  readonly shard?: Pick<Shard, 'index' | 'count'> | undefined;
+}
+
+/**
+ * Prints or saves the plan for `--plan`. `command` is shown to the user as the way to run the saved file. The
+ * plan always describes the whole test, because all shards need the same input. The selected rows are listed
+ * on standard error.
+ */
+export async function writePlan(
+  host: TestHost,
+  flags: AppFlags,
+  command: string,
+  { shard, ...options }: RowSelection = {},
+): Promise<number> {
   const { disk } = host.world;
   const renderer = createRenderer(host, flags.kubernetesVersion);
   const source = await derivePlanSource(host, flags, renderer);
-  await readFailoverTest(disk, source, { renderer });
+  const fullTest = await readFailoverTest(disk, source, { renderer, ...options });
+  if (shard !== undefined || options.only !== undefined) {
+    const test = options.only ? selectRows(fullTest, options.only) : fullTest;
+    const ids = (shard ? selectShard(test, shard).test : test).cases.map(({ id }) => id);
+    const subject = shard ? `Shard ${shard.index}/${shard.count}` : '--only';
+    host.terminal.progress(`${subject} runs these rows of the plan: ${ids.join(', ') || 'none'}`);
+  }
   if (flags.plan === '-') {
     for (const line of source.text.trimEnd().split('\n')) host.terminal.print(line);
     return 0;

@@ -5,10 +5,12 @@ import type { ReadOptions, Renderer, TestSource } from '@kubelab/failover';
 import {
   type AppFlags,
   derivePlanSource,
+  exitCodes,
   type FailoverTest,
   resolveSourcePath,
   selectRows,
   withAllowedDowntime,
+  writePlan,
 } from '@kubelab/failover';
 import { redactFreeText } from '@kubelab/telemetry/redaction';
 import { shellQuote, UsageError } from '@kubelab/terminal';
@@ -112,6 +114,29 @@ export function verdictArguments({
     ...(extended ? ['--extended'] : []),
     ...(scenario === undefined ? [] : planArguments),
   ];
+}
+
+/**
+ * Implements `--plan`, which writes the test that `--app` generates, without running it. A plan does not
+ * contain the flags of a run, so `formatCommand` gets them for the command that runs the plan.
+ */
+export function showPlan(
+  host: CommandHost,
+  flags: FailoverFlags,
+  formatCommand: (runArguments: readonly string[]) => string,
+): Promise<number> {
+  const { only, lastFailed, shard, failFast, report } = flags;
+  const command = formatCommand([
+    ...verdictArguments(flags),
+    ...(only === undefined ? [] : ['--only', only]),
+    ...(lastFailed ? ['--last-failed'] : []),
+    ...(shard === undefined ? [] : ['--shard', `${shard.index}/${shard.count}`]),
+    ...(failFast ? ['--fail-fast'] : []),
+    ...(report === undefined ? [] : ['--report', report]),
+  ]);
+  return writePlan(host, flags, command, { shard, ...readOptionsOf(host, flags) }).catch(
+    rethrowWithExitCode(exitCodes.invalid),
+  );
 }
 
 export function formatCommandLine(host: CommandHost, args: readonly string[]): string {

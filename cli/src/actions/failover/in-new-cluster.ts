@@ -8,7 +8,6 @@ import {
   resolveSourcePath,
   TestRun,
   withOverrides,
-  writePlan,
 } from '@kubelab/failover';
 import { UsageError } from '@kubelab/terminal';
 import { waitForAbort } from '@kubelab/world';
@@ -27,6 +26,7 @@ import {
   readOptionsOf,
   readSource,
   rethrowWithExitCode,
+  showPlan,
   verdictArguments,
 } from './command.js';
 import { Publisher } from './publisher.js';
@@ -51,23 +51,22 @@ export interface NewClusterFlags
 
 /** Runs `kubelab test --scenario` or `--app` in a temporary cluster, and returns its exit code. */
 export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags): Promise<number> {
-  // `--plan` only writes the test that `--app` generates (the plan), without running it.
-  if (flags.plan !== undefined)
-    return writePlan(
-      host,
-      flags,
-      formatCommandLine(host, ['test', '--scenario', flags.plan, ...verdictArguments(flags)]),
-    ).catch(rethrowWithExitCode(exitCodes.invalid));
-  const test = await readTest(host, flags).catch(rethrowWithExitCode(exitCodes.invalid));
   const overrides = clusterFlags.flatMap((name) =>
     flags[name] === undefined ? [] : [[name, String(flags[name])] as const],
   );
+  const overrideArguments = overrides.flatMap(([name, value]) => [`--${toKebabCase(name)}`, value]);
+  const { plan } = flags;
+  if (plan !== undefined)
+    return showPlan(host, flags, (runArguments) =>
+      formatCommandLine(host, ['test', '--scenario', plan, ...runArguments, ...overrideArguments]),
+    );
+  const test = await readTest(host, flags).catch(rethrowWithExitCode(exitCodes.invalid));
   const command = formatCommandLine(host, [
     'test',
     ...(flags.scenario === undefined ? appArguments(flags) : ['--scenario', flags.scenario]),
     ...verdictArguments(flags),
     ...(flags.manifests ?? []).flatMap((path) => ['--manifests', path]),
-    ...overrides.flatMap(([name, value]) => [`--${toKebabCase(name)}`, value]),
+    ...overrideArguments,
   ]);
   const configuredTest = withOverrides(test, Object.fromEntries(overrides));
   const parent = host.resolvePath(flags.directory ?? (host.env.TMPDIR || defaultDirectory));

@@ -5,7 +5,6 @@ import {
   isFailoverTest,
   readFailoverTest,
   TestRun,
-  writePlan,
 } from '@kubelab/failover';
 import { UsageError } from '@kubelab/terminal';
 import { clusterFlag } from '../../cluster/data-directory.js';
@@ -22,6 +21,7 @@ import {
   readOptionsOf,
   readSource,
   rethrowWithExitCode,
+  showPlan,
   verdictArguments,
 } from './command.js';
 import { Publisher } from './publisher.js';
@@ -39,9 +39,8 @@ export async function runScenarioOrTest(
   const { scenario, plan } = flags;
   const formatRunCommand = (...args: string[]): string =>
     `${formatCommandLine(host, ['scenario', 'run', ...args])}${clusterFlag(host.dataDirectory, dataDirectory)}`;
-  // `--plan` only writes the test that `--app` generates, without running it.
   if (plan !== undefined)
-    return writePlan(host, flags, formatRunCommand(plan, ...verdictArguments(flags))).catch(exitAsInvalid);
+    return showPlan(host, flags, (runArguments) => formatRunCommand(plan, ...runArguments));
   const hasTestFlags = runFlags.some((name) => flags[name] !== undefined);
   if (scenario !== undefined && (await isLabName(host, scenario))) {
     if (hasTestFlags)

@@ -178,7 +178,12 @@ export interface FailoverTest {
   readonly origins?:
     | ReadonlyMap<
         string,
-        { file: string; chart?: string | undefined; values?: Readonly<Record<string, string>> | undefined }
+        {
+          file: string;
+          chart?: string | undefined;
+          values?: Readonly<Record<string, string>> | undefined;
+          kustomizeName?: string | undefined;
+        }
       >
     | undefined;
   readonly workloads: readonly ObjectName[];
@@ -361,6 +366,8 @@ export interface Patch {
   readonly isNew: boolean;
   /** A sentence that names the source file or chart template to edit. */
   readonly advice?: string | undefined;
+  /** The name by which the patches of the application's kustomization find the target, if it differs. */
+  readonly kustomizeName?: string | undefined;
   /** Set by `--try-fixes`. */
   readonly trial?: PatchTrial | undefined;
 }

@@ -4,6 +4,7 @@ import { UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { readFailoverTest } from '../src/file/read.js';
+import { buildPatches, patchText } from '../src/fixes/patches.js';
 import { adviceFor } from '../src/install/origins.js';
 import { createRenderer } from '../src/install/renderer.js';
 import { type AppFlags, appArguments, derivePlanSource } from '../src/plan/app.js';
@@ -117,5 +118,33 @@ t.test("advice names the source file, or the chart's template and values", async
   t.equal(
     await advise(chartFiles),
     "In the chart's values, set replicaCount=2. Make the other changes in the template c/templates/web.yaml.",
+  );
+});
+
+t.test("a patch's kustomize entry works unchanged under namePrefix and nameSuffix", async (t) => {
+  const kustomization = 'resources: [base]\nnamePrefix: prod-\nnameSuffix: -v2\nnamespace: shop\n';
+  const files = {
+    'k/base/a.yaml': web,
+    'k/base/kustomization.yaml': 'resources: [a.yaml]\nnamePrefix: eu-',
+    'k/kustomization.yaml': kustomization,
+  };
+  const target = { kind: 'Deployment', namespace: 'shop', name: 'prod-eu-web-v2' };
+  const changes = [{ target, spec: { minReadySeconds: 7 } }];
+  const cause = {
+    id: 'unknown',
+    certainty: 'observed',
+    symptom: '',
+    evidence: '',
+    advice: '',
+    changes,
+  } as const;
+  const [text = ''] = buildPatches([cause], await readApp(t, files, { app: 'k' })).map(patchText);
+  t.match(text, '# kubectl patch deployment prod-eu-web-v2 ');
+  const [, entry, file] = /^# With kustomize: (.*path: (\S+),.*)$/m.exec(text) ?? [];
+  const patchedFiles = { ...files, 'k/kustomization.yaml': kustomization + entry, [`k/${file}`]: text };
+  const { objects } = await readApp(t, patchedFiles, { app: 'k' });
+  t.has(
+    objects.find(({ kind }) => kind === target.kind),
+    { metadata: { name: target.name }, spec: { minReadySeconds: 7 } },
   );
 });

@@ -81,7 +81,9 @@ export function buildPatches(
   }
   return mergeChanges(accepted, manifests).map((patch) => {
     const advice = adviceFor(patch, manifests.origins);
-    return advice === undefined ? patch : { ...patch, advice };
+    const { kind, namespace, name } = patch.target;
+    const kustomizeName = manifests.origins?.get(`${kind}/${namespace}/${name}`)?.kustomizeName;
+    return { ...patch, ...(advice && { advice }), ...(kustomizeName && { kustomizeName }) };
   });
 }
 
@@ -168,7 +170,8 @@ export function applyPatches(manifests: Manifests, patches: readonly Patch[]): K
 }
 
 /** The content of the patch's file, which begins with comments that show how to apply the patch. */
-export function patchText({ file, target: { kind, name, namespace }, isNew, object }: Patch): string {
+export function patchText({ file, target, isNew, object, kustomizeName }: Patch): string {
+  const { kind, name, namespace } = target;
   const typeFlag = isCustomKind(kind) ? ' --type merge' : '';
   const command = isNew ? 'apply --filename' : `patch ${kind.toLowerCase()} ${name}${typeFlag} --patch-file`;
   const isOneLine = (_key: string, value: object): boolean =>
@@ -177,7 +180,7 @@ export function patchText({ file, target: { kind, name, namespace }, isNew, obje
   // Without a target, kustomize rejects the patch if the same kustomization sets the namespace.
   const kustomizeEntry = isNew
     ? `resources: [${file}]`
-    : `patches: [{ path: ${file}, target: { kind: ${kind}, name: ${name} } }]`;
+    : `patches: [{ path: ${file}, target: { kind: ${kind}, name: ${kustomizeName ?? name} } }]`;
   return [
     `# kubectl ${command} ${file}${namespaceFlag}`,
     `# With kustomize: ${kustomizeEntry}`,

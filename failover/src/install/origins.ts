@@ -14,6 +14,8 @@ export interface Origin {
   readonly chart?: string | undefined;
   /** The chart values from which the template fills fields, such as `{ replicas: 'replicaCount' }`. */
   readonly values?: Readonly<Record<string, string>> | undefined;
+  /** The object's name before the `namePrefix` and `nameSuffix` of `file`, if they changed it. */
+  readonly kustomizeName?: string | undefined;
 }
 
 export interface Manifest extends Origin {
@@ -30,9 +32,9 @@ export function indexOrigins(
 ): Origins {
   const shorten = (path: string): string => (isAbsolute(path) ? relative(folder, path) || '.' : path);
   return new Map(
-    manifests.map(({ object: { kind, metadata }, file, chart, values }) => [
+    manifests.map(({ object: { kind, metadata }, file, chart, values, kustomizeName }) => [
       `${kind}/${metadata.namespace || namespace}/${metadata.name}`,
-      { file: shorten(file), chart: chart && shorten(chart), values },
+      { file: shorten(file), chart: chart && shorten(chart), values, kustomizeName },
     ]),
   );
 }

@@ -1,8 +1,9 @@
 import { join } from 'node:path';
-import { kinds as builtInKinds, type KubeObject, oldestVersion } from '@kubelab/api';
+import { kinds as builtInKinds, type KubeObject, oldestVersion, parseFirstDocument } from '@kubelab/api';
 import { buildKustomization, createFileReader, KubectlError } from '@kubelab/kubectl';
 import { shellQuote } from '@kubelab/terminal';
-import { parseUserFile, UserFileError } from '@kubelab/world';
+import { parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
+import { propertiesOf } from '@kubelab/world/helpers';
 import type { VersionFault } from '../contract.js';
 import {
   type Chart,
@@ -128,7 +129,8 @@ async function renderKustomization(
     (await host.world.disk.list(path)).find((name) => kustomizationFile.test(name)) ?? '',
   );
   try {
-    return toManifests(await runKustomize(host, path), { file, operation });
+    const manifests = toManifests(await runKustomize(host, path), { file, operation });
+    return await withKustomizeNames(host, manifests, file);
   } catch (error) {
     if (error instanceof ToolError) throw new UserFileError({ file }, error.message);
     if (!(error instanceof KubectlError)) throw error;
@@ -136,6 +138,31 @@ async function renderKustomization(
       error.message.includes(file) ? {} : { file },
       `${error.message}. If the kustomization is valid, install kubectl or kustomize`,
     );
+  }
+}
+
+/** kustomize applies a kustomization's patches before its `namePrefix` and `nameSuffix`. */
+async function withKustomizeNames(host: TestHost, manifests: Manifest[], file: string): Promise<Manifest[]> {
+  const { namePrefix, nameSuffix } = await readKustomization(host, file);
+  const prefix = String(namePrefix ?? '');
+  const suffix = String(nameSuffix ?? '');
+  return manifests.map((manifest) => {
+    const { name } = manifest.object.metadata;
+    if (prefix + suffix === '' || !name.startsWith(prefix) || !name.endsWith(suffix)) return manifest;
+    return { ...manifest, kustomizeName: name.slice(prefix.length, name.length - suffix.length) };
+  });
+}
+
+/** The settings only improve a hint, so a file that only kustomize can parse must not stop the test. */
+async function readKustomization(host: TestHost, file: string): Promise<Record<string, unknown>> {
+  try {
+    return propertiesOf(parseUserFile(file, await readUserBytes(host.world.disk, file), parseFirstDocument));
+  } catch (error) {
+    if (!(error instanceof UserFileError)) throw error;
+    host.terminal.progress(
+      `warning: ${error.message}; suggested patches ignore its namePrefix and nameSuffix`,
+    );
+    return {};
   }
 }
 

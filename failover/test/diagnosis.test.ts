@@ -51,6 +51,16 @@ const crashLog = {
   run: 'previous',
   lines: ['1970-01-01T00:00:12Z FATAL: stale lock file'],
 } as const;
+const restartedOnce: FailureFixture = {
+  fault: 'crash',
+  rule: 'recovers',
+  pods: [makePod('web-a', '0 ready, 10.5 exit=137, 14 ready restarts=1'), makePod('web-b')],
+};
+/** Some operations succeed, some time out, and a server that gave up closes the connections of the others. */
+const slowAndClosed = (seconds: number) =>
+  seconds > 10
+    ? [undefined, 'fail timeout', 'fail connection closed'][Math.round(seconds * 10) % 3]
+    : undefined;
 const crashLoop: FailureFixture = {
   fault: 'crash',
   rule: 'stays-up',
@@ -250,15 +260,11 @@ const cases: readonly (readonly [causes: string, scene: FailureFixture])[] = [
     },
   ],
   ['no-timeout?', { ...freezeFailure, client: (seconds) => (seconds > 10 && seconds < 70 ? '' : undefined) }],
-  [
-    'no-reconnect?',
-    {
-      fault: 'crash',
-      rule: 'recovers',
-      pods: [makePod('web-a', '0 ready, 10.5 exit=137, 14 ready restarts=1'), makePod('web-b')],
-      client: failsBetween(10, 100, 'closed'),
-    },
-  ],
+  ['no-reconnect?', { ...restartedOnce, client: failsBetween(10, 100, 'closed') }],
+  ['no-reconnect?', { ...restartedOnce, client: slowAndClosed }],
+  // Overload explains closed connections only together with timeouts.
+  ['no-reconnect?', { ...restartedOnce, overload: 'load 30', client: failsBetween(10, 100, 'closed') }],
+  ['overload?', { ...restartedOnce, overload: 'load 30', client: slowAndClosed }],
   [
     'needs-api?',
     { fault: 'api-outage', rule: 'no-errors', targetPods: [], client: failsBetween(10, 70, 'status 500') },

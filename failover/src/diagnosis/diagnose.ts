@@ -21,7 +21,12 @@ import { detectExitingContainer, detectProbeKill, detectStuckContainer } from '.
 import { detectAppliedFailedWrites, detectLostWrites } from './rules/data.js';
 import { detectBrokenCaller, detectDamagedData, detectKilledCallers } from './rules/dependencies.js';
 import { detectPartialOutage, detectTotalOutage, detectUnreadyBystanders } from './rules/outages.js';
-import { detectOverload, downgradeTimeoutFindings, unlessOverloaded } from './rules/overload.js';
+import {
+  detectOverload,
+  downgradeTimeoutFindings,
+  preferringOverload,
+  unlessOverloaded,
+} from './rules/overload.js';
 import { detectFrozenEndpoint, detectPrematureEndpoint, detectUnreadyEndpoint } from './rules/readiness.js';
 import { detectClosedEndpoint, detectMissingLocalEndpoint } from './rules/services.js';
 import {
@@ -96,7 +101,7 @@ const causeRules: readonly Rule[] = [
   competing(unlessOverloaded(perWorkload(unlessSingleStore(detectEarlySidecar, detectLeaderShutdown)))),
   competing(unlessOverloaded(perWorkload(shutdownAndStartupRules, detectPartialOutage, detectReplacedStore))),
   detectOverload,
-  competing(perWorkload(detectPersistentErrors)),
+  preferringOverload(competing(perWorkload(detectPersistentErrors))),
   competing(perWorkload(unlessSingleStore(detectLingeringConnections))),
   detectApiDependency,
 ];

@@ -8,13 +8,16 @@ import { type Attempt, type Finding, overlaps, type Row, successRate } from '../
 import { endpointPropagationMs, findOutages, isHit, podsOf } from '../timeline.js';
 
 /**
- * Returns whether over 60% of the client's failed operations (symptoms) are timeouts or stalls. Some error
- * responses are allowed, because under overload a backend's timeout can reach the client as an error.
+ * The shares of timeouts and stalls among the client's failed operations (symptoms) above which they count as
+ * `most` or `many`. Other errors are allowed, because under overload a backend's timeout can reach the client
+ * as an error.
  */
-function areMostlyTimeouts(symptoms: readonly Attempt[]): boolean {
-  return (
-    symptoms.filter(({ result }) => result === 'timeout' || result === 'stall').length > 0.6 * symptoms.length
-  );
+const timeoutShares = { most: 0.6, many: 0.2 };
+type TimeoutShare = keyof typeof timeoutShares;
+
+function areTimeouts(share: TimeoutShare, symptoms: readonly Attempt[]): boolean {
+  const timeouts = symptoms.filter(({ result }) => result === 'timeout' || result === 'stall');
+  return timeouts.length > timeoutShares[share] * symptoms.length;
 }
 
 /**
@@ -38,7 +41,7 @@ function beganInOutages(row: Row): boolean {
   );
 }
 
-export function detectOverload(row: Row): Finding[] {
+export function detectOverload(row: Row, share: TimeoutShare = 'most'): Finding[] {
   const { symptoms, result } = row;
   const overloadReport = row.overload ?? result.incidents.find(({ origin }) => origin === 'overload')?.title;
   // If the errors stop when a fault is healed, the fault caused them rather than overload.
@@ -49,14 +52,14 @@ export function detectOverload(row: Row): Finding[] {
       (successRate(row, fault) ?? 0) < 0.6 &&
       (successRate(row, { fromMs: fault.toMs + healthyAfterMs, toMs: result.toMs }) ?? 0) > 0.9,
   );
-  if (overloadReport === undefined || coincidesWithFault || !areMostlyTimeouts(symptoms)) return [];
+  if (overloadReport === undefined || coincidesWithFault || !areTimeouts(share, symptoms)) return [];
   if (beganInOutages(row)) return [];
   return [
     {
       id: 'overload',
       certainty: 'likely',
       explainedSymptoms: symptoms,
-      evidence: `Most of these operations were only too slow, and kubelab reported: ${overloadReport}.`,
+      evidence: `${share === 'most' ? 'Most' : 'Many'} of these operations were only too slow, and kubelab reported: ${overloadReport}.`,
       advice: 'Rerun the row on a machine with idle CPUs before you change the application.',
     },
   ];
@@ -72,13 +75,26 @@ export function unlessOverloaded(rule: (row: Row) => Finding[]): (row: Row) => F
 }
 
 /**
+ * Wraps a rule that blames the application for errors that last, and reports overload instead if many of them
+ * are timeouts on an overloaded machine. Such errors last as long as the overload. They also include closed
+ * connections, because callers and servers close a connection after a timeout.
+ */
+export function preferringOverload(rule: (row: Row) => Finding[]): (row: Row) => Finding[] {
+  return (row) =>
+    rule(row).map(
+      (finding) =>
+        detectOverload({ ...row, symptoms: finding.explainedSymptoms ?? [] }, 'many')[0] ?? finding,
+    );
+}
+
+/**
  * If overload was diagnosed, lowers the certainty of other findings that rest mostly on timeouts from
  * `observed` to `likely`.
  */
 export function downgradeTimeoutFindings(findings: readonly Finding[]): readonly Finding[] {
   if (!findings.some(({ id }) => id === 'overload')) return findings;
   return findings.map((finding) =>
-    finding.certainty === 'observed' && areMostlyTimeouts(finding.explainedSymptoms ?? [])
+    finding.certainty === 'observed' && areTimeouts('most', finding.explainedSymptoms ?? [])
       ? { ...finding, certainty: 'likely' }
       : finding,
   );

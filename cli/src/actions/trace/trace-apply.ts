@@ -17,12 +17,6 @@ import { readManifestFile } from '../../host/manifest-file.js';
 import { formatCausalPath } from './causal-path-lines.js';
 import { formatSpanTree } from './trace-spans.js';
 
-/**
- * The wait before spans are collected, because some spans end after all objects are ready: the last watch
- * events, status updates and Events.
- */
-const settleMs = 1_000;
-
 export interface TraceApplyOptions {
   readonly file: string;
   readonly namespace: string;
@@ -73,7 +67,6 @@ export async function traceApply(
     span?.end('failed');
     await transport.close();
   }
-  await host.world.timers.sleep(settleMs);
   // A W3C traceparent begins with "00-" and the 32-digit trace ID.
   const traceId = traceparent.slice(3, 35);
   const collectedSpans = await collectSpans(host, knownCluster, traceId, tracer.spans(traceId));

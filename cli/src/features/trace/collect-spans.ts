@@ -2,14 +2,19 @@ import { type ComponentSpec, components, type KnownCluster } from '@kubelab/supe
 import type { SpanRecord } from '@kubelab/telemetry';
 import { noBytes, type QueryOptions } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
-import { withQueries } from '../../cluster/component-queries.js';
+import { type ComponentQueries, withQueries } from '../../cluster/component-queries.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
- * Longer timeouts for collecting the trace of an apply. The user cannot simply rerun the apply if spans are
- * missing.
+ * The wait before the spans of an apply are collected, because some spans end after all objects are ready: the
+ * last watch events, status updates and Events.
  */
-const applyTimeouts: QueryOptions = { timeoutMs: 5_000, connectedTimeoutMs: 10_000 };
+const settleMs = 1_000;
+/**
+ * A component that has accepted the connection is running, so it gets more time than usual. The user cannot
+ * simply rerun the apply if spans are missing.
+ */
+const applyTimeouts: QueryOptions = { connectedTimeoutMs: 10_000 };
 
 export interface CollectedSpans {
   readonly spans: readonly SpanRecord[];
@@ -17,43 +22,53 @@ export interface CollectedSpans {
   readonly unresponsiveNames: readonly string[];
 }
 
-/** Collects a trace's spans from all components, adds `localSpans`, and removes duplicates. */
+/** Collects the spans of an apply from all components, adds `localSpans`, and removes duplicates. */
 export async function collectSpans(
   host: CommandHost,
-  cluster: KnownCluster,
+  knownCluster: KnownCluster,
   traceId: string,
   localSpans: readonly SpanRecord[] = [],
 ): Promise<CollectedSpans> {
-  const { spans, unresponsiveNames } = await collectTraces(host, cluster, [traceId], applyTimeouts);
+  const specs = components(knownCluster.cluster);
+  const context = host.createWireContext('kubelab-trace');
+  const { spans, unresponsiveNames } = await withQueries(context, knownCluster, async (queries) => {
+    // Connecting during the wait gives a busy component more time, without a longer timeout for a paused one.
+    for (const spec of specs) queries.getTarget(spec);
+    await host.world.timers.sleep(settleMs);
+    return querySpans(queries, specs, [traceId], applyTimeouts);
+  });
   const byId = new Map([...localSpans, ...spans].map((span) => [span.spanId, span]));
   return { spans: [...byId.values()].sort((a, b) => a.startMs - b.startMs), unresponsiveNames };
 }
 
 /** Collects the spans of several traces over one connection to each component. */
-export async function collectTraces(
+export function collectTraces(
   host: CommandHost,
   knownCluster: KnownCluster,
   traceIds: readonly string[],
-  {
-    isQueried = () => true,
-    ...timeouts
-  }: QueryOptions & { isQueried?: (spec: ComponentSpec) => boolean } = {},
+  { isQueried }: { readonly isQueried: (spec: ComponentSpec) => boolean },
 ): Promise<CollectedSpans> {
   const specs = traceIds.length === 0 ? [] : components(knownCluster.cluster).filter(isQueried);
-  const { values, missing } = await withQueries(
-    host.createWireContext('kubelab-trace'),
-    knownCluster,
-    (queries) =>
-      queries.queryAll(
-        specs,
-        (client, callOptions) =>
-          Promise.all(
-            traceIds.map((traceId) =>
-              client.request('debug.spans', { head: { traceId }, payload: noBytes }, callOptions),
-            ),
-          ),
-        timeouts,
+  return withQueries(host.createWireContext('kubelab-trace'), knownCluster, (queries) =>
+    querySpans(queries, specs, traceIds),
+  );
+}
+
+async function querySpans(
+  queries: ComponentQueries,
+  specs: readonly ComponentSpec[],
+  traceIds: readonly string[],
+  timeouts?: QueryOptions,
+): Promise<CollectedSpans> {
+  const { values, missing } = await queries.queryAll(
+    specs,
+    (client, callOptions) =>
+      Promise.all(
+        traceIds.map((traceId) =>
+          client.request('debug.spans', { head: { traceId }, payload: noBytes }, callOptions),
+        ),
       ),
+    timeouts,
   );
   const spans = values.flatMap(({ value }) => value.flatMap(({ head }) => head)).filter(isSpan);
   return { spans, unresponsiveNames: missing.map(({ name }) => name) };

@@ -34,6 +34,16 @@ t.test('the namespace selects the object of a patch or generator', async (t) => 
     t.strictSame(await build([makeMap('a'), makeMap('b')], settings), [makeMap('a'), makeMap('b', '2')]);
 });
 
+t.test("a target's group must match in full", async (t) => {
+  const things = ['a.io', 'a.io.example', 'b.a.io'].map((group) => make(`${group}/v1`, 'Thing', { a: 1 }));
+  const settings = patching([{ op: 'replace', path: '/a', value: 2 }], { group: 'a.io' });
+  const objects = await build(things, settings);
+  t.strictSame(
+    objects.filter(({ a }) => a === 2).map(({ apiVersion }) => apiVersion),
+    ['a.io/v1'],
+  );
+});
+
 t.test('the target of a patch keeps its identity', async (t) => {
   const settings = patching(make('any', 'any', { data: { a: '2' } }, 'any'), { kind: 'ConfigMap' });
   t.strictSame(await build([makeMap('a')], settings), [makeMap('a', '2')]);

@@ -19,7 +19,7 @@ import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
 import { listApplicationPods, listReadyNodes, refetchPod, restartCountOf } from './application.js';
 import { findFaultDefect } from './findings.js';
-import { heal, inject, readFault } from './injection.js';
+import { readFault, withInjected } from './injection.js';
 import type { Round } from './round.js';
 
 /** Timers and the wall clock may disagree by this much. */
@@ -37,9 +37,8 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
   const durationMs = endsAtVerdict
     ? Math.round(Math.max(minMs, recoveryBudgetMs, livenessRestartMs(victim))) + recoveryWindowMs
     : minMs;
-  const id = await inject(session, { ...fault, durationMs });
-  try {
-    // Read the injection error now. Any later error in the record concerns healing, which `heal` retries.
+  await withInjected(session, [{ ...fault, durationMs }], async (id) => {
+    // Read the injection error now. Any later error in the record concerns healing, which is retried.
     const { injectedAtMs, error } = await readFault(session, id);
     const expiresAtMs = injectedAtMs + durationMs;
     if (error === undefined) {
@@ -59,9 +58,7 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
     findings.notes.push(...(record.warnings ?? []));
     const defect = findFaultDefect({ ...record, error }, pods, test);
     if (defect !== undefined) throw new RuleFailure('decided', defect);
-  } finally {
-    await heal(session, id);
-  }
+  });
 }
 
 async function strictDurationMsMin({ session, period }: Round): Promise<number> {

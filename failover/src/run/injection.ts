@@ -6,7 +6,7 @@ import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session, withoutInterrupts } from '../session.js';
 
 /** Returns the fault's ID. */
-export async function inject({ engine, test }: Session, fault: object): Promise<string> {
+async function inject({ engine, test }: Session, fault: object): Promise<string> {
   return (await callChaos<{ id: string }>(engine, chaosMethods.inject, { fault, reason: test.title })).id;
 }
 
@@ -17,12 +17,30 @@ export async function readFault({ engine }: Session, id: string): Promise<FaultR
   return record;
 }
 
-export async function heal(session: Session, id: string): Promise<void> {
+async function heal(session: Session, id: string): Promise<void> {
   const obstacle = await pollUntilClear(withoutInterrupts(session), async () => {
     const { notHealed } = await callChaos<HealResponse>(session.engine, chaosMethods.heal, { id });
     return notHealed[0]?.why;
   });
   if (obstacle !== undefined) throw new UsageError(`fault ${id} could not be healed: ${obstacle}`);
+}
+
+/** Injects the faults, and calls `work` with their IDs. Heals them afterwards, also if an injection fails. */
+export async function withInjected(
+  session: Session,
+  faults: readonly object[],
+  work: (...ids: string[]) => Promise<void>,
+): Promise<string[]> {
+  const injections = faults.map((fault) => inject(session, fault));
+  const ids = (await Promise.allSettled(injections)).flatMap((result) =>
+    result.status === 'fulfilled' ? result.value : [],
+  );
+  try {
+    await work(...(await Promise.all(injections)));
+  } finally {
+    await Promise.all(ids.map((id) => heal(session, id)));
+  }
+  return ids;
 }
 
 /** Keeps all of the faults active during `hold`, and returns their records after the healing. */
@@ -31,23 +49,16 @@ export async function withFaults(
   faults: readonly object[],
   hold: () => Promise<unknown>,
 ): Promise<FaultRecord[]> {
-  const injections = faults.map((fault) => inject(session, fault));
-  const ids = (await Promise.allSettled(injections)).flatMap((result) =>
-    result.status === 'fulfilled' ? result.value : [],
-  );
-  const readAll = () => Promise.all(ids.map((id) => readFault(session, id)));
-  const requireActive = async (): Promise<void> => {
-    const record = (await readAll()).find(({ error, healedAtMs }) => error ?? healedAtMs);
+  const readAll = (ids: readonly string[]) => Promise.all(ids.map((id) => readFault(session, id)));
+  const requireActive = async (ids: readonly string[]): Promise<void> => {
+    const record = (await readAll(ids)).find(({ error, healedAtMs }) => error ?? healedAtMs);
     if (record)
       throw new RuleFailure('decided', `${record.text}: ${record.error ?? 'the fault was healed early'}`);
   };
-  try {
-    await Promise.all(injections);
-    await requireActive();
+  const healedIds = await withInjected(session, faults, async (...ids) => {
+    await requireActive(ids);
     await hold();
-    await requireActive();
-  } finally {
-    await Promise.all(ids.map((id) => heal(session, id)));
-  }
-  return readAll();
+    await requireActive(ids);
+  });
+  return readAll(healedIds);
 }

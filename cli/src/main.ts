@@ -19,6 +19,7 @@ import {
 } from '@kubelab/world';
 import { defaultDataDirectory } from './cluster/data-directory.js';
 import type { CommandHost } from './host/command-host.js';
+import { diskErrorText } from './host/disk-error.js';
 import { OwnerRecords } from './host/owner.adapter.js';
 import { mountPoint, toContainerPath } from './host/shared-directory.js';
 import { handleOutputFailure, keyboardSignals, onInterrupt, withCleanUp } from './host/signals.adapter.js';
@@ -187,8 +188,7 @@ async function main(): Promise<void> {
   } catch (error) {
     const isUserError = error instanceof UsageError || error instanceof UserFileError;
     if (!(isUserError || error instanceof DiskError || error instanceof NetworkError)) throw error;
-    const isMissing = error instanceof DiskError && error.code === 'notFound';
-    const message = isMissing ? `${error.path} does not exist` : error.message;
+    const message = error instanceof DiskError ? diskErrorText(error) : error.message;
     process.stderr.write(`kubelab: ${renderLine(message)}\n`);
     process.exit(error instanceof UsageError ? error.exitCode : 1);
   }

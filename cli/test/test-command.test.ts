@@ -118,7 +118,7 @@ t.test('the error names a wrong flag, and no file is left', async (t) => {
     'true',
   ]).closed;
   t.strictSame([code, files], [2, []]);
-  t.match(stderr, /^kubelab: --crds names '.*missing', which cannot be read/);
+  t.match(stderr, /^kubelab: --crds names '.*missing', which does not exist$/m);
 });
 
 t.test('errors name flags, not the options of the library', async (t) => {

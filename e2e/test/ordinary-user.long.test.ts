@@ -208,7 +208,11 @@ t.test('an ordinary user can run real containers', async (t) => {
   await packKubelab(join(directory, 'kubelab.tgz'));
   await mustRun('tar', ['-xzf', 'kubelab.tgz'], { cwd: directory });
   const startResult = await startCluster();
-  if (/--runtime namespace needs|--ip-families ipv4,ipv6 needs|EACCES/.test(startResult.stderr))
+  if (
+    /--runtime namespace needs|--ip-families ipv4,ipv6 needs|EACCES|: permission denied$/m.test(
+      startResult.stderr,
+    )
+  )
     return void t.pass(t.name, { skip: `needs namespaces without root: ${startResult.stderr.trim()}` });
   t.equal(startResult.code, 0, startResult.stderr);
   const kubectlPath = findKubectls().at(-1);

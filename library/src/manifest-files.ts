@@ -83,10 +83,7 @@ async function readPath(disk: Disk, optionName: string, path: string, warn: Warn
     if (error instanceof UserFileError)
       throw new NamedOptionError(optionName, (name) => `${name}: ${error.message}`);
     if (!(error instanceof DiskError)) throw error;
-    throw new NamedOptionError(
-      optionName,
-      (name) => `${name} names '${error.path}', which cannot be read: ${error.message}`,
-    );
+    throw unreadableFileError(optionName, error);
   }
 }
 
@@ -113,4 +110,10 @@ async function readFile(disk: Disk, optionName: string, file: string): Promise<S
 
 export function isCrd(value: unknown): value is KubeObject {
   return isKubeObject(value) && value.kind === crdKind.kind;
+}
+
+export function unreadableFileError(option: string, { code, path, message }: DiskError): NamedOptionError {
+  const reason = code === 'permission' ? 'permission denied' : message;
+  const problem = code === 'notFound' ? 'does not exist' : `cannot be read: ${reason}`;
+  return new NamedOptionError(option, (name) => `${name} names '${path}', which ${problem}`);
 }

@@ -9,6 +9,7 @@ import { groups } from '@kubelab/pki';
 import { type Disk, DiskError, readUserFile, UserFileError } from '@kubelab/world';
 import type { ApplyContext } from './apply.js';
 import { NamedOptionError } from './errors.js';
+import { unreadableFileError } from './manifest-files.js';
 import type { NodeOptions } from './nodes.js';
 import type { CheckedOptions } from './options.js';
 import type { PodRule } from './pod-rule.js';
@@ -87,11 +88,7 @@ export async function loadPodRules(disk: Disk, rules: string | readonly PodRule[
     parsePodRules(rulesText);
     return rulesText;
   } catch (error) {
-    if (error instanceof DiskError)
-      throw new NamedOptionError(
-        'podRules',
-        (name) => `${name} names '${file}', which cannot be read: ${error.message}`,
-      );
+    if (error instanceof DiskError) throw unreadableFileError('podRules', error);
     if (!(error instanceof UserFileError)) throw error;
     const location = file === undefined ? {} : { file, line: error.line };
     throw new NamedOptionError(

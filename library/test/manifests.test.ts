@@ -146,7 +146,7 @@ t.test('an invalid path or object is rejected with an error that names it', asyn
   mkdirSync(pathOf('empty'));
   writeFileSync(pathOf('broken.yaml'), 'a: [b\n');
   const cases: [options: StartOptions, message: RegExp][] = [
-    [{ crds: [pathOf('absent')] }, /crds names '.*absent', which cannot be read/],
+    [{ crds: [pathOf('absent')] }, /crds names '.*absent', which does not exist$/],
     [{ manifests: [pathOf('empty')] }, /manifests names the folder '.*empty', which has no \.yaml/],
     [{ manifests: [pathOf('broken.yaml')] }, /manifests: .*broken\.yaml, line \d: /],
     [{ manifests: [{ kind: 'Pod' }] }, /without apiVersion, kind and metadata\.name: \{"kind":"Pod"\}/],

@@ -1,6 +1,7 @@
 import { UsageError } from '@kubelab/terminal';
 import { DiskError, type FolderLock } from '@kubelab/world';
 import type { CommandHost } from '../host/command-host.js';
+import { diskErrorReason } from '../host/disk-error.js';
 
 /** How long to wait for a process that holds the lock and is about to exit. */
 const exitWaitMs = 1_000;
@@ -29,7 +30,8 @@ export async function lockCluster(
     return lock;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    if (error.code !== 'inUse') throw new UsageError(`cannot lock ${dataDirectory}: ${error.message}`);
+    if (error.code !== 'inUse')
+      throw new UsageError(`cannot lock ${dataDirectory}: ${diskErrorReason(error)}`);
     throw new UsageError(`${error.message}. ${advice}`);
   }
 }

@@ -1,9 +1,22 @@
-import type { DiskError } from '@kubelab/world';
+import type { DiskError, DiskErrorCode } from '@kubelab/world';
 
-/** Describes a problem with a path that the user has named. */
-export function diskErrorText({ code, path, message }: DiskError): string {
+const reasons: Readonly<Partial<Record<DiskErrorCode, string>>> = {
+  notFound: 'no such file or directory',
+  permission: 'permission denied',
+  notDirectory: 'a part of this path is not a directory',
+  noSpace: 'the disk or your quota is full',
+  readOnly: 'the file system is read-only',
+};
+
+/** Says why a disk operation failed, without Node.js' error codes such as EACCES. */
+export function diskErrorReason({ code, message }: DiskError): string {
+  return reasons[code] ?? message;
+}
+
+/** Describes a problem with a path. */
+export function diskErrorText(error: DiskError): string {
+  const { code, path } = error;
   if (code === 'notFound') return `${path} does not exist`;
-  if (code === 'permission') return `${path}: permission denied`;
-  if (code === 'notDirectory') return `${path}: a part of this path is not a directory`;
-  return `${path}: ${message}`;
+  const namesPath = reasons[code] === undefined && error.message.includes(path);
+  return namesPath ? error.message : `${path}: ${diskErrorReason(error)}`;
 }

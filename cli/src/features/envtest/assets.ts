@@ -3,6 +3,7 @@ import { isAbsolute, join } from 'node:path';
 import { columns, shellQuote, UsageError } from '@kubelab/terminal';
 import { DiskError } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
+import { diskErrorText } from '../../host/disk-error.js';
 import { apiserverFlags, etcdFlags, type Flag } from './contract.js';
 import { readEnvtestVariables } from './variables.js';
 
@@ -55,7 +56,7 @@ export async function writeAssets(
       await disk.writeFileAtomic(join(directory, name), scriptHeader + script, { mode: 0o755 });
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    throw new UsageError(`${error.message}; choose another directory with --directory`);
+    throw new UsageError(`${diskErrorText(error)}; choose another directory with --directory`);
   }
   return directory;
 }

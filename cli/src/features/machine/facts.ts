@@ -9,6 +9,7 @@ import {
 } from '@kubelab/supervisor/rootless';
 import { DiskError, NetworkError } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
+import { diskErrorReason } from '../../host/disk-error.js';
 import { findOnPath } from '../../host/find-on-path.js';
 import { detectContainerSupport } from './containers.js';
 import { isPortInUse } from './port.adapter.js';
@@ -88,7 +89,7 @@ async function tryCreateFolder({ world }: CommandHost, folder: string): Promise<
     await world.disk.makeDirectory(folder, { private: true });
     return undefined;
   } catch (error) {
-    if (error instanceof DiskError) return error.message;
+    if (error instanceof DiskError) return diskErrorReason(error);
     throw error;
   }
 }

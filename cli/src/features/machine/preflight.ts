@@ -16,6 +16,7 @@ import { systemPath } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
 import { subnetClaimAddress } from '@kubelab/topology';
 import { DiskError, NetworkError, type TlsMaterial, type World } from '@kubelab/world';
+import { diskErrorReason } from '../../host/disk-error.js';
 import { tryServiceRules } from './nftables.js';
 import { isPortInUse } from './port.adapter.js';
 
@@ -103,7 +104,7 @@ async function requireWritable(world: World, directory: string): Promise<void> {
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     throw new UsageError(
-      `the data directory ${directory} is not writable (${error.message}); choose another with --data DIR`,
+      `the data directory ${directory} is not writable (${diskErrorReason(error)}); choose another with --data DIR`,
     );
   }
   const freeBytes = await world.disk.freeBytes(directory);

@@ -25,6 +25,6 @@ t.test('a program that cannot run is rejected with a suggested fix', async (t) =
     checkScheduler(join(folder, 'kube-controller-manager')),
     /'kubelab add controller-manager'/,
   );
-  await t.rejects(checkScheduler(join(folder, 'kubelet')), /kubelet cannot run in the place of a scheduler/);
+  await t.rejects(checkScheduler(join(folder, 'kubelet')), /kubelet is not a scheduler; pass the program/);
   await t.rejects(checkScheduler(join(folder, 'mine.mjs'), true), /cannot be mounted/);
 });

@@ -147,7 +147,7 @@ t.test(
       /was bound to node-2 by .*kubectl/.test((await cluster.kubelabResult('why', 'by-hand')).stderr);
     await until('why names the client that bound the pod', reportsBindingClient, waitOptions);
     await cluster.kubelab('stop', 'scheduler');
-    t.match(await runExpectingError('why', 'by-hand'), /^kubelab: no scheduler runs/);
+    t.match(await runExpectingError('why', 'by-hand'), /^kubelab: no scheduler is running/);
     await cluster.down();
     t.match(await runExpectingError('why', 'by-hand'), /^kubelab: no cluster is running here/);
     t.match(await runExpectingError('trace', '--limit', '5'), /^kubelab: no cluster is running here/);

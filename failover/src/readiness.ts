@@ -72,7 +72,7 @@ export function jobObstacle(job: KubeObject): string | undefined {
  */
 export function rolloutObstacle(workload: KubeObject): string | undefined {
   const { isObserved, desired, ready, updated } = rolloutProgress(workload);
-  if (!isObserved) return 'its controller has not seen it yet';
+  if (!isObserved) return 'its controller has not processed the latest change yet';
   if (ready !== desired) return `${ready} of ${desired} pods are ready`;
   return updatesAllPods(workload) && updated < desired
     ? `${updated} of ${desired} pods are updated`

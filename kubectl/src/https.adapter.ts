@@ -84,7 +84,7 @@ function openWebSocket(server: Server, stdio: Stdio, stream: StreamRequest): Pro
     socket.on('close', () =>
       isStatus(status)
         ? resolve(status)
-        : reject(new ConnectionError('error: the connection to the container broke')),
+        : reject(new ConnectionError('error: the connection to the container was lost')),
     );
   });
 }

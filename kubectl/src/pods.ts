@@ -128,6 +128,7 @@ export async function execOrAttach(
   });
   if (status === 'Success') return 0;
   const exitCause = details?.causes?.find(({ reason }) => reason === 'ExitCode');
-  if (exitCause === undefined) throw new KubectlError(message ?? 'the stream failed');
+  if (exitCause === undefined)
+    throw new KubectlError(message ?? 'the connection to the container ended without an exit code');
   return Number(exitCause.message);
 }

@@ -120,7 +120,7 @@ export function createObjectPrinter(
       // Reject the format before any write. Stock kubectl would apply the manifests first and fail
       // afterwards.
       if (args.list('filename').length > 0)
-        throw new UnsupportedUsageError(`--output=${output}; it has ${formats}`);
+        throw new UnsupportedUsageError(`--output=${output}; the supported formats are ${formats}`);
       throw new KubectlError(
         `unable to match a printer suitable for the output format "${output}", allowed formats are: ${formats}`,
       );

@@ -206,7 +206,9 @@ export class Session {
       flagValue,
     );
     if (mode === undefined)
-      throw new UnsupportedUsageError(`--validate=${flagValue}; it has strict, warn and ignore`);
+      throw new UnsupportedUsageError(
+        `--validate=${flagValue}; the supported values are strict, warn and ignore`,
+      );
     return mode;
   }
 
@@ -228,7 +230,7 @@ export class Session {
   async requestObject(request: ApiRequest): Promise<KubeObject> {
     const response = await this.send(request);
     if (isKubeObject(response)) return response;
-    throw new KubectlError('the server responded with something other than an object');
+    throw new KubectlError("the server's response is not a Kubernetes object");
   }
 
   /** Creates or replaces the object of a manifest, unless `--dry-run` is `client`. */

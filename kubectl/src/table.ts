@@ -18,7 +18,7 @@ export function asTable(value: unknown): Table {
   const isTable = (candidate: unknown): candidate is Table =>
     isObject(candidate) && Array.isArray(candidate.rows);
   if (isTable(value)) return value;
-  throw new KubectlError('the server responded with something other than a table');
+  throw new KubectlError("the server's response is not a Table; try -o yaml");
 }
 
 /**

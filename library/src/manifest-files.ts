@@ -50,7 +50,7 @@ async function readSources(
       throw new NamedOptionError(
         optionName,
         (name) =>
-          `${name} holds an object without apiVersion, kind and metadata.name: ${JSON.stringify(source).slice(0, 80)}`,
+          `${name} contains an object that lacks apiVersion, kind or metadata.name: ${JSON.stringify(source).slice(0, 80)}`,
       );
   }
   return objects;

@@ -61,7 +61,10 @@ async function lockFolder(
 ): Promise<LockAttempt> {
   const folder = `${dataDirectory}/commands`;
   try {
-    if (!(await disk.exists(dataDirectory))) throw new UsageError(`${dataDirectory} has been removed`);
+    if (!(await disk.exists(dataDirectory)))
+      throw new UsageError(
+        `the cluster's data directory ${dataDirectory} was deleted while this command was running`,
+      );
     await disk.makeDirectory(folder);
     const lock = await disk.lock(folder, { holder, waitMs: 0 });
     let releasePromise: Promise<void> | undefined;

@@ -52,7 +52,8 @@ async function resolveKind(context: WireContext, cluster: KnownCluster, kindName
     const probe = await withQueryTimeout(context.world, (signal) =>
       client.transport.request({ method: 'GET', path: '/version', signal }),
     );
-    if (!('value' in probe)) throw statusErrors.serviceUnavailable('none responds in time');
+    if (!('value' in probe))
+      throw statusErrors.serviceUnavailable("the request timed out; see 'kubelab status'");
     // resourceVersion=0 reads from the apiserver's watch cache, which works without an etcd quorum.
     const customKind = await findCustomKind(client, (kind) => isKindNamed(kind, kindName), {
       resourceVersion: '0',

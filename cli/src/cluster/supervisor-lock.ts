@@ -43,7 +43,11 @@ export async function acquireSupervisorLock(
         if (!(error instanceof WireError)) throw error;
         if (error.code === 'unimplemented') return onGranted();
         if (error.code !== 'alreadyExists') continue;
-        lockLoss.abort(new UsageError(`${error.message} took over while the supervisor was not responding`));
+        lockLoss.abort(
+          new UsageError(
+            `${error.message} took over the cluster's lock while the supervisor was not responding; try again when it has finished`,
+          ),
+        );
         settle({ heldBy: error.message });
         return release();
       }

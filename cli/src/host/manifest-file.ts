@@ -9,6 +9,6 @@ export async function readManifestFile(host: CommandHost, file: string): Promise
     ? host.readStdin()
     : readUserBytes(host.world.disk, host.resolvePath(file)));
   const objects = parseUserFile(name, bytes, parseManifests);
-  if (objects.length === 0) throw new UserFileError({ file: name }, 'there is no object');
+  if (objects.length === 0) throw new UserFileError({ file: name }, 'it contains no Kubernetes objects');
   return objects;
 }

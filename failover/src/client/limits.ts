@@ -38,13 +38,15 @@ const limitedMetrics: Readonly<Record<LimitName, LimitedMetric>> = {
     label: 'lost client writes',
     read: ({ lostWrites }) => lostWrites,
     format: String,
-    missingReason: "this needs 'kubelab ok write=VALUE' lines, and a complete 'kubelab read' at the end",
+    missingReason:
+      "the client must print 'kubelab ok write=VALUE' lines, and a complete 'kubelab read' at the end",
   },
   duplicates: {
     label: 'duplicate values',
     read: ({ duplicateValues }) => duplicateValues,
     format: String,
-    missingReason: "this needs 'kubelab ok write=VALUE' lines, and a complete 'kubelab read' at the end",
+    missingReason:
+      "the client must print 'kubelab ok write=VALUE' lines, and a complete 'kubelab read' at the end",
   },
 };
 

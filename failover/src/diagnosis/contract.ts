@@ -57,7 +57,7 @@ export const causeTitles = {
   'irreversible-upgrade': 'the previous version fails after a rollback',
   'failed-job': 'a Job or hook fails',
   overload: 'the test machine was overloaded',
-  undecided: 'the test could not decide',
+  undecided: 'the test was inconclusive',
   unknown: 'the cause is unknown',
 } as const;
 export type CauseId = keyof typeof causeTitles;

@@ -230,8 +230,8 @@ function fallbackFinding(row: Row): Finding {
     ...missingEvidenceNotes.slice(0, 1),
   ];
   const openingSentence = isUndecided
-    ? 'The row shows neither a weakness nor its absence.'
-    : 'No rule fits the observations.';
+    ? 'The row is inconclusive: it does not show whether the application tolerates this fault.'
+    : 'The evidence matches none of the causes that kubelab can detect.';
   return {
     id: isUndecided ? 'undecided' : 'unknown',
     certainty: 'unknown',
@@ -239,7 +239,7 @@ function fallbackFinding(row: Row): Finding {
     explainedSymptoms: isUndecided ? undefined : symptoms,
     evidence: [openingSentence, ...contextSentences].join(' '),
     advice: isUndecided
-      ? 'Remove that obstacle, and rerun the row.'
+      ? 'Fix the problem that the symptom describes, and rerun the row.'
       : 'Compare the failed operations with the pod logs and the Events, which --report saves.',
   };
 }

@@ -93,7 +93,8 @@ async function runOutage(round: ExtendedRound, outage: NetworkOutage): Promise<v
       ({ from, to, kind }) =>
         kind === 'request' && to === dependency?.name && callers.some(({ name }) => name === from),
     );
-    if (judgeCallers(period, round.changes).length > 0) warnings.push('a pod was killed for another reason');
+    if (judgeCallers(period, round.changes).length > 0)
+      warnings.push('a pod was killed, although the fault affected no traffic');
     if (hasRequests || warnings.length > 0)
       throw new RuleFailure('decided', ['the fault hit nothing', ...new Set(warnings)].join('; '));
     findings.notApplicable = `${idleText} in ${duration}`;

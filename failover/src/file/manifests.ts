@@ -134,9 +134,13 @@ export async function readManifests(
     }
     if (parsedCount > 0) return manifests;
     const advice = type === 'folder' ? ' in this folder. Subfolders are not read, so list each of them' : '';
-    throw new UserFileError({ file: path }, `there is no object${advice}`);
+    throw new UserFileError({ file: path }, `found no Kubernetes objects${advice}`);
   }
-  if (renderer === undefined) throw new UserFileError({ file: path }, 'expected a plain manifest');
+  if (renderer === undefined)
+    throw new UserFileError(
+      { file: path },
+      'a chart, a kustomization or standard input cannot be used here; specify a manifest file',
+    );
   if (type === 'input') return renderer.readStandardInput(operation);
   if (type === 'kustomization') return renderer.renderKustomization(path, operation);
   const { release = await defaultReleaseName(disk, path), values = [], set = [] } = chart;

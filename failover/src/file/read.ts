@@ -212,7 +212,11 @@ function readImages(folder: TestFolder, root: YamlMap): Promise<FailoverTest['im
       if (item.is !== 'map') return { path: await existingPath(folder, item), name: undefined };
       rejectUnknownFields(item, imageFormat.names, 'an image');
       const file = imageFormat.read(item, 'file');
-      if (file === undefined) throw errorAt(item, 'an image needs a file');
+      if (file === undefined)
+        throw errorAt(
+          item,
+          "an item of images needs the field 'file', with the path of an image archive or OCI layout",
+        );
       return { path: await existingPath(folder, file), name: imageFormat.read(item, 'name') };
     }),
   );

@@ -91,7 +91,9 @@ export class LocalImages {
         if (!(error instanceof ToolError)) throw error;
         if (hasImage) throw new UsageError(error.message);
         if (/permission denied/i.test(error.message))
-          this.#session.warn(`Local images are not used: ${engine} denies access.`);
+          this.#session.warn(
+            `Local images are not used, because ${engine} reported "permission denied". Check that your user can run '${engine} images'.`,
+          );
       }
       if (!hasImage) continue;
       progress(`copied image ${name} from ${engine}`);

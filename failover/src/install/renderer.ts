@@ -99,7 +99,10 @@ async function readOutput(
   const name = chart === undefined ? standardInput : `the rendered ${chart}`;
   const { text, objects } = parseUserFile(name, output, (text) => ({ text, objects: parseRendered(text) }));
   if (chart === undefined && objects.length === 0)
-    throw new UserFileError({ file: name }, 'there is no object');
+    throw new UserFileError(
+      { file: name },
+      'it contains no Kubernetes objects; check the command that feeds the pipe',
+    );
   const locate = async (source: string | undefined): Promise<Origin> => {
     if (source === undefined) return { file: chart ?? standardInput, chart };
     if (chart === undefined) return { file: source, chart: source.split('/')[0] };

@@ -48,7 +48,9 @@ export class ToolError extends Error {
         .trim()
         .slice(-errorLengthMax) || `exit code ${code}`;
     super(
-      code === notInstalledCode ? `${program} is not on your PATH` : `${program} ${verb} failed: ${detail}`,
+      code === notInstalledCode
+        ? `${program} is not on your PATH; install it, and try again`
+        : `${program} ${verb} failed: ${detail}`,
     );
     this.isInstalled = code !== notInstalledCode;
   }

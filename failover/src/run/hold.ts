@@ -104,11 +104,16 @@ async function waitForOutcome(
       period.kind === 'unresponsive' &&
       elapsedMs < livenessRestartMs(victim) &&
       freeze.restartedMs === undefined;
-    return awaitsRestart || elapsedMs < minMs ? 'probes may still fail, and leases expire' : undefined;
+    return awaitsRestart || elapsedMs < minMs
+      ? 'probes and leases have not had enough time to react to the fault'
+      : undefined;
   };
   const obstacle = await pollUntilClear(session, findObstacle, maxMs);
   if (obstacle !== undefined)
-    throw new RuleFailure('decided', `the fault expired without a result: ${obstacle}`);
+    throw new RuleFailure(
+      'decided',
+      `the fault reached its maximum duration before the result was clear: ${obstacle}`,
+    );
   const evictionDelayMs = tolerationMs(victim);
   if (period.kind === 'node' && currentRecoveryState(round) === 'overdue' && Number.isFinite(evictionDelayMs))
     findings.notes.push(

@@ -13,7 +13,10 @@ async function inject({ engine, test }: Session, fault: object): Promise<string>
 export async function readFault({ engine }: Session, id: string): Promise<FaultRecord> {
   const { faults } = await callChaos<{ faults: FaultRecord[] }>(engine, chaosMethods.list, {});
   const record = faults.find((known) => known.id === id);
-  if (record === undefined) throw new UsageError(`chaos-0 has no record of fault ${id}`);
+  if (record === undefined)
+    throw new UsageError(
+      `chaos-0 has no record of fault ${id}, so its effect is unknown; run the test again`,
+    );
   return record;
 }
 

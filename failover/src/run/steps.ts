@@ -95,7 +95,7 @@ export async function runSteps(
       if (missMessage !== undefined) findings.missedFaults.push({ ...change, text: missMessage });
     }
   }
-  throw new UsageError('chaos-0 went down during the steps');
+  throw new UsageError("chaos-0 went down while it ran the scenario's steps; run the test again");
 }
 
 function reportStep(

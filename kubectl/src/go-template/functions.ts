@@ -7,7 +7,9 @@ export const isTrue = (value: unknown): boolean =>
 function indexInto(value: unknown, key: unknown): unknown {
   if (isObject(value) && typeof key === 'string') return getField(value, key);
   if (Array.isArray(value) && typeof key === 'number' && key in value) return value[key];
-  throw templateError(`the index ${goText(key)} does not fit its value`);
+  throw templateError(
+    `cannot look up the index ${goText(key)}: a map needs a string, and a list needs a number within its range`,
+  );
 }
 
 function isLess(a: unknown, b: unknown): boolean {

@@ -43,8 +43,12 @@ export async function buildKustomization(session: BuildSession, folder: string):
       rename(resource, `${resource.object.metadata.name}-${hashSuffixOf(resource.object)}`);
   updateNameReferences(resources);
   const objects = resources.map(({ object }) => object).sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
-  if (new Set(objects.map(sortKey)).size < objects.length)
-    throw new KubectlError('the kustomization defines an object twice');
+  const keys = objects.map(sortKey);
+  const duplicate = objects.find((_, index) => keys[index] === keys[index + 1]);
+  if (duplicate !== undefined)
+    throw new KubectlError(
+      `the kustomization defines ${duplicate.kind} ${duplicate.metadata.name} twice; remove or rename one of them`,
+    );
   for (const object of objects) normalizeAnnotations(object);
   return objects;
 }

@@ -43,7 +43,9 @@ export function requireKnownKeys(value: unknown, allowedKeys: string): JsonObjec
   if (!isObject(value)) throw new KubectlError('invalid Kustomization: a map is expected');
   const unknownKey = Object.keys(value).find((key) => !allowedKeys.split(' ').includes(key));
   if (unknownKey !== undefined)
-    throw new UnsupportedUsageError(`"${unknownKey}" in a kustomization; here it has: ${allowedKeys}`);
+    throw new UnsupportedUsageError(
+      `"${unknownKey}" in a kustomization; the supported fields in this place are: ${allowedKeys}`,
+    );
   return value;
 }
 
@@ -84,7 +86,9 @@ export async function runGenerators(
     const matches = resources.filter((other) => other.object.kind === kind && hasId(other, id));
     const [existingResource] = matches;
     if (matches.length !== (behavior === 'merge' || behavior === 'replace' ? 1 : 0))
-      throw new KubectlError(`the behavior ${behavior} does not fit ${kind} ${name}`);
+      throw new KubectlError(
+        `cannot ${behavior} ${kind} ${name}, because the resources contain ${matches.length} with this name and namespace; behavior create needs 0, merge and replace need 1`,
+      );
     const metadata = { name: String(name), ...(typeof namespace === 'string' && { namespace }) };
     const resource: Resource = existingResource ?? {
       object: { apiVersion: 'v1', kind, metadata, ...(kind === 'Secret' && { type }) },

@@ -35,7 +35,9 @@ export async function applyPatches({ session, resources, resolvePath }: Layer, l
       .map((document) => parseYaml(document))
       .filter(Boolean);
     if (documents.length === 0 || (path && patch) || (target && documents.length > 1))
-      throw new KubectlError('an entry of patches needs exactly one patch');
+      throw new KubectlError(
+        'each entry of patches needs either path or patch; it must not be empty, and with a target it must have only one document',
+      );
     for (const document of documents) {
       for (const resource of target ? selectTargets(resources, target) : selectById(resources, document)) {
         if (Array.isArray(document)) applyOperations(resource, document);

@@ -110,5 +110,5 @@ async function submitReview(
     body,
   });
   if (isObject(response) && isObject(response.status)) return response.status;
-  throw new KubectlError('the server responded with something other than a review');
+  throw new KubectlError("the server's response is not an access review");
 }

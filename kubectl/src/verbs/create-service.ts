@@ -33,7 +33,8 @@ const buildServiceVerb = (type: string, extraFlags: readonly string[]): Verb => 
 
 function parsePort(text: string) {
   const [, port, target = port] = /^([1-9]\d*)(?::([a-z\d-]+))?$/.exec(text) ?? [];
-  if (port === undefined) throw new UnsupportedUsageError(`--tcp=${text}, which is not like 80 or 80:8080`);
+  if (port === undefined)
+    throw new UnsupportedUsageError(`--tcp=${text}, which must be PORT or PORT:TARGET_PORT, such as 80:8080`);
   return {
     name: text.replace(':', '-'),
     port: Number(port),

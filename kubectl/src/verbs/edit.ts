@@ -84,7 +84,7 @@ async function saveEdit(
     identityOf(editedObject) !== identityOf(object)
   )
     throw new KubectlError(
-      'the file must hold one object, with the same apiVersion, kind, namespace and name',
+      'the edited file must contain one object, with its original apiVersion, kind, namespace and name',
     );
   const { type, patch } =
     threeWayPatch(kind, { original: object, desired: session.withChangeCause(editedObject), live: object }) ??

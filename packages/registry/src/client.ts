@@ -165,7 +165,8 @@ export class RegistryClient {
     }
     throw new RegistryError(
       'unavailable',
-      mirrorFailures.join('; ') || 'no host may resolve tags (capabilities in hosts.toml)',
+      mirrorFailures.join('; ') ||
+        'no host in hosts.toml is allowed to serve this request; add "pull" and "resolve" to the capabilities of a host',
     );
   }
 

@@ -56,7 +56,10 @@ async function appendResponse(writer: BlobWriter, { descriptor, open, signal }: 
   }
   try {
     if (start > writer.writtenBytes)
-      throw new RegistryError('invalid', 'the registry omitted part of the blob');
+      throw new RegistryError(
+        'invalid',
+        'the registry resumed the download after the requested offset, so part of the blob is missing; pull the image again',
+      );
     if (start < writer.writtenBytes) await writer.resumeAt(start);
     await writer.append(sizeCheckedChunks());
     if (writer.writtenBytes < size)

@@ -177,7 +177,11 @@ async function importVerifiedBlob(
   if (!isDigest(digest))
     throw new RegistryError('invalid', `${path}: ${JSON.stringify(digest)} is not a digest`);
   const storedBlob = await source.importBlob(`blobs/${digest.replace(':', '/')}`);
-  if (storedBlob === undefined) throw new RegistryError('invalid', `${path} lacks the blob ${digest}`);
+  if (storedBlob === undefined)
+    throw new RegistryError(
+      'invalid',
+      `${path} is incomplete: it lacks the blob ${digest}; save the image again`,
+    );
   if (storedBlob.digest !== digest) throw new RegistryError('invalid', `${path}: blob ${digest} is damaged`);
 }
 

@@ -317,7 +317,7 @@ export class ImageStore {
    * Tests the pull's lock. Unlike a timestamp, that works even if the puller is paused or its clock is off.
    */
   async #isPulling(recordPath: string): Promise<boolean> {
-    const options = { holder: 'a look at running pulls', waitMs: 0 };
+    const options = { holder: 'a check for running pulls', waitMs: 0 };
     try {
       await (
         await this.#world.disk.lock(`${this.directory}/locks/${pullLockName(recordPath)}`, options)

@@ -130,7 +130,9 @@ function parseEntry(header: Buffer, flag: string, sizeInHeader: number, extensio
   const entryType = type === 'file' && name.endsWith('/') ? 'directory' : type;
   const sizeBytes = entryType === 'link' ? 0 : (extensions.sizeBytes ?? sizeInHeader);
   if (entryType !== 'file' && sizeBytes !== 0)
-    throw new TarError(`${quoteTarName(name)} is a ${entryType} with data`);
+    throw new TarError(
+      `${quoteTarName(name)} is invalid: an entry of type ${entryType} must not contain data`,
+    );
   const linkName = extensions.linkPath ?? readTextField(header, 157, 100);
   const target = entryType === 'link' ? normalizePath(linkName) : entryType === 'symlink' ? linkName : '';
   const headers = Buffer.concat([...extensions.rawBlocks, header]);
@@ -158,7 +160,8 @@ function parseExtents(sparseMap: string, { path, sizeBytes }: TarEntry): Extent[
 
 function normalizePath(name: string): string {
   if (name.length > pathBytesMax) throw new TarError(`a file name is longer than ${pathBytesMax} bytes`);
-  if (name.includes('\0')) throw new TarError(`${quoteTarName(name)}: a name with a zero byte`);
+  if (name.includes('\0'))
+    throw new TarError(`${quoteTarName(name)} is an invalid file name, because it contains a NUL byte`);
   const parts = name.split('/').filter((part) => part !== '' && part !== '.');
   if (parts.includes('..')) throw new TarError(`${quoteTarName(name)} points outside the layer`);
   return parts.join('/');

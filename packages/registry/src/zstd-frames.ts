@@ -34,7 +34,8 @@ export async function* readZstdFrames(source: ByteReader): AsyncGenerator<AsyncG
     leadingBytes.length > 0;
     leadingBytes = await source.peek(magicBytes)
   ) {
-    if (!isZstd(leadingBytes)) throw new TarError('other data follows the zstd frames');
+    if (!isZstd(leadingBytes))
+      throw new TarError('the archive has unexpected data after its last zstd frame');
     if (leadingBytes.readUInt32LE() === frameMagic) yield readFrame(source);
     else {
       const bytes = (await readExactly(source, magicBytes + 4)).readUInt32LE(magicBytes);

@@ -70,7 +70,8 @@ async function readShard(host: CommandHost, path: string): Promise<ShardReport> 
   const text = await readUserFile(host.world.disk, host.resolvePath(path));
   try {
     const report: ShardReport = { ...JSON.parse(text), path };
-    if (report.format !== 1) throw new Error('it is not a report in format 1');
+    if (report.format !== 1)
+      throw new Error('it is not a failover test report, or it was written by a newer version of kubelab');
     if (report.shard === undefined) throw new Error('its test ran without --shard');
     const { index, count } = report.shard;
     if (!(index >= 1 && index <= count && count <= shardsMax)) throw new Error('its shard number is invalid');

@@ -56,7 +56,7 @@ export class Publisher {
         if (isPossible) await saveFailedRows(this.#host, this.#flags, report);
         return isPossible;
       } catch (error) {
-        this.#warn('--last-failed will not know this run')(error);
+        this.#warn('the failed rows could not be saved for --last-failed')(error);
         return false;
       }
     });

@@ -35,13 +35,17 @@ export async function chaosInject(
     });
     const { faults } = await callChaos<{ faults: FaultRecord[] }>(client, chaosMethods.list, {});
     const record = faults.find((candidate) => candidate.id === id);
-    if (record === undefined) throw new UsageError(`chaos-0 no longer has a record of ${id}`);
+    if (record === undefined)
+      throw new UsageError(
+        `chaos-0 no longer has a record of fault ${id}; 'kubelab chaos list' shows the known faults`,
+      );
     if (options.output === 'json') {
       host.terminal.print(JSON.stringify(record, null, 2));
       return;
     }
     host.terminal.print(`${id}: ${record.text}${targetsSuffix(record)}`);
-    if (record.error !== undefined) host.terminal.progress(`only partly injected: ${record.error}`);
+    if (record.error !== undefined)
+      host.terminal.progress(`the fault was only partly injected: ${record.error}`);
     for (const { name, droppedBytes } of record.volumes ?? []) {
       if (droppedBytes !== null) host.terminal.print(`volume ${name} lost ${droppedBytes} unsynced bytes`);
     }

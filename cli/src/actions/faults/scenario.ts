@@ -97,7 +97,10 @@ export async function runScenario(
     } catch (error) {
       if (!isInterrupted || !(error instanceof WireError)) throw error;
     }
-    if (!isInterrupted) throw new UsageError('chaos-0 went down before the scenario finished');
+    if (!isInterrupted)
+      throw new UsageError(
+        "chaos-0 went down before the scenario finished; check 'kubelab status', and run the scenario again",
+      );
     progressLine.clear();
     host.terminal.progress(interruptedNotice);
     return interruptedExitCode;

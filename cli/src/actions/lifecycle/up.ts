@@ -228,7 +228,10 @@ export async function upDetached(
     detached: true,
   });
   const earlyExit = child.exited.then(async () => {
-    throw new UsageError((await readLines(world, outputPath)).at(-1) ?? 'the cluster exited during startup');
+    throw new UsageError(
+      (await readLines(world, outputPath)).at(-1) ??
+        "the cluster exited during startup without an error message; run 'kubelab doctor' to check this machine",
+    );
   });
   const context = host.createWireContext('kubelab');
   const client = connectSupervisor(context, cluster, tls);

@@ -82,7 +82,7 @@ export function formatReport(report: Report): string[] {
     ...findings.map((finding, index) => [`FINDING ${index + 1}`, ...formatFinding(finding, plans)]),
     formatSection('Not compared, because the values vary even without faults', report.varying),
     formatSection(
-      'The fault never fired',
+      'The fault was never triggered',
       plansWithOutcome('notFired').map(({ plan }) => plan),
     ),
     formatSection(

@@ -165,7 +165,7 @@ async function readManifest(file: OpenFile): Promise<BackupManifest> {
     formatVersion,
   );
   if (typeof version !== 'string' || typeof created !== 'string' || Number.isNaN(Date.parse(created)))
-    throw new TarError(`${entryNames.manifest} lacks the version or the time`);
+    throw new TarError(`${entryNames.manifest} has no valid version or creation time`);
   return { version, created: new Date(created).toISOString(), withVolumes: withVolumes === true };
 }
 

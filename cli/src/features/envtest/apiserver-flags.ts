@@ -113,7 +113,7 @@ async function readPem({ disk }: World, path: string, pemType: keyof typeof pemP
   try {
     pemParsers[pemType](pem);
   } catch (error) {
-    throw new UsageError(`${path} holds no ${pemType} (${error})`, 2);
+    throw new UsageError(`${path} does not contain a ${pemType} in PEM format (${error})`, 2);
   }
   return pem;
 }

@@ -22,7 +22,7 @@ export async function runServer(name: string, startServer: (warn: Warn) => Promi
   });
   void stopRequested.then(() =>
     setTimeout(() => {
-      print(`did not stop within ${stopTimeoutMs} ms`);
+      print(`the shutdown did not finish within ${stopTimeoutMs} ms; exiting anyway`);
       process.exit(1);
     }, stopTimeoutMs),
   );

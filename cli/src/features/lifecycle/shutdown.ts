@@ -64,7 +64,7 @@ export async function stopSupervisor(host: CommandHost, cluster: ClusterOptions)
   ) {
     if (await deadline.hasPassed()) {
       throw new UsageError(
-        `the supervisor (pid ${pid ?? 'unknown'}) accepted the shutdown, but has not exited`,
+        `the supervisor (pid ${pid ?? 'unknown'}) accepted the shutdown, but has not exited; run 'kubelab down' again, or kill that process`,
       );
     }
     await world.timers.sleep(pollMs);

@@ -44,7 +44,7 @@ function findKindMismatch(kind: string, path: string): string | undefined {
   const [name, expectedKind] = kubernetesPrograms.find(([prefix]) => basename(path).startsWith(prefix)) ?? [];
   if (name === undefined || expectedKind === kind || isNodeScript(path)) return undefined;
   return expectedKind === undefined
-    ? `${name} cannot run in the place of a ${kind}`
+    ? `${name} is not a ${kind}; pass the program of a ${kind} to --program`
     : `${name} is not a ${kind}; add it with 'kubelab add ${expectedKind}'`;
 }
 

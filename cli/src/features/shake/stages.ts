@@ -32,7 +32,7 @@ export function selectStages(stages: readonly Stage[], steps: readonly number[])
   const unknownStep = steps.find((step) => !stageSteps.includes(step));
   if (unknownStep !== undefined)
     throw new UsageError(
-      `step ${unknownStep} is not among the steps that change objects: ${stageSteps.slice(1).join(', ')}`,
+      `step ${unknownStep} does not exist or changes no object; choose from: ${stageSteps.slice(1).join(', ')}`,
       2,
     );
   return stages.filter(({ step }) => step === 0 || steps.includes(step));

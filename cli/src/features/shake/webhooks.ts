@@ -90,7 +90,7 @@ export async function createWebhookClusterStarter(
     }
     throw new UsageError(
       picksPorts
-        ? 'no port is free for the webhooks'
+        ? `all ports for the webhooks, from ${webhookPorts.first} up, are in use; stop other runs, or lower --jobs`
         : `port ${defaultPort} for the webhooks is in use; stop the program that uses it, or pass ${portPlaceholder} to the operator as an argument`,
     );
   };

@@ -80,7 +80,8 @@ export async function startProcessTree(options: ProcessTreeOptions): Promise<Pro
 function toStartError(program: string, error: unknown): UsageError {
   const code = error instanceof Error && 'code' in error ? error.code : error;
   if (code === 'ENOENT' || program === '') return new UsageError(`'${program}': command not found`, 127);
-  return new UsageError(`'${program}' cannot be run: ${code === 'EACCES' ? 'permission denied' : code}`, 126);
+  const reason = code === 'EACCES' ? 'permission denied; check that it is an executable file' : code;
+  return new UsageError(`cannot run '${program}': ${reason}`, 126);
 }
 
 class SpawnedTree implements ProcessTree {

@@ -51,7 +51,7 @@ export async function resolveTarget(
   const kind = findKind(requestedKind) ?? (await findCustomKind(client, isRequestedKind));
   if (kind === undefined)
     throw new UsageError(
-      `no kind ${object.kind} of ${object.apiVersion} is known; apply its CustomResourceDefinition first`,
+      `the cluster has no kind ${object.kind} in ${object.apiVersion}; correct the manifest, or apply the CustomResourceDefinition first`,
     );
   const namespace = kind.namespaced ? (object.metadata.namespace ?? defaultNamespace) : undefined;
   const displayName = `${kind.singular}/${object.metadata.name}`;

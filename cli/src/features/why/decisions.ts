@@ -136,7 +136,7 @@ async function querySchedulers<T>(
   const failures = (await Promise.all(results)).filter((result) => 'reason' in result);
   if (failures.every(({ reason }) => reason === 'down'))
     throw new UsageError(
-      "no scheduler runs, so new pods stay Pending; 'kubelab start scheduler' starts the schedulers, or names the Docker command that does",
+      "no scheduler is running, so new pods stay Pending; 'kubelab start scheduler' starts the schedulers, or names the Docker command that does",
     );
   const failedSchedulers = failures.filter(({ error }) => error?.code !== 'failedPrecondition');
   const standbys = schedulers.filter((spec) => failedSchedulers.every(({ name }) => name !== spec.name));
@@ -149,7 +149,7 @@ async function querySchedulers<T>(
     ...describeMissing(failedSchedulers),
     ...standbys.map(({ name }) => `${name} is on standby`),
   ];
-  const summary = `no active scheduler responds (${states.join('; ')})`;
+  const summary = `no active scheduler is responding (${states.join('; ')})`;
   const [first, ...others] = standbyResults.values.map(({ value }) => value);
   if (first === undefined)
     throw new UsageError(`${summary}, so new pods stay Pending; 'kubelab status' shows their states`);

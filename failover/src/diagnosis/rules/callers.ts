@@ -77,7 +77,7 @@ export function detectPersistentErrors(row: Row, workload: WorkloadRecord): Find
     ).length;
     if (availableCount < workload.replicas && keepsData(row, workload)) {
       const quorumNote =
-        availableCount * 2 <= workload.replicas ? ' The remaining replicas were no majority.' : '';
+        availableCount * 2 <= workload.replicas ? ' The remaining replicas did not form a majority.' : '';
       const advice = 'Check that another replica is promoted automatically, and that callers switch to it.';
       return [
         { ...baseFinding, id: 'no-failover', evidence: `${evidence}${quorumNote}${logExcerpt}`, advice },

@@ -59,7 +59,7 @@ export function detectOverload(row: Row, share: TimeoutShare = 'most'): Finding[
       id: 'overload',
       certainty: 'likely',
       explainedSymptoms: symptoms,
-      evidence: `${share === 'most' ? 'Most' : 'Many'} of these operations were only too slow, and kubelab reported: ${overloadReport}.`,
+      evidence: `${share === 'most' ? 'Most' : 'Many'} of these operations timed out or stalled, and kubelab reported: ${overloadReport}.`,
       advice: 'Rerun the row on a machine with idle CPUs before you change the application.',
     },
   ];

@@ -44,7 +44,7 @@ export function cacheEntries(binding: CacheBinding): CacheEntries {
         // Another process may have evicted the entry meanwhile.
         if (!(await touch(key))) return false;
         if (resourceErrors.test(`${codeOf(error)} ${messageOf(error)}`)) {
-          await warn(`a cached layer was not restored: ${messageOf(error)}`);
+          await warn(`a cached layer could not be restored, so it is fetched again: ${messageOf(error)}`);
           return false;
         }
         await warn(`a cached layer was discarded: ${messageOf(error)}`);

@@ -44,6 +44,7 @@ t.test('a wrong command line gets an error with the expected usage and the help 
     [['status'], 1, /there is no cluster in \/nowhere; start one with/],
     [['scenario', 'run', '--app', '/nowhere/app'], 2, /^kubelab: \/nowhere\/app does not exist\n$/],
     [['trace', 'replay', `${cliFolder}/package.json/a`], 1, /\/a: a part of this path is not a directory\n$/],
+    [['trace', 'replay', cliFolder], 1, /: it is a directory; specify a file\n$/],
     [['trace', 'replay', '/nowhere/at-all'], 1, /^kubelab: \/nowhere\/at-all does not exist\n$/],
   ];
   for (const [args, code, stderr] of cases) {

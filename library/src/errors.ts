@@ -70,3 +70,8 @@ export class ManifestError extends Error {
     this.reason = details.reason;
   }
 }
+
+/** Removes the error code and the system call from a message of Node.js, such as `EACCES: TEXT, open 'a'`. */
+export function withoutErrorCode(message: string): string {
+  return /^E[A-Z]+: ([^,]+),/.exec(message)?.[1] ?? message;
+}

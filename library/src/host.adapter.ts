@@ -8,7 +8,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import { type ApiserverOverrides, checkStartOptions, runCluster } from './cluster.js';
 import { createClusterTimers } from './cluster-timers.js';
 import type { Cluster } from './contract.js';
-import { NamedOptionError, PortInUseError } from './errors.js';
+import { NamedOptionError, PortInUseError, withoutErrorCode } from './errors.js';
 import type { StartOptions } from './options.js';
 import type { ClaimSubnet } from './subnets.js';
 
@@ -35,7 +35,7 @@ export async function startClusterWithOverrides(
   const parentDirectory = resolve(checkedOptions.directory ?? tmpdir());
   const directory = await mkdtemp(join(parentDirectory, `${checkedOptions.name}-`)).catch(
     (error: unknown) => {
-      const reason = messageOf(error);
+      const reason = `${parentDirectory}: ${withoutErrorCode(messageOf(error))}`;
       throw new NamedOptionError('directory', (name) => `${name} must be a writable directory: ${reason}`);
     },
   );

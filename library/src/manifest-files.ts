@@ -1,6 +1,6 @@
 import { crdKind, isKubeObject, type KubeObject, parseManifests } from '@kubelab/api';
 import { type Disk, DiskError, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
-import { NamedOptionError } from './errors.js';
+import { NamedOptionError, withoutErrorCode } from './errors.js';
 
 /**
  * An object from the `crds` or `manifests` option of startCluster(), with the file that it came from, if any.
@@ -113,7 +113,6 @@ export function isCrd(value: unknown): value is KubeObject {
 }
 
 export function unreadableFileError(option: string, { code, path, message }: DiskError): NamedOptionError {
-  const reason = code === 'permission' ? 'permission denied' : message;
-  const problem = code === 'notFound' ? 'does not exist' : `cannot be read: ${reason}`;
+  const problem = code === 'notFound' ? 'does not exist' : `cannot be read: ${withoutErrorCode(message)}`;
   return new NamedOptionError(option, (name) => `${name} names '${path}', which ${problem}`);
 }

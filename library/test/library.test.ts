@@ -246,7 +246,7 @@ const invalidOptions: readonly (readonly [object, RegExp])[] = [
   [{ controllers: 'all' }, /^controllers must be/],
   [{ readyTimeoutMs: 1 }, /^readyTimeoutMs must be a whole number from 100 to 600000, not 1$/],
   [{ directory: '' }, /^directory must be the path of a directory, not ''$/],
-  [{ directory: '/proc/none' }, /^directory must be a writable directory: /],
+  [{ directory: '/proc/none' }, /^directory must be a writable directory: \/proc\/none: no such file/],
   [{ kubernetesVersion: '1.33' }, /^kubernetesVersion must be a version from 1.34 to /],
   [{ kubelets: 2 }, /^unknown option 'kubelets'; valid options: name, nodes, /],
 ];

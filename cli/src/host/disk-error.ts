@@ -1,4 +1,5 @@
 import type { DiskError, DiskErrorCode } from '@kubelab/world';
+import { codeOf } from '@kubelab/world/helpers';
 
 const reasons: Readonly<Partial<Record<DiskErrorCode, string>>> = {
   notFound: 'no such file or directory',
@@ -9,14 +10,14 @@ const reasons: Readonly<Partial<Record<DiskErrorCode, string>>> = {
 };
 
 /** Says why a disk operation failed, without Node.js' error codes such as EACCES. */
-export function diskErrorReason({ code, message }: DiskError): string {
-  return reasons[code] ?? message;
+export function diskErrorReason({ code, message, cause }: DiskError): string {
+  return codeOf(cause) === 'EISDIR' ? 'it is a directory; specify a file' : (reasons[code] ?? message);
 }
 
 /** Describes a problem with a path. */
 export function diskErrorText(error: DiskError): string {
-  const { code, path } = error;
+  const { code, path, message } = error;
   if (code === 'notFound') return `${path} does not exist`;
-  const namesPath = reasons[code] === undefined && error.message.includes(path);
-  return namesPath ? error.message : `${path}: ${diskErrorReason(error)}`;
+  const reason = diskErrorReason(error);
+  return reason === message && message.includes(path) ? message : `${path}: ${reason}`;
 }

@@ -131,7 +131,7 @@ function parseEntry(header: Buffer, flag: string, sizeInHeader: number, extensio
   const sizeBytes = entryType === 'link' ? 0 : (extensions.sizeBytes ?? sizeInHeader);
   if (entryType !== 'file' && sizeBytes !== 0)
     throw new TarError(
-      `${quoteTarName(name)} is invalid: an entry of type ${entryType} must not contain data`,
+      `${quoteTarName(name)} is a ${entryType} with data, but only regular files can contain data`,
     );
   const linkName = extensions.linkPath ?? readTextField(header, 157, 100);
   const target = entryType === 'link' ? normalizePath(linkName) : entryType === 'symlink' ? linkName : '';
@@ -161,7 +161,7 @@ function parseExtents(sparseMap: string, { path, sizeBytes }: TarEntry): Extent[
 function normalizePath(name: string): string {
   if (name.length > pathBytesMax) throw new TarError(`a file name is longer than ${pathBytesMax} bytes`);
   if (name.includes('\0'))
-    throw new TarError(`${quoteTarName(name)} is an invalid file name, because it contains a NUL byte`);
+    throw new TarError(`${quoteTarName(name)} is an invalid file name, because it contains a zero byte`);
   const parts = name.split('/').filter((part) => part !== '' && part !== '.');
   if (parts.includes('..')) throw new TarError(`${quoteTarName(name)} points outside the layer`);
   return parts.join('/');

@@ -135,5 +135,5 @@ t.test('layers may be plain, gzip or zstd, whatever their media type', async (t)
     skippableFrame,
   ]);
   t.equal(await decompressToText(frames), `${text}!!!!!${text}`, 'several frames, as in zstd:chunked');
-  await t.rejects(decompressToText(Buffer.concat([zstdFrame, Buffer.from('text')])), /other data follows/);
+  await t.rejects(decompressToText(Buffer.concat([zstdFrame, Buffer.from('text')])), /unexpected data after/);
 });

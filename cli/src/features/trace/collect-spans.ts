@@ -6,8 +6,8 @@ import { type ComponentQueries, withQueries } from '../../cluster/component-quer
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
- * The wait before the spans of an apply are collected, because some spans end after all objects are ready: the
- * last watch events, status updates and Events.
+ * The wait before the spans of an apply are collected, because some spans end after all objects are ready:
+ * the last watch events, status updates and Events.
  */
 const settleMs = 1_000;
 /**

@@ -149,7 +149,7 @@ t.test('an invalid path or object is rejected with an error that names it', asyn
     [{ crds: [pathOf('absent')] }, /crds names '.*absent', which does not exist$/],
     [{ manifests: [pathOf('empty')] }, /manifests names the folder '.*empty', which has no \.yaml/],
     [{ manifests: [pathOf('broken.yaml')] }, /manifests: .*broken\.yaml, line \d: /],
-    [{ manifests: [{ kind: 'Pod' }] }, /without apiVersion, kind and metadata\.name: \{"kind":"Pod"\}/],
+    [{ manifests: [{ kind: 'Pod' }] }, /lacks apiVersion, kind or metadata\.name: \{"kind":"Pod"\}/],
     [{ manifests: [''] }, /manifests must be a list of paths and objects/],
   ];
   for (const [options, message] of cases) {

@@ -287,6 +287,26 @@ for (const tty of [false, true])
     t.notOk(await isAlive());
   });
 
+t.test(
+  'a hook or probe does not wait for its background process, which exits with the container',
+  async (t) => {
+    const api = new PodApi();
+    const kubelet = await startKubelet(freshDirectory(), api);
+    t.teardown(() => kubelet.destroy());
+    api.putPod(shellPod('hooked', 'sleep 60', { restartPolicy: 'Never' }));
+    await eventually('the pod is running', () => api.pod('hooked')?.status?.phase === 'Running');
+    const [{ id } = { id: '' }] = await kubelet.runtime.ListContainers();
+    const result = await kubelet.runtime.ExecSync(id, ['sh', '-c', 'sleep 50 & echo $!'], 5_000);
+    t.match(result, { exitCode: 0, timedOut: false });
+    const daemon = await world.processes.referenceOf(Number(result.output));
+    const isAlive = async () => daemon !== undefined && (await world.processes.isAlive(daemon));
+    t.ok(await isAlive());
+    await kubelet.runtime.StopContainer(id, 0);
+    for (let attempt = 0; attempt < 100 && (await isAlive()); attempt += 1) await world.timers.sleep(20);
+    t.notOk(await isAlive());
+  },
+);
+
 t.test('attach streams only new output, and forwards input', async (t) => {
   const script = 'echo before; while read line; do echo "got $line"; done; echo end of input >&2; exit 3';
   const kubelet = await startWithPod(

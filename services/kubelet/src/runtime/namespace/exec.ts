@@ -1,7 +1,7 @@
 import { monitorFiles } from '@kubelab/launcher';
 import { DiskError, type World } from '@kubelab/world';
 import { type CommandStreams, type ExecResult, RuntimeError } from '../cri.js';
-import { execOutputBytesMax, startExec } from '../process/exec.js';
+import { startExec, waitForCommand } from '../process/exec.js';
 import { readBundle, readInitProcess } from './container.js';
 import { resizeTerminal } from './host/host.adapter.js';
 import { buildExecCommand, hasStarted, type MonitorDependencies, readStartError } from './monitor.js';
@@ -10,8 +10,6 @@ import { buildExecCommand, hasStarted, type MonitorDependencies, readStartError 
 export const commandsFolder = 'commands';
 const startPollMs = 2;
 const startTimeoutMs = 30_000;
-/** How long to wait for further output if the command's child processes keep the pipes open. */
-const drainTimeoutMs = 500;
 
 /**
  * Starts a command in the running container whose state is in `containerDirectory`, with the user,
@@ -81,33 +79,6 @@ export async function execSyncInContainer(
   containerDirectory: string,
   { command, timeoutMs }: { readonly command: readonly string[]; readonly timeoutMs: number },
 ): Promise<ExecResult> {
-  const { timers } = dependencies.world;
   const streams = await execInContainer(dependencies, containerDirectory, { command, tty: false });
-  streams.endInput();
-  const [stdout, stderr] = [captureOutput(streams.stdout), captureOutput(streams.stderr)];
-  // Processes that the command leaves behind may continue writing, so the outputs are read to their end.
-  const completion = Promise.all([stdout.ended, stderr.ended, streams.exited]).finally(() => streams.close());
-  completion.catch(() => undefined); // Avoids an unhandled rejection before it is awaited.
-  let timedOut = false;
-  const timeoutTimer = timers.setTimeout(() => {
-    timedOut = true;
-    streams.close();
-  }, timeoutMs);
-  const exitCode = await streams.exited.finally(() => timeoutTimer.cancel());
-  await new Promise<unknown>((resolve, reject) => {
-    const drainTimer = timers.setTimeout(() => resolve(undefined), drainTimeoutMs);
-    completion.then(resolve, reject).finally(() => drainTimer.cancel());
-  });
-  return { exitCode, output: stdout.text() + stderr.text(), timedOut };
-}
-
-/** Reads the whole stream, but keeps only the first `execOutputBytesMax` bytes. */
-function captureOutput(stream: AsyncIterable<Uint8Array>): { readonly ended: Promise<void>; text(): string } {
-  let capturedBytes = Buffer.alloc(0);
-  const read = async () => {
-    for await (const chunk of stream)
-      if (capturedBytes.length < execOutputBytesMax)
-        capturedBytes = Buffer.concat([capturedBytes, chunk]).subarray(0, execOutputBytesMax);
-  };
-  return { ended: read(), text: () => capturedBytes.toString() };
+  return waitForCommand(dependencies.world, streams, timeoutMs);
 }

@@ -12,7 +12,9 @@ import { readRecord, writeRecord } from './files.js';
 import { hostPathOf } from './paths.js';
 
 /** The output limit for commands of probes and hooks. */
-export const execOutputBytesMax = 16 * 1024;
+const execOutputBytesMax = 16 * 1024;
+/** How long to wait for further output if the command's child processes keep the pipes open. */
+const drainTimeoutMs = 500;
 const signalNumbers: Readonly<Record<string, number>> = {
   SIGHUP: 1,
   SIGINT: 2,
@@ -56,28 +58,42 @@ export function toHostArgv(command: readonly string[], mounts: ContainerConfig['
   return [program, ...args, ...transforms];
 }
 
-/** Runs the command of a probe or hook until it exits. */
-export async function execSync(
-  world: World,
-  options: {
-    readonly argv: readonly string[];
-    readonly env: Readonly<Record<string, string>>;
-    readonly workingDirectory: string;
-    readonly timeoutMs: number;
-  },
+/**
+ * Waits until the command of a probe or hook exits, or kills it after `timeoutMs`. Processes that it leaves in
+ * the background keep running.
+ */
+export async function waitForCommand(
+  { timers }: World,
+  streams: CommandStreams,
+  timeoutMs: number,
 ): Promise<ExecResult> {
-  const {
-    argv: [command = '', ...args],
-    ...runOptions
-  } = options;
-  const outputBytesMax = execOutputBytesMax;
-  const result = await world.processes.run({ ...runOptions, command, args, outputBytesMax });
-  const decoder = new TextDecoder();
-  return {
-    exitCode: result.exitCode ?? 137,
-    output: decoder.decode(result.stdout) + decoder.decode(result.stderr),
-    timedOut: result.timedOut,
+  streams.endInput();
+  const [stdout, stderr] = [captureOutput(streams.stdout), captureOutput(streams.stderr)];
+  // Processes that the command leaves behind may continue writing, so the outputs are read to their end.
+  const completion = Promise.all([stdout.ended, stderr.ended, streams.exited]).finally(() => streams.close());
+  completion.catch(() => undefined); // Avoids an unhandled rejection before it is awaited.
+  let timedOut = false;
+  const timeoutTimer = timers.setTimeout(() => {
+    timedOut = true;
+    streams.close();
+  }, timeoutMs);
+  const exitCode = await streams.exited.finally(() => timeoutTimer.cancel());
+  await new Promise<unknown>((resolve, reject) => {
+    const drainTimer = timers.setTimeout(() => resolve(undefined), drainTimeoutMs);
+    completion.then(resolve, reject).finally(() => drainTimer.cancel());
+  });
+  return { exitCode, output: stdout.text() + stderr.text(), timedOut };
+}
+
+/** Reads the whole stream, but keeps only the first `execOutputBytesMax` bytes. */
+function captureOutput(stream: AsyncIterable<Uint8Array>): { readonly ended: Promise<void>; text(): string } {
+  let capturedBytes = Buffer.alloc(0);
+  const read = async () => {
+    for await (const chunk of stream)
+      if (capturedBytes.length < execOutputBytesMax)
+        capturedBytes = Buffer.concat([capturedBytes, chunk]).subarray(0, execOutputBytesMax);
   };
+  return { ended: read(), text: () => capturedBytes.toString() };
 }
 
 /**

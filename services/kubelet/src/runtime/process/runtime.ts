@@ -29,7 +29,7 @@ import { readRecordedProcess } from '../recorded-process.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
 import { attachToContainer } from './attach.js';
-import { execSync, killExecs, listExecPids, startExec, toHostArgv } from './exec.js';
+import { killExecs, listExecPids, startExec, toHostArgv, waitForCommand } from './exec.js';
 import { readText } from './files.js';
 import { commandOf, type Image, ImageCatalogue } from './images.js';
 import { addPodAddress, type NetworkMode, podInterfaceOf, removePodAddress } from './network.js';
@@ -430,7 +430,10 @@ export class ProcessRuntime implements ContainerRuntime {
     const file = this.#inventory.requireContainer(containerId);
     const { env, workingDirectory, wrapCommand } = await this.#buildCommand(file);
     const argv = await wrapCommand(command.map((text) => hostPathOf(text, file.config.mounts)));
-    return execSync(this.#options.world, { argv, env, workingDirectory, timeoutMs });
+    const { world } = this.#options;
+    const directory = this.#inventory.containerDirectory(containerId);
+    const streams = await startExec(world, directory, { argv, env, workingDirectory, tty: false });
+    return waitForCommand(world, streams, timeoutMs);
   }
 
   async Exec(

@@ -94,12 +94,14 @@ export const processBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'a process that a hook leaves in the background can keep writing',
-    unsupportedBy: { process: 'the hook lasts as long as that process' },
     run: async (node) => {
-      const postStart = { exec: { command: ['sh', '-c', '(sleep 1; echo late && touch /tmp/late) &'] } };
-      const scriptText = 'until [ -e /tmp/late ]; do sleep 0.05; done; echo written; exec sleep 60';
+      const inData = (script: string) => ['sh', '-c', `cd "$0"; ${script}`, '/data'];
+      const postStart = { exec: { command: inData('(sleep 1; echo late && touch late) &') } };
+      const command = inData('until [ -e late ]; do sleep 0.05; done; echo written; exec sleep 60');
+      const volumeMounts = [{ name: 'data', mountPath: '/data' }];
       await createPod(node, 'hook-child', {
-        containers: [scriptContainer(scriptText, { lifecycle: { postStart } })],
+        volumes: [{ name: 'data', emptyDir: {} }],
+        containers: [{ name: 'main', command, volumeMounts, lifecycle: { postStart } }],
       }).untilLogged('written');
     },
   },

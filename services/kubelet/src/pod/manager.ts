@@ -231,7 +231,10 @@ export class PodManager {
     sandbox: PodSandbox | undefined,
     graceMs: number,
   ): Promise<undefined> {
-    if (sandbox !== undefined) await this.#stopper.stopAll(pod, sandbox, graceMs);
+    if (sandbox !== undefined) {
+      const stopping = this.#stopper.stopAll(pod, sandbox, graceMs);
+      await this.#containerManager.probeWhileStopping({ pod, podState, sandbox }, stopping);
+    }
     await this.#reporter.report(pod, podState, sandbox);
     return undefined;
   }

@@ -50,3 +50,24 @@ t.test('a deleted pod stays Running while its unready sidecar stops', async (t) 
   await kubelet.advanceTime(3_000);
   t.match(kubelet.pod('web')?.status, { phase: 'Running', initContainerStatuses: [{ ready: false }] });
 });
+
+for (const [cause, reason] of [
+  ['node shutdown', 'Terminated'],
+  ['deadline', 'DeadlineExceeded'],
+])
+  t.test(`a pod that stops after a ${cause} is probed, and fails only when it has stopped`, async (t) => {
+    const kubelet = virtualKubelet();
+    t.teardown(() => kubelet.stop());
+    const statusAfter = async (ms: number) => {
+      await kubelet.advanceTime(ms);
+      const { phase, reason, conditions } = kubelet.pod('web')?.status ?? {};
+      return [phase, reason, conditions?.find(({ type }) => type === 'Ready')?.status];
+    };
+    kubelet.addPod('web', { containers: [container], activeDeadlineSeconds: cause === 'deadline' ? 3 : 600 });
+    await kubelet.advanceTime(2_000);
+    if (cause === 'node shutdown') void kubelet.shutdown.run();
+    t.strictSame(await statusAfter(3_000), ['Running', undefined, 'True']);
+    kubelet.runtime.execHandlers.set('ready', fail);
+    t.strictSame(await statusAfter(2_000), ['Running', undefined, 'False']);
+    t.strictSame(await statusAfter(20_000), ['Failed', reason, 'False']);
+  });

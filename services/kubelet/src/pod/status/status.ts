@@ -64,6 +64,7 @@ export function computePodStatus(pod: Pod, view: PodView): PodStatus {
   const isPodInitialized = unfinishedInitContainer(pod, view.containers) === undefined;
   const phase = computePodPhase(pod, view, isPodInitialized);
   const isTerminal = phase === 'Succeeded' || phase === 'Failed';
+  const failure = isTerminal ? view.failure : undefined;
   const waitingReason = isPodInitialized ? 'ContainerCreating' : 'PodInitializing';
   const appStatuses = appContainers.map((container) =>
     computeContainerStatus(container, view.containers.get(container.name), waitingReason),
@@ -114,14 +115,14 @@ export function computePodStatus(pod: Pod, view: PodView): PodStatus {
     buildCondition('Ready', podProblem),
     buildCondition('ContainersReady', containersProblem),
     buildCondition('PodScheduled', undefined),
-    ...disruptionConditionsOf(view),
+    ...disruptionConditionsOf(failure),
     ...(hasRestartAllRule(pod) ? [restartConditionOf(view, isTerminal ? notReadyReason : {})] : []),
     ...(isTerminal ? [] : resizeConditionsOf(view)),
   ];
   return {
     ...observedGenerationOf(pod),
     ...(previousStatus.qosClass === undefined ? {} : { qosClass: previousStatus.qosClass }),
-    ...(view.failure === undefined ? {} : { reason: view.failure.reason, message: view.failure.message }),
+    ...(failure === undefined ? {} : { reason: failure.reason, message: failure.message }),
     ...podResourceStatus(pod, view),
     phase,
     conditions: withTransitionTimes(conditions, pod, view.nowMs),
@@ -137,7 +138,7 @@ export function computePodStatus(pod: Pod, view: PodView): PodStatus {
   };
 }
 
-function disruptionConditionsOf({ failure }: PodView): PodCondition[] {
+function disruptionConditionsOf(failure: PodView['failure']): PodCondition[] {
   if (failure?.reason !== 'Evicted' && failure?.reason !== 'Terminated') return [];
   return [
     { type: 'DisruptionTarget', status: 'True', reason: 'TerminationByKubelet', message: failure.message },
@@ -253,7 +254,14 @@ function withTransitionTimes(conditions: readonly PodCondition[], pod: Pod, nowM
 }
 
 function computePodPhase(pod: Pod, view: PodView, isPodInitialized: boolean): string {
-  if (view.failure !== undefined) return 'Failed';
+  if (view.failure !== undefined) {
+    // Controllers replace a Failed pod, so the phase must not change while containers still run.
+    const isStopping = [...view.containers.values()].some(
+      ({ runs }) => runs[0]?.state === 'CONTAINER_RUNNING',
+    );
+    if (!isStopping) return 'Failed';
+    return isPodInitialized ? 'Running' : 'Pending';
+  }
   const latestRunOf = (container: Container) => view.containers.get(container.name)?.runs[0];
   const isOutdated = ({ name }: Container) => view.containers.get(name)?.isOutdated;
   const hasFailedInitContainer = (pod.spec?.initContainers ?? []).some((container) => {

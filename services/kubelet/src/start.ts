@@ -35,7 +35,7 @@ import type { ImageGcThresholds } from './node/image-gc.js';
 import { MasqueradeReconciler } from './node/masquerade.js';
 import type { NodeOverrides } from './node/node-flags.js';
 import { NodeRoutes, type NodeRoutesOptions } from './node/routes.js';
-import { NodeShutdown, type ShutdownPeriods } from './node/shutdown.js';
+import { createNodeShutdown, type ShutdownPeriods } from './node/shutdown.js';
 import { Backoff } from './pod/containers/backoff.js';
 import { buildPodDns, type ClusterDns } from './pod/sources/dns.js';
 import { PodCertificates } from './pod/sources/pod-certificates.js';
@@ -411,26 +411,4 @@ function createImageServices(world: World, config: KubeletConfig, { architecture
   if (runtime !== 'namespace' || imageStore === undefined || registries === undefined) return [];
   const store = new ImageStore(world, imageStore);
   return [createImageService(manageImages({ ...registries, world, store, architecture }))];
-}
-
-function createNodeShutdown(dependencies: {
-  readonly world: World;
-  readonly log: Logger;
-  readonly runtime: ContainerRuntime;
-  readonly pods: PodSyncLoop;
-  readonly heartbeat: Heartbeat;
-  readonly shutdownPeriods: ShutdownPeriods;
-}): NodeShutdown {
-  const { world, log, runtime, pods, heartbeat, shutdownPeriods } = dependencies;
-  return new NodeShutdown({
-    world,
-    log,
-    ...shutdownPeriods,
-    listPods: () => pods.pods(),
-    terminate: (pod, graceMs) => pods.manager.shutDown(pod, graceMs),
-    countRunningContainers: async (pod) =>
-      (await runtime.ListContainers(pod.metadata.uid)).filter(({ state }) => state === 'CONTAINER_RUNNING')
-        .length,
-    reportNotReady: () => heartbeat.reportShutdown(),
-  });
 }

@@ -85,7 +85,7 @@ export async function startKubeletWithRuntime<R extends ContainerRuntime>(
     nodeName: 'node-1',
     nodeIp: '127.0.0.1',
     allocatable: { cpu: '2' },
-    manifestDirectory: undefined,
+    manifestDirectory: `${directory}/manifests`,
     metrics,
     dnsOf: async (pod) =>
       buildPodDns(

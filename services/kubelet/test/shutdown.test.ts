@@ -1,5 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
+import { createNodeShutdown } from '../src/node/shutdown.js';
+import { eventually, freshDirectory, log, PodApi, shellPod, startKubelet, world } from './cluster.js';
 import { virtualKubelet } from './virtual-kubelet.js';
 
 /**
@@ -75,4 +77,37 @@ t.test('a pod that ignores SIGTERM is killed after the grace period for regular 
     containerStatuses: [{ state: { terminated: { exitCode: 137 } } }],
   });
   kubelet.stop();
+});
+
+// Kubernetes groups by `spec.priority` alone (groupByPriority in pkg/kubelet/nodeshutdown).
+t.test('static pods stop in the order of their priority, and run again with the next kubelet', async (t) => {
+  const [directory, api] = [freshDirectory(), new PodApi()];
+  api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1', uid: 'node-uid' } });
+  await world.disk.makeDirectory(`${directory}/manifests`);
+  for (const [name, priority] of Object.entries({ critical: 2_000_001_000, regular: 0 })) {
+    const script = `trap 'echo ${name} >>${directory}/stopped; exit' TERM; while :; do sleep 0.1; done`;
+    const manifest = JSON.stringify(shellPod(name, script, { priority }));
+    await world.disk.writeFileAtomic(`${directory}/manifests/${name}.json`, manifest);
+  }
+  let kubelet = await startKubelet(directory, api);
+  t.teardown(() => kubelet.destroy());
+  const mirrors = () => [api.pod('regular-node-1'), api.pod('critical-node-1')];
+  const untilRunning = () =>
+    eventually('both pods run', () => mirrors().every((pod) => pod?.status?.phase === 'Running'));
+  await untilRunning();
+  await createNodeShutdown({
+    world,
+    log,
+    runtime: kubelet.runtime,
+    pods: kubelet.loop,
+    heartbeat: { reportShutdown: async () => undefined },
+    shutdownPeriods: { shutdownGracePeriodMs: 8_000, shutdownGracePeriodCriticalPodsMs: 4_000 },
+  }).run();
+  for (const pod of mirrors()) t.match(pod?.status, { phase: 'Failed', reason: 'Terminated' });
+  t.equal(new TextDecoder().decode(await world.disk.readFile(`${directory}/stopped`)), 'regular\ncritical\n');
+  await kubelet.stop();
+  kubelet = await startKubelet(directory, api);
+  await untilRunning();
+  for (const pod of mirrors())
+    t.strictSame([pod?.status?.reason, conditionOf(pod, 'DisruptionTarget')], [undefined, undefined]);
 });

@@ -2,6 +2,9 @@ import type { Pod } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { criticalPriority } from '../pod/admission/priority.js';
+import type { PodSyncLoop } from '../pod/sync-loop.js';
+import type { ContainerRuntime } from '../runtime/cri.js';
+import type { Heartbeat } from './heartbeat.js';
 
 const pollIntervalMs = 100;
 
@@ -15,7 +18,7 @@ export interface ShutdownPeriods {
 export interface NodeShutdownDependencies extends ShutdownPeriods {
   readonly world: World;
   readonly log: Logger;
-  /** The pods as read from the API. */
+  /** The node's pods, with static pods in place of their mirror Pods. */
   readonly listPods: () => readonly Pod[];
   /** Terminates the pod within this grace period. */
   readonly terminate: (pod: Pod, graceMs: number) => void;
@@ -25,6 +28,7 @@ export interface NodeShutdownDependencies extends ShutdownPeriods {
   readonly reportNotReady: () => Promise<void>;
 }
 
+/** Unlike eviction, shutdown gives a static pod no special rank (Kubernetes' groupByPriority). */
 const isCritical = ({ spec }: Pod) => (spec?.priority ?? 0) >= criticalPriority;
 const isTerminal = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
@@ -76,4 +80,26 @@ export class NodeShutdown {
       await world.timers.sleep(Math.min(pollIntervalMs, Math.max(1, deadlineMs - world.clock.monotonicMs())));
     }
   }
+}
+
+export function createNodeShutdown(dependencies: {
+  readonly world: World;
+  readonly log: Logger;
+  readonly runtime: ContainerRuntime;
+  readonly pods: PodSyncLoop;
+  readonly heartbeat: Pick<Heartbeat, 'reportShutdown'>;
+  readonly shutdownPeriods: ShutdownPeriods;
+}): NodeShutdown {
+  const { world, log, runtime, pods, heartbeat, shutdownPeriods } = dependencies;
+  return new NodeShutdown({
+    world,
+    log,
+    ...shutdownPeriods,
+    listPods: () => pods.podsToRun(),
+    terminate: (pod, graceMs) => pods.manager.shutDown(pod, graceMs),
+    countRunningContainers: async (pod) =>
+      (await runtime.ListContainers(pod.metadata.uid)).filter(({ state }) => state === 'CONTAINER_RUNNING')
+        .length,
+    reportNotReady: () => heartbeat.reportShutdown(),
+  });
 }

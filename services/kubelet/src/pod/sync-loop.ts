@@ -133,6 +133,11 @@ export class PodSyncLoop {
     return this.#podInformer.list();
   }
 
+  /** The pods that the node is to run, with static pods in place of their mirror Pods. */
+  podsToRun(): readonly Pod[] {
+    return this.#staticPods.list();
+  }
+
   /** Returns the pod `namespace/name` that the node is to run, which may be a static pod. */
   pod(key: string): Pod | undefined {
     return this.#staticPods.get(key);

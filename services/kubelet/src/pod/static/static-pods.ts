@@ -68,6 +68,12 @@ export class StaticPods {
     return status === undefined ? staticPod : { ...staticPod, status };
   }
 
+  /** Returns all pods that the kubelet is to run; see get(). */
+  list(): Pod[] {
+    const keys = new Set([...this.#staticPods.keys(), ...this.#options.pods.list().map(keyOf)]);
+    return [...keys].flatMap((key) => this.get(key) ?? []);
+  }
+
   /** Maps a mirror Pod's UID to the UID of its static pod. Any other UID is returned unchanged. */
   runtimeUid(uid: string): string {
     for (const [key, { metadata }] of this.#staticPods)

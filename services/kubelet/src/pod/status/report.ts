@@ -134,7 +134,7 @@ export class StatusReporter {
     const { namespace, name } = pod.metadata;
     try {
       const target = { namespace, name, subresource: 'status' };
-      const patch = { status: statusPatch(status) };
+      const patch = { status: statusPatch(status, pod.status) };
       const deadlineOption = isStaticPod(pod) ? { deadlineMs: staticPodWriteTimeoutMs } : {};
       const sentAtMs = tracer?.nowMs();
       const updatedPod = await client.for<Pod>(podKind).patch(target, 'strategic', patch, {

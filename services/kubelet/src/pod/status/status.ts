@@ -172,13 +172,16 @@ function addressList(primaryIp: string, additionalIps: readonly string[] = []): 
  * Returns a strategic merge patch that sets this status but keeps conditions that others write. For example,
  * a readiness gate may be written while a container starts.
  */
-export function statusPatch(status: PodStatus): object {
+export function statusPatch(status: PodStatus, previousStatus: PodStatus = {}): object {
   const { conditions = [], hostIPs = [], podIPs } = status;
-  const obsoleteTypes = resizeConditionTypes.filter(
+  // A static pod runs again after a node shutdown.
+  const isRevived = previousStatus.reason === 'Terminated' && status.phase !== 'Failed';
+  const obsoleteTypes = [...resizeConditionTypes, ...(isRevived ? ['DisruptionTarget'] : [])].filter(
     (type) => !conditions.some((newCondition) => newCondition.type === type),
   );
   const replaceList = { $patch: 'replace' };
   return {
+    ...(isRevived ? { reason: null, message: null } : {}),
     ...status,
     '$setElementOrder/conditions': conditions.map(({ type }) => ({ type })),
     conditions: [

@@ -6,6 +6,7 @@ import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { mapsSingleId } from '../../src/machine/user-ids.adapter.js';
 import { toLinuxContainerConfig, toLinuxSandboxConfig } from '../../src/pod/containers/linux-config.js';
+import { claimHostIds } from '../../src/runtime/namespace/host/host-ids.adapter.js';
 import { findPrivateFiles, planInstallationParts } from '../../src/runtime/namespace/host/host-layout.js';
 import { chooseManifest, imageTag } from '../../src/runtime/namespace/image/oci.js';
 import { nodeResourceNames } from '../../src/runtime/namespace/records.js';
@@ -170,7 +171,7 @@ t.test('a user namespace with a single id is recognised', async (t) => {
   t.equal(mapsSingleId(''), false, 'not on Linux');
 });
 
-t.test('a user namespace needs 65,536 ids for each pod; its address selects the range', async (t) => {
+t.test('a user namespace needs 65,536 ids for each pod', async (t) => {
   const makePod = (overrides: object): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -191,9 +192,22 @@ t.test('a user namespace needs 65,536 ids for each pod; its address selects the 
   t.equal(findUserNamespaceProblem(makeSandboxConfig({ hostUsers: true }), 1), undefined);
   t.match(findUserNamespaceProblem(makeSandboxConfig({ hostPID: true }), fullIdCount), /cannot be combined/);
   t.match(findUserNamespaceProblem(makeSandboxConfig({}, true), fullIdCount), /cannot be combined/);
-  // The last two octets of the pod IP give the range number: 1 * 256 + 2 = 258.
+  t.equal(firstHostIdOf({ ...makeSandboxConfig({}), ip: '10.244.1.2', firstHostId: 65_536 }), 65_536);
+  // In records of earlier releases, the last two octets of the pod IP give the range number: 1 * 256 + 2 = 258.
   t.equal(firstHostIdOf({ ...makeSandboxConfig({}), ip: '10.244.1.2' }), 258 * 65_536);
   t.equal(firstHostIdOf({ ...makeSandboxConfig({ hostUsers: true }), ip: '10.244.1.2' }), undefined);
+});
+
+t.test('pods of two clusters get different host IDs, which are free again when a pod is gone', async (t) => {
+  const folder = t.testdir({ first: {}, second: {}, third: {} });
+  const unluckyWorld = { random: Object.assign(Object.create(world.random), { int: () => 0 }) };
+  const claim = (name: string, ip: string) =>
+    claimHostIds(unluckyWorld, { directory: `${folder}/${name}`, ip }, `${folder}/claims`);
+  const [first, second] = await Promise.all([claim('first', '10.64.1.2'), claim('second', '10.65.1.2')]);
+  t.ok(Math.abs(first - second) >= 65_536);
+  t.equal(await claim('second', '10.65.1.2'), second, 'a new sandbox of a pod keeps the range');
+  await world.disk.remove(`${folder}/first`);
+  t.equal(await claim('third', '10.66.1.2'), first);
 });
 
 t.test('an ordinary user has a copy of /etc without its private files', async (t) => {

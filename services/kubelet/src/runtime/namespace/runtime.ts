@@ -30,6 +30,7 @@ import { attachToContainer } from '../process/attach.js';
 import { killExecs, listExecPids } from '../process/exec.js';
 import type { Image } from '../process/images.js';
 import { readProcessStats, sharedNetworkPods } from '../process/stats.js';
+import { hasUserNamespace } from '../sandbox-record.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
 import { type Cgroups, describeUnenforcedLimits, unlimitedResources } from './cgroups/cgroup.adapter.js';
@@ -45,6 +46,7 @@ import { type ExitDependencies, observeExit, stopContainer } from './container-e
 import { killRecordedProcesses, waitUntilStarted } from './container-start.js';
 import { commandsFolder, execInContainer, execSyncInContainer } from './exec.js';
 import { resizeTerminal } from './host/host.adapter.js';
+import { claimHostIds } from './host/host-ids.adapter.js';
 import type { NamespaceImages } from './image/images.js';
 import type { PodNetwork } from './network/pod-network.js';
 import { connectToPodPort } from './network/port-forward.js';
@@ -154,10 +156,11 @@ export class NamespaceRuntime implements ContainerRuntime {
       await this.StopPodSandbox(config.uid);
     }
     await world.disk.makeDirectory(`${directory}/containers`);
-    await this.#inventory.saveSandbox({ ...sandbox, pause: undefined });
+    const firstHostId = hasUserNamespace(sandbox) ? await claimHostIds(world, sandbox) : undefined;
+    const newSandbox = await this.#inventory.saveSandbox({ ...sandbox, firstHostId, pause: undefined });
     await killPauseProcess(world, directory, undefined);
-    const pause = await startPauseProcess(this.#nodeContext, sandbox, this.#network);
-    return this.#inventory.saveSandbox({ ...sandbox, pause });
+    const pause = await startPauseProcess(this.#nodeContext, newSandbox, this.#network);
+    return this.#inventory.saveSandbox({ ...newSandbox, pause });
   }
 
   #additionalIps({ hostNetwork, ip }: Pick<PodSandbox, 'hostNetwork' | 'ip'>): readonly string[] {

@@ -1,4 +1,4 @@
-// Assigns ranges of host user ids to pods with `hostUsers: false`.
+// The user namespaces of pods with `hostUsers: false`. host/host-ids.adapter.ts assigns their host IDs.
 
 import type { PodSandbox, PodSandboxConfig } from '../cri.js';
 
@@ -28,12 +28,15 @@ export function findUserNamespaceProblem(
     : `hostUsers: false needs ${idsPerPod} user ids of the machine for each pod, but this cluster runs in a user namespace with ${idCount}; start the cluster as root`;
 }
 
-/**
- * Returns the host UID that root in the pod maps to, or undefined if the pod has no user namespace. The UID
- * is derived from the last two octets of the pod IP, so that pods get distinct ranges.
- */
-export function firstHostIdOf({ linux, ip }: Pick<PodSandbox, 'linux' | 'ip'>): number | undefined {
+/** Returns the host UID that root in the pod maps to, or undefined if the pod has no user namespace. */
+export function firstHostIdOf({
+  linux,
+  ip,
+  firstHostId,
+}: Pick<PodSandbox, 'linux' | 'ip' | 'firstHostId'>): number | undefined {
   if (linux?.namespaceOptions.userns !== 'POD') return undefined;
+  if (firstHostId !== undefined) return firstHostId;
+  // An earlier release started this sandbox, and derived the range from the last two octets of the pod IP.
   const [, , thirdOctet = 0, fourthOctet = 0] = ip.split('.').map(Number);
   return (thirdOctet * 256 + fourthOctet) * idsPerPod;
 }

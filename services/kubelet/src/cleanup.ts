@@ -13,6 +13,7 @@ import type { PodSandbox } from './runtime/cri.js';
 import { stopLogWriter } from './runtime/log-writer.js';
 import { unmountBelow } from './runtime/mounts.adapter.js';
 import { killPodProcesses, tearDownNamespaceNode } from './runtime/namespace/tear-down.js';
+import { killUnrecordedProcesses } from './runtime/orphans.adapter.js';
 import { listFolder, readRecord, writeRecord } from './runtime/process/files.js';
 import { podInterfaceOf, removePodAddress } from './runtime/process/network.js';
 import { readRecordedProcess } from './runtime/recorded-process.js';
@@ -82,6 +83,7 @@ async function killAllPods(
   const { disk } = world;
   const podsDirectory = `${options.dataDirectory}/pods`;
   await markInterrupted(world, podsDirectory);
+  await killUnrecordedProcesses(world, options.dataDirectory);
   await tearDownNamespaceNode(world, options.dataDirectory, { keepsNetwork });
   // A remote node runs its pods in an external CRI runtime.
   const leftoverWarning = await endRemoteNode(world, options.dataDirectory);

@@ -38,7 +38,7 @@ import { ObjectCache } from './sources/object-cache.js';
 import { resolveRuntimeHandler } from './sources/runtime-class.js';
 import { ServiceAccountTokens } from './sources/service-account-tokens.js';
 import { createEnvSources } from './sources/sources.js';
-import { graceMsOf, msUntilActiveDeadline, withUsedVolumes } from './spec.js';
+import { fieldPathOf, graceMsOf, msUntilActiveDeadline, withUsedVolumes } from './spec.js';
 import { buildContainerViews, StatusReporter } from './status/report.js';
 import { listRuns, type Runs } from './status/runs.js';
 import { shutdownMessages } from './status/shutdown-messages.js';
@@ -409,7 +409,8 @@ export class PodManager {
     const previousMounts = podState.mountedVolumes;
     const isCurrent = previousMounts?.inputs === inputs && world.clock.monotonicMs() < previousMounts.dueMs;
     // A pod that was killed because its disk was detached must not start again without the disk.
-    if (isCurrent && (await areVolumesIntact(this.#options, sandbox.uid))) return previousMounts;
+    if (isCurrent && (await areVolumesIntact(this.#options, sandbox, previousMounts.directories)))
+      return previousMounts;
     const isInUse = (path: string) => this.#isVolumeInUse(path, sandbox);
     const sources = this.#createEnvSources(pod, podState, sandbox);
     const warn = (message: string) => {
@@ -484,14 +485,7 @@ export class PodManager {
     message: string,
     container?: Container,
   ): void {
-    const containerFields = ['initContainers', 'ephemeralContainers'] as const;
-    const containerField = containerFields.find((key) =>
-      pod.spec?.[key]?.some(({ name }) => name === container?.name),
-    );
-    const fieldPath =
-      container === undefined
-        ? {}
-        : { fieldPath: `spec.${containerField ?? 'containers'}{${container.name}}` };
+    const fieldPath = container === undefined ? {} : { fieldPath: fieldPathOf(pod, container) };
     const { trace } = this.#podStates.get(pod.metadata.uid ?? '') ?? {};
     this.#options.events.record(pod, { type, reason, message, trace, ...fieldPath });
   }

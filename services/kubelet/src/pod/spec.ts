@@ -126,3 +126,10 @@ export function formatGoDuration(ms: number): string {
   const hoursAndMinutes = hours > 0 ? `${hours}h${minutes}m` : minutes > 0 ? `${minutes}m` : '';
   return `${hoursAndMinutes}${seconds % 60}s`;
 }
+
+/** Returns the path by which an Event refers to a container, such as `spec.initContainers{setup}`. */
+export function fieldPathOf({ spec }: Pod, container: Container): string {
+  const fields = ['initContainers', 'ephemeralContainers'] as const;
+  const field = fields.find((key) => spec?.[key]?.some(({ name }) => name === container.name));
+  return `spec.${field ?? 'containers'}{${container.name}}`;
+}

@@ -10,7 +10,8 @@ import {
 } from '@kubelab/client';
 import type { Logger, Tracer } from '@kubelab/telemetry';
 import type { WireService } from '@kubelab/wire';
-import type { Timer, World } from '@kubelab/world';
+import { DiskError, type Timer, type World } from '@kubelab/world';
+import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import type { PowerLossVolumes } from '../power-loss/contract.js';
 import type { ContainerRuntime, ContainerStatus } from '../runtime/cri.js';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
@@ -171,7 +172,10 @@ export class PodSyncLoop {
     const reconcile: Reconcile = async (key, context) => {
       if (!this.synced && !this.#staticPods.has(key)) return { requeueAfterMs: unsyncedRetryMs };
       const startedAtMs = world.clock.monotonicMs();
-      const result = await this.manager.reconcile(key, context);
+      const result = await this.manager.reconcile(key, context).catch((error: unknown) => {
+        this.#reportFileError(key, error);
+        throw error;
+      });
       const seconds = (world.clock.monotonicMs() - startedAtMs) / 1000;
       this.#options.metrics?.podWorkerDuration.observe({ operation_type: 'sync' }, seconds);
       return result;
@@ -180,6 +184,14 @@ export class PodSyncLoop {
     if (!world.isStrict)
       runtime.GetContainerEvents(({ namespace, name }) => this.#queue.add(`${namespace}/${name}`));
     this.#timer = world.timers.setInterval(() => void this.#relist(), relistIntervalMs);
+  }
+
+  /** Without this Event, the pod would stay in ContainerCreating, and only the kubelet's log would say why. */
+  #reportFileError(key: string, error: unknown): void {
+    const pod = this.pod(key);
+    if (pod === undefined || !(error instanceof DiskError || isFileError(error))) return;
+    const message = `The kubelet cannot use the node's files: ${messageOf(error)}. Check that path and the free disk space; the kubelet retries`;
+    this.#options.events.record(pod, { type: 'Warning', reason: 'FailedSync', message });
   }
 
   /** Pods keep running. No container is started after this resolves. */
@@ -285,3 +297,6 @@ export class PodSyncLoop {
     }
   }
 }
+
+/** Errors of node:fs and of spawn() name a path; network errors do not. */
+const isFileError = (error: unknown) => typeof propertiesOf(error).path === 'string';

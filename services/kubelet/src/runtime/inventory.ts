@@ -8,9 +8,13 @@ import {
 } from './container-file.js';
 import { type ContainerConfig, type ContainerStatus, type PodSandbox, RuntimeError } from './cri.js';
 import { isLogWriterAlive, type LogWriterProcess } from './log-writer.js';
+import { killUnrecordedProcesses } from './orphans.adapter.js';
 import { PodAddresses } from './pod-addresses.js';
 import { readRecord, writeRecord } from './process/files.js';
-import { hasUserNamespace, readSandbox, writeSandbox } from './sandbox-record.js';
+import { hasSandboxRecord, hasUserNamespace, readSandbox, writeSandbox } from './sandbox-record.js';
+
+export const deletedFilesWarning =
+  "the pod's files were deleted from the node's data directory; restarting the pod";
 
 /** State that is shared when a node has several container runtimes. */
 export interface SharedNodeState {
@@ -71,6 +75,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
     const { world, shared, dataDirectory } = this.#options;
     // The log writer process survives kubelet restarts, so its absence means that the whole node was down.
     const wasNodeDown = !(await isLogWriterAlive(world, dataDirectory));
+    await killUnrecordedProcesses(world, dataDirectory);
     for (const uid of await world.disk.list(this.podsDirectory)) {
       const sandbox = await readSandbox<Sandbox>(world, `${this.podsDirectory}/${uid}`);
       if (sandbox === undefined || shared?.ownsSandbox(sandbox) === false) continue;
@@ -140,6 +145,30 @@ export class Inventory<Sandbox extends StoredSandbox> {
    */
   findFreeAddress(): string {
     return this.#addresses.nextFreeAddress();
+  }
+
+  /** Whether the records of the sandbox and of its running containers are still on disk. */
+  async hasRecords({ id, directory }: Sandbox): Promise<boolean> {
+    const { world } = this.#options;
+    for (const [containerId, { podSandboxId }] of this.runningContainers()) {
+      if (podSandboxId !== id) continue;
+      if (!(await world.disk.exists(`${this.containerDirectory(containerId)}/container.json`))) return false;
+    }
+    return hasSandboxRecord(world, directory);
+  }
+
+  /** Creates the sandbox's folders, and writes the records of its containers again if they were deleted. */
+  async createFolders({ id, directory }: Sandbox): Promise<void> {
+    const { disk } = this.#options.world;
+    if (!(await disk.exists(this.podsDirectory)))
+      await disk.makeDirectory(this.podsDirectory, { private: true });
+    await disk.makeDirectory(`${directory}/containers`);
+    for (const [containerId, { podSandboxId }] of [...this.#containers]) {
+      const folder = this.containerDirectory(containerId);
+      if (podSandboxId !== id || (await disk.exists(`${folder}/container.json`))) continue;
+      await disk.makeDirectory(folder);
+      await this.saveContainer(containerId, this.requireContainer(containerId));
+    }
   }
 
   /** Adds the sandbox in memory, not yet on disk. */

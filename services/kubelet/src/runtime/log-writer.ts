@@ -62,7 +62,11 @@ export class LogWriterProcess {
     const recordedWriter =
       this.#writer ?? (await readRecord<ProcessReference>(this.#world, recordPathOf(this.#dataDirectory)));
     this.#writer = recordedWriter;
-    if (recordedWriter !== undefined && (await processes.isAlive(recordedWriter))) return;
+    if (recordedWriter !== undefined && (await processes.isAlive(recordedWriter))) {
+      if (await disk.exists(this.controlPipe)) return;
+      // Without its pipe, the log writer would not learn of new containers.
+      await processes.signal(recordedWriter, 'SIGKILL');
+    }
     if (recordedWriter !== undefined)
       this.#log.warn({ pid: recordedWriter.pid }, 'the log writer exited and is being restarted');
     await disk.makeDirectory(`${this.#dataDirectory}/logs`);

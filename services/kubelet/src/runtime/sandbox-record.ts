@@ -26,6 +26,12 @@ export async function readSandbox<Sandbox extends PodSandbox>(
   return storedSandbox && { ...storedSandbox, directory };
 }
 
+export async function hasSandboxRecord({ disk }: World, directory: string): Promise<boolean> {
+  return (
+    (await disk.exists(`${directory}/${defaultFile}`)) || disk.exists(`${directory}/${userNamespaceFile}`)
+  );
+}
+
 export async function writeSandbox(world: World, sandbox: PodSandbox): Promise<void> {
   const { directory } = sandbox;
   await writeRecord(

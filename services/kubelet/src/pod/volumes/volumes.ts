@@ -100,8 +100,17 @@ export async function tearDownVolumes(
 }
 
 /** Whether the paths that setUpVolumes() returned for this pod still work. */
-export async function areVolumesIntact({ csi, powerLoss }: VolumeOptions, podUid: string): Promise<boolean> {
-  return (await csi?.areIntact(podUid)) !== false && (await powerLoss?.areIntact(podUid)) !== false;
+export async function areVolumesIntact(
+  { world, csi, powerLoss, localVolumeDirectory }: VolumeOptions & { readonly world: World },
+  { uid, directory }: PodSandbox,
+  paths: ReadonlyMap<string, string>,
+): Promise<boolean> {
+  // Only these folders are the kubelet's to create. Sandboxes of simulated nodes have no directory.
+  const ownFolders = directory === '' ? [] : [`${directory}/volumes`, localVolumeDirectory];
+  for (const path of paths.values())
+    if (ownFolders.includes(path.slice(0, path.lastIndexOf('/'))) && !(await world.disk.exists(path)))
+      return false;
+  return (await csi?.areIntact(uid)) !== false && (await powerLoss?.areIntact(uid)) !== false;
 }
 
 async function setUpVolume(volume: Volume, context: VolumeContext): Promise<string> {

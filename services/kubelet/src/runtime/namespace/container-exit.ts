@@ -7,6 +7,7 @@ import { hasSingleUserId } from '../../machine/user-ids.adapter.js';
 import { type ContainerFile, interruptedFile } from '../container-file.js';
 import type { Inventory } from '../inventory.js';
 import { waitForLogDrain } from '../log-writer.js';
+import { killProcessTree } from '../orphans.adapter.js';
 import { killExecs } from '../process/exec.js';
 import { readText } from '../process/files.js';
 import type { Cgroups } from './cgroups/cgroup.adapter.js';
@@ -52,6 +53,11 @@ export async function stopContainer(
     await world.timers.sleep(Math.min(delayMs, stopPollMsMax));
   }
   if (initProcess !== undefined) await world.processes.signal(initProcess, 'SIGKILL');
+  else if (!(await world.disk.exists(`${directory}/${monitorFiles.record}`))) {
+    // The container's PID records were deleted, so only its shim is known.
+    const shim = inventory.findContainer(id)?.process;
+    if (shim !== undefined && (await world.processes.isAlive(shim))) await killProcessTree(world, shim.pid);
+  }
   const killDeadlineMs = world.clock.monotonicMs() + killTimeoutMs;
   // Wait until the shim has recorded the exit.
   while (await isRunning()) {

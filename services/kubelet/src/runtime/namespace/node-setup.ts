@@ -53,6 +53,8 @@ export interface NodeResources {
   readonly network: PodNetwork;
   readonly cgroups: Cgroups | string;
   readonly nodeContext: NodeContext;
+  /** Writes the node's record and tools again if they were deleted. */
+  readonly restoreFiles: () => Promise<void>;
 }
 
 /** Sets up what all pods of the node share: the network, cgroups, tools and images. */
@@ -66,15 +68,15 @@ export async function setUpNode(options: NamespaceRuntimeOptions): Promise<NodeR
     clusterCidr,
     ipv6Cidr: ipv6?.podCidr,
   };
-  await world.disk.makeDirectory(`${dataDirectory}/pods`, { private: true });
-  await writeRecord(world, `${dataDirectory}/${nodeFileName}`, {
-    bridge: network,
-    cgroup: resourceNames.cgroup,
-    cgroupRoot,
-  });
+  const nodeFile = `${dataDirectory}/${nodeFileName}`;
+  const installFiles = async (): Promise<Launcher> => {
+    await world.disk.makeDirectory(`${dataDirectory}/pods`, { private: true });
+    await writeRecord(world, nodeFile, { bridge: network, cgroup: resourceNames.cgroup, cgroupRoot });
+    return Launcher.install(world, { ...options, directory: `${dataDirectory}/tools` });
+  };
+  const launcher = await installFiles();
   const sleep = (ms: number) => world.timers.sleep(ms);
   const ociRuntime = await chooseOciRuntime(world, options.ociRuntime);
-  const launcher = await Launcher.install(world, { ...options, directory: `${dataDirectory}/tools` });
   const [host, cgroups, toolsDirectory, capabilities, withoutPivotRoot] = await Promise.all([
     inspectHostLayout(world, {
       scratchFolder: `${dataDirectory}/overlay-probe`,
@@ -99,5 +101,16 @@ export async function setUpNode(options: NamespaceRuntimeOptions): Promise<NodeR
     cgroups: typeof cgroups === 'string' ? undefined : cgroups,
     profilesDirectory: `${dataDirectory}/seccomp`,
   };
-  return { network, cgroups, nodeContext };
+  let pendingRestore: Promise<unknown> | undefined;
+  const restoreFiles = async (): Promise<void> => {
+    const paths = [nodeFile, launcher.path, toolsDirectory];
+    if ((await Promise.all(paths.map((path) => world.disk.exists(path)))).includes(false))
+      pendingRestore ??= installFiles()
+        .then(() => copyTools(world, `${dataDirectory}/tools`))
+        .finally(() => {
+          pendingRestore = undefined;
+        });
+    await pendingRestore;
+  };
+  return { network, cgroups, nodeContext, restoreFiles };
 }

@@ -23,7 +23,7 @@ import {
   type StatsRequest,
 } from '../cri-stats.js';
 import { podIpv6Address } from '../dual-stack.js';
-import { Inventory } from '../inventory.js';
+import { deletedFilesWarning, Inventory } from '../inventory.js';
 import { LogWriterProcess, makePipe } from '../log-writer.js';
 import { killOverMemoryLimit } from '../memory-limits.js';
 import { attachToContainer } from '../process/attach.js';
@@ -53,7 +53,7 @@ import { connectToPodPort } from './network/port-forward.js';
 import { type NamespaceRuntimeOptions, type NodeResources, setUpNode } from './node-setup.js';
 import type { SandboxFile } from './records.js';
 import { findContainerProblem } from './refusals.js';
-import { killPauseProcess, pausePlanFile, startPauseProcess } from './sandbox.js';
+import { killPauseProcess, pausePlanFile, shmPathOf, startPauseProcess } from './sandbox.js';
 import { systemPath } from './shell.js';
 import { missingCapabilities } from './spec.js';
 import { StartupNotices } from './startup-notices.js';
@@ -78,6 +78,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   readonly #network: PodNetwork;
   readonly #nodeContext: NodeContext;
   readonly #cgroups: Cgroups | undefined;
+  readonly #restoreNodeFiles: NodeResources['restoreFiles'];
   /**
    * Names the container limits that have no effect on this machine, and why. Undefined if all limits apply.
    */
@@ -92,6 +93,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     this.#logWriter = options.shared?.logWriter ?? new LogWriterProcess(options);
     this.#inventory = new Inventory(options, (id, file) => this.#refreshContainer(id, file));
     this.#network = dependencies.network;
+    this.#restoreNodeFiles = dependencies.restoreFiles;
     this.#nodeContext = dependencies.nodeContext;
     this.#images = dependencies.nodeContext.images;
     this.#cgroups = dependencies.nodeContext.cgroups;
@@ -130,8 +132,10 @@ export class NamespaceRuntime implements ContainerRuntime {
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
     const { world, nodeIp, log } = this.#options;
     const existingSandbox = this.#inventory.findSandbox(config.uid);
-    if (existingSandbox?.pause !== undefined && (await world.processes.isAlive(existingSandbox.pause)))
-      return existingSandbox;
+    await this.#restoreNodeFiles();
+    const isRunning =
+      existingSandbox?.pause !== undefined && (await world.processes.isAlive(existingSandbox.pause));
+    if (isRunning && (await this.#hasFiles(existingSandbox))) return existingSandbox;
     const rejectionReason =
       findSysctlProblem(config, world) ?? findUserNamespaceProblem(config, userIdCount());
     if (rejectionReason !== undefined) throw new RuntimeError(rejectionReason);
@@ -146,21 +150,25 @@ export class NamespaceRuntime implements ContainerRuntime {
     };
     const sandbox: SandboxFile = { ...baseSandbox, additionalIps: this.#additionalIps(baseSandbox) };
     this.#inventory.reserveSandbox(sandbox); // Reserve the address before the first await.
+    await this.#inventory.createFolders(sandbox);
     if (existingSandbox?.pause !== undefined) {
-      // The process that holds the pod's namespaces was killed. The pod's containers are stopped too, and the
-      // sandbox is recreated (SandboxChanged).
+      // The process that holds the pod's namespaces was killed, or its files were deleted. The pod's
+      // containers are stopped too, and the sandbox is recreated (SandboxChanged).
       log.warn(
         { pod: config.name, pid: existingSandbox.pause.pid },
-        'the pod sandbox changed and is created again',
+        isRunning ? deletedFilesWarning : "the pod's pause process exited; recreating the pod sandbox",
       );
       await this.StopPodSandbox(config.uid);
     }
-    await world.disk.makeDirectory(`${directory}/containers`);
     const firstHostId = hasUserNamespace(sandbox) ? await claimHostIds(world, sandbox) : undefined;
     const newSandbox = await this.#inventory.saveSandbox({ ...sandbox, firstHostId, pause: undefined });
     await killPauseProcess(world, directory, undefined);
     const pause = await startPauseProcess(this.#nodeContext, newSandbox, this.#network);
     return this.#inventory.saveSandbox({ ...newSandbox, pause });
+  }
+
+  async #hasFiles(sandbox: SandboxFile): Promise<boolean> {
+    return (await this.#inventory.hasRecords(sandbox)) && this.#options.world.disk.exists(shmPathOf(sandbox));
   }
 
   #additionalIps({ hostNetwork, ip }: Pick<PodSandbox, 'hostNetwork' | 'ip'>): readonly string[] {

@@ -1,9 +1,11 @@
 import {
   DiskError,
   type ExitStatus,
+  findScriptUtility,
   type InteractiveProcess,
   type ProcessReference,
   type Signal,
+  terminalCommand,
   type World,
 } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
@@ -204,4 +206,16 @@ export async function killExecs(
     if (reference !== undefined) await world.processes.signal(reference, killSignal, { group: true });
     await world.disk.remove(`${folder}/${name}`);
   }
+}
+
+/** Rejects with RuntimeError if this machine cannot make terminals. */
+export async function wrapInTerminal(
+  { disk }: World,
+  { argv, env }: { readonly argv: readonly string[]; readonly env: Readonly<Record<string, string>> },
+  report: string,
+) {
+  const script = await findScriptUtility(disk, env.PATH).catch((error: Error) => {
+    throw new RuntimeError(error.message, { cause: error });
+  });
+  return terminalCommand(argv, { report, script, shell: env.SHELL });
 }

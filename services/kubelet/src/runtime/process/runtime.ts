@@ -1,11 +1,5 @@
 import type { Logger } from '@kubelab/telemetry';
-import {
-  findScriptUtility,
-  type ProcessReference,
-  parseTerminalReport,
-  terminalCommand,
-  type World,
-} from '@kubelab/world';
+import { type ProcessReference, parseTerminalReport, type World } from '@kubelab/world';
 import { ContainerEvents } from '../container-events.js';
 import { type ContainerFile, interruptedFile } from '../container-file.js';
 import {
@@ -22,14 +16,14 @@ import {
 } from '../cri.js';
 import { type ContainerStats, isContainerRequested, type StatsRequest } from '../cri-stats.js';
 import { copyImageVolumes } from '../image-volume.adapter.js';
-import { Inventory, type SharedNodeState } from '../inventory.js';
+import { deletedFilesWarning, Inventory, type SharedNodeState } from '../inventory.js';
 import { LogWriterProcess, makePipe, waitForLogDrain } from '../log-writer.js';
 import { killOverMemoryLimit } from '../memory-limits.js';
 import { readRecordedProcess } from '../recorded-process.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
 import { attachToContainer } from './attach.js';
-import { killExecs, listExecPids, startExec, toHostArgv, waitForCommand } from './exec.js';
+import { killExecs, listExecPids, startExec, toHostArgv, waitForCommand, wrapInTerminal } from './exec.js';
 import { readText } from './files.js';
 import { commandOf, type Image, ImageCatalogue } from './images.js';
 import { addPodAddress, type NetworkMode, podInterfaceOf, removePodAddress } from './network.js';
@@ -127,7 +121,10 @@ export class ProcessRuntime implements ContainerRuntime {
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
     const existingSandbox = this.#inventory.findSandbox(config.uid);
-    if (existingSandbox !== undefined) return existingSandbox;
+    if (existingSandbox !== undefined)
+      return (await this.#inventory.hasRecords(existingSandbox))
+        ? existingSandbox
+        : this.#restore(existingSandbox);
     const rejectionReason = findSandboxProblem(config);
     if (rejectionReason !== undefined) throw new RuntimeError(rejectionReason);
     const { world, nodeIp } = this.#options;
@@ -140,7 +137,7 @@ export class ProcessRuntime implements ContainerRuntime {
     };
     this.#inventory.reserveSandbox(sandbox); // Reserve the address before the first await.
     try {
-      await world.disk.makeDirectory(`${sandbox.directory}/containers`);
+      await this.#inventory.createFolders(sandbox);
       await this.#dns.prepare(sandbox);
       await this.#inventory.saveSandbox(sandbox);
       if (!config.hostNetwork) await addPodAddress(world, podDeviceOf(this.#options), sandbox.ip);
@@ -149,6 +146,14 @@ export class ProcessRuntime implements ContainerRuntime {
       throw error;
     }
     return sandbox;
+  }
+
+  async #restore(sandbox: PodSandbox): Promise<PodSandbox> {
+    this.#options.log.warn({ pod: sandbox.name }, deletedFilesWarning);
+    await this.#inventory.createFolders(sandbox);
+    await this.StopPodSandbox(sandbox.id);
+    await this.#dns.prepare(sandbox);
+    return this.#inventory.saveSandbox({ ...sandbox, attempt: (sandbox.attempt ?? 0) + 1 });
   }
 
   async StopPodSandbox(podSandboxId: string): Promise<void> {
@@ -478,12 +483,4 @@ export class ProcessRuntime implements ContainerRuntime {
     const { cannotPullMessage = defaultCannotPullMessage } = this.#options;
     throw new RuntimeError(`failed to pull and unpack image "${image}": ${cannotPullMessage}`);
   }
-}
-
-/** Rejects with RuntimeError if this machine cannot make terminals. */
-async function wrapInTerminal({ disk }: World, { argv, env }: Pick<Command, 'argv' | 'env'>, report: string) {
-  const script = await findScriptUtility(disk, env.PATH).catch((error: Error) => {
-    throw new RuntimeError(error.message, { cause: error });
-  });
-  return terminalCommand(argv, { report, script, shell: env.SHELL });
 }

@@ -18,13 +18,13 @@ const trialRunLimits = { timeoutMs: 60_000, outputBytesMax: 4_096 };
  */
 export class Launcher {
   readonly architecture: Architecture;
+  readonly path: string;
   readonly #world: World;
-  readonly #path: string;
 
   private constructor(world: World, architecture: Architecture, path: string) {
     this.architecture = architecture;
     this.#world = world;
-    this.#path = path;
+    this.path = path;
   }
 
   /** Rejects with RuntimeError if there is no launcher for this machine. */
@@ -46,7 +46,7 @@ export class Launcher {
   async prepareCommand(file: string, plan: Uint8Array): Promise<[program: string, file: string]> {
     await this.#world.disk.remove(file);
     await writeScratch(this.#world, file, plan);
-    return [this.#path, file];
+    return [this.path, file];
   }
 
   /** Runs these mount steps in `directory` as a trial, and returns whether they succeeded. */

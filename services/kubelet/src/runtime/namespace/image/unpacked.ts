@@ -114,7 +114,7 @@ export class UnpackedImages {
     const world = this.#world;
     const [layers = [], lowerLayers] = trees.slice(depth);
     const folder = `${this.#directory}/${chainIdsOf(layers).at(-1) ?? 'empty'}`;
-    if (await world.disk.exists(folder)) return folder;
+    if (await this.#hasTree(folder)) return folder;
     // The blobs of a layout are verified only when they are unpacked.
     const cache = options.layout === undefined ? await this.#store.cache() : undefined;
     if (lowerLayers !== undefined) await cache?.touch(treeKey(lowerLayers));
@@ -122,7 +122,7 @@ export class UnpackedImages {
       await this.#createTree(folder, (stagingFolder) =>
         restoreTree(world, { cache, layers, folder: stagingFolder }),
       );
-      if (await world.disk.exists(folder)) return folder;
+      if (await this.#hasTree(folder)) return folder;
     }
     const lowerTreeFolder = lowerLayers && (await this.#ensureTree(trees, depth + 1, options));
     await this.#createTree(folder, async (stagingFolder) => {
@@ -138,6 +138,12 @@ export class UnpackedImages {
     return folder;
   }
 
+  /** A tree appears with one rename, so a missing part means that somebody has deleted files. */
+  async #hasTree(folder: string): Promise<boolean> {
+    const { disk } = this.#world;
+    return (await disk.exists(`${folder}/rootfs`)) && disk.exists(`${folder}/image.json`);
+  }
+
   /** Creates the folder of a tree, unless another node has already created it or `fill` returns undefined. */
   #createTree(
     folder: string,
@@ -146,7 +152,8 @@ export class UnpackedImages {
     const { disk } = this.#world;
     const partial = `${folder}.new`;
     return this.#store.withLock(lockNameOf(folder), async () => {
-      if (await disk.exists(folder)) return;
+      if (await this.#hasTree(folder)) return;
+      await disk.remove(folder);
       await disk.remove(partial); // Left over if a kubelet exited while it unpacked the image.
       // Keep the folder private: images may contain setuid programs, which run as root for any user of the
       // machine.
@@ -206,6 +213,7 @@ export class UnpackedImages {
     if ((await readText(this.#world, path)) === containerDirectory) return;
     await this.#store.withLock(lockNameOf(folder), async () => {
       if (!(await this.#world.disk.exists(root))) throw new RuntimeError('the image was removed');
+      await this.#world.disk.makeDirectory(`${folder}/users`);
       // Write, then rename. A full disk could leave an empty file, which would not protect the image from
       // removal.
       await writeScratch(this.#world, `${folder}/${name}.new`, containerDirectory);

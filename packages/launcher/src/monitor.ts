@@ -83,7 +83,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   plan.call('wait for the runtime', 'wait4', runtimePid, waitStatus.address);
   // The low seven bits of a wait status hold the terminating signal, and the next byte holds the exit code.
   plan.when(plan.compute('and', waitStatus, 0x7f), 'nonzero', () =>
-    plan.fail('the runtime was killed; is the memory limit too low?'),
+    plan.fail('the OCI runtime was killed; is the memory limit too low?'),
   );
   plan.when(waitStatus, 'nonzero', () => plan.exit(128));
   const pid = readPid(plan);

@@ -138,7 +138,7 @@ function bindMount(
     const childDescriptor = plan.call(`open ${sourcePath}`, 'openat', sourceDescriptor, name, flags);
     const readlinkResult = plan.tryCall('readlinkat', childDescriptor, '', plan.allocateWords(0), 1);
     plan.when(readlinkResult, 'succeeded', () =>
-      plan.fail(`open ${sourcePath}: a part of the subPath has become a link`),
+      plan.fail(`open ${sourcePath}: a component of the subPath was replaced by a symbolic link`),
     );
     plan.tryCall('close', sourceDescriptor);
     sourceDescriptor = childDescriptor;
@@ -188,7 +188,7 @@ function bindFromNamespace(
     step.source,
     openTreeClone | O.CLOEXEC,
   );
-  plan.call('return to the own mounts', 'setns', ownNamespace, CLONE_NEW.mount);
+  plan.call('return to the original mount namespace', 'setns', ownNamespace, CLONE_NEW.mount);
   plan.call(`chdir ${directory}`, 'chdir', directory);
   for (const namespace of [ownNamespace, sourceNamespace]) plan.tryCall('close', namespace);
   createIfMissing(plan, step.at, 'folder');

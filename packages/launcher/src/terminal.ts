@@ -71,13 +71,20 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   const message = descriptorMessage(plan);
   // Do not block: the runtime has exited, so it has either connected already or never will.
   plan.tryCall('fcntl', listener, setFlags, O.NONBLOCK);
-  const socket = plan.call('the runtime sent no terminal', 'accept4', listener, 0, 0, O.CLOEXEC);
+  const socket = plan.call(
+    'the OCI runtime did not create a terminal for the container',
+    'accept4',
+    listener,
+    0,
+    0,
+    O.CLOEXEC,
+  );
   const iovec = plan.allocateWords(plan.allocate(new Uint8Array(copyBufferBytes)), copyBufferBytes);
   // The `msg_iov` field is at offset 16.
   plan.set({ address: message.header + 16 }, iovec);
   plan.call('receive the terminal', 'recvmsg', socket, message.header);
   const master = plan.compute('and', message.descriptor, 0xffffffff);
-  plan.when(master, 'zero', () => plan.fail('the runtime sent no terminal'));
+  plan.when(master, 'zero', () => plan.fail('the OCI runtime did not create a terminal for the container'));
   plan.tryCall('fcntl', master, setFlags, 0);
   // Holds the slave side open. Otherwise reads would fail while the process has its terminal closed.
   plan.tryCall('ioctl', master, TIOC.GPTPEER, O.RDWR | O.NOCTTY);

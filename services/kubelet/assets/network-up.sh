@@ -11,7 +11,7 @@ device=$1 gateway=$2 cidr=$3 service=$4 metric=$5 cluster=$6
 
 ip -o -4 addr show to "$gateway/32" | while read -r _ other _; do
   if [ "$other" != "$device" ]; then
-    echo "$gateway is $other's: another node's pod CIDR (or: ip link del $other)" >&2
+    echo "the interface $other already has the address $gateway, so another node uses this pod CIDR. Stop its cluster, or remove a leftover interface with: ip link del $other" >&2
     exit 1
   fi
 done

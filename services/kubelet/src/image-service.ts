@@ -68,7 +68,10 @@ function createRemoteFileReader(stream: WireStream): ImageFile['read'] {
     for (;;) {
       const nextMessage = await messages.next();
       if (nextMessage.done === true)
-        throw new WireError('canceled', 'the caller has not sent the whole file');
+        throw new WireError(
+          'canceled',
+          'the image upload stopped before the end of the file; load the image again',
+        );
       const { end, absent } = propertiesOf(nextMessage.value.head);
       if (absent === true)
         throw Object.assign(new Error(`there is no file ${relativePath}`), { code: 'ENOENT' });

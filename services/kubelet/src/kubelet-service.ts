@@ -60,7 +60,10 @@ export function createKubeletService(
     authorize: ({ organizations, commonName }, method) => {
       const isMonitoringRead = Object.hasOwn(pages, method) && organizations.includes(monitoringGroup);
       if (!isMonitoringRead && !organizations.includes('kubelab:apiservers'))
-        throw new WireError('permissionDenied', `${commonName} is not an apiserver`);
+        throw new WireError(
+          'permissionDenied',
+          `${commonName} is not an apiserver; only API servers may call a kubelet`,
+        );
     },
   };
 }

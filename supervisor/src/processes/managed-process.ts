@@ -191,7 +191,9 @@ export class ManagedProcess {
       this.restarts += 1;
       // Records no restart if `kubelab restart` has already started the process.
       if (this.#child === undefined && this.#pendingSpawn === undefined) recordRestart(tracer, name, delayMs);
-      this.start().catch((failure: unknown) => log.error({ name, error: failure }, 'cannot be started'));
+      this.start().catch((failure: unknown) =>
+        log.error({ name, error: failure }, 'could not restart the component'),
+      );
     }, delayMs);
   }
 
@@ -210,7 +212,7 @@ export class ManagedProcess {
     } catch (error) {
       this.#host.log.warn(
         { name: this.spec.name, error },
-        'the size of the output file could not be limited',
+        "could not limit the size of a component's output file",
       );
     }
   }

@@ -93,7 +93,7 @@ export function createControlHandler(tracer: Tracer, cluster: ControllableCluste
 
 function parseControlRequest(head: unknown): { name: string; action: ControlAction; wholeNode: boolean } {
   if (!isRecord(head) || typeof head.name !== 'string') {
-    throw new WireError('invalidArgument', 'a component name is needed');
+    throw new WireError('invalidArgument', 'the request must name a component');
   }
   const action = controlActions.find((candidate) => candidate === head.action);
   if (action === undefined) {

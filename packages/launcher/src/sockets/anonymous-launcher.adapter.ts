@@ -24,7 +24,7 @@ export function withAnonymousLauncher<T>(
 ): T {
   const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
   if (process.platform !== 'linux' || !isArchitecture(architecture))
-    throw new Error('this needs Linux on x86-64 or ARM64');
+    throw new Error("kubelab's system call launcher needs Linux on x86-64 or ARM64");
   const descriptors: number[] = [];
   try {
     descriptors.push(openUnlinkedFile(launcherExecutable(architecture)));

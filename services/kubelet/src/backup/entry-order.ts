@@ -24,7 +24,8 @@ export class EntryOrder {
     const parentIndex = this.#openFolders.findLastIndex((folder) => folder.path === posix.dirname(path));
     if (!isRoot && parentIndex < 0)
       throw new TarError(`${quoteTarName(path)} is not in a folder of ${this.#volume}`);
-    if (type === 'device' || type === 'fifo') throw new TarError(`${quoteTarName(path)} is a ${type}`);
+    if (type === 'device' || type === 'fifo')
+      throw new TarError(`${quoteTarName(path)} is a ${type}, which a volume backup cannot contain`);
     if (type === 'link' && !target.startsWith(`${this.#volume}/`))
       throw new TarError(`${quoteTarName(path)} is a hard link to a file outside of its volume`);
     const completedFolders = this.#openFolders.splice(parentIndex + 1).reverse();

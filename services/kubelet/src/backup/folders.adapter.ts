@@ -19,7 +19,10 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
   const pathsOf = (volume: string) => {
     if (!isVolumePath(volume)) throw new Error(`${JSON.stringify(volume)} is not a valid volume path`);
     const root = dirname(volume) === 'disks' ? roots.disks : roots.volumes;
-    if (root === undefined) throw new Error(`this node has no folder for ${dirname(volume)}`);
+    if (root === undefined)
+      throw new Error(
+        `cannot back up or restore ${volume}: this kubelet has no directory for ${dirname(volume)}`,
+      );
     // The folders are siblings, so that a rename never crosses file systems.
     const pathWithPrefix = (prefix: string) => `${root}/${prefix}${basename(volume)}`;
     return {

@@ -106,7 +106,7 @@ class Unpacker {
   async end(): Promise<number> {
     await this.#finishFile();
     const folders = this.#entryOrder.end();
-    if (folders.length === 0) throw new TarError(`there are no entries of ${this.#volume}`);
+    if (folders.length === 0) throw new TarError(`the backup contains no files for ${this.#volume}`);
     for (const folder of folders) await this.#setAttributes(folder);
     return this.#chownFailures;
   }

@@ -46,7 +46,11 @@ export async function ensureGuard(world: World, dataDirectory: string, targetPat
       },
     });
     const onExit = () =>
-      reject(new Error(`the guard of the disk did not start; see ${dirname(targetPath)}/guard.err`));
+      reject(
+        new Error(
+          `the process that watches for a forced detach of the disk did not start; see ${dirname(targetPath)}/guard.err`,
+        ),
+      );
     spawnResult.then(({ exited }) => exited).then(onExit, reject);
   });
 }

@@ -33,7 +33,10 @@ export function createDiskPlugin({
       requireFields({ volumeId, targetPath, volumeCapability });
       const { data, device: devicePathFor } = diskPaths(diskDirectory, volumeId);
       if (!isValidFolderName(volumeId) || !(await world.disk.exists(data)))
-        throw new GrpcError(grpcCode.notFound, `there is no disk ${volumeId}`);
+        throw new GrpcError(
+          grpcCode.notFound,
+          `there is no disk ${volumeId} in ${diskDirectory}; if its folder was deleted, restore a backup, or delete the PVC and the pod to get an empty disk`,
+        );
       const device = devicePathFor(nodeName);
       const assertAttached = async () => {
         if (!(await world.disk.exists(device)))

@@ -102,7 +102,7 @@ export class Drivers {
       log.info({ driver: info.name, socket: path }, 'a CSI driver is registered');
       return true;
     } catch (error) {
-      log.warn({ socket: path, error: reasonOf(error) }, 'a plugin cannot be registered; will retry');
+      log.warn({ socket: path, error: reasonOf(error) }, 'could not register a CSI plugin; will retry');
       return false;
     } finally {
       close();
@@ -113,7 +113,7 @@ export class Drivers {
     const { type, name, endpoint, supportedVersions } = info;
     if (type !== 'CSIPlugin') throw new RegistrationError(`no handler registered for plugin type: ${type}`);
     if (!/^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$/i.test(name))
-      throw new RegistrationError(`${JSON.stringify(name)} is not a valid name of a CSI driver`);
+      throw new RegistrationError(`${JSON.stringify(name)} is not a valid CSI driver name`);
     if (!supportedVersions.some((version) => /^v?1(\.|$)/.test(version)))
       throw new RegistrationError(
         `none of the versions specified [${supportedVersions.join(' ')}] are supported`,

@@ -71,7 +71,7 @@ export class LazyVolumes implements CsiVolumes {
       if (this.#volumeManager !== undefined || (await world.disk.list(registry)).length > 0)
         (await this.#load()).rescan();
     } catch (error) {
-      log.warn({ error, registry }, 'the plugins cannot be registered');
+      log.warn({ error, registry }, 'could not check for new CSI plugins');
     }
   }
 }

@@ -257,7 +257,9 @@ export class NodeFaults implements FaultableNode {
 
   async #freezeUnsupportedReason(): Promise<string | undefined> {
     if (this.#options.runtimeKind === 'remote') return remoteRuntimeReason;
-    return (await this.#options.world.disk.exists('/proc/self/stat')) ? undefined : 'that needs Linux';
+    return (await this.#options.world.disk.exists('/proc/self/stat'))
+      ? undefined
+      : 'freezing pods needs Linux';
   }
 
   #hasOwnNetwork({ hostNetwork, runtimeHandler }: PodSandbox): boolean {

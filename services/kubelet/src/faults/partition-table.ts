@@ -52,7 +52,7 @@ export class PartitionTable {
     };
     return runNft(this.#world, this.#buildCommands([samplePartition]), ['--check']).then(
       () => undefined,
-      (error: unknown) => `that needs nftables (${messageOf(error)})`,
+      (error: unknown) => `network partitions need nftables (${messageOf(error)})`,
     );
   }
 

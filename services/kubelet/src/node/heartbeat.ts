@@ -89,7 +89,7 @@ export class Heartbeat {
       await this.#reportStatus(await this.#getOrCreateNode(callContext), callContext);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      this.#options.log.warn({ error: error.message }, 'the shutdown of the node could not be reported');
+      this.#options.log.warn({ error: error.message }, 'could not mark the node NotReady for its shutdown');
     }
   }
 

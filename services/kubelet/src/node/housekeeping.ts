@@ -69,7 +69,7 @@ export class Housekeeping {
         this.#isChecking = true;
         Promise.all([runtime.enforceMemoryLimits?.(), runtime.ensureLogWriter?.()])
           .catch((error: unknown) =>
-            log.error({ error }, 'memory limits or logs could not be checked; will retry'),
+            log.error({ error }, 'could not enforce memory limits or restart the log writer; will retry'),
           )
           .finally(() => {
             this.#isChecking = false;

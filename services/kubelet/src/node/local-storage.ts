@@ -105,7 +105,7 @@ export class LocalStorageManager {
         evict(pod, exceededLimit);
       }
     } catch (error) {
-      log.error({ error }, "the check of the pods' disk usage failed; will retry");
+      log.error({ error }, "could not measure the pods' disk usage; will retry");
     } finally {
       this.#isChecking = false;
     }

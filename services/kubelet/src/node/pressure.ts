@@ -68,7 +68,12 @@ function buildCondition(
 ): PressureCondition {
   if (isUnderPressure === undefined) {
     const reason = `Kubelet${type.replace('Pressure', '')}NotMeasured`;
-    return { type, status: 'Unknown', reason, message: 'kubelet cannot measure it here' };
+    return {
+      type,
+      status: 'Unknown',
+      reason,
+      message: 'kubelet cannot measure this resource on this machine',
+    };
   }
   const status = isUnderPressure ? 'True' : 'False';
   return { type, status, ...conditionTexts[type][status] };

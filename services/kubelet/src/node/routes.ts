@@ -63,7 +63,7 @@ export class NodeRoutes {
     this.#nodeInformer.start();
     this.#timer = world.timers.setInterval(() => {
       this.#requeueMissingRoutes().catch((error: unknown) =>
-        log.warn({ error }, 'the routes could not be read'),
+        log.warn({ error }, "could not read the routes to other nodes' pods; will retry"),
       );
     }, checkIntervalMs);
     void runWorkers(this.#queue, (name) => this.#reconcile(name), { workers: 1, log, name: 'node-routes' });
@@ -77,7 +77,7 @@ export class NodeRoutes {
     if (sharedRange === undefined) return;
     for (const { cidr } of this.#installedRoutes.values())
       await removeRoute(world, cidr).catch((error: unknown) =>
-        log.warn({ error, cidr }, 'a route could not be removed'),
+        log.warn({ error, cidr }, "could not remove the route to another node's pods"),
       );
   }
 

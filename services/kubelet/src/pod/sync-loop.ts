@@ -249,7 +249,7 @@ export class PodSyncLoop {
       metrics?.relistDuration.observe({}, (world.clock.monotonicMs() - startedAtMs) / 1000);
       await this.#nodeLogs?.update(this.pods(), sandboxes, containers);
     } catch (error) {
-      log.error({ error }, 'the check of the containers failed; will retry');
+      log.error({ error }, "could not list the node's containers; will retry");
     }
   }
 

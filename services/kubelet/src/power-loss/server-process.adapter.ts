@@ -64,7 +64,9 @@ export async function startServer(
   }
   const firstError = (await readText(world, files.log))?.split('\n')[0];
   await removeServerFolder(world, directory);
-  throw new RuntimeError(firstError || 'the file server did not start');
+  throw new RuntimeError(
+    firstError || "the FUSE server that tracks the volume's unsynced writes did not start",
+  );
 }
 
 /** False once the disk was detached: another node may have written to it, so nothing may be undone. */

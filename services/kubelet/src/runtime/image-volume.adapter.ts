@@ -18,12 +18,12 @@ export async function resolveImageVolumeFolder(
   { reference, subPath }: NonNullable<Mount['image']>,
   image: Image | undefined,
 ): Promise<string> {
-  if (image === undefined) throw mountError(reference, 'the image is gone');
+  if (image === undefined) throw mountError(reference, 'the image was removed from the node');
   // An unpacked OCI image has `rootfs`, and a built-in image has `folder`. A stand-in, which runs this
   // machine's programs in place of the image, has no files.
   const imageRoot = image.rootfs ?? image.folder;
   if (imageRoot === undefined)
-    throw mountError(reference, 'this node has only a stand-in for it, without its files');
+    throw mountError(reference, 'the image was not pulled, and its stand-in has no files to mount');
   const resolvedPath = await hostPathInRoot(
     await realpath(imageRoot),
     Buffer.from(subPath).toString('latin1'),

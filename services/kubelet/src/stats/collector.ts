@@ -56,7 +56,7 @@ export class StatsCollector {
       this.#refresh()
         .then((snapshot) => onMeasured(timeMs, snapshot))
         .catch((error: unknown) =>
-          log.error({ error }, "the check of the pods' resource usage failed; will retry"),
+          log.error({ error }, "could not measure the pods' resource usage; will retry"),
         )
         .finally(() => {
           this.#isBusy = false;

@@ -47,7 +47,7 @@ export class UsageSampler {
     const { journal, log } = this.#dependencies;
     if (!journal.isEnabled || this.#initialSamples.length >= initialSamplesMax) return;
     await this.#measureNewContainers(ids).catch((error: unknown) =>
-      log.warn({ error }, 'new containers could not be measured'),
+      log.warn({ error }, 'could not measure the resource usage of new containers'),
     );
   }
 

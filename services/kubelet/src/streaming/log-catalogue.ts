@@ -199,7 +199,7 @@ export class LogCatalogue {
       await work();
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof RuntimeError)) throw error;
-      this.#options.log.warn({ error }, 'a log could not be kept for history-0');
+      this.#options.log.warn({ error }, "could not keep a removed container's log for history-0");
     }
   }
 }

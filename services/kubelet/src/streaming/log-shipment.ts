@@ -138,7 +138,7 @@ class LogShipper {
       return tail.joiner === undefined || (await this.#sendChunk(tail, tail.joiner));
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      this.#dependencies.log.warn({ error }, 'a log cannot be read for history-0; will retry');
+      this.#dependencies.log.warn({ error }, 'could not read a container log for history-0; will retry');
       stopWatching(tail);
       this.#markDueIn(tail, retryDelayMs);
       return true;

@@ -49,7 +49,7 @@ export function parseLogOptions(head: unknown, nowMs: number): LogOptions {
     throw new WireError('invalidArgument', 'at most one of `sinceTime` or `sinceSeconds` may be specified');
   const sinceTimeMs = sinceTime === undefined ? undefined : Date.parse(sinceTime);
   if (Number.isNaN(sinceTimeMs))
-    throw new WireError('invalidArgument', `sinceTime: "${sinceTime}" is not a time`);
+    throw new WireError('invalidArgument', `sinceTime: "${sinceTime}" is not a time in RFC 3339 format`);
   return {
     namespace: readField('namespace') ?? '',
     pod: readField('pod') ?? '',

@@ -83,7 +83,7 @@ export class RemovedLogs {
       const { namespace, pod, container } = log.origin;
       this.#logger.warn(
         { pod: `${namespace}/${pod}`, container },
-        'a log is deleted before history-0 has read it',
+        'too many logs of removed containers; deleting one that history-0 has not read',
       );
       await this.delete(log);
     }

@@ -84,7 +84,7 @@ t.test('a built-in stand-in image is used only after a pull was tried, and an ev
   t.match(waitingState(kubelet, 'none'), { reason: /ErrImagePull|ImagePullBackOff/ });
   const events = kubelet.events().filter((event) => /^(Image|Pulled)/.test(event));
   t.strictSame(events.sort(), [
-    'ImageNotUpdated: Using the present image "busybox:stored", because its registry cannot be reached: no such host',
+    'ImageNotUpdated: Using the cached image "busybox:stored", because its registry cannot be reached: no such host',
     'ImageStandIn: Programs of this machine stand in for image "busybox:1", because it is not on this machine, and the pull policy is Never',
     `ImageStandIn: Programs of this machine stand in for image "${pinnedImage}", because its registry cannot be reached: no such host`,
   ]);

@@ -43,7 +43,7 @@ async function setUpVolume(
     return source.path;
   }
   const files = await buildVolumeFiles(withoutCredentials(volume), { pod, sources, fail });
-  if (files === undefined) throw fail('a simulated node does not have this kind of volume');
+  if (files === undefined) throw fail('simulated nodes do not support this volume type');
   machine.writeFolder(path, new Map([...files].map(([name, { data }]) => [name, decoder.decode(data)])));
   return path;
 }

@@ -361,7 +361,7 @@ function reportPull(
     dependencies.recordEvent(
       'Warning',
       'ImageNotUpdated',
-      `Using the present image "${name}", because ${detail}`,
+      `Using the cached image "${name}", because ${detail}`,
     );
 }
 

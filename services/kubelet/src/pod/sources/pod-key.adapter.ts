@@ -46,7 +46,8 @@ export interface PodKey {
  */
 export async function generatePodKey(keyType: string): Promise<PodKey> {
   const keyAlgorithm = keyTypes[keyType];
-  if (keyAlgorithm === undefined) throw new Error(`the API has admitted the unknown key type ${keyType}`);
+  if (keyAlgorithm === undefined)
+    throw new Error(`cannot create a key for a podCertificate: unsupported keyType ${keyType}`);
   const { publicKey, privateKey } = await keyAlgorithm.generate();
   const [version, subject] = [encodeDer(derTags.integer, Buffer.of(0)), encodeDer(derTags.sequence)];
   const keyInfo = publicKey.export({ type: 'spki', format: 'der' });

@@ -67,7 +67,7 @@ export class StaticPodFolder {
     }
     for (const error of problems)
       if (!this.#loggedProblems.has(error))
-        this.#options.log.warn({ error }, 'a file does not define a static pod');
+        this.#options.log.warn({ error }, 'ignored a file in the static pod directory');
     this.#files = files;
     this.#loggedProblems = problems;
     return pods;

@@ -42,7 +42,7 @@ export async function buildCredentialFiles(
   source: PodCertificateProjection,
   { pod, sources, fail }: Context,
 ): Promise<(readonly [path: string, text: string])[]> {
-  if (sources.certificates === undefined) throw fail('a simulated node makes no keys for a podCertificate');
+  if (sources.certificates === undefined) throw fail('simulated nodes do not support podCertificate volumes');
   const credential = await sources.certificates.get(pod, sourceId, source);
   if (typeof credential === 'string') throw fail(credential);
   const { credentialBundlePath = '', keyPath = '', certificateChainPath = '' } = source;

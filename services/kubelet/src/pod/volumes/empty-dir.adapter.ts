@@ -49,7 +49,9 @@ export async function mountMemoryVolume(world: World, directory: string, bytes: 
   if (!directory.startsWith(memoryDirectoryOf('')) || process.getuid?.() !== 0) return false;
   const [parentStat, directoryStat] = await Promise.all([lstat(dirname(directory)), stat(directory)]);
   if (!parentStat.isDirectory() || parentStat.uid !== 0)
-    throw new RuntimeError(`${dirname(directory)} belongs to another user`);
+    throw new RuntimeError(
+      `cannot mount the memory volume: ${dirname(directory)} belongs to another user; remove that folder`,
+    );
   if (directoryStat.dev !== parentStat.dev || (await readdir(directory)).length > 0) return false;
   const options = `nodev,mode=0777${bytes > 0 ? `,size=${bytes}` : ''}`;
   try {

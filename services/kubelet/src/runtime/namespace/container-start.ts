@@ -40,7 +40,9 @@ export async function waitUntilStarted(
       (await readStartError(world, directory)) ||
       (await readLogTail(world, `${directory}/log`, logLinesMax)).trim();
     throw new RuntimeError(
-      timedOut ? `not started after ${startTimeoutMs / 1000} s: ${reason}` : reason || 'it did not start',
+      timedOut
+        ? `not started after ${startTimeoutMs / 1000} s: ${reason}`
+        : reason || 'the container exited during its start, without an error message',
     );
   }
 }

@@ -77,7 +77,8 @@ export async function prepareContainer(
   const { world, host } = node;
   const { config, directory, sandbox, pause } = target;
   const image = await node.images.findLocal(config.image);
-  if (image === undefined) throw new RuntimeError(`image "${config.image}" is gone`);
+  if (image === undefined)
+    throw new RuntimeError(`image "${config.image}" was removed from the node before the container started`);
   if (image.rootfs !== undefined) {
     await node.images.unpackedImages.markInUse(image.rootfs, directory);
     await assertMountPoints(image.rootfs);
@@ -85,7 +86,9 @@ export async function prepareContainer(
   const firstId = firstHostIdOf(sandbox);
   const usesUserNamespace = firstId !== undefined;
   if (usesUserNamespace && host.overlayOptions === undefined)
-    throw new RuntimeError('hostUsers: false needs overlayfs, which this data directory does not allow');
+    throw new RuntimeError(
+      'hostUsers: false needs overlayfs, which cannot be mounted in the data directory; use a file system such as ext4 or XFS',
+    );
   const allowsDevices = config.linux?.securityContext.privileged === true;
   const rootfs = planRootfs({ directory, host, image: image.rootfs, allowsDevices, usesUserNamespace });
   const cacheProtection = await protectCache(world, await node.images.cachedFolders(), config.mounts);

@@ -76,7 +76,10 @@ export async function removePodAddress(
   try {
     await runIp(world, ['addr', 'del', `${address}/32`, 'dev', device]);
   } catch (error) {
-    log?.warn({ address, error }, 'a pod address was not removed; it may be gone already');
+    log?.warn(
+      { address, error },
+      'could not remove a pod IP from the network interface; it may already be removed',
+    );
   }
 }
 

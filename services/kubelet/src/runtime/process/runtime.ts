@@ -225,7 +225,7 @@ export class ProcessRuntime implements ContainerRuntime {
     const sandbox = this.#inventory.findSandbox(podSandboxId);
     const image = await this.#images.find(config.image);
     if (sandbox === undefined || image === undefined)
-      throw new RuntimeError(`image "${config.image}" or its sandbox is gone`);
+      throw new RuntimeError(`image "${config.image}" or the pod sandbox was removed from the node`);
     const toHostPath = (text: string) => replaceTerminationLogPath(hostPathOf(text, config.mounts), config);
     // Paths of the image itself are not replaced, even if a volume is mounted at a
     // parent directory such as /tmp.

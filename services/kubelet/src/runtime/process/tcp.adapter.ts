@@ -25,7 +25,7 @@ export async function connectTcp(host: string, port: number): Promise<TcpStreams
     try {
       for await (const chunk of socket.iterator({ destroyOnReturn: false })) yield chunk;
     } catch (error) {
-      throw new RuntimeError(`connection to ${host}:${port} broke: ${String(error)}`);
+      throw new RuntimeError(`connection to ${host}:${port} was interrupted: ${String(error)}`);
     }
   };
   return {

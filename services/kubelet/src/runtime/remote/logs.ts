@@ -36,5 +36,5 @@ export async function rotateLog(world: World, directory: string): Promise<boolea
 
 async function linkToLogFile(world: World, directory: string, part: number): Promise<void> {
   const args = [`log/${part}`, `${directory}/${logLinkName}`];
-  await runScriptFile(world, 'replace-link.sh', args, 'the log of a container');
+  await runScriptFile(world, 'replace-link.sh', args, 'linking the container log');
 }

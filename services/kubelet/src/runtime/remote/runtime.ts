@@ -144,7 +144,7 @@ export class RemoteRuntime implements ContainerRuntime {
     await this.ListPodSandbox();
     const createdPod = this.#pods.get(config.uid);
     if (createdPod === undefined)
-      throw new RuntimeError('the runtime does not list the sandbox that it created');
+      throw new RuntimeError('the container runtime does not list the new pod sandbox; check its log');
     for (const [name, text] of Object.entries(await buildPodFiles(world, createdPod.sandbox)))
       await writeScratch(world, `${directory}/${name}`, text, 0o644);
     return createdPod.sandbox;

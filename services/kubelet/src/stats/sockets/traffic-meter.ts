@@ -56,7 +56,8 @@ export class TrafficMeter {
         await this.#timers.sleep(1_000);
         for (const socket of await scan()) counter.add(socket, second);
       }
-      if (!watch.stop() || counter.isFull) throw new Error('connections may have been missed');
+      if (!watch.stop() || counter.isFull)
+        throw new Error('the traffic measurement is incomplete: some connections may have been missed');
       return [...counter.flows.values()];
     } finally {
       watch.stop();

@@ -56,7 +56,12 @@ export async function missingPrograms(world: Pick<World, 'disk'>): Promise<strin
 
 /** Returns the requirements that the checks find unmet, each with a solution. Rejects with RuntimeError. */
 export async function unmetRequirements(world: World, checks: readonly PreflightCheck[]): Promise<string[]> {
-  const output = await runScriptFile(world, 'preflight.sh', checks, 'the check of this machine');
+  const output = await runScriptFile(
+    world,
+    'preflight.sh',
+    checks,
+    "checking this machine's container support",
+  );
   return output.split('\n').filter((line) => line !== '');
 }
 

@@ -90,7 +90,8 @@ async function* readCheckedEntries(layer: Layer, budget: UnpackBudget): Entries 
       budget.bytes -= entry.sizeBytes + entry.header.length - headerBytes;
       if (budget.entries < 0) throw new TarError('the image has too many files');
       if (budget.bytes < 0) throw new TarError('the image is too large when unpacked');
-      if (entry.path.split('/')[0] === reservedName) throw new TarError(`${toolsMountPoint} is reserved`);
+      if (entry.path.split('/')[0] === reservedName)
+        throw new TarError(`the image contains ${toolsMountPoint}, a path that is reserved for kubelab`);
     }
     yield entry;
   }

@@ -212,7 +212,8 @@ export class UnpackedImages {
     // Compare the content, because after a power cut the file may exist but be empty.
     if ((await readText(this.#world, path)) === containerDirectory) return;
     await this.#store.withLock(lockNameOf(folder), async () => {
-      if (!(await this.#world.disk.exists(root))) throw new RuntimeError('the image was removed');
+      if (!(await this.#world.disk.exists(root)))
+        throw new RuntimeError('the image was removed before the container started');
       await this.#world.disk.makeDirectory(`${folder}/users`);
       // Write, then rename. A full disk could leave an empty file, which would not protect the image from
       // removal.

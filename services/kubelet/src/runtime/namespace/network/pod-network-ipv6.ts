@@ -38,5 +38,5 @@ export async function attachPodIpv6(
   pod: { readonly veth: string; readonly pid: number; readonly address: string },
 ): Promise<void> {
   const args = [pod.veth, String(pod.pid), pod.address, gatewayOf(podCidr)];
-  await runScriptFile(world, 'network-attach-ipv6.sh', args, `network of ${pod.address}`);
+  await runScriptFile(world, 'network-attach-ipv6.sh', args, `setting up the pod network for ${pod.address}`);
 }

@@ -119,7 +119,7 @@ export async function attachPod(
 ): Promise<void> {
   const mac = ['0a', '58', ...hexOctetsOf(address)].join(':');
   const args = [vethNameOf(name, address), String(pid), mac, address, gatewayOf(podCidr)];
-  await runScriptFile(world, 'network-attach.sh', args, `network of ${address}`);
+  await runScriptFile(world, 'network-attach.sh', args, `setting up the pod network for ${address}`);
   if (ipv6Cidr !== undefined && ipv6 !== undefined)
     await attachPodIpv6(
       world,

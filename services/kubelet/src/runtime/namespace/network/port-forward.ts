@@ -46,7 +46,7 @@ export async function connectToPodPort(
     // until the other direction closes, so wait only briefly.
     const relayExit = await Promise.race([relay.exited, world.timers.sleep(relayExitWaitMs)]);
     if (relayExit !== undefined && relayExit.exitCode !== 0)
-      throw new RuntimeError(`connection to localhost:${port} inside the pod broke`);
+      throw new RuntimeError(`connection to localhost:${port} inside the pod was interrupted`);
   };
   return {
     data: readData(),

@@ -186,7 +186,7 @@ export class PodSyncLoop {
     this.#timer = world.timers.setInterval(() => void this.#relist(), relistIntervalMs);
   }
 
-  /** Without this Event, the pod would stay in ContainerCreating, and only the kubelet's log would say why. */
+  /** Without this Event, only the kubelet's log would say why the pod stays in ContainerCreating. */
   #reportFileError(key: string, error: unknown): void {
     const pod = this.pod(key);
     if (pod === undefined || !(error instanceof DiskError || isFileError(error))) return;

@@ -193,7 +193,7 @@ t.test('a user namespace needs 65,536 ids for each pod', async (t) => {
   t.match(findUserNamespaceProblem(makeSandboxConfig({ hostPID: true }), fullIdCount), /cannot be combined/);
   t.match(findUserNamespaceProblem(makeSandboxConfig({}, true), fullIdCount), /cannot be combined/);
   t.equal(firstHostIdOf({ ...makeSandboxConfig({}), ip: '10.244.1.2', firstHostId: 65_536 }), 65_536);
-  // In records of earlier releases, the last two octets of the pod IP give the range number: 1 * 256 + 2 = 258.
+  // In older records, the last two octets of the pod IP give the range number: 1 * 256 + 2 = 258.
   t.equal(firstHostIdOf({ ...makeSandboxConfig({}), ip: '10.244.1.2' }), 258 * 65_536);
   t.equal(firstHostIdOf({ ...makeSandboxConfig({ hostUsers: true }), ip: '10.244.1.2' }), undefined);
 });

@@ -61,8 +61,8 @@ export function toHostArgv(command: readonly string[], mounts: ContainerConfig['
 }
 
 /**
- * Waits until the command of a probe or hook exits, or kills it after `timeoutMs`. Processes that it leaves in
- * the background keep running.
+ * Waits until the command of a probe or hook exits, or kills it after `timeoutMs`. Processes that it leaves
+ * in the background keep running.
  */
 export async function waitForCommand(
   { timers }: World,

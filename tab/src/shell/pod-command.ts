@@ -29,12 +29,12 @@ export async function runPodCommand(
   const status = await printUntilStatus({ ...task, stdout }, stream)
     .catch((error: unknown) => {
       throw error instanceof WireError
-        ? new ConnectionError(`error: the connection to the container broke: ${error.message}`)
+        ? new ConnectionError(`error: the connection to the container was lost: ${error.message}`)
         : error;
     })
     .finally(stdinForwarder?.stop);
   if (isStatus(status)) return status;
-  throw new ConnectionError('error: the connection to the container broke');
+  throw new ConnectionError('error: the connection to the container was lost');
 }
 
 /**

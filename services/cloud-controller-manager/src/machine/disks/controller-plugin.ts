@@ -135,7 +135,11 @@ async function listVolumes(disks: DiskStore, { maxEntries, startingToken }: Requ
 
 async function requireDisk(disks: DiskStore, id: string): Promise<DiskRecord> {
   const record = await disks.find(id);
-  if (record === undefined) throw new GrpcError(notFound, `there is no disk ${id}`);
+  if (record === undefined)
+    throw new GrpcError(
+      notFound,
+      `there is no disk ${id}; if its folder was deleted, restore a backup, or delete the PVC to get an empty disk`,
+    );
   return record;
 }
 

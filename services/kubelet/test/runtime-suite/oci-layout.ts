@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
   chmodSync,
-  cpSync,
+  copyFileSync,
   mkdirSync,
   mkdtempSync,
   rmSync,
@@ -73,8 +73,7 @@ function packLayer({ files = {}, symlinks = {}, programs = [], members }: Layer)
       // For a static program, ldd lists no libraries.
       const { stdout: lddOutput } = spawnSync('ldd', [program], { encoding: 'utf8' });
       const libraries = [...lddOutput.matchAll(/(\/\S+) \(0x/g)].map(([, path = '']) => path);
-      for (const path of [program, ...libraries])
-        cpSync(path, preparePath(path), { dereference: true, mode: 0 });
+      for (const path of [program, ...libraries]) copyFileSync(path, preparePath(path));
     }
     if (programs.length > 0 && statSync(root).isDirectory())
       mkdirSync(join(root, 'tmp'), { recursive: true });

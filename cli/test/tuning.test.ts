@@ -123,6 +123,6 @@ t.test('timings and an audit policy reach the components', async (t) => {
   t.throws(() => parseFlags('--timings=slow'), /kubelab or kubernetes/);
   await t.rejects(
     requireUsableAuditVariable({ KUBELAB_AUDIT_POLICY: 'p.yaml' }),
-    /KUBELAB_AUDIT_POLICY, line 1: the Policy must be a map/,
+    /KUBELAB_AUDIT_POLICY, line 1: the Policy must be a YAML mapping/,
   );
 });

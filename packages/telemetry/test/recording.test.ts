@@ -193,11 +193,11 @@ t.test('a line or a recording above its size limit is rejected', async (t) => {
     reader.push(headerLine);
     return reader;
   };
-  t.throws(() => startReading().push('x'.repeat(5 * 2 ** 20)), /a line has at most/);
+  t.throws(() => startReading().push('x'.repeat(5 * 2 ** 20)), /a line may have at most/);
   const reader = startReading();
   const blankLine = `${' '.repeat(2 ** 20 - 1)}\n`;
   for (let mebibytes = 1; mebibytes < 100; mebibytes += 1) reader.push(blankLine);
-  t.throws(() => reader.push(blankLine), /a recording has at most 104857600 bytes/);
+  t.throws(() => reader.push(blankLine), /a recording may have at most 104857600 bytes/);
 });
 
 t.test('Raft terms and election timers are read back, and invalid values are rejected', async (t) => {

@@ -47,6 +47,8 @@ const simulationTests =
  */
 const virtualTimeTests =
   /^(e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!dashboard-server|cluster).*)\.long/;
+/** These tests spend half of their time waiting for servers and timers, so others run beside them. */
+const waitingTests = /^(e2e|services\/(apiserver|kubelet)|packages\/component)\/(?!.*\/runtime-suite\/)/;
 /** Tests that start one node per fault. Two CPUs are not enough for such a cluster and a second test. */
 const largeClusterTests = /\/fault-contract(-kernel)?\.long/;
 const isBriefRun = process.env.KUBELAB_BRIEF === '1';
@@ -83,8 +85,7 @@ async function buildAndRun(tests) {
     again: Number(values.again),
     isolate: values.isolate,
     limitSeconds: values.time === 'virtual' ? 4_800 : 480,
-    // End-to-end tests mostly wait for their cluster, so unit tests run in parallel with them.
-    isMostlyIdle: (file) => file.startsWith('e2e/') && !isLong(file),
+    isMostlyIdle: (file) => waitingTests.test(file) && !isLong(file),
     isExclusive: (file) => !isBriefRun && largeClusterTests.test(file),
     groupOf: sharedProcessKey,
     setUpOf: (file) => (testsNeedingBundles.has(file) ? bundleBuild : undefined),

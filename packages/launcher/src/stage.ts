@@ -37,8 +37,11 @@ export type StageStep =
        * A path in the source. It must not pass through a symlink, which another container may have created.
        */
       readonly subPath?: string | undefined;
-      /** An idmapped mount: files keep their on-disk ids inside the pod's user namespace. */
-      readonly mapsIds?: boolean;
+      /**
+       * An idmapped mount: files keep their on-disk ids inside the pod's user namespace. With `ifSupported`,
+       * a file system that cannot map ids is mounted unmapped, so its files belong to `nobody` in the pod.
+       */
+      readonly mapsIds?: boolean | 'ifSupported';
     }
   /** Binds a folder of another mount namespace. */
   | { readonly type: 'borrow'; readonly at: string; readonly source: string; readonly namespace: string }
@@ -95,7 +98,7 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
         chown(at);
         break;
       case 'bind':
-        bindMount(plan, step, step.mapsIds === true ? users?.namespace : undefined);
+        bindMount(plan, step, step.mapsIds ? users?.namespace : undefined);
         break;
       case 'borrow':
         bindFromNamespace(plan, step, directory);
@@ -166,7 +169,9 @@ function bindMount(
   // A 32-byte `struct mount_attr`, whose `userns_fd` field is at offset 24.
   const attributes = plan.allocateWords(mountAttrIdmap, 0, 0, 0);
   plan.set({ address: attributes + 24 }, namespace);
-  plan.call(errorContext, 'mount_setattr', mountTree, '', AT.EMPTY_PATH, attributes, 32);
+  const setattrArguments = [mountTree, '', AT.EMPTY_PATH, attributes, 32] as const;
+  if (step.mapsIds === 'ifSupported') plan.tryCall('mount_setattr', ...setattrArguments);
+  else plan.call(errorContext, 'mount_setattr', ...setattrArguments);
   plan.tryCall('close', namespace);
   attachMountTree(plan, mountTree, at);
 }

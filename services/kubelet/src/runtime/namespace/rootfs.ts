@@ -138,16 +138,16 @@ const folderMountSteps = (
 ];
 
 function overlaySteps(
-  { directory, host, allowsDevices, usesUserNamespace }: RootfsOptions,
+  { directory, host, image, allowsDevices, usesUserNamespace }: RootfsOptions,
   { lower, at, index }: { readonly lower: string; readonly at: string; readonly index: number },
 ): StageStep[] {
   const [upper, work, idMappedLower] = [`layers/${index}`, `layers/${index}-work`, `layers/${index}-lower`];
   const { overlayOptions: options = '' } = host;
+  // In a Docker container, the host's folders are on overlayfs, which may not map ids. Pods only read them.
+  const mapsIds = image === undefined ? ('ifSupported' as const) : true;
   return [
     ...[at, upper, work].map((path) => folderStep(path)),
-    ...(usesUserNamespace
-      ? [{ type: 'bind' as const, at: idMappedLower, source: lower, mapsIds: true }]
-      : []),
+    ...(usesUserNamespace ? [{ type: 'bind' as const, at: idMappedLower, source: lower, mapsIds }] : []),
     {
       type: 'overlay',
       at,

@@ -134,6 +134,6 @@ t.test('kubectl fails immediately if no apiserver listens', async (t) => {
   t.match(await sh('kubelab stop apiserver-0; k get service web -o name'), /service\/web/);
   t.match(
     await sh('kubelab stop apiserver-1; timeout 1 k get pods'),
-    /Unable to connect to the server: nobody listens/,
+    /Unable to connect to the server: nothing is listening/,
   );
 });

@@ -4,6 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { decodeReplayPoint, encodeReplayPoint } from '../src/run/replay-point.js';
+import { SimulationRun } from '../src/run/run.js';
 import { eventually, FakeDashboard } from './fake-dashboard.js';
 import { createTestWebsite } from './support.js';
 
@@ -25,6 +26,28 @@ function openDashboard(t: Test, replayLink?: string): FakeDashboard {
   );
   t.teardown(() => dashboard.server.stop());
   return dashboard;
+}
+
+/**
+ * Lists the links and times of all messages, for each run that starts during the test. Unlike a link's hash,
+ * this covers the history service, where a difference only rarely spreads to other components.
+ */
+function logMessagesOfRuns(t: Test): string[][] {
+  const logs: string[][] = [];
+  const { start } = SimulationRun.prototype;
+  SimulationRun.prototype.start = function (this: SimulationRun) {
+    const { network } = this.cluster.simulation;
+    const { onSend } = network;
+    const log: string[] = [];
+    logs.push(log);
+    network.onSend = (message) => {
+      log.push(`${message.from} to ${message.to} at ${message.arrivesAtMs}`);
+      onSend?.(message);
+    };
+    return start.call(this);
+  };
+  t.teardown(() => void Object.assign(SimulationRun.prototype, { start }));
+  return logs;
 }
 
 const readRequests: readonly (readonly [string, object?])[] = [
@@ -61,6 +84,7 @@ async function readEverything(dashboard: FakeDashboard): Promise<string[]> {
 }
 
 t.test('reads, watches and speed changes do not affect the simulation', async (t) => {
+  const messageLogs = logMessagesOfRuns(t);
   const dashboard = openDashboard(t);
   await dashboard.call('setSpeed', 5);
   const liveOutput = dashboard.openSocket('/dashboard/live', { contents: true });
@@ -105,6 +129,13 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
     await replayedDashboard.call('moment'),
     replayLink,
     'a replay without dashboard reads has the same hash',
+  );
+  const [original = [], replayed = []] = messageLogs;
+  t.ok(original.some((message) => message.startsWith('node-1 to history-0')));
+  t.equal(
+    original.find((message, index) => message !== replayed[index]),
+    undefined,
+    'the replay has the same messages, including those of the history service',
   );
   t.equal(replayedDashboard.output, dashboard.output);
   t.match(replayedDashboard.phases[0], { type: 'replaying', totalMs: dashboard.elapsedMs });

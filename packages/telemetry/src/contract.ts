@@ -122,6 +122,8 @@ export interface MessageCollector {
    * only a sample of application connections is recorded.
    */
   readonly watchers: Set<object>;
+  /** The peer whose messages are neither recorded nor saved for the history service. */
+  readonly ignoredPeer: string | undefined;
   /** Uses one slot of a ring buffer, so it is cheap if nobody follows. */
   record(message: MessageRecord, readContent?: ReadContent): void;
   /** Whether a follower wants contents. Otherwise `readContent` is never called. */

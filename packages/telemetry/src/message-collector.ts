@@ -16,8 +16,9 @@ const hopBytes = 800;
  */
 export function createMessageCollector(
   clock: Pick<Clock, 'nowMs'>,
-  options: { readonly messagesMax?: number } = {},
+  options: { readonly messagesMax?: number; readonly ignoredPeer?: string | undefined } = {},
 ): MessageCollector {
+  const { ignoredPeer } = options;
   const recentMessages = new RecentRecords<MessageRecord>({
     countMax: options.messagesMax ?? messagesMaxDefault,
     bytesMax,
@@ -42,9 +43,11 @@ export function createMessageCollector(
   };
   return {
     watchers: new Set(),
+    ignoredPeer,
     nowMs: () => clock.nowMs(),
     isCapturing: () => contentListeners.size > 0,
     record: (fullMessage, readContent) => {
+      if (fullMessage.from === ignoredPeer || fullMessage.to === ignoredPeer) return;
       const message = truncateMessage(fullMessage);
       totalCount += 1;
       recentMessages.add(

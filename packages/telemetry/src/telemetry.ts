@@ -31,6 +31,8 @@ export interface TelemetryOptions {
   readonly destination?: { write(line: string): void } | undefined;
   /** Buffers logs, spans and incident steps until the history service collects them. Default: false. */
   readonly keepsJournal?: boolean | undefined;
+  /** A peer whose messages leave no record, because it must not affect a simulation. */
+  readonly ignoredPeer?: string | undefined;
 }
 
 /** Creates a component's logger, message collector, tracer, journal and metrics. */
@@ -53,7 +55,7 @@ export function createTelemetry(options: TelemetryOptions): Telemetry {
   );
   const log = wrapPinoLogger(pinoLogger);
   const tracer = createTracer({ ...options, journal, log });
-  const messages = createMessageCollector(world.clock);
+  const messages = createMessageCollector(world.clock, { ignoredPeer: options.ignoredPeer });
   if (journal.isEnabled) messages.follow(saveFailures(journal));
   return { component, instance, log, messages, tracer, journal, metrics: new Metrics() };
 }

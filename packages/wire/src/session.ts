@@ -318,9 +318,10 @@ export class Session {
     if (this.#helloReceived) throw new ProtocolError('hello twice');
     this.#helloReceived = true;
     this.peerName = name;
-    const { journal } = this.#context.telemetry;
+    const { journal, messages } = this.#context.telemetry;
     // Only the names of components end in a number, as in `apiserver-0`.
-    if (journal.isEnabled && /-\d+$/.test(name)) this.#savedMessages = new SavedMessages(journal);
+    if (journal.isEnabled && /-\d+$/.test(name) && name !== messages.ignoredPeer)
+      this.#savedMessages = new SavedMessages(journal);
     this.#handlers.onOpen();
   }
 

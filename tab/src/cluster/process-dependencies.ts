@@ -1,6 +1,6 @@
 import { type ComponentConfig, type DebugOptions, debugService, faultyWorld } from '@kubelab/component';
 import { tlsOf, wireAddressOf } from '@kubelab/sim/control-plane';
-import { createTelemetry, type MessageListener, type Telemetry } from '@kubelab/telemetry';
+import { createTelemetry, type Telemetry } from '@kubelab/telemetry';
 import { descriptionOf } from '@kubelab/topology';
 import { createLinks, type WireService } from '@kubelab/wire';
 import { realTimers, type World } from '@kubelab/world';
@@ -15,19 +15,14 @@ const messageBatchIntervalMs = 100;
  * dashboard are not recorded.
  */
 export function createHostTelemetry(world: World, component: string): Telemetry {
-  const destination = { write: () => undefined };
-  const telemetry = createTelemetry({
+  return createTelemetry({
     component,
     instance: world.host,
     world,
-    destination,
+    destination: { write: () => undefined },
     keepsJournal: true,
+    ignoredPeer: dashboardName,
   });
-  const record: MessageListener = (message, read) => {
-    if (message.from !== dashboardName && message.to !== dashboardName)
-      telemetry.messages.record(message, read);
-  };
-  return { ...telemetry, messages: { ...telemetry.messages, record } };
 }
 
 /** Creates, for a simulated process, the dependencies that runComponent() gives to a real process. */

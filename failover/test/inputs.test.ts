@@ -31,6 +31,22 @@ async function readApp(t: Test, files: Files, flags: AppFlags = {}) {
   return { ...(await readFailoverTest(host.world.disk, source, { renderer })), warnings, plan: source.text };
 }
 
+function suggestPatch(
+  target: { kind: string; namespace: string; name: string },
+  app: Parameters<typeof buildPatches>[1],
+): string {
+  const changes = [{ target, spec: { minReadySeconds: 7 } }];
+  const cause = {
+    id: 'unknown',
+    certainty: 'observed',
+    symptom: '',
+    evidence: '',
+    advice: '',
+    changes,
+  } as const;
+  return buildPatches([cause], app).map(patchText)[0] ?? '';
+}
+
 t.test('a mistake is an input error that names the file and the remedy', async (t) => {
   const cases: readonly (readonly [Files, RegExp])[] = [
     [{ 'kustomization.yaml': 'resources:\n\t- a.yaml' }, /kustomization.yaml, line 2/],
@@ -121,6 +137,18 @@ t.test("advice names the source file, or the chart's template and values", async
   );
 });
 
+t.test("a patch's kustomize entry names its target without the affixes of transformers", async (t) => {
+  const transformer = (fields: string) => `{ apiVersion: builtin, metadata: { name: a }, ${fields} }`;
+  const inlineTransformer = transformer('kind: SuffixTransformer, suffix: -v2');
+  const files = {
+    'k/kustomization.yaml': `namePrefix: eu-\ntransformers: [prefix.yaml, '${inlineTransformer}']`,
+    'k/prefix.yaml': `---\n${transformer('kind: PrefixSuffixTransformer, prefix: prod-')}`,
+    'bin/kubectl': printing(toYamlDocuments(makeTier('prod-eu-web-v2'))),
+  };
+  const target = { kind: 'Deployment', namespace: 'default', name: 'prod-eu-web-v2' };
+  t.match(suggestPatch(target, await readApp(t, files, { app: 'k' })), /^# With kustomize: .*name: web\b/m);
+});
+
 t.test("a patch's kustomize entry works unchanged under namePrefix and nameSuffix", async (t) => {
   const kustomization = 'resources: [base]\nnamePrefix: prod-\nnameSuffix: -v2\nnamespace: shop\n';
   const files = {
@@ -129,16 +157,7 @@ t.test("a patch's kustomize entry works unchanged under namePrefix and nameSuffi
     'k/kustomization.yaml': kustomization,
   };
   const target = { kind: 'Deployment', namespace: 'shop', name: 'prod-eu-web-v2' };
-  const changes = [{ target, spec: { minReadySeconds: 7 } }];
-  const cause = {
-    id: 'unknown',
-    certainty: 'observed',
-    symptom: '',
-    evidence: '',
-    advice: '',
-    changes,
-  } as const;
-  const [text = ''] = buildPatches([cause], await readApp(t, files, { app: 'k' })).map(patchText);
+  const text = suggestPatch(target, await readApp(t, files, { app: 'k' }));
   t.match(text, '# kubectl patch deployment prod-eu-web-v2 ');
   const [, entry, file] = /^# With kustomize: (.*path: (\S+),.*)$/m.exec(text) ?? [];
   const patchedFiles = { ...files, 'k/kustomization.yaml': kustomization + entry, [`k/${file}`]: text };

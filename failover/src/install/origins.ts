@@ -14,7 +14,7 @@ export interface Origin {
   readonly chart?: string | undefined;
   /** The chart values from which the template fills fields, such as `{ replicas: 'replicaCount' }`. */
   readonly values?: Readonly<Record<string, string>> | undefined;
-  /** The object's name before the `namePrefix` and `nameSuffix` of `file`, if they changed it. */
+  /** The object's name before `file` added a prefix or suffix to it. */
   readonly kustomizeName?: string | undefined;
 }
 

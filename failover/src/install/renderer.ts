@@ -1,9 +1,8 @@
 import { join } from 'node:path';
-import { kinds as builtInKinds, type KubeObject, oldestVersion, parseFirstDocument } from '@kubelab/api';
+import { kinds as builtInKinds, type KubeObject, oldestVersion } from '@kubelab/api';
 import { buildKustomization, createFileReader, KubectlError } from '@kubelab/kubectl';
 import { shellQuote } from '@kubelab/terminal';
-import { parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
-import { propertiesOf } from '@kubelab/world/helpers';
+import { parseUserFile, UserFileError } from '@kubelab/world';
 import type { VersionFault } from '../contract.js';
 import {
   type Chart,
@@ -13,6 +12,7 @@ import {
   toManifests,
 } from '../file/manifests.js';
 import type { TestHost } from '../host.js';
+import { withKustomizeNames } from './kustomize-names.js';
 import { kustomizationFile } from './manifest-source.js';
 import { locateTemplate, type Manifest, type Origin, standardInput } from './origins.js';
 import { runTool, type ToolCall, ToolError } from './user-tools.js';
@@ -141,31 +141,6 @@ async function renderKustomization(
       error.message.includes(file) ? {} : { file },
       `${error.message}. If the kustomization is valid, install kubectl or kustomize`,
     );
-  }
-}
-
-/** kustomize applies a kustomization's patches before its `namePrefix` and `nameSuffix`. */
-async function withKustomizeNames(host: TestHost, manifests: Manifest[], file: string): Promise<Manifest[]> {
-  const { namePrefix, nameSuffix } = await readKustomization(host, file);
-  const prefix = String(namePrefix ?? '');
-  const suffix = String(nameSuffix ?? '');
-  return manifests.map((manifest) => {
-    const { name } = manifest.object.metadata;
-    if (prefix + suffix === '' || !name.startsWith(prefix) || !name.endsWith(suffix)) return manifest;
-    return { ...manifest, kustomizeName: name.slice(prefix.length, name.length - suffix.length) };
-  });
-}
-
-/** The settings only improve a hint, so a file that only kustomize can parse must not stop the test. */
-async function readKustomization(host: TestHost, file: string): Promise<Record<string, unknown>> {
-  try {
-    return propertiesOf(parseUserFile(file, await readUserBytes(host.world.disk, file), parseFirstDocument));
-  } catch (error) {
-    if (!(error instanceof UserFileError)) throw error;
-    host.terminal.progress(
-      `warning: ${error.message}; suggested patches ignore its namePrefix and nameSuffix`,
-    );
-    return {};
   }
 }
 

@@ -1,9 +1,12 @@
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import type { ProcessReference } from '@kubelab/world';
 import t from 'tap';
 import { stopAllPods } from '../src/cleanup.js';
 import type { PodSandbox } from '../src/runtime/cri.js';
 import { Inventory } from '../src/runtime/inventory.js';
+import { killUnrecordedProcesses } from '../src/runtime/orphans.adapter.js';
 import { readRecord, writeRecord } from '../src/runtime/process/files.js';
 import {
   eventually,
@@ -49,6 +52,27 @@ t.test('a container is cleaned up even if the kubelet died before recording its 
   const secondOrphan = await eraseProcessRecord('unknown');
   await stopAllPods(world, { dataDirectory: `${directory}/node` });
   t.notOk(await world.processes.isAlive(secondOrphan), 'an unrecorded container does not outlive its node');
+});
+
+t.test('a node in a container keeps its pods, although its data directory has the same path', async (t) => {
+  const unshareFlags = ['--map-root-user', '--pid', '--kill-child'];
+  if (spawnSync('unshare', [...unshareFlags, 'true']).status !== 0)
+    return void t.pass(t.name, { skip: 'needs user namespaces' });
+  const directory = freshDirectory();
+  t.teardown(() => world.disk.remove(directory));
+  await world.disk.makeDirectory(directory);
+  await world.disk.writeFileAtomic(`${directory}/shim.sh`, 'echo started; read line; exit 7');
+  const startShim = async (program: string, ...args: string[]) => {
+    const script = 'setsid sh "$0/shim.sh" "$0/pods/uid/containers/main_0/exit"; exit $?';
+    const child = spawn(program, [...args, 'sh', '-c', script, directory]);
+    await once(child.stdout, 'data');
+    return { child, exit: once(child, 'exit') };
+  };
+  const shims = [await startShim('env'), await startShim('unshare', ...unshareFlags)];
+  await killUnrecordedProcesses(world, directory);
+  for (const { child } of shims) child.stdin.end();
+  const codes = await Promise.all(shims.map(async ({ exit }) => (await exit)[0]));
+  t.strictSame(codes, [137, 7], "only this node's shim is killed");
 });
 
 t.test('a node can be stopped while its kubelet is still removing a pod', async (t) => {

@@ -28,7 +28,22 @@ export async function killUnrecordedProcesses(world: World, dataDirectory: strin
   // The kubelet starts shims and pause processes in sessions of their own.
   const leaders = ((await readProcessTable()) ?? []).filter(({ pid, session }) => pid === session);
   for (const leader of leaders)
-    if (await isUnrecorded(world, dataDirectory, leader)) await killProcessTree(world, leader.pid);
+    if ((await isUnrecorded(world, dataDirectory, leader)) && !(await belongsToNestedNode(leader)))
+      await killProcessTree(world, leader.pid);
+}
+
+/**
+ * /proc also lists the processes of nodes that run in containers, where the same path names another data
+ * directory. The parent decides, because a pause process has its own PID namespace on any node.
+ */
+async function belongsToNestedNode({ parentPid }: ProcessRow): Promise<boolean> {
+  return (await readPidNamespaceDepth(parentPid)) > (await readPidNamespaceDepth('self'));
+}
+
+/** Returns 0 if the process is not visible. */
+async function readPidNamespaceDepth(pid: number | 'self'): Promise<number> {
+  const status = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
+  return /^NSpid:(.*)$/m.exec(status)?.[1]?.match(/\d+/g)?.length ?? 0;
 }
 
 async function isUnrecorded(world: World, dataDirectory: string, { pid }: ProcessRow): Promise<boolean> {

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { createNodeShutdown } from '../src/node/shutdown.js';
@@ -110,4 +111,27 @@ t.test('static pods stop in the order of their priority, and run again with the 
   await untilRunning();
   for (const pod of mirrors())
     t.strictSame([pod?.status?.reason, conditionOf(pod, 'DisruptionTarget')], [undefined, undefined]);
+});
+
+t.test('a shutdown does not wait for the status of a static pod without a mirror Pod', async (t) => {
+  // The kubelet creates no mirror Pod, because the API has no Node.
+  const [directory, api] = [freshDirectory(), new PodApi()];
+  await world.disk.makeDirectory(`${directory}/manifests`);
+  const manifest = shellPod('solo', `touch ${directory}/started; exec sleep 60`);
+  await world.disk.writeFileAtomic(`${directory}/manifests/solo.json`, JSON.stringify(manifest));
+  const kubelet = await startKubelet(directory, api);
+  t.teardown(() => kubelet.destroy());
+  await eventually('the pod runs', () => existsSync(`${directory}/started`));
+  await createNodeShutdown({
+    world,
+    log,
+    runtime: kubelet.runtime,
+    pods: kubelet.loop,
+    heartbeat: { reportShutdown: async () => undefined },
+    // The test times out if the shutdown waits this long.
+    shutdownPeriods: { shutdownGracePeriodMs: 3_600_000, shutdownGracePeriodCriticalPodsMs: 0 },
+  }).run();
+  t.equal(api.pod('solo-node-1'), undefined);
+  const containers = await kubelet.runtime.ListContainers(kubelet.loop.podsToRun()[0]?.metadata.uid);
+  t.match(containers, [{ state: 'CONTAINER_EXITED' }]);
 });

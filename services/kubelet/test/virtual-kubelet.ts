@@ -110,6 +110,7 @@ export function virtualKubelet(
     name: 'test',
   });
   const shutdown = new NodeShutdown({
+    hasApiObject: () => true,
     world,
     log,
     shutdownGracePeriodMs: 30_000,

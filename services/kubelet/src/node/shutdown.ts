@@ -20,6 +20,8 @@ export interface NodeShutdownDependencies extends ShutdownPeriods {
   readonly log: Logger;
   /** The node's pods, with static pods in place of their mirror Pods. */
   readonly listPods: () => readonly Pod[];
+  /** False for a static pod without a mirror Pod, whose status cannot be reported. */
+  readonly hasApiObject: (pod: Pod) => boolean;
   /** Terminates the pod within this grace period. */
   readonly terminate: (pod: Pod, graceMs: number) => void;
   /** Returns the number of running containers of the pod. */
@@ -67,14 +69,16 @@ export class NodeShutdown {
   }
 
   async #terminateGroup(isInGroup: (pod: Pod) => boolean, periodMs: number): Promise<void> {
-    const { world, listPods, terminate, countRunningContainers } = this.#dependencies;
+    const { world, listPods, hasApiObject, terminate, countRunningContainers } = this.#dependencies;
     const deadlineMs = world.clock.monotonicMs() + periodMs;
     for (const pod of listPods()) if (isInGroup(pod) && !isTerminal(pod)) terminate(pod, periodMs);
     while (world.clock.monotonicMs() < deadlineMs) {
       const stillRunning = await Promise.all(
         listPods()
           .filter(isInGroup)
-          .map(async (pod) => !isTerminal(pod) || (await countRunningContainers(pod)) > 0),
+          .map(
+            async (pod) => (hasApiObject(pod) && !isTerminal(pod)) || (await countRunningContainers(pod)) > 0,
+          ),
       );
       if (!stillRunning.includes(true)) return;
       await world.timers.sleep(Math.min(pollIntervalMs, Math.max(1, deadlineMs - world.clock.monotonicMs())));
@@ -96,6 +100,7 @@ export function createNodeShutdown(dependencies: {
     log,
     ...shutdownPeriods,
     listPods: () => pods.podsToRun(),
+    hasApiObject: (pod) => pods.hasApiObject(pod),
     terminate: (pod, graceMs) => pods.manager.shutDown(pod, graceMs),
     countRunningContainers: async (pod) =>
       (await runtime.ListContainers(pod.metadata.uid)).filter(({ state }) => state === 'CONTAINER_RUNNING')

@@ -139,6 +139,11 @@ export class PodSyncLoop {
     return this.#staticPods.list();
   }
 
+  /** False for a static pod that has no mirror Pod. */
+  hasApiObject(pod: Pod): boolean {
+    return this.#staticPods.hasApiObject(pod);
+  }
+
   /** Returns the pod `namespace/name` that the node is to run, which may be a static pod. */
   pod(key: string): Pod | undefined {
     return this.#staticPods.get(key);

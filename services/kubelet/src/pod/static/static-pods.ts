@@ -74,6 +74,12 @@ export class StaticPods {
     return [...keys].flatMap((key) => this.get(key) ?? []);
   }
 
+  hasApiObject(pod: Pod): boolean {
+    const key = keyOf(pod);
+    const apiPod = this.#options.pods.get(key);
+    return apiPod !== undefined && (!this.#staticPods.has(key) || isMirrorOf(apiPod, pod));
+  }
+
   /** Maps a mirror Pod's UID to the UID of its static pod. Any other UID is returned unchanged. */
   runtimeUid(uid: string): string {
     for (const [key, { metadata }] of this.#staticPods)

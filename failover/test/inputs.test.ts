@@ -141,11 +141,16 @@ t.test("a patch's kustomize entry names its target without the affixes of transf
   const transformer = (fields: string) => `{ apiVersion: builtin, metadata: { name: a }, ${fields} }`;
   const inlineTransformer = transformer('kind: SuffixTransformer, suffix: -v2');
   const files = {
-    'k/kustomization.yaml': `namePrefix: eu-\ntransformers: [prefix.yaml, '${inlineTransformer}']`,
+    'k/kustomization.yaml': `namePrefix: eu-\ntransformers: [prefix.yaml, team, '${inlineTransformer}']`,
     'k/prefix.yaml': `---\n${transformer('kind: PrefixSuffixTransformer, prefix: prod-')}`,
-    'bin/kubectl': printing(toYamlDocuments(makeTier('prod-eu-web-v2'))),
+    'k/team/kustomization.yaml': 'resources: [prefix.yaml]',
+    'bin/kubectl': `#!/bin/sh
+      case "$*" in
+      */team) echo '${transformer('kind: PrefixTransformer, prefix: a-')}' ;;
+      *) printf %s '${toYamlDocuments(makeTier('a-prod-eu-web-v2'))}' ;;
+      esac`,
   };
-  const target = { kind: 'Deployment', namespace: 'default', name: 'prod-eu-web-v2' };
+  const target = { kind: 'Deployment', namespace: 'default', name: 'a-prod-eu-web-v2' };
   t.match(suggestPatch(target, await readApp(t, files, { app: 'k' })), /^# With kustomize: .*name: web\b/m);
 });
 

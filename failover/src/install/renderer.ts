@@ -133,7 +133,7 @@ async function renderKustomization(
   );
   try {
     const manifests = toManifests(await runKustomize(host, path), { file, operation });
-    return await withKustomizeNames(host, manifests, file);
+    return await withKustomizeNames(host, manifests, file, (folder) => runKustomize(host, folder));
   } catch (error) {
     if (error instanceof ToolError) throw new UserFileError({ file }, error.message);
     if (!(error instanceof KubectlError)) throw error;

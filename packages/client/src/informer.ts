@@ -3,7 +3,7 @@ import type { Logger, Traceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { Client, KindClient, ListOptions } from './client.js';
 
-const retryDelayMinMs = 50;
+const defaultRetryDelayMinMs = 50;
 const retryDelayMaxMs = 5_000;
 /** A longer Retry-After is shortened to this. */
 const retryAfterMaxMs = 60_000;
@@ -32,6 +32,8 @@ export interface InformerOptions extends Omit<ListOptions, 'resourceVersion'> {
   readonly log: Logger;
   /** For built-in kinds: if the server does not serve the kind, the informer is synced and empty. */
   readonly mayBeAbsent?: boolean;
+  /** The first delay before a failed list or watch is retried. Jitter shortens it by up to half. */
+  readonly retryDelayMinMs?: number;
 }
 
 /** `default/web`, or `node-1` for objects without a namespace. */
@@ -171,7 +173,7 @@ export class Informer<T extends KubeObject> {
 
   /** Lists the objects, then watches for changes. Lists again only if changes were lost (410). */
   async #run(): Promise<void> {
-    const { world, log } = this.#options;
+    const { world, log, retryDelayMinMs = defaultRetryDelayMinMs } = this.#options;
     const { signal } = this.#stopController;
     let delayMs = retryDelayMinMs;
     let version: string | undefined;

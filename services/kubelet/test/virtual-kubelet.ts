@@ -5,6 +5,7 @@ import { createSimulation, type Simulation, type World } from '@kubelab/world';
 import { NodeShutdown } from '../src/node/shutdown.js';
 import { Backoff } from '../src/pod/containers/backoff.js';
 import { PodManager } from '../src/pod/manager.js';
+import { EnvWatches } from '../src/pod/sources/env-watches.js';
 import { type ExecResult, type LinuxContainerResources, RuntimeError } from '../src/runtime/cri.js';
 import { HollowRuntime } from '../src/runtime/hollow/runtime.js';
 import { TimingWheel } from '../src/runtime/hollow/timing-wheel.js';
@@ -101,7 +102,8 @@ export function virtualKubelet(
   const dependencies = { world, log, client, runtime, events, pods, services, queue, backoff, tracer };
   const isShuttingDown = () => shutdown.hasStarted;
   const options = { ...dependencies, nodeIp: '127.0.0.1', nodeName: 'node-1', allocatable, isShuttingDown };
-  let podManager = new PodManager(options);
+  let envWatches = new EnvWatches(options);
+  let podManager = new PodManager({ envWatches, ...options });
   pods.addHandlers({ changed: (pod) => podManager.updateGracePeriod(pod) });
   pods.start();
   void runWorkers(queue, (key, context) => podManager.reconcile(key, context), {
@@ -149,12 +151,15 @@ export function virtualKubelet(
       await simulation.run({ untilMs: simulation.nowMs + ms });
     },
     restart: () => {
-      podManager = new PodManager(options);
+      envWatches.stop();
+      envWatches = new EnvWatches(options);
+      podManager = new PodManager({ envWatches, ...options });
       for (const pod of pods.list()) queue.add(keyOf(pod));
     },
     stop: () => {
       queue.stop();
       pods.stop();
+      envWatches.stop();
       wheel.stop();
       events.stop();
     },

@@ -33,6 +33,7 @@ import { planPod } from './plan.js';
 import { updatePodTrace } from './pod-spans.js';
 import type { PodDns } from './sources/dns.js';
 import { type CertificateSource, ConfigError, type EnvSources } from './sources/env.js';
+import type { EnvWatches } from './sources/env-watches.js';
 import { LastKnownSources } from './sources/last-known.js';
 import { ObjectCache } from './sources/object-cache.js';
 import { resolveRuntimeHandler } from './sources/runtime-class.js';
@@ -80,6 +81,7 @@ export interface PodManagerOptions
   readonly localVolumeDirectory?: string | undefined;
   /** Undefined on nodes without processes. */
   readonly csi?: CsiVolumes | undefined;
+  readonly envWatches?: EnvWatches;
   readonly powerLoss?: PowerLossVolumes | undefined;
   /** Returns the pod's DNS configuration. Undefined on hollow nodes, which run no processes. */
   readonly dnsOf?: (pod: Pod) => Promise<PodDns>;
@@ -138,8 +140,9 @@ export class PodManager {
     key: string,
     context: { readonly trace: Traceparent | undefined },
   ): Promise<{ requeueAfterMs?: number } | undefined> {
-    const { pods, runtime } = this.#options;
+    const { pods, runtime, envWatches } = this.#options;
     const pod = pods.get(key);
+    if (pod === undefined) envWatches?.release(key);
     const sandboxes = (await runtime.ListPodSandbox()).filter(
       (listed) => `${listed.namespace}/${listed.name}` === key,
     );
@@ -153,6 +156,7 @@ export class PodManager {
     if (pod.metadata.deletionTimestamp !== undefined) return this.#terminate(pod, podState, sandbox);
     if (isTerminal(pod, podState)) {
       this.#allocations.release(pod.metadata.uid);
+      envWatches?.release(key);
       if (sandbox !== undefined && podState.mountedVolumes !== undefined && podState.failure === undefined)
         await this.#finishContainers({
           pod,
@@ -275,6 +279,7 @@ export class PodManager {
   #createEnvSources(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): EnvSources {
     const { world, readSimulatedVolume: readVolumeFile = readVolumeText } = this.#options;
     podState.sources ??= new LastKnownSources(world.timers);
+    this.#options.envWatches?.subscribe(pod, podState.sources);
     const { knownSinceMs, mountedVolumes, sources: lastKnownSources } = podState;
     const volumeText = async (volume: string, path: string) => {
       const directory = mountedVolumes?.directories.get(volume);

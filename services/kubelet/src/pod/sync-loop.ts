@@ -20,6 +20,7 @@ import { createInspectionService } from './inspection.js';
 import { PodManager, type PodManagerOptions } from './manager.js';
 import type { PodDns } from './sources/dns.js';
 import type { Allocatable } from './sources/env.js';
+import { EnvWatches } from './sources/env-watches.js';
 import { StaticPods } from './static/static-pods.js';
 import type { CsiVolumes } from './volumes/csi-contract.js';
 import { collectsLogs, createFirstLogFile, NodeLogs } from './volumes/node-logs.adapter.js';
@@ -76,6 +77,7 @@ export class PodSyncLoop {
   readonly #options: PodSyncLoopOptions;
   readonly #podInformer: Informer<Pod>;
   readonly #serviceInformer: Informer<Service>;
+  readonly #envWatches: EnvWatches;
   readonly #queue: WorkQueue;
   readonly #staticPods: StaticPods;
   readonly #nodeLogs: NodeLogs | undefined;
@@ -96,6 +98,7 @@ export class PodSyncLoop {
       fieldSelector: `spec.nodeName=${nodeName}`,
     });
     this.#serviceInformer = new Informer<Service>(client, serviceKind, { world, log });
+    this.#envWatches = new EnvWatches(options);
     this.#queue = new WorkQueue(world);
     const [pods, services, queue] = [this.#podInformer, this.#serviceInformer, this.#queue];
     const onChange = (key: string) => queue.add(key);
@@ -104,6 +107,7 @@ export class PodSyncLoop {
       ...options,
       pods: this.#staticPods,
       services,
+      envWatches: this.#envWatches,
       queue,
       beforeStart: (pod, id) => (this.#nodeLogs && collectsLogs(pod) ? this.#linkLogs(id) : undefined),
     });
@@ -205,6 +209,7 @@ export class PodSyncLoop {
     this.#queue.stop();
     this.#podInformer.stop();
     this.#serviceInformer.stop();
+    this.#envWatches.stop();
     this.#staticPods.stop();
     return this.manager.close();
   }

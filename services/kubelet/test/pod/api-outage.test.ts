@@ -1,4 +1,6 @@
+import { createSimulation } from '@kubelab/world';
 import t from 'tap';
+import { LastKnownSources } from '../../src/pod/sources/last-known.js';
 import { virtualKubelet } from '../virtual-kubelet.js';
 
 const container = {
@@ -38,4 +40,69 @@ t.test('probes and restarts continue during an API outage', async (t) => {
   const writtenStatuses = api.writes.slice(writesBefore).flatMap(({ body }) => body.status ?? []);
   t.match(writtenStatuses, [{ containerStatuses: [{ ready: true, restartCount: 1 }] }]);
   t.equal(writtenStatuses.length, 1, 'no outdated status is written');
+});
+
+for (const restartsKubelet of [false, true])
+  t.test(`a restart during an outage gets the latest values; new kubelet: ${restartsKubelet}`, async (t) => {
+    const kubelet = virtualKubelet();
+    const { api, runtime } = kubelet;
+    t.teardown(kubelet.stop);
+    const creations = t.capture(runtime, 'CreateContainer', runtime.CreateContainer);
+    const put = (kind: string, name: string, data: object) =>
+      api.put(`${kind.toLowerCase()}s`, {
+        apiVersion: 'v1',
+        kind,
+        metadata: { namespace: 'default', name },
+        data,
+      });
+    put('ConfigMap', 'a', { CHANGED: 'old' });
+    put('ConfigMap', 'b', { DELETED: 'old' });
+    put('Secret', 'a', { password: btoa('old') });
+    const env = [{ name: 'PASSWORD', valueFrom: { secretKeyRef: { name: 'a', key: 'password' } } }];
+    kubelet.addPod('web', { containers: [{ ...container, env }] });
+    await kubelet.advanceTime(5_000);
+    if (restartsKubelet) kubelet.restart();
+    put('ConfigMap', 'a', { CHANGED: 'new' });
+    api.remove('configmaps', 'default/b');
+    put('ConfigMap', 'c', { CREATED: 'new' });
+    put('Secret', 'a', { password: btoa('new') });
+    await kubelet.advanceTime(100);
+
+    api.request = () => new Promise(() => {});
+    runtime.execHandlers.set('live', () => ({ exitCode: 1, output: '', timedOut: false }));
+    await kubelet.advanceTime(7_000);
+    t.strictSame(
+      creations.args().map(([, { envs = {} }]) => [envs.CHANGED, envs.DELETED, envs.CREATED, envs.PASSWORD]),
+      [
+        ['old', 'old', undefined, 'old'],
+        ['new', undefined, 'new', 'new'],
+      ],
+    );
+  });
+
+t.test('a cached response does not replace the value of a watch', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const sources = new LastKnownSources(simulation.world('node-1').timers);
+  sources.setFromWatch('a', 'watched');
+  t.equal(await sources.read('a', async () => 'cached'), 'cached');
+  const valueInOutage = sources.read('a', () => new Promise(() => {}));
+  await simulation.run({ untilMs: 5_000 });
+  t.equal(await valueInOutage, 'watched');
+});
+
+t.test('pods share the watch of a ConfigMap, which ends with the last pod', async (t) => {
+  const kubelet = virtualKubelet();
+  t.teardown(kubelet.stop);
+  await kubelet.advanceTime(100);
+  const streams = t.capture(kubelet.api, 'stream', kubelet.api.stream);
+  const countWatches = async () => {
+    await kubelet.advanceTime(5_000);
+    return streams.calls.filter(({ args: [{ signal }] }) => !signal?.aborted).length;
+  };
+  for (const name of ['a', 'b']) kubelet.addPod(name, { containers: [container] });
+  t.equal(await countWatches(), 4);
+  kubelet.deletePod('a');
+  t.equal(await countWatches(), 4);
+  kubelet.evict('b', 'no memory');
+  t.equal(await countWatches(), 0);
 });

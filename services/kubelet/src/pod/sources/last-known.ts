@@ -10,17 +10,29 @@ import { completesInTime } from '../api-wait.js';
 export class LastKnownSources {
   readonly #timers: World['timers'];
   readonly #values = new Map<string, unknown>();
+  readonly #watchedKeys = new Set<string>();
   readonly #refreshingKeys = new Set<string>();
 
   constructor(timers: World['timers']) {
     this.#timers = timers;
   }
 
-  /** Returns the previous value if the API fails or is slow. The first read of a key waits, and can fail. */
+  /** Records a watch's value. Responses, which may be cached or delayed, never replace it. */
+  setFromWatch(key: string, value: unknown): void {
+    this.#watchedKeys.add(key);
+    this.#values.set(key, value);
+  }
+
+  /** Returns the previous value if the API fails or is slow. Without one, the read waits, and can fail. */
   async read<T>(key: string, request: () => Promise<T>): Promise<T> {
-    const refresh = async (): Promise<void> => void this.#values.set(key, await request());
+    let response: { readonly value: T } | undefined;
+    const refresh = async (): Promise<void> => {
+      response = { value: await request() };
+      if (!this.#watchedKeys.has(key)) this.#values.set(key, response.value);
+    };
     if (!this.#values.has(key)) await refresh();
     else if (!this.#refreshingKeys.has(key)) await this.#tryRefresh(key, refresh);
+    if (response !== undefined) return response.value;
     return this.#values.get(key) as T; // A key always holds the same type.
   }
 

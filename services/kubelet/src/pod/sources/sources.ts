@@ -28,25 +28,26 @@ export function createEnvSources(
   const { client, services, nodeIp, nodeIpv6, tokens, objects, lastKnownSources, knownSinceMs } =
     dependencies;
   const { namespace = 'default' } = pod.metadata;
-  const readConfigMap = (name: string) =>
-    lastKnownSources.read(`configMap/${name}`, () => objects.configMap(namespace, name, knownSinceMs));
-  const readSecret = (name: string) =>
-    lastKnownSources.read(`secret/${name}`, () => objects.secret(namespace, name, knownSinceMs));
+  // Volumes have their own keys, so that a watch that lags behind cannot revert their files.
+  const readConfigMap = (use: 'env' | 'files', name: string) =>
+    lastKnownSources.read(`${use}/configMap/${name}`, () => objects.configMap(namespace, name, knownSinceMs));
+  const readSecret = (use: 'env' | 'files', name: string) =>
+    lastKnownSources.read(`${use}/secret/${name}`, () => objects.secret(namespace, name, knownSinceMs));
   return {
     configMap: async (name) => {
-      const configMapObject = await readConfigMap(name);
+      const configMapObject = await readConfigMap('env', name);
       return configMapObject && (configMapObject.data ?? {});
     },
     secret: async (name) => {
-      const secretObject = await readSecret(name);
+      const secretObject = await readSecret('env', name);
       return secretObject && decodeSecretData(secretObject.data ?? {});
     },
     readFiles: async (kind, name) => {
       if (kind === 'secret') {
-        const secretObject = await readSecret(name);
+        const secretObject = await readSecret('files', name);
         return secretObject && valuesToBytes(secretObject.data ?? {}, 'base64');
       }
-      const configMapObject = await readConfigMap(name);
+      const configMapObject = await readConfigMap('files', name);
       return (
         configMapObject && {
           ...valuesToBytes(configMapObject.data ?? {}, 'utf8'),

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import {
   existsSync,
   mkdirSync,
+  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -76,6 +77,15 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   const node = await TestNode.start('namespace', 'built-in');
   t.teardown(() => node.destroy());
   process.once('SIGTERM', () => void node.destroy().finally(() => process.exit(1)));
+
+  await t.test('root in a built-in image cannot read private files in /usr', async (t) => {
+    const folder = mkdtempSync('/usr/share/kubelab-test-');
+    t.teardown(() => rmSync(folder, { recursive: true }));
+    writeFileSync(`${folder}/key`, 'secret');
+    const containers = [scriptContainer(`cat ${folder}/key 2>/dev/null; echo end`)];
+    t.equal(await createPod(node, 'private', { ...neverRestart, containers }).output(), 'end\n');
+    await node.deletePods();
+  });
 
   await t.test('images of an OCI layout: layers, whiteouts, links, configuration', async (t) => {
     writeOciLayout(`${node.directory}/images/lab/tool`, {

@@ -7,7 +7,8 @@ import t from 'tap';
 import { mapsSingleId } from '../../src/machine/user-ids.adapter.js';
 import { toLinuxContainerConfig, toLinuxSandboxConfig } from '../../src/pod/containers/linux-config.js';
 import { claimHostIds } from '../../src/runtime/namespace/host/host-ids.adapter.js';
-import { findPrivateFiles, planInstallationParts } from '../../src/runtime/namespace/host/host-layout.js';
+import { planInstallationParts } from '../../src/runtime/namespace/host/host-layout.js';
+import { createPrivateFileFinder } from '../../src/runtime/namespace/host/private-files.js';
 import { chooseManifest, imageTag } from '../../src/runtime/namespace/image/oci.js';
 import { nodeResourceNames } from '../../src/runtime/namespace/records.js';
 import { scriptPath } from '../../src/runtime/namespace/shell.js';
@@ -94,14 +95,31 @@ t.test('files that other users cannot read are hidden, except those that contain
       ssl: { key: '' },
       node: { bin: {} },
     },
+    usr: { closed: { key: '' }, local: { key: '' } },
   });
-  for (const path of ['etc/a key', 'etc/ssl', 'etc/node']) chmodSync(`${root}/${path}`, 0o700);
-  const hiddenPaths = await findPrivateFiles(world, {
-    configuration: `${root}/etc`,
+  for (const path of ['etc/a key', 'etc/ssl', 'etc/node', 'usr/local/key'])
+    chmodSync(`${root}/${path}`, 0o700);
+  chmodSync(`${root}/usr/closed`, 0o744);
+  const find = createPrivateFileFinder(world, {
+    roots: [`${root}/etc`, `${root}/usr`],
+    skippedFolder: `${root}/usr/local`,
     neededPaths: [`${root}/etc/node/bin`],
   });
-  t.strictSame(hiddenPaths.files, [`${root}/etc/a key`]);
-  t.strictSame(hiddenPaths.directories, [`${root}/etc/ssl`]);
+  const hiddenPaths = async () =>
+    (await find()).map(({ path, isFolder }) => path.slice(root.length) + (isFolder ? '/' : '')).sort();
+  t.strictSame(await hiddenPaths(), ['/etc/a key', '/etc/ssl/', '/usr/closed/']);
+  rmSync(`${root}/etc/ssl`, { recursive: true });
+  t.strictSame(await hiddenPaths(), ['/etc/a key', '/usr/closed/'], 'a deleted folder is no mount point');
+});
+
+t.test('an incomplete list of private files is an error, until their folder is private', async (t) => {
+  const names = Array.from({ length: 400 }, (_, index) => String(index).padEnd(200, 'x'));
+  const root = t.testdir({ keys: Object.fromEntries(names.map((name) => [name, ''])) });
+  for (const name of names) chmodSync(`${root}/keys/${name}`, 0o600);
+  const find = createPrivateFileFinder(world, { roots: [root], skippedFolder: '/none', neededPaths: [] });
+  await t.rejects(find(), /too many private files .* such as \S+\/keys\/\d+x+;/);
+  chmodSync(`${root}/keys`, 0o700);
+  t.strictSame(await find(), [{ path: `${root}/keys`, isFolder: true }]);
 });
 
 t.test('containers see only Node.js and the built-in images in /opt and /usr/local', async (t) => {

@@ -12,6 +12,7 @@ import type { Cgroups } from './cgroups/cgroup.adapter.js';
 import { listHostDevices } from './host/host.adapter.js';
 import type { HostLayout } from './host/host-layout.js';
 import type { OciRuntime } from './host/oci-runtimes.js';
+import { findForbiddenDevices, planDeviceBlocking } from './host/volume-devices.js';
 import { protectCache } from './image/cache-protection.js';
 import type { NamespaceImages } from './image/images.js';
 import { assertMountPoints, resolveFolderInRoot, resolveInRoot } from './image/rootfs-paths.adapter.js';
@@ -90,12 +91,21 @@ export async function prepareContainer(
       'hostUsers: false needs overlayfs, which cannot be mounted in the data directory; use a file system such as ext4 or XFS',
     );
   const allowsDevices = config.linux?.securityContext.privileged === true;
-  const rootfs = planRootfs({ directory, host, image: image.rootfs, allowsDevices, usesUserNamespace });
+  const privateFiles = image.rootfs === undefined ? await host.findPrivateFiles() : [];
+  const rootfs = planRootfs({
+    directory,
+    host,
+    image: image.rootfs,
+    privateFiles,
+    allowsDevices,
+    usesUserNamespace,
+  });
   const cacheProtection = await protectCache(world, await node.images.cachedFolders(), config.mounts);
   const mounts = await Promise.all(
     cacheProtection.mounts.map((mount) => withImageFolder(node, mount, directory)),
   );
-  const volumes = await prepareVolumes({ ...target, config: { ...config, mounts } }, image);
+  const forbiddenDevices = await findForbiddenDevices(config);
+  const volumes = await prepareVolumes({ ...target, config: { ...config, mounts } }, image, forbiddenDevices);
   const bundle = await buildBundle(node, target, {
     image,
     volumes: volumes.mounts,
@@ -103,9 +113,10 @@ export async function prepareContainer(
   });
   const { spec, runtime, cgroups } = bundle;
   const runtimeFile: RuntimeFile = { runtime, cgroups, stopSignal: image.stopSignal ?? '' };
+  const deviceSteps = spec.linux.cgroupsPath === undefined ? planDeviceBlocking(forbiddenDevices) : [];
   // The stage describes the mounts that are made before the OCI runtime starts the container.
   const stage = {
-    steps: [...rootfs.steps, ...cacheProtection.steps, ...volumes.steps],
+    steps: [...rootfs.steps, ...cacheProtection.steps, ...deviceSteps, ...volumes.steps],
     users: usesUserNamespace ? { namespace: userNamespacePath(pause.pid), firstId } : undefined,
   };
   const command = await buildRunCommand(node, bundle, stage);
@@ -149,15 +160,18 @@ async function withImageFolder({ images }: NodeContext, mount: Mount, directory:
 async function prepareVolumes(
   { config, directory, sandbox, pause }: ContainerTarget,
   { rootfs = '', volumes = [] }: Image,
+  forbiddenDevices: readonly string[],
 ) {
   const hostMounts = await readMountTable();
-  const mounts = config.mounts.map(async (mount) => ({
-    lockedMountOptions:
-      mount.readonly === true
-        ? await findLockedOptions(hostMounts, mount.subPath?.volume ?? mount.hostPath)
-        : [],
-    ...mount,
-  }));
+  const mounts = config.mounts.map(async (mount) => {
+    const isForbiddenDevice =
+      forbiddenDevices.length > 0 && forbiddenDevices.includes(await resolveInRoot('', mount.hostPath));
+    if (mount.readonly !== true && !isForbiddenDevice) return { lockedMountOptions: [], ...mount };
+    const lockedMountOptions = await findLockedOptions(hostMounts, mount.subPath?.volume ?? mount.hostPath);
+    // crun and runc remount a volume with only the options that the bundle lists.
+    if (isForbiddenDevice) lockedMountOptions.push('nodev');
+    return { lockedMountOptions, ...mount };
+  });
   const imageVolumes = volumes.map(async (path) => ({
     path,
     contentFolder: await resolveFolderInRoot(rootfs, path),

@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import type { StageStep } from '@kubelab/launcher';
 import { isWithin } from '../../machine/mount-table.adapter.js';
 import type { HostLayout } from './host/host-layout.js';
+import type { PrivateFile } from './host/private-files.js';
 
 /** The name of the root filesystem's folder in a container's OCI bundle. */
 export const rootfsName = 'rootfs';
@@ -31,6 +32,8 @@ export interface RootfsOptions {
   readonly host: HostLayout;
   /** The path of an unpacked image. If undefined, the root filesystem is built from the host's folders. */
   readonly image: string | undefined;
+  /** The paths to hide in a root filesystem that is built from the host's folders. */
+  readonly privateFiles: readonly PrivateFile[];
   /** If false, device nodes of the image, or those that a container creates, cannot be opened. */
   readonly allowsDevices: boolean;
   /** The pod has its own user namespace, whose root owns the container's files. */
@@ -70,7 +73,7 @@ export function planRootfs(options: RootfsOptions): Rootfs {
 }
 
 function planHostRootfs(options: RootfsOptions): Rootfs {
-  const { parts, privatePaths } = options.host;
+  const { parts } = options.host;
   const pathInRootfs = (path: string) => `${rootfsName}${path}`;
   const pathsExposedAs = (kind: string) =>
     parts.filter(({ exposure }) => exposure === kind).map(({ path }) => path);
@@ -109,10 +112,10 @@ function planHostRootfs(options: RootfsOptions): Rootfs {
         ...createFolder(posix.dirname(part.path)),
         ...stepsForPart(part, index),
       ]),
-      ...privatePaths.files.map(
-        (path): StageStep => ({ type: 'bind', at: pathInRootfs(path), source: '/dev/null' }),
-      ),
-      ...privatePaths.directories.map((path): StageStep => ({ type: 'hideFolder', at: pathInRootfs(path) })),
+      ...options.privateFiles.map(({ path, isFolder }): StageStep => {
+        const at = pathInRootfs(path);
+        return isFolder ? { type: 'hideFolder', at } : { type: 'bind', at, source: '/dev/null' };
+      }),
     ],
     overlayFolders: ['overlay', 'empty'].flatMap(pathsExposedAs),
   };

@@ -16,10 +16,7 @@ export interface VolumeMountsOptions {
   /** The container's folder. */
   readonly directory: string;
   readonly sandboxDirectory: string;
-  /**
-   * For a read-only mount, `lockedMountOptions` lists the source's mount options that must be preserved (see
-   * findLockedOptions()).
-   */
+  /** `lockedMountOptions` lists the source's mount options that must be kept (see findLockedOptions()). */
   readonly mounts: readonly (Mount & { readonly lockedMountOptions: readonly string[] })[];
   /**
    * Maps mount paths to their locations after resolving the image's symlinks. Some OCI runtimes cannot mount
@@ -132,7 +129,7 @@ function mountOptionsOf({
   const accessOptions =
     readonly === true
       ? ['ro', ...lockedMountOptions, ...(recursiveReadOnly === true ? ['rro'] : [])]
-      : ['rw'];
+      : ['rw', ...lockedMountOptions];
   if (image !== undefined) accessOptions.push('nodev');
   return [propagation === 'PROPAGATION_HOST_TO_CONTAINER' ? 'rslave' : 'rprivate', ...accessOptions];
 }

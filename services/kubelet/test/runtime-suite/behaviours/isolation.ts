@@ -264,6 +264,36 @@ export const isolationBehaviours: readonly Behaviour[] = [
     },
   },
   {
+    name: 'only a privileged container can open the host’s devices in a hostPath volume',
+    unsupportedBy: { process: 'containers use the host’s file system' },
+    run: async (node) => {
+      // Docker's containers have no /dev/kmsg.
+      const device = (await world.disk.exists('/dev/kmsg')) ? 'kmsg' : 'zero';
+      const paths = [`/all/${device}`, '/one', '/read-only', '/sub-path', '/all/null'];
+      const text = `for at in ${paths.join(' ')}; do (: >$at) 2>/dev/null && echo $at; done`;
+      const volumeMounts = [
+        { name: 'all', mountPath: '/all' },
+        { name: 'all', mountPath: '/sub-path', subPath: device },
+        { name: 'one', mountPath: '/one' },
+        { name: 'one', mountPath: '/read-only', readOnly: true },
+      ];
+      const pod = createPod(node, 'volume-devices', {
+        ...neverRestart,
+        volumes: [
+          { name: 'all', hostPath: { path: '/dev' } },
+          { name: 'one', hostPath: { path: `/dev/${device}` } },
+        ],
+        containers: [
+          scriptContainer(text, { volumeMounts }),
+          { ...scriptContainer(text, { volumeMounts, securityContext: { privileged: true } }), name: 'all' },
+        ],
+      });
+      const allPaths = `${paths.join('\n')}\n`;
+      assert.equal(await pod.output(), device === 'kmsg' ? '/all/null\n' : allPaths);
+      assert.equal(await pod.output('all'), allPaths);
+    },
+  },
+  {
     name: 'readOnlyRootFilesystem, with writable volumes',
     unsupportedBy: { process: 'containers use the host’s file system' },
     run: async (node) => {

@@ -2,9 +2,9 @@ import { posix } from 'node:path';
 import type { World } from '@kubelab/world';
 import { isWithin, type MountEntry, readMountTable } from '../../../machine/mount-table.adapter.js';
 import { isInUserNamespace } from '../../../machine/user-ids.adapter.js';
-import { runScriptFile } from '../shell.js';
-import { type FolderEntry, listFolderEntries, listLoadedLibraries } from './host.adapter.js';
+import { type FolderEntry, isOwnedByRoot, listFolderEntries, listLoadedLibraries } from './host.adapter.js';
 import type { Launcher } from './launcher.js';
+import { createPrivateFileFinder, type PrivateFile } from './private-files.js';
 
 /**
  * The folders of this machine that a container sees if its image has no files of its own: programs and their
@@ -13,6 +13,8 @@ import type { Launcher } from './launcher.js';
 const sharedFolders = ['/bin', '/etc', '/lib', '/lib32', '/lib64', '/libx32', '/sbin', '/usr'];
 /** Hidden, like /opt, because it can hold private files, and a search for them can take minutes. */
 const localFolder = '/usr/local';
+/** WSL mounts Windows' drivers here, over a slow network file system. */
+const wslFolder = '/usr/lib/wsl';
 
 /**
  * How a host path appears in a container without an image: with a writable layer, copied, read-only, as a
@@ -25,18 +27,12 @@ export interface HostPart {
   readonly target: string;
 }
 
-/** Paths that containers without an image must not see, because root in a container could read them. */
-export interface PrivateFiles {
-  readonly files: readonly string[];
-  readonly directories: readonly string[];
-}
-
 /** Facts about this machine that root filesystems depend on. The kubelet collects them when it starts. */
 export interface HostLayout {
   /** Further options for overlayfs; undefined if the data directory cannot hold writable layers. */
   readonly overlayOptions: string | undefined;
   readonly parts: readonly HostPart[];
-  readonly privatePaths: PrivateFiles;
+  readonly findPrivateFiles: () => Promise<readonly PrivateFile[]>;
 }
 
 /**
@@ -63,10 +59,8 @@ export async function inspectHostLayout(
       ({ path, type }) => path === localFolder && type === 'folder',
     ),
   };
-  const [overlayOptions, privatePaths, mounts, rootEntries] = await Promise.all([
+  const [overlayOptions, mounts, rootEntries] = await Promise.all([
     tryOverlay(world, launcher, scratchFolder),
-    // Skip /usr: it takes seconds to search, and contains only public files from packages.
-    findPrivateFiles(world, { configuration: '/etc', neededPaths: [imageDirectory, nodePath] }),
     readMountTable(),
     listFolderEntries('/'),
   ]);
@@ -75,7 +69,26 @@ export async function inspectHostLayout(
     sharedEntries.map((entry) => planHostParts(entry, mounts, overlayOptions !== undefined)),
   );
   const sharedParts = parts.flat().filter(({ path }) => path !== localFolder);
-  return { overlayOptions, privatePaths, parts: [...sharedParts, ...planInstallationParts(installation)] };
+  const installationParts = planInstallationParts(installation);
+  // In a rootless cluster, the kernel protects the private files in /usr, which belong to other users.
+  const searchesPrograms = !isInUserNamespace() || (await isOwnedByRoot('/usr'));
+  const sharedRoots = sharedParts
+    .filter(({ path }) => searchesPrograms || path === '/etc')
+    .flatMap((part) => exposedMountPoints(part, mounts))
+    .filter((path) => !isWithin(path, localFolder) && !isWithin(path, wslFolder));
+  const findPrivateFiles = createPrivateFileFinder(world, {
+    roots: [...sharedRoots, ...installationParts.flatMap((part) => exposedMountPoints(part, mounts))],
+    skippedFolder: localFolder,
+    neededPaths: [imageDirectory, nodePath, installation.npmFolder ?? [], installation.libraries].flat(),
+  });
+  return { overlayOptions, findPrivateFiles, parts: [...sharedParts, ...installationParts] };
+}
+
+/** Returns the part's path, and the mounts below it that containers see too. */
+function exposedMountPoints({ path, exposure }: HostPart, mounts: readonly MountEntry[]): string[] {
+  if (exposure === 'link' || exposure === 'empty') return [];
+  const nestedMounts = exposure === 'readOnly' ? mounts.filter((mount) => isWithin(mount.path, path)) : [];
+  return [...new Set([path, ...nestedMounts.map((mount) => mount.path)])];
 }
 
 /** The paths of the built-in images and Node.js on this machine. */
@@ -160,34 +173,4 @@ async function tryOverlay(world: World, launcher: Launcher, scratch: string): Pr
   ]);
   await world.disk.remove(scratch);
   return isSupported ? options : undefined;
-}
-
-/**
- * Finds the paths that are not world-readable: files and folders in `configuration`, such as /etc/shadow and
- * servers' keys. The paths in `neededPaths` stay visible.
- */
-export async function findPrivateFiles(
-  world: World,
-  searchPaths: {
-    readonly configuration: string;
-    readonly neededPaths: readonly string[];
-  },
-): Promise<PrivateFiles> {
-  const { configuration, neededPaths } = searchPaths;
-  const text = await runScriptFile(
-    world,
-    'find-private-files.sh',
-    [configuration],
-    'looking for private files',
-  );
-  // The output is cut at a limit, so the text after the last zero byte may be an incomplete path.
-  const outputEntries = text.split('\0').slice(0, -1);
-  const pathsOfType = (type: string) =>
-    outputEntries
-      .filter((line) => line.startsWith(type))
-      .map((line) => line.slice(1))
-      .filter(
-        (path) => !neededPaths.some((neededPath) => isWithin(neededPath, path) || isWithin(path, neededPath)),
-      );
-  return { files: pathsOfType('f'), directories: pathsOfType('d') };
 }

@@ -1,5 +1,5 @@
 import { constants } from 'node:fs';
-import { open, readdir, readFile, readlink } from 'node:fs/promises';
+import { open, readdir, readFile, readlink, stat } from 'node:fs/promises';
 import { constants as system } from 'node:os';
 import { kill } from 'node:process';
 import { capabilityNames, defaultDevices } from '@kubelab/launcher';
@@ -18,6 +18,9 @@ export async function readBoundingCapabilities(): Promise<string[]> {
 export async function listLoadedLibraries(): Promise<string[]> {
   return (await readFile('/proc/self/maps', 'utf8')).match(/\/.*\.so[.\d]*$/gm) ?? [];
 }
+
+/** In a user namespace, the files of the host's root belong to `nobody`. */
+export const isOwnedByRoot = async (path: string): Promise<boolean> => (await stat(path)).uid === 0;
 
 export interface FolderEntry {
   readonly path: string;
@@ -38,7 +41,7 @@ export async function listFolderEntries(folder: string): Promise<FolderEntry[]> 
 }
 
 /** Entries of /dev that each container gets for itself instead of from the host. */
-const providedDevices = [
+export const providedDevices = [
   ...defaultDevices,
   '/dev/console',
   '/dev/ptmx',
@@ -47,16 +50,19 @@ const providedDevices = [
   '/dev/mqueue',
 ];
 
-/** Returns the paths of the host devices that are not in `providedDevices`, for privileged containers. */
-export async function listHostDevices(folder = '/dev'): Promise<string[]> {
+/** Returns the paths of the host devices that are not in `skippedPaths`. */
+export async function listHostDevices(
+  skippedPaths: readonly string[] = providedDevices,
+  folder = '/dev',
+): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true }).catch((error) => {
     if (!['EACCES', 'ENOENT'].includes(codeOf(error))) throw error;
     return [];
   });
   const devicesByEntry = entries.map(async (entry) => {
     const path = `${folder}/${entry.name}`;
-    if (providedDevices.includes(path)) return [];
-    if (entry.isDirectory()) return listHostDevices(path);
+    if (skippedPaths.includes(path)) return [];
+    if (entry.isDirectory()) return listHostDevices(skippedPaths, path);
     return entry.isBlockDevice() || entry.isCharacterDevice() ? [path] : [];
   });
   return (await Promise.all(devicesByEntry)).flat();

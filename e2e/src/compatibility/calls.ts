@@ -32,7 +32,7 @@ const findingFields = /\.(works|state|kind|type|field|new|user|isInferred)$/;
 const faultFields = /\.(kind|target|state|skewMs|reason)$/;
 const varyingVerdictFields = /\.(waitingFor\[\]|linearizable)/;
 const varyingIncidentFields =
-  /\.(gaps|open|notes|overlapping|caveats|incomplete)\[\]|\.(wait|rule|traceId|earliestMs|latestMs)$/;
+  /\.(gaps|open|notes|overlapping|caveats|incomplete)\[\]|\.(wait|rule|traceId|earliestMs|latestMs|isPartial)$/;
 const wholeOutput = /.+/gs;
 const metricNames = /(?<=^# TYPE ).+/gm;
 const componentsWithMetrics = [
@@ -184,7 +184,7 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
   { line: '/dashboard/past/spans', body: { traceIds: [] } },
   { line: '/dashboard/past/incidents', body: {}, ignoredPaths: varyingIncidentFields },
   { line: '/dashboard/past/incident', body: { id: 'last' }, ignoredPaths: varyingIncidentFields },
-  { line: '/dashboard/past/availability', body: {}, ignoredPaths: /^\.api\.\w+\[\]/ },
+  { line: '/dashboard/past/availability', body: {}, ignoredPaths: /^\.api\.\w+\[\]|\.isPartial$/ },
   { line: '/dashboard/past/traffic', body: { service: 'default/web' }, ignoredPaths: /failed|failures/ },
   { line: '/dashboard/past/logs', body: { namespace: 'default' } },
   {

@@ -20,6 +20,9 @@ async function fetchOpenIncidents(
   );
 }
 
+const groupingOf = (incidents: readonly IncidentSummary[]): string =>
+  JSON.stringify(incidents.map(({ id, subjects }) => [id, subjects]));
+
 /** Waits until all subjects have a report with a repair, and runs the printed commands. Returns them. */
 export async function runNextSteps(cluster: ComposeCluster, wanted: readonly string[]): Promise<string[]> {
   const readCommands = async () => {
@@ -32,6 +35,11 @@ export async function runNextSteps(cluster: ComposeCluster, wanted: readonly str
       const repairs = stdout.match(/(?<= To (?:bring|reconnect|resume|heal) .*, run: ).*/g);
       if (repairs === null) throw new Error(stdout);
       commands.push(...repairs);
+    }
+    // A machine's components move to a new incident when the last of them is reported. If that happens after
+    // the list was read, their repairs are in none of the reports above.
+    if (groupingOf(await fetchOpenIncidents(cluster, wanted)) !== groupingOf(incidents)) {
+      throw new Error('the incidents were regrouped while their reports were read');
     }
     return [...new Set(commands)];
   };

@@ -74,8 +74,9 @@ async function runFaultCase(t: Test, faultCase: FaultCase): Promise<void> {
     `the cause is named: ${incidents.map(({ title }) => title).join('; ')}`,
   );
   const timelines = incidents.flatMap(({ effect }) => effect?.timelines ?? []);
+  const serverStalls = incidents.flatMap(({ effect }) => effect?.servers ?? []);
   for (const client of clients) {
-    const { summary, problems } = compareWithClient(client, timelines, period);
+    const { summary, problems } = compareWithClient(client, timelines, period, serverStalls);
     t.strictSame(problems, [], summary);
   }
   if (t.passing()) return;

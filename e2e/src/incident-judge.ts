@@ -1,6 +1,6 @@
 // Checks the outages in kubelab's incident reports against the measurements of an independent client.
 
-import type { StateInterval, Timeline } from '@kubelab/history/availability';
+import type { Interval, StateInterval, Timeline } from '@kubelab/history/availability';
 
 /** The measurements of an independent client. Times are milliseconds since the epoch. */
 export interface ClientRecord {
@@ -76,12 +76,14 @@ function findOutages(
 
 /**
  * Compares the reported availability with the client's record. The tolerance is 1 s or 10% of the outage,
- * whichever is larger.
+ * whichever is larger. `serverStalls` are the reported stalls of single apiservers. They explain the outage
+ * of a client with one connection, because the API endpoint may connect it to the same apiserver again.
  */
 export function compareWithClient(
   client: ClientRecord,
   timelines: readonly Timeline[],
   period: TimeRange,
+  serverStalls: readonly Interval[] = [],
 ): { readonly summary: string; readonly problems: readonly string[] } {
   const outages = findOutages(client, period);
   const outageMsByState: Record<ReportedState, number> = {
@@ -91,9 +93,11 @@ export function compareWithClient(
     'not-observed': 0,
     absent: 0,
   };
+  const stalls = client.target === 'api' && client.connections === 'kept-alive' ? serverStalls : [];
   let falseOutageMs = 0;
   for (let timeMs = period.fromMs; timeMs < period.toMs; timeMs += resolutionMs) {
-    const reportedState = reportedStateAt(timelines, client.target, timeMs);
+    const isStalled = stalls.some(({ fromMs, toMs = period.toMs }) => fromMs <= timeMs && timeMs < toMs);
+    const reportedState = isStalled ? 'partial' : reportedStateAt(timelines, client.target, timeMs);
     if (outages.some(({ fromMs, toMs }) => fromMs <= timeMs && timeMs < toMs))
       outageMsByState[reportedState] += resolutionMs;
     else if (reportedState === 'down') falseOutageMs += resolutionMs;

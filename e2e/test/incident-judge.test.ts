@@ -29,3 +29,16 @@ t.test('`compareWithClient` rejects timelines that hide an outage or misreport i
   ]);
   t.strictSame(findProblems('down', 18_000), ['3200 ms are reported as down while the client was served']);
 });
+
+t.test('a reported stall of one apiserver explains only the outage of a kept-alive API client', async (t) => {
+  const period = { fromMs: 0, toMs: 20_000 };
+  const isAccepted = (target: string, connections: 'new' | 'kept-alive', toMs: number) => {
+    const client = { target, connections, periodMs: 200, timeoutMs: 2_000, successesMs };
+    const timeline = { target, intervals: [{ state: 'up' as const, evidence: [], ...period }] };
+    return compareWithClient(client, [timeline], period, [{ fromMs: 5_000, toMs }]).problems.length === 0;
+  };
+  t.ok(isAccepted('api', 'kept-alive', 15_000));
+  t.notOk(isAccepted('api', 'kept-alive', 10_000));
+  t.notOk(isAccepted('api', 'new', 15_000));
+  t.notOk(isAccepted('service/default/echo', 'kept-alive', 15_000));
+});

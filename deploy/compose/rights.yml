@@ -1,5 +1,5 @@
 # The privileges of the node-N containers. docker-compose.yml adds the entry that KUBELAB_RUNTIME selects to the capabilities
-# of every kubelet. See docs/tasks/compose.md for the risks. With SELinux, a node needs `label=disable` to read certs.d.
+# of every kubelet. See docs/reference/compose.md for the risks. With SELinux, a node needs `label=disable` to read certs.d.
 services:
   # Pods are containers. Docker's seccomp filter, masked /proc paths and device restrictions still apply.
   namespace:

@@ -1,5 +1,5 @@
 # A cluster with three zones: npx --no kubelab up --config examples/clusters/zones.yaml
-# docs/tasks/resizing.md lists all fields. This file is not for kubectl.
+# docs/reference/files.md lists all fields. This file is not for kubectl.
 apiVersion: kubelab.dev/v1
 kind: Cluster
 members: 5

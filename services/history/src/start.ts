@@ -34,7 +34,7 @@ const maintenanceEveryMs = 60_000;
 /**
  * A recorder stores one type of data and serves queries for it. These recorders need only the shared context.
  * Each recorder claims a fraction of the disk budget, and all fractions must add up to less than 1
- * (docs/tasks/logs.md).
+ * (docs/reference/history.md).
  */
 const recorderFactories = [recordLogs, recordDecisions, recordUsage, recordSockets];
 

@@ -39,7 +39,7 @@ async function readComposeConfig({ world }: CommandHost, file: string): Promise<
   if (option !== undefined)
     throw new UserFileError(
       { file, line: option.line },
-      `${option.name} applies only to 'kubelab up'; Docker Compose takes its settings from environment variables (docs/tasks/compose.md)`,
+      `${option.name} applies only to 'kubelab up'; Docker Compose takes its settings from environment variables (docs/reference/compose.md)`,
     );
   if (
     Object.values(config.instances).some((instances) =>

@@ -16,7 +16,7 @@ inputs:
     description: The folder for the report.
     default: kubelab-report
   args:
-    description: More arguments for `kubelab test`, one per line, such as `--only=crash,drain`.
+    description: More arguments for `kubelab test`, one per line and without quotes, such as `--only=crash,drain`.
   prepare-runner:
     description: Whether to install packages with apt, allow user namespaces, and unload MySQL's AppArmor profile. This uses sudo.
     default: "true"

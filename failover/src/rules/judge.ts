@@ -1,7 +1,7 @@
 /**
  * Checks the test client's recorded operations against the rules of a strict failover test
- * (docs/tasks/failover.md). A gap is the time between two successes, and a disturbance is a gap with an error
- * or a stall. The rules about pods are checked during the test, in run/recovery.ts.
+ * (docs/reference/failover-rules.md). A gap is the time between two successes, and a disturbance is a gap
+ * with an error or a stall. The rules about pods are checked during the test, in run/recovery.ts.
  */
 import { humanDuration } from '@kubelab/chaos';
 import type { Operation } from '../client/log.js';

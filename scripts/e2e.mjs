@@ -1,4 +1,4 @@
-// `npm run e2e -- SUITE`: the tests that need more than Node.js and kubectl (e2e/README.md).
+// `npm run e2e -- SUITE`: the tests that need more than Node.js and kubectl (testing/e2e/README.md).
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -9,8 +9,8 @@ import { runTests, testEnvironment } from './test-runner/run-tests.mjs';
 const usage = `usage: npm run e2e -- containers           the cluster in docker compose; needs a Docker engine
        npm run e2e -- failover [NAME...]   examples/failover, KUBELAB_REPEAT times; the databases need root and umoci
        npm run e2e -- swarm                the Swarm stack on three engines of its own; needs root and a Docker engine
-       npm run e2e -- systems [NAME...]    on other Linux systems (e2e/systems/table.ts); needs root and debootstrap
-       npm run e2e -- incidents [ROW...]   incident reports compared with clients (e2e/incidents/fault-matrix.ts); needs a Docker engine
+       npm run e2e -- systems [NAME...]    on other Linux systems (testing/e2e/systems/table.ts); needs root and debootstrap
+       npm run e2e -- incidents [ROW...]   incident reports compared with clients (testing/e2e/incidents/fault-matrix.ts); needs a Docker engine
        npm run e2e -- vm [NAME...]         in a VM with cgroup v2, systemd and AppArmor; needs root, debootstrap and Docker
 
 The cluster as processes is part of npm test.`;
@@ -27,7 +27,7 @@ const suiteSetups = {
 };
 if (!Object.hasOwn(suiteSetups, suite)) fail(usage, 2);
 prepare();
-const testFile = `e2e/dist/${suite}/${suite}.test.js`;
+const testFile = `testing/e2e/dist/${suite}/${suite}.test.js`;
 // The fault matrix is a long series of injected faults, so it needs a longer timeout.
 const runsFaultMatrix =
   suite === 'incidents' || (suite === 'containers' && process.env.KUBELAB_BRIEF !== '1');
@@ -38,7 +38,7 @@ if (!Number.isInteger(repetitions) || repetitions < 1)
 const env = { ...testEnvironment(), ...suiteSetups[suite]() };
 if (suite === 'swarm') {
   // Bypasses runTests, whose SIGKILL would keep isolate.sh from cleaning up.
-  runOrExit('bash', ['e2e/swarm/isolate.sh', process.execPath, '--enable-source-maps', testFile], {
+  runOrExit('bash', ['testing/e2e/swarm/isolate.sh', process.execPath, '--enable-source-maps', testFile], {
     ...env,
     TAP_TIMEOUT: String(timeoutSeconds),
   });

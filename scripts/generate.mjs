@@ -9,7 +9,7 @@ const { generatedFiles } = await import('../cli/dist/src/features/compose/genera
 const { commandReference } = await import('../cli/dist/src/reference/command-reference.js');
 const { generatedTables } = await import('../packages/api/dist/src/generated-tables.adapter.js');
 const { runtimeBehaviourPage } = await import('../services/kubelet/dist/test/runtime-suite/table.js');
-const { replaceContractTable } = await import('../e2e/dist/src/fault-contract/table.js');
+const { replaceContractTable } = await import('../testing/e2e/dist/src/fault-contract/table.js');
 const { scenarioSchema } = await import('../failover/dist/src/file/schema.js');
 const contentsByPath = {
   'examples/failover/scenario.schema.json': scenarioSchema(),

@@ -4,7 +4,7 @@ import { entryPointOf, prepare } from './prepare.mjs';
 
 const [workspace, ...args] = process.argv.slice(2);
 if (workspace === undefined) {
-  console.error('usage: node scripts/run.mjs cli|sim|bench|compare|conformance [ARGS...]');
+  console.error('usage: node scripts/run.mjs cli|sim|testing/NAME [ARGS...]');
   process.exit(2);
 }
 prepare();

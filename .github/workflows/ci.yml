@@ -38,7 +38,7 @@ jobs:
       STEP: ${{ matrix.step }}
       KUBELAB_CHROMIUM: /usr/bin/google-chrome
       KUBELAB_FIREFOX: firefox
-      # The sandbox for Kubernetes' own kubelet (e2e/real-node) cannot run here.
+      # The sandbox for Kubernetes' own kubelet (testing/e2e/real-node) cannot run here.
       KUBELAB_ALLOWED_SKIP: needs cgroup v1
     steps:
       - uses: actions/checkout@v5

@@ -10,8 +10,8 @@ import { composeFile } from '../src/features/compose/compose-file.js';
 
 /*
  * Tests the node services of the Compose file and their start scripts, without Docker. A "machine" is the
- * container whose network namespace a node's containers share. e2e/containers/nodes.ts tests the same files
- * with Docker.
+ * container whose network namespace a node's containers share. testing/e2e/containers/nodes.ts tests the same
+ * files with Docker.
  */
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));

@@ -24,8 +24,8 @@ import { generateTopologyFile, parseTopologyServices } from '../src/features/com
 import { createDockerSteps } from '../src/features/reconfigure/docker-steps.js';
 
 /*
- * Tests adding and removing components of a Compose cluster, without Docker. e2e/containers/reconfigure.ts
- * covers the same changes with real Docker.
+ * Tests adding and removing components of a Compose cluster, without Docker. The same changes are tested with
+ * real Docker in testing/e2e/containers/reconfigure.ts.
  */
 
 const world = createRealWorld({ host: 'test' });

@@ -10,7 +10,7 @@ const indexedPagePattern = /^docs\/(?!README|course\/|design\/decisions\/).*\.md
 const linkPattern = /(?:\]\(|\bsrc(?:set)?=")(?!https?:)([^)#"\s]*)#?([^)"\s]*)[)"]/g;
 /** A page's path in a message, a comment or plain text. URLs and Markdown links do not match. */
 const pagePathPattern =
-  /(?<![\w./-]|\]\()(?:\.\.\/)*(docs\/[\w/-]+\.md|(?:\.ci|bench|cli|e2e|examples|failover|packages|scripts|services|sim)\/[\w/-]*README\.md)#?((?<=#)[\w-]+)?/g;
+  /(?<![\w./-]|\]\()(?:\.\.\/)*(docs\/[\w/-]+\.md|(?:\.ci|cli|examples|failover|packages|scripts|services|sim|testing)\/[\w/-]*README\.md)#?((?<=#)[\w-]+)?/g;
 
 /** Yields `[path, line, message]`. */
 export function* findDocViolations(root) {

@@ -34,8 +34,8 @@ const ranks = [
   [/^failover$/, 7],
   [/^cli$/, 8],
   [/^tab$/, 9],
-  [/^e2e$/, 10],
-  [/^(bench|compare|conformance)$/, 11],
+  [/^testing\/e2e$/, 10],
+  [/^testing\/(bench|compare|conformance)$/, 11],
 ];
 
 /**
@@ -113,7 +113,7 @@ const copiedHelperPattern =
 const violations = [];
 /** Texts of all files that are not tests, by path. */
 const sources = new Map();
-const nestedWorkspaces = ['packages', 'services'].flatMap((parentFolder) =>
+const nestedWorkspaces = ['packages', 'services', 'testing'].flatMap((parentFolder) =>
   readdirSync(join(root, parentFolder)).map((name) => `${parentFolder}/${name}`),
 );
 const { workspaces } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -169,7 +169,7 @@ function listSourceFiles(folder) {
 
 /** Whether a file may bypass packages/world. Tests, benchmarks and adapters may. */
 function mayBypassWorld(workspace, name) {
-  if (['packages/world', 'bench', 'compare', 'conformance', 'e2e'].includes(workspace)) return true;
+  if (workspace === 'packages/world' || workspace.startsWith('testing/')) return true;
   // The dashboard uses the browser's APIs instead of a World.
   if (name.startsWith('services/dashboard/page/')) return true;
   return name.includes('/test/') || basename(name) === 'main.ts' || /(-main|\.adapter)\.ts$/.test(name);

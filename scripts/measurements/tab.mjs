@@ -2,8 +2,8 @@
 // `node scripts/measure-tab.mjs [ROUNDS]`. It prints the median of each figure. CPU times come from the
 // threads of the tab's process, so a busy machine changes them little.
 import { readdirSync, readFileSync } from 'node:fs';
-import { launchChromium } from '../../e2e/dist/src/browser.js';
-import { serveSite } from '../../e2e/dist/src/site-server.js';
+import { launchChromium } from '../../testing/e2e/dist/src/browser.js';
+import { serveSite } from '../../testing/e2e/dist/src/site-server.js';
 
 const rounds = Number(process.argv[2] ?? 3);
 const settleMs = 15_000;

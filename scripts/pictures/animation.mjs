@@ -6,8 +6,8 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { launchChromium } from '../../e2e/dist/src/browser.js';
-import { serveSite } from '../../e2e/dist/src/site-server.js';
+import { launchChromium } from '../../testing/e2e/dist/src/browser.js';
+import { serveSite } from '../../testing/e2e/dist/src/site-server.js';
 import { root } from '../prepare.mjs';
 
 const outputPath = join(root, 'docs/images/failover.webp');

@@ -8,8 +8,8 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { launchChromium } from '../../e2e/dist/src/browser.js';
-import { serveSite } from '../../e2e/dist/src/site-server.js';
+import { launchChromium } from '../../testing/e2e/dist/src/browser.js';
+import { serveSite } from '../../testing/e2e/dist/src/site-server.js';
 import { entryPointOf, root } from '../prepare.mjs';
 
 const [dataDirectory = '.kubelab', ...selectedViews] = process.argv.slice(2);

@@ -14,22 +14,27 @@ const globalFilePattern =
 const stepEntries = {
   'sim-store': /^sim\/src\/(?!kubernetes\/|main\.ts|index\.ts)[\w-]+\.ts$/,
   'sim-cluster': /^sim\/src\/main\.ts$/,
-  compare: /^compare\/src\/main\.ts$/,
-  namespaces: /^\.ci\/test-namespaces$|\/runtime-suite\/namespace|^e2e\/test\/images\.test\.ts$/,
-  systems: /^e2e\/systems\//,
+  compare: /^testing\/compare\/src\/main\.ts$/,
+  namespaces: /^\.ci\/test-namespaces$|\/runtime-suite\/namespace|^testing\/e2e\/test\/images\.test\.ts$/,
+  systems: /^testing\/e2e\/systems\//,
   containers:
-    /^(e2e\/containers\/|scripts\/build\/reload\/|Dockerfile$|\.dockerignore$|docker-compose|kubelab$)/,
-  swarm: /^(e2e\/swarm\/|Dockerfile$)/,
+    /^(testing\/e2e\/containers\/|scripts\/build\/reload\/|Dockerfile$|\.dockerignore$|docker-compose|kubelab$)/,
+  swarm: /^(testing\/e2e\/swarm\/|Dockerfile$)/,
 };
 
 /** @type {(path: string) => boolean} */
 export const isLong = (path) => /\.long\.test\.[jt]s$/.test(path);
 
-/** @type {(graph: import('./file-graph.mjs').FileGraph) => string[]} */
-export const testsOf = (graph) =>
-  [...graph.files].filter(
-    (path) => path.startsWith(`${workspaceOf(path)}/test/`) && path.endsWith('.test.ts'),
-  );
+/**
+ * The workspaces in testing/ sort by their own names, so that the slow cluster tests do not start last.
+ * @type {(graph: import('./file-graph.mjs').FileGraph) => string[]}
+ */
+export function testsOf(graph) {
+  const sortKey = (/** @type {string} */ path) => path.replace(/^testing\/|\/.*/g, '');
+  return [...graph.files]
+    .filter((path) => path.startsWith(`${workspaceOf(path)}/test/`) && path.endsWith('.test.ts'))
+    .sort((a, b) => sortKey(a).localeCompare(sortKey(b), 'en'));
+}
 
 /**
  * Returns the files that differ from `commit`, including new and deleted files. Throws if the commit is
@@ -71,7 +76,7 @@ export function testsForChange(graph, changedPaths) {
     !clusterDependents.has(test) ||
     changedWorkspaces.has(workspaceOf(test)) ||
     (affectedByTopLevelWorkspaces.has(test) &&
-      !(test.startsWith('e2e/') && affectedByTopLevelWorkspaces.has(bundlesPseudoPath)));
+      !(test.startsWith('testing/e2e/') && affectedByTopLevelWorkspaces.has(bundlesPseudoPath)));
   const tests = testsOf(graph).filter((test) => affectedFiles.has(test));
   const long = tests.filter(isLong);
   const near = tests.filter((test) => !isLong(test) && shouldRunNow(test));

@@ -9,7 +9,9 @@ import { FileGraph, workspaceOf } from './file-graph.mjs';
 import { unsupportedPlatformMessage } from './platform.mjs';
 
 const metrics = ['lines', 'branches', 'functions'];
-const tests = testsOf(new FileGraph(root)).filter((test) => !isLong(test) && !test.startsWith('e2e/'));
+const tests = testsOf(new FileGraph(root)).filter(
+  (test) => !isLong(test) && !test.startsWith('testing/e2e/'),
+);
 const workspaces = [...new Set(tests.map(workspaceOf))];
 const selectedWorkspaces = process.argv.slice(2).map((name) => name.replace(/\/$/, ''));
 const problem = selectedWorkspaces.every((name) => workspaces.includes(name))

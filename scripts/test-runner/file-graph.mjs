@@ -17,10 +17,11 @@ const bundledDataPattern =
   /^(examples|images|deploy|docs\/course|services\/dashboard\/page)\/|^scripts\/build(\/|\.mjs$)/;
 
 const isCode = (/** @type {string} */ path) => /\.(c?ts|tsx|mjs)$/.test(path);
-const isTestCode = (/** @type {string} */ path) => /^e2e\/|\/test\//.test(path);
+const isTestCode = (/** @type {string} */ path) => /^testing\/e2e\/|\/test\//.test(path);
 
 /** @type {(path: string) => string} */
-export const workspaceOf = (path) => /^((packages|services|examples)\/)?[^/]+/.exec(path)?.[0] ?? path;
+export const workspaceOf = (path) =>
+  /^((packages|services|testing|examples)\/)?[^/]+/.exec(path)?.[0] ?? path;
 
 /** @type {(source: string) => string} */
 export function compiledPathOf(source) {
@@ -60,7 +61,7 @@ export class FileGraph {
   usersOf(paths) {
     // Code uses these folders only as a prefix of other paths, so it does not depend on all their contents.
     const isBaseFolder = (/** @type {string} */ folder) =>
-      ['packages', 'services'].includes(folder) || this.files.has(`${folder}/package.json`);
+      ['packages', 'services', 'testing'].includes(folder) || this.files.has(`${folder}/package.json`);
     const dependents = new Set([
       ...paths,
       ...paths.flatMap(ancestorFolders).filter((folder) => !isBaseFolder(folder)),

@@ -39,16 +39,17 @@ Runs all tests but the slow and the long ones, or those whose path has one of th
  * clusters would starve them of CPU.
  */
 const simulationTests =
-  /^e2e\/test\/(course|exercise-rules|first-steps|labs-in-tab|tab)\.long|^tab\/.*\.long/;
+  /^testing\/e2e\/test\/(course|exercise-rules|first-steps|labs-in-tab|tab)\.long|^tab\/.*\.long/;
 /**
  * Tests that run in virtual time depend on no real timer, so CI runs them with the lowest priority. They must
  * not set tap timeouts. Two tests are excluded: dashboard-server paces its simulation in real time, and only
  * `.ci/run --all` runs sim's cluster test.
  */
 const virtualTimeTests =
-  /^(e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!dashboard-server|cluster).*)\.long/;
+  /^(testing\/e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!dashboard-server|cluster).*)\.long/;
 /** These tests spend half of their time waiting for servers and timers, so others run beside them. */
-const waitingTests = /^(e2e|services\/(apiserver|kubelet)|packages\/component)\/(?!.*\/runtime-suite\/)/;
+const waitingTests =
+  /^(testing\/e2e|services\/(apiserver|kubelet)|packages\/component)\/(?!.*\/runtime-suite\/)/;
 /** Tests that start one node per fault. Two CPUs are not enough for such a cluster and a second test. */
 const largeClusterTests = /\/fault-contract(-kernel)?\.long/;
 const isBriefRun = process.env.KUBELAB_BRIEF === '1';
@@ -78,7 +79,7 @@ async function buildAndRun(tests) {
   const testsNeedingBundles = new Set(tests.filter((test) => bundleDependents.has(test)).map(compiledPathOf));
   const bundleBuild = testsNeedingBundles.size > 0 ? buildBundles() : undefined;
   const orderedTests = new Set([...tests.filter((test) => simulationTests.test(test)), ...tests]);
-  const etcdUsers = graph.usersOf(['packages/store/test/etcd-process.ts', 'e2e/src/etcd.ts']);
+  const etcdUsers = graph.usersOf(['packages/store/test/etcd-process.ts', 'testing/e2e/src/etcd.ts']);
   if (tests.some((test) => etcdUsers.has(test))) fetchEtcd();
   return runTests([...orderedTests].map(compiledPathOf), {
     jobs: Number(values.jobs),

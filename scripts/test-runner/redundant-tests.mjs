@@ -3,37 +3,37 @@
 const redundantPatterns = [
   // Repetitions with other versions of kubectl, other container runtimes, or etcd.
   /\/(every-kubectl|versions-\w+|namespace-(crun|runc)|cri|etcd|kubectl-etcd)\.long/,
-  /^conformance\/.*\.long/,
+  /^testing\/conformance\/.*\.long/,
   // The course and the labs also run in virtual time.
-  /^e2e\/test\/(outage-labs|(exercises-level|chapters)-\d)\.long/,
+  /^testing\/e2e\/test\/(outage-labs|(exercises-level|chapters)-\d)\.long/,
   // The Docker Compose test also covers these faults and configuration changes.
-  /^e2e\/test\/(kills|chaos|chaos-objects|reconfigure|disruption)\.long/,
+  /^testing\/e2e\/test\/(kills|chaos|chaos-objects|reconfigure|disruption)\.long/,
   // The Compose test also restores a backup, solves an exercise, and checks the cluster's guarantees.
-  /^e2e\/test\/(backup|exercises|verdict)\.long/,
+  /^testing\/e2e\/test\/(backup|exercises|verdict)\.long/,
   // The CI step sim-cluster runs the same simulation.
   /^sim\/test\/cluster\.long/,
   // The tests of the CLI, the apiserver and the Raft log cover invalid input.
-  /^e2e\/test\/bad-input\.long/,
+  /^testing\/e2e\/test\/bad-input\.long/,
   // The identity and host-conditions tests cover the same decisions without a cluster.
-  /^e2e\/test\/host\.long/,
-  // e2e/systems runs applications, and starts clusters without forwarding or privileges.
-  /^e2e\/test\/(applications|machines)\.long/,
+  /^testing\/e2e\/test\/host\.long/,
+  // testing/e2e/systems runs applications, and starts clusters without forwarding or privileges.
+  /^testing\/e2e\/test\/(applications|machines)\.long/,
   // The real-kubelet test also combines kubelab's components with those of Kubernetes.
-  /^e2e\/test\/(real-apiserver|custom-components)\.long/,
+  /^testing\/e2e\/test\/(real-apiserver|custom-components)\.long/,
   // The Compose test's backup covers etcdctl-snapshot. The etcdctl, central-logs, labs and exercises tests
   // cover the other four.
-  /^e2e\/test\/(etcdctl-snapshot|etcdctl-compared|logs|labs-in-tab|exercise-rules)\.long/,
+  /^testing\/e2e\/test\/(etcdctl-snapshot|etcdctl-compared|logs|labs-in-tab|exercise-rules)\.long/,
   // The dashboard and tab tests open the same views in a browser.
-  /^e2e\/test\/(usage-and-raft-views|dashboard-(objects|layout)|topology|first-steps)\.long/,
+  /^testing\/e2e\/test\/(usage-and-raft-views|dashboard-(objects|layout)|topology|first-steps)\.long/,
   // The autoscaler's unit tests cover its decisions.
-  /^e2e\/test\/autoscaling\.long/,
+  /^testing\/e2e\/test\/autoscaling\.long/,
   // The fault-contract test covers a sample of these faults, and the chaos engine's tests cover engine
   // crashes in virtual time.
-  /^e2e\/test\/fault-(contract-kernel|healing)\.long/,
+  /^testing\/e2e\/test\/fault-(contract-kernel|healing)\.long/,
   // The unit tests of kube-proxy and the CLI cover the decisions for these kernels.
-  /^e2e\/test\/kernel-features\.long/,
+  /^testing\/e2e\/test\/kernel-features\.long/,
   // `kubelab why` is also tested in virtual time.
-  /^e2e\/test\/why\.long/,
+  /^testing\/e2e\/test\/why\.long/,
   // The shake-command test also runs `kubelab shake`.
   /^cli\/test\/shake-examples\.long/,
 ];

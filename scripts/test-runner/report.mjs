@@ -41,7 +41,7 @@ export function printSummary(results, tookMs) {
     for (const result of slowest) console.log(`#   ${result.file}: ${formatTimes(result)}`);
   }
   for (const { file, output } of results) {
-    // e2e/src/report-retry.ts prints these lines.
+    // testing/e2e/src/report-retry.ts prints these lines.
     const retries = output.match(/# RETRY \d+ of .*/g) ?? [];
     if (retries.length > 0)
       console.log([`# Retries in ${file}: ${retries.length}`, ...retries.slice(0, retryLinesMax)].join('\n'));

@@ -9,7 +9,7 @@ import { runFile, runGroup } from './test-process.mjs';
 /** Returns this process's environment, changed so that the thousands of commands in tests start cheaply. */
 export function testEnvironment() {
   // Each start of Node.js would read these certificates, for 60 ms or more. Only npm needs them
-  // (e2e/src/npm.ts).
+  // (testing/e2e/src/npm.ts).
   const { NODE_EXTRA_CA_CERTS, ...inheritedEnv } = process.env;
   const npmEnv = NODE_EXTRA_CA_CERTS === undefined ? {} : { KUBELAB_NPM_CA_CERTS: NODE_EXTRA_CA_CERTS };
   // With fewer garbage collections, kubectl, etcdctl and docker need less CPU time.

@@ -3,10 +3,10 @@
 // them. Unlike the long tests, they must pass for an ordinary user on a minimal Debian, where CI runs them.
 const slowPatterns = [
   // Other clients, most of which start a process for each request.
-  /^e2e\/test\/(kubectl\/[\w-]+|kubectls|client-node|etcdctl)\.test/,
-  // Further clusters. e2e/test/cluster.test.ts starts one, kills its leader and traces requests.
-  /^e2e\/test\/(auth|certificates-and-volumes|controllers|custom-resources|dns|images|ingress)\.test/,
-  /^e2e\/test\/(lifetime|network-policies|programs|rollout|scheduler|simulated-nodes|streams)\.test/,
+  /^testing\/e2e\/test\/(kubectl\/[\w-]+|kubectls|client-node|etcdctl)\.test/,
+  // Further clusters. testing/e2e/test/cluster.test.ts starts one, kills its leader and traces requests.
+  /^testing\/e2e\/test\/(auth|certificates-and-volumes|controllers|custom-resources|dns|images|ingress)\.test/,
+  /^testing\/e2e\/test\/(lifetime|network-policies|programs|rollout|scheduler|simulated-nodes|streams)\.test/,
   // Commands that start clusters or load images.
   /^cli\/test\/(envtest|images|test-command)\.test/,
   /^examples\/operator\/test\//,
@@ -18,8 +18,8 @@ const slowPatterns = [
   /^services\/apiserver\/test\/fuzz\//,
   /^packages\/registry\/test\/pull\.test/,
   // Tools for developers.
-  /^(e2e\/test\/test-runner|sim\/test\/(explore|flags|recording))\.test/,
-  /^(bench|compare|conformance)\/test\/[\w-]+\.test/,
+  /^(testing\/e2e\/test\/test-runner|sim\/test\/(explore|flags|recording))\.test/,
+  /^testing\/(bench|compare|conformance)\/test\/[\w-]+\.test/,
 ];
 
 /** @param {string} test The path of a test's source. */

@@ -5,8 +5,10 @@ import t from 'tap';
 import { keepDamagedClusterFile, readCluster, writeCluster } from '../src/cluster/cluster-file.js';
 import { components } from '../src/cluster/topology.js';
 
-/** A cluster.json that the first release wrote. e2e/test/format-1.test.ts uses the same fixture. */
-const format1Fixture = fileURLToPath(new URL('../../../e2e/fixtures/format-1/cluster.json', import.meta.url));
+/** A cluster.json that the first release wrote. testing/e2e/test/format-1.test.ts uses the same fixture. */
+const format1Fixture = fileURLToPath(
+  new URL('../../../testing/e2e/fixtures/format-1/cluster.json', import.meta.url),
+);
 const world = createRealWorld({ host: 'cluster-file-test' });
 
 t.test('the state of the first release is read, and its file becomes private', async (t) => {

@@ -36,7 +36,7 @@ const anyJob = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: '' } };
 /**
  * An installation that starts with the previous version, and changes its version. The user's Helm deploys the
  * chart, if it can. For all other objects, this class imitates Helm and `kubectl apply`, with which
- * e2e/test/upgrade-tools.long.test.ts compares it.
+ * testing/e2e/test/upgrade-tools.long.test.ts compares it.
  */
 export class Release {
   /** Its test always has the objects of the version that was applied last. */

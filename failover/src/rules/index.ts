@@ -1,6 +1,6 @@
 /**
- * Exports for the tools in compare/, which apply the failover test rules to a client log recorded on another
- * cluster.
+ * Exports for the tools in testing/compare/, which apply the failover test rules to a client log recorded on
+ * another cluster.
  */
 
 export { ClientLog } from '../client/log.js';

@@ -138,7 +138,8 @@ const shortScriptPattern =
 
 t.test('stock kubectl', async (t) => {
   const installedKubectls = findKubectls();
-  // Normally only the first kubectl runs. e2e/test/kubectl covers the newest, and the long tests cover all.
+  // Normally only the first kubectl runs. testing/e2e/test/kubectl covers the newest, and the long tests
+  // cover all.
   const kubectls =
     process.env.KUBELAB_TEST_STORE === 'etcd' ? installedKubectls : installedKubectls.slice(0, 1);
   if (kubectls.length === 0)

@@ -4,9 +4,9 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { StateFile } from '../src/state-file.js';
 
-/** A chaos state file that the first release wrote. See e2e/test/format-1.test.ts. */
+/** A chaos state file that the first release wrote. See testing/e2e/test/format-1.test.ts. */
 const firstReleaseFile = fileURLToPath(
-  new URL('../../../../e2e/fixtures/format-1/chaos-0/faults.json', import.meta.url),
+  new URL('../../../../testing/e2e/fixtures/format-1/chaos-0/faults.json', import.meta.url),
 );
 const world = createRealWorld({ host: 'state-file-test' });
 

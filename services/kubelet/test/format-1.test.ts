@@ -8,8 +8,10 @@ import { stopAllPods } from '../src/index.js';
 import type { PodSandbox } from '../src/runtime/cri.js';
 import { Inventory } from '../src/runtime/inventory.js';
 
-/** The data folder of a kubelet of the first release: see e2e/test/format-1.test.ts. */
-const fixtureDirectory = fileURLToPath(new URL('../../../../e2e/fixtures/format-1/node-1', import.meta.url));
+/** The data folder of a kubelet of the first release: see testing/e2e/test/format-1.test.ts. */
+const fixtureDirectory = fileURLToPath(
+  new URL('../../../../testing/e2e/fixtures/format-1/node-1', import.meta.url),
+);
 /** The UID of the pod in the fixture. */
 const uid = '1ceb7e25-aa32-4631-9c34-77ef89c41aae';
 const recordPaths = [`pods/${uid}/sandbox.json`, `pods/${uid}/containers/main_0/container.json`];

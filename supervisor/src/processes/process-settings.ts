@@ -41,7 +41,7 @@ export function environmentOf(
   return envWithoutCertFile;
 }
 
-/** Arguments for Node.js with which benchmarks observe a process (bench/README.md). */
+/** Arguments for Node.js with which benchmarks observe a process (testing/bench/README.md). */
 export function benchmarkFlags(env: Readonly<Record<string, string>>): readonly string[] {
   return (env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter((flag) => flag !== '');
 }

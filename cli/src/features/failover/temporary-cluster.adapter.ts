@@ -147,7 +147,7 @@ export class TemporaryCluster {
    */
   async #runKubelab(args: readonly string[], warn?: (text: string) => void): Promise<string | undefined> {
     const { node, cliEntry } = this.#host;
-    // The components then save CPU time instead of memory (bench/README.md).
+    // The components then save CPU time instead of memory (testing/bench/README.md).
     const env = { ...this.#host.env, KUBELAB_SHORT_LIVED: '1' };
     let stderrText = '';
     const onOutput = (bytes: Uint8Array, stream: string) => {

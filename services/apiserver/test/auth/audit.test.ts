@@ -11,7 +11,7 @@ import { parseAuditPolicy } from '../../src/audit/policy.js';
 import { admin, startServer } from '../harness.js';
 
 // Tests audit policies and the audit log file. The content of audit events is compared with kube-apiserver's
-// elsewhere, in the api-audit-log scenario under compare/.
+// elsewhere, in the api-audit-log scenario under testing/compare/.
 
 const parseRules = (rules: string) =>
   parseAuditPolicy('p.yaml', `apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [${rules}]`);

@@ -162,7 +162,8 @@ const host: CommandHost = {
     const identity = { component: 'cli', instance: name, world, keepsJournal: name === 'supervisor' };
     const logOptions = logPath === undefined ? silentLogOptions : { logPath };
     const telemetry = createTelemetry({ ...identity, ...logOptions });
-    if (name === 'supervisor') collectGarbageWhenIdle(world, telemetry);
+    if (name === 'supervisor' && process.env.KUBELAB_SHORT_LIVED === undefined)
+      collectGarbageWhenIdle(world, telemetry);
     return { world, telemetry, links: createLinks() };
   },
   readStdin,

@@ -63,6 +63,7 @@ class Client implements WireClient {
   #closed = false;
   readonly #queuedCalls = new Set<PendingRequest | PendingStream>();
   #queueSweepTimer: Timer | undefined;
+  #queueSweepAtMs = Number.POSITIVE_INFINITY;
   #lastFailure = 'not connected yet';
 
   constructor(context: WireContext, options: DialOptions) {
@@ -187,10 +188,17 @@ class Client implements WireClient {
       return;
     }
     this.#queuedCalls.add(pendingCall);
-    this.#queueSweepTimer ??= this.#context.world.timers.setInterval(
-      () => this.#expireQueuedCalls(),
-      limits.sweepIntervalMs,
-    );
+    this.#scheduleQueueSweep(pendingCall.deadlineAtMs);
+  }
+
+  /** A single timer waits for the earliest deadline. */
+  #scheduleQueueSweep(deadlineAtMs: number): void {
+    if (deadlineAtMs >= this.#queueSweepAtMs) return;
+    const { timers, clock } = this.#context.world;
+    this.#queueSweepTimer?.cancel();
+    this.#queueSweepAtMs = deadlineAtMs;
+    const delayMs = Math.max(limits.sweepIntervalMs, deadlineAtMs - clock.monotonicMs() + 1);
+    this.#queueSweepTimer = timers.setTimeout(() => this.#expireQueuedCalls(), delayMs);
   }
 
   #withAbortSignal(pendingCall: PendingRequest, signal: AbortSignal): PendingRequest {
@@ -305,8 +313,6 @@ class Client implements WireClient {
     }
     this.#session = session;
     this.#dialFailures = 0;
-    this.#queueSweepTimer?.cancel();
-    this.#queueSweepTimer = undefined;
     this.#options.onOpen?.();
     for (const pendingCall of this.#queuedCalls) {
       if (session.isClosed) return; // The remaining calls wait for the next connection.
@@ -384,14 +390,15 @@ class Client implements WireClient {
   #expireQueuedCalls(): void {
     const nowMs = this.#context.world.clock.monotonicMs();
     const text = `${this.#options.to} cannot be reached: ${this.#lastFailure}`;
+    this.#queueSweepAtMs = Number.POSITIVE_INFINITY;
     for (const pendingCall of this.#queuedCalls) {
-      if (pendingCall.deadlineAtMs > nowMs) continue;
+      if (pendingCall.deadlineAtMs > nowMs) {
+        this.#scheduleQueueSweep(pendingCall.deadlineAtMs);
+        continue;
+      }
       this.#queuedCalls.delete(pendingCall);
       failPending(pendingCall, new WireError('unavailable', text, { retryable: true }));
     }
-    if (this.#queuedCalls.size > 0) return;
-    this.#queueSweepTimer?.cancel();
-    this.#queueSweepTimer = undefined;
   }
 }
 

@@ -60,7 +60,7 @@ export const limits = {
    */
   stableAfterMs: 2_000,
   requestDeadlineMs: 10_000,
-  /** The interval at which calls are checked for expired deadlines. */
+  /** The shortest interval between two checks for expired deadlines. */
   sweepIntervalMs: 50,
 } as const;
 

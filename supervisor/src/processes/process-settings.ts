@@ -34,7 +34,9 @@ export function environmentOf(
   kind: ComponentKind,
   baseEnv: Readonly<Record<string, string>>,
 ): Readonly<Record<string, string>> {
-  const env: Record<string, string> = { ...allocatorSettings, ...allocatorOverrides(kind), ...baseEnv };
+  // Returning memory costs page faults, and a temporary cluster saves CPU time instead.
+  const allocator = baseEnv.KUBELAB_SHORT_LIVED ? {} : { ...allocatorSettings, ...allocatorOverrides(kind) };
+  const env: Record<string, string> = { ...allocator, ...baseEnv };
   const exportsSpans = baseEnv.OTEL_EXPORTER_OTLP_ENDPOINT || baseEnv.OTEL_EXPORTER_OTLP_TRACES_ENDPOINT;
   if (exportsSpans || descriptionOf(kind).process?.needsPublicCas) return env;
   const { SSL_CERT_FILE: _, ...envWithoutCertFile } = env;

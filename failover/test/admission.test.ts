@@ -11,6 +11,7 @@ const calm: MachineState = {
   idleClusters: 0,
   sinceLastStartMs: 10_000,
   pressure: 0.2,
+  usage: { used: 0.5, idle: 1.5 },
   slowdown: 0,
 };
 const cases: readonly [name: string, state: Partial<MachineState>, admitted: string][] = [
@@ -18,6 +19,12 @@ const cases: readonly [name: string, state: Partial<MachineState>, admitted: str
   ['moderate pressure', { pressure: 0.5 }, 'row'],
   ['high pressure', { pressure: 0.6 }, ''],
   ['unknown pressure', { pressure: undefined }, ''],
+  ['one CPU, half of which a row uses', { usage: { used: 0.5, idle: 0.5 } }, 'row'],
+  ['one CPU that is faster', { usage: { used: 0.25, idle: 0.75 } }, 'row cluster'],
+  ['two rows on slow CPUs', { runningRows: 2, usage: { used: 1, idle: 1 } }, 'row cluster'],
+  ['three rows on slow CPUs', { runningRows: 3, usage: { used: 1.5, idle: 0.5 } }, 'row'],
+  ['many CPUs, most of which other programs use', { usage: { used: 12, idle: 4 } }, 'row cluster'],
+  ['unknown usage', { usage: undefined }, 'row cluster'],
   ['a probe whose requests slow down', { slowdown: 0.2 }, ''],
   ['right after another start', { sinceLastStartMs: 1_000 }, ''],
   ['right after another start, with many CPUs', { sinceLastStartMs: 1_000, cpus: 16 }, 'row cluster'],
@@ -44,7 +51,7 @@ t.test('work waits until the pressure falls, and then starts one by one', async 
   const seconds = () => Math.round((world.clock.nowMs() - startMs) / 1_000);
   const admission = new LoadAdmission(
     world,
-    { pressure: () => (seconds() < 20 ? 0.9 : 0.1), slowdowns: new Set() },
+    { pressure: () => (seconds() < 20 ? 0.9 : 0.1), usage: () => undefined, slowdowns: new Set() },
     2,
   );
   const admit = async (work: Work, waitMsMax = Infinity) =>
@@ -96,4 +103,23 @@ t.test("pressure comes from the kernel's totals, or else from the waits of this 
     [unmeasured.pressure({ fromMs: 0, toMs: 9_000 }), unmeasured.busyPeriods()],
     [undefined, undefined],
   );
+});
+
+t.test('usage counts only the CPUs on which the test may run', async (t) => {
+  const usageWith = async (allowed: string) => {
+    const load = await monitor((seconds) => {
+      const line = (name: string, busy: number) =>
+        `${name} ${busy * seconds} 0 0 ${(90 - busy) * seconds} ${10 * seconds} 0 0 0 ${busy * seconds} 0`;
+      return {
+        'pressure/cpu': 'some total=0\n',
+        'self/status': `Cpus_allowed:\tf\nCpus_allowed_list:\t${allowed}\n`,
+        stat: [line('cpu ', 1), ...[50, 0, 25, 75].map((busy, cpu) => line(`cpu${cpu}`, busy))].join('\n'),
+      };
+    });
+    return load.usage({ fromMs: 2_000, toMs: 8_000 });
+  };
+  t.strictSame(await usageWith('0-63'), { used: 1.5, idle: 2.5 });
+  t.strictSame(await usageWith('0'), { used: 0.5, idle: 0.5 });
+  t.strictSame(await usageWith('1,2-3'), { used: 1, idle: 2 });
+  t.equal(await usageWith('8'), undefined);
 });

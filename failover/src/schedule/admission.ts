@@ -3,6 +3,7 @@
  * their most expensive phase, the start of processes, so they start one by one, and only if there is room.
  */
 import type { World } from '@kubelab/world';
+import type { CpuUsage } from './cpu-ticks.js';
 import type { LoadMonitor } from './load.js';
 
 export type Work = 'row' | 'cluster';
@@ -16,6 +17,7 @@ export interface MachineState {
   readonly sinceLastStartMs: number;
   /** The recent CPU pressure (load.ts), if it is known. */
   readonly pressure: number | undefined;
+  readonly usage: CpuUsage | undefined;
   /** The largest share of its timeout that a running probe has recently lost to delays. */
   readonly slowdown: number;
 }
@@ -29,6 +31,10 @@ const limits = {
   cluster: { pressureMax: 0.45, windowMs: 6_000 },
 } as const;
 const slowdownMax = 0.1;
+/** A row that starts pods needs this much more CPU time than one that waits for Kubernetes' timers. */
+const peakFactor = 1.4;
+/** Usage above this many CPUs per row is attributed to other programs. */
+const cpusPerRowMax = 1;
 /** Divided by the number of CPUs: the time until the load of a start shows in the pressure. */
 const staggerMs = 8_000;
 const cpusPerClusterStart = 2;
@@ -40,9 +46,15 @@ export function mayStart(work: Work, state: MachineState): boolean {
   if (runningRows === 0) return work === 'row';
   if (pressure === undefined || pressure > limits[work].pressureMax || slowdown > slowdownMax) return false;
   if (sinceLastStartMs < staggerMs / cpus) return false;
+  if (work === 'row') return true;
+  const startsMax = Math.max(1, Math.floor(cpus / cpusPerClusterStart));
+  return idleClusters === 0 && startingClusters < startsMax && fitsAnotherJob(state);
+}
+
+/** Pressure shows whether the running jobs fit, but not whether one more would. */
+function fitsAnotherJob({ usage, runningRows }: MachineState): boolean {
   return (
-    work === 'row' ||
-    (idleClusters === 0 && startingClusters < Math.max(1, Math.floor(cpus / cpusPerClusterStart)))
+    usage === undefined || usage.idle >= Math.min(cpusPerRowMax, (peakFactor * usage.used) / runningRows)
   );
 }
 
@@ -59,7 +71,7 @@ export const admitAll: Admission = { admit: async (_, isWanted) => (isWanted(0) 
 
 export class LoadAdmission implements Admission {
   readonly #world: Pick<World, 'clock' | 'timers'>;
-  readonly #load: Pick<LoadMonitor, 'pressure' | 'slowdowns'>;
+  readonly #load: Pick<LoadMonitor, 'pressure' | 'usage' | 'slowdowns'>;
   readonly #cpus: number;
   readonly #active = { row: 0, cluster: 0 };
   readonly #waiting = { row: 0, cluster: 0 };
@@ -67,7 +79,7 @@ export class LoadAdmission implements Admission {
 
   constructor(
     world: Pick<World, 'clock' | 'timers'>,
-    load: Pick<LoadMonitor, 'pressure' | 'slowdowns'>,
+    load: Pick<LoadMonitor, 'pressure' | 'usage' | 'slowdowns'>,
     cpus: number,
   ) {
     this.#world = world;
@@ -97,13 +109,15 @@ export class LoadAdmission implements Admission {
   #readState(work: Work): MachineState {
     const { clock } = this.#world;
     const toMs = clock.nowMs();
+    const recently = { fromMs: toMs - limits[work].windowMs, toMs };
     return {
       cpus: this.#cpus,
       runningRows: this.#active.row,
       startingClusters: this.#active.cluster,
       idleClusters: this.#waiting.row,
       sinceLastStartMs: clock.monotonicMs() - this.#lastStartMs,
-      pressure: this.#load.pressure({ fromMs: toMs - limits[work].windowMs, toMs }),
+      pressure: this.#load.pressure(recently),
+      usage: this.#load.usage(recently),
       slowdown: Math.max(0, ...[...this.#load.slowdowns].map((read) => read())),
     };
   }

@@ -4,6 +4,7 @@
  */
 import { DiskError, type World } from '@kubelab/world';
 import type { Period } from '../contract.js';
+import { type CpuTicks, type CpuUsage, parseCpuTicks, usageBetween } from './cpu-ticks.js';
 
 /** From this pressure on, the machine can delay a request by enough to make it time out. */
 export const busyPressure = 0.7;
@@ -16,6 +17,7 @@ interface Sample {
   readonly timeMs: number;
   readonly waited: number;
   readonly total: number;
+  readonly ticks: CpuTicks | undefined;
 }
 
 interface MonitorWorld extends Pick<World, 'timers'> {
@@ -28,6 +30,7 @@ export class LoadMonitor {
   readonly slowdowns = new Set<() => number>();
   readonly #world: MonitorWorld;
   readonly #samples: Sample[] = [];
+  #status: string | undefined;
 
   constructor(world: MonitorWorld) {
     this.#world = world;
@@ -45,22 +48,36 @@ export class LoadMonitor {
   /** Without the kernel's pressure stall information, the waits of this process stand in for all. */
   async #sample(): Promise<void> {
     const { clock } = this.#world;
+    this.#status ??= await this.#read('/proc/self/status');
+    const ticks = parseCpuTicks({ stat: await this.#read('/proc/stat'), status: this.#status });
     const [, stalledUs] = /^some .*total=(\d+)/.exec(await this.#read('/proc/pressure/cpu')) ?? [];
     const timeMs = clock.nowMs();
     if (stalledUs !== undefined)
-      this.#samples.push({ timeMs, waited: Number(stalledUs) / 1_000, total: clock.monotonicMs() });
+      this.#samples.push({ timeMs, ticks, waited: Number(stalledUs) / 1_000, total: clock.monotonicMs() });
     else {
       const [ranNs = 0, waitedNs = 0] = (await this.#read('/proc/self/schedstat')).split(' ').map(Number);
-      if (ranNs > 0) this.#samples.push({ timeMs, waited: waitedNs, total: ranNs + waitedNs });
+      if (ranNs > 0) this.#samples.push({ timeMs, ticks, waited: waitedNs, total: ranNs + waitedNs });
     }
     if (this.#samples.length > samplesMax) this.#samples.shift();
   }
 
   /** From 0 to 1. Undefined if nothing was measured in the period. */
-  pressure({ fromMs, toMs }: Period): number | undefined {
-    const first = this.#samples.findLast(({ timeMs }) => timeMs <= fromMs) ?? this.#samples[0];
-    const last = this.#samples.find(({ timeMs }) => timeMs >= toMs) ?? this.#samples.at(-1);
+  pressure(period: Period): number | undefined {
+    const [first, last] = this.#samplesAround(period);
     return first && last && pressureBetween(first, last);
+  }
+
+  /** Undefined if nothing was measured in the period. */
+  usage(period: Period): CpuUsage | undefined {
+    const [first, last] = this.#samplesAround(period);
+    return first?.ticks && last?.ticks && usageBetween(first.ticks, last.ticks);
+  }
+
+  #samplesAround({ fromMs, toMs }: Period): [first: Sample | undefined, last: Sample | undefined] {
+    return [
+      this.#samples.findLast(({ timeMs }) => timeMs <= fromMs) ?? this.#samples[0],
+      this.#samples.find(({ timeMs }) => timeMs >= toMs) ?? this.#samples.at(-1),
+    ];
   }
 
   /** The times in which the machine was busy. Undefined if nothing was measured. */

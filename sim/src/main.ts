@@ -11,15 +11,9 @@ import { runExplore } from './explore/command.js';
 import { runIncidentsCommand, schedulesPerSeed } from './incidents/command.js';
 import { runClusterCommand } from './kubernetes/command.js';
 import { faultMinutesDefault } from './kubernetes/run.js';
-import {
-  controllerBugs,
-  historyBugs,
-  isControllerBug,
-  isHistoryBug,
-  isStoreBug,
-  type StoreBug,
-  storeBugs,
-} from './planted/bugs.js';
+import { controllerBugs, isControllerBug } from './planted/controller-bugs.js';
+import { historyBugs, isHistoryBug } from './planted/history-bugs.js';
+import { isStoreBug, type StoreBug, storeBugs } from './planted/store-bugs.js';
 import { type RunResult, runSeed } from './run.js';
 import { runSeeds } from './seeds.adapter.js';
 import { shrinkSchedule } from './shrink.js';
@@ -40,21 +34,21 @@ Usage: npm run sim -- [--seeds N [--from N] [--jobs N] | --nightly | --seed N | 
 
   --seeds N      run N seeds (default 100), from --from (default 1) on
   --nightly      run ${nightlySeeds} seeds
-  --seed N       run one seed; print its hash and, if it fails, the story of the shortest schedule that still fails
+  --seed N       run one seed; print its hash and, if it fails, the timeline of the shortest schedule that still fails
   --jobs N       processes (default: one per core)
   --logs         with --seed: print the members' logs
   --no-shrink    do not look for a shorter schedule
   --page FILE    with --seed: draw a counterexample (HTML)
   --record FILE  with --seed: write a recording (.gz: compressed) for the dashboard and kubelab trace replay
-  --planted BUG  add a deliberate mistake, or each of them in turn (all), and stop at the first seed that notices it
+  --planted BUG  inject a deliberate bug, or each of them in turn (all), and stop at the first seed that detects it
   -o json        one JSON object per seed
   --cluster      simulate the whole control plane with hollow kubelets and a workload. Takes the flags above except --page
                  and --nightly, and --minutes N: virtual minutes with faults (default ${faultMinutesDefault})
-  --stories      compare the stories of incidents with steady clients. A seed has ${schedulesPerSeed} schedules of up to three faults.
-                 Takes --seeds (default ${incidentSeeds}), --from, --jobs, --planted and -o; --seed N prints the stories
+  --stories      compare incident reports with steady clients. A seed has ${schedulesPerSeed} schedules of up to three faults.
+                 Takes --seeds (default ${incidentSeeds}), --from, --jobs, --planted and -o; --seed N prints the reports
 
   --explore      search every run of Raft's pure core within small limits (members, elections, entries, crashes, lost or reordered
-                 messages); also with --planted BUG for mistakes in the core and its disk; --states N: at most N states
+                 messages); also with --planted BUG for bugs in the core and its disk; --states N: at most N states
 
 Planted bugs:
 ${Object.entries(storeBugs)

@@ -1,5 +1,5 @@
 import type { Test } from 'tap';
-import { type StoreBug, storeBugs } from '../src/planted/bugs.js';
+import { type StoreBug, storeBugs } from '../src/planted/store-bugs.js';
 import { runSeed } from '../src/run.js';
 
 /**

@@ -4,7 +4,7 @@ import t from 'tap';
 import { findMismatches } from '../src/incidents/checks.js';
 import { IncidentCluster } from '../src/incidents/incident-cluster.js';
 import { IncidentTrial } from '../src/incidents/trial.js';
-import type { HistoryBug } from '../src/planted/bugs.js';
+import type { HistoryBug } from '../src/planted/history-bugs.js';
 
 // Injects faults into a simulated cluster and compares the incident reports with what clients observed
 // (`truth`). These cases are a sample of `npm run sim -- --stories`.
@@ -60,12 +60,12 @@ await t.test('reports of a node crash and a paused leader match what clients obs
   ]);
   // Deliberate bugs in the history service, each with the name of the check that must detect it.
   const checkNamesByBug: readonly (readonly [HistoryBug, RegExp])[] = [
-    ['recoveryAtRepair', /^workedAgain/m],
-    ['outageBeginsLate', /^toldWrites/m],
+    ['recoveryAtRepair', /^recoveryTime/m],
+    ['outageBeginsLate', /^writeOutages/m],
     ['majorityOfAll', /^trueSteps/m],
-    ['periodsForConnections', /^toldConnections/m],
+    ['periodsForConnections', /^failedConnections/m],
     ['failuresAsSuccesses', /^noFalseHealth/m],
-    ['faultsShareStory', /^oneStory/m],
+    ['faultsShareStory', /^oneIncident/m],
   ];
   await faultExperiment.incidentCluster.advanceSeconds(10);
   t.strictSame(

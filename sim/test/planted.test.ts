@@ -3,8 +3,11 @@
 
 import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { applyEdits, controllerBugs, historyBugs, type PlantedBug, storeBugs } from '../src/planted/bugs.js';
+import { applyEdits, type PlantedBug } from '../src/planted/bugs.js';
+import { controllerBugs } from '../src/planted/controller-bugs.js';
+import { historyBugs } from '../src/planted/history-bugs.js';
 import { importWithBug } from '../src/planted/load.adapter.js';
+import { storeBugs } from '../src/planted/store-bugs.js';
 
 const bugsByService: readonly (readonly [string, Readonly<Record<string, PlantedBug>>])[] = [
   ['@kubelab/etcd-raft', storeBugs],

@@ -1,5 +1,5 @@
-import type { StoreBug } from '../planted/bugs.js';
 import { importWithBug } from '../planted/load.adapter.js';
+import type { StoreBug } from '../planted/store-bugs.js';
 import { type Exploration, explore } from './explore.js';
 import type { Bounds } from './group.js';
 

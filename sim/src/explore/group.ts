@@ -7,7 +7,7 @@ import {
   type Ready,
 } from '@kubelab/etcd-raft/core';
 import { RaftInvariants } from '../invariants.js';
-import type { StoreBug } from '../planted/bugs.js';
+import type { StoreBug } from '../planted/store-bugs.js';
 
 /** An undelivered message or an unfinished disk write. The group queues these oldest first. */
 type PendingItem =

@@ -288,11 +288,11 @@ const basicChecks: Readonly<Record<string, Check>> = {
 };
 
 const allChecks: Readonly<Record<string, Check>> = {
-  oneStory: checkOneIncidentPerFault,
+  oneIncident: checkOneIncidentPerFault,
   trueSteps: checkStepsHappened,
-  toldWrites: checkWriteOutages,
-  toldConnections: checkConnectionFailures,
-  workedAgain: checkRecoveryTime,
+  writeOutages: checkWriteOutages,
+  failedConnections: checkConnectionFailures,
+  recoveryTime: checkRecoveryTime,
   ...basicChecks,
 };
 

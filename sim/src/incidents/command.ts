@@ -2,7 +2,7 @@
 // reports match the outages that clients observed.
 
 import type { Incident } from '@kubelab/history/incidents';
-import { type HistoryBug, historyBugs } from '../planted/bugs.js';
+import { type HistoryBug, historyBugs } from '../planted/history-bugs.js';
 import { runSeeds } from '../seeds.adapter.js';
 import { findMismatches } from './checks.js';
 import { drawBusySchedule, drawSchedule, drawUnobservedSchedule } from './schedule.js';

@@ -1,7 +1,7 @@
 import { ApiError, deploymentKind, type KubeObject, serviceKind } from '@kubelab/api';
 import type { Incident, IncidentList, IncidentSummary } from '@kubelab/history/incidents';
 import { makeDeployment, makeService } from '../kubernetes/manifests.js';
-import type { HistoryBug } from '../planted/bugs.js';
+import type { HistoryBug } from '../planted/history-bugs.js';
 import { importWithBug } from '../planted/load.adapter.js';
 import { catchUpMs, type GroundTruth } from './checks.js';
 import { podPort, ServiceCaller, SteadyWriter } from './clients.js';

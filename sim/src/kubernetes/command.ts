@@ -1,4 +1,4 @@
-import { type ControllerBug, controllerBugs, isControllerBug } from '../planted/bugs.js';
+import { type ControllerBug, controllerBugs, isControllerBug } from '../planted/controller-bugs.js';
 import { runSeeds } from '../seeds.adapter.js';
 import { shrinkSchedule } from '../shrink.js';
 import { type ClusterRunResult, runClusterSeed } from './run.js';

@@ -3,7 +3,7 @@ import { createSimulation, type Simulation } from '@kubelab/world';
 import { type ClusterFaultEntry, drawClusterFaults } from '../faults/cluster-schedule.js';
 import { FaultInjector } from '../faults/injector.js';
 import { Violation } from '../invariants.js';
-import type { ControllerBug } from '../planted/bugs.js';
+import type { ControllerBug } from '../planted/controller-bugs.js';
 import { importWithBug } from '../planted/load.adapter.js';
 import { SimulationRecorder } from '../recording.js';
 import type { Schedule } from '../shrink.js';

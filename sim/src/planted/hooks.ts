@@ -1,9 +1,12 @@
 import type { InitializeHook, LoadHook, ResolveHook } from 'node:module';
-import { applyEdits, controllerBugs, type Edit, historyBugs, storeBugs } from './bugs.js';
+import { applyEdits, type Edit } from './bugs.js';
+import { controllerBugs } from './controller-bugs.js';
+import { historyBugs } from './history-bugs.js';
+import { storeBugs } from './store-bugs.js';
 
 /*
  * Hooks for Node.js' module loader. A module whose URL ends with `?planted=BUG` is loaded with the deliberate
- * bug of that name from bugs.ts, and so are the modules of the same service that it imports. So the same
+ * bug of that name (bugs.ts), and so are the modules of the same service that it imports. So the same
  * process can use a service with and without a bug.
  */
 const bugs: Readonly<Record<string, { readonly edits: readonly Edit[] }>> = {

@@ -3,7 +3,9 @@ import type * as controllers from '@kubelab/controller-manager';
 import type * as store from '@kubelab/etcd-raft';
 import type * as core from '@kubelab/etcd-raft/core';
 import type * as history from '@kubelab/history-service';
-import type { ControllerBug, HistoryBug, StoreBug } from './bugs.js';
+import type { ControllerBug } from './controller-bugs.js';
+import type { HistoryBug } from './history-bugs.js';
+import type { StoreBug } from './store-bugs.js';
 
 interface Services {
   readonly '@kubelab/history-service': { readonly module: typeof history; readonly bug: HistoryBug };
@@ -18,7 +20,7 @@ interface Services {
 let areHooksRegistered = false;
 
 /**
- * Imports a service, optionally with a deliberate bug from bugs.ts, which the loader hooks in hooks.ts
+ * Imports a service, optionally with a deliberate bug (bugs.ts), which the loader hooks in hooks.ts
  * inject.
  */
 export async function importWithBug<Name extends keyof Services>(

@@ -1,6 +1,6 @@
 import { register } from 'node:module';
 import { basename } from 'node:path';
-import { isStoreBug, storeBugs } from './bugs.js';
+import { isStoreBug, storeBugs } from './store-bugs.js';
 
 /**
  * `node --import THIS dist/etcd-raft.mjs ...` starts an etcd member with the bug that KUBELAB_PLANTED names,

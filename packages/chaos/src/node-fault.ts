@@ -34,8 +34,8 @@ export type NodeDisturbance =
 export interface VolumeLoss {
   readonly name: string;
   /**
-   * The total size of the writes that were undone, without changes that were still in a memory mapping. Null
-   * if the volume's writes were not tracked.
+   * The total size of the writes that were undone, and of a file whose rename was undone, without changes
+   * that were still in a memory mapping. Null if the volume's writes were not tracked.
    */
   readonly droppedBytes: number | null;
   /**

@@ -10,7 +10,9 @@ import type { VolumeLoss } from '@kubelab/component';
  * - fsync, fdatasync, msync and a write with O_SYNC or O_DSYNC make all earlier writes to that file durable.
  *   sync, syncfs and unmounting do so for all files.
  * - A write also becomes durable when it exceeds `writebackLimits`, oldest first.
- * - Changes of names, owners and modes, and shrinking a file, are durable at once.
+ * - Changes of names, owners and modes, and shrinking a file, are durable at once, except the latest such
+ *   change if it renames a regular file without unsynced writes. That rename becomes durable with any sync
+ *   on the volume, or when it or the file that it replaces exceeds `writebackLimits`.
  *
  * All methods are idempotent, also across restarts of the kubelet. Pods are named `namespace/name`.
  */
@@ -37,7 +39,10 @@ export interface PowerLossVolumes {
 
 export interface WritebackLimits {
   readonly ageMs: number;
-  /** The memory for one volume's undo records, which hold the bytes that were overwritten. */
+  /**
+   * The memory for one volume's undo records, which hold the bytes that were overwritten. Also the size of
+   * the largest file that is restored after a rename has replaced it.
+   */
   readonly memoryBytes: number;
 }
 

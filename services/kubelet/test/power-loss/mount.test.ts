@@ -105,10 +105,33 @@ t.test('a power loss leaves what the model predicts, also after a kubelet restar
       fs.readFileSync(`${folder}/${name}`).equals(model[state]) ? [] : name,
     );
   t.strictSame(mismatches(mount, 'current'), []);
+  shell(mount, 'sync .');
   const droppedBytes = models.reduce((sum, model) => sum + model.unsyncedBytes, 0);
   t.match(await (await restart()).cutPower(), [{ name: 'pv', droppedBytes }]);
   t.strictSame(mismatches(data, 'durable'), []);
   t.ok(await isGone());
+});
+
+t.test('a rename without a directory fsync is lost, and the replaced file is back', async (t) => {
+  const { mount, data, volumes } = await mountDisk(t);
+  shell(mount, 'mkdir d; echo old >d/state; chmod 640 d/state; touch -d @1000000000 d/state; sync d/state d');
+  shell(mount, 'echo newer >tmp; sync tmp; mv tmp d/state; echo lost >>d/state');
+  t.equal(shell(mount, 'ls . d; cat d/state'), '.:\nd\n\nd:\nstate\nnewer\nlost\n');
+  t.match(await volumes.cutPower(), [{ droppedBytes: 'newer\nlost\n'.length }]);
+  t.equal(shell(data, 'cat d/state tmp; stat -c "%a %Y" d/state'), 'old\nnewer\n640 1000000000\n');
+});
+
+t.test('a rename is kept after a sync, and if the file has unsynced writes', async (t) => {
+  for (const [script, expected] of [
+    ['sync tmp; mv tmp state; sync .', 'new\n'],
+    ['sync tmp; mv tmp state; sync -f .', 'new\n'],
+    ['mv tmp state', ''],
+  ] as const) {
+    const { mount, data, volumes } = await mountDisk(t);
+    shell(mount, `echo old >state; sync state .; echo new >tmp; ${script}`);
+    await volumes.cutPower();
+    t.equal(shell(data, 'ls; cat state'), `state\n${expected}`, script);
+  }
 });
 
 t.test('syncfs makes all files durable, each time', async (t) => {

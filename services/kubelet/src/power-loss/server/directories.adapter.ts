@@ -16,6 +16,7 @@ import {
 import { callWithPaths } from '@kubelab/launcher/fuse';
 import { forgetIfDeleted, openFile, requireNamedPath } from './files.adapter.js';
 import { attributesAt, type Inode, type InodeTable, type Location, pathOf } from './inodes.adapter.js';
+import type { LastRename } from './last-rename.adapter.js';
 import {
   encodeDirent,
   encodeEntry,
@@ -33,12 +34,12 @@ const S_ISGID = 0o2000;
 const RENAME_NOREPLACE = 1;
 const RENAME_EXCHANGE = 2;
 
-/** The operations on names. They go straight to the volume's folder, and are never undone. */
-export function directoryHandlers(inodes: InodeTable, log: UndoLog): Handlers {
+/** The operations on names. They go straight to the volume's folder. Only a rename can be undone. */
+export function directoryHandlers(inodes: InodeTable, log: UndoLog, lastRename: LastRename): Handlers {
   return {
     ...lookupHandlers(inodes),
     ...creationHandlers(inodes),
-    ...removalHandlers(inodes, log),
+    ...removalHandlers(inodes, log, lastRename),
     ...listingHandlers(inodes),
   };
 }
@@ -103,7 +104,7 @@ function creationHandlers(inodes: InodeTable): Handlers {
   };
 }
 
-function removalHandlers(inodes: InodeTable, log: UndoLog): Handlers {
+function removalHandlers(inodes: InodeTable, log: UndoLog, lastRename: LastRename): Handlers {
   const removeName = (location: Location, remove: (path: Buffer) => void): undefined => {
     const inode = inodes.find(location);
     if (inode === undefined) return void remove(pathOf(location));
@@ -121,9 +122,15 @@ function removalHandlers(inodes: InodeTable, log: UndoLog): Handlers {
       if (flags & ~RENAME_NOREPLACE) throwIfFailed(callWithPaths('renameat2', pathOf(from), path, flags));
       else renameSync(pathOf(from), path);
     };
+    const file = inodes.find(from);
+    // The kernel looks up both names before a rename, so the table has the files that exist.
+    const replaced = inodes.find(to);
     if (flags & RENAME_EXCHANGE) move(pathOf(to));
     else removeName(to, move);
     for (const location of [from, to]) inodes.find(location)?.moveTo(location);
+    // The rename of a file with unsynced writes is kept, because losing only those writes is the worse case.
+    if (file === undefined || log.hasUnsyncedWrites(file) || flags & ~RENAME_NOREPLACE) return;
+    lastRename.remember({ from, to, file, replaced });
   };
   return {
     unlink: (request) => removeName(locate(inodes, request, 0), unlinkSync),

@@ -5,6 +5,7 @@ import { serverFiles, writebackLimits } from '../contract.js';
 import { directoryHandlers } from './directories.adapter.js';
 import { fileHandlers } from './files.adapter.js';
 import { InodeTable } from './inodes.adapter.js';
+import { LastRename } from './last-rename.adapter.js';
 import {
   decodeRequest,
   emptyBody,
@@ -35,7 +36,12 @@ export async function serveVolume({ source, directory, onReady }: ServeOptions):
   const files = serverFiles(directory);
   const inodes = new InodeTable(source);
   const log = new UndoLog(writebackLimits, () => performance.now());
-  const handlers = { init: encodeInit, ...fileHandlers(inodes, log), ...directoryHandlers(inodes, log) };
+  const lastRename = new LastRename(writebackLimits, () => performance.now());
+  const handlers = {
+    init: encodeInit,
+    ...fileHandlers(inodes, log),
+    ...directoryHandlers(inodes, log, lastRename),
+  };
   const device = openSync('/dev/fuse', 'r+');
   const keeper = startMountKeeper(device, files.mount);
   await new Promise((resolve, reject) => {
@@ -57,18 +63,27 @@ export async function serveVolume({ source, directory, onReady }: ServeOptions):
       if (existsSync(files.powerOff)) {
         const syncAgeMs = Math.round(performance.now() - lastSyncAtMs);
         if (syncAgeMs < writebackLimits.ageMs) writeFileSync(files.synced, String(syncAgeMs));
-        return writeFileSync(files.dropped, String(log.rollBack()));
+        return writeFileSync(files.dropped, String(log.rollBack() + lastRename.rollBack()));
       }
       log.expire();
+      lastRename.expire();
     }
     // A container that starts while its disk is being detached must not reach the data.
     const isFenced = (operation === 'open' || operation === 'create') && !existsSync(source);
-    if (detector.accepts(request)) respond(device, request, handle(detector.handlers, request));
-    else respond(device, request, isFenced ? -errno.EIO : handle(handlers, request));
-    if (!detector.isArmed && isReady) lastSyncAtMs = performance.now();
-    if (!detector.isArmed) log.syncAll();
-    else if (!isReady) onReady(keeperPid);
-    isReady ||= detector.isArmed;
+    if (detector.accepts(request)) {
+      respond(device, request, handle(detector.handlers, request));
+    } else {
+      lastRename.commitBefore(request);
+      respond(device, request, isFenced ? -errno.EIO : handle(handlers, request));
+    }
+    if (!detector.isArmed) {
+      if (isReady) lastSyncAtMs = performance.now();
+      log.syncAll();
+      lastRename.commit();
+    } else if (!isReady) {
+      onReady(keeperPid);
+      isReady = true;
+    }
   }
 }
 

@@ -57,6 +57,10 @@ export class UndoLog {
     for (const record of this.#recordsByFile.get(file) ?? []) record.oldSize = Math.min(record.oldSize, size);
   }
 
+  hasUnsyncedWrites(file: UndoableFile): boolean {
+    return this.#recordsByFile.has(file);
+  }
+
   sync(file: UndoableFile): void {
     for (const record of this.#recordsByFile.get(file) ?? []) this.#forget(record);
   }

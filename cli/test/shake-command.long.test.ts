@@ -9,6 +9,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { shellQuote } from '@kubelab/terminal';
 import t from 'tap';
 import type { Report } from '../src/features/shake/contract.js';
+import { readProc } from '../src/features/test-run/process-table.adapter.js';
 
 const examplesFolder = fileURLToPath(new URL('../../../examples/shake', import.meta.url));
 const cliPath = fileURLToPath(new URL('../../../dist/kubelab.mjs', import.meta.url));
@@ -55,6 +56,7 @@ webhooks: [{name: shops.example.com, sideEffects: None, admissionReviewVersions:
     }).listen(Number(process.argv.pop()), '127.0.0.1');
     await import('${pathToFileURL(examplesFolder)}/dist/shop.js');`,
   clusters: {},
+  killed: {},
   'fault.yaml': 'steps:\n  - fault: { kind: kill, target: leader }\n',
   'typo.yaml': 'steps:\n  - delete: shoop/books\n',
   // This operator exits if another process has the Lease.
@@ -68,7 +70,7 @@ webhooks: [{name: shops.example.com, sideEffects: None, admissionReviewVersions:
 });
 const quotedPath = (name: string) => shellQuote(join(folder, name));
 
-async function runShell(line: string, interruptAt?: RegExp) {
+async function runShell(line: string, interruptAt?: RegExp, signal: NodeJS.Signals = 'SIGINT') {
   const script = `kubelab() { exec ${nodePath} ${shellQuote(cliPath)} "$@"; }; ${line}`;
   const child = spawn('sh', ['-c', script], {
     cwd: examplesFolder,
@@ -78,7 +80,7 @@ async function runShell(line: string, interruptAt?: RegExp) {
   for (const stream of ['stdout', 'stderr'] as const)
     child[stream].on('data', (bytes) => {
       output[stream] += bytes;
-      if (!child.killed && interruptAt?.test(output.stderr)) child.kill('SIGINT');
+      if (!child.killed && interruptAt?.test(output.stderr)) child.kill(signal);
     });
   const [code] = await once(child, 'close');
   return { code, ...output };
@@ -148,4 +150,17 @@ t.test('Ctrl-C leaves no process and no folder', { timeout }, async (t) => {
   t.equal(code, 130);
   t.throws(() => process.kill(Number(pidPattern.exec(stderr)?.[1]), 0), { code: 'ESRCH' });
   t.strictSame(readdirSync(join(folder, 'clusters')), []);
+});
+
+t.test('SIGKILL leaves no process and no folder', { timeout }, async (t) => {
+  const pidPattern = /pid (\d+)\n/;
+  const { stderr } = await runShell(
+    `${shakeCommand} --verbose --directory ${quotedPath('killed')} shop.yaml -- sh -c 'echo pid $$; exec sleep 600'`,
+    pidPattern,
+    'SIGKILL',
+  );
+  t.match(stderr, pidPattern);
+  // The orphaned operator may remain as a zombie, which has no command line.
+  t.notOk(readProc(Number(pidPattern.exec(stderr)?.[1]), 'cmdline'));
+  t.strictSame(readdirSync(join(folder, 'killed')), []);
 });

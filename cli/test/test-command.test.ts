@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import t, { type Test } from 'tap';
+import { readProc } from '../src/features/test-run/process-table.adapter.js';
 import { startProcessTree } from '../src/features/test-run/process-tree.adapter.js';
 
 const kubelabCommand = [process.execPath, fileURLToPath(new URL('../../bin/kubelab.mjs', import.meta.url))];
@@ -18,8 +19,13 @@ const minimalTestCommand = [
 ];
 
 /** `closed` resolves when no process holds the output open any more, so a leaked process fails the test. */
-function startCommand(t: Test, [program = '', ...args]: readonly string[], env: object = {}) {
-  const directory = t.testdir();
+function startCommand(
+  t: Test,
+  [program = '', ...args]: readonly string[],
+  env: object = {},
+  files: Record<string, string> = {},
+) {
+  const directory = t.testdir(files);
   const child = spawn(program, args, { env: { ...process.env, TMPDIR: directory, ...env } });
   t.teardown(() => void child.kill());
   const output = { stdout: '', stderr: '' };
@@ -32,8 +38,8 @@ function startCommand(t: Test, [program = '', ...args]: readonly string[], env: 
     return pattern.exec(output[stream])?.[0] ?? '';
   };
   const closed = once(child, 'close').then(([code]) => {
-    const files = readdirSync(directory).filter((name) => name.startsWith('kubelab-'));
-    return { code, files, ...output };
+    const leftovers = readdirSync(directory).filter((name) => name.startsWith('kubelab-'));
+    return { code, files: leftovers, ...output };
   });
   return { child, waitForOutput, closed };
 }
@@ -65,6 +71,27 @@ t.test('SIGTERM is forwarded to the command, and the cluster is removed despite 
   child.stdout.destroy(); // Unlike in other kubelab commands, a closed pipe must not turn the exit code into 0.
   child.kill('SIGTERM');
   t.strictSame(await closed, { code: 143, files: [], stdout: 'runs\n', stderr: '' });
+});
+
+t.test('after SIGKILL, the command, its daemons, the pods and the cluster are removed', async (t) => {
+  // The pod does not hold the output open, so it reports its pid. Kubernetes reduces `$$` to `$`.
+  const command = ['sh', '-c', 'echo $$$$ >"$0"; exec sleep 600', `${t.testdirName}/pid`];
+  const spec = { containers: [{ name: 'c', image: 'busybox', imagePullPolicy: 'Never', command }] };
+  const manifest = JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec });
+  const script = 'setsid sleep 600 & until grep -s . "$TMPDIR/pid"; do sleep 0.1; done; exec sleep 600';
+  const flags = ['--nodes', '1', '--ready-timeout', '5m', '--manifests', `${t.testdirName}/pod.json`];
+  const { child, waitForOutput, closed } = startCommand(
+    t,
+    [...kubelabCommand, 'test', ...flags, '--', 'sh', '-c', script],
+    {},
+    { 'pod.json': manifest },
+  );
+  const podPid = Number(await waitForOutput('stdout', /\d+(?=\n)/));
+  const isPodRunning = () => readProc(podPid, 'cmdline')?.includes('600') === true;
+  t.ok(isPodRunning());
+  child.kill('SIGKILL');
+  t.strictSame((await closed).files, []);
+  t.notOk(isPodRunning());
 });
 
 t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', async (t) => {

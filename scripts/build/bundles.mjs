@@ -26,6 +26,7 @@ const programs = {
   'log-writer': 'services/kubelet/dist/src/log-writer-main.js',
   'prepare-images': 'services/kubelet/dist/src/prepare-images-main.js',
   sleep: 'packages/component/dist/src/sleep-main.js',
+  'test-cleanup': 'cli/dist/src/features/test-run/cleanup-main.js',
   'volume-server': 'services/kubelet/dist/src/volume-server-main.js',
 };
 

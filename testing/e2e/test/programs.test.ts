@@ -21,6 +21,7 @@ t.test('each program in dist prints a usage line with its own name', async (t) =
     'log-writer.mjs',
     'prepare-images.mjs',
     'sleep.mjs',
+    'test-cleanup.mjs',
     'volume-server.mjs',
   ];
   const programs = readdirSync(join(root, 'dist')).filter(

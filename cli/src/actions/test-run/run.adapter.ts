@@ -1,8 +1,10 @@
 import { resolve } from 'node:path';
 import { isatty } from 'node:tty';
 import { type Cluster, startCluster } from 'kubelab';
+import { type CleanupGuard, startCleanupGuard } from '../../features/test-run/cleanup-guard.adapter.js';
 import {
   exitCodeOfSignal,
+  leftoverGraceMs,
   type ProcessTree,
   startProcessTree,
 } from '../../features/test-run/process-tree.adapter.js';
@@ -18,9 +20,6 @@ export interface TestFlags extends ClusterFlags {
   readonly name?: string | undefined;
   readonly keep: boolean;
 }
-
-/** Processes that outlive the command have this time between SIGTERM and SIGKILL. */
-const leftoverGraceMs = 2_000;
 
 /**
  * Implements `kubelab test -- COMMAND`: runs the user's command against a temporary cluster and returns its
@@ -50,11 +49,13 @@ export async function runTest(
   // Resolves paths from the working directory, as the command does. host.resolvePath would use INIT_CWD.
   const options = startOptionsOf(flags, (path) => resolve(path));
   const cluster = await startCluster({ ...options, name: flags.name }).catch(rethrowStartError);
+  let guard: CleanupGuard | undefined;
   try {
+    guard = await startCleanupGuard(cluster);
     if (receivedSignal !== undefined) return exitCodeOfSignal(receivedSignal);
     // Drops these variables. If kubelab runs in a pod, many clients would prefer them to KUBECONFIG.
     const { KUBERNETES_SERVICE_HOST: _host, KUBERNETES_SERVICE_PORT: _port, ...inheritedEnv } = host.env;
-    const env = { ...inheritedEnv, KUBECONFIG: cluster.kubeconfig.path };
+    const env = { ...inheritedEnv, ...guard.env, KUBECONFIG: cluster.kubeconfig.path };
     processTree = await startProcessTree({ command, env, sharesTerminal });
     const exitCode = await processTree.exited;
     await processTree.end(leftoverGraceMs);
@@ -65,6 +66,7 @@ export async function runTest(
     return exitCode;
   } finally {
     await cluster.stop();
+    guard?.release();
   }
 }
 

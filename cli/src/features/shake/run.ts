@@ -11,6 +11,7 @@ import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
 import { type Cluster, ManifestError } from 'kubelab';
 import { apiFaultsOf, hasDefaultServiceAccount, internalsOf } from 'kubelab/for-commands';
+import { type CleanupGuard, startCleanupGuard } from '../test-run/cleanup-guard.adapter.js';
 import type { Baseline } from './baseline.js';
 import type { Difference, Run, Stage } from './contract.js';
 import type { IgnoreRule } from './ignores.js';
@@ -69,16 +70,16 @@ class BaselineMismatchError extends Error {
 export async function runInNewCluster(settings: RunSettings, request: RunRequest): Promise<Run> {
   settings.signal.throwIfAborted();
   const { cluster, ...environment } = await settings.launchCluster();
+  let guard: CleanupGuard | undefined;
   try {
+    guard = await startCleanupGuard(cluster);
     const { path } = await cluster.kubeconfigFor(settings.identity);
-    return await new ScenarioRun(
-      settings,
-      request,
-      cluster,
-      new Operator(settings.operator, path, environment),
-    ).run();
+    const env = { ...environment.env, ...guard.env };
+    const operator = new Operator(settings.operator, path, { ...environment, env });
+    return await new ScenarioRun(settings, request, cluster, operator).run();
   } finally {
     await cluster.stop();
+    guard?.release();
   }
 }
 

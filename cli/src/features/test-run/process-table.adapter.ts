@@ -36,15 +36,15 @@ export function findTree({ pids, group, markerVariable }: TreeCriteria): Process
 }
 
 /**
- * Returns the processes that could be orphans of the command: those that started after this process, and were
- * adopted by this process or an ancestor.
+ * Returns the processes that could be orphans of the command: those that are not older than this process,
+ * and were adopted by this process or an ancestor.
  */
 function possibleOrphans(rows: readonly ProcessRow[]): ProcessRow[] {
   const byPid = new Map(rows.map((row) => [row.pid, row]));
   const ancestorPids = new Set([1, process.pid]);
   for (const pid of ancestorPids) ancestorPids.add(byPid.get(pid)?.parent ?? 1);
   const selfStartTicks = byPid.get(process.pid)?.startTicks ?? 0;
-  return rows.filter(({ parent, startTicks }) => ancestorPids.has(parent) && startTicks > selfStartTicks);
+  return rows.filter(({ parent, startTicks }) => ancestorPids.has(parent) && startTicks >= selfStartTicks);
 }
 
 function listFromProc(): ProcessRow[] {

@@ -37,6 +37,8 @@ export interface ProcessTree {
   end(graceMs: number): Promise<void>;
 }
 
+/** Processes that outlive a test command have this time between SIGTERM and SIGKILL. */
+export const leftoverGraceMs = 2_000;
 const pollMs = 10;
 /** The wait is limited: a process of another user, or one stuck in the kernel, survives SIGKILL. */
 const killWaitMsMax = 5_000;
@@ -54,11 +56,16 @@ export function exitCodeOfSignal(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }
 
+/** Returns a unique name for `TreeCriteria.markerVariable`. */
+export function createMarkerVariable(): string {
+  return `KUBELAB_RUN_${randomBytes(8).toString('hex')}`;
+}
+
 /** Rejects with a UsageError whose exit code is 127 if the program is missing, and 126 if it cannot run. */
 export async function startProcessTree(options: ProcessTreeOptions): Promise<ProcessTree> {
   const { onOutput } = options;
   const [program = '', ...args] = options.command;
-  const markerVariable = `KUBELAB_RUN_${randomBytes(8).toString('hex')}`;
+  const markerVariable = createMarkerVariable();
   const detached = options.sharesTerminal !== true && process.platform !== 'win32';
   let child: ChildProcess;
   try {
@@ -116,20 +123,7 @@ class SpawnedTree implements ProcessTree {
   }
 
   async #terminate(graceMs: number): Promise<void> {
-    const killAtMs = performance.now() + graceMs;
-    let runningPids = this.#runningPids([]);
-    if (graceMs > 0) sendSignal(runningPids, 'SIGTERM');
-    for (
-      let killAttempts = 0;
-      runningPids.length > 0 && killAttempts < killWaitMsMax / pollMs;
-      runningPids = this.#runningPids(runningPids)
-    ) {
-      if (performance.now() >= killAtMs) {
-        sendSignal(runningPids, 'SIGKILL');
-        killAttempts += 1;
-      }
-      await sleep(pollMs);
-    }
+    await terminateProcesses((previousPids) => this.#runningPids(previousPids), graceMs);
     liveTrees.delete(this);
     if (liveTrees.size === 0) process.off('exit', killLiveTrees);
     await Promise.race([this.#streamsClosed, sleep(outputWaitMsMax, undefined, { ref: false })]);
@@ -137,10 +131,6 @@ class SpawnedTree implements ProcessTree {
     this.#child.stderr?.destroy();
   }
 
-  /**
-   * `previousPids` holds the pids from the previous poll, so that those processes are still found if they
-   * have been orphaned since.
-   */
   #runningPids(previousPids: readonly number[]): number[] {
     const { pid, exitCode, signalCode } = this.#child;
     const rootPids = pid !== undefined && exitCode === null && signalCode === null ? [pid] : [];
@@ -151,6 +141,30 @@ class SpawnedTree implements ProcessTree {
       markerVariable: this.#markerVariable,
     });
     return rows.map((row) => row.pid);
+  }
+}
+
+/**
+ * Sends SIGTERM, and SIGKILL after `graceMs`; with 0 only SIGKILL. `findPids` gets its previous result, so
+ * that it still finds processes that have been orphaned since.
+ */
+export async function terminateProcesses(
+  findPids: (previousPids: readonly number[]) => number[],
+  graceMs: number,
+): Promise<void> {
+  const killAtMs = performance.now() + graceMs;
+  let runningPids = findPids([]);
+  if (graceMs > 0) sendSignal(runningPids, 'SIGTERM');
+  for (
+    let killAttempts = 0;
+    runningPids.length > 0 && killAttempts < killWaitMsMax / pollMs;
+    runningPids = findPids(runningPids)
+  ) {
+    if (performance.now() >= killAtMs) {
+      sendSignal(runningPids, 'SIGKILL');
+      killAttempts += 1;
+    }
+    await sleep(pollMs);
   }
 }
 

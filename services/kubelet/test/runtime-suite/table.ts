@@ -9,24 +9,48 @@ function cellOf({ unsupportedBy, rejectedBy }: Behaviour, runtime: RuntimeUnderT
   return unsupportedBy?.[runtime] === undefined ? 'yes' : `no: ${unsupportedBy[runtime]}`;
 }
 
-/** Returns docs/reference/runtime-behaviour.md, with a row for each behaviour that some runtime lacks. */
+function rowOf(behaviour: Behaviour): string {
+  return `| ${behaviour.name} | ${runtimes.map((runtime) => cellOf(behaviour, runtime)).join(' | ')} |`;
+}
+
+/** The reason, if the process runtime ignores the behaviour and the other runtimes have it. */
+function processOnlyReason(behaviour: Behaviour): string | undefined {
+  const [processCell, ...others] = runtimes.map((runtime) => cellOf(behaviour, runtime));
+  const isProcessOnly = processCell !== 'refused' && others.every((cell) => cell === 'yes');
+  return isProcessOnly ? behaviour.unsupportedBy?.process : undefined;
+}
+
+/** Returns docs/reference/runtime-behaviour.md, which lists each behaviour that some runtime lacks. */
 export function runtimeBehaviourPage(): string {
-  const rows = behaviours.flatMap((behaviour) => {
-    const cells = runtimes.map((runtime) => cellOf(behaviour, runtime));
-    return cells.every((cell) => cell === 'yes') ? [] : [`| ${behaviour.name} | ${cells.join(' | ')} |`];
-  });
+  const groups = [...new Set(behaviours.flatMap((behaviour) => processOnlyReason(behaviour) ?? []))]
+    .map((reason) => ({ reason, members: behaviours.filter((item) => processOnlyReason(item) === reason) }))
+    .filter(({ members }) => members.length > 1);
+  const rows = behaviours
+    .filter((behaviour) => runtimes.some((runtime) => cellOf(behaviour, runtime) !== 'yes'))
+    .filter((behaviour) => !groups.some(({ members }) => members.includes(behaviour)))
+    .map(rowOf);
+  const items = groups.flatMap(({ reason, members }) => [
+    `- **${reason}**`,
+    ...members.map(({ name }) => `  - ${name}`),
+  ]);
   return `# What each runtime supports
 
 <!-- Written by \`npm run generate\`, from services/kubelet/test/runtime-suite. -->
 
 One test suite checks all [runtimes](../tasks/runtimes.md#supported-behaviour). Probes, hooks, init containers, logs,
 \`exec\` and the common volumes work in every runtime.
-This table lists the behaviours that at least one runtime lacks.
+This page lists the behaviours that at least one runtime lacks.
 *No* means that the runtime ignores the setting.
 *Refused* means that the pod does not start, and an Event says why.
 
 | behaviour | process | namespace | containerd |
 | --- | --- | --- | --- |
 ${rows.join('\n')}
+
+## Also missing in the process runtime
+
+Each reason is followed by the behaviours that the process runtime therefore lacks.
+
+${items.join('\n')}
 `;
 }

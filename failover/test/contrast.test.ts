@@ -10,6 +10,7 @@ import { withApplicableChanges } from '../src/fixes/patches.js';
 import { selectLines } from '../src/install/failed-pods.js';
 import { acceptanceSummary } from '../src/report/acceptance.js';
 import { findToleratedDowntimes } from '../src/run/side-effects.js';
+import { mayBeOverload } from '../src/schedule/overload.js';
 import {
   diagnoseFixture,
   type FailureFixture,
@@ -142,6 +143,38 @@ t.test('the deletion of a tier decides whether its callers lack a timeout', asyn
   t.equal(summarize(needed), 'single-replica@cache');
   const [unproven] = contrastRows([freeze, makeRow('pod-deletion.cache', false)], scope);
   t.strictSame(unproven, freeze, 'a replacement without a gap proves nothing');
+});
+
+t.test('other rows decide between the only replicas that one node had', async (t) => {
+  const graph = {
+    ...scope,
+    tiers: [...scope.tiers, makeTier('db', 'client')],
+    calls: makeCalls('client>web web>cache web>db'),
+  };
+  const onLostNode = (name: string) => ({ ...makePod(name, '0 ready, 11, 71 ready'), node: 'node-a' });
+  const isolation = diagnoseFixture({
+    fault: 'isolation',
+    rule: 'recovers',
+    view: { scope: graph },
+    targetPods: ['cache-c', 'db-c'],
+    workloads: [
+      makeWorkload('web'),
+      ...['cache', 'db'].map((name) => makeWorkload(name, {}, { replicas: 1 })),
+    ],
+    pods: [makePod('web-b'), makePod('web-c'), onLostNode('cache-c'), onLostNode('db-c')],
+    client: failsBetween(10, 71, 'status 503'),
+  });
+  const [tie] = isolation.causes ?? [];
+  t.match(tie, { id: 'unknown', candidates: [{ id: 'single-replica' }, { id: 'single-replica' }] });
+  t.notOk(mayBeOverload(isolation, [{ fromMs: 0, toMs: 100_000 }]), 'a busy machine does not explain it');
+  t.strictSame(contrastRows([isolation], graph), [isolation]);
+  const causes = tie && [
+    { ...tie, ...tie.candidates?.find(({ workload }) => workload?.name === 'db'), candidates: undefined },
+  ];
+  const cases = contrastRows([isolation, makeRow('crash.db', true, { causes })], graph);
+  t.equal(summarize(cases[0]), 'single-replica@db');
+  t.match(cases[0]?.causes?.[0]?.evidence, 'In crash.db, requests failed without db.');
+  t.strictSame(contrastRows(cases, graph), cases);
 });
 
 t.test('a downtime is tolerated only if an operation succeeded during it', async (t) => {

@@ -41,6 +41,7 @@ function describeTie(findings: readonly Finding[]): Finding {
   return {
     id: 'unknown',
     certainty: 'unknown',
+    candidates: findings.map(({ id, certainty, workload }) => ({ id, certainty, workload })),
     explainedSymptoms: [...new Set(findings.flatMap(({ explainedSymptoms = [] }) => explainedSymptoms))],
     evidence: `The errors fit several workloads: ${names}. ${findings.map(({ evidence }) => evidence).join(' ')}`,
     advice: 'See the rows that disrupt only one of these workloads.',

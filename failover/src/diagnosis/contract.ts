@@ -81,6 +81,8 @@ export interface Cause {
   readonly workload?: ObjectId | undefined;
   /** For a cause in a caller: the workload whose hang exposed it. */
   readonly dependency?: ObjectId | undefined;
+  /** For an unknown cause: the causes that fit the errors equally well. */
+  readonly candidates?: readonly Pick<Cause, 'id' | 'certainty' | 'workload'>[] | undefined;
   /** The symptom, its evidence, and the suggested change. Only `advice` may speculate. */
   readonly symptom: string;
   readonly evidence: string;

@@ -6,6 +6,8 @@
  *     the client failed while the tier was gone          the tier has only one replica
  *     no row shows either                                both causes stay
  *
+ * If a node had the only replicas of several tiers, the other rows show which of them the client needs.
+ *
  * Applying this twice changes nothing, so the merged rows of shards can be compared again.
  */
 import { humanDuration } from '@kubelab/chaos';
@@ -21,10 +23,12 @@ type Graph = Pick<Scope, 'tiers' | 'calls'>;
 
 export function contrastRows(rows: readonly CaseResult[], graph: Graph | undefined): CaseResult[] {
   return rows.map((row) => {
-    if (row.causes === undefined || graph === undefined || !isHang(row)) return row;
-    const causes = graph.tiers.reduce(
+    if (row.causes === undefined || graph === undefined) return row;
+    const ownCauses = row.causes.flatMap((cause) => resolveTie(cause, rows));
+    if (!isHang(row)) return { ...row, causes: ownCauses };
+    const causes = graph.tiers.reduce<readonly Cause[]>(
       (list, tier) => contrastTier(list, tier, { ...graph, rows }),
-      row.causes,
+      ownCauses,
     );
     return { ...row, causes };
   });
@@ -38,6 +42,28 @@ function isOutageOf({ id, workload }: Cause, tier: ObjectId): boolean {
   return id === 'single-replica' && isSameObject(workload, tier);
 }
 
+/** Finds a row in which requests failed because this tier was gone, and not merely hanging. */
+function findProofOfNeed(
+  tier: ObjectId,
+  rows: readonly CaseResult[],
+): { row: string; cause: Cause } | undefined {
+  for (const row of rows.filter((item) => !isHang(item))) {
+    const cause = row.causes?.find((item) => isOutageOf(item, tier) && item.certainty === 'observed');
+    if (cause !== undefined) return { row: row.id, cause };
+  }
+  return undefined;
+}
+
+function resolveTie(tie: Cause, rows: readonly CaseResult[]): Cause[] {
+  const proven = (tie.candidates ?? []).flatMap(({ id, workload }): Cause[] => {
+    const proof = workload && id === 'single-replica' ? findProofOfNeed(workload, rows) : undefined;
+    if (proof === undefined) return [];
+    const evidence = `${tie.evidence} In ${proof.row}, requests failed without ${workload?.name}.`;
+    return [{ ...proof.cause, symptom: tie.symptom, evidence }];
+  });
+  return proven.length > 0 ? proven : [tie];
+}
+
 function contrastTier(
   causes: readonly Cause[],
   tier: Tier,
@@ -46,12 +72,7 @@ function contrastTier(
   const outage = causes.find((cause) => isOutageOf(cause, tier.id));
   if (outage === undefined) return causes;
   const isHangOfTier = ({ dependency }: Cause): boolean => isSameObject(dependency, tier.id);
-  const isNeeded = rows.some(
-    (row) =>
-      !isHang(row) &&
-      row.causes?.some((cause) => isOutageOf(cause, tier.id) && cause.certainty === 'observed'),
-  );
-  if (isNeeded) return causes.filter((cause) => !isHangOfTier(cause));
+  if (findProofOfNeed(tier.id, rows)) return causes.filter((cause) => !isHangOfTier(cause));
   const [harmless] = rows.flatMap(({ id, toleratedDowntimes = [] }) =>
     toleratedDowntimes.flatMap(({ workload, fromMs, toMs }) =>
       workload === tier.workload ? { id, durationMs: toMs - fromMs } : [],

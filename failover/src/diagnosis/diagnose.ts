@@ -182,6 +182,12 @@ export function diagnose(
       ...finding,
       workload: workload && identify(workload),
       ...(finding.dependency && { dependency: identify(finding.dependency) }),
+      ...(finding.candidates && {
+        candidates: finding.candidates.map((item) => ({
+          ...item,
+          workload: item.workload && identify(item.workload),
+        })),
+      }),
       symptom: symptom ?? `${observer}${describeSymptom(fullRow, explainedSymptoms)}`,
       // After a rollback, the evidence has the previous version's specs, which a patch must not copy.
       changes: result.name === 'rollback' ? [] : changes,

@@ -11,7 +11,10 @@ const slowResponseMs = 500;
  */
 export function mayBeOverload(row: CaseResult, busyPeriods: readonly Period[]): boolean {
   const { verdict, causes = [], problems, figures, tiers = [] } = row;
-  if (verdict === 'passed' || causes.some(({ certainty }) => certainty === 'observed')) return false;
+  const isObserved = causes
+    .flatMap((cause) => cause.candidates ?? [cause])
+    .some(({ certainty }) => certainty === 'observed');
+  if (verdict === 'passed' || isObserved) return false;
   if (figures?.lostWrites || figures?.duplicateValues || problems.some(({ rule }) => rule === 'keeps-data'))
     return false;
   if (causes.some(({ id }) => id === 'overload')) return true;

@@ -210,12 +210,47 @@ t.test('after a pause, the API is down until an apiserver responds to new connec
   const { statesOf, noticed } = firstReport([...pauses, ...hungHandshakes]);
   t.strictSame(statesOf('api'), ['down 0', 'up 10']);
   t.notMatch(noticed, 'slowest');
-  t.strictSame(firstReport([...pauseSteps('apiserver-0'), ...hungHandshakes]).statesOf('api'), ['up 0']);
-  t.strictSame(
-    incidentReports(hungHandshakes),
-    [],
-    'clients that send incomplete handshakes cause no incident',
+});
+
+/** The pieces in which the API endpoint records that an apiserver responds to no new connection. */
+const handshakeStall = (server: string, ...boundaries: number[]) =>
+  boundaries.slice(1).map((until, index) =>
+    createStep(boundaries[index] ?? 0, 'endpoint-0', 'api.hung', {
+      subject: `api/${server}/handshakes`,
+      untilMs: atSecond(until),
+    }),
   );
+
+t.test('the API is down while no apiserver responds to new connections, whatever the cause', async (t) => {
+  const stalls = [...handshakeStall('apiserver-0', 10, 15, 21), ...handshakeStall('apiserver-1', 11, 20)];
+  t.match(incidentReports(stalls), [
+    { effect: { noWrites: [{ fromMs: atSecond(11), toMs: atSecond(20) }] } },
+  ]);
+  t.strictSame(incidentReports(handshakeStall('apiserver-0', 10, 21)), [], 'the other apiserver serves');
+});
+
+t.test("a paused apiserver's stall includes its queue of connections", async (t) => {
+  const report = firstReport([...pauseSteps('apiserver-0'), ...handshakeStall('apiserver-0', 1, 6, 12)]);
+  t.match(report.noticed, /^API writes stalled through apiserver-0 for 12\.0 s, while another/);
+  t.strictSame(report.statesOf('api'), ['up 0']);
+});
+
+t.test('a killed apiserver delays new connections, and can overload the other one', async (t) => {
+  const records = [
+    createStep(0, 'apiserver-0', 'component.ended'),
+    ...handshakeStall('apiserver-0', 0.5, 5, 39),
+    createStep(40, 'apiserver-0', 'component.ready'),
+  ];
+  t.match(firstReport(records).effect, {
+    impact: ['The API stayed up, but clients of apiserver-0 had to reconnect.'],
+    caveats: ['Some new API connections stalled, because the API endpoint still tried apiserver-0.'],
+  });
+  const reports = incidentReports([...records, ...handshakeStall('apiserver-1', 9, 14, 29)]);
+  t.equal(reports.length, 1);
+  t.match(reports[0]?.effect, {
+    impact: ['API reads and writes stalled for 20.0 s.'],
+    caveats: [/^For 20\.0 s of the API's stall, new connections got no response/],
+  });
 });
 
 t.test('the API is not observed while a resumed endpoint works through its queue', async (t) => {

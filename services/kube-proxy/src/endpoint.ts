@@ -43,14 +43,14 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
   const hopRecorder = new HopRecorder({ timers: world.timers, telemetry, role: 'endpoint' });
   const counter = new ConnectionCounter(world.timers, telemetry.journal);
   // The meter reports apiservers that are slow to respond to a new connection.
-  const handshakeMeter = new HandshakeMeter(telemetry.tracer);
+  const handshakeMeter = new HandshakeMeter(world.timers, telemetry.tracer);
   const proxy = new TcpProxy({
     world,
     telemetry,
     counter,
     hops: hopRecorder,
     drainMs,
-    beginResponseWait: ({ name }) => handshakeMeter.begin(name),
+    beginResponseWait: ({ name }, firstBytes) => handshakeMeter.begin(name, firstBytes),
   });
   const server = await serveWire(
     { world, telemetry, links },
@@ -68,6 +68,7 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
     stop: async () => {
       for (const unsubscribe of unsubscribers) unsubscribe();
       proxy.stop();
+      handshakeMeter.stop();
       counter.flush();
       await server.close();
     },

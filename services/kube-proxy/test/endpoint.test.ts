@@ -9,8 +9,11 @@ import { type Address, createSimulation } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t, { type Test } from 'tap';
 import { type Forward, startEndpoint } from '../src/endpoint.js';
+import { HandshakeMeter } from '../src/handshake-meter.js';
 
 const host = '127.0.0.1';
+/** A TLS handshake record with one byte of content. */
+const clientHello = Uint8Array.of(22, 3, 1, 0, 1, 1);
 
 async function startBackend(name: string): Promise<{ readonly address: Address; close(): void }> {
   const server = createServer((socket) => socket.end(name)).listen(0, host);
@@ -70,7 +73,7 @@ t.test(
     };
     const openConnection = async (): Promise<{ client: Socket; backend: Socket }> => {
       const client = connect(frontend.address);
-      client.write('hello');
+      client.write(clientHello);
       const [backend] = await once(server, 'connection');
       await once(backend, 'data');
       return { client, backend };
@@ -95,3 +98,40 @@ t.test(
     t.strictSame(recordedStalls, [['api/apiserver-0/handshakes', 3_000]]);
   },
 );
+
+/** A connection waits from one second to another, and then gets a response, or its client leaves. */
+type Wait = readonly [from: number, to: number, end: 'response' | 'leaves', firstBytes?: Uint8Array];
+
+/** Returns the recorded periods, as `FROM-TO` in seconds. */
+async function measureStalls(...waits: readonly Wait[]): Promise<string[]> {
+  const simulation = createSimulation({ seed: 1 });
+  const periods: string[] = [];
+  const meter = new HandshakeMeter(simulation.world('endpoint-0').timers, {
+    nowMs: () => simulation.nowMs,
+    recordStep: ({ timeMs = 0, untilMs = 0 }) => void periods.push(`${timeMs / 1_000}-${untilMs / 1_000}`),
+  });
+  for (const [from, to, end, firstBytes = clientHello] of waits)
+    simulation.schedule(from * 1_000, () => {
+      const finish = meter.begin('apiserver-0', firstBytes);
+      simulation.schedule((to - from) * 1_000, () => finish?.(end === 'response'));
+    });
+  await simulation.run({ untilMs: 100_000 });
+  return periods;
+}
+
+t.test("a stall includes the connections whose clients left while in the endpoint's queue", async (t) => {
+  const abandoned = [1, 1.5, 3, 6.5].map((second): Wait => [second, second, 'leaves']);
+  t.strictSame(await measureStalls(...abandoned, [7, 9, 'response']), ['1-3', '3-9']);
+  t.strictSame(await measureStalls(...abandoned), ['1-3', '3-6.5'], 'no response is needed for a record');
+});
+
+t.test('a stall covers no time in which the apiserver may have been responsive', async (t) => {
+  t.strictSame(await measureStalls([1, 3, 'leaves'], [5, 5.25, 'response']), ['1-3']);
+  t.strictSame(await measureStalls([1, 3, 'leaves'], [20, 22, 'leaves']), ['1-3', '20-22']);
+  t.strictSame(await measureStalls([1, 1, 'leaves'], [2, 2, 'response'], [3, 3, 'leaves']), []);
+});
+
+t.test('a connection that hangs because of its client is no stall', async (t) => {
+  t.strictSame(await measureStalls([1, 30, 'leaves'], [5, 5, 'response'], [9, 9, 'response']), []);
+  t.strictSame(await measureStalls([1, 30, 'leaves', clientHello.slice(0, -1)]), []);
+});

@@ -36,6 +36,7 @@ const indirectSymptoms: ReadonlySet<StepKind> = new Set([
   'component.stalled',
   'api.stalled',
   'api.served',
+  'api.hung',
   'lease.lost',
 ]);
 

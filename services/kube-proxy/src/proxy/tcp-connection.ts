@@ -51,10 +51,13 @@ export interface TcpConnectionOptions {
   /** A backend has accepted the connection. Returns a function to call when it sends its first byte. */
   readonly onConnected: (client: TcpStream, backend: Backend) => (() => void) | undefined;
   /**
-   * For protocols in which the client sends first. Called at the client's first bytes. The returned function
-   * is called once: at the backend's first bytes, or when either side closes before them.
+   * For protocols in which the client sends first. Called for each attempt to connect, and at the client's
+   * first bytes. The returned function is called at most once: when the attempt fails, at the backend's first
+   * bytes, or when either side closes before them. A backend that refuses or closes has responded.
    */
-  readonly beginResponseWait?: ((backend: Backend) => (hasResponse: boolean) => void) | undefined;
+  readonly beginResponseWait?:
+    | ((backend: Backend, firstBytes?: Uint8Array) => ((hasResponse: boolean) => void) | undefined)
+    | undefined;
   readonly onClosed: (connection: TcpConnection) => void;
 }
 
@@ -155,7 +158,8 @@ export class TcpConnection implements MonitoredConnection {
   }
 
   #connect(target: Backend): void {
-    const { timers, connect } = this.#options;
+    const { timers, connect, beginResponseWait } = this.#options;
+    const endWait = beginResponseWait?.(target);
     const onConnectResult = (isConnected: boolean, failure: 'refused' | 'timeout' = 'refused') => {
       this.#timeout?.cancel();
       this.trace?.recordAttempt(target, isConnected ? 'connected' : failure);
@@ -163,6 +167,7 @@ export class TcpConnection implements MonitoredConnection {
         this.#relay(backend, target);
         return;
       }
+      endWait?.(failure === 'refused');
       backend.close();
       this.#refusedBackends.push(target);
       this.dial();
@@ -192,8 +197,8 @@ export class TcpConnection implements MonitoredConnection {
   #relay(backend: TcpStream, target: Backend): void {
     const client = this.#client;
     const onFirstByte = this.#options.onConnected(client, target);
-    const onRequest = (): void => {
-      this.#onResponse = this.#options.beginResponseWait?.(target);
+    const onRequest = (firstBytes: Uint8Array): void => {
+      this.#onResponse = this.#options.beginResponseWait?.(target, firstBytes);
     };
     const onResponse = (): void => {
       onFirstByte?.();
@@ -251,7 +256,7 @@ export class TcpConnection implements MonitoredConnection {
   }
 
   forwardEnd(to: TcpStream): void {
-    this.#endResponseWait(false);
+    this.#endResponseWait(to === this.#client);
     this.#openDirections -= 1;
     if (this.#openDirections === 0) this.trace?.end('ok');
     else if (to === this.#client && this.trace?.awaitsResponse)
@@ -261,6 +266,7 @@ export class TcpConnection implements MonitoredConnection {
   }
 
   forwardReset(to: TcpStream): void {
+    this.#endResponseWait(to === this.#client);
     if (to === this.#client) this.trace?.recordBackendFailure('reset the connection');
     else this.trace?.end('reset', 'the client reset the connection');
     to.reset();
@@ -273,7 +279,7 @@ interface PipeOptions {
   readonly from: TcpStream;
   readonly to: TcpStream;
   /** Called once, when the first bytes arrive. */
-  readonly onFirstBytes: () => void;
+  readonly onFirstBytes: (bytes: Uint8Array) => void;
 }
 
 /**
@@ -285,7 +291,7 @@ class Pipe implements StreamReader {
   readonly #from: TcpStream;
   readonly #to: TcpStream;
   readonly #direction: TrafficDirection;
-  #onFirstBytes: (() => void) | undefined;
+  #onFirstBytes: PipeOptions['onFirstBytes'] | undefined;
   /** Once a fault affects this direction, all further data goes through this queue. */
   #activeDelayLine: DelayLine | undefined;
 
@@ -300,7 +306,7 @@ class Pipe implements StreamReader {
   onData(bytes: Uint8Array): void {
     this.#connection.trace?.countBytes(this.#direction === 'toBackend' ? 'sent' : 'received', bytes.length);
     if (this.#onFirstBytes !== undefined) {
-      this.#onFirstBytes();
+      this.#onFirstBytes(bytes);
       this.#onFirstBytes = undefined;
     }
     const delayLine = this.#getDelayLine();

@@ -130,7 +130,7 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
   ];
   // `endpoint` is the component in front of the apiservers, through which clients reach the API.
   const noServerSpans = ['apiserver', 'endpoint'].flatMap((kind) => totalOutagesOf(model, kind));
-  const connectionOutages = [...api.refusedSpans, ...intersectSpans([api.writes, api.backlogs])];
+  const connectionOutages = [...api.refusedSpans, ...api.unansweredSpans];
   return [
     {
       state: 'up',

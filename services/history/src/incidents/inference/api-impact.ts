@@ -7,7 +7,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { createEvent, type Event, is, isAbout, isExit, roleOf } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
 import { isComponentKind, servesApi } from '../model/names.js';
-import { covers, overlap, type Span, totalDurationMs, widenSpan } from '../model/spans.js';
+import { clipSpans, covers, overlap, type Span, totalDurationMs, widenSpan } from '../model/spans.js';
 import { expiryMs, inFlightMs, lateReportMs, reactionMs, timingErrorMs } from '../model/tolerances.js';
 import { overloadOf } from './episodes.js';
 import type { IncidentGraph, Incidents } from './graph.js';
@@ -19,6 +19,7 @@ export interface ApiImpact {
   readonly slow: ApiOutages['slowRequests'][number][];
   /** The write stalls of individual apiservers. */
   readonly byServer: (Span & { readonly server: string })[];
+  readonly futileWaits: Disturbance[];
 }
 
 /** Possible causes of an API outage. Each list is sorted by time. */
@@ -28,11 +29,13 @@ interface Suspects {
   readonly commits: readonly Event[];
   /** A slow disk, a lossy link or an unresponsive member can stall writes at any time. */
   readonly lastingDisturbances: readonly Disturbance[];
+  /** While an apiserver is down, the others get its clients, and may not keep up with new connections. */
+  readonly overflows: readonly Disturbance[];
 }
 
 const componentsIn = ({ name, targets }: Event) => [name, ...targets];
 
-function suspectsAmong(events: readonly Event[], { actions, failures }: ClusterModel): Suspects {
+function suspectsAmong(events: readonly Event[], { actions, failures, api }: ClusterModel): Suspects {
   const apiPathFailures = events.filter(
     (event) =>
       is(event, 'cluster.ended') ||
@@ -52,12 +55,19 @@ function suspectsAmong(events: readonly Event[], { actions, failures }: ClusterM
     lastingDisturbances: [...actions, ...failures]
       .filter(({ onset }) => lastingOnsets.has(onset))
       .sort((a, b) => a.fromMs - b.fromMs),
+    overflows: failures
+      .filter(
+        ({ component, onset }) => isComponentKind(component, 'apiserver') && apiPathFailures.includes(onset),
+      )
+      .flatMap(({ onset, ...period }) =>
+        clipSpans(api.unansweredSpans, period).map((span) => ({ onset, ...span })),
+      ),
   };
 }
 
 /**
  * Returns the event that most likely caused an outage. Prefers a failure at the start of the outage, then a
- * symptom in Raft, then a lasting disturbance.
+ * symptom in Raft, then a lasting disturbance, then a missing apiserver.
  */
 function triggerOf(outage: Outage, suspects: Suspects, ownerOf?: Incidents['ownerOf']): Event | undefined {
   const { earliestMs, fromMs, toMs } = outage;
@@ -80,7 +90,9 @@ function triggerOf(outage: Outage, suspects: Suspects, ownerOf?: Incidents['owne
     (symptom && failures.find((failure) => ownerOf?.(failure) === ownerOf?.(symptom))) ??
     failures[0] ??
     symptom ??
-    suspects.lastingDisturbances.findLast((span) => covers(widenSpan(span, 0, timingErrorMs), fromMs))?.onset
+    suspects.lastingDisturbances.findLast((span) => covers(widenSpan(span, 0, timingErrorMs), fromMs))
+      ?.onset ??
+    suspects.overflows.findLast((span) => overlap(span, outage))?.onset
   );
 }
 
@@ -121,7 +133,7 @@ export function attributeApiOutages(
   const { api } = model;
   const impacts = new Map<IncidentGraph | undefined, ApiImpact>();
   const impactOf = (graph: IncidentGraph | undefined) => {
-    const impact = impacts.get(graph) ?? { writes: [], reads: [], slow: [], byServer: [] };
+    const impact = impacts.get(graph) ?? { writes: [], reads: [], slow: [], byServer: [], futileWaits: [] };
     impacts.set(graph, impact);
     return impact;
   };
@@ -161,6 +173,7 @@ export function attributeApiOutages(
       byServer.push({ server, fromMs, toMs: outage.toMs });
     }
   }
+  for (const wait of api.futileWaits) impactOf(ownerOf(wait.onset)).futileWaits.push(wait);
   for (const request of api.slowRequests) {
     const stallingIncident = graphs.find((graph) =>
       impactOf(graph).writes.some((span) => covers(widenSpan(span, inFlightMs, 0), request.fromMs)),

@@ -1,9 +1,9 @@
 import { type Event, is, isAbout, isExit } from './events.js';
 import type { Evidence } from './evidence.js';
-import { downtimeOf, type Failure } from './failures.js';
+import { type Disturbance, downtimeOf, type Failure } from './failures.js';
 import { collectPerMembership, membershipsOf } from './membership.js';
 import { failedPeriod } from './samples.js';
-import { covers, forever, intersectSpans, mergeSpans, overlap, type Span, subtractSpans } from './spans.js';
+import { forever, intersectSpans, mergeSpans, overlap, type Span, subtractSpans } from './spans.js';
 import { sampleGapMs } from './tolerances.js';
 
 /**
@@ -21,11 +21,13 @@ export interface ApiOutages {
   /** The API endpoint could pass no connection to an apiserver. */
   readonly refusedSpans: readonly Span[];
   /**
-   * An apiserver was running again, but new connections still waited behind connections that had queued up
-   * while it was paused.
+   * The parts of `writes` that only the API endpoint has seen: an apiserver completed requests to etcd, but
+   * did not respond to new connections.
    */
-  readonly backlogs: readonly Span[];
-  /** An apiserver kept its connections, but completed no write. */
+  readonly unansweredSpans: readonly Span[];
+  /** For each apiserver exit (`onset`), the first period in which the API endpoint waited for that apiserver. */
+  readonly futileWaits: readonly Disturbance[];
+  /** An apiserver kept its connections, but completed no write, or responded to no new connection. */
   readonly byServer: readonly (Outage & { readonly server: string })[];
   /** Single writes and consistent lists that took long. */
   readonly slowRequests: readonly (Span & { readonly request: 'write' | 'list' })[];
@@ -70,39 +72,43 @@ export function apiOutagesIn(
   const slowOperations = events
     .filter((event) => is(event, 'api.hung'))
     .map(({ name, timeMs, untilMs = timeMs }) => ({ meter: name, fromMs: timeMs, toMs: untilMs }));
-  // A handshake can also hang because of its client, so a slow handshake counts only if it extends a known
-  // failure.
-  const backlogsOf = (name: string): Outage[] =>
-    downtimesOf(name, 'unresponsive').flatMap(({ toMs: resumedAtMs }) =>
-      slowOperations
-        .filter((operation) => operation.meter === `${name}/handshakes` && covers(operation, resumedAtMs))
-        .map(({ toMs }) => toOutage({ fromMs: resumedAtMs, toMs })),
-    );
-  const findOutages = (requestKind: 'writes' | 'reads') =>
+  const handshakeStallsOf = (name: string): Outage[] =>
+    slowOperations.filter(({ meter }) => meter === `${name}/handshakes`).map(toOutage);
+  const findOutages = (requestKind: 'writes' | 'reads', moreStallsOf = handshakeStallsOf) =>
     mergeOutages([
       ...collectPerMembership(memberships, (names) =>
         intersectOutages(
           names.map((name) => [
             ...stallsOf(events, name, requestKind),
             ...downtimesOf(name),
-            ...backlogsOf(name),
+            ...moreStallsOf(name),
           ]),
         ),
       ),
       ...[...endpointOutages, ...refusedSpans].map(toOutage),
     ]);
+  const writes = findOutages('writes');
+  const exits = failures.filter(({ component, mode }) => mode === 'down' && servers.includes(component));
+  const isRunning = (server: string, period: Span) =>
+    !exits.some((exit) => exit.component === server && overlap(exit, period));
   return {
-    writes: findOutages('writes'),
+    writes,
     reads: findOutages('reads'),
     refusedSpans,
-    backlogs: servers.flatMap(backlogsOf),
+    unansweredSpans: subtractSpans(
+      writes,
+      findOutages('writes', () => []),
+    ),
+    futileWaits: exits.flatMap((exit) => {
+      const wait = handshakeStallsOf(exit.component).find((stall) => overlap(stall, exit));
+      return wait === undefined ? [] : { fromMs: wait.fromMs, toMs: wait.toMs, onset: exit.onset };
+    }),
     byServer: servers.flatMap((server) =>
-      mergeOutages([...stallsOf(events, server, 'writes'), ...downtimesOf(server, 'unresponsive')]).map(
-        (outage) => ({
-          ...outage,
-          server,
-        }),
-      ),
+      mergeOutages([
+        ...stallsOf(events, server, 'writes'),
+        ...downtimesOf(server, 'unresponsive'),
+        ...handshakeStallsOf(server).filter((stall) => isRunning(server, stall)),
+      ]).map((outage) => ({ ...outage, server })),
     ),
     slowRequests: slowOperations
       .filter(({ meter }) => !meter.endsWith('/handshakes'))

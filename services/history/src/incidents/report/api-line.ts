@@ -5,7 +5,7 @@ import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
-import { mergeSpans, overlap, totalDurationMs } from '../model/spans.js';
+import { intersectSpans, mergeSpans, overlap, totalDurationMs } from '../model/spans.js';
 import { simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
@@ -57,7 +57,23 @@ export function apiCaveats(assessment: Assessment, model: ClusterModel): string[
       ? `The slowest API ${request} request took ${formatTimeSpan(slowestMs)}`
       : [];
   });
-  return serverStalls === undefined ? slowRequestTexts : [serverStalls, ...slowRequestTexts];
+  return [
+    ...connectionCaveats(api, model),
+    ...(serverStalls === undefined ? [] : [serverStalls]),
+    ...slowRequestTexts,
+  ];
+}
+
+/** Describes what only the clients that opened new connections have experienced. */
+function connectionCaveats({ writes, futileWaits }: ApiImpact, { api, evidence }: ClusterModel): string[] {
+  const unansweredMs = totalDurationMs(intersectSpans([writes, api.unansweredSpans]), evidence.nowMs);
+  const deadServers = listText([...new Set(futileWaits.map(({ onset }) => onset.name))]);
+  return [
+    unansweredMs >= simultaneousMs &&
+      `For ${formatTimeSpan(unansweredMs)} of the API's stall, new connections got no response, while open ones may have worked. Clients with a short timeout may have failed for longer`,
+    deadServers !== '' &&
+      `Some new API connections stalled, because the API endpoint still tried ${deadServers}`,
+  ].filter((text) => text !== false);
 }
 
 /** Returns the stalls of single apiservers that clearly outlast those of the whole API. */

@@ -120,7 +120,13 @@ export function findNeededItems(
   const { records, apiConnections = [] } = analysis.model.evidence;
   const apiOutages = mergeSpans(
     trackedIncidents
-      .flatMap(({ assessment: { api } }) => [...api.writes, ...api.reads, ...api.byServer, ...api.slow])
+      .flatMap(({ assessment: { api } }) => [
+        ...api.writes,
+        ...api.reads,
+        ...api.byServer,
+        ...api.slow,
+        ...api.futileWaits,
+      ])
       .map((span) => widenSpan(span, simultaneousMs)),
   );
   return new Set<EvidenceItem>([

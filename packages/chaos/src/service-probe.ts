@@ -42,7 +42,7 @@ export interface ProbeSecond {
   readonly unmeasured: number;
   /** Of the successful requests. */
   readonly latency?: { readonly medianMs: number; readonly maxMs: number } | undefined;
-  /** The successful requests by pod, as far as kube-proxy has recorded them. */
+  /** The successful requests by pod, as far as kube-proxy or the kernel has recorded them. */
   readonly pods: Readonly<Record<string, number>>;
   /** When the first and the last failed request were sent. */
   readonly failedFromMs?: number | undefined;

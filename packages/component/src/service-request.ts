@@ -27,3 +27,16 @@ export interface ServiceResponse {
 
 /** Never retries, and gives up after `probeTimeoutMs`. A failed request resolves too. */
 export type SendServiceRequest = (request: ServiceRequest) => Promise<ServiceResponse>;
+
+/**
+ * kube-proxy's method in nftables mode. It takes the `sources` (`HOST:PORT`) of recent connections and the
+ * `port` to which they went, and returns a `Translation` for each connection that this node has translated.
+ */
+export const translationsMethod = 'debug.service.translations';
+export const translationsTimeoutMs = 1_000;
+
+export interface Translation {
+  readonly source: string;
+  /** The IP address of the Service's endpoint. */
+  readonly endpoint: string;
+}

@@ -4,8 +4,10 @@ import { createServer, type Server } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { EndpointSlice, Service } from '@kubelab/api';
 import { createServiceRequester } from '@kubelab/component/send-service-request';
+import { WireError } from '@kubelab/wire';
 import { listeningPort } from '@kubelab/world/helpers';
 import t, { type Test } from 'tap';
+import { withPods } from '../src/probe/pod-finder.js';
 import { routeTo } from '../src/probe/route.js';
 import { observationsOf, summarizeSecond } from '../src/probe/second.js';
 
@@ -72,6 +74,38 @@ t.test('a late response proves availability only from its arrival', async (t) =>
     { method: 'client', fromMs: 2_050, toMs: 2_050, succeeded: 1, failed: 0 },
     { method: 'client', fromMs: 0, toMs: 2_050, succeeded: 0, failed: 2 },
   ]);
+});
+
+t.test("with nftables, the nodes' kernels name the pods, unless they disagree", async (t) => {
+  const hop = {
+    role: 'load-balancer',
+    service: 'default/web:http',
+    source: 'a:1',
+    upstream: 'b:1',
+    attempts: [],
+  };
+  const translations: Record<string, Record<string, string>> = {
+    'kube-proxy-1': { 'b:1': '10.244.1.5', 'a:3': '10.244.1.5' },
+    'kube-proxy-2': { 'a:2': '10.244.2.5', 'a:3': '10.244.2.5' },
+  };
+  const calls = {
+    componentNames: ['load-balancer-0', 'kube-proxy-1', 'kube-proxy-2', 'kube-proxy-3'],
+    readStream: async (name: string) => (name === 'load-balancer-0' ? [{ hop }] : []),
+    call: async (name: string) => {
+      if (!(name in translations)) throw new WireError('unavailable', 'no response');
+      return Object.entries(translations[name] ?? {}).map(([source, endpoint]) => ({ source, endpoint }));
+    },
+  };
+  const endpoints = [1, 2].map((node) => ({ host: `10.244.${node}.5`, pod: `web-${node}` }));
+  const measurements = await withPods(
+    calls,
+    { service: 'default/web', port: 80, endpoints },
+    ['a:1', 'a:2', 'a:3', 'a:4'].map((source) => ({ sentMs: 1, doneMs: 2, source })),
+  );
+  t.strictSame(
+    measurements.map(({ pod }) => pod),
+    ['web-1', 'web-2', undefined, undefined],
+  );
 });
 
 const send = createServiceRequester(fileURLToPath(new URL('../../../../images', import.meta.url)));

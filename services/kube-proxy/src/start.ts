@@ -11,6 +11,7 @@ import { ClusterNodes } from './cluster-nodes.js';
 import { DeniedPorts } from './denied-ports.js';
 import { PodFaults } from './faults/pod-faults.js';
 import { NodeServices, type NodeServicesOptions, removeServiceTable } from './nftables/node-services.js';
+import { translationService } from './nftables/translations.js';
 import { hostCidrs, ipv6AddressesOf, nodeHosts } from './node-hosts.js';
 import { NodePods } from './node-pods.js';
 import { hasPodNetworks, NodePolicies } from './policy/node-policies.js';
@@ -102,7 +103,11 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     watch,
   });
   const { scheduleSync, allNodes, nftablesServices, pods } = syncLoop;
-  const rpcServices = [config.debug, faults.service()];
+  const rpcServices = [
+    config.debug,
+    faults.service(),
+    ...(nftablesServices ? [translationService(world)] : []),
+  ];
   const server = await serveWire(context, { address: config.listen, tls, services: rpcServices });
   feed.start();
   onTopologyChange(nodes, scheduleSync);

@@ -195,7 +195,7 @@ class LiveClient {
 
   async #evaluate({ fromMs, toMs, results }: Batch): Promise<ProbeSecond> {
     const { context, calls } = this.#dependencies;
-    const { text, port, isInternal } = this.#route;
+    const { text, port, destinations, isInternal } = this.#route;
     const service = `${this.#settings.namespace}/${this.#settings.name}`;
     let measurements = (await Promise.all(results)).filter((result) => result !== undefined);
     if (measurements.some(hasFailed) && (await this.#isCutOff()))
@@ -212,7 +212,12 @@ class LiveClient {
       ...(this.#protocol !== undefined && { protocol: this.#protocol }),
       unmeasured: results.length - measurements.length,
     };
-    return summarizeSecond(header, await withPods(calls, service, measurements));
+    const endpoints = this.#slices
+      .list()
+      .flatMap((slice) => slice.endpoints ?? [])
+      .map(({ addresses: [host = ''], targetRef }) => ({ host, pod: targetRef?.name }));
+    const target = { service, port: destinations[0]?.port, endpoints };
+    return summarizeSecond(header, await withPods(calls, target, measurements));
   }
 
   /** If chaos-0 reaches no other component either, its failed requests say nothing about the Service. */

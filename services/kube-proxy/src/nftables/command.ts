@@ -24,3 +24,19 @@ export async function runNetworkCommand(
   const message = new TextDecoder().decode(stderr).trim().slice(0, errorLengthMax);
   throw new Error(`${command}: ${message || `exit code ${exitCode}`}`);
 }
+
+/** Returns the output of `conntrack`. Ignores the exit code, which is 1 if there is no such entry (any more). */
+export async function runConntrack(
+  world: World,
+  args: readonly string[],
+  limits: { readonly timeoutMs: number; readonly outputBytesMax: number },
+): Promise<string> {
+  const { stdout } = await world.processes.run({
+    command: 'conntrack',
+    args,
+    env: { PATH: '/usr/sbin:/sbin:/usr/bin:/bin', LC_ALL: 'C' },
+    workingDirectory: '/',
+    ...limits,
+  });
+  return new TextDecoder().decode(stdout);
+}

@@ -2,6 +2,7 @@ import type { NftablesWatch } from '@kubelab/component';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { DesiredListener } from '../rules/rules.js';
+import { runConntrack } from './command.js';
 import { buildServiceTable, isInKernel, type ServiceTableInput } from './service-table.js';
 import { TableWriter } from './table-writer.js';
 import { findStaleFlows } from './udp-flows.js';
@@ -157,16 +158,8 @@ export class KernelServices {
     this.#lastClearedEndpoints = endpoints;
   }
 
-  /** Ignores the exit code, which is 1 if there is no such entry (any more). */
-  async #runConntrack(args: readonly string[]): Promise<string> {
-    const { stdout } = await this.#options.world.processes.run({
-      command: 'conntrack',
-      args,
-      env: { PATH: '/usr/sbin:/sbin:/usr/bin:/bin', LC_ALL: 'C' },
-      workingDirectory: '/',
-      timeoutMs: commandTimeoutMs,
-      outputBytesMax: entriesBytesMax,
-    });
-    return new TextDecoder().decode(stdout);
+  #runConntrack(args: readonly string[]): Promise<string> {
+    const limits = { timeoutMs: commandTimeoutMs, outputBytesMax: entriesBytesMax };
+    return runConntrack(this.#options.world, args, limits);
   }
 }

@@ -49,6 +49,8 @@ const takeoverPattern = /^(lease\.acquired|pod\.ready|proxy\.added)$/;
 const redundantPattern =
   /^(raft\.(preCampaign|preVote|campaign|vote|followed)|connection\.|api\.|component\.stopping)/;
 
+const laterStallsPattern = /, and later for another .*/;
+
 /** Whether an event is a kill, a fault, a restart or a change of leader. */
 export function isLandmark({ kind }: Pick<RecordedEvent, 'kind'>): boolean {
   return [downPattern, upPattern, changePattern].some((pattern) => pattern.test(kind));
@@ -103,12 +105,15 @@ function failoverEndOf({ state, recoveredMs, steps }: Incident): number | undefi
   return timesMs.length === 0 ? recoveredMs : Math.max(...timesMs, recoveredMs ?? 0);
 }
 
-/** Leaves out the repair, so that the text stays the same afterwards. */
+/** Leaves out the repair and later API stalls, so that the text stays the same afterwards. */
 function describeOutcome(incident: Incident): string {
   const { effect, state, recoveredMs } = incident;
-  const recovery = state === 'ongoing' || recoveredMs !== undefined ? [`${outcomeText(incident)}.`] : [];
+  const withoutRelapse = { ...incident, effect: effect && { ...effect, noWrites: [] } };
+  const recovery =
+    state === 'ongoing' || recoveredMs !== undefined ? [`${outcomeText(withoutRelapse)}.`] : [];
   const sentences = recovery.map((text) => text.charAt(0).toUpperCase() + text.slice(1));
-  return [...(effect?.impact ?? []).slice(0, 1), ...sentences].join(' ');
+  const impact = (effect?.impact ?? []).slice(0, 1).map((text) => text.replace(laterStallsPattern, '.'));
+  return [...impact, ...sentences].join(' ');
 }
 
 /** Returns the incident's default period, with only the events in it. */

@@ -5,6 +5,7 @@ import type { Timer } from '@kubelab/world';
 import type { RecorderContext, Source } from '../recorder.js';
 import type { ExitStep, RecordStep } from './downtime.js';
 import type { IsolationRecorder } from './isolation-recorder.js';
+import { unresponsiveText } from './model/failure-reports.js';
 import { fallbackCause, signalCausesOf } from './model/fallback-causes.js';
 
 /**
@@ -247,7 +248,7 @@ export class SourceWatch {
       text:
         containerState === 'disconnected'
           ? 'stops responding: its container runs, but is disconnected from the network'
-          : 'stops responding, and does not close its connections',
+          : unresponsiveText,
       containerState,
       connectedAtMs: this.#connectedAtMs,
       causes: signalCausesOf(this.name),

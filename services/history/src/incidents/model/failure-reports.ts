@@ -15,6 +15,8 @@ import { isComponentKind, nameOf } from './names.js';
 import { covers, type Span, widenSpan } from './spans.js';
 import { clockErrorMs, reactionMs, sampleGapMs, simultaneousMs, timingErrorMs } from './tolerances.js';
 
+export const unresponsiveText = 'stops responding, and does not close its connections';
+
 /**
  * The same failure is reported by history-0, the supervisor, the component's peers and the component itself,
  * each with its own delay. Returns the events with these reports merged. The time of each failure is
@@ -104,9 +106,13 @@ function toPauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'compo
     fallbackCause('command.mended', subject, timingErrorMs),
     fallbackCause('component.silent', subject),
   ];
+  // The onset keeps the text that it had during the pause. What the process knows belongs to its resumption.
+  const wording = { text: unresponsiveText };
   return [
-    { ...stall, kind: 'component.silent', causes: signalCausesOf(instance), inferred: true },
-    createEvent({ kind: 'component.answering', instance, subject, timeMs: untilMs, causes }, arrival),
+    { ...stall, kind: 'component.silent', causes: signalCausesOf(instance), inferred: true, wording },
+    createEvent({ kind: 'component.answering', instance, subject, timeMs: untilMs, causes }, arrival, {
+      text: 'resumes: it was paused, or blocked by its machine',
+    }),
   ];
 }
 

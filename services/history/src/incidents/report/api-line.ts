@@ -5,7 +5,7 @@ import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
-import { intersectSpans, mergeSpans, overlap, totalDurationMs } from '../model/spans.js';
+import { forever, intersectSpans, mergeSpans, overlap, totalDurationMs } from '../model/spans.js';
 import { simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
@@ -104,10 +104,12 @@ function isProlonged({ writes }: ApiImpact, model: ClusterModel): boolean {
 
 function describeOutage({ api, servedMs }: Assessment, model: ClusterModel): ImpactLine {
   const { nowMs } = model.evidence;
-  const lengthMs = totalDurationMs(api.writes, nowMs);
-  const includesReads = api.reads.length > 0 && lengthMs - totalDurationMs(api.reads, nowMs) < simultaneousMs;
   const laterStalls = api.writes.slice(1).filter(({ fromMs }) => servedMs !== undefined && fromMs > servedMs);
   const initialStalls = api.writes.slice(0, api.writes.length - laterStalls.length);
+  const lengthMs = totalDurationMs(initialStalls, nowMs);
+  const initialReads = api.reads.filter(({ fromMs }) => fromMs < (laterStalls[0]?.fromMs ?? forever));
+  const includesReads =
+    initialReads.length > 0 && lengthMs - totalDurationMs(initialReads, nowMs) < simultaneousMs;
   const clauses = [
     `API ${includesReads ? 'reads and writes' : 'writes'} stalled for ${durationText(initialStalls, nowMs)}`,
     laterStalls.length > 0 && `later for another ${durationText(laterStalls, nowMs)}`,

@@ -53,8 +53,24 @@ set COMPOSE_IGNORE_ORPHANS=true
 set options=--rm --no-deps %terminal% --volume "%shared%:/work" --workdir "/work%below%" -e "KUBELAB_SHARED_DIRECTORY=%shared:\=/%" -e "KUBELAB_HOST_DIRECTORY=%checkout%" -e "KUBELAB_COMMAND=%name%"
 if defined steps goto change
 if "%~1"=="scenario" if "%~2"=="run" goto scenario
+if "%~1"=="incidents" goto events
+if "%~1"=="trace" goto events
 %compose% run %options% kubelab %*
 exit /b %ERRORLEVEL%
+
+rem history-0 gets Docker's own record of kills, pauses and disconnects: services/history/src/incidents/docker-events.ts.
+rem With a time from this machine, docker events would wait for a virtual machine whose clock is behind.
+:events
+set "events=%checkout%\.compose\events-%RANDOM%%RANDOM%"
+mkdir "%events%"
+set "now="
+for /f %%t in ('docker info --format "{{.SystemTime}}" 2^>nul ^<nul') do set "now=%%t"
+call docker ps --last 200 --filter "label=com.docker.compose.service" --format "container {{.ID}} {{.Label `com.docker.compose.project`}} {{.Label `com.docker.compose.service`}};" >"%events%\output" 2>nul <nul
+if defined now call docker events --since 24h --until "%now%" --filter "event=kill" --filter "event=die" --filter "event=start" --filter "event=pause" --filter "event=unpause" --filter "event=disconnect" --filter "event=connect" --format "event {{.TimeNano}} {{truncate (or (index .Actor.Attributes `container`) .Actor.ID) 12}} {{.Action}} {{index .Actor.Attributes `signal`}};" >>"%events%\output" 2>nul <nul
+call %compose% run %options% --volume "%events%:/events:ro" -e KUBELAB_DOCKER_EVENTS_FILE=/events/output kubelab %*
+set "code=%ERRORLEVEL%"
+rmdir /s /q "%events%"
+exit /b %code%
 
 rem A failover test needs programs that the container lacks: failover/src/install/user-tools.ts.
 :scenario

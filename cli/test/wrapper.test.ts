@@ -15,9 +15,12 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { toolCommands } from '@kubelab/failover';
+import { createSimulation } from '@kubelab/world';
 import t, { type Test } from 'tap';
+import { readDockerEvents } from '../src/cluster/history-client.js';
 import { toContainerPath } from '../src/host/shared-directory.js';
 
 const checkout = realpathSync(fileURLToPath(new URL('../../..', import.meta.url)));
@@ -45,6 +48,7 @@ function createMockMachine(t: Test, mockNames: readonly string[]) {
     'mv',
     'readlink',
     'rm',
+    'setsid',
     'sleep',
   ])
     symlinkSync(spawnSync('which', [name], { encoding: 'utf8' }).stdout.trim(), join(bin, name));
@@ -144,9 +148,9 @@ done`;
   writeFileSync(join(home, 'bin/kubectl'), '#!/bin/sh\necho "$PWD|$3"; exit 4', { mode: 0o755 });
   t.equal(run(join(home, 'bin'), ['../kubelab', 'scenario', 'run']).stdout, `${home}/bin|a $(b) *\n4\n127\n`);
   for (const name of ['kubelab', 'kubelab.cmd']) {
-    const text = readFileSync(join(checkout, name), 'utf8').replace(/"(?:\$|!p)(\d)!?"/g, '$$$1');
+    const script = readFileSync(join(checkout, name), 'utf8').replace(/"(?:\$|!p)(\d)!?"/g, '$$$1');
     t.strictSame(
-      Object.values(toolCommands).filter((line) => !text.includes(line)),
+      Object.values(toolCommands).filter((line) => !script.includes(line)),
       [],
       name,
     );
@@ -172,6 +176,7 @@ case $* in
   'compose ps'*) echo ps >>"$record"; echo abc ;;
   'compose run'*) echo run >>"$record" ;;
   'exec abc sh'*) shift 6; echo "signal $2" >>"$record" ;;
+  *' --probe') exec "$node" -e "$probe" ;;
   *' kubectl wait') echo started; exec cat ;;
   *) echo "$*" >>"$record"; cat; exit 3 ;;
 esac`;
@@ -243,6 +248,43 @@ for (const [signal, code] of [
     t.equal(recordedLines().at(-1), `signal ${signal}`);
   });
 }
+
+t.test("the live client's summary ends piped output after Ctrl-C, in any directory", async (t) => {
+  const { home, env } = mockIdleContainer(t);
+  // Like Docker's client, this exits on SIGINT. The summary follows the signal that the wrapper forwards.
+  const probe = `process.on('SIGINT', () => process.exit(1));
+    console.log('second');
+    const poll = () => fs.readFileSync(process.env.record, 'utf8').includes('signal INT')
+      ? setTimeout(() => console.log('summary'), 300) : setTimeout(poll, 20);
+    poll();`;
+  const wrapper = spawn(join(home, 'kubelab'), ['services', 'web', '--probe'], {
+    cwd: tmpdir(),
+    env: { ...env, probe, node: process.execPath },
+    detached: true,
+  });
+  await once(wrapper.stdout, 'data');
+  const rest = text(wrapper.stdout);
+  // A terminal signals the whole process group.
+  process.kill(-Number(wrapper.pid), 'SIGINT');
+  t.strictSame(await Promise.all([rest, once(wrapper, 'close')]), ['summary\n', [130, null]]);
+});
+
+t.test('kubelab.cmd passes the same Docker events as ./kubelab, in a file', async (t) => {
+  const [shell = '', cmd = ''] = ['kubelab', 'kubelab.cmd'].map((name) =>
+    readFileSync(join(checkout, name), 'utf8'),
+  );
+  const filtersIn = (script: string) => script.match(/(?<=--filter "?)[\w=.]+/g);
+  t.strictSame(filtersIn(cmd), filtersIn(shell));
+  const [, variable = '', path = ''] = /--volume "%events%:\/events:ro" -e (\w+)=(\S+)/.exec(cmd) ?? [];
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('cli');
+  const reading = world.disk
+    .makeDirectory('/events')
+    .then(() => world.disk.writeFileAtomic(path, 'event 2;'))
+    .then(() => readDockerEvents({ world, env: { [variable]: path } }));
+  await simulation.run({ untilMs: 10_000 });
+  t.equal(await reading, 'event 2;');
+});
 
 t.test('without Docker, the wrapper says where to get Docker', async (t) => {
   const { home, run } = createMockMachine(t, []);

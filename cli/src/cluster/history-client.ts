@@ -9,6 +9,8 @@ import { withQueries } from './component-queries.js';
 import { clusterOf, isClusterListening } from './running-cluster.js';
 
 const responseDeadlineMs = 60_000;
+/** Docker's 256 events and 200 containers need less than half of this. */
+const dockerEventsBytesMax = 128 * 2 ** 10;
 
 /**
  * Options that wait longer for a busy history service (history-0). For commands that have no other source of
@@ -59,8 +61,7 @@ export async function withHistory<T>(
     await (options.busyTimeoutMs === undefined
       ? readyCheck
       : withWaitNotice(host, historySpec.name, readyCheck));
-    // The `./kubelab` script passes Docker's own record of kills, pauses and disconnects.
-    const output = host.env.KUBELAB_DOCKER_EVENTS;
+    const output = await readDockerEvents(host);
     if (output !== undefined)
       await request('history.dockerEvents', { output }, responseDeadlineMs).catch((error: unknown) => {
         if (error instanceof NoHistoryError) throw error;
@@ -74,6 +75,19 @@ export async function withHistory<T>(
       },
     });
   });
+}
+
+/**
+ * Returns Docker's own record of kills, pauses and disconnects, which the wrappers pass. kubelab.cmd uses a
+ * file, because cmd limits a variable to 8 kB.
+ */
+export async function readDockerEvents({
+  world,
+  env,
+}: Pick<CommandHost, 'world' | 'env'>): Promise<string | undefined> {
+  const path = env.KUBELAB_DOCKER_EVENTS_FILE;
+  if (path === undefined) return env.KUBELAB_DOCKER_EVENTS;
+  return new TextDecoder().decode(await world.disk.readFile(path, dockerEventsBytesMax));
 }
 
 function noHistoryMessage({ cluster }: KnownCluster): string {

@@ -20,8 +20,10 @@ async function setUp(ageMaxMs = 3_600_000, bytesMax = 64 * 2 ** 20) {
   const history = await run(startHistory());
   await advanceSeconds(1);
   return {
+    simulation,
     advanceSeconds,
     tracer,
+    passDockerEvents: (output: string) => run(queryHistory('dockerEvents', { output })),
     history,
     crashAndRestart: async (dataDirectory = '/data', { keepsUnsyncedWrites = false } = {}) => {
       simulation.crash('history-0', { keepsUnsyncedWrites });
@@ -230,3 +232,24 @@ await t.test('an ID follows its first failure, and not the rest of its incident'
   await advanceSeconds(1);
   t.match([await getIncident(2), await getIncident(3)], [{ id: 1 }, { title: 'dns-1 stopped responding' }]);
 });
+
+await t.test(
+  "the dashboard's queries show the Docker record that an earlier command has brought",
+  async (t) => {
+    const { simulation, advanceSeconds, tracer, passDockerEvents, getIncident, crashAndRestart } =
+      await setUp();
+    const pause = `event ${Math.round(tracer.nowMs())}000000 bbbbbbbbbbbb pause ;`;
+    simulation.pause('scheduler-0');
+    await advanceSeconds(10);
+    t.equal((await getIncident(1)).title, 'scheduler-0 stopped responding');
+    await passDockerEvents(
+      `container aaaaaaaaaaaa lab history-0; container bbbbbbbbbbbb lab scheduler-0; ${pause}`,
+    );
+    await advanceSeconds(200);
+    simulation.resume('scheduler-0');
+    await advanceSeconds(5);
+    t.match(await getIncident(1), { title: 'scheduler-0 was paused', state: 'resolved' });
+    await crashAndRestart();
+    t.match(await getIncident(1), { title: 'scheduler-0 was paused', state: 'resolved' });
+  },
+);

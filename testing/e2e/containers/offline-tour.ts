@@ -38,7 +38,7 @@ export function blockUpstreamDns({ checkout }: ComposeCluster): void {
 
 /** Runs the tour's live client during `kill`, and compares its outage with that of an independent client. */
 async function measureOutage(t: Test, shellOptions: RunOptions, kill: () => Promise<void>): Promise<void> {
-  // `script` provides a terminal. Without one, Compose does not wait for the output that follows Ctrl-C.
+  // `script` provides a terminal, in which the test types Ctrl-C as a user does.
   const command = runInBackground('/usr/bin/script', ['-qec', liveClient.command, '/dev/null'], shellOptions);
   const untilPrinted = (pattern: RegExp) =>
     until(

@@ -1,5 +1,5 @@
 /*
- * No container has Docker's socket, so `./kubelab` runs `docker ps` and `docker events` on the host, and the
+ * No container has Docker's socket, so the wrappers run `docker ps` and `docker events` on the host, and the
  * CLI passes their output to history-0. Each entry ends with a semicolon:
  *
  *   container ID PROJECT SERVICE;

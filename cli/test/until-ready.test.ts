@@ -30,13 +30,10 @@ async function runUpWithFaults(faults: string[], components: object[]): Promise<
   const terminal = { progress: (line: string): void => void lines.push(line) } as Terminal;
   const readStatus = async () =>
     ({ ready: false, components: components as readonly object[] }) as ClusterStatus;
-  const result = waitUntilReady(
-    world,
-    terminal,
-    readStatus,
-    world.clock.monotonicMs(),
-    async () => faults,
-  ).then(
+  const result = waitUntilReady(world, terminal, readStatus, world.clock.monotonicMs(), {
+    logsDirectory: '/data/logs',
+    listActiveFaults: async () => faults,
+  }).then(
     () => lines.filter((line) => line.startsWith('warning')).join('\n'),
     (error: Error) => `error: ${error.message}`,
   );
@@ -95,7 +92,10 @@ async function runSlowStart({ stepMs, load }: { stepMs: number; load: number }):
     await world.disk.makeDirectory('/proc');
     await world.disk.writeFileAtomic('/proc/loadavg', `${load}.00 1.00 1.00 3/200 99\n`);
     await world.disk.writeFileAtomic('/proc/stat', 'cpu  2\ncpu0 1\ncpu1 1\n');
-    await waitUntilReady(world, terminal, readStatus, startedAtMs);
+    await waitUntilReady(world, terminal, readStatus, startedAtMs, {
+      logsDirectory: '/data/logs',
+      listActiveFaults: async () => [],
+    });
     lines.push('done');
   };
   start().catch((error: Error) => lines.push(error.message.replace(/;.*/, '')));
@@ -109,6 +109,14 @@ t.test('`up` waits while there is progress, and longer on an overloaded machine'
   t.strictSame(await runSlowStart({ stepMs: 200_000, load: 1 }), ['not ready after 120 s']);
   t.strictSame(await runSlowStart({ stepMs: 200_000, load: 8 }), [overloadNotice, 'done']);
   t.strictSame(await runSlowStart({ stepMs: 600_000, load: 8 }), [overloadNotice, 'not ready after 480 s']);
+});
+
+t.test('if `up` gives up, it names the log to read', async (t) => {
+  t.match(
+    await runUpWithFaults([], [{ ...makeReady('dns-0'), ready: false }]),
+    /waiting for: dns-0 .*\/data\/logs\/dns-0\.log, and check this machine with 'kubelab doctor'$/,
+  );
+  t.match(await runUpWithFaults([], []), '/data/logs/supervisor.log');
 });
 
 t.test('`up` names the surviving member if a majority has lost its data', async (t) => {

@@ -57,7 +57,10 @@ export async function resolvePods(
   const object: Pod = await readTarget(session, { kind, namespace, name });
   if (kind === podKind) return [object];
   const selector = selectorOf(object);
-  if (selector === undefined) throw new KubectlError(`${reference} has no pods`);
+  if (selector === undefined)
+    throw new KubectlError(
+      `${reference} has no pod selector; name one of the pods that 'kubectl get pods -n ${namespace}' lists`,
+    );
   const { items } = await client
     .for<Pod>(podKind)
     .list({ namespace, labelSelector: labelSelectorText(selector) });
@@ -71,7 +74,10 @@ export async function resolvePods(
   const [bestPod, ...otherPods] = items.toSorted(
     (a, b) => Number(sortKeyOf(a) > sortKeyOf(b)) - Number(sortKeyOf(a) < sortKeyOf(b)),
   );
-  if (bestPod === undefined) throw new KubectlError(`${reference} has no pods`);
+  if (bestPod === undefined)
+    throw new KubectlError(
+      `${reference} has no pods; 'kubectl describe ${reference} -n ${namespace}' shows its selector and events`,
+    );
   return [bestPod, ...otherPods];
 }
 

@@ -423,10 +423,13 @@ t.test('a recording can be opened from a file, compressed or not, and played', a
 t.test('the dashboard can be killed: its page reconnects, and the user stays signed in', async (t) => {
   const { page, open } = currentDashboard();
   await open('#/');
+  const health = page.locator('.health-good, .health-bad', { hasText: 'ready' });
+  await health.waitFor({ timeout: waitTimeoutMs });
   // Start waiting for the message first, because `kubelab kill` returns only after dashboard-0 has restarted.
   const connectionLostNotice = page.waitForSelector('text=Connection lost');
-  await Promise.all([connectionLostNotice, cluster.kubelab('kill', 'dashboard-0')]);
-  await page.locator('.health-good, .health-bad', { hasText: 'ready' }).waitFor({ timeout: waitTimeoutMs });
+  const nextStep = page.locator('.banner code', { hasText: 'kubelab status' }).waitFor();
+  await Promise.all([connectionLostNotice, nextStep, cluster.kubelab('kill', 'dashboard-0')]);
+  await health.waitFor({ timeout: waitTimeoutMs });
   t.equal(await page.locator('.sign-in').count(), 0);
 });
 

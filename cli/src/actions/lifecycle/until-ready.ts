@@ -32,6 +32,11 @@ function isOptional(component: ComponentStatus, components: readonly ComponentSt
   return members.filter(isCrashLooping).length < members.length / 2;
 }
 
+interface StartingCluster {
+  readonly logsDirectory: string;
+  readonly listActiveFaults: () => Promise<readonly string[]>;
+}
+
 /**
  * Waits for the cluster during `kubelab up`, printing each component as it becomes ready. Throws UsageError
  * if a required component cannot start.
@@ -44,7 +49,7 @@ async function watchStartup(
   terminal: Terminal,
   pollProgress: RunningCluster['progress'],
   startedAtMs: number,
-  listActiveFaults: () => Promise<readonly string[]> = async () => [],
+  { logsDirectory, listActiveFaults }: StartingCluster,
 ): Promise<void> {
   const printedNames = new Set<string>();
   const readElapsedMs = () => world.clock.monotonicMs() - startedAtMs;
@@ -83,7 +88,7 @@ async function watchStartup(
     const isStuck = unreadyComponents.length > 0 && readElapsedMs() - lastReadyAtMs > optionalGraceMs;
     const faults = isStuck ? await listActiveFaults() : [];
     if (faults.length > 0) return terminal.progress(faultWarning(unreadyComponents, faults));
-    if (await deadline.hasPassed()) throw notReadyError(status, readElapsedMs());
+    if (await deadline.hasPassed()) throw notReadyError(status, readElapsedMs(), logsDirectory);
     if (status === undefined || readyCount === previousReadyCount) await world.timers.sleep(pollMs);
   }
 }
@@ -110,10 +115,15 @@ function faultWarning(unreadyComponents: readonly ComponentStatus[], faults: rea
   return `warning: the cluster is running without ${names}, and has active faults (${faults.join('; ')}). Run 'kubelab chaos heal' to heal them`;
 }
 
-function notReadyError(status: ClusterStatus | undefined, elapsedMs: number): UsageError {
+function notReadyError(
+  status: ClusterStatus | undefined,
+  elapsedMs: number,
+  logsDirectory: string,
+): UsageError {
   const unreadyComponents = status?.components.filter((component) => !component.ready) ?? [];
   const names = unreadyComponents.map((component) => `${component.name} (${component.state})`).join(', ');
+  const logPath = `${logsDirectory}/${unreadyComponents[0]?.name ?? 'supervisor'}.log`;
   return new UsageError(
-    `not ready after ${Math.round(elapsedMs / 1000)} s; still waiting for: ${names || 'the supervisor'}. See the logs`,
+    `not ready after ${Math.round(elapsedMs / 1000)} s; still waiting for: ${names || 'the supervisor'}. Look for the reason at the end of ${logPath}, and check this machine with 'kubelab doctor'`,
   );
 }

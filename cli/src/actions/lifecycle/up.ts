@@ -215,9 +215,13 @@ function waitForStart(
   startedAtMs: number,
 ): Promise<boolean> {
   const { world, terminal } = host;
-  const listFaults = () => readUnhealedFaults(world, knownCluster.cluster.dataDirectory);
+  const { dataDirectory } = knownCluster.cluster;
+  const cluster = {
+    logsDirectory: clusterPaths(dataDirectory).logs,
+    listActiveFaults: () => readUnhealedFaults(world, dataDirectory),
+  };
   return watchingConditions(host, knownCluster, pollProgress, (poll) =>
-    waitUntilReady(world, terminal, poll, startedAtMs, listFaults),
+    waitUntilReady(world, terminal, poll, startedAtMs, cluster),
   );
 }
 

@@ -15,7 +15,11 @@ export function requestDashboardToken(
   const { caPem: ca, certPem: cert, keyPem: key } = tls;
   return new Promise((resolve, reject) => {
     const fail = (reason: string) =>
-      reject(new UsageError(`dashboard-0 is not responding at https://${host}:${port}: ${reason}`));
+      reject(
+        new UsageError(
+          `dashboard-0 is not responding at https://${host}:${port}: ${reason}; 'kubelab status' shows its state`,
+        ),
+      );
     const tokenRequest = request({
       host,
       port,

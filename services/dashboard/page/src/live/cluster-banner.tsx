@@ -5,6 +5,7 @@ import { nowMs } from '../objects/clock.js';
 import { describeStaleObjects, ObjectsBanner } from '../objects/objects-banner.js';
 import { browserCluster } from '../tab/browser-cluster.js';
 import { Banner } from '../ui/banner.js';
+import { cliCommand } from './cli-command.js';
 import { socketState, statesReceivedAtMs } from './live.js';
 import { memberStates, raftChangeCount, raftHistory, raftNowMs } from './raft/history.js';
 import { lazyComponent } from './topology/lazy-component.js';
@@ -28,7 +29,7 @@ export function ClusterBanner() {
         tone="warn"
         title={isClosed ? 'No connection to dashboard-0.' : 'dashboard-0 is not responding.'}
       >
-        The data shown is {ageText(ageMs)} old.
+        The data shown is {ageText(ageMs)} old. To see why, run <code>{cliCommand()} status</code>
       </Banner>
     );
   // Reading the signal redraws the banner whenever an etcd member reports its state.

@@ -235,6 +235,19 @@ t.test("a paused apiserver's stall includes its queue of connections", async (t)
   t.strictSame(report.statesOf('api'), ['up 0']);
 });
 
+t.test('a report says for how long requests stayed slow after a stall', async (t) => {
+  const slowWrite = (from: number, to: number) =>
+    createStep(from, 'apiserver-0', 'api.hung', { subject: 'api/apiserver-0/writes', untilMs: atSecond(to) });
+  const records = [
+    ...apiOutage,
+    slowWrite(8.5, 11),
+    ...handshakeStall('apiserver-1', 12, 14),
+    slowWrite(30, 32),
+  ];
+  t.match(firstReport(records).noticed, 'stayed slow for 6.0 s after the stall');
+  t.notMatch(firstReport([...apiOutage, slowWrite(1, 11)]).noticed, 'stayed slow');
+});
+
 t.test('a killed apiserver delays new connections, and can overload the other one', async (t) => {
   const records = [
     createStep(0, 'apiserver-0', 'component.ended'),

@@ -90,6 +90,7 @@ function finalMsOf({ graph, state, api, services }: Assessment): number {
     ...api.reads,
     ...api.byServer,
     ...api.slow,
+    ...api.slowAfterwards,
     ...services.flatMap(({ down }) => down),
   ];
   const isRecoveryConfirmed = services.every(({ isRecoveryObserved }) => isRecoveryObserved);

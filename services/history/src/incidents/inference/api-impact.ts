@@ -7,7 +7,16 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { createEvent, type Event, is, isAbout, isExit, roleOf } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
 import { isComponentKind, servesApi } from '../model/names.js';
-import { clipSpans, covers, overlap, type Span, totalDurationMs, widenSpan } from '../model/spans.js';
+import {
+  clipSpans,
+  covers,
+  forever,
+  mergeSpans,
+  overlap,
+  type Span,
+  totalDurationMs,
+  widenSpan,
+} from '../model/spans.js';
 import { expiryMs, inFlightMs, lateReportMs, reactionMs, timingErrorMs } from '../model/tolerances.js';
 import { overloadOf } from './episodes.js';
 import type { IncidentGraph, Incidents } from './graph.js';
@@ -20,6 +29,8 @@ export interface ApiImpact {
   /** The write stalls of individual apiservers. */
   readonly byServer: (Span & { readonly server: string })[];
   readonly futileWaits: Disturbance[];
+  /** The period after the last stall in which new requests were still slow. At most one span. */
+  readonly slowAfterwards: Span[];
 }
 
 /** Possible causes of an API outage. Each list is sorted by time. */
@@ -133,7 +144,14 @@ export function attributeApiOutages(
   const { api } = model;
   const impacts = new Map<IncidentGraph | undefined, ApiImpact>();
   const impactOf = (graph: IncidentGraph | undefined) => {
-    const impact = impacts.get(graph) ?? { writes: [], reads: [], slow: [], byServer: [], futileWaits: [] };
+    const impact = impacts.get(graph) ?? {
+      writes: [],
+      reads: [],
+      slow: [],
+      byServer: [],
+      futileWaits: [],
+      slowAfterwards: [],
+    };
     impacts.set(graph, impact);
     return impact;
   };
@@ -173,6 +191,8 @@ export function attributeApiOutages(
       byServer.push({ server, fromMs, toMs: outage.toMs });
     }
   }
+  for (const { writes, slowAfterwards } of impacts.values())
+    slowAfterwards.push(...slownessAfter(writes, api));
   for (const wait of api.futileWaits) impactOf(ownerOf(wait.onset)).futileWaits.push(wait);
   for (const request of api.slowRequests) {
     const stallingIncident = graphs.find((graph) =>
@@ -183,6 +203,18 @@ export function attributeApiOutages(
     );
   }
   return impactOf;
+}
+
+/** One success ends a stall, but on a busy machine the apiservers may take many more seconds to catch up. */
+function slownessAfter(stalls: readonly Span[], { slowSpans }: ApiOutages): Span[] {
+  const endMs = stalls.at(-1)?.toMs ?? forever;
+  const [first] = mergeSpans(
+    slowSpans.filter(({ fromMs }) => fromMs >= endMs),
+    reactionMs,
+  );
+  return first !== undefined && first.fromMs - endMs <= reactionMs
+    ? [{ fromMs: endMs, toMs: first.toMs }]
+    : [];
 }
 
 /** Returns the conditions under which the API cannot serve until something is repaired. */

@@ -29,6 +29,8 @@ export interface ApiOutages {
   readonly futileWaits: readonly Disturbance[];
   /** An apiserver kept its connections, but completed no write, or responded to no new connection. */
   readonly byServer: readonly (Outage & { readonly server: string })[];
+  /** Some requests or new connections were slow, on an apiserver that had not failed. */
+  readonly slowSpans: readonly Span[];
   /** Single writes and consistent lists that took long. */
   readonly slowRequests: readonly (Span & { readonly request: 'write' | 'list' })[];
 }
@@ -109,6 +111,12 @@ export function apiOutagesIn(
         ...downtimesOf(server, 'unresponsive'),
         ...handshakeStallsOf(server).filter((stall) => isRunning(server, stall)),
       ]).map((outage) => ({ ...outage, server })),
+    ),
+    slowSpans: slowOperations.filter(
+      (operation) =>
+        !confirmedFailures.some(
+          (failure) => operation.meter.startsWith(`${failure.component}/`) && overlap(failure, operation),
+        ),
     ),
     slowRequests: slowOperations
       .filter(({ meter }) => !meter.endsWith('/handshakes'))

@@ -61,6 +61,10 @@ export function apiCaveats(assessment: Assessment, model: ClusterModel): string[
     ...connectionCaveats(api, model),
     ...(serverStalls === undefined ? [] : [serverStalls]),
     ...slowRequestTexts,
+    ...api.slowAfterwards.map(
+      ({ fromMs, toMs }) =>
+        `Some API requests stayed slow for ${formatTimeSpan(toMs - fromMs)} after the stall, so clients with a short timeout may have failed for that much longer`,
+    ),
   ];
 }
 
@@ -70,7 +74,7 @@ function connectionCaveats({ writes, futileWaits }: ApiImpact, { api, evidence }
   const deadServers = listText([...new Set(futileWaits.map(({ onset }) => onset.name))]);
   return [
     unansweredMs >= simultaneousMs &&
-      `For ${formatTimeSpan(unansweredMs)} of the API's stall, new connections got no response, while open ones may have worked. Clients with a short timeout may have failed for longer`,
+      `For ${formatTimeSpan(unansweredMs)} of the API's stall, new connections got no response, while open ones may have worked`,
     deadServers !== '' &&
       `Some new API connections stalled, because the API endpoint still tried ${deadServers}`,
   ].filter((text) => text !== false);

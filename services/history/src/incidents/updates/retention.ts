@@ -126,6 +126,7 @@ export function findNeededItems(
         ...api.byServer,
         ...api.slow,
         ...api.futileWaits,
+        ...api.slowAfterwards,
       ])
       .map((span) => widenSpan(span, simultaneousMs)),
   );

@@ -23,7 +23,7 @@ export function mergeLogs(
   });
 }
 
-function reporterOf({ direction, from, to }: MessageRecord): string {
+export function reporterOf({ direction, from, to }: MessageRecord): string {
   return direction === 'send' ? from : to;
 }
 

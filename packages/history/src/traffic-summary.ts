@@ -1,6 +1,6 @@
 // Condenses the traffic of an incident to one screen.
 
-import type { MessageRecord } from '@kubelab/telemetry';
+import type { MessageLog, MessageRecord } from '@kubelab/telemetry';
 import { resultOf } from '@kubelab/telemetry/connections';
 import {
   isDisruption,
@@ -12,7 +12,7 @@ import {
 } from '@kubelab/telemetry/contents';
 import type { RecordedEvent, RecordedIncident } from '@kubelab/telemetry/recording';
 import { formatTimeSpan, pluralize } from './incident-text.js';
-import { groupBy } from './merge-logs.js';
+import { groupBy, mergeLogs, reporterOf } from './merge-logs.js';
 import { isInPeriod } from './messages.js';
 import {
   describeFate,
@@ -41,6 +41,26 @@ export interface TrafficSummary {
 }
 
 type Records = readonly MessageRecord[];
+
+/**
+ * Merges the logs for a summary, without what arrives later: retries after the incident's period, and the log
+ * of a component that was still unresponsive at its end. That log has other times for the same messages.
+ */
+export function mergeIncidentLogs(
+  { events, untilMs }: RecordedIncident,
+  logs: ReadonlyMap<string, MessageLog>,
+  storedRecords: Records,
+): MessageRecord[] {
+  const isSilent = (name: string) =>
+    events.findLast(
+      ({ kind, subject }) =>
+        subject === `component/${name}` && (downPattern.test(kind) || upPattern.test(kind)),
+    )?.kind === 'component.silent';
+  return mergeLogs(
+    new Map([...logs].filter(([name]) => !isSilent(name))),
+    storedRecords.filter((record) => !isSilent(reporterOf(record))),
+  ).filter((record) => isInPeriod(record, { untilMs }));
+}
 
 /**
  * Selects the last messages of the components that went down, the election, the requests that failed or

@@ -2,7 +2,7 @@ import type { MessageRecord, RecordedIncident } from '@kubelab/telemetry';
 import t from 'tap';
 import type { Incident } from '../src/incidents.js';
 import { analyzeTraffic, outlineIncident, untilRecovery } from '../src/traffic.js';
-import { summarizeIncident } from '../src/traffic-summary.js';
+import { mergeIncidentLogs, summarizeIncident } from '../src/traffic-summary.js';
 import { buildIncident, nodeFailureIncident, startMs } from './incidents.js';
 
 const nowMs = startMs + 7_200_000;
@@ -80,4 +80,28 @@ t.test("a scheduler's summary has no election, and names the senders of folded f
   t.strictSame(summarize(incident, records), [
     '20 watch pods broken: no retry was recorded; also from dns-0, node-2',
   ]);
+});
+
+t.test("a resumed component's log and a late retry do not change the summary", async (t) => {
+  const incident = outline(
+    buildIncident([{ ...exit, kind: 'component.silent' }], { recoveredMs: startMs + 1_500 }),
+  );
+  const response = (atMs: number, route: string, fields: object) =>
+    message(atMs, route, 'store.range ok', fields);
+  const duringPause = [
+    response(-30, 'etcd-raft-1 > apiserver-0', { answerTo: 1, direction: 'receive' }),
+    message(1_200, 'apiserver-0 > etcd-raft-1', 'store.range unanswered', { noResponse: 'timed out' }),
+  ];
+  const sent = response(-90, 'etcd-raft-1 > apiserver-0', { answerTo: 1 });
+  const retry = response(30_000, 'etcd-raft-0 > apiserver-0', { answerTo: 9 });
+  const logs = new Map([['etcd-raft-1', { records: [sent], sinceMs: 0, hasDropped: false }]]);
+  const expected = [
+    '-30 store.range ok: the last recorded message of etcd-raft-1',
+    '1200 store.range unanswered: no retry was recorded',
+  ];
+  t.strictSame(summarize(incident, mergeIncidentLogs(incident, new Map(), duringPause)), expected);
+  t.strictSame(
+    summarize(incident, mergeIncidentLogs(incident, logs, [...duringPause, sent, retry])),
+    expected,
+  );
 });

@@ -1,7 +1,8 @@
 import type { SpanList, TraceList } from '@kubelab/history/changes';
 import type { QueryHistory } from '@kubelab/history/incident-handover';
 import { incidentMarginMs } from '@kubelab/history/messages';
-import { timeOfDay } from '@kubelab/history/traffic';
+import { timeOfDay, untilRecovery } from '@kubelab/history/traffic';
+import { mergeIncidentLogs } from '@kubelab/history/traffic-summary';
 import { components, type KnownCluster } from '@kubelab/supervisor/cluster';
 import {
   isSampled,
@@ -17,7 +18,7 @@ import type { TraceFilter } from '../../features/trace/message-filter.js';
 import { readIncidents } from '../../features/trace/past-incidents.js';
 import { describeGaps, readPastMessages, tryHistory } from '../../features/trace/past-messages.js';
 import { searchMessages } from '../../features/trace/search.js';
-import type { SearchFlags } from '../../features/trace/search-flags.js';
+import { type SearchFlags, wantsSummary } from '../../features/trace/search-flags.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { outputSearch } from './search-output.js';
 import { formatSpanTree } from './trace-spans.js';
@@ -42,7 +43,10 @@ export async function tracePast(host: CommandHost, options: PastOptions): Promis
   if (past.logs.size === 0) await requireRunning(host.world, knownCluster);
   const askHistory = async <T>(work: (queryHistory: QueryHistory) => Promise<T>) =>
     past.storedMessages && tryHistory(queries, specs, work);
-  const allRecords = [...past.records, ...flows];
+  const allRecords =
+    incident !== undefined && flags.save === undefined && wantsSummary(flags)
+      ? mergeIncidentLogs(untilRecovery(incident), past.logs, past.storedMessages?.records ?? [])
+      : [...past.records, ...flows];
   const result = searchMessages(allRecords, filter);
   const { id, output, untilMs, sinceMs = result.records[0]?.timeMs ?? nowMs } = filter;
   const isText = output === 'text' && flags.save === undefined;

@@ -1,6 +1,5 @@
 import type { QueryHistory } from '@kubelab/history/incident-handover';
 import type { Incident } from '@kubelab/history/incidents';
-import { mergeLogs } from '@kubelab/history/merge-logs';
 import { readStoredMessages } from '@kubelab/history/messages';
 import {
   analyzeTraffic,
@@ -10,7 +9,7 @@ import {
   type TrafficRow,
   untilRecovery,
 } from '@kubelab/history/traffic';
-import { summarizeIncident, type TrafficSummary } from '@kubelab/history/traffic-summary';
+import { mergeIncidentLogs, summarizeIncident, type TrafficSummary } from '@kubelab/history/traffic-summary';
 import { explainConnection, resultOf, routeNamesOf } from '@kubelab/telemetry/connections';
 import { shortTraceId } from '@kubelab/telemetry/contents';
 import { messageOf } from '@kubelab/world/helpers';
@@ -34,7 +33,7 @@ async function loadTraffic(incident: Incident, signal: AbortSignal): Promise<Loa
     sinceMs: outline.sinceMs,
     untilMs: outline.untilMs,
   });
-  const traffic = analyzeTraffic(mergeLogs(new Map(), records));
+  const traffic = analyzeTraffic(mergeIncidentLogs(outline, new Map(), records));
   return { ...summarizeIncident(outline, traffic), gap: describeUncovered(copies, outline) };
 }
 

@@ -1,4 +1,4 @@
-// Tests that the outline of `kubelab trace --incident` reads the same after later events. Times are in seconds.
+// Tests that an incident's trace reads the same after later events. Times are in seconds.
 
 import { outlineIncident, untilRecovery } from '@kubelab/history/traffic';
 import type { StepRecord } from '@kubelab/telemetry';

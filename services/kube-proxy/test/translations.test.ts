@@ -28,7 +28,7 @@ for host in 10.96.0.7 10.244.1.1 ${hosts.join(' ')}; do ip address add $host/32 
 echo "$1" | nft -f -
 exec "$2" --input-type=module -e "$3"`;
 
-/** Each server responds with its own address. Prints these responses, and what kube-proxy finds afterwards. */
+/** Each server responds with its own address. Prints the responses, and what kube-proxy finds afterwards. */
 const clientScript = `
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';

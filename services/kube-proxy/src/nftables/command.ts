@@ -25,7 +25,7 @@ export async function runNetworkCommand(
   throw new Error(`${command}: ${message || `exit code ${exitCode}`}`);
 }
 
-/** Returns the output of `conntrack`. Ignores the exit code, which is 1 if there is no such entry (any more). */
+/** Returns the output of `conntrack`. Ignores the exit code, which is 1 if there is no such entry. */
 export async function runConntrack(
   world: World,
   args: readonly string[],

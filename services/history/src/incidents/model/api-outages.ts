@@ -25,7 +25,7 @@ export interface ApiOutages {
    * did not respond to new connections.
    */
   readonly unansweredSpans: readonly Span[];
-  /** For each apiserver exit (`onset`), the first period in which the API endpoint waited for that apiserver. */
+  /** For each apiserver exit (`onset`), the first period in which the API endpoint waited for it. */
   readonly futileWaits: readonly Disturbance[];
   /** An apiserver kept its connections, but completed no write, or responded to no new connection. */
   readonly byServer: readonly (Outage & { readonly server: string })[];

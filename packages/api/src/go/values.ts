@@ -1,6 +1,6 @@
 import { internalGoFields } from '../generated/go-names.js';
 import { isObject, type JsonObject } from '../json/json.js';
-import { droppedCollection, isAddedList } from '../normalize/empty-collections.js';
+import { droppedCollection, inheritDropped, isAddedList } from '../normalize/empty-collections.js';
 import { goType } from '../normalize/go-type.js';
 import { shortType } from '../rules/index.js';
 import { type FieldType, objectType, type ScalarType } from '../schema.js';
@@ -71,5 +71,6 @@ export function toGoStruct(typeName: string, object: JsonObject, layout = shortT
 function withInternalSecurityContext(spec: JsonObject): JsonObject {
   const { hostNetwork, hostPID, hostIPC, hostUsers, shareProcessNamespace } = spec;
   const namespaces = { hostNetwork, hostPID, hostIPC, hostUsers, shareProcessNamespace };
-  return { ...spec, securityContext: Object.assign(namespaces, spec.securityContext) };
+  const securityContext = Object.assign(namespaces, spec.securityContext);
+  return { ...spec, securityContext: inheritDropped(securityContext, spec.securityContext) };
 }

@@ -74,3 +74,38 @@ t.test('a validation error tells an empty list or map from an absent one', async
     'spec.capacity: Unsupported value: {}',
   );
 });
+
+t.test('the error of a forbidden update prints an empty list, which alone is no change', async (t) => {
+  const update = async (path: string, oldSpec: object, spec: object) => {
+    // If the object exists from the previous case, it is unchanged.
+    await server.call('POST', path, { body: { metadata: { name: 'diff' }, spec: oldSpec } });
+    const headers = { 'content-type': 'application/merge-patch+json' };
+    const response = await server.call('PATCH', `${path}/diff`, { body: { spec }, headers });
+    return response.code === 200 ? 'accepted' : response.at('message');
+  };
+  const pods = '/api/v1/namespaces/default/pods';
+  const pod = {
+    containers: [{ name: 'c', image: 'i', args: ['a'] }],
+    imagePullSecrets: [{ name: 'a' }],
+    securityContext: { supplementalGroups: [1] },
+  };
+  t.match(await update(pods, pod, { imagePullSecrets: [] }), '"ImagePullSecrets": [],');
+  t.match(
+    await update(pods, pod, { securityContext: { supplementalGroups: [] } }),
+    '"SupplementalGroups": [],',
+  );
+  t.equal(await update(pods, pod, { hostAliases: [] }), 'accepted');
+  const driversWith = (topologyKeys: string[]) => ({
+    drivers: [{ name: 'a.io', nodeID: 'a', topologyKeys }],
+  });
+  t.match(
+    await update('/apis/storage.k8s.io/v1/csinodes', driversWith(['a']), driversWith([])),
+    '"TopologyKeys":[],',
+  );
+  const volume = {
+    capacity: { storage: '1Gi' },
+    accessModes: ['ReadWriteOnce'],
+    csi: { driver: 'a.io', volumeHandle: 'a', volumeAttributes: {} },
+  };
+  t.equal(await update('/api/v1/persistentvolumes', volume, { mountOptions: ['ro'] }), 'accepted');
+});

@@ -9,7 +9,8 @@ import type {
   Toleration,
 } from '../../generated/types.js';
 import { goDifference } from '../../go/difference.js';
-import { canonicalKey, deepEqual, getField } from '../../json/json.js';
+import { canonicalKey, deepClone, deepEqual, getField } from '../../json/json.js';
+import { inheritDropped } from '../../normalize/empty-collections.js';
 import type { FieldCursor } from '../cursor.js';
 import { requiredTermsField } from './scheduling.js';
 
@@ -59,10 +60,13 @@ export function checkSpecChanges(spec: FieldCursor<PodSpec>, old: FieldCursor<Po
     }
   }
   if (deepEqual(withoutAllowedChanges, old.value)) return;
-  const difference = goDifference(old.printedValue, spec.withValue(withoutAllowedChanges).printedValue);
-  // The diff is empty if the specs differ only in fields that an earlier kubelab release stored.
-  if (difference !== '')
-    spec.forbidden(`pod updates may not change fields other than ${mutableFieldsText}\n${difference}`);
+  const differenceTo = (newSpec: typeof withoutAllowedChanges) =>
+    goDifference(old.withValue(deepClone(old.value)).printedValue, spec.withValue(newSpec).printedValue);
+  // The diff is empty if the specs differ only in fields that an earlier kubelab release stored. A clone does
+  // not tell empty lists from absent ones, which is no change either.
+  if (differenceTo(deepClone(withoutAllowedChanges)) === '') return;
+  const difference = differenceTo(inheritDropped(withoutAllowedChanges, spec.value));
+  spec.forbidden(`pod updates may not change fields other than ${mutableFieldsText}\n${difference}`);
 }
 
 function checkRetainedTolerations(

@@ -5,6 +5,7 @@ import type {
 } from '../../generated/types.js';
 import { goDifference } from '../../go/difference.js';
 import { deepClone, deepEqual } from '../../json/json.js';
+import { inheritDropped } from '../../normalize/empty-collections.js';
 import { compareQuantities, quantityValue } from '../../values/quantity.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
@@ -123,6 +124,7 @@ function checkClaimChanges(claim: FieldCursor<PersistentVolumeClaim>, old: Persi
   if (newSpec.resources?.requests !== undefined && (isBound || compareQuantities(size, oldSize) === 0))
     newSpec.resources.requests.storage = oldSize;
   if (!deepEqual(newSpec, oldSpec)) {
+    inheritDropped(newSpec, spec.value);
     const message =
       'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
     spec.forbidden(

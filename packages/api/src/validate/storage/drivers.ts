@@ -1,5 +1,6 @@
 // Validates the kinds of storage.k8s.io. A Cursor (../cursor.ts) is a value with its field path, and its
 // methods report errors at that path. `old` is the stored object in an update, and undefined in a create.
+
 import { hasFeature } from '../../features.js';
 import type {
   CSIDriver,
@@ -11,6 +12,7 @@ import type {
   VolumeAttributesClass,
 } from '../../generated/types.js';
 import { deepEqual } from '../../json/json.js';
+import { inheritDropped } from '../../normalize/empty-collections.js';
 import type { Validator } from '../contract.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
 import { validateDnsSubdomain, validateQualifiedName } from '../formats.js';
@@ -135,7 +137,8 @@ export const csiNodeValidator: Validator<CSINode> = {
       ? { allocatable: undefined }
       : {};
     for (const driver of drivers.items()) {
-      const immutablePart = driver.withValue({ ...driver.value, ...clearedFields }).withErrorPath(drivers);
+      const immutableFields = inheritDropped({ ...driver.value, ...clearedFields }, driver.value);
+      const immutablePart = driver.withValue(immutableFields).withErrorPath(drivers);
       immutablePart.immutable({
         ...(oldDrivers.get(driver.at('name').text) ?? driver.value),
         ...clearedFields,

@@ -2,6 +2,7 @@ import type { PersistentVolume, PersistentVolumeSpec, VolumeNodeAffinity } from 
 import { goDifference } from '../../go/difference.js';
 import { toGoStruct } from '../../go/values.js';
 import { deepClone, deepEqual } from '../../json/json.js';
+import { inheritDropped } from '../../normalize/empty-collections.js';
 import { betaLabels } from '../../values/beta-labels.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
@@ -148,10 +149,13 @@ function checkVolumeChanges(spec: FieldCursor<PersistentVolumeSpec>, old: Persis
   if (old.csi?.controllerExpandSecretRef === undefined) delete newSpec.csi?.controllerExpandSecretRef;
   const sourceOf = (value: PersistentVolumeSpec) =>
     toGoStruct('io.k8s.api.core.v1.PersistentVolumeSpec', { ...value }, 'core.v1.PersistentVolumeSource');
-  const difference = goDifference(sourceOf(old), sourceOf(newSpec));
+  // A clone does not tell empty lists from absent ones. That is no change, but the error prints it.
+  const oldSource = sourceOf(deepClone(old));
   const field = 'spec.persistentvolumesource';
-  if (difference !== '')
+  if (goDifference(oldSource, sourceOf(newSpec)) !== '') {
+    const difference = goDifference(oldSource, sourceOf(inheritDropped(newSpec, spec.value)));
     spec.withErrorPath(field).forbidden(`${field} is immutable after creation\n${difference}`);
+  }
   spec.at('volumeMode').withErrorPath('volumeMode').immutable(old.volumeMode);
   if (
     old.nodeAffinity !== undefined &&

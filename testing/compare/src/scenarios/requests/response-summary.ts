@@ -72,7 +72,7 @@ function summarizeError(status: unknown, { ignoresCauseOrder }: SummaryOptions):
   // The message repeats all causes. That part is masked, because the causes are compared separately.
   const causeTexts = [...new Set(causes.map((cause) => `${cause.field}: ${cause.message}`))];
   const maskedCauses = causes.map((cause) =>
-    maskRandom(`${cause.reason} ${cause.field}: ${maskKnownDifferences(String(cause.message))}`),
+    maskRandom(`${cause.reason} ${cause.field}: ${maskSyntaxError(String(cause.message))}`),
   );
   return {
     reason,
@@ -87,7 +87,7 @@ function summarizeError(status: unknown, { ignoresCauseOrder }: SummaryOptions):
   };
 }
 
-/** Masks the known differences in error wording. The scenario `fields-messages` demonstrates them. */
-function maskKnownDifferences(message: string): string {
-  return message.replace(/(: ?)(\[\]|\{\})/g, '$1null').replace(/\d+: (Syntax error): .*/s, '$1');
+/** kubelab words CEL's syntax errors differently. The scenario `fields-messages` demonstrates this. */
+function maskSyntaxError(message: string): string {
+  return message.replace(/\d+: (Syntax error): .*/s, '$1');
 }

@@ -15,6 +15,7 @@ import {
   WireError,
   type WireStream,
 } from './contract.js';
+import { DeadlineTimer } from './deadline-timer.js';
 import { limits } from './limits.js';
 import { currentValueOf, onChange } from './live-value.js';
 import { MachineDownError } from './machine-down.js';
@@ -62,13 +63,13 @@ class Client implements WireClient {
   #closedAbruptly = false;
   #closed = false;
   readonly #queuedCalls = new Set<PendingRequest | PendingStream>();
-  #queueSweepTimer: Timer | undefined;
-  #queueSweepAtMs = Number.POSITIVE_INFINITY;
+  readonly #queueDeadlines: DeadlineTimer;
   #lastFailure = 'not connected yet';
 
   constructor(context: WireContext, options: DialOptions) {
     this.#context = context;
     this.#options = options;
+    this.#queueDeadlines = new DeadlineTimer(context.world, (nowMs) => this.#expireQueuedCalls(nowMs));
     this.#nextAddressIndex = context.world.random.int(this.#attemptsPerRound);
     this.#unsubscribe = onChange(options.addresses, () => this.#onAddressesChanged());
   }
@@ -159,7 +160,7 @@ class Client implements WireClient {
     this.#closed = true;
     this.#unsubscribe();
     this.#redialTimer?.cancel();
-    this.#queueSweepTimer?.cancel();
+    this.#queueDeadlines.stop();
     this.#dialController?.abort();
     const closedError = new WireError('canceled', 'the client was closed');
     for (const pendingCall of this.#queuedCalls) failPending(pendingCall, closedError);
@@ -188,17 +189,7 @@ class Client implements WireClient {
       return;
     }
     this.#queuedCalls.add(pendingCall);
-    this.#scheduleQueueSweep(pendingCall.deadlineAtMs);
-  }
-
-  /** A single timer waits for the earliest deadline. */
-  #scheduleQueueSweep(deadlineAtMs: number): void {
-    if (deadlineAtMs >= this.#queueSweepAtMs) return;
-    const { timers, clock } = this.#context.world;
-    this.#queueSweepTimer?.cancel();
-    this.#queueSweepAtMs = deadlineAtMs;
-    const delayMs = Math.max(limits.sweepIntervalMs, deadlineAtMs - clock.monotonicMs() + 1);
-    this.#queueSweepTimer = timers.setTimeout(() => this.#expireQueuedCalls(), delayMs);
+    this.#queueDeadlines.register(pendingCall.deadlineAtMs);
   }
 
   #withAbortSignal(pendingCall: PendingRequest, signal: AbortSignal): PendingRequest {
@@ -387,18 +378,18 @@ class Client implements WireClient {
   }
 
   /** Without a connection, requests whose deadline has passed fail. They were certainly not sent. */
-  #expireQueuedCalls(): void {
-    const nowMs = this.#context.world.clock.monotonicMs();
+  #expireQueuedCalls(nowMs: number): number {
     const text = `${this.#options.to} cannot be reached: ${this.#lastFailure}`;
-    this.#queueSweepAtMs = Number.POSITIVE_INFINITY;
+    let earliestMs = Number.POSITIVE_INFINITY;
     for (const pendingCall of this.#queuedCalls) {
       if (pendingCall.deadlineAtMs > nowMs) {
-        this.#scheduleQueueSweep(pendingCall.deadlineAtMs);
+        earliestMs = Math.min(earliestMs, pendingCall.deadlineAtMs);
         continue;
       }
       this.#queuedCalls.delete(pendingCall);
       failPending(pendingCall, new WireError('unavailable', text, { retryable: true }));
     }
+    return earliestMs;
   }
 }
 

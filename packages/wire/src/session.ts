@@ -1,7 +1,8 @@
 import { type MessageContent, SavedMessages } from '@kubelab/telemetry';
-import type { Connection, Timer } from '@kubelab/world';
+import type { Connection } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import { type Message, type WireContext, WireError, type WireService } from './contract.js';
+import { DeadlineTimer } from './deadline-timer.js';
 import { decodeFrames, type Frame, FrameBatch, ProtocolError, protocolVersion } from './frame.js';
 import { KeepAlive } from './keep-alive.js';
 import { closeCodes, limits } from './limits.js';
@@ -93,8 +94,7 @@ export class Session {
   /** Size of the frame that is being handled. */
   #currentFrameBytes = 0;
   #isClosed = false;
-  #sweepTimer: Timer | undefined;
-  #sweepAtMs = Number.POSITIVE_INFINITY;
+  readonly #deadlines: DeadlineTimer;
 
   constructor(context: WireContext, connection: Connection, peerName: string, handlers: SessionHandlers) {
     const { world } = context;
@@ -103,6 +103,7 @@ export class Session {
     this.peerName = peerName;
     this.#handlers = handlers;
     this.#sender = new LinkSender(world, context.links, connection);
+    this.#deadlines = new DeadlineTimer(world, (nowMs) => handlers.expireDeadlines(nowMs));
     this.#keepAlive = new KeepAlive(world, {
       pingAfterMs: () => handlers.pingAfterMs(),
       silenceMaxMs: handlers.silenceMaxMs,
@@ -146,20 +147,9 @@ export class Session {
     this.#keepAlive.expectResponse();
   }
 
-  /**
-   * Ensures that deadlines are checked at this time. A single timer waits for the earliest deadline, and it
-   * is not reset when a request finishes in time.
-   */
+  /** Ensures that deadlines are checked at this time. */
   registerDeadline(deadlineAtMs: number): void {
-    if (this.#isClosed || deadlineAtMs >= this.#sweepAtMs) return;
-    const { timers, clock } = this.#context.world;
-    this.#sweepTimer?.cancel();
-    this.#sweepAtMs = deadlineAtMs;
-    const delayMs = Math.max(limits.sweepIntervalMs, deadlineAtMs - clock.monotonicMs() + 1);
-    this.#sweepTimer = timers.setTimeout(() => {
-      this.#sweepAtMs = Number.POSITIVE_INFINITY;
-      this.registerDeadline(this.#handlers.expireDeadlines(clock.monotonicMs()));
-    }, delayMs);
+    this.#deadlines.register(deadlineAtMs);
   }
 
   /**
@@ -333,7 +323,7 @@ export class Session {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#keepAlive.stop();
-    this.#sweepTimer?.cancel();
+    this.#deadlines.stop();
     this.#sender.stop();
     this.#savedMessages?.onConnectionLost();
     this.#handlers.onClose(reason, code === closeCodes.broken);

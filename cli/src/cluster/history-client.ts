@@ -9,7 +9,7 @@ import { withQueries } from './component-queries.js';
 import { clusterOf, isClusterListening } from './running-cluster.js';
 
 const responseDeadlineMs = 60_000;
-/** Docker's 256 events and 200 containers need less than half of this. */
+/** The limit of history-0. Docker's 256 events and 200 containers need less than half of it. */
 const dockerEventsBytesMax = 128 * 2 ** 10;
 
 /**
@@ -87,7 +87,8 @@ export async function readDockerEvents({
 }: Pick<CommandHost, 'world' | 'env'>): Promise<string | undefined> {
   const path = env.KUBELAB_DOCKER_EVENTS_FILE;
   if (path === undefined) return env.KUBELAB_DOCKER_EVENTS;
-  return new TextDecoder().decode(await world.disk.readFile(path, dockerEventsBytesMax));
+  // With the extra byte, history-0 rejects a longer file instead of using a part of it.
+  return new TextDecoder().decode(await world.disk.readFile(path, dockerEventsBytesMax + 1));
 }
 
 function noHistoryMessage({ cluster }: KnownCluster): string {

@@ -16,3 +16,8 @@ t.test(
     t.strictSame(environmentOf('scheduler', tracingEnv), { ...allocatorSettings, ...tracingEnv });
   },
 );
+
+t.test("a temporary cluster keeps malloc's defaults, and the user's own settings", async (t) => {
+  const baseEnv = { KUBELAB_SHORT_LIVED: '1', MALLOC_TOP_PAD_: '16384' };
+  t.strictSame(environmentOf('apiserver', baseEnv), baseEnv);
+});

@@ -156,6 +156,8 @@ export interface IncidentImpact extends ApiAvailability {
   readonly servers: readonly (Interval & { readonly server: string })[];
   /** The affected Services. */
   readonly services: readonly ServiceImpact[];
+  /** The Services whose requests failed during the incident, although no incident accounts for that. */
+  readonly unexplainedServices?: readonly string[] | undefined;
   /** The states during the incident, whatever caused them. Absent in incidents of earlier versions. */
   readonly timelines?: readonly Timeline[] | undefined;
   /**

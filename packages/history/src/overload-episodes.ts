@@ -22,6 +22,7 @@ export function isHarmlessOverload(incident: IncidentSummary): boolean {
     origin === 'overload' &&
     open.length === 0 &&
     effect?.services.length === 0 &&
+    effect.unexplainedServices === undefined &&
     !hasOutage &&
     longestStallMs(incident) < stallMaxMs
   );

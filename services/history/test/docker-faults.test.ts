@@ -163,3 +163,90 @@ t.test('an overload episode is folded unless the API stalled for long', async (t
     '1 overload episode without an observed outage (1); the longest API stall took 2.0 s',
   );
 });
+
+/** A Service whose client fails in these seconds, and succeeds in the others. */
+function serviceWithClient(hasFailed: (second: number) => boolean) {
+  const observations = Array.from({ length: 200 }, (_, second) => ({
+    method: 'client' as const,
+    fromMs: atSecond(second),
+    toMs: atSecond(second + 1),
+    succeeded: hasFailed(second) ? 0 : 10,
+    failed: hasFailed(second) ? 10 : 0,
+  }));
+  const endpoints = [{ timeMs: atSecond(0), ready: 2 }];
+  return { service: 'default/web', endpoints, connections: [], observations };
+}
+
+t.test('an overload episode is listed if requests failed that no other incident explains', async (t) => {
+  const service = serviceWithClient((second) => second >= 20 && second < 26);
+  const episode = [shortage('etcd-raft-0', 20, 23), ...election(22)];
+  const listedTitles = (records: readonly StepRecord[]) =>
+    incidentReports(records, [service])
+      .filter((report) => !isHarmlessOverload({ id: 1, ...report }))
+      .map(({ title }) => title);
+  t.strictSame(listedTitles(episode), ['the machine was short of CPU time']);
+  t.strictSame(
+    listedTitles([...episode, ...dockerSteps('20 kube-proxy-1 pause', '26 kube-proxy-1 unpause')]),
+    ['kube-proxy-1 was paused'],
+  );
+});
+
+t.test('failures that continue after the repair belong to the incident, and later ones do not', async (t) => {
+  const service = serviceWithClient((second) => (second >= 20 && second < 40) || second === 50);
+  t.match(incidentReports(dockerSteps('20 kube-proxy-1 pause', '30 kube-proxy-1 unpause'), [service]), {
+    length: 1,
+    0: {
+      recoveredMs: atSecond(40),
+      effect: { services: [{ failing: { length: 1, 0: { fromMs: atSecond(20), toMs: atSecond(40) } } }] },
+    },
+  });
+});
+
+t.test('a report covers the requests that failed while the API was still slow', async (t) => {
+  const records = [
+    createStep(20, 'etcd-raft-0', 'component.ended'),
+    ...election(20),
+    ...apiStall(20, 21),
+    createStep(21, 'apiserver-0', 'api.hung', { subject: 'api/apiserver-0/writes', untilMs: atSecond(30) }),
+  ];
+  const [incident] = incidentReports(records, [serviceWithClient((second) => second === 28)]);
+  t.match(incident?.effect?.noticed, /Service web had failed requests for 1\.0 s \(not attributed/);
+});
+
+t.test(
+  "a paused apiserver's report does not claim that the other one served after it had failed",
+  async (t) => {
+    const [pause] = incidentReports([
+      ...dockerSteps('10 apiserver-0 pause', '40 apiserver-0 unpause'),
+      createStep(11, 'scheduler-0', 'connection.lost', {
+        subject: 'connection/scheduler-0/apiserver',
+        ...causedByFailureOf('apiserver-0'),
+      }),
+      createStep(12, 'scheduler-0', 'connection.moved', { subject: 'connection/scheduler-0/apiserver' }),
+      createStep(20, 'apiserver-1', 'component.ended'),
+    ]);
+    t.equal(
+      pause?.effect?.impact?.[0],
+      'API writes stalled through apiserver-0 for 30.0 s, and through all apiservers for 20.0 s (not attributed to this incident).',
+    );
+  },
+);
+
+t.test('a published port is back only when Docker has finished the reconnect', async (t) => {
+  const repairedMsOf = (name: string) =>
+    incidentReports([
+      createStep(11, name, 'component.silent'),
+      createStep(28, name, 'component.answering'),
+      ...dockerSteps(`10 ${name} disconnect`, `30 ${name} connect`),
+    ]).map(({ repairedMs }) => repairedMs);
+  t.strictSame(repairedMsOf('endpoint-0'), [atSecond(30)]);
+  t.strictSame(repairedMsOf('scheduler-0'), [atSecond(28)]);
+});
+
+t.test("the cause says that a node's container holds its pods too", async (t) => {
+  const records = [createStep(11, 'node-2', 'component.ended'), ...dockerSteps('10 node-2 kill 9')];
+  t.equal(
+    incidentReports(records)[0]?.effect?.failure,
+    "The container of a node's kubelet and pods, node-2, was killed (from Docker's record).",
+  );
+});

@@ -22,7 +22,7 @@ import { contributorsTo, type Delay, findDelays } from './delays.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 import { type Progress, progressOf, threatensTraffic } from './progress.js';
 import { inferLinks } from './rules.js';
-import { attributeServiceOutages, type ServiceImpact } from './service-impact.js';
+import { attributeServiceOutages, findUnexplainedFailures, type ServiceImpact } from './service-impact.js';
 
 /** The effects of an incident. */
 interface Impact {
@@ -69,6 +69,8 @@ export interface Assessment extends Impact {
   readonly contributors: readonly IncidentGraph[];
   /** The Services whose outage another incident caused, while this one blocked their recovery. */
   readonly prolongedServices: readonly string[];
+  /** The Services whose requests failed during this incident, although no incident accounts for that. */
+  readonly unexplainedServices: readonly string[];
   /** The events at which the report's main cause-and-effect chain ends. */
   readonly outcomes: readonly Event[];
   /** The measurements during the incident, whatever caused them. */
@@ -94,6 +96,10 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
     podCreations: Multimap.of(model.events, (event) => (is(event, 'pod.created') ? [event.name] : [])),
     nowMs,
   });
+  const unexplainedFailures = findUnexplainedFailures(
+    measurements.services,
+    [...serviceImpacts.values()].flat(),
+  );
   const clusterCrashes = model.events.filter((event) => is(event, 'cluster.ended'));
   const totalFailures = model.totalFailures.map((failure) => ({
     ...failure,
@@ -132,8 +138,10 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
       progress.exposure.toMs,
       endMs ?? 0,
       impact.api.writes.at(-1)?.toMs ?? 0,
+      impact.api.slowAfterwards.at(-1)?.toMs ?? 0,
       graph.startMs,
     );
+    const period = { fromMs: graph.startMs, toMs: toMs + sampleGapMs };
     return {
       ...impact,
       state,
@@ -148,7 +156,10 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
         .filter(({ cause }) => cause === graph)
         .flatMap((delay) => servicesDownIn(delay, serviceImpacts.list(delay.delayed))),
       outcomes: outcomesOf(impact, endMs),
-      observed: clipMeasurements({ fromMs: graph.startMs, toMs: toMs + sampleGapMs }, measurements),
+      unexplainedServices: unexplainedFailures
+        .filter(({ spans }) => spans.some((span) => overlap(span, period)))
+        .map(({ service }) => service),
+      observed: clipMeasurements(period, measurements),
     };
   });
 }

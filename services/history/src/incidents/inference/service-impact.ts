@@ -62,15 +62,16 @@ export function attributeServiceOutages(
     const samplesByIncident = Multimap.of(failures, (sample) => {
       const period = failedPeriod(sample);
       const failurePeriod = failurePeriods.find((span) => overlapsOrAdjoins(span, period)) ?? period;
-      // Failures can outlast a pod outage: proxies learn of a new endpoint with a delay, and a pod without a
-      // probe is ready before it listens.
+      // Failures can outlast their cause: proxies learn of a new endpoint with a delay, a pod without a probe
+      // is ready before it listens, and a resumed proxy first works through its queue.
       const attributedSpan =
         podOutages.find((span) => overlapsOrAdjoins(span, period)) ??
         riskPeriods.findLast((span) => overlapsOrAdjoins(span, period)) ??
         podOutages.findLast(
           (span) =>
             span.fromMs <= period.toMs && overlapsOrAdjoins(widenSpan(span, 0, sampleGapMs), failurePeriod),
-        );
+        ) ??
+        riskPeriods.findLast((span) => covers(span, failurePeriod.fromMs));
       return [attributedSpan?.graph];
     });
     for (const graph of new Set([...samplesByIncident.keys(), ...podOutages.map((span) => span.graph)])) {
@@ -83,6 +84,18 @@ export function attributeServiceOutages(
     }
   }
   return impacts;
+}
+
+/** Returns, for each Service, the periods of the failed samples that belong to no incident. */
+export function findUnexplainedFailures(
+  services: readonly MeasuredService[],
+  impacts: readonly ServiceImpact[],
+): { service: string; spans: Span[] }[] {
+  const explained = new Set(impacts.flatMap(({ failures }) => failures));
+  return services.map(({ service, samples }) => ({
+    service,
+    spans: samples.filter((sample) => sample.failed > 0 && !explained.has(sample)).map(failedPeriod),
+  }));
 }
 
 /**

@@ -6,6 +6,7 @@
 import { createEvent, type Event, is, isAbout, isExit, sortByTime, withExactTime } from './events.js';
 import { fallbackCause } from './fallback-causes.js';
 import { Multimap } from './multimap.js';
+import { isComponentKind } from './names.js';
 import { covers, forever } from './spans.js';
 import { detectionMs, reactionMs, simultaneousMs, timingErrorMs } from './tolerances.js';
 
@@ -85,8 +86,14 @@ function applyInterruption(events: readonly Event[], fault: Event): readonly Eve
   const replaced = silences.filter(
     (event) => event.dockerAction === undefined && event.timeMs > timeMs - detectionMs,
   );
+  // Docker publishes the ports of a reconnected container last, so outside clients have to wait until then.
+  const waitsForPorts =
+    fault.dockerAction === 'disconnect' &&
+    untilMs !== undefined &&
+    isComponentKind(fault.name, 'endpoint', 'load-balancer');
+  const prematurePeriod = { fromMs: timeMs, toMs: toMs - (waitsForPorts ? 0 : timingErrorMs) };
   const isPremature = (event: Event) =>
-    is(event, 'component.answering') && covers({ fromMs: timeMs, toMs: toMs - timingErrorMs }, event.timeMs);
+    is(event, 'component.answering') && covers(prematurePeriod, event.timeMs);
   const remaining = events.filter((event) => !replaced.includes(event) && !isPremature(event));
   const hasExited = events.some((event) => isExit(event) && covers({ fromMs: timeMs, toMs }, event.timeMs));
   // If history-0 has seen the component go silent, it also sees the component return.

@@ -6,7 +6,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
 import { forever, intersectSpans, mergeSpans, overlap, totalDurationMs } from '../model/spans.js';
-import { simultaneousMs } from '../model/tolerances.js';
+import { reactionMs, simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
 
@@ -23,7 +23,12 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
   const downSpans = mergeSpans(spansWithState(observed.api, 'down'));
   const isFullyObserved = spansWithState(observed.api, 'not-observed').length === 0;
   if (serverStalls !== undefined) {
-    const others = isFullyObserved && downSpans.length === 0 ? ', while another apiserver kept serving' : '';
+    // These stalls can outlast the observed period, which ends when the apiserver's clients have moved.
+    const sharedStalls = intersectSpans([model.api.writes, notableServerStalls(assessment, model)]);
+    let others = '';
+    if (totalDurationMs(sharedStalls, nowMs) >= reactionMs)
+      others = markUnattributed(`, and through all apiservers for ${durationText(sharedStalls, nowMs)}`);
+    else if (isFullyObserved && downSpans.length === 0) others = ', while another apiserver kept serving';
     return { subject, severity: 'degraded', text: serverStalls + others };
   }
   if (downSpans.length > 0) {

@@ -198,6 +198,8 @@ function describeSingleFailure(graph: IncidentGraph, verb: string): string | und
   let description = componentDescriptions[kind];
   if (wasReportedLost(graph, 'raft.leaderLost', name)) description = 'The etcd leader';
   if (wasReportedLost(graph, 'lease.holderLost', name)) description = `The active ${kind}`;
+  const isNodeContainer = kind === 'kubelet' && root.dockerAction !== undefined;
+  if (isNodeContainer) description = "The container of a node's kubelet and pods";
   const subjectText = description === undefined ? name : `${description}, ${name},`;
   if (root.untilMs === undefined) return `${subjectText} ${isPassive(root) ? 'was ' : ''}${verb}`;
   const manner = root.dockerAction === undefined ? 'or blocked for about' : 'for';

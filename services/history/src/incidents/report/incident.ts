@@ -78,7 +78,7 @@ function subjectsOf({ root, roots, links }: IncidentGraph): string[] {
 }
 
 function effectOf(assessment: Assessment, model: ClusterModel): Omit<IncidentImpact, 'failure'> {
-  const { api, services, observed, servedMs } = assessment;
+  const { api, services, unexplainedServices, observed, servedMs } = assessment;
   // A truncated list retains its last interval, which shows whether the outage has ended.
   const limitIntervals = (spans: readonly Span[]) =>
     [...spans.slice(0, -1).slice(0, intervalsMax), ...spans.slice(-1)].map(intervalOf);
@@ -111,6 +111,8 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<IncidentImp
         succeeded,
         isRecoveryObserved,
       })),
+    unexplainedServices:
+      unexplainedServices.length > 0 ? unexplainedServices.slice(0, servicesMax) : undefined,
     timelines: [observed.api, ...observed.gateways, ...ports]
       .slice(0, timelinesMax)
       .map((states) => toTimeline(states, timelineIntervalsMax)),

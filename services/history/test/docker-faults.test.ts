@@ -250,3 +250,35 @@ t.test("the cause says that a node's container holds its pods too", async (t) =>
     "The container of a node's kubelet and pods, node-2, was killed (from Docker's record).",
   );
 });
+
+t.test('an outage that begins while kube-proxy shuts down opens no second incident', async (t) => {
+  const subject = 'service/default/web';
+  const records = [
+    createStep(20, 'kube-proxy-1', 'component.stopping'),
+    createStep(20.1, 'history-0', 'app.failing', { subject }),
+    createStep(21, 'kube-proxy-1', 'component.ended', {
+      causes: [{ kind: 'component.stopping', subject: 'component/kube-proxy-1' }],
+    }),
+  ];
+  t.strictSame(titlesOf(records), ['kube-proxy-1 stopped']);
+});
+
+t.test("the loss of the last pod during an incident's failures hides none of them", async (t) => {
+  const service = {
+    ...serviceWithClient((second) => second >= 20 && second < 50),
+    endpoints: Object.entries({ 0: 2, 45: 0, 49: 1 }).map(([second, ready]) => ({
+      timeMs: atSecond(Number(second)),
+      ready,
+    })),
+  };
+  const [pause, episode] = incidentReports(
+    [
+      ...dockerSteps('20 kube-proxy-1 pause', '40 kube-proxy-1 unpause'),
+      shortage('etcd-raft-0', 44, 47),
+      ...election(46),
+    ],
+    [service],
+  );
+  t.match(pause?.effect?.noticed, /Service web was down for 30\.0 s: 300 client operations failed/);
+  t.match(episode?.effect?.noticed, /Service web had failed requests for 30\.0 s \(not attributed/);
+});

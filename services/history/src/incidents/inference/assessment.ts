@@ -38,7 +38,7 @@ interface Impact {
   readonly symptoms: readonly Disturbance[];
 }
 
-export interface ObservedService extends Pick<MeasuredService, 'service' | 'ports' | 'disturbed'> {
+export interface ObservedService extends Pick<MeasuredService, 'service' | 'ports' | 'disturbed' | 'empty'> {
   readonly readiness: ReadyEndpointCounts | undefined;
   /** The nodes of its ready endpoints, as far as they are known. */
   readonly nodes: readonly string[];
@@ -293,11 +293,21 @@ function clipMeasurements(
 }
 
 function clipServiceMeasurements(measuredService: MeasuredService, period: Span): ObservedService {
-  const { service, ports, connections, samples, clientServed, disturbed, backends = [] } = measuredService;
+  const {
+    service,
+    ports,
+    connections,
+    samples,
+    clientServed,
+    disturbed,
+    empty,
+    backends = [],
+  } = measuredService;
   return {
     service,
     ports: ports.map((port) => clipStates(port, period)),
     disturbed: clipSpans(disturbed, period),
+    empty,
     readiness: readyEndpointCountsIn(measuredService, period),
     nodes: [...new Set(pointsIn(backends, period).flatMap(({ nodes }) => nodes))],
     isClientServed: clientServed.some(

@@ -104,5 +104,7 @@ export function isTrafficFault(graph: IncidentGraph): boolean {
 }
 
 export function threatensTraffic(graph: IncidentGraph): boolean {
-  return isTrafficFault(graph) || graph.root.pods !== undefined || graph.components().some(carriesTraffic);
+  // A component that is told to stop closes its listeners before it exits.
+  const components = [...graph.components(), ...graph.events('component.stopping').map(({ name }) => name)];
+  return isTrafficFault(graph) || graph.root.pods !== undefined || components.some(carriesTraffic);
 }

@@ -62,12 +62,16 @@ export function attributeServiceOutages(
     const samplesByIncident = Multimap.of(failures, (sample) => {
       const period = failedPeriod(sample);
       const failurePeriod = failurePeriods.find((span) => overlapsOrAdjoins(span, period)) ?? period;
+      // A pod outage outside all incidents, as in a rollout, cannot explain failures that began before it.
+      const candidates = podOutages.filter(
+        ({ graph, fromMs }) => graph !== undefined || fromMs <= failurePeriod.fromMs + sampleGapMs,
+      );
       // Failures can outlast their cause: proxies learn of a new endpoint with a delay, a pod without a probe
       // is ready before it listens, and a resumed proxy first works through its queue.
       const attributedSpan =
-        podOutages.find((span) => overlapsOrAdjoins(span, period)) ??
+        candidates.find((span) => overlapsOrAdjoins(span, period)) ??
         riskPeriods.findLast((span) => overlapsOrAdjoins(span, period)) ??
-        podOutages.findLast(
+        candidates.findLast(
           (span) =>
             span.fromMs <= period.toMs && overlapsOrAdjoins(widenSpan(span, 0, sampleGapMs), failurePeriod),
         ) ??

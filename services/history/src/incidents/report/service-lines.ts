@@ -9,8 +9,8 @@ import { threatensTraffic } from '../inference/progress.js';
 import type { ServiceImpact } from '../inference/service-impact.js';
 import { isAbout } from '../model/events.js';
 import { nameOf } from '../model/names.js';
-import { intersectSpans, totalDurationMs } from '../model/spans.js';
-import { sampleGapMs, simultaneousMs } from '../model/tolerances.js';
+import { intersectSpans, subtractSpans, totalDurationMs } from '../model/spans.js';
+import { lateReportMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText, servicesText } from './phrases.js';
 
@@ -136,7 +136,7 @@ function describeOutage(impact: ServiceImpact, nowMs: number): ImpactLine {
 
 /** Describes a Service that was down during the incident for another reason. */
 function describeUnattributed(
-  { service, ports, outages }: ObservedService,
+  { service, ports, outages, empty }: ObservedService,
   { graph, prolongedServices }: Assessment,
   nowMs: number,
 ): ImpactLine[] {
@@ -157,7 +157,8 @@ function describeUnattributed(
     down.some(({ fromMs }) => fromMs > graph.startMs);
   if (hasNoEndpoints && !isRelevant) return [];
   const subject = servicesText([service]);
-  const outage = `${subject} had ${hasNoEndpoints ? 'no ready pod' : 'failed requests'} for ${durationText(outages, nowMs)}`;
+  const lackedPods = hasNoEndpoints && totalDurationMs(subtractSpans(outages, empty), nowMs) < lateReportMs;
+  const outage = `${subject} had ${lackedPods ? 'no ready pod' : 'failed requests'} for ${durationText(outages, nowMs)}`;
   return [
     {
       subject,

@@ -76,6 +76,12 @@ t.test('a late response proves availability only from its arrival', async (t) =>
   ]);
 });
 
+t.test("a load balancer that Docker's DNS no longer knows is unreachable", async (t) => {
+  const measurements = ['EAI_AGAIN', 'ENOTFOUND'].map((failure) => ({ sentMs: 0, doneMs: 1, failure }));
+  const header = { fromMs: 0, toMs: 1_000, route: 'test', unmeasured: 0 };
+  t.strictSame(summarizeSecond(header, measurements).failures, { unreachable: 2 });
+});
+
 t.test("with nftables, the nodes' kernels name the pods, unless they disagree", async (t) => {
   const hop = {
     role: 'load-balancer',

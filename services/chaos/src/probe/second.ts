@@ -9,6 +9,9 @@ const failureKinds = new Map([
   ['ETIMEDOUT', 'timeout'],
   ['EHOSTUNREACH', 'unreachable'],
   ['ENETUNREACH', 'unreachable'],
+  // Docker's DNS does not know a container that is stopped or disconnected.
+  ['EAI_AGAIN', 'unreachable'],
+  ['ENOTFOUND', 'unreachable'],
 ]);
 
 /** A request whose result is known. */

@@ -263,6 +263,16 @@ const cases: readonly (readonly [causes: string, scene: FailureFixture])[] = [
   ['no-timeout?', { ...freezeFailure, client: (seconds) => (seconds > 10 && seconds < 70 ? '' : undefined) }],
   ['no-reconnect?', { ...restartedOnce, client: failsBetween(10, 100, 'closed') }],
   ['no-reconnect?', { ...restartedOnce, client: slowAndClosed }],
+  // The only replica is back after 10 s, which a crash allows.
+  [
+    'no-reconnect?',
+    {
+      ...restartedOnce,
+      workloads: [makeWorkload('web', {}, { replicas: 1 })],
+      pods: [makePod('web-a', '0 ready, 10.5 exit=137, 20 ready restarts=1')],
+      client: failsBetween(10, 100, 'closed'),
+    },
+  ],
   // Overload explains closed connections only together with timeouts.
   ['no-reconnect?', { ...restartedOnce, busyPeriods: alwaysBusy, client: failsBetween(10, 100, 'closed') }],
   ['overload?', { ...restartedOnce, busyPeriods: alwaysBusy, client: slowAndClosed }],
@@ -345,4 +355,17 @@ t.test('a pause of the built-in probe is not a missing timeout', async (t) => {
       .join();
   t.match(idsFor('your own client'), /no-timeout/);
   t.notMatch(idsFor('GET http://web/'), /no-timeout/);
+});
+
+t.test("lost writes are attributed to a node's store, with the store's own settings", async (t) => {
+  const { causes } = diagnoseFixture({
+    ...losesWritesFrom(0),
+    targetPods: ['web-a', 'redis-a'],
+    workloads: [
+      makeWorkload('web'),
+      makeWorkload('redis', {}, { replicas: 1, mounts: [{ path: '/data', type: 'persistentVolumeClaim' }] }),
+    ],
+    pods: [makePod('web-a'), makePod('web-b'), makePod('redis-a')],
+  });
+  t.match(causes, [{ id: 'data-not-persistent', workload: { name: 'redis' }, advice: /appendonly yes/ }]);
 });

@@ -6,7 +6,7 @@ import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { type Finding, type Row, violates } from '../row.js';
-import { endpointPropagationMs, isTargeted, podsOf } from '../timeline.js';
+import { dependenciesOf, endpointPropagationMs, isTargeted, podsOf } from '../timeline.js';
 import { hasPersistentVolume, statefulReason } from '../workload-settings.js';
 
 /** Replication and flushing normally lag by less than this. */
@@ -77,10 +77,7 @@ export function detectLostWrites(row: Row): Finding[] {
     .map((write) => ((isTotalLoss ? fault : nearestFault(write))?.fromMs ?? 0) - write.timeMs)
     .sort((a, b) => b - a);
   const [oldestAgeMs = 0, newestAgeMs = 0] = [agesMs[0], agesMs.at(-1)];
-  const statefulWorkloads = row.workloads.filter(
-    (item) =>
-      statefulReason(row, item) && podsOf(row, item).some((pod) => !fault.pods || isTargeted(fault, pod)),
-  );
+  const statefulWorkloads = findStores(row, fault);
   const workload = statefulWorkloads.length === 1 ? statefulWorkloads[0] : undefined;
   const formatOffset = (ms: number): string =>
     `${humanDuration(Math.abs(ms))} ${ms >= 0 ? 'before' : 'after'}`;
@@ -108,6 +105,20 @@ export function detectLostWrites(row: Row): Finding[] {
   return [{ ...baseFinding, id: 'acknowledged-too-early', advice }];
 }
 
+/** The workloads that the fault hit, and that may have held the client's writes. */
+function findStores(row: Row, fault: FaultPeriod): WorkloadRecord[] {
+  const candidates = row.workloads.filter(
+    (item) =>
+      statefulReason(row, item) && podsOf(row, item).some((pod) => !fault.pods || isTargeted(fault, pod)),
+  );
+  // A server without a volume that calls another candidate probably passes the writes on, like a proxy.
+  const stores = candidates.filter(
+    (item) =>
+      hasPersistentVolume(item) || !dependenciesOf(row, item).some((other) => candidates.includes(other)),
+  );
+  return stores.length > 0 ? stores : candidates;
+}
+
 function explainLostData(
   evidence: string,
   workload: WorkloadRecord | undefined,
@@ -122,7 +133,7 @@ function explainLostData(
     return { ...baseFinding, id: 'data-not-replicated', advice };
   }
   if (workload === undefined || hasPersistentVolume(workload)) {
-    const advice = 'Check that the server saves each write to its persistent volume before acknowledging it.';
+    const advice = `Check that the server keeps its data on a persistent volume. ${durabilityAdvice(workload ? [workload] : [])}`;
     return { ...baseFinding, id: 'data-not-persistent', advice };
   }
   const [mount] = workload.mounts;

@@ -144,7 +144,18 @@ function successRateWithoutPods(row: Row, outage: Outage): number {
   return Math.min(1, ...rates);
 }
 
+/** A crash may cause a short outage. If no request works long after it, the row has failed for another reason. */
+function isOutlasted({ attempts }: Row, { fault, toMs }: Outage): boolean {
+  const laterAttempts = attempts.filter(({ fromMs }) => fromMs > toMs);
+  return (
+    fault.kind === 'crash' &&
+    laterAttempts.some((attempt) => attempt.toMs > toMs + callerRecoveryMsMax) &&
+    laterAttempts.every(({ result }) => result !== 'ok')
+  );
+}
+
 function explainOutage(row: Row, outage: Outage, certainty: Finding['certainty']): Finding[] {
+  if (isOutlasted(row, outage)) return [];
   const { workload } = outage;
   const explainedSymptoms = symptomsUntilRecovery(row, outage);
   return findOutageReasons(row, outage).map((reason) => ({

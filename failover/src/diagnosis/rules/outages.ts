@@ -144,7 +144,7 @@ function successRateWithoutPods(row: Row, outage: Outage): number {
   return Math.min(1, ...rates);
 }
 
-/** A crash may cause a short outage. If no request works long after it, the row has failed for another reason. */
+/** A crash may cause a short outage. If requests still fail long after it, the row has another cause. */
 function isOutlasted({ attempts }: Row, { fault, toMs }: Outage): boolean {
   const laterAttempts = attempts.filter(({ fromMs }) => fromMs > toMs);
   return (

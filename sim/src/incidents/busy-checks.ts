@@ -28,8 +28,9 @@ function isIncidentOf(fault: Fault, { steps }: Incident, { hasDockerRecord }: Bu
   );
 }
 
-const isAbout = ({ victim }: Fault, { subjects }: IncidentSummary) =>
-  subjects.includes(`component/${victim}`);
+/** An unexplained symptom's subject is its reporter, so one from before the fault has another cause. */
+const isAbout = ({ victim, fromMs }: Fault, { subjects, origin, startMs }: IncidentSummary) =>
+  subjects.includes(`component/${victim}`) && !(origin === 'unknown' && startMs < fromMs);
 
 /** Each fault has one incident, which does not blame the machine, and no other incident names a failure. */
 export function* checkFaultOutranksOverload(

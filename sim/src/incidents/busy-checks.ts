@@ -28,9 +28,8 @@ function isIncidentOf(fault: Fault, { steps }: Incident, { hasDockerRecord }: Bu
   );
 }
 
-/** An unexplained symptom's subject is its reporter, so one from before the fault has another cause. */
-const isAbout = ({ victim, fromMs }: Fault, { subjects, origin, startMs }: IncidentSummary) =>
-  subjects.includes(`component/${victim}`) && !(origin === 'unknown' && startMs < fromMs);
+const isAbout = ({ victim }: Fault, { subjects }: IncidentSummary) =>
+  subjects.includes(`component/${victim}`);
 
 /** Each fault has one incident, which does not blame the machine, and no other incident names a failure. */
 export function* checkFaultOutranksOverload(
@@ -54,8 +53,11 @@ export function* checkStableIds(truth: BusyTruth, incidents: readonly Incident[]
   const seen = (truth.sightings ?? []).flatMap(({ reports }) => reports);
   for (const fault of truth.faults) {
     const incident = incidents.find((candidate) => isIncidentOf(fault, candidate, truth));
+    // An unexplained symptom's subject is its reporter, so one from before the fault has another cause.
     const isOfFault = (report: IncidentSummary) =>
-      isAbout(fault, report) && Math.abs(report.startMs - fault.fromMs) <= startErrorMs.withoutRecord;
+      isAbout(fault, report) &&
+      !(report.origin === 'unknown' && report.startMs < fault.fromMs) &&
+      Math.abs(report.startMs - fault.fromMs) <= startErrorMs.withoutRecord;
     for (const id of new Set(seen.filter(isOfFault).map((report) => report.id)))
       if (truth.finalIds?.get(id) !== incident?.id)
         yield `${fault.action} ${fault.victim} had the ID ${id}, which now leads to ${truth.finalIds?.get(id)} instead of ${incident?.id}`;

@@ -92,6 +92,24 @@ t.test('a Service is broken if its pod does not listen on the port, unless traff
   }
 });
 
+t.test('failed connections are blamed on pods only if kube-proxy has tried one', async (t) => {
+  const failing = { failures: { count: 20, denied: 0, fromMs: nowMs - 9_000, toMs: nowMs }, failedMs: nowMs };
+  const diagnoseAttempts = (...names: string[]) =>
+    findRootCauses('Service', [createService(), ...backendObjects], {
+      traffic: async () => ({ ...failing, ports: [{ name: '', ...failing }] }),
+      failedConnections: async () =>
+        names.map((name) => ({
+          service: 'shop/web',
+          timeMs: nowMs,
+          reason: 'refused',
+          backend: { name, result: 'refused' },
+        })),
+    });
+  t.match(await diagnoseAttempts(), /^broken: Service .* it is unknown whether they reached a pod$/);
+  t.match(await diagnoseAttempts('deleted'), /^broken: Service .* no pod accepted the connections$/);
+  t.equal(await diagnoseAttempts('web'), 'broken: Pod refuses connections on port 80');
+});
+
 t.test('a pod eviction is reported as the cause of a Service without endpoints', async (t) => {
   const pod = createObject('Pod', {
     status: { phase: 'Failed', reason: 'Evicted', message: 'The disk is full.' },

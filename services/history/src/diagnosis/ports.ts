@@ -271,14 +271,14 @@ async function diagnoseFailures(portInput: PortDiagnosisInput, isUndeclared: boo
   const pod = pods.find(({ metadata }) => metadata.name === backend?.name);
   const target = isUndeclared ? `${targetText(port)}, but ${declarationText(portInput)}` : targetText(port);
   const action = backend?.result === 'refused' ? 'refuses connections' : 'does not respond';
+  // Connections also fail before they reach a pod, as when the kube-proxies are down.
+  const outcome =
+    backend === undefined
+      ? 'but connections failed, and it is unknown whether they reached a pod'
+      : 'where no pod accepted the connections';
   const diagnosis =
     pod === undefined || isUndeclared
-      ? createFinding(
-          state,
-          ref,
-          isUndeclared ? target : `${target}, where no pod accepted the connections`,
-          changes,
-        )
+      ? createFinding(state, ref, isUndeclared ? target : `${target}, ${outcome}`, changes)
       : createFinding(state, refOf(pod), `${action} on port ${targetPortOf(port, pod)}`, changes);
   return {
     ...diagnosis,

@@ -253,3 +253,27 @@ await t.test(
     t.match(await getIncident(1), { title: 'scheduler-0 was paused', state: 'resolved' });
   },
 );
+
+await t.test("a record of Docker's events above 128 KiB is rejected", async (t) => {
+  const { passDockerEvents } = await setUp();
+  await t.resolves(passDockerEvents(' '.repeat(128 * 2 ** 10)));
+  await t.rejects(passDockerEvents(' '.repeat(128 * 2 ** 10 + 1)), { code: 'invalidArgument' });
+});
+
+await t.test('a silence is dated from the last message, also if the connection breaks first', async (t) => {
+  const { simulation, advanceSeconds, tracer, getIncident } = await setUp();
+  const isolatedAtMs = tracer.nowMs();
+  simulation.network.setFaults('scheduler-0', 'history-0', { blocked: true });
+  simulation.network.setFaults('history-0', 'scheduler-0', { blocked: true });
+  // Short of CPU time, history-0 needs longer for its ping timeout than the connection lasts.
+  for (let slice = 0; slice < 9; slice += 1) {
+    simulation.pause('history-0');
+    await advanceSeconds(1.4);
+    simulation.resume('history-0');
+    await advanceSeconds(0.05);
+  }
+  await advanceSeconds(10);
+  const { title, startMs } = await getIncident(1);
+  t.equal(title, 'scheduler-0 stopped responding');
+  t.ok(Math.abs(startMs - isolatedAtMs) < 2_000, `dated ${startMs - isolatedAtMs} ms after the isolation`);
+});

@@ -30,8 +30,8 @@ export class SourceWatch {
   readonly #subject: Subject<'component'>;
   #state: 'unknown' | 'connected' | 'cut' | 'leaving' | 'silent' | 'ended' = 'unknown';
   #lostAtMs = 0;
-  /** How much later than `#lostAtMs` the ping may have been sent, because history-0 was slow. */
-  #pingDelayMs = 0;
+  /** When the first unanswered ping was due, and how late a slow history-0 may have sent it. */
+  #ping = { dueAtMs: 0, latestMs: 0 };
   #openedAtMs: number | undefined;
   /** When the connection that was lost last had been opened. */
   #connectedAtMs: number | undefined;
@@ -190,11 +190,11 @@ export class SourceWatch {
     this.#scheduleInspection();
     this.#state = reason;
     // The unresponsive period begins when a ping was due after the last message. On a busy machine, the
-    // timeout of that ping fires much too late to date anything.
-    const silentMs =
-      reason === 'silent' ? Math.max(limits.silenceMaxMs, sinceLastMessageMs - limits.pingAfterMs) : 0;
-    this.#lostAtMs = telemetry.tracer.nowMs() - silentMs;
-    this.#pingDelayMs = Math.max(0, silentMs - limits.silenceMaxMs);
+    // timeout of that ping fires much too late to date anything, or the other side gives up first.
+    const nowMs = telemetry.tracer.nowMs();
+    const latestMs = reason === 'silent' ? nowMs - limits.silenceMaxMs : nowMs;
+    this.#ping = { dueAtMs: Math.min(latestMs, nowMs - sinceLastMessageMs + limits.pingAfterMs), latestMs };
+    this.#lostAtMs = reason === 'silent' ? this.#ping.dueAtMs : nowMs;
     this.#isExitRecorded = false;
     this.#deadMachine = undefined;
     if (reason === 'silent') this.#confirmLater(() => this.#onUnresponsive());
@@ -212,10 +212,11 @@ export class SourceWatch {
     this.#confirmTimer = this.#context.world.timers.setTimeout(confirm, delayMs);
   }
 
-  /** Only a refusal proves that the process of a running container has exited. */
+  /** Only a refusal proves an exit if the container runs, or if the connection broke after a long silence. */
   #onDialFailed(machine: string | undefined): void {
     const isRefused = this.#source.client.dialError === 'refused' || this.#state === 'leaving';
-    if (isRefused || !this.#probe?.isRunning(this.name)) {
+    const wasSilent = this.#lostAtMs - this.#ping.dueAtMs >= limits.silenceMaxMs;
+    if (isRefused || !(this.#probe?.isRunning(this.name) ?? wasSilent)) {
       this.#onRefused(machine);
     } else if (this.#state === 'cut') {
       this.#suspectUnresponsive();
@@ -232,8 +233,11 @@ export class SourceWatch {
     // The component may have failed too. It gets time to reconnect after the isolation.
     if (isIsolated || wasIsolated) {
       this.#confirmLater(() => this.#onUnresponsive(isIsolated));
-      // The component's own failure can begin at any time during the isolation.
-      if (isIsolated) [this.#lostAtMs, this.#pingDelayMs] = [telemetry.tracer.nowMs(), 0];
+      if (isIsolated) {
+        // The component's own failure can begin at any time during the isolation.
+        this.#lostAtMs = telemetry.tracer.nowMs();
+        this.#ping = { dueAtMs: this.#lostAtMs, latestMs: this.#lostAtMs };
+      }
       return;
     }
     this.#recordUnresponsive();
@@ -252,9 +256,9 @@ export class SourceWatch {
       containerState,
       connectedAtMs: this.#connectedAtMs,
       causes: signalCausesOf(this.name),
-      timeMs: this.#lostAtMs,
-      earliestMs: this.#lostAtMs - limits.pingAfterMs,
-      latestMs: this.#lostAtMs + this.#pingDelayMs,
+      timeMs: this.#ping.dueAtMs,
+      earliestMs: this.#ping.dueAtMs - limits.pingAfterMs,
+      latestMs: this.#ping.latestMs,
       inferred: true,
     });
   }

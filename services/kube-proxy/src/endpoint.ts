@@ -2,8 +2,10 @@ import { type ComponentConfig, FlagError, type RunningComponent } from '@kubelab
 import { ConnectionCounter, HopRecorder } from '@kubelab/telemetry/connections';
 import { currentValueOf, type MaybeLive, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
+import { ApiserverHealth } from './apiserver-health.js';
 import { HandshakeMeter } from './handshake-meter.js';
 import { TcpProxy } from './proxy/tcp-proxy.adapter.js';
+import { connectStream } from './proxy/tcp-streams.adapter.js';
 import type { DesiredListener } from './rules/rules.js';
 
 /** Connections to a removed address are closed after this time. */
@@ -35,7 +37,7 @@ function parseAddress(text: string): Address {
 
 /**
  * Starts the API endpoint: the TCP load balancer in front of the apiservers, to which kubectl connects. It
- * does not terminate TLS. Each connection goes to an apiserver that accepts it.
+ * does not terminate TLS. Each connection goes to a responsive apiserver that accepts it.
  */
 export async function startEndpoint(world: World, config: EndpointConfig): Promise<RunningComponent> {
   const { telemetry, links, tls, names = {} } = config;
@@ -44,13 +46,20 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
   const counter = new ConnectionCounter(world.timers, telemetry.journal);
   // The meter reports apiservers that are slow to respond to a new connection.
   const handshakeMeter = new HandshakeMeter(world.timers, telemetry.tracer);
+  const health = new ApiserverHealth({
+    timers: world.timers,
+    log: telemetry.log,
+    connect: connectStream,
+    meter: handshakeMeter,
+  });
   const proxy = new TcpProxy({
     world,
     telemetry,
     counter,
     hops: hopRecorder,
     drainMs,
-    beginResponseWait: ({ name }, firstBytes) => handshakeMeter.begin(name, firstBytes),
+    health,
+    beginResponseWait: (backend, firstBytes) => health.beginResponseWait(backend, firstBytes),
   });
   const server = await serveWire(
     { world, telemetry, links },
@@ -68,6 +77,7 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
     stop: async () => {
       for (const unsubscribe of unsubscribers) unsubscribe();
       proxy.stop();
+      health.stop();
       handshakeMeter.stop();
       counter.flush();
       await server.close();

@@ -99,6 +99,46 @@ t.test(
   },
 );
 
+t.test('an apiserver that leaves a handshake unanswered gets no clients until it responds', async (t) => {
+  const server = createServer({ allowHalfOpen: true }).listen(0, host);
+  await once(server, 'listening');
+  const paused = { host, port: listeningPort(server) };
+  const other = await startBackend('other');
+  t.teardown(() => void server.close());
+  const { frontend, forwards, simulation } = await startTestEndpoint(t, paused);
+  forwards.set([{ from: frontend.address, to: [paused, other.address] }]);
+  const acceptWithoutResponse = async (): Promise<Socket> => {
+    const [socket] = await once(server, 'connection');
+    t.teardown(() => void socket.destroy());
+    await once(socket.resume(), 'end');
+    return socket;
+  };
+  const acceptCheckAfter = async (ms: number) =>
+    (await Promise.all([acceptWithoutResponse(), simulation.run({ untilMs: simulation.nowMs + ms })]))[0];
+  const requestTwice = async () => {
+    const respond = (socket: Socket) => void socket.end('paused');
+    server.on('connection', respond);
+    const names = [await text(connect(frontend.address)), await text(connect(frontend.address))];
+    server.off('connection', respond);
+    return names.sort();
+  };
+  const stall = async () => {
+    connect(frontend.address).end(clientHello);
+    await acceptWithoutResponse();
+    await acceptCheckAfter(2_000);
+  };
+  await stall();
+  t.strictSame(await requestTwice(), ['other', 'other']);
+  const secondCheck = await acceptCheckAfter(10_000);
+  t.strictSame(await requestTwice(), ['other', 'other'], 'also after the first check has timed out');
+  await once(secondCheck.end(), 'close');
+  t.strictSame(await requestTwice(), ['other', 'paused']);
+
+  other.close();
+  await stall();
+  t.strictSame(await requestTwice(), ['paused', 'paused'], 'it is the last resort');
+});
+
 /** A connection waits from one second to another, and then gets a response, or its client leaves. */
 type Wait = readonly [from: number, to: number, end: 'response' | 'leaves', firstBytes?: Uint8Array];
 

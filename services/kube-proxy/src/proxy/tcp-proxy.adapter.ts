@@ -29,7 +29,7 @@ const connectionsMax = 4_096;
 /** The length of the kernel's accept queue. */
 const backlog = 4_096;
 
-/** Filters backends by active health checks. Used by the load balancer. */
+/** Filters backends by health checks. Used by the load balancer and the API endpoint. */
 export interface BackendHealth {
   /** Calls `callback` once, as soon as `withHealthyBackends` is up to date. That may happen immediately. */
   whenKnown(callback: () => void): void;

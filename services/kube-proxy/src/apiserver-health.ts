@@ -1,0 +1,114 @@
+import type { Logger } from '@kubelab/telemetry';
+import type { Timers } from '@kubelab/world';
+import type { HandshakeMeter } from './handshake-meter.js';
+import type { BackendHealth } from './proxy/tcp-proxy.adapter.js';
+import type { ConnectStream } from './proxy/tcp-stream.js';
+import type { Backend } from './rules/endpoints.js';
+import type { DesiredListener } from './rules/rules.js';
+
+/** An apiserver is unresponsive if it responds to no connection for this long after a ClientHello. */
+const responseMsMax = 2_000;
+/** As long as kubectl waits for a handshake. A resumed apiserver responds to the open check immediately. */
+const checkTimeoutMs = 10_000;
+
+interface ApiserverHealthOptions {
+  readonly timers: Timers;
+  readonly log: Logger;
+  readonly connect: ConnectStream;
+  readonly meter: HandshakeMeter;
+}
+
+interface Suspect {
+  readonly isUnresponsive: boolean;
+  /** Cancels its timeout or its health check. */
+  cancel(): void;
+}
+
+const keyOf = ({ host, port }: Backend): string => `${host}:${port}`;
+
+/**
+ * Keeps new connections away from an apiserver that has stopped responding. The kernel still accepts
+ * connections for a paused process, so the balancer does not notice such a failure.
+ *
+ * The clients' handshakes serve as health checks, so an idle cluster pays nothing. Once an apiserver gets no
+ * more clients, the endpoint checks it: it connects, sends a FIN, and waits for the process to close too.
+ */
+export class ApiserverHealth implements BackendHealth {
+  readonly #options: ApiserverHealthOptions;
+  /** The apiservers that have received a ClientHello since their last response. */
+  readonly #suspects = new Map<string, Suspect>();
+
+  constructor(options: ApiserverHealthOptions) {
+    this.#options = options;
+  }
+
+  whenKnown(callback: () => void): void {
+    callback();
+  }
+
+  /** Unresponsive apiservers remain the last resort, so that a client waits instead of being reset. */
+  withHealthyBackends(listener: DesiredListener): DesiredListener {
+    const backends = listener.backends.filter(
+      (backend) => !this.#suspects.get(keyOf(backend))?.isUnresponsive,
+    );
+    return { preferred: { backends }, ...listener };
+  }
+
+  /** Implements `TcpConnectionOptions.beginResponseWait`. */
+  beginResponseWait(backend: Backend, firstBytes?: Uint8Array): ((hasResponse: boolean) => void) | undefined {
+    const { meter, timers, log } = this.#options;
+    const endWait = meter.begin(backend.name, firstBytes);
+    if (endWait === undefined) return undefined;
+    if (firstBytes !== undefined && !this.#suspects.has(keyOf(backend))) {
+      const timeout = timers.setTimeout(() => {
+        log.info(
+          { apiserver: backend.name },
+          'an apiserver does not respond; new connections go to the others',
+        );
+        this.#check(backend);
+      }, responseMsMax);
+      this.#suspects.set(keyOf(backend), { isUnresponsive: false, cancel: () => timeout.cancel() });
+    }
+    return (hasResponse) => {
+      endWait(hasResponse);
+      if (hasResponse) this.#clear(backend);
+    };
+  }
+
+  stop(): void {
+    for (const suspect of this.#suspects.values()) suspect.cancel();
+  }
+
+  #clear(backend: Backend): void {
+    this.#suspects.get(keyOf(backend))?.cancel();
+    this.#suspects.delete(keyOf(backend));
+  }
+
+  /** The checks also end if they cannot connect, because the balancer avoids such an apiserver by itself. */
+  #check(backend: Backend): void {
+    const { connect, meter, timers } = this.#options;
+    // The meter times the checks too. Otherwise, a stall would seem to end with its last client.
+    let endWait: ((hasResponse: boolean) => void) | undefined;
+    const onResponse = (): void => {
+      endWait?.(true);
+      this.#clear(backend);
+    };
+    const stream = connect(backend, (isConnected) => {
+      if (!isConnected) return this.#clear(backend);
+      endWait = meter.begin(backend.name);
+      stream.start({ onData: onResponse, onEnd: onResponse, onError: onResponse });
+      stream.end();
+    });
+    const timeout = timers.setTimeout(() => {
+      this.#clear(backend);
+      if (endWait === undefined) return;
+      endWait(false);
+      this.#check(backend);
+    }, checkTimeoutMs);
+    const cancel = (): void => {
+      timeout.cancel();
+      stream.close();
+    };
+    this.#suspects.set(keyOf(backend), { isUnresponsive: true, cancel });
+  }
+}

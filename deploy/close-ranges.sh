@@ -16,8 +16,8 @@ for range in $pods $services; do ip route replace unreachable "$range" metric 40
 # pass packets for pods to its default route. So a packet for another node can make only one more hop, until a
 # node with these rules receives it. A kernel without nftables gets only the routes.
 hops=2
-# The router that drops the packet sends an ICMP error to the pod, through its own default route. The machines of docker compose
-# send no such errors, so nothing leaves the cluster there.
+# The router that drops the packet sends an ICMP error to the pod, through its own default route. Machines that forward packets
+# in Compose and Swarm send no such errors, so nothing leaves the cluster there.
 [ "$(cat /proc/sys/net/ipv4/icmp_ratemask 2>/dev/null)" != 2048 ] || hops=1
 # A starting node also responds to pods, for example with a reset for a connection from before its restart. The machines
 # of docker compose therefore have a default TTL of 1, which no router forwards. This rule restores the usual TTL.

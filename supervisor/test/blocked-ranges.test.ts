@@ -37,14 +37,14 @@ async function testContainerCluster(t: Test) {
   t.equal(countLeaks('10.244.2.7', '10.244.2.8'), 1, 'a pod that has a route can forward its packets');
 }
 
-async function testIcmpErrors(t: Test) {
+async function testIcmpErrors(t: Test, file: string) {
   const { router, firstMachine, secondMachine, countLeaks } = await createTwoMachines(t);
   includeIcmpErrorsInLeaks(router);
   firstMachine.run(
     `'${blockRangesScript}'; ip addr add 10.244.1.5 dev lo; ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`,
   );
   t.ok(countLeaks('10.244.2.7') > 0, 'the counter works');
-  for (const { run } of [firstMachine, secondMachine]) run(sysctlCommandsOf('docker-compose.yml'));
+  for (const { run } of [firstMachine, secondMachine]) run(sysctlCommandsOf(file));
   firstMachine.run(`ip route flush type unreachable; '${blockRangesScript}'`);
   t.equal(countLeaks('10.244.2.8', '10.244.2.9'), 0);
   secondMachine.run(`'${blockRangesScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
@@ -90,8 +90,8 @@ async function testSwarm(t: Test) {
   firstMachine.run(`'${blockRangesScript}'; ip addr add 10.244.1.5 dev lo
     ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`);
   t.equal(countLeaks('10.244.2.7'), 0, 'nothing leaks through a container that has not run the script');
-  secondMachine.run(sysctlCommandsOf('deploy/swarm/namespace.yml'));
-  t.ok(countLeaks('10.244.2.8') > 0, 'packets leak with namespace.yml, as docs/reference/ports.md documents');
+  secondMachine.run('echo 1 >/proc/sys/net/ipv4/ip_forward');
+  t.ok(countLeaks('10.244.2.8') > 0, 'the counter works');
   secondMachine.run(`${sysctlCommandsOf('deploy/swarm/stack.yml')}; '${blockRangesScript}'; ip addr add 10.244.2.7 dev lo
     ip route add 10.244.1.0/24 via 192.0.2.1`);
   t.throws(
@@ -172,7 +172,10 @@ async function testProcessCluster(t: Test) {
 
 if (spawnSync('unshare', ['--net', 'nft', 'list', 'tables']).status === 0) {
   t.test('no packet for pods or Services leaves a cluster of containers', testContainerCluster);
-  t.test('no ICMP error for a pod leaves docker compose while a machine starts', testIcmpErrors);
+  for (const file of ['docker-compose.yml', 'deploy/swarm/namespace.yml'])
+    t.test(`no ICMP error for a pod leaves while a machine of ${file} starts`, (t) =>
+      testIcmpErrors(t, file),
+    );
   t.test('no packet for a pod leaves while its node installs the rules', testInterruptedScript);
   t.test("a starting machine's response to a pod does not leave docker compose", testResponsePackets);
   t.test('a machine that has started reaches other networks, with and without nftables', testOtherNetworks);

@@ -3,11 +3,9 @@ import { noBytes, WireError, type WireService } from '@kubelab/wire';
 import type { PodSyncLoop } from './pod/sync-loop.js';
 import { findNewestLogFiles } from './pod/volumes/node-logs.adapter.js';
 import type { ContainerRuntime } from './runtime/cri.js';
-import { statsIntervalMs } from './stats/collector.js';
 import { formatResourceMetrics, prometheusResponse } from './stats/endpoints.js';
 import type { KubeletMetrics } from './stats/kubelet-metrics.js';
 import type { NodeStats } from './stats/node-stats.js';
-import { toUsageReport } from './stats/snapshot.js';
 import { httpEndpointHandler } from './streaming/http-endpoints.js';
 import { createLogHandler, type LogDependencies } from './streaming/logs.js';
 import { withRuntimeUids } from './streaming/mirror-uids.js';
@@ -50,10 +48,7 @@ export function createKubeletService(
         dependencies.stats,
         readLog,
       ),
-      'kubelet.stats': async () => ({
-        head: toUsageReport(await getSnapshot(), statsIntervalMs),
-        payload: noBytes,
-      }),
+      'kubelet.stats': async () => ({ head: await dependencies.stats.usageReport(), payload: noBytes }),
     },
     stream: withRuntimeUids(streamHandlers, (uid) => dependencies.pods.runtimeUid(uid)),
     pages,

@@ -2,15 +2,18 @@ import t from 'tap';
 import { readCgroupPressure } from '../src/runtime/namespace/cgroups/cgroup-details.js';
 import { parseStat } from '../src/runtime/process/proc.adapter.js';
 import { processUsageOf } from '../src/runtime/process/stats.js';
+import { StatsCollector } from '../src/stats/collector.js';
 import { buildStatsSummary, formatKubeletMetrics, formatResourceMetrics } from '../src/stats/endpoints.js';
 import { type StatsSnapshot, toUsageReport } from '../src/stats/snapshot.js';
 import {
   eventually,
   freshDirectory,
+  log,
   mainContainerStatus,
   PodApi,
   shellPod,
   startKubelet,
+  world,
 } from './cluster.js';
 
 t.test('the stat line in /proc is parsed, whatever the name of the command', async (t) => {
@@ -107,6 +110,57 @@ t.test('the usage report omits a container that has no CPU rate yet', async (t) 
       },
     ],
   });
+});
+
+t.test('a container is reported at the age of 10 s, before its second periodic measurement', async (t) => {
+  const api = new PodApi();
+  const kubelet = await startKubelet(freshDirectory(), api);
+  t.teardown(() => kubelet.destroy());
+  api.putPod(shellPod('new', 'exec sleep 60'));
+  await eventually('the container runs', () => mainContainerStatus(api.pod('new'))?.state?.running);
+  const startedAtMs = (await kubelet.runtime.ListContainers())[0]?.startedAtMs ?? 0;
+  const stats = await kubelet.runtime.ListContainerStats();
+  const state = { ageMs: 0, measurements: 0, isRuntimeDown: false };
+  const createCollector = () =>
+    new StatsCollector({
+      world: {
+        ...world,
+        clock: { ...world.clock, nowMs: () => startedAtMs + state.ageMs, monotonicMs: () => state.ageMs },
+      },
+      log,
+      machine: snapshot.machine,
+      nodeName: 'n',
+      dataDirectory: '/',
+      runtime: {
+        ListPodSandbox: () => kubelet.runtime.ListPodSandbox(),
+        ListContainers: () => kubelet.runtime.ListContainers(),
+        ListContainerStats: async () => {
+          if (state.isRuntimeDown) throw new Error('the runtime is down');
+          state.measurements += 1;
+          // Half a CPU, and one more byte per millisecond.
+          return stats.map((item) => ({
+            ...item,
+            cpuNanoSeconds: state.ageMs * 5e5,
+            memoryBytes: state.ageMs,
+          }));
+        },
+      },
+    });
+  const reportedAt = async (ageMs: number, collector: StatsCollector) => {
+    state.ageMs = ageMs;
+    return (await collector.usageReport()).pods.flatMap(({ containers }) => containers);
+  };
+  const collector = createCollector();
+  t.strictSame(await reportedAt(4_000, collector), []);
+  t.strictSame(await reportedAt(9_999, collector), []);
+  t.equal(state.measurements, 1, 'nothing is measured on demand before that age');
+  t.strictSame(await reportedAt(10_000, collector), [
+    { name: 'main', cpuNanoCores: 5e8, memoryBytes: 10_000 },
+  ]);
+  t.equal((await collector.usageReport()).timeMs, startedAtMs + 4_000, 'the window begins before the start');
+  t.strictSame(await reportedAt(60_000, createCollector()), [], 'an old container gets no lifetime average');
+  state.isRuntimeDown = true;
+  t.strictSame(await reportedAt(11_000, collector), [], 'a runtime error does not fail the report');
 });
 
 t.test('the usage of real processes includes their child processes', async (t) => {

@@ -4,12 +4,20 @@ import type { Logger } from '@kubelab/telemetry';
 import { DiskError, type World } from '@kubelab/world';
 import { type Machine, readMachineUsage, readProcessUsage } from '../machine/machine.adapter.js';
 import type { ContainerRuntime } from '../runtime/cri.js';
-import type { PodUsage, StatsSnapshot } from './snapshot.js';
+import {
+  type ContainerUsage,
+  type PodUsage,
+  type StatsSnapshot,
+  toUsageReport,
+  type UsageReport,
+} from './snapshot.js';
 
 /** cAdvisor's housekeeping interval in Kubernetes' kubelet. */
 export const statsIntervalMs = sampleStepMs;
 /** If two measurements are closer than this, the previous rate is kept. */
 const windowMinMs = 1_000;
+/** metrics-server's `freshContainerMinMetricsResolution`: a younger container's CPU rate is unreliable. */
+const containerAgeMinMs = 10_000;
 
 interface CpuSample {
   readonly atMs: number;
@@ -20,7 +28,7 @@ interface CpuSample {
 export interface StatsDependencies {
   readonly world: World;
   readonly log: Logger;
-  readonly runtime: ContainerRuntime;
+  readonly runtime: Pick<ContainerRuntime, 'ListPodSandbox' | 'ListContainers' | 'ListContainerStats'>;
   readonly machine: Pick<Machine, 'cpus' | 'memoryBytes'>;
   /** On a simulated machine, only pods use CPU and memory. */
   readonly isSimulated?: boolean;
@@ -71,6 +79,34 @@ export class StatsCollector {
   /** Returns the latest measurement. */
   async snapshot(): Promise<StatsSnapshot> {
     return this.#latestSnapshot ?? this.#refresh();
+  }
+
+  /**
+   * Reports the latest measurement. A new container that has no CPU rate yet is measured on demand, and gets
+   * its average since it started, as in metrics-server. The report's window still begins before that start,
+   * so the autoscaler disregards the CPU time of a pod's startup.
+   */
+  async usageReport(): Promise<UsageReport> {
+    const { world, runtime } = this.#dependencies;
+    const snapshot = await this.snapshot();
+    const nowMs = world.clock.nowMs();
+    const needsFirstRate = ({ cpuNanoCores, startedAtMs }: ContainerUsage) =>
+      cpuNanoCores === undefined &&
+      nowMs - startedAtMs >= containerAgeMinMs &&
+      // After a kubelet restart, old containers have no rate either, but their average is not current.
+      snapshot.timeMs - startedAtMs < 2 * statsIntervalMs;
+    if (!snapshot.pods.some(({ containers }) => containers.some(needsFirstRate)))
+      return toUsageReport(snapshot, statsIntervalMs);
+    // If the runtime is down, the other containers are still reported. `start` logs such errors.
+    const stats = await runtime.ListContainerStats().catch(() => []);
+    const withFirstRate = (container: ContainerUsage): ContainerUsage => {
+      const current = needsFirstRate(container) ? stats.find(({ id }) => id === container.id) : undefined;
+      if (current === undefined) return container;
+      const cpuNanoCores = Math.round((current.cpuNanoSeconds * 1000) / (nowMs - container.startedAtMs));
+      return { ...container, cpuNanoCores, memoryBytes: current.memoryBytes };
+    };
+    const pods = snapshot.pods.map((pod) => ({ ...pod, containers: pod.containers.map(withFirstRate) }));
+    return toUsageReport({ ...snapshot, pods }, statsIntervalMs);
   }
 
   #refresh(): Promise<StatsSnapshot> {

@@ -2,10 +2,11 @@ import type { PodTraffic } from '@kubelab/history/sockets';
 import type { Telemetry } from '@kubelab/telemetry';
 import { createInterfaceStatsReader } from '../machine/interfaces.adapter.js';
 import type { Machine } from '../machine/machine.adapter.js';
+import type { ContainerRuntime } from '../runtime/cri.js';
 import type { NetworkMode } from '../runtime/process/network.js';
 import { Cadvisor } from './cadvisor.js';
 import { StatsCollector, type StatsDependencies } from './collector.js';
-import type { StatsSnapshot } from './snapshot.js';
+import type { StatsSnapshot, UsageReport } from './snapshot.js';
 import { SocketSampler } from './sockets/socket-sampler.js';
 import { TrafficMeter } from './sockets/traffic-meter.js';
 import { type SamplerDependencies, UsageSampler } from './usage-sampler.js';
@@ -14,6 +15,7 @@ import { type SamplerDependencies, UsageSampler } from './usage-sampler.js';
 export interface NodeStats {
   /** Returns the latest of the periodic measurements. */
   snapshot(): Promise<StatsSnapshot>;
+  usageReport(): Promise<UsageReport>;
   /** Returns the body of `/metrics/cadvisor`. */
   cadvisorText(): Promise<string>;
   measureTraffic(): Promise<PodTraffic[]>;
@@ -24,10 +26,10 @@ export interface NodeStats {
 }
 
 export function createNodeStats(
-  dependencies: Pick<StatsDependencies, 'world' | 'runtime'> & { readonly machine: Machine } & Pick<
-      SamplerDependencies,
-      'pods' | 'allocatable'
-    >,
+  dependencies: Pick<StatsDependencies, 'world'> & {
+    readonly runtime: ContainerRuntime;
+    readonly machine: Machine;
+  } & Pick<SamplerDependencies, 'pods' | 'allocatable'>,
   config: Pick<StatsDependencies, 'nodeName' | 'dataDirectory'> & {
     readonly telemetry: Telemetry;
     readonly network: NetworkMode;
@@ -50,6 +52,7 @@ export function createNodeStats(
   const trafficMeter = new TrafficMeter(dependencies.world.timers, dependencies.runtime);
   return {
     snapshot: () => collector.snapshot(),
+    usageReport: () => collector.usageReport(),
     cadvisorText: () => cadvisor.scrape(),
     measureTraffic: () => trafficMeter.measure(),
     onContainersStarted: (ids) => void usageSampler.onContainersStarted(ids),

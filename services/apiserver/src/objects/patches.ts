@@ -40,10 +40,21 @@ export function applyPlainPatch(kind: KindInfo, old: KubeObject, patch: PlainPat
     case 'merge':
       return mergePatch(old, patch.patch);
     case 'strategic':
-      return strategicMergePatch(kind.schema, old, patch.patch);
+      return withTypeOf(old, strategicMergePatch(kind.schema, old, patch.patch));
     default:
       return patch.type satisfies never;
   }
+}
+
+/**
+ * Kubernetes converts the result of a strategic merge patch directly to the resource's Go type, and ignores
+ * the kind and version that it names. Ansible's `k8s_scale` patches a Scale with `kind: Deployment`.
+ */
+function withTypeOf(old: KubeObject, patched: unknown): unknown {
+  if (!isObject(patched)) return patched;
+  const restore = (field: 'apiVersion' | 'kind') =>
+    (typeof patched[field] === 'string' ? old : patched)[field];
+  return { ...patched, apiVersion: restore('apiVersion'), kind: restore('kind') };
 }
 
 export function decodePatched(

@@ -276,6 +276,22 @@ t.test('writing', async (t) => {
     );
   });
 
+  t.test('only a strategic merge patch may name another kind and version', async (t) => {
+    const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
+    const spec = { selector: { matchLabels: { a: 'b' } }, template: makePod('typed', {}, { a: 'b' }) };
+    await create(deploymentsPath, { metadata: { name: 'typed' }, spec });
+    const body = { apiVersion: 'other/v1', kind: 'Other', spec: { replicas: 3 } };
+    const headers = { 'content-type': 'application/strategic-merge-patch+json' };
+    for (const [subresource, apiVersion, kind] of [
+      ['/scale', 'autoscaling/v1', 'Scale'],
+      ['', 'apps/v1', 'Deployment'],
+    ]) {
+      const path = `${deploymentsPath}/typed${subresource}`;
+      t.has((await call('PATCH', path, { body, headers })).json, { apiVersion, kind, spec: { replicas: 3 } });
+      t.equal((await call('PATCH', path, { body, headers: mergePatchHeaders })).code, 422);
+    }
+  });
+
   t.test('evictions are granted one at a time, as the budget allows', async (t) => {
     const budgetsPath = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';
     await create(budgetsPath, {

@@ -167,6 +167,12 @@ export const writeScenarios: readonly Scenario[] = [
         PUT apps/v1/deployments/a/scale {metadata: {name: a}, spec: {replicas: -1}}
         MERGE apps/v1/deployments/a/scale {metadata: {resourceVersion: '1'}, spec: {replicas: 2}}
         MERGE apps/v1/deployments/a/scale {spec: {replicas: 2, extra: 1}}
+        STRATEGIC apps/v1/deployments/a/scale {kind: Deployment, spec: {replicas: 1}}
+        STRATEGIC apps/v1/deployments/a/scale {apiVersion: apps/v1, kind: Deployment, spec: {replicas: 2}}
+        POST v1/configmaps {metadata: {name: a}}
+        STRATEGIC v1/configmaps/a {kind: Secret, data: {a: b}}
+        STRATEGIC v1/configmaps/a {apiVersion: other/v9, data: {a: c}}
+        STRATEGIC v1/configmaps/a {apiVersion: null, kind: null, data: {a: d}}
         JSON apps/v1/deployments/a/scale [{op: replace, path: /spec/replicas, value: 3}]
         APPLY apps/v1/deployments/a/scale?fieldManager=b {${scaleHeader}, spec: {replicas: 4}}
         APPLY apps/v1/deployments/a/scale?fieldManager=b&force=true {${scaleHeader}, spec: {replicas: 4}}

@@ -66,13 +66,15 @@ export async function serveUpgrade(
     runDetached(serveOverSpdy(world, socketTransport(world, socket, head), upgrade));
     return undefined;
   }
+  const onHandshakeFailed = () => upgrade.close();
+  socket.once('close', onHandshakeFailed);
   acceptWebSocket(request, socket, head, protocol, (ws) => {
+    socket.off('close', onHandshakeFailed);
     if (upgrade.type === 'portForward' && protocol === tunnelProtocol)
       runDetached(portForwardOverSpdy(webSocketTransport(ws), upgrade));
     else if (upgrade.type === 'portForward') runDetached(portForwardOverWebSocket(ws, protocol, upgrade));
     else runDetached(commandOverWebSocket(ws, protocol, upgrade));
   });
-  socket.once('close', () => upgrade.close());
   return undefined;
 }
 

@@ -23,8 +23,7 @@ export async function portForwardOverWebSocket(
   const isBase64 = isBase64Protocol(protocol);
   const streams = upgrade.ports.map((port) => upgrade.dial(port));
   ws.on('error', () => ws.terminate());
-  ws.on('close', () => upgrade.close());
-  readMessages(ws, async (raw) => {
+  readMessages(ws, upgrade, async (raw) => {
     const { channel, payload } = isBase64 ? parseBase64Message(raw) : parseBinaryMessage(raw);
     const stream = channel % 2 === 0 ? streams[channel / 2] : undefined;
     if (stream !== undefined) await forwardToKubelet(stream, null, payload);

@@ -75,8 +75,7 @@ export async function commandOverWebSocket(
   const isBase64 = isBase64Protocol(protocol);
   const isV1 = v1Protocols.includes(protocol);
   ws.on('error', () => ws.terminate());
-  ws.on('close', () => upgrade.close());
-  readMessages(ws, async (raw) => {
+  readMessages(ws, upgrade, async (raw) => {
     const { channel, payload } = isBase64 ? parseBase64Message(raw) : parseBinaryMessage(raw);
     const closesChannel = channel === closeChannel && protocol === 'v5.channel.k8s.io';
     if (!closesChannel) return forwardToKubelet(stream, { channel }, payload);
@@ -105,10 +104,14 @@ function failureText(status: Uint8Array): Uint8Array | undefined {
   return result === 'Success' ? undefined : new TextEncoder().encode(message);
 }
 
-/** Handles the client's messages one after the other. Meanwhile, no more data is read from its connection. */
-export function readMessages(ws: WebSocket, handle: (raw: RawData) => Promise<void>): void {
+/**
+ * Handles the client's messages one after the other. Meanwhile, no more data is read from its connection.
+ * Closes the upgrade after the last message.
+ */
+export function readMessages(ws: WebSocket, upgrade: Upgrade, handle: (raw: RawData) => Promise<void>): void {
   let queueTail = Promise.resolve();
   let pendingCount = 0;
+  ws.on('close', () => void queueTail.then(() => upgrade.close()));
   ws.on('message', (raw) => {
     pendingCount += 1;
     ws.pause();

@@ -8,23 +8,35 @@ import { PassThrough } from 'node:stream';
 import { connect } from 'node:tls';
 import { channels, exitStatusOf, parseChannelHeader } from '@kubelab/api';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { createLinks, noBytes, serveWire, WireError, type WireServer } from '@kubelab/wire';
+import { createLinks, noBytes, serveWire, WireError, type WireServer, type WireStream } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { WebSocket } from 'ws';
 import { parseProxyReference } from '../../src/endpoints/subresources/proxy.js';
+import { InputDrain } from '../../src/streaming/input-drain.js';
 import { serveUpgrade } from '../../src/streaming/upgrade.adapter.js';
 import { eventually, startReadyServer, type TestServer } from '../harness.js';
 
 const toBytes = (text: string) => new TextEncoder().encode(text);
 const podsPath = '/api/v1/namespaces/default/pods';
 const execRequests: unknown[] = [];
+/** The size of each input that `readSlowly` has read up to its EOF. */
+const completeInputSizes: number[] = [];
+
+async function readSlowly(server: TestServer, stream: WireStream): Promise<void> {
+  let size = 0;
+  for await (const { payload } of stream) {
+    await server.world.timers.sleep(10);
+    size += payload.length;
+  }
+  completeInputSizes.push(size);
+}
 
 /**
  * A minimal kubelet: exec echoes stdin, and port-forward echoes each request in an HTTP response. Port 9
  * refuses connections. The commands `true` and `false` exit at once, and `gone` fails with "container not
- * found".
+ * found". The command `tar` and port 10 only read their input.
  */
 async function startFakeKubelet(server: TestServer): Promise<WireServer> {
   const { 'apiserver-0': tls } = server.identities;
@@ -42,6 +54,7 @@ async function startFakeKubelet(server: TestServer): Promise<WireServer> {
             if (valueAt(head, 'command', 0) === 'gone')
               throw new WireError('notFound', 'container not found ("main")');
             stream.send({ head: { code: 101 }, payload: noBytes });
+            if (valueAt(head, 'command', 0) === 'tar') return readSlowly(server, stream);
             const exitCode = ['true', 'false'].indexOf(String(valueAt(head, 'command', 0)));
             if (exitCode >= 0) {
               const status = toBytes(JSON.stringify(exitStatusOf(exitCode)));
@@ -64,6 +77,7 @@ async function startFakeKubelet(server: TestServer): Promise<WireServer> {
             if (propertiesOf(head).port === 9)
               throw new WireError('failedPrecondition', 'connection refused');
             stream.send({ head: { code: 101 }, payload: noBytes });
+            if (propertiesOf(head).port === 10) return readSlowly(server, stream);
             for await (const { payload } of stream) {
               const text = Buffer.from(payload).toString();
               const response = `seen: ${text.replace(/\r?\n/g, '|')}`;
@@ -184,6 +198,25 @@ t.test('a client that disconnects before the upgrade leaves nothing open', async
   t.equal(closeCount, 1);
 });
 
+t.test('a stream outlives its client until it finishes or times out', async (t) => {
+  const { timers } = createRealWorld({ host: 'apiserver-0' });
+  const disconnect = (timeoutMs?: number) => {
+    const [client, pod] = [new AbortController(), new AbortController()];
+    const drain = new InputDrain(timers, client.signal);
+    if (timeoutMs !== undefined) drain.add({ signal: pod.signal, end: () => {} }, timeoutMs);
+    client.abort();
+    return { drain, pod };
+  };
+  t.ok(disconnect().drain.signal.aborted, 'without input, the link closes at once');
+  const { drain, pod } = disconnect(60_000);
+  drain.endInput();
+  t.notOk(drain.signal.aborted);
+  pod.abort();
+  t.ok(drain.signal.aborted, 'the link closes with its last stream');
+  const { signal } = disconnect(10).drain;
+  await eventually('a stream that never reads its input times out', () => signal.aborted);
+});
+
 t.test('streams', async (t) => {
   const { server, close } = await startServerWithPod();
   t.teardown(close);
@@ -261,6 +294,20 @@ t.test('streams', async (t) => {
       });
       await once(ws, 'close');
       t.equal(receivedData, text === '' ? '' : `\x03${text}`, 'the error channel has text only on failure');
+    }
+  });
+
+  t.test('input that a client sends just before it disconnects reaches the pod, with an EOF', async (t) => {
+    for (const path of ['exec?command=tar&stdin=true', 'portforward?ports=10']) {
+      // The larger input exceeds the flow control window, so most of it is still in the apiserver.
+      for (const size of [5, 3 * 2 ** 20]) {
+        const ws = openWebSocket(server, `${podsPath}/box/${path}`, ['v4.channel.k8s.io']);
+        await once(ws, 'open');
+        ws.send(Buffer.alloc(1 + size));
+        ws.close();
+        await eventually('the input is complete', () => completeInputSizes.length > 0);
+        t.strictSame(completeInputSizes.splice(0), [size], path);
+      }
     }
   });
 

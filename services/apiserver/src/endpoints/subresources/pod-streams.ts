@@ -4,6 +4,7 @@ import type { TlsMaterial } from '@kubelab/world';
 import { kubeletPodRef } from '../../kubelets/open.js';
 import type { ApiReply, RequestedStreams } from '../../request/contract.js';
 import { readBoolean } from '../../request/request-info.js';
+import { InputDrain } from '../../streaming/input-drain.js';
 import { textReply } from '../negotiate.js';
 import type { ObjectCall } from '../objects.js';
 import { dialKubelet, resolveContainerName } from './pods.js';
@@ -13,6 +14,8 @@ import { dialKubelet, resolveContainerName } from './pods.js';
  * channels.
  */
 const portsMax = 100;
+/** How long a command or a forwarded connection may process its input after the client has disconnected. */
+const drainTimeoutsMs = { command: 30_000, connection: 5_000 };
 
 /**
  * GET (WebSocket) and POST (SPDY) of pods/NAME/exec and /attach: finds the container and
@@ -41,7 +44,7 @@ export async function serveExecOrAttach(
   if (!requestedStreams.stdin && !requestedStreams.stdout && !requestedStreams.stderr)
     throw statusErrors.badRequest('you must specify at least 1 of stdin, stdout, stderr');
   assertUpgradable(request);
-  const kubelet = await dialKubelet(request, pod, context, tls);
+  const { kubelet, drain } = await dialWithDrain(request, pod, context, tls);
   const type = subresource === 'exec' ? 'exec' : 'attach';
   const stream = kubelet.openCommand(type, {
     container,
@@ -49,7 +52,7 @@ export async function serveExecOrAttach(
     ...kubeletPodRef(pod),
     ...requestedStreams,
   });
-  const close = () => kubelet.close();
+  const close = () => drain.endInput();
   try {
     const firstMessage = await stream[Symbol.asyncIterator]().next();
     if (firstMessage.done === true)
@@ -62,6 +65,8 @@ export async function serveExecOrAttach(
     // Plain text, because kubectl puts "unable to upgrade connection" before the response body.
     return textReply(error.code === 'notFound' ? 404 : 500, error.message);
   }
+  // A terminal hangs up when its client disconnects.
+  if (requestedStreams.stdin && !tty) drain.add(stream, drainTimeoutsMs.command);
   return { ...switchingProtocols, upgrade: { type: 'command', requestedStreams, stream, close } };
 }
 
@@ -77,10 +82,25 @@ export async function servePortForward(
   if (ports.length > portsMax || ports.some((port) => !Number.isInteger(port) || port < 1 || port > 65_535))
     throw statusErrors.badRequest(`ports: at most ${portsMax}, each from 1 to 65535`);
   assertUpgradable(request);
-  const kubelet = await dialKubelet(request, pod, context, tls);
-  const dial = (port: number) => kubelet.forwardPort(kubeletPodRef(pod), port);
-  const close = () => kubelet.close();
+  const { kubelet, drain } = await dialWithDrain(request, pod, context, tls);
+  const dial = (port: number) =>
+    drain.add(kubelet.forwardPort(kubeletPodRef(pod), port), drainTimeoutsMs.connection);
+  const close = () => drain.endInput();
   return { ...switchingProtocols, upgrade: { type: 'portForward', ports, dial, close } };
+}
+
+async function dialWithDrain(
+  { apiObjects, call }: ObjectCall,
+  pod: Pod,
+  context: WireContext,
+  tls: TlsMaterial,
+) {
+  const drain = new InputDrain(context.world.timers, call.signal);
+  const { signal } = drain;
+  const kubelet = await dialKubelet({ apiObjects, call: { signal, trace: call.trace } }, pod, context, tls);
+  if (signal.aborted) kubelet.close();
+  else signal.addEventListener('abort', () => kubelet.close(), { once: true });
+  return { kubelet, drain };
 }
 
 const switchingProtocols = { code: 101, headers: {}, body: noBytes };

@@ -16,6 +16,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import type { EnvSources } from '../../src/pod/sources/env.js';
 import { mountsOf } from '../../src/pod/spec.js';
+import { ensureUntypedHostPath } from '../../src/pod/volumes/host-path.adapter.js';
 import { findNewestLogFiles, NodeLogs } from '../../src/pod/volumes/node-logs.adapter.js';
 import { setUpVolumes } from '../../src/pod/volumes/volumes.js';
 import { createVarLogReader } from '../../src/streaming/var-log.js';
@@ -251,7 +252,12 @@ t.test('a hostPath is checked or created according to its type', async (t) => {
   await writeFile(`${directory}/file`, '');
   const mountHostPath = (path: string, type?: string) =>
     mount({ name: 'h', hostPath: { path: `${directory}/${path}`, ...(type === undefined ? {} : { type }) } });
-  t.equal(await mountHostPath('absent'), `${directory}/absent`, 'without a type the path is not checked');
+  t.equal(await mountHostPath('file'), `${directory}/file`, 'without a type the path is not checked');
+  t.equal(await mountHostPath('new/deep'), `${directory}/new/deep`);
+  t.ok((await stat(`${directory}/new/deep`)).isDirectory(), 'without a type a missing path is created');
+  const fallback = await ensureUntypedHostPath('/proc/kubelab/data', directory);
+  t.equal(fallback, `${directory}/host-paths/proc/kubelab/data`, 'or redirected, if it cannot be created');
+  t.ok((await stat(fallback)).isDirectory());
   const invalidCases = [
     ['absent', 'Directory', 'is not a directory'],
     ['file', 'Directory', 'is not a directory'],

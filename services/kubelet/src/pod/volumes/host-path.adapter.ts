@@ -7,7 +7,6 @@ import { changeOwner, makeFolder, systemCodeOf, type VolumeOwner } from './volum
  * message, or undefined if the path is valid. Rejects with the system's error if the path cannot be created.
  */
 export async function checkHostPath(path: string, type: string): Promise<string | undefined> {
-  if (type === '') return undefined;
   let stats = await stat(path).catch(ignoreMissing);
   if (stats === undefined && type === 'DirectoryOrCreate') await makeFolder(path);
   if (stats === undefined && type === 'FileOrCreate') {
@@ -40,6 +39,22 @@ export async function redirectHostPath(path: string, type: string, nodeDirectory
   await makeFolder(root, 0o700);
   await makeFolder(nodePath);
   return nodePath;
+}
+
+/**
+ * Creates a missing hostPath without a type as a directory, as containerd does. Returns the path to mount.
+ * A kubelet that may not create it, such as a rootless one, uses a directory of its node instead.
+ */
+export async function ensureUntypedHostPath(path: string, nodeDirectory: string): Promise<string> {
+  const isMissing = await lstat(path).then(
+    () => false,
+    (error) => systemCodeOf(error) === 'ENOENT',
+  );
+  if (!isMissing) return path;
+  return makeFolder(path).then(
+    () => path,
+    () => redirectHostPath(path, '', nodeDirectory),
+  );
 }
 
 /**

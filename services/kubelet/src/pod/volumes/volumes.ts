@@ -17,7 +17,12 @@ import { isWrittenByKubelet } from '../spec.js';
 import { writeVolumeFiles } from './atomic-writer.adapter.js';
 import type { CsiRequest, CsiVolumes } from './csi-contract.js';
 import { emptyDirPathOf, memoryVolumeBytes, mountMemoryVolume } from './empty-dir.adapter.js';
-import { checkHostPath, makeProvisionedFolder, redirectHostPath } from './host-path.adapter.js';
+import {
+  checkHostPath,
+  ensureUntypedHostPath,
+  makeProvisionedFolder,
+  redirectHostPath,
+} from './host-path.adapter.js';
 import { redirectLogPath } from './node-logs.adapter.js';
 import { buildVolumeFiles } from './volume-files.js';
 import {
@@ -203,9 +208,9 @@ async function setUpHostPath(requestedPath: string, type: string, context: Volum
   const { world, sandbox, fail } = context;
   // In strict mode, each node gets a private folder for a hostPath that does not exist. The node's data
   // directory is two levels above the sandbox's (`pods/UID`).
-  const path = world.isStrict
-    ? await redirectHostPath(requestedPath, type, `${sandbox.directory}/../..`)
-    : requestedPath;
+  const nodeDirectory = `${sandbox.directory}/../..`;
+  const path = world.isStrict ? await redirectHostPath(requestedPath, type, nodeDirectory) : requestedPath;
+  if (type === '') return ensureUntypedHostPath(path, nodeDirectory);
   const problem = await checkHostPath(path, type);
   if (problem !== undefined) throw fail(problem);
   return path;

@@ -1,7 +1,7 @@
 // Tests where a rootless cluster may create its cgroup.
 import t from 'tap';
 import { usableParents } from '../src/rootless/cgroups.adapter.js';
-import { runsUnderUserManager } from '../src/rootless/scope.adapter.js';
+import { runsInUserSlice } from '../src/rootless/scope.adapter.js';
 
 const terminal = '/user.slice/user-1000.slice/user@1000.service/app.slice/vte-spawn-1.scope';
 const sshSession = '/user.slice/user-1000.slice/session-3.scope';
@@ -13,9 +13,11 @@ t.test("systemd's slices are left alone, but a delegated parent is used", async 
   t.strictSame(usableParents(terminal, true), ['']);
 });
 
-t.test('without lingering, only a process of the user manager gets a scope', async (t) => {
-  t.ok(runsUnderUserManager(terminal, 1000));
-  t.notOk(runsUnderUserManager(terminal, 100), "another user's terminal, after su");
-  t.notOk(runsUnderUserManager(sshSession, 1000));
-  t.notOk(runsUnderUserManager(undefined, 1000));
+t.test('without lingering, only a process of a logged-in user gets a scope', async (t) => {
+  t.ok(runsInUserSlice(terminal, 1000));
+  t.notOk(runsInUserSlice(terminal, 100), "another user's terminal, after su");
+  t.ok(runsInUserSlice(sshSession, 1000));
+  t.notOk(runsInUserSlice(sshSession, 100), "another user's session, after su");
+  t.notOk(runsInUserSlice('/system.slice/gitlab-runner.service', 1000));
+  t.notOk(runsInUserSlice(undefined, 1000));
 });

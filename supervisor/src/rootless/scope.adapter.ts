@@ -18,11 +18,12 @@ export interface SystemdScope {
 }
 
 /**
- * Without lingering, systemd stops the user's manager and its scopes after the last session. That is no loss
- * for a process that already runs under this manager, as in a desktop's terminal.
+ * Reports whether the user's systemd manager, and thus a scope, lasts as long as a process in `cgroup`.
+ * Without lingering, the manager stops after the user's last session. A process in the user's slice either
+ * runs under that manager, as in a desktop's terminal, or keeps its session open, even after a logout.
  */
-export function runsUnderUserManager(cgroup: string | undefined, userId: number): boolean {
-  return cgroup?.includes(`/user@${userId}.service/`) === true;
+export function runsInUserSlice(cgroup: string | undefined, userId: number): boolean {
+  return cgroup?.includes(`/user-${userId}.slice/`) === true;
 }
 
 /**
@@ -38,7 +39,7 @@ export async function probeSystemdScope({ name, id }: User): Promise<SystemdScop
       launcher: [],
       cpuLimitsAdvice: 'root delegates a cgroup to your user (docs/tasks/runtimes.md#limits-without-root)',
     };
-  if (!existsSync(`/var/lib/systemd/linger/${name}`) && !runsUnderUserManager(await readCgroup('self'), id))
+  if (!existsSync(`/var/lib/systemd/linger/${name}`) && !runsInUserSlice(await readCgroup('self'), id))
     return {
       launcher: [],
       cpuLimitsAdvice: "you run 'loginctl enable-linger' and start the cluster again",

@@ -9,9 +9,9 @@ import { mustRun, runInBackground, until } from '../src/run.js';
 const scriptsFolder = join(root, 'testing/e2e/vm');
 const waitOptions = { timeoutMs: 900_000 };
 const guestCheckout = '/home/ann/kubelab';
-const smallClusterConfig = `apiVersion: kubelab.dev/v1
+export const smallClusterConfig = ({ members }: { members: number }) => `apiVersion: kubelab.dev/v1
 kind: Cluster
-members: 1
+members: ${members}
 apiservers: 1
 schedulers: 1
 controllerManagers: 1
@@ -31,10 +31,17 @@ export interface Guest {
   stop(): Promise<void>;
 }
 
-async function ensureGuestRootFilesystem(): Promise<string> {
-  const buildScript = join(scriptsFolder, 'build-guest.sh');
+const readIfExists = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+
+export function readConsoleTail(workDirectory: string): string {
+  return readIfExists(join(workDirectory, 'console.log')).slice(-3_000);
+}
+
+/** Returns the cached result of the suite's build-guest.sh. Callers must not modify its files. */
+export async function ensureGuestRootFilesystem(suite: 'vm' | 'arm64'): Promise<string> {
+  const buildScript = join(root, 'testing/e2e', suite, 'build-guest.sh');
   const hash = createHash('sha256').update(readFileSync(buildScript)).digest('hex').slice(0, 12);
-  const cacheDirectory = await ensureCached(`vm-guest-${hash}`, async (directory) => {
+  const cacheDirectory = await ensureCached(`${suite}-guest-${hash}`, async (directory) => {
     await mustRun('unshare', ['--mount', 'bash', buildScript, join(directory, 'root')], waitOptions);
   });
   return join(cacheDirectory, 'root');
@@ -54,7 +61,7 @@ async function writeFiles(overlayFolder: string, image: string): Promise<void> {
   }
   await mustRun('docker', ['save', '--output', join(checkoutCopy, 'image.tar'), image], waitOptions);
   writeFileSync(join(checkoutCopy, '.env'), `KUBELAB_IMAGE=${image}\nKUBELAB_TIMINGS=kubernetes\n`);
-  writeFileSync(join(checkoutCopy, 'small.yaml'), smallClusterConfig);
+  writeFileSync(join(checkoutCopy, 'small.yaml'), smallClusterConfig({ members: 1 }));
   const applets = ['sh', 'cat', 'cp', 'httpd', 'mkdir', 'sleep', 'tail'];
   const links = Object.fromEntries(applets.map((name) => [`bin/${name}`, 'busybox']));
   const webFiles = { 'www/index.html': 'hello\n' };
@@ -75,7 +82,7 @@ export async function bootGuest({
   image: string;
 }): Promise<Guest> {
   const [debianRoot] = await Promise.all([
-    ensureGuestRootFilesystem(),
+    ensureGuestRootFilesystem('vm'),
     writeFiles(join(workDirectory, 'files'), image),
   ]);
   mkdirSync(join(workDirectory, 'shared'));
@@ -89,7 +96,6 @@ export async function bootGuest({
     workDirectory,
     consoleLog,
   ]);
-  const readIfExists = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8') : '');
   let jobCount = 0;
   return {
     stop: vmProcess.stop,
@@ -104,7 +110,7 @@ export async function bootGuest({
         renameSync(jobPath, `${jobPath}.job`);
         const readExitCode = async () => readIfExists(`${jobPath}.code`).trim() || undefined;
         const code = await until('the script exits', readExitCode, waitOptions).catch(
-          () => `a timeout. The console shows:\n${readIfExists(consoleLog).slice(-3_000)}`,
+          () => `a timeout. The console shows:\n${readConsoleTail(workDirectory)}`,
         );
         if (code !== '0')
           throw new Error(`${script}\nfailed with ${code}\n${readIfExists(`${jobPath}.out`)}`);

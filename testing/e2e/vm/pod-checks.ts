@@ -3,15 +3,25 @@
 import type { Test } from 'tap';
 import type { Shell } from './guest.js';
 
-/** Shell functions that the checks use. The caller must also define a shell function named `kubelab`. */
-export const shellHelpers = `kubectl() { kubelab kubectl "$@"; }
+/** Defines the shell functions that the checks use. `launcher` is a command prefix for kubelab. */
+export const shellPrelude = (dataDirectory: string, launcher = '') => `export KUBELAB_DATA=${dataDirectory}
+kubelab() {
+  [ "$1" = test ] || set -- --data ${dataDirectory} "$@"
+  ${launcher} node dist/kubelab.mjs "$@"
+}
+kubectl() { kubelab kubectl "$@"; }
 wait_for() { kubectl wait --timeout=90s "$@" || { kubectl get pods,events; exit 1; }; }`;
 
-function buildPod(name: string, script: string, containerOverrides: object = {}): object {
+function buildPod(
+  name: string,
+  script: string,
+  containerOverrides: object = {},
+  volumes: object[] = [],
+): object {
   const containers = [
     { name: 'main', image: 'tools:1', command: ['sh', '-c', script], ...containerOverrides },
   ];
-  const spec = { containers, restartPolicy: 'Never', terminationGracePeriodSeconds: 0 };
+  const spec = { containers, volumes, restartPolicy: 'Never', terminationGracePeriodSeconds: 0 };
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
 }
 
@@ -88,15 +98,35 @@ async function checkCpu(t: Test, shell: Shell): Promise<void> {
   );
 }
 
+/** Checks that only a privileged pod can open `device`, a file in /dev that the cluster's user can open. */
+export async function checkHostDevice(t: Test, shell: Shell, device: string): Promise<void> {
+  const volumes = [
+    { name: 'folder', hostPath: { path: '/dev' } },
+    { name: 'file', hostPath: { path: `/dev/${device}` } },
+  ];
+  const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
+  const script = `for path in /file /folder/${device}; do (true <$path && echo opened) 2>&1; done; true`;
+  const buildReader = (name: string, privileged: boolean) =>
+    buildPod(name, script, { volumeMounts, securityContext: { privileged } }, volumes);
+  await shell(kubectlCreateScript(buildReader('allowed', true), buildReader('denied', false)));
+  const readLogs = (name: string) => shell(`${waitForPhaseScript('Succeeded', name)}; kubectl logs ${name}`);
+  t.match(await readLogs('allowed'), /^opened\nopened$/m, 'a privileged pod opens the device');
+  t.match(await readLogs('denied'), /(.*Permission denied\n){2}$/, 'an unprivileged pod cannot');
+}
+
 /**
- * Checks the workaround in docs/tasks/troubleshooting.md for a program whose path matches one of the host's
- * AppArmor profiles.
+ * Checks a workaround in docs/tasks/troubleshooting.md for a program whose path matches one of the host's
+ * AppArmor profiles. The program must run under `profile` instead.
  */
-export async function checkAppArmorProfile(t: Test, shell: Shell): Promise<void> {
+export async function checkAppArmorProfile(
+  t: Test,
+  shell: Shell,
+  profile: string,
+  securityContext: object = {},
+): Promise<void> {
   const script =
     'mkdir -p /usr/bin; cp /bin/busybox /usr/bin/passt; exec -a cat /usr/bin/passt /proc/self/attr/current';
-  const appArmorProfile = { type: 'Localhost', localhostProfile: 'docker-default' };
-  await shell(kubectlCreateScript(buildPod('confined', script, { securityContext: { appArmorProfile } })));
+  await shell(kubectlCreateScript(buildPod('confined', script, { securityContext })));
   await shell(waitForPhaseScript('Succeeded', 'confined'));
-  t.equal(await shell('kubectl logs confined'), 'docker-default (enforce)\n');
+  t.equal(await shell('kubectl logs confined'), `${profile} (enforce)\n`);
 }

@@ -1,13 +1,21 @@
-// Runs kubelab with Docker Compose in a virtual machine that has a typical Linux setup: cgroup v2, systemd
-// and AppArmor (testing/e2e/README.md).
+// Runs kubelab with and without Docker in a virtual machine that has a typical Linux setup: cgroup v2,
+// systemd and AppArmor (testing/e2e/README.md).
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { cacheFolder } from '../src/foreign-clients.js';
 import { bootGuest, type Shell } from './guest.js';
-import { checkAppArmorProfile, checkPods, shellHelpers } from './pod-checks.js';
+import { testClusterProfile, testDesktopTerminal, testLingering, testSshSession } from './logins.js';
+import { checkAppArmorProfile, checkPods, shellPrelude } from './pod-checks.js';
 
-const scenarios = { compose: testRootfulDocker, rootless: testRootlessDocker };
+const scenarios = {
+  compose: testRootfulDocker,
+  rootless: testRootlessDocker,
+  lingering: (t: Test) => testLingering(t, guest),
+  ssh: (t: Test) => testSshSession(t, guest),
+  desktop: (t: Test) => testDesktopTerminal(t, guest),
+  apparmor: (t: Test) => testClusterProfile(t, guest),
+};
 const selectedScenarios = process.env.KUBELAB_SCENARIOS?.split(' ').filter(Boolean) ?? [];
 if (!selectedScenarios.every((name) => Object.hasOwn(scenarios, name))) {
   throw new Error(`the scenarios are ${Object.keys(scenarios).join(', ')}`);
@@ -21,8 +29,6 @@ t.teardown(async () => {
   rmSync(workDirectory, { recursive: true, force: true });
 });
 
-const shellPrelude = (dataDirectory: string) =>
-  `export KUBELAB_DATA=${dataDirectory}\nkubelab() { node dist/kubelab.mjs --data ${dataDirectory} "$@"; }\n${shellHelpers}`;
 const rootShell = guest.shell('root');
 
 async function composeUp(t: Test, shell: Shell): Promise<void> {
@@ -44,7 +50,8 @@ async function testRootfulDocker(t: Test): Promise<void> {
     'docker exec and health checks still work',
   );
   await checkPods(t, shell);
-  await checkAppArmorProfile(t, shell);
+  const appArmorProfile = { type: 'Localhost', localhostProfile: 'docker-default' };
+  await checkAppArmorProfile(t, shell, 'docker-default', { appArmorProfile });
 }
 
 async function testRootlessDocker(t: Test): Promise<void> {
@@ -52,6 +59,7 @@ async function testRootlessDocker(t: Test): Promise<void> {
   const shell = guest.shell('ann', `${exportDockerHost}\n${shellPrelude('./.kubelab-rootless')}`);
   await shell(`systemd-run --user --unit docker -p Delegate=yes -p Type=notify -p NotifyAccess=all \\
     -E PATH=/usr/sbin:/usr/bin /usr/share/docker.io/contrib/dockerd-rootless.sh`);
+  t.teardown(() => shell('systemctl --user stop docker'));
   t.match(await shell('docker info --format "{{.SecurityOptions}}"'), 'rootless');
   await composeUp(t, shell);
   await checkPods(t, shell);

@@ -12,6 +12,7 @@ const usage = `usage: npm run e2e -- containers           the cluster in docker 
        npm run e2e -- systems [NAME...]    on other Linux systems (testing/e2e/systems/table.ts); needs root and debootstrap
        npm run e2e -- incidents [ROW...]   incident reports compared with clients (testing/e2e/incidents/fault-matrix.ts); needs a Docker engine
        npm run e2e -- vm [NAME...]         in a VM with cgroup v2, systemd and AppArmor; needs root, debootstrap and Docker
+       npm run e2e -- arm64                on an emulated ARM64 machine; needs root, QEMU and mmdebstrap
 
 The cluster as processes is part of npm test.`;
 
@@ -22,6 +23,7 @@ const suiteSetups = {
   failover: () => ({ KUBELAB_SCENARIOS: selectedCases.join(' ') }),
   swarm: prepareSwarm,
   systems: prepareSystems,
+  arm64: prepareSystems,
   incidents: () => ({ ...prepareImage(), KUBELAB_ROWS: selectedCases.join(' ') }),
   vm: () => ({ ...prepareSwarm(), KUBELAB_SCENARIOS: selectedCases.join(' ') }),
 };
@@ -31,7 +33,7 @@ const testFile = `testing/e2e/dist/${suite}/${suite}.test.js`;
 // The fault matrix is a long series of injected faults, so it needs a longer timeout.
 const runsFaultMatrix =
   suite === 'incidents' || (suite === 'containers' && process.env.KUBELAB_BRIEF !== '1');
-const timeoutSeconds = { failover: 8700 }[suite] ?? (runsFaultMatrix ? 7200 : 2400);
+const timeoutSeconds = { failover: 8700, vm: 5100, arm64: 5100 }[suite] ?? (runsFaultMatrix ? 7200 : 2400);
 const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
 if (!Number.isInteger(repetitions) || repetitions < 1)
   fail('KUBELAB_REPEAT must be a positive whole number', 2);

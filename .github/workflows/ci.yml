@@ -23,7 +23,7 @@ jobs:
       # These runners already have what the VM provides. The database examples need the packages of Debian 12.
       # The incident matrix takes over an hour.
       - id: list
-        run: .ci/run --list | jq -Rnr '"names=\([inputs | split(" ")[0]] - ["vm", "failover", "incidents"])"' >>"$GITHUB_OUTPUT"
+        run: .ci/run --list | jq -Rnr '"names=\([inputs | split(" ")[0]] - ["vm", "arm64", "failover", "incidents"])"' >>"$GITHUB_OUTPUT"
 
   step:
     name: ${{ matrix.step }}

@@ -5,8 +5,11 @@ import {
   Server,
   ServerCredentials,
   type ServerDuplexStream,
+  ServerInterceptingCall,
+  type ServerInterceptor,
   type ServerUnaryCall,
   type sendUnaryData,
+  status,
 } from '@grpc/grpc-js';
 import { StoreError, storeError } from '@kubelab/store';
 import { type GrpcStatus, toGrpcStatus } from '@kubelab/store/etcd';
@@ -23,6 +26,8 @@ const overheadBytes = 512 * 1024;
 /** Limit of data per stream that waits for the network. Watches pause beyond it. */
 const outputBytesMax = 1024 * 1024;
 const closeGraceMs = 1_000;
+/** Time after the grace period for sending the last responses. */
+const closeFlushMs = 100;
 
 export interface GatewayOptions {
   readonly world: World;
@@ -49,8 +54,14 @@ export function createGrpcServer(server: EtcdServer, options: GatewayOptions): G
   const grpcServer = new Server({
     'grpc.max_receive_message_length': maxRequestBytes + overheadBytes,
     'grpc.max_send_message_length': -1,
+    interceptors: [leaveDeadlineToClient],
   });
-  const context: Context = { ...options, leader: server.leader, shutdown: new AbortController() };
+  const context: Context = {
+    ...options,
+    leader: server.leader,
+    shutdown: new AbortController(),
+    pendingReplies: new Set(),
+  };
   // Each open call listens to this signal until it ends.
   setMaxListeners(0, context.shutdown.signal);
   for (const handler of gatewayHandlers(server))
@@ -63,7 +74,11 @@ export function createGrpcServer(server: EtcdServer, options: GatewayOptions): G
     close: () => {
       closePromise ??= new Promise<void>((resolve) => {
         context.shutdown.abort();
-        const forceTimer = world.timers.setTimeout(() => grpcServer.forceShutdown(), closeGraceMs);
+        let forceTimer = world.timers.setTimeout(() => {
+          // forceShutdown() ends calls with CANCELLED, after which etcd's Go client repeats even a write.
+          for (const reply of context.pendingReplies) reply(toGrpcStatus(serverStopped()));
+          forceTimer = world.timers.setTimeout(() => grpcServer.forceShutdown(), closeFlushMs);
+        }, closeGraceMs);
         grpcServer.tryShutdown(() => {
           forceTimer.cancel();
           resolve();
@@ -77,7 +92,23 @@ export function createGrpcServer(server: EtcdServer, options: GatewayOptions): G
 interface Context extends GatewayOptions {
   readonly leader: KnownLeader;
   readonly shutdown: AbortController;
+  /** The callbacks of the unary calls in progress. */
+  readonly pendingReplies: Set<sendUnaryData<Buffer>>;
 }
+
+/**
+ * Suppresses the DEADLINE_EXCEEDED status of grpc-js; a client cancels its call at the deadline anyway.
+ * grpc-js truncates the timeout to a 32-bit number of milliseconds, so its status can arrive before the
+ * client's deadline. etcd's Go client then repeats the call, and a write is applied twice.
+ */
+const leaveDeadlineToClient: ServerInterceptor = (_method, call) => {
+  // The deadline timer bypasses the hooks of interceptors, and calls this method directly.
+  const sendStatus = call.sendStatus.bind(call);
+  call.sendStatus = (result) => {
+    if (result.code !== status.DEADLINE_EXCEEDED) sendStatus(result);
+  };
+  return new ServerInterceptingCall(call);
+};
 
 function credentialsOf(tls: TlsMaterial): ServerCredentials {
   return ServerCredentials.createSsl(
@@ -94,6 +125,7 @@ const passThrough = (message: Buffer): Buffer => message;
 function registerUnary(grpcServer: Server, handler: UnaryGrpcHandler, context: Context): void {
   const handle = (grpcCall: ServerUnaryCall<Buffer, Buffer>, reply: sendUnaryData<Buffer>) => {
     const { caller, cleanup } = beginCall(handler.path, grpcCall, context);
+    context.pendingReplies.add(reply);
     recordMessage(handler.path, grpcCall.request.byteLength, caller, context);
     const rejection =
       checkAccess(caller, handler.path, context) ??
@@ -103,7 +135,10 @@ function registerUnary(grpcServer: Server, handler: UnaryGrpcHandler, context: C
         (response) => reply(null, response),
         (error: unknown) => reply(toErrorStatus(handler.path, error, caller, context)),
       )
-      .finally(cleanup);
+      .finally(() => {
+        context.pendingReplies.delete(reply);
+        cleanup();
+      });
   };
   grpcServer.register(handler.path, handle, passThrough, passThrough, 'unary');
 }

@@ -1,4 +1,4 @@
-import { Client, type ClientDuplexStream, credentials } from '@grpc/grpc-js';
+import { Client, type ClientDuplexStream, credentials, Metadata } from '@grpc/grpc-js';
 import { ensurePki } from '@kubelab/pki';
 import { loadTls } from '@kubelab/pki/load';
 import type { Method } from '@kubelab/store/etcd';
@@ -18,6 +18,8 @@ export interface GrpcMember extends GrpcClient {
   readonly server: EtcdServer;
   /** Returns a client with another certificate of the same CA. */
   connectAs(commonName: string, ...organizations: readonly string[]): Promise<GrpcClient>;
+  /** Stops serving gRPC, and leaves the clients open. */
+  closeGateway(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -25,6 +27,7 @@ export interface GrpcClient {
   request<Request, RequestInput, Response, ResponseInput>(
     method: Method<Request, RequestInput, Response, ResponseInput>,
     request: RequestInput,
+    headers?: Readonly<Record<string, string>>,
   ): Promise<Response>;
   openStream<Request, RequestInput, Response, ResponseInput>(
     method: Method<Request, RequestInput, Response, ResponseInput>,
@@ -67,6 +70,7 @@ export async function startGrpcMember(
     ...connect(tls),
     connectAs: async (commonName, ...organizations) =>
       connect(await issueCertificate(commonName, organizations)),
+    closeGateway: () => gateway.close(),
     close: async () => {
       for (const client of clients) client.close();
       await gateway.close();
@@ -77,12 +81,19 @@ export async function startGrpcMember(
 
 function wrapClient(client: Client): GrpcClient {
   return {
-    request: ({ path, request: { encode }, response: { decode } }, request) =>
+    request: ({ path, request: { encode }, response: { decode } }, request, headers = {}) =>
       new Promise((resolve, reject) => {
-        client.makeUnaryRequest(path, encode, decode, request, (error, response) => {
-          if (error === null && response !== undefined) resolve(response);
-          else reject(error ?? new Error('no answer'));
-        });
+        client.makeUnaryRequest(
+          path,
+          encode,
+          decode,
+          request,
+          Metadata.fromHttp2Headers(headers),
+          (error, response) => {
+            if (error === null && response !== undefined) resolve(response);
+            else reject(error ?? new Error('no answer'));
+          },
+        );
       }),
     openStream: ({ path, request: { encode }, response: { decode } }) =>
       client.makeBidiStreamRequest(path, encode, decode),

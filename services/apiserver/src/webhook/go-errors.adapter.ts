@@ -38,6 +38,11 @@ export function networkErrorText(error: unknown): string {
   return otherMessages.get(code) ?? String(message);
 }
 
+const keyUsageText = 'certificate specifies an incompatible key usage';
+const serverAuthOid = '1.3.6.1.5.5.7.3.1';
+/** 2.5.29.30 */
+const nameConstraintsOidDer = Buffer.from('0603551d1e', 'hex');
+
 interface ExpectedServer {
   /** A host name or an address. */
   readonly name: string;
@@ -83,14 +88,22 @@ function hostnameError(leaf: X509Certificate, name: string): string | undefined 
 
 /**
  * Translates OpenSSL's verification `code` to Go's message. If the bundle has a CA with the issuer's name,
- * the message names that CA, which was probably regenerated with a new key.
+ * the message names that CA, which was probably regenerated with a new key. Returns undefined if Go trusts
+ * the chain.
  */
-function chainError(code: string, leaf: X509Certificate, caPem = ''): string {
-  if (code === 'INVALID_PURPOSE') return 'certificate specifies an incompatible key usage';
+function chainError(code: string, leaf: X509Certificate, caPem = ''): string | undefined {
+  if (code === 'INVALID_PURPOSE') return keyUsageText;
   if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID')
     return 'certificate has expired or is not yet valid';
   const unknownAuthorityText = 'certificate signed by unknown authority';
-  const candidateCa = parseCertificates(caPem).find(({ subject }) => subject === leaf.issuer);
+  const candidateCas = parseCertificates(caPem).filter(({ subject }) => subject === leaf.issuer);
+  // OpenSSL assumes that a certificate is self-signed if it has its CA's subject and no key identifiers. Go
+  // checks the signature. Knative's library, which Tekton uses, issues such certificates.
+  if (code === 'DEPTH_ZERO_SELF_SIGNED_CERT') {
+    const issuerErrors = candidateCas.filter((ca) => ca.ca && leaf.verify(ca.publicKey)).map(issuerError);
+    if (issuerErrors.length > 0) return issuerErrors.includes(undefined) ? undefined : issuerErrors[0];
+  }
+  const [candidateCa] = candidateCas;
   if (candidateCa === undefined) return unknownAuthorityText;
   const wrongKeyText =
     candidateCa.publicKey.asymmetricKeyType === 'rsa'
@@ -101,6 +114,14 @@ function chainError(code: string, leaf: X509Certificate, caPem = ''): string {
     : 'x509: invalid signature: parent certificate cannot sign this kind of certificate';
   const name = /^CN=(.*)/m.exec(candidateCa.subject)?.[1] ?? '';
   return `${unknownAuthorityText} (possibly because of "${reason}" while trying to verify candidate authority certificate "${name}")`;
+}
+
+/** Checks a CA that OpenSSL left out of the chain. Name constraints are not evaluated, so they fail it. */
+function issuerError(ca: X509Certificate): string | undefined {
+  if (ca.keyUsage?.includes(serverAuthOid) === false) return keyUsageText;
+  if (ca.raw.includes(nameConstraintsOidDer))
+    return 'a root or intermediate certificate is not authorized to sign for this name';
+  return validityError(ca);
 }
 
 function parseCertificates(pem: string): X509Certificate[] {

@@ -90,6 +90,8 @@ export interface ContainerSyncState {
   /** The pod-level resources that are in effect for the container (KEP-5419). */
   actuatedPodResources?: ResourceRequirements;
   resizeError?: string | undefined;
+  /** The id of the last run that was stopped to apply a new image or new resources. */
+  replacedRunId?: string;
   /** The id of the last run that failed a probe. */
   unhealthyRunId?: string;
   /** The time of the last exit that the back-off has considered. */

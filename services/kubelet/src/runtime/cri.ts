@@ -162,6 +162,8 @@ export const sandboxAttemptAnnotation = 'kubelab.dev/sandbox-attempt';
  * How many times RestartAllContainers had restarted the pod when the container was created. Defaults to 0.
  */
 export const restartAllCountAnnotation = 'kubelab.dev/restart-round';
+/** The image as the pod's spec named it. A runtime may report another of the image's names. */
+export const imageAnnotation = 'kubelab.dev/image';
 /** The restart back-off at the time when the container was started. */
 export const backoffAnnotation = 'kubelab.dev/restart-backoff-ms';
 

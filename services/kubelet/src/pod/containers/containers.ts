@@ -12,6 +12,7 @@ import {
   type ContainerConfig,
   type ContainerRuntime,
   type ContainerStatus,
+  imageAnnotation,
   type Mount,
   type PodSandbox,
   RuntimeError,
@@ -37,7 +38,7 @@ import { postStartTimeoutMs, runHook } from './hooks.js';
 import { dependencyRetryMs, ensureImages } from './image-puller.js';
 import { toLinuxContainerConfig } from './linux-config.js';
 import { checkMemoryDecrease } from './memory-decrease.js';
-import { shouldRestart } from './restart-policy.js';
+import { hasNewImage, restartsForNewImage, shouldRestart } from './restart-policy.js';
 import type { PodStopper, PodStopperDependencies } from './stop.js';
 import { trackReadinessDuring } from './stopping-readiness.js';
 import { describeMissingCapabilities, notEnforcedReason, unenforcedSettings } from './unsupported.js';
@@ -82,6 +83,10 @@ interface ContainerContext extends PreparedPod {
 type ProbeContext = Omit<ContainerContext, 'volumes'>;
 
 type ContainerAction = Exclude<PodAction, { readonly do: 'complete' }>;
+
+/** Includes the image, so that a corrected image does not wait for the back-off of the broken one. */
+const backoffKeyOf = ({ sandbox, container }: ProbeContext) =>
+  `${sandbox.uid}/${container.name}/${container.image}`;
 
 /**
  * Starts, resizes, probes and restarts the containers of prepared pods. A "run" is one execution of a
@@ -172,11 +177,23 @@ export class ContainerManager {
   }
 
   async #checkRunning(context: ContainerContext, run: ContainerStatus): Promise<number> {
-    const { containerState } = context;
+    const { pod, container, containerState } = context;
     containerState.waiting = undefined;
-    if (!(await this.#applyResize(context, run))) return this.#startContainer(context, run.attempt + 1, run);
+    const isReplaced = restartsForNewImage(pod, container, run);
+    if (isReplaced) await this.#stopToReplace(context, run, 'definition changed, will be restarted');
+    if (isReplaced || !(await this.#applyResize(context, run)))
+      return this.#startContainer(context, run.attempt + 1, run);
     const waitMs = await this.#evaluateProbes(context, run);
     return containerState.resizeError === undefined ? waitMs : Math.min(waitMs, failureRetryMs);
+  }
+
+  async #stopToReplace(context: ContainerContext, run: ContainerStatus, reason: string): Promise<void> {
+    const { reporter, stopper } = this.#dependencies;
+    const { pod, container, containerState, podState, sandbox } = context;
+    containerState.replacedRunId = run.id;
+    this.#recordEvent(context, 'Normal', 'Killing', `Container ${container.name} ${reason}`);
+    await reporter.report(pod, podState, sandbox);
+    await this.probeWhileStopping(context, stopper.stop(pod, run, sandbox, graceMsOf(pod)));
   }
 
   /**
@@ -186,7 +203,8 @@ export class ContainerManager {
   #applyBackOff(context: ContainerContext, run: ContainerStatus): number {
     const { backoff, world } = this.#dependencies;
     const { pod, container, containerState, sandbox } = context;
-    const key = `${sandbox.uid}/${container.name}`;
+    if (hasNewImage(container, run)) return 0;
+    const key = backoffKeyOf(context);
     const savedBackoffMs = run.annotations?.[backoffAnnotation];
     backoff.restore(key, savedBackoffMs === undefined ? undefined : Number(savedBackoffMs), run.createdAtMs);
     // Kubernetes kills and restarts an unhealthy container in a single sync, so it measures the back-off from
@@ -221,8 +239,8 @@ export class ContainerManager {
    * stopped in order to restart with the new resources.
    */
   async #applyResize(context: ContainerContext, run: ContainerStatus): Promise<boolean> {
-    const { runtime, reporter, stopper } = this.#dependencies;
-    const { pod, container, containerState, podState, sandbox } = context;
+    const { runtime } = this.#dependencies;
+    const { pod, container, containerState } = context;
     containerState.actuated ??= actuatedFromStatus(pod, container);
     containerState.actuatedPodResources ??= pod.status?.resources ?? pod.spec?.resources ?? {};
     const resizeAction = chooseResizeStepInPod(pod, container, {
@@ -232,9 +250,7 @@ export class ContainerManager {
     containerState.resizeError = undefined;
     if (resizeAction === 'none') return true;
     if (resizeAction === 'restart') {
-      this.#recordEvent(context, 'Normal', 'Killing', `Container ${container.name} resize requires restart`);
-      await reporter.report(pod, podState, sandbox);
-      await this.probeWhileStopping(context, stopper.stop(pod, run, sandbox, graceMsOf(pod)));
+      await this.#stopToReplace(context, run, 'resize requires restart');
       return false;
     }
     try {
@@ -260,7 +276,7 @@ export class ContainerManager {
     const { pod, container, containerState, sandbox } = context;
     const recordEvent = (...args: [type: 'Normal' | 'Warning', reason: string, message: string]) =>
       this.#recordEvent(context, ...args);
-    const imageKey = `${sandbox.uid}/${container.name}/image`;
+    const imageKey = `${backoffKeyOf(context)} pull`;
     const secret = (name: string) => this.#dependencies.sources(pod, context.podState, sandbox).secret(name);
     const pullRetryMs = await ensureImages(
       { ...this.#dependencies, recordEvent, pod, secret, runtimeHandler: sandbox.runtimeHandler },
@@ -317,7 +333,7 @@ export class ContainerManager {
     const envs = await buildContainerEnv(pod, container, this.#dependencies.sources(pod, podState, sandbox));
     const expand = (texts: readonly string[] | undefined) =>
       (texts ?? []).map((text) => expandVariables(text, envs));
-    const savedBackoffMs = this.#dependencies.backoff.recordedDelayMs(`${sandbox.uid}/${container.name}`);
+    const savedBackoffMs = this.#dependencies.backoff.recordedDelayMs(backoffKeyOf(context));
     return {
       name: container.name,
       attempt,
@@ -329,6 +345,7 @@ export class ContainerManager {
       mounts: await this.#prepareMounts(context, envs, attempt),
       annotations: {
         [terminationPathAnnotation]: container.terminationMessagePath ?? terminationPathDefault,
+        [imageAnnotation]: container.image ?? '',
         [sandboxAttemptAnnotation]: String(sandbox.attempt ?? 0),
         ...(podState.restartAllCount
           ? { [restartAllCountAnnotation]: String(podState.restartAllCount) }

@@ -1,5 +1,5 @@
 import type { Container, Pod } from '@kubelab/api';
-import type { ContainerStatus } from '../../runtime/cri.js';
+import { type ContainerStatus, imageAnnotation } from '../../runtime/cri.js';
 
 /** Whether an init container keeps running alongside the app containers (KEP-753). */
 export function isSidecar(container: Container): boolean {
@@ -22,6 +22,23 @@ export function shouldRestart(
   const matchesRule = ruleActionOf(container, exitCode) !== undefined;
   const policy = container.restartPolicy ?? spec?.restartPolicy ?? 'Always';
   return matchesRule || policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);
+}
+
+/** Returns the image of a run. Earlier releases did not record it, so their runs count as up to date. */
+export function imageOfRun(container: Container, run: ContainerStatus | undefined): string {
+  // Simulated runtimes keep no annotations, but report the image's name unchanged.
+  const image = run?.annotations === undefined ? run?.image : run.annotations[imageAnnotation];
+  return image ?? container.image ?? '';
+}
+
+export function hasNewImage(container: Container, run: ContainerStatus): boolean {
+  return imageOfRun(container, run) !== (container.image ?? '');
+}
+
+/** A new image restarts a running container under any restart policy, except for a regular init container. */
+export function restartsForNewImage({ spec }: Pod, container: Container, run: ContainerStatus): boolean {
+  if (!hasNewImage(container, run)) return false;
+  return isSidecar(container) || spec?.containers.some(({ name }) => name === container.name) === true;
 }
 
 /** Returns the action of the first restart rule that matches the exit code. */

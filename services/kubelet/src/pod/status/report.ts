@@ -164,6 +164,11 @@ export function buildContainerViews(
   return new Map(
     containersOf(pod).map((container) => {
       const view = buildContainerView(container, podState, runs?.get(container.name) ?? []);
+      if (awaitsReplacement(pod, podState, view.runs[0]))
+        return [
+          container.name,
+          { ...view, isOutdated: true, waiting: view.waiting ?? { reason: 'ContainerCreating' } },
+        ];
       const isOutdated = outdatedRuns.some(({ name }) => name === container.name);
       return [
         container.name,
@@ -196,4 +201,10 @@ function buildContainerView(
     started,
     ready: started && probePasses('readiness', container.readinessProbe),
   };
+}
+
+/** While its next image is pulled, a replaced container has neither crashed nor finished. */
+function awaitsReplacement(pod: Pod, podState: PodSyncState, run: ContainerStatus | undefined): boolean {
+  if (pod.metadata.deletionTimestamp !== undefined || podState.failure !== undefined) return false;
+  return run?.state === 'CONTAINER_EXITED' && podState.containers.get(run.name)?.replacedRunId === run.id;
 }

@@ -10,13 +10,13 @@ import {
   timestamp,
 } from '@kubelab/api';
 import type { ContainerStatus as RuntimeStatus } from '../../runtime/cri.js';
-import { isSidecar, shouldRestart } from '../containers/restart-policy.js';
+import { imageOfRun, isSidecar, shouldRestart } from '../containers/restart-policy.js';
 
 /** The kubelet's knowledge about one container, in addition to the runtime's status. */
 export interface ContainerView {
   /** The container's runs (one per start), latest first. */
   readonly runs: readonly RuntimeStatus[];
-  /** The latest run precedes a restart of all containers (restart-all.ts). */
+  /** The latest run precedes a restart of all containers (restart-all.ts), or was stopped to be replaced. */
   readonly isOutdated?: boolean;
   /** The reason why no newer run exists: `CrashLoopBackOff`, `ErrImagePull`, ... */
   readonly waiting?: { readonly reason: string; readonly message?: string } | undefined;
@@ -325,7 +325,7 @@ function computeContainerStatus(
   const hasSucceeded = run?.state === 'CONTAINER_EXITED' && run.exitCode === 0;
   return {
     name: container.name,
-    image: container.image ?? '',
+    image: imageOfRun(container, waitingState === undefined ? run : undefined),
     imageID: run === undefined ? '' : (run.imageRef ?? `kubelab://${run.image.replace(/@.*/, '')}`),
     ...(run === undefined ? {} : { containerID: `kubelab://${run.id}` }),
     ready: isRunning

@@ -97,6 +97,8 @@ export interface CustomKind {
   findDecodeErrors?(object: KubeObject): FieldError[];
   /** Applies the schema's defaults, in place. */
   applyDefaults(object: KubeObject, options?: DefaultingOptions): void;
+  /** Removes the nulls that pass validation but are never served, in place. */
+  pruneNulls?(object: KubeObject): void;
   /**
    * Validates the object. If an update leaves an invalid value unchanged, the rule violation is passed to
    * `warn` instead of being returned (validation ratcheting).
@@ -152,8 +154,8 @@ export type StatusReason =
 
 export interface DefaultingOptions {
   /**
-   * Keeps null values in non-nullable fields of a custom resource, so that validation rejects them.
-   * Server-side apply sets this option.
+   * Keeps null values in non-nullable fields of a custom resource, so that validation sees them.
+   * Server-side apply and mutating admission set this option.
    */
   readonly keepsNulls?: boolean | undefined;
 }

@@ -37,3 +37,18 @@ export function applySchemaDefaults(schema: Schema, value: unknown, options?: De
     applySchemaDefaults(fieldSchema, value[name], options);
   }
 }
+
+/**
+ * Removes nulls from fields that have no type and are not nullable, in place. Such a null is valid, and even
+ * satisfies `required`, but reads omit it.
+ */
+export function pruneUntypedNulls(schema: Schema | undefined, value: unknown): void {
+  if (schema === undefined) return;
+  if (Array.isArray(value)) for (const item of value) pruneUntypedNulls(itemsOf(schema), item);
+  if (!isObject(value)) return;
+  for (const name of Object.keys(value)) {
+    const fieldSchema = propertyOf(schema, name) ?? additionalPropertiesOf(schema);
+    if (value[name] !== null) pruneUntypedNulls(fieldSchema, value[name]);
+    else if (fieldSchema !== undefined && !fieldSchema.type && !fieldSchema.nullable) delete value[name];
+  }
+}

@@ -1,5 +1,5 @@
 export { defineSchemaTypes } from './apply-types.js';
-export { applySchemaDefaults } from './defaulting.js';
+export { applySchemaDefaults, pruneUntypedNulls } from './defaulting.js';
 export { approvalCondition } from './definition-approval.js';
 export { versionSchemas } from './definition-version.js';
 export { embeddedErrors, embeddedTypeErrors } from './embedded.js';

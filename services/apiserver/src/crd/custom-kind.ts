@@ -14,6 +14,7 @@ import {
   type KindInfo,
   listTypeErrors,
   prune,
+  pruneUntypedNulls,
   type Schema,
   schemaValueErrors,
 } from '@kubelab/api';
@@ -137,6 +138,7 @@ function buildCustomKind(
     prune: (object) => prune(schema, object, true),
     findDecodeErrors: (object) => (hasEmbeddedResources ? embeddedTypeErrors(schema, object, '') : []),
     applyDefaults: (object, options) => applySchemaDefaults(schema, object, options),
+    pruneNulls: (object) => pruneUntypedNulls(schema, object),
     validate: (object, old, { subresource, warn }) => {
       const isStatus = subresource === 'status';
       const duplicateErrors = listTypeErrors(schema, object, '');

@@ -90,6 +90,7 @@ export class ObjectPreparer {
     normalizeObject(kind, object);
     this.#admission.authorizeWrite(attributes);
     throwIfInvalid(kind, object, await this.#validationErrors(attributes));
+    kind.custom?.pruneNulls?.(object);
     if (isUpsert === true) scope.authorizeCreate?.();
     this.#addWarnings(attributes);
     await this.#admission.validate(attributes);
@@ -151,6 +152,7 @@ export class ObjectPreparer {
     metadataErrors.unshift(...finalizerErrors(next, old));
     // Kubernetes validates an update's metadata twice, so its message lists these errors twice.
     throwIfInvalid(kind, next, [...metadataErrors, ...metadataErrors, ...validationErrors]);
+    kind.custom?.pruneNulls?.(next);
     if (options.attempt === 1) this.#addWarnings(attributes);
     reuseUnchangedFields(next, old);
     if (hasEmptyCollection || isNewGeneration(kind, subresource, { next, old }))

@@ -356,3 +356,35 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
     async () => (await call('GET', `${crdsPath}/tabs.${group}`)).code === 404,
   );
 });
+
+t.test('a null that a webhook adds to a custom resource is validated, but not stored', async (t) => {
+  const { server, hooks } = await serverWithFakeWebhooks();
+  const { call } = server;
+  const group = 'nulls.example.com';
+  const properties = { source: { 'x-kubernetes-preserve-unknown-fields': true }, text: { type: 'string' } };
+  const schema = { openAPIV3Schema: { type: 'object', required: ['source'], properties } };
+  const versions = [{ name: 'v1', served: true, storage: true, schema }];
+  const spec = { group, scope: 'Cluster', names: { plural: 'tabs', kind: 'Tab' }, versions };
+  await call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+    body: { metadata: { name: `tabs.${group}` }, spec },
+  });
+  const tabsPath = `/apis/${group}/v1/tabs`;
+  await eventually('served', async () => (await call('GET', tabsPath)).code === 200);
+  await configureWebhooks(server, mutatingConfigsPath, [
+    makeWebhook('nulls', { rules: makeRules(['tabs']) }),
+  ]);
+  const addNull = (path: string) =>
+    hooks.handlers.set('/nulls', () => patchResponse([{ op: 'add', path, value: null }]));
+  const tab = { apiVersion: `${group}/v1`, kind: 'Tab', metadata: { name: 'a' } };
+
+  addNull('/source');
+  const created = await call('POST', tabsPath, { body: tab });
+  t.strictSame([created.code, created.at('source')], [201, undefined], 'it satisfies `required`');
+  const body = { ...tab, metadata: created.at('metadata') };
+  const updated = await call('PUT', `${tabsPath}/a`, { body });
+  t.strictSame(updated.at('metadata'), body.metadata, 'an update without changes writes nothing');
+
+  addNull('/text');
+  const rejected = await call('PUT', `${tabsPath}/a`, { body: { source: 1, ...body } });
+  t.match(codeAndMessage(rejected), /^422 .*text in body must be of type string: "null"/);
+});

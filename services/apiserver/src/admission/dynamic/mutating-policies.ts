@@ -155,7 +155,7 @@ async function invokePolicy(
   for (const mutation of mutations)
     runOrRecordFailure(() => {
       currentObject = applyMutation(mutation, matchedKind, currentObject, variablesFor(currentObject));
-      applyDefaults(matchedKind, currentObject);
+      applyDefaults(matchedKind, currentObject, { keepsNulls: true });
       return true;
     });
   if (jsonText(currentObject) !== jsonBefore)

@@ -19,7 +19,7 @@ export function replaceContent(kind: KindInfo, object: KubeObject, mutatedObject
     // Kubernetes validates an update's metadata twice, so it reports this error twice.
     throw statusErrors.invalid(kind, name, [error, error]);
   }
-  applyDefaults(kind, mutatedObject);
+  applyDefaults(kind, mutatedObject, { keepsNulls: true });
   if (metadata.uid !== undefined) mutatedObject.metadata.uid ||= metadata.uid;
   for (const key of protectedFields)
     if (metadata[key] === undefined) Reflect.deleteProperty(mutatedObject.metadata, key);

@@ -105,6 +105,26 @@ export const webhookScenarios: readonly Scenario[] = [
     POST v1/pods/a/eviction {${manifestHeader('policy/v1', 'Eviction', 'a')}}`,
   ),
   webhookScenario(
+    'operator-nulls',
+    ({ object }) => {
+      const patch = [{ op: 'add', path: `/status/${object?.metadata.name}`, value: null }];
+      return { allowed: true, patchType: 'JSONPatch', patch: btoa(JSON.stringify(patch)) };
+    },
+    `
+    create {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, ${crdPrefix}, versions: [{name: v1,
+      served: true, storage: true, subresources: {status: {}}, schema: {openAPIV3Schema: {type: object, properties:
+      {status: {type: object, required: [any], properties: {text: {type: string}, any:
+      {x-kubernetes-preserve-unknown-fields: true}}}}}}}]}}
+    condition customresourcedefinitions/things.$NS.io Established
+    ${registerWebhook('Mutating', 'operations: [UPDATE], resources: [things/status]')}
+    POST ${thingsPath} {${manifestHeader('$NS.io/v1', 'Thing', 'any')}}
+    MERGE ${thingsPath}/any/status {status: {text: a}}
+    MERGE ${thingsPath}/any/status {status: {text: a}}
+    POST ${thingsPath} {${manifestHeader('$NS.io/v1', 'Thing', 'text')}}
+    MERGE ${thingsPath}/text/status {status: {any: a}}
+    GET ${thingsPath}`,
+  ),
+  webhookScenario(
     'operator-conversion',
     ({ objects = [], desiredAPIVersion: apiVersion = '' }) => ({
       result: { status: 'Success' },

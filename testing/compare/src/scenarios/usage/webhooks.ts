@@ -119,7 +119,6 @@ export const webhookScenarios: readonly Scenario[] = [
     ${registerWebhook('Mutating', 'operations: [UPDATE], resources: [things/status]')}
     POST ${thingsPath} {${manifestHeader('$NS.io/v1', 'Thing', 'any')}}
     MERGE ${thingsPath}/any/status {status: {text: a}}
-    MERGE ${thingsPath}/any/status {status: {text: a}}
     POST ${thingsPath} {${manifestHeader('$NS.io/v1', 'Thing', 'text')}}
     MERGE ${thingsPath}/text/status {status: {any: a}}
     GET ${thingsPath}`,

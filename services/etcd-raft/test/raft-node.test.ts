@@ -318,6 +318,21 @@ t.test('an interrupted snapshot transfer resumes where it stopped', async (t) =>
   );
 });
 
+t.test('a snapshot from a former leader is refused, and is not reported as an internal error', async (t) => {
+  const group = await startGroup(6);
+  const { id: leaderId, term } = group.leader().node.status();
+  const world = group.simulation.world('d');
+  const context = { world, telemetry: silentTelemetry(world, 'etcd-raft', 'd'), links: createLinks() };
+  const transport = createRaftTransport(context, { id: 'd', tls: tlsOf('d') });
+  transport.setPeers(new Map([[leaderId, { name: leaderId, address: { host: leaderId, port } }]]));
+  const transfer = { from: 'd', term: term - 1, index: 100, bytes: 1, checksum: 0 };
+  const readChunks = async function* () {
+    yield new Uint8Array(1);
+  };
+  const error = await group.run(() => rejectionOf(transport.sendSnapshot(leaderId, transfer, readChunks)));
+  t.has(error, { code: 'failedPrecondition', message: `term ${term - 1} is over` });
+});
+
 t.test('snapshots of a large state are written in proportion to new data', async (t) => {
   const group = await startGroup(10);
   const { disk } = group.simulation.world('a');

@@ -1,5 +1,6 @@
 import type { MemberId } from '@kubelab/store';
 import type { Logger } from '@kubelab/telemetry';
+import { WireError } from '@kubelab/wire';
 import type { StateMachine } from '../../contract.js';
 import type { Raft } from '../../raft/raft.js';
 import type { SnapshotMetadata } from '../../raft/types.js';
@@ -194,7 +195,8 @@ export class Snapshots {
     const { from, term, index, bytes } = transfer;
     const recordLeaderContact = () => {
       catchUpClock();
-      if (!raft.onSnapshotOffer(from, term)) throw new SnapshotRefusedError(`term ${term} is over`);
+      if (!raft.onSnapshotOffer(from, term))
+        throw new WireError('failedPrecondition', `term ${term} is over`);
       wakeRaftLoop();
     };
     recordLeaderContact();
@@ -204,7 +206,7 @@ export class Snapshots {
       return { offset: bytes, write: async () => undefined, finish, abort: async () => undefined };
     }
     if (this.#incomingSnapshot !== undefined || this.#isOpening)
-      throw new SnapshotRefusedError('another snapshot is being received');
+      throw new WireError('failedPrecondition', 'another snapshot is being received');
     this.#isOpening = true;
     const incomingSnapshot = await store.receive(transfer).finally(() => {
       this.#isOpening = false;
@@ -275,8 +277,4 @@ export class Snapshots {
       this.#activeTaskCount -= 1;
     }
   }
-}
-
-export class SnapshotRefusedError extends Error {
-  override readonly name = 'SnapshotRefusedError';
 }

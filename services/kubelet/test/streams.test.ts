@@ -164,7 +164,11 @@ t.test('exec runs in the container, with its environment', async (t) => {
     execRequest('box', ['nothing-of-this-name']),
   );
   await missingProgramExec.handlerDone;
-  t.match(missingProgramExec.caller.receivedText(channels.error), /executable file not found in \$PATH/);
+  t.match(JSON.parse(missingProgramExec.caller.receivedText(channels.error)), {
+    reason: 'InternalError',
+    message: /^Internal error occurred: .*executable file not found in \$PATH/,
+    details: { causes: [{ message: /^error executing command in container: .*executable file not found/ }] },
+  });
   const unknownContainer = openStream(kubelet, 'kubelet.exec', {
     ...execRequest('box', ['true']),
     container: 'other',

@@ -1,4 +1,4 @@
-import { apiError, channels, exitStatusOf, parseChannelHeader, parseTerminalSize } from '@kubelab/api';
+import { channels, exitStatusOf, parseChannelHeader, parseTerminalSize, statusErrors } from '@kubelab/api';
 import { noBytes, WireError, type WireStream } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import { type CommandStreams, RuntimeError } from '../runtime/cri.js';
@@ -91,7 +91,7 @@ async function closeWhenIdle(
 function sendFailure(stream: WireStream, error: unknown): void {
   if (!(error instanceof RuntimeError)) throw error;
   const message = `error executing command in container: ${error.message}`;
-  sendStatus(stream, apiError('InternalError', `Internal error occurred: ${message}`).status);
+  sendStatus(stream, statusErrors.internal(message).status);
 }
 
 function sendStatus(stream: WireStream, status: object): void {

@@ -6,11 +6,15 @@ import type { Timer, World } from '@kubelab/world';
  */
 export const apiWaitMs = 1_000;
 
-/** Resolves to false if the request takes longer than `apiWaitMs`. Rejects if it fails before that. */
-export function completesInTime(timers: World['timers'], request: Promise<unknown>): Promise<boolean> {
+/** Resolves to false if the request takes longer than `waitMs`. Rejects if it fails before that. */
+export function completesInTime(
+  timers: World['timers'],
+  request: Promise<unknown>,
+  waitMs = apiWaitMs,
+): Promise<boolean> {
   let timer: Timer | undefined;
   return new Promise<boolean>((resolve, reject) => {
-    timer = timers.setTimeout(() => resolve(false), apiWaitMs);
+    timer = timers.setTimeout(() => resolve(false), waitMs);
     request.then(() => resolve(true), reject);
   }).finally(() => timer?.cancel());
 }

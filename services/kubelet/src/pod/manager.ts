@@ -24,19 +24,18 @@ import {
   type PreparedPod,
 } from './containers/containers.js';
 import { dependencyRetryMs } from './containers/image-puller.js';
-import { toLinuxSandboxConfig } from './containers/linux-config.js';
 import { currentRoundOf } from './containers/restart-all.js';
 import { PodStopper, type PodStopperDependencies } from './containers/stop.js';
 import { notEnforcedReason } from './containers/unsupported.js';
 import { PendingOperations } from './pending-operations.js';
 import { planPod } from './plan.js';
 import { updatePodTrace } from './pod-spans.js';
+import { buildSandboxConfig } from './sandbox-config.js';
 import type { PodDns } from './sources/dns.js';
 import { type CertificateSource, ConfigError, type EnvSources } from './sources/env.js';
 import type { EnvWatches } from './sources/env-watches.js';
 import { LastKnownSources } from './sources/last-known.js';
 import { ObjectCache } from './sources/object-cache.js';
-import { resolveRuntimeHandler } from './sources/runtime-class.js';
 import { ServiceAccountTokens } from './sources/service-account-tokens.js';
 import { createEnvSources } from './sources/sources.js';
 import { fieldPathOf, graceMsOf, msUntilActiveDeadline, withUsedVolumes } from './spec.js';
@@ -177,7 +176,7 @@ export class PodManager {
     if (sandbox === undefined) await this.#admission.admit(pod, podState);
     if (podState.failure?.graceMs !== undefined)
       return this.#stopFailedPod(pod, podState, sandbox, Math.min(podState.failure.graceMs, graceMsOf(pod)));
-    if (untilDeadlineMs <= 0 && sandbox !== undefined) return this.#expire(pod, podState, sandbox);
+    if (untilDeadlineMs <= 0) return this.#expire(pod, podState, sandbox);
     const syncResult = await this.#syncPod(this.#allocations.allocate(pod), podState, sandbox);
     if (untilDeadlineMs === Number.POSITIVE_INFINITY) return syncResult;
     return {
@@ -201,7 +200,7 @@ export class PodManager {
   }
 
   /** Handles the expiry of activeDeadlineSeconds: stops all containers and fails the pod. */
-  async #expire(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): Promise<undefined> {
+  async #expire(pod: Pod, podState: PodSyncState, sandbox: PodSandbox | undefined): Promise<undefined> {
     const message = 'Pod was active on the node longer than the specified deadline';
     if (podState.failure === undefined) this.#recordEvent(pod, 'Normal', 'DeadlineExceeded', message);
     podState.failure = { reason: 'DeadlineExceeded', message };
@@ -301,16 +300,31 @@ export class PodManager {
     };
   }
 
-  /**
-   * Creates the sandbox and the volumes if they do not exist, syncs the containers, and reports the status.
-   */
+  /** Runs the pod and reports its status. */
   async #syncPod(
     pod: Pod,
     podState: PodSyncState,
     existingSandbox: PodSandbox | undefined,
   ): Promise<{ requeueAfterMs: number } | undefined> {
+    const running = this.#runPod(pod, podState, existingSandbox);
+    const reportedPod =
+      existingSandbox === undefined ? await this.#reporter.reportSlowStart(pod, podState, running) : pod;
+    const { sandbox, waitMs } = await running;
+    const reportDelayMs = await this.#reporter.reportWithoutBlocking(reportedPod, podState, sandbox);
+    const requeueAfterMs = Math.min(waitMs, reportDelayMs);
+    return Number.isFinite(requeueAfterMs) ? { requeueAfterMs } : undefined;
+  }
+
+  /**
+   * Creates the sandbox and the volumes if they do not exist, and syncs the containers. `waitMs` is the delay
+   * until the next check.
+   */
+  async #runPod(
+    pod: Pod,
+    podState: PodSyncState,
+    existingSandbox: PodSandbox | undefined,
+  ): Promise<{ sandbox: PodSandbox | undefined; waitMs: number }> {
     const { runtime } = this.#options;
-    const { name, namespace = 'default', uid = '' } = pod.metadata;
     let sandbox: PodSandbox;
     if (existingSandbox === undefined && this.#options.simulatedVolumes === undefined)
       prefetchVolumeSources(withUsedVolumes(pod), {
@@ -319,28 +333,14 @@ export class PodManager {
         ...podState,
       });
     try {
-      const hostNetwork = pod.spec?.hostNetwork === true;
-      const { annotations = {} } = pod.metadata;
       podState.dns ??= await this.#resolveDnsConfig(pod);
-      const linux = toLinuxSandboxConfig(pod, podState.dns);
-      const handler = await resolveRuntimeHandler(
-        pod,
-        existingSandbox,
-        this.#objectCache,
-        podState.knownSinceMs,
-      );
-      const runtimeHandler = handler === '' ? {} : { runtimeHandler: handler };
-      const config = { name, namespace, uid, hostNetwork, annotations, linux, ...runtimeHandler };
+      const config = await buildSandboxConfig(pod, podState, existingSandbox, this.#objectCache);
       sandbox = await this.#operations.run(() => runtime.RunPodSandbox(config));
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
-      this.#recordEvent(
-        pod,
-        'Warning',
-        'FailedCreatePodSandBox',
-        `Failed to create pod sandbox: ${error.message}`,
-      );
-      return { requeueAfterMs: failureRetryMs };
+      const message = `Failed to create pod sandbox: ${error.message}`;
+      this.#recordEvent(pod, 'Warning', 'FailedCreatePodSandBox', message);
+      return { sandbox: existingSandbox, waitMs: failureRetryMs };
     }
     let volumes: MountedVolumes;
     try {
@@ -350,14 +350,11 @@ export class PodManager {
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       if (!(error instanceof VolumePending)) this.#recordEvent(pod, 'Warning', 'FailedMount', error.message);
-      await this.#reporter.report(pod, podState, sandbox);
-      return { requeueAfterMs: dependencyRetryMs };
+      return { sandbox, waitMs: dependencyRetryMs };
     }
     const waitMs = await this.#syncContainers({ pod, podState, sandbox, volumes: volumes.directories });
-    const reportDelayMs = await this.#reporter.reportWithoutBlocking(pod, podState, sandbox);
     const refreshDelayMs = Math.max(0, volumes.dueMs - this.#options.world.clock.monotonicMs());
-    const requeueAfterMs = Math.min(waitMs, refreshDelayMs, reportDelayMs);
-    return Number.isFinite(requeueAfterMs) ? { requeueAfterMs } : undefined;
+    return { sandbox, waitMs: Math.min(waitMs, refreshDelayMs) };
   }
 
   async #resolveDnsConfig(pod: Pod): Promise<PodDns | undefined> {

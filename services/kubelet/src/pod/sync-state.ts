@@ -1,4 +1,4 @@
-import type { Pod, ResourceRequirements } from '@kubelab/api';
+import type { Pod, PodStatus, ResourceRequirements } from '@kubelab/api';
 import type { StepCause } from '@kubelab/telemetry';
 import { type ProbeRun, type ProberDependencies, resumeProbes } from '../probes/prober.js';
 import type { Image } from '../runtime/process/images.js';
@@ -43,7 +43,8 @@ export interface StatusWrite {
   readonly statusJson: string;
   readonly startedAtMs: number;
   readonly abortController: AbortController;
-  readonly done: Promise<void>;
+  /** Resolves to the stored status, if it is known. */
+  readonly done: Promise<PodStatus | undefined>;
 }
 
 /** The volumes as they were last set up. Files that the kubelet writes are updated at `dueMs`. */

@@ -149,10 +149,8 @@ t.test('hooks, deadlines and pull policies', async (t) => {
     api.putPod(shellPod('unhooked', 'exec sleep 30', { restartPolicy: 'Never' }, { lifecycle }));
     await eventually('told', () => api.eventReasons().includes('FailedPostStartHook'));
     const waitingState = () => mainContainerStatus(api.pod('unhooked'))?.state?.waiting;
-    t.match(await eventually('the container is waiting', waitingState), {
-      reason: 'PostStartHookError',
-      message: /exited with 7/,
-    });
+    await eventually('the status has a message', () => waitingState()?.message !== undefined);
+    t.match(waitingState(), { reason: 'PostStartHookError', message: /exited with 7/ });
   });
 
   t.test('a pod that is active for too long fails', async (t) => {
@@ -169,7 +167,8 @@ t.test('hooks, deadlines and pull policies', async (t) => {
     api.putPod(shellPod('never', 'true', {}, { image: 'absent', imagePullPolicy: 'Never' }));
     api.putPod(shellPod('absent', 'true', {}, { image: 'absent' }));
     const waitingState = (name: string) => () => mainContainerStatus(api.pod(name))?.state?.waiting;
-    t.strictSame(await eventually('never', waitingState('never')), {
+    await eventually('the status has a message', () => waitingState('never')()?.message !== undefined);
+    t.strictSame(waitingState('never')(), {
       reason: 'ErrImageNeverPull',
       message: 'Container image "absent" is not present with pull policy of Never',
     });

@@ -26,6 +26,12 @@ const staticPodWriteTimeoutMs = 3_000;
  */
 const cancelOutdatedWriteAfterMs = 5_000;
 
+/**
+ * Kubernetes writes a new pod's status before it creates the sandbox, and controllers expect container
+ * statuses soon after the binding. Pods that start within this time, such as hollow pods, save that write.
+ */
+const firstStatusDelayMs = 100;
+
 const restartingAllState = { reason: 'RestartingAllContainers' };
 
 export interface StatusReporterDependencies {
@@ -58,11 +64,20 @@ export class StatusReporter {
    * probes nor restarts. Returns the delay after which the caller must call again, so that a failed write is
    * retried.
    */
-  async reportWithoutBlocking(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): Promise<number> {
+  async reportWithoutBlocking(
+    pod: Pod,
+    podState: PodSyncState,
+    sandbox: PodSandbox | undefined,
+  ): Promise<number> {
     const wasWriting = podState.backgroundWrite !== undefined;
     const write = await this.#startWrite(pod, podState, sandbox);
     if (write === undefined) return wasWriting ? apiWaitMs : Number.POSITIVE_INFINITY;
-    if (await completesInTime(this.#dependencies.world.timers, write.done)) return Number.POSITIVE_INFINITY;
+    return (await this.#awaitBriefly(pod, podState, write)) ? Number.POSITIVE_INFINITY : apiWaitMs;
+  }
+
+  /** Returns false if the write is slow. It then continues in the background. */
+  async #awaitBriefly(pod: Pod, podState: PodSyncState, write: StatusWrite): Promise<boolean> {
+    if (await completesInTime(this.#dependencies.world.timers, write.done)) return true;
     const done = write.done
       .catch((error: unknown) => {
         // The write may have been executed, so the stored status is unknown.
@@ -71,12 +86,33 @@ export class StatusReporter {
           { pod: pod.metadata.name, error },
           'the status write failed; will retry',
         );
+        return undefined;
       })
       .finally(() => {
         podState.backgroundWrite = undefined;
       });
     podState.backgroundWrite = { ...write, done };
-    return apiWaitMs;
+    return false;
+  }
+
+  /**
+   * Reports the containers of a new pod as waiting, unless `starting` finishes first. `starting` must not
+   * write a status itself. Never rejects. Returns the pod with its stored status, whose times the next report
+   * has to keep.
+   */
+  async reportSlowStart(pod: Pod, podState: PodSyncState, starting: Promise<unknown>): Promise<Pod> {
+    const { world, log } = this.#dependencies;
+    if (pod.status?.startTime !== undefined || podState.writtenStatus !== undefined) return pod;
+    try {
+      if (await completesInTime(world.timers, starting, firstStatusDelayMs)) return pod;
+      const write = await this.#startWrite(pod, podState, undefined);
+      if (write === undefined || !(await this.#awaitBriefly(pod, podState, write))) return pod;
+      const status = await write.done;
+      return status === undefined ? pod : { ...pod, status };
+    } catch (error) {
+      log.debug({ pod: pod.metadata.name, error }, 'the first status was not written; will retry');
+      return pod;
+    }
   }
 
   /** Returns undefined if the status is unchanged, or if another write is running. */
@@ -129,7 +165,7 @@ export class StatusReporter {
     podState: PodSyncState,
     status: PodStatus,
     { statusJson, abortController }: Omit<StatusWrite, 'done'>,
-  ): Promise<void> {
+  ): Promise<PodStatus | undefined> {
     const { world, client, tracer } = this.#dependencies;
     const { namespace, name } = pod.metadata;
     try {
@@ -145,8 +181,10 @@ export class StatusReporter {
       recordReadiness({ tracer, clock: world.clock }, { pod, podState }, status, sentAtMs);
       podState.writtenStatus = statusJson;
       podState.writtenVersion = updatedPod.metadata.resourceVersion;
+      return updatedPod.status;
     } catch (error) {
       if (!isNotFound(error)) throw error; // The pod was deleted; the informer will report it.
+      return undefined;
     }
   }
 }

@@ -7,7 +7,9 @@ const tickMaxMs = 100;
 /** If the process has not run for this long, its open requests may have timed out for that reason alone. */
 const interruptionMs = 1_000;
 
-/** The requests of one second. An undefined result is unknown. */
+const startOfSecond = (timeMs: number) => timeMs - (timeMs % secondMs);
+
+/** The requests of one clock second, or of its measured part. An undefined result is unknown. */
 export interface Batch {
   readonly fromMs: number;
   readonly toMs: number;
@@ -28,7 +30,7 @@ export interface PacerOptions {
 export class Pacer {
   readonly #options: PacerOptions;
   readonly #timer: Timer;
-  #fromMs: number;
+  #fromMs = 0;
   #lastRunMs: number;
   #slotsUsed = 0;
   #results: Promise<Measurement | undefined>[] = [];
@@ -36,8 +38,8 @@ export class Pacer {
 
   constructor(options: PacerOptions) {
     this.#options = options;
-    this.#fromMs = options.nowMs();
-    this.#lastRunMs = this.#fromMs;
+    this.#lastRunMs = options.nowMs();
+    this.#beginBatch(this.#lastRunMs);
     this.#timer = options.timers.setInterval(
       () => this.#tick(),
       Math.min(tickMaxMs, secondMs / options.rate),
@@ -52,8 +54,10 @@ export class Pacer {
   #tick(): void {
     const nowMs = this.#checkClock();
     this.#sendDue(nowMs);
-    if (nowMs < this.#fromMs + secondMs) return;
-    this.#endBatch(this.#fromMs + secondMs);
+    const toMs = startOfSecond(this.#fromMs) + secondMs;
+    if (nowMs < toMs) return;
+    this.#endBatch(toMs);
+    this.#beginBatch(toMs);
     this.#sendDue(nowMs);
   }
 
@@ -63,22 +67,29 @@ export class Pacer {
     if (Math.abs(nowMs - this.#lastRunMs) > interruptionMs) {
       this.#interruptions += 1;
       this.#endBatch(this.#lastRunMs);
-      this.#fromMs = nowMs;
+      this.#beginBatch(nowMs);
     }
     this.#lastRunMs = nowMs;
     return nowMs;
   }
 
+  #beginBatch(fromMs: number): void {
+    this.#fromMs = fromMs;
+    this.#results = [];
+    this.#slotsUsed = this.#slotAt(fromMs);
+  }
+
   #endBatch(toMs: number): void {
     this.#options.onBatch({ fromMs: this.#fromMs, toMs, results: this.#results });
-    this.#fromMs = toMs;
-    this.#results = [];
-    this.#slotsUsed = 0;
+  }
+
+  #slotAt(timeMs: number): number {
+    return Math.floor(((timeMs - startOfSecond(this.#fromMs)) * this.#options.rate) / secondMs);
   }
 
   #sendDue(sentMs: number): void {
     const { rate, send, onSuccess } = this.#options;
-    const slotsDue = Math.min(rate, Math.floor(((sentMs - this.#fromMs) * rate) / secondMs) + 1);
+    const slotsDue = Math.min(rate, this.#slotAt(sentMs) + 1);
     const interruptions = this.#interruptions;
     for (; this.#slotsUsed < slotsDue; this.#slotsUsed += 1) {
       const result = send()?.then((response) => {

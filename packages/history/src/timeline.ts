@@ -162,6 +162,8 @@ export function totalTimerWaitMs(
   const waits = rows.flatMap(({ step, wait }) =>
     step.isMain && wait !== undefined && isTimerWait(wait) ? [wait] : [],
   );
+  // If clients were served again before the first timer expired, the recovery did not wait for timers.
+  if (waits.every(({ toMs }) => toMs > recoveredMs)) return 0;
   let sum = 0;
   let countedToMs = startMs;
   for (const { fromMs, toMs } of waits.toSorted((a, b) => a.fromMs - b.fromMs)) {

@@ -45,6 +45,7 @@ t.test('the total timer wait includes only the main causal chain, up to the reco
   const rows = timelineRows(nodeFailureIncident(3), { all: true });
   t.equal(totalTimerWaitMs(rows, startMs + 10_400), 10_000);
   t.equal(totalTimerWaitMs(rows, startMs + 7_000), 7_000);
+  t.equal(totalTimerWaitMs(rows, startMs + 200), 0, 'no timer had expired at the recovery');
   t.equal(
     totalTimerWaitMs(rows, startMs + 7_000, startMs + 4_000),
     3_000,

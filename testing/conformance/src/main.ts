@@ -204,7 +204,8 @@ function reportResult({ version, outcomes }: RunResult): number {
   );
   if (shouldWrite) {
     writeFileSync(recordPath, serializeRecord(rows));
-    writeFileSync(join(root, 'docs/design/conformance.md'), renderReport(rows, version));
+    const pagePath = join(root, 'docs/design/conformance.md');
+    writeFileSync(pagePath, renderReport(readFileSync(pagePath, 'utf8'), rows, version));
   }
   if (printsJson) print(JSON.stringify({ version, outcomes, worse: regressedChecks }, null, 2));
   else {

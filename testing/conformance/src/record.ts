@@ -19,21 +19,22 @@ export function countsByArea(outcomes: readonly Outcome[]): Map<string, Record<O
   return areas;
 }
 
-/** Renders docs/design/conformance.md. */
-export function renderReport(outcomes: readonly Outcome[], version: string): string {
+const reportHeading = "## kubelab's own checks";
+
+/** Returns docs/design/conformance.md with new results. The text above their heading is written by hand. */
+export function renderReport(page: string, outcomes: readonly Outcome[], version: string): string {
   return [
-    '# Conformance',
+    `${page.split(reportHeading)[0]}${reportHeading}`,
     '',
-    "These are kubelab's own checks, modelled on Kubernetes' conformance suite. **The official suite was not run,** and kubelab is not certified.",
+    "These checks are modelled on Kubernetes' conformance suite.",
     'The same checks also [run on Kubernetes](conformance-kubernetes.md), to verify the checks themselves.',
-    '[CONTRIBUTING](../../CONTRIBUTING.md#the-official-conformance-suite) explains how to run the official suite.',
     '',
-    `## Results for ${version}`,
+    `### Results for ${version}`,
     '',
     ...renderResults(outcomes),
-    '## Running the checks',
+    '### Running the checks',
     '',
-    '`npm run conformance` runs the checks on the default version of `kubelab up` and writes this page.',
+    '`npm run conformance` runs the checks on the default version of `kubelab up` and writes this section.',
     'It exits with code 1 if a check fails that is [recorded as passing](../../testing/conformance/record.json).',
     'To check another cluster, set KUBECONFIG or use `--kubeconfig FILE`.',
     '',
@@ -49,7 +50,7 @@ export function renderKubernetesReport(outcomes: readonly Outcome[], version: st
   return [
     '# The conformance checks on Kubernetes',
     '',
-    `\`npm run conformance -- --kubernetes\` runs [kubelab's own checks](conformance.md) on Kubernetes ${version}, and writes this page.`,
+    `\`npm run conformance -- --kubernetes\` runs [kubelab's own checks](conformance.md#kubelabs-own-checks) on Kubernetes ${version}, and writes this page.`,
     'If a check fails here, the check itself is wrong.',
     '',
     "When run as root, the command also starts two nodes with Kubernetes' kubelet, kube-proxy and containerd in a separate network namespace. There is no cluster DNS.",

@@ -19,7 +19,10 @@ t.test('conformance results round-trip through record.json, and are rendered as 
     makeOutcome('new pods', 'not applicable', 'requires Kubernetes 1.38'),
     { ...makeOutcome('names', 'not run', 'needs cluster DNS'), area: 'network' },
   ];
-  const markdown = renderReport(outcomes, 'v1.33.0');
+  const introduction = '# Conformance\n\nOutside suites.\n\n';
+  const markdown = renderReport(renderReport(introduction, [], 'v1.32.0'), outcomes, 'v1.33.0');
+  t.ok(markdown.startsWith(`${introduction}## kubelab's own checks`), 'the text above the results is kept');
+  t.notMatch(markdown, 'v1.32.0', 'the earlier results are replaced');
   t.strictSame(parseRecord(serializeRecord(outcomes)), outcomes);
   t.strictSame(parseRecord(serializeRecord(outcomes).replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
   t.notMatch(markdown, 'pods \\| run', 'the Markdown report has no row for a check that passes');

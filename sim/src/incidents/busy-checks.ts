@@ -53,10 +53,10 @@ export function* checkStableIds(truth: BusyTruth, incidents: readonly Incident[]
   const seen = (truth.sightings ?? []).flatMap(({ reports }) => reports);
   for (const fault of truth.faults) {
     const incident = incidents.find((candidate) => isIncidentOf(fault, candidate, truth));
-    // An unexplained symptom's subject is its reporter, so one from before the fault has another cause.
+    // A symptom's subject is its reporter, so a report of symptoms from before the fault has another cause.
     const isOfFault = (report: IncidentSummary) =>
       isAbout(fault, report) &&
-      !(report.origin === 'unknown' && report.startMs < fault.fromMs) &&
+      !(['unknown', 'overload'].includes(report.origin ?? '') && report.startMs < fault.fromMs) &&
       Math.abs(report.startMs - fault.fromMs) <= startErrorMs.withoutRecord;
     for (const id of new Set(seen.filter(isOfFault).map((report) => report.id)))
       if (truth.finalIds?.get(id) !== incident?.id)

@@ -61,7 +61,12 @@ t.test('a lost node is an outage of the same length for the client and for its i
   const output = await outputDuring('kubelab services web --probe', () =>
     sh(`kubelab kill ${node} --whole-node --no-wait; sleep 25`),
   );
-  t.match(output, /^TIME .*\n[\d:]+ +10 +0 .* ms +web-\S+ \(10\)\n/);
+  t.match(output, /^TIME .*\n[\d:]+ +\d+ +0 .*\n[\d:]+ +10 +0 .* ms +web-\S+ \(10\)\n/);
+  t.equal(
+    /^([\d:]+) +\d+ +[1-9]/m.exec(output)?.[1],
+    /-- outage: .* from ([\d:]+)/.exec(output)?.[1] ?? 'no outage',
+    'the first line with failures is the second in which the outage began',
+  );
   t.match(output, new RegExp(`-- incident \\d+: .*${node}[^]* 0 +10 +- +- +10 \\w+\\n[^]*: recovered after`));
   const [, seconds, failed] =
     /\nOutages +([\d.]+) s from [\d:.]+, (\d+) requests failed\n/.exec(output) ?? [];

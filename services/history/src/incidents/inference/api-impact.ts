@@ -165,9 +165,16 @@ export function attributeApiOutages(
   };
   const takeovers = graphs.flatMap(takeoversOf).sort((a, b) => a.event.timeMs - b.event.timeMs);
   for (const requestKind of ['writes', 'reads'] as const) {
+    let previous: { graph: IncidentGraph | undefined; toMs: number } | undefined;
     for (const outage of api[requestKind]) {
       const segments = splitOutage(outage, triggerOf(outage, suspects, ownerOf), takeovers, ownerOf);
-      for (const { graph, ...span } of segments) impactOf(graph)[requestKind].push(span);
+      for (const { graph, ...span } of segments) {
+        // A stall without a cause of its own continues the one that has just ended. For example, an apiserver
+        // can reconnect to a restarted etcd member that has no leader yet.
+        const isContinuation = previous !== undefined && span.fromMs - previous.toMs <= inFlightMs;
+        previous = { graph: graph ?? (isContinuation ? previous?.graph : undefined), toMs: span.toMs };
+        impactOf(previous.graph)[requestKind].push(span);
+      }
     }
   }
   const findSuspectsMatching = (matches: (names: readonly string[]) => boolean) =>

@@ -117,8 +117,10 @@ function describeOutage({ api, servedMs }: Assessment, model: ClusterModel): Imp
   const initialStalls = api.writes.slice(0, api.writes.length - laterStalls.length);
   const lengthMs = totalDurationMs(initialStalls, nowMs);
   const initialReads = api.reads.filter(({ fromMs }) => fromMs < (laterStalls[0]?.fromMs ?? forever));
+  // After a long outage, reads can recover a moment before writes.
+  const toleranceMs = Math.max(simultaneousMs, 0.02 * lengthMs);
   const includesReads =
-    initialReads.length > 0 && lengthMs - totalDurationMs(initialReads, nowMs) < simultaneousMs;
+    initialReads.length > 0 && lengthMs - totalDurationMs(initialReads, nowMs) < toleranceMs;
   const clauses = [
     `API ${includesReads ? 'reads and writes' : 'writes'} stalled for ${durationText(initialStalls, nowMs)}`,
     laterStalls.length > 0 && `later for another ${durationText(laterStalls, nowMs)}`,

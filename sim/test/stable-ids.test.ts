@@ -5,13 +5,14 @@ import type { Fault } from '../src/incidents/schedule.js';
 
 const subject = 'component/etcd-raft-2';
 const fault = { action: 'kill', victim: 'etcd-raft-2', fromMs: 10_000, toMs: 20_000 } as Fault;
-const steps: Partial<Incident['steps'][number]>[] = [{ kind: 'component.ended', subject, timeMs: 10_000 }];
-const incident = { id: 2, steps } as unknown as Incident;
+const step = { kind: 'component.ended', subject, timeMs: 10_000 } as Incident['steps'][number];
+const incidentFields: Partial<Incident> = { id: 2, steps: [step] };
+const incident = incidentFields as Incident;
 
 /** Counts the violations if report 1 was about the victim, and stays apart from the fault's incident. */
 function countViolations(origin: IncidentSummary['origin'], startMs: number): number {
-  const report = { id: 1, origin, startMs, subjects: [subject] } as unknown as IncidentSummary;
-  const sightings = [{ atMs: 12_000, reports: [report] }];
+  const report: Partial<IncidentSummary> = { id: 1, origin, startMs, subjects: [subject] };
+  const sightings = [{ atMs: 12_000, reports: [report as IncidentSummary] }];
   return [...checkStableIds({ faults: [fault], sightings, finalIds: new Map([[1, 1]]) }, [incident])].length;
 }
 

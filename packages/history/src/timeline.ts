@@ -153,21 +153,22 @@ export function isTimerWait(wait: Wait): boolean {
   return ['shorter', 'fits'].includes(classifyWait(wait));
 }
 
-/** Returns how long the main chain waited for timers, from `startMs` up to the recovery. */
+/**
+ * Returns how long the main chain waited for timers, from `startMs` up to the recovery. A timer that expired
+ * after the recovery does not count, because the recovery did not wait for it.
+ */
 export function totalTimerWaitMs(
   rows: readonly TimelineRow[],
   recoveredMs: number,
   startMs = Number.NEGATIVE_INFINITY,
 ): number {
   const waits = rows.flatMap(({ step, wait }) =>
-    step.isMain && wait !== undefined && isTimerWait(wait) ? [wait] : [],
+    step.isMain && wait !== undefined && isTimerWait(wait) && wait.toMs <= recoveredMs ? [wait] : [],
   );
-  // If clients were served again before the first timer expired, the recovery did not wait for timers.
-  if (waits.every(({ toMs }) => toMs > recoveredMs)) return 0;
   let sum = 0;
   let countedToMs = startMs;
   for (const { fromMs, toMs } of waits.toSorted((a, b) => a.fromMs - b.fromMs)) {
-    sum += Math.max(0, Math.min(toMs, recoveredMs) - Math.max(fromMs, countedToMs));
+    sum += Math.max(0, toMs - Math.max(fromMs, countedToMs));
     countedToMs = Math.max(countedToMs, toMs);
   }
   return sum;

@@ -44,11 +44,11 @@ t.test('a small incident shows every step, and steps that repeat for many pods a
 t.test('the total timer wait includes only the main causal chain, up to the recovery', async (t) => {
   const rows = timelineRows(nodeFailureIncident(3), { all: true });
   t.equal(totalTimerWaitMs(rows, startMs + 10_400), 10_000);
-  t.equal(totalTimerWaitMs(rows, startMs + 7_000), 7_000);
+  t.equal(totalTimerWaitMs(rows, startMs + 7_000), 5_000, 'the second timer had not expired');
   t.equal(totalTimerWaitMs(rows, startMs + 200), 0, 'no timer had expired at the recovery');
   t.equal(
-    totalTimerWaitMs(rows, startMs + 7_000, startMs + 4_000),
-    3_000,
+    totalTimerWaitMs(rows, startMs + 10_400, startMs + 4_000),
+    6_000,
     'a timer may begin before the incident',
   );
 });

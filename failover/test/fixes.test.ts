@@ -6,6 +6,8 @@ import type { CaseResult, SuiteCase } from '../src/contract.js';
 import type { Cause } from '../src/diagnosis/contract.js';
 import { tryFixes } from '../src/fixes/trial.js';
 import { markdownReport } from '../src/report/markdown.js';
+import { describeScope } from '../src/scope/statements.js';
+import { withFakeSession } from './session.js';
 import { faultOf, makeRow, shopReport } from './shop-report.js';
 
 const namespace = 'default';
@@ -149,3 +151,18 @@ t.test('a patch is unverified if its row still fails, or cannot run', async (t) 
   });
   t.match(text, /\(unverified\).*did not finish: exceeded quota/s);
 });
+
+t.test('the scope names the omitted rows that ran to verify a patch', (t) =>
+  withFakeSession({ objects: [] }, async ({ test }) => {
+    const selection = { ...test, cases: [makeCase('crash.web')], omittedCases: [makeCase('drain')] };
+    const reach = { tiers: [], calls: [], suggestions: [] };
+    const omissions = (...ids: string[]) => {
+      const otherRuns = ids.map((id) => ({ patches: [], result: makeRow(id, false) }));
+      const fixes = { patches: [], reruns: [], masked: [], otherRuns };
+      const facts = { reach, results: [], fixes, isTemporary: true, reinstalls: true };
+      return describeScope(selection, facts).notTested.find((text) => text.startsWith('These rows:'));
+    };
+    t.match(omissions('crash.web', 'drain'), /drain.*\. drain ran only to verify the patches\.$/);
+    t.notMatch(omissions('crash.web'), /verify/);
+  }),
+);

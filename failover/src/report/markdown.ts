@@ -48,7 +48,7 @@ export function markdownReport(report: TestReport): string {
       .map(([label, items]) => `- **${label}:** ${items.map(escapeMarkdown).join('<br>')}`)
       .join('\n'),
     renderCollapsible(
-      'Failures and notes',
+      cases.some((row) => problemLines(row).length > 0) ? 'Failures and notes' : 'Notes',
       [...details, ...notes].map((text) => `- ${escapeMarkdown(text)}`).join('\n'),
     ),
   ];

@@ -243,6 +243,7 @@ export class TestRun {
       reach,
       isTemporary,
       results,
+      fixes: this.#fixes,
       reinstalls: this.#reinstalls,
       timing: this.#probe.timing,
     });

@@ -3,7 +3,7 @@
 import { humanDuration } from '@kubelab/chaos';
 import { describeNeededNodes, podGroupsOf, topologyKeysOf } from '../cluster/placement.js';
 import { describeAssumedDisks } from '../cluster/storage-plan.js';
-import type { CaseResult, FailoverTest } from '../contract.js';
+import type { CaseResult, FailoverTest, Fixes } from '../contract.js';
 import { autoscalersOf } from '../install/autoscalers.js';
 import { containersOf, isWorkload, podTemplateOf, titleOf } from '../install/objects.js';
 import { faultsOf } from '../row-table.js';
@@ -16,6 +16,7 @@ const raceRateMin = 10;
 interface RunFacts extends Pick<Scope, 'timing'> {
   readonly reach: Reach;
   readonly results: readonly CaseResult[];
+  readonly fixes?: Fixes | undefined;
   readonly isTemporary: boolean;
   /** Whether each row gets a new installation. */
   readonly reinstalls: boolean;
@@ -77,7 +78,7 @@ function listAssumptions(test: FailoverTest, { isTemporary, reinstalls }: RunFac
   ]);
 }
 
-function listOmissions(test: FailoverTest, { reach, results, timing }: RunFacts): string[] {
+function listOmissions(test: FailoverTest, { reach, results, fixes, timing }: RunFacts): string[] {
   const { client, cases, omittedCases = [] } = test;
   const untargeted = reach.tiers.filter(({ isTargeted }) => !isTargeted).map(({ workload }) => workload);
   const probedDirectly = reach.tiers
@@ -91,6 +92,11 @@ function listOmissions(test: FailoverTest, { reach, results, timing }: RunFacts)
     ...omittedFaults,
     ...omittedCases.filter(({ name }) => cases.some((row) => row.name === name)).map(({ id }) => id),
   ];
+  const trialRows = omittedCases
+    .map(({ id }) => id)
+    .filter((id) => fixes?.otherRuns?.some(({ result }) => result.id === id));
+  const trialRemark =
+    trialRows.length === 0 ? '' : ` ${trialRows.join(', ')} ran only to verify the patches.`;
   const missingOf = (faults: readonly string[]): string =>
     faults.filter((fault) => !cases.some(({ name }) => name === fault)).join(', ');
   const writingRows = results.filter(
@@ -121,7 +127,7 @@ function listOmissions(test: FailoverTest, { reach, results, timing }: RunFacts)
       bypassesRoutes && routesOf(test).length > 0,
       `${routesOf(test).join(', ')}, because the client calls the Service directly.`,
     ],
-    [isSuite && omittedRows.length > 0, `These rows: ${omittedRows.join(', ')}.`],
+    [isSuite && omittedRows.length > 0, `These rows: ${omittedRows.join(', ')}.${trialRemark}`],
     ...(['--extended', '--upgrade-from', '--split-brain'] as const).map((flag) => {
       const missing = missingOf(faultsOf(flag));
       return [isSuite && missing !== '', `These rows of ${flag}: ${missing}.`] as const;

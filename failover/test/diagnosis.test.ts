@@ -130,6 +130,19 @@ const cases: readonly (readonly [causes: string, scene: FailureFixture])[] = [
     { ...rolloutFailure, pods: rolloutPods(15.3), client: failsBetween(10.5, 18, 'status 503', 2) },
   ],
   [
+    // Each error is close to a deletion or an exit, but the first ones came before any pod got SIGTERM.
+    'ready-too-early?',
+    {
+      ...rolloutFailure,
+      pods: [
+        ...rolloutPods(15.2),
+        makePod('web-d', '0 ready, 13 ready terminating, 18.2 terminating exit=0'),
+        makePod('web-e', '13 ready'),
+      ],
+      client: failsBetween(10.1, 17, 'status 503'),
+    },
+  ],
+  [
     'no-readiness-probe',
     {
       ...rolloutFailure,

@@ -75,9 +75,14 @@ function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
   });
 }
 
+/** A pod keeps serving during its preStop sleep, unless it has a sidecar, which may stop earlier. */
 export function coincidesWithShutdown(row: Row, workload: WorkloadRecord, symptom: Attempt): boolean {
+  const hasSidecar = workload.spec.containers.length > 1;
   return findShutdowns(row, workload)
-    .flatMap(({ deletedAtMs, exitedAtMs }) => [deletedAtMs, exitedAtMs])
+    .flatMap(({ deletedAtMs, sigtermDelayMs, exitedAtMs }) => [
+      deletedAtMs + (hasSidecar ? 0 : sigtermDelayMs),
+      exitedAtMs,
+    ])
     .some((timeMs) =>
       overlaps(symptom, { fromMs: timeMs - statusDelayMs, toMs: timeMs + endpointPropagationMs }),
     );

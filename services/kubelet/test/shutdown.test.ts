@@ -86,7 +86,8 @@ t.test('static pods stop in the order of their priority, and run again with the 
   api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1', uid: 'node-uid' } });
   await world.disk.makeDirectory(`${directory}/manifests`);
   for (const [name, priority] of Object.entries({ critical: 2_000_001_000, regular: 0 })) {
-    const script = `trap 'echo ${name} >>${directory}/stopped; exit' TERM; while :; do sleep 0.1; done`;
+    const trap = `trap 'echo ${name} >>${directory}/stopped; exit' TERM`;
+    const script = `${trap}; touch ${directory}/${name}; while :; do sleep 0.1; done`;
     const manifest = JSON.stringify(shellPod(name, script, { priority }));
     await world.disk.writeFileAtomic(`${directory}/manifests/${name}.json`, manifest);
   }
@@ -96,6 +97,9 @@ t.test('static pods stop in the order of their priority, and run again with the 
   const untilRunning = () =>
     eventually('both pods run', () => mirrors().every((pod) => pod?.status?.phase === 'Running'));
   await untilRunning();
+  await eventually('both shells handle SIGTERM', () =>
+    ['critical', 'regular'].every((name) => existsSync(`${directory}/${name}`)),
+  );
   await createNodeShutdown({
     world,
     log,

@@ -1,9 +1,16 @@
 import { existsSync } from 'node:fs';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import type { TestCluster } from './cluster.js';
+import { reportRetry } from './report-retry.js';
 
 /** Long enough for a view to appear on a busy machine. */
 const waitTimeoutMs = 90_000;
+const maxLoadAttempts = 5;
+/**
+ * Chromium aborts all requests with this error when an address of the host changes. Tests that run as root
+ * cause such changes when their clusters start pods.
+ */
+const networkChangedError = 'net::ERR_NETWORK_CHANGED';
 /** In order of preference. The headless shell has the same engine as Chromium, but uses less CPU. */
 const chromiumPaths = [
   '/usr/bin/chromium-headless-shell',
@@ -35,7 +42,19 @@ export function launchChromium(): Promise<Browser> {
 }
 
 export async function openDashboard(cluster: Pick<TestCluster, 'kubelab'>): Promise<DashboardPage> {
-  const browser = await launchChromium();
+  for (let attempt = 1; ; attempt += 1) {
+    const browser = await launchChromium();
+    try {
+      return await signIn(browser, cluster);
+    } catch (error) {
+      await browser.close();
+      if (attempt === maxLoadAttempts || !String(error).includes(networkChangedError)) throw error;
+      reportRetry('loading the dashboard', attempt, networkChangedError);
+    }
+  }
+}
+
+async function signIn(browser: Browser, cluster: Pick<TestCluster, 'kubelab'>): Promise<DashboardPage> {
   // Turn animations off: Chromium draws them in software here, which is slow on a busy machine.
   const context = await browser.newContext({
     colorScheme: 'light',
@@ -56,8 +75,12 @@ export async function openDashboard(cluster: Pick<TestCluster, 'kubelab'>): Prom
   page.on('console', (message) => {
     if (/Content Security Policy/.test(message.text())) errors.push(message.text());
   });
-  await page.goto(signInLink);
-  await page.waitForSelector('.nav');
+  const networkChange = new Promise<never>((_resolve, reject) => {
+    page.on('requestfailed', (request) => {
+      if (request.failure()?.errorText === networkChangedError) reject(new Error(networkChangedError));
+    });
+  });
+  await Promise.race([page.goto(signInLink).then(() => page.waitForSelector('.nav')), networkChange]);
   return {
     page,
     externalRequests,

@@ -1,11 +1,10 @@
 // Tests how `kubelab shake` compares a run with a fault against fault-free runs. The first argument of
 // `configMapChange` is the scenario step in which the write happens.
 
+import { builtInIgnores, type ChangeType, type Entry, parseIgnore, Recorder } from '@kubelab/checker/objects';
 import t from 'tap';
 import { Baseline } from '../src/features/shake/baseline.js';
-import type { ChangeType, Entry, Plan } from '../src/features/shake/contract.js';
-import { builtInIgnores, parseIgnore } from '../src/features/shake/ignores.js';
-import { Recorder } from '../src/features/shake/recorder.js';
+import type { Plan } from '../src/features/shake/contract.js';
 import { configMapChange, makeRun, stages } from './shake-records.js';
 
 /**

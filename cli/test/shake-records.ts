@@ -1,7 +1,8 @@
 // Fixtures that build recorded runs for the tests of `kubelab shake`.
 
 import type { ObjectMeta } from '@kubelab/api';
-import type { ChangeType, Entry, Run, Stage } from '../src/features/shake/contract.js';
+import type { ChangeType, Entry } from '@kubelab/checker/objects';
+import type { Run, Stage } from '../src/features/shake/contract.js';
 
 /** A recorded write to a ConfigMap during the scenario step `step`. */
 export function configMapChange(

@@ -1,8 +1,9 @@
 // Tests the search loop of `kubelab shake` with fake runs. A "plan" is one fault to inject into a run.
 
+import type { Entry } from '@kubelab/checker/objects';
 import t from 'tap';
 import { formatJunitXml, formatReport } from '../src/actions/shake/report-text.js';
-import { type Entry, planKinds, type Run } from '../src/features/shake/contract.js';
+import { planKinds, type Run } from '../src/features/shake/contract.js';
 import { parsePlan, planText } from '../src/features/shake/plan-text.js';
 import { exitCodeOf } from '../src/features/shake/report.js';
 import { type RunRequest, type SearchOptions, search } from '../src/features/shake/search.js';

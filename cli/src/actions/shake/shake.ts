@@ -1,10 +1,10 @@
 import { dirname } from 'node:path';
 import { readScenarioFile } from '@kubelab/chaos-engine/scenario';
+import { builtInIgnores, type IgnoreRule, parseIgnore } from '@kubelab/checker/objects';
 import { shellQuote, UsageError } from '@kubelab/terminal';
 import { DiskError, UserFileError } from '@kubelab/world';
 import { startCluster } from 'kubelab';
 import { type Plan, type PlanKind, planKinds } from '../../features/shake/contract.js';
-import { builtInIgnores, type IgnoreRule, parseIgnore } from '../../features/shake/ignores.js';
 import { planText, stepsOfPlan } from '../../features/shake/plan-text.js';
 import { exitCodeOf } from '../../features/shake/report.js';
 import { type RunSettings, runInNewCluster } from '../../features/shake/run.js';

@@ -1,8 +1,14 @@
-import { type Checkpoint, compareCheckpoints, varyingFields } from './compare.js';
-import type { Difference, Entry, Plan, Run, Stage } from './contract.js';
-import type { IgnoreRule } from './ignores.js';
-import { StableNames } from './names.js';
-import { State } from './state.js';
+import {
+  type Checkpoint,
+  compareCheckpoints,
+  type Difference,
+  type Entry,
+  type IgnoreRule,
+  StableNames,
+  State,
+  varyingFields,
+} from '@kubelab/checker/objects';
+import type { Plan, Run, Stage } from './contract.js';
 
 const isCountDifference = (difference: Difference) =>
   difference.in === 'creations' || difference.in === 'deletions';

@@ -1,10 +1,10 @@
 /*
  * `kubelab shake` (docs/tasks/operator-bugs.md) runs an operator many times, injects one fault into each run,
  * and compares the results with fault-free runs. Reading order: search.ts chooses the runs, run.ts performs
- * one, plans.ts derives the faults, and state.ts and compare.ts judge the result.
+ * one, plans.ts derives the faults, and baseline.ts judges the result.
  */
-import type { KubeObject } from '@kubelab/api';
 import type { Step } from '@kubelab/chaos-engine/scenario';
+import type { Difference, Entry } from '@kubelab/checker/objects';
 
 /**
  * A scenario step that changes objects, together with the waiting steps that follow it. States are compared
@@ -16,50 +16,6 @@ export interface Stage {
   readonly text: string;
   readonly steps: readonly Step[];
 }
-
-/** Identifies an object by its metadata at creation. Absent fields are empty strings. */
-export interface ObjectIdentity {
-  /** The resource with its API group, such as `secrets` or `deployments.apps`. */
-  readonly resource: string;
-  readonly namespace: string;
-  readonly name: string;
-  readonly generateName: string;
-  readonly owner?: ObjectIdentity | undefined;
-}
-
-export type ChangeType = 'ADDED' | 'MODIFIED' | 'DELETED';
-
-export type RunEvent =
-  /** A change to a stored object, made by any client. */
-  | {
-      readonly is: 'change';
-      readonly type: ChangeType;
-      readonly target: ObjectIdentity;
-      readonly object: KubeObject;
-      readonly revision: number;
-    }
-  /** A write request from the operator. `action` is `create`, `patch/status` and so on. */
-  | {
-      readonly is: 'write';
-      readonly action: string;
-      readonly target: ObjectIdentity;
-      readonly code: number;
-      readonly hadEffect: boolean;
-    }
-  /** A watch event for the operator, even if a fault withholds the event. */
-  | { readonly is: 'event'; readonly action: ChangeType; readonly target: ObjectIdentity }
-  | {
-      readonly is: 'read';
-      readonly verb: 'list' | 'watch';
-      readonly resource: string;
-      readonly allowsStale: boolean;
-    }
-  /** The scenario has applied, patched or deleted the object. */
-  | { readonly is: 'input'; readonly target: ObjectIdentity }
-  | { readonly is: 'step' | 'fault' | 'note'; readonly text: string };
-
-/** `step` names the stage. It is -1 for the objects that the cluster begins with. */
-export type Entry = RunEvent & { readonly step: number };
 
 /** The nth write or event of a stage that has this action and object. Triggers never depend on timing. */
 export interface Trigger {
@@ -96,18 +52,6 @@ export type Plan = { readonly step: number } & (
       readonly from: number;
     }
 );
-
-export interface Difference {
-  /**
-   * The category of the difference. `rest`: the operator does not settle. `match`: two random values differ
-   * that are equal without faults.
-   */
-  readonly in: 'rest' | 'existence' | 'creations' | 'deletions' | 'field' | 'match' | 'step';
-  readonly object: string;
-  /** The field, or empty. */
-  readonly path: string;
-  readonly text: string;
-}
 
 /**
  * The record of one run of the operator. A run stops after the first stage that differs from the fault-free

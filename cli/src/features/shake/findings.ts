@@ -1,8 +1,8 @@
 // Groups the failed runs of `kubelab shake` by their likely cause, and renders their timelines for the
 // report.
 
-import { type Difference, type Entry, type Plan, planKinds, type Run } from './contract.js';
-import { keyOf } from './names.js';
+import { type Difference, type Entry, keyOf } from '@kubelab/checker/objects';
+import { type Plan, planKinds, type Run } from './contract.js';
 
 /**
  * A run whose result differs from the fault-free runs, with its fault plan and the stages that it went

@@ -1,9 +1,15 @@
 import type { ApiFaultControl, ApiFaultHandle, ObservedRequest } from '@kubelab/apiserver';
 import type { ApiFault } from '@kubelab/chaos';
-import type { ChangeType, ObjectIdentity, Plan } from './contract.js';
-import { keyOf, type StableNames } from './names.js';
+import {
+  actionOf,
+  type ChangeType,
+  keyOf,
+  type ObjectIdentity,
+  type Recorder,
+  type StableNames,
+} from '@kubelab/checker/objects';
+import type { Plan } from './contract.js';
 import type { Operator } from './operator.js';
-import { actionOf, type Recorder } from './recorder.js';
 
 /** The entry of `awaitedResources` that matches any request. */
 export const anyRequest = '*';

@@ -1,6 +1,6 @@
+import type { Entry, StableNames } from '@kubelab/checker/objects';
 import type { Baseline } from './baseline.js';
-import { type Entry, type Plan, planKinds, type Trigger } from './contract.js';
-import type { StableNames } from './names.js';
+import { type Plan, planKinds, type Trigger } from './contract.js';
 import { planText } from './plan-text.js';
 
 /**

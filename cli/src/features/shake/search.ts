@@ -2,6 +2,7 @@
 // failures, and shrinks them to the fewest steps. A stage is a scenario step that changes objects, plus the
 // waits after it.
 
+import type { IgnoreRule } from '@kubelab/checker/objects';
 import { UsageError } from '@kubelab/terminal';
 import { formatCount } from '../../host/words.js';
 import { Baseline } from './baseline.js';
@@ -14,7 +15,6 @@ import {
   renderTimeline,
   symptomOf,
 } from './findings.js';
-import type { IgnoreRule } from './ignores.js';
 import { planText, stepsOfPlan } from './plan-text.js';
 import { derivePlans } from './plans.js';
 import { appendOperatorOutput, outcomeLabels } from './report.js';

@@ -9,10 +9,9 @@ import {
   type ObjectName,
   type Step,
 } from '@kubelab/chaos-engine/scenario';
+import { type ObjectIdentity, resourceOf } from '@kubelab/checker/objects';
 import { type Client, findCustomKind, isNotFound } from '@kubelab/client';
 import { type ApplyContext, applyAll, resolveKind } from 'kubelab/for-commands';
-import type { ObjectIdentity } from './contract.js';
-import { resourceOf } from './store-changes.js';
 
 /**
  * Returns a function for each object that the step applies, patches or deletes. Each function performs its

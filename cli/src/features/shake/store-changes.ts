@@ -1,28 +1,10 @@
-import { isKubeObject, type KubeObject } from '@kubelab/api';
+import { isKubeObject } from '@kubelab/api';
+import { type ChangeType, resourceOfKey, type StoreChange } from '@kubelab/checker/objects';
 import { type KeyValue, prefixEnd, type Store } from '@kubelab/store';
-import type { ChangeType } from './contract.js';
-
-export interface StoreChange {
-  readonly type: ChangeType;
-  readonly resource: string;
-  readonly object: KubeObject;
-  readonly revision: number;
-}
 
 const decoder = new TextDecoder();
-/** The keys of objects are `/registry/GROUP/PLURAL/...`, with `core` for the group without a name. */
 const registryPrefix = new TextEncoder().encode('/registry/');
 const allObjects = { key: registryPrefix, rangeEnd: prefixEnd(registryPrefix) };
-
-export function resourceOf({
-  group,
-  resource,
-}: {
-  readonly group: string;
-  readonly resource: string;
-}): string {
-  return group === '' ? resource : `${resource}.${group}`;
-}
 
 /**
  * Calls `onChange` for every existing object before resolving, and then for each change until the signal
@@ -35,8 +17,7 @@ export async function followStore(
   { onChange, onError }: { onChange(change: StoreChange): void; onError(error: unknown): void },
 ): Promise<void> {
   const emitChange = (type: ChangeType, storedEntry: KeyValue, revision: number) => {
-    const [, , group = '', plural = ''] = decoder.decode(storedEntry.key).split('/');
-    const resource = resourceOf({ group: group === 'core' ? '' : group, resource: plural });
+    const resource = resourceOfKey(decoder.decode(storedEntry.key));
     const object: unknown = JSON.parse(decoder.decode(storedEntry.value));
     if (isKubeObject(object)) onChange({ type, resource, object, revision });
   };

@@ -1,10 +1,16 @@
 import type { KubeObject } from '@kubelab/api';
-import type { ObservedEvent, ObservedRequest, ObservedResponse } from '@kubelab/apiserver';
-import type { Difference, Entry, ObjectIdentity, RunEvent } from './contract.js';
+import type {
+  Difference,
+  Entry,
+  ObjectIdentity,
+  RecordedRequest,
+  RecordedResponse,
+  RunEvent,
+  StoreChange,
+} from './contract.js';
 import { changedPaths } from './fields.js';
 import { type IgnoreRule, ignoredFieldsOf, isHeartbeat, leaseResource } from './ignores.js';
-import { keyOf, type StableNames } from './names.js';
-import { resourceOf, type StoreChange } from './store-changes.js';
+import { keyOf, resourceOf, type StableNames } from './names.js';
 
 /** A run with more entries is reported as never settling. */
 const entriesMax = 50_000;
@@ -16,16 +22,16 @@ const repeatLimits = { max: 200, perObject: 10 } as const;
 /** A no-op write that repeats within this time is a busy loop. A slower repeat is a periodic resync. */
 const busyLoopMs = 50;
 
-export function actionOf({ verb, subresource }: ObservedRequest): string {
+export function actionOf({ verb, subresource }: RecordedRequest): string {
   return subresource === '' ? verb : `${verb}/${subresource}`;
 }
 
-function isWrite({ verb, dryRun }: ObservedRequest): boolean {
+export function isWrite({ verb, dryRun }: RecordedRequest): boolean {
   return !dryRun && !['get', 'list', 'watch'].includes(verb);
 }
 
 /**
- * Records the object changes, operator requests and watch events of one `kubelab shake` run. It also counts
+ * Records the object changes, operator requests and watch events of one run. It also counts
  * real activity, so that the run can detect an idle operator. Heartbeats, polling and changes to ignored
  * fields are not activity.
  */
@@ -45,7 +51,7 @@ export class Recorder {
   readonly #identitiesByUid = new Map<string, ObjectIdentity>();
   /** The last time of each distinct request since the last change. */
   readonly #lastRequestTimesMs = new Map<string, number>();
-  readonly #revisionAtRequest = new WeakMap<ObservedRequest, number>();
+  readonly #revisionAtRequest = new WeakMap<RecordedRequest, number>();
   readonly #reportedEvents = new Set<string>();
   readonly #repeatsByObject = new Map<
     string,
@@ -93,7 +99,7 @@ export class Recorder {
   }
 
   /** Returns the request's object, or undefined if the object is ignored. */
-  recordRequest(request: ObservedRequest): ObjectIdentity | undefined {
+  recordRequest(request: RecordedRequest): ObjectIdentity | undefined {
     this.#revisionAtRequest.set(request, this.#revision);
     const target = this.#targetOf(request, undefined);
     if (target === undefined) return undefined;
@@ -113,7 +119,7 @@ export class Recorder {
   }
 
   /** Returns the object of a write that had an effect. */
-  recordResponse(request: ObservedRequest, { code, object }: ObservedResponse): ObjectIdentity | undefined {
+  recordResponse(request: RecordedRequest, { code, object }: RecordedResponse): ObjectIdentity | undefined {
     if (!isWrite(request)) return undefined;
     if (resourceOf(request) === leaseResource && object !== undefined && isHeartbeat(leaseResource, object)) {
       const lease = this.identityOf(leaseResource, object);
@@ -130,7 +136,10 @@ export class Recorder {
   }
 
   /** Returns the event's object, unless it is ignored or another watch has had the same event. */
-  recordEvent(watch: ObservedRequest, { type, object, revision }: ObservedEvent): ObjectIdentity | undefined {
+  recordEvent(
+    watch: RecordedRequest,
+    { type, object, revision }: Omit<StoreChange, 'resource'>,
+  ): ObjectIdentity | undefined {
     const target = this.#targetOf(watch, object);
     if (target === undefined || this.#reportedEvents.has(`${revision} ${keyOf(target)}`)) return undefined;
     this.#reportedEvents.add(`${revision} ${keyOf(target)}`);
@@ -179,7 +188,7 @@ export class Recorder {
     this.#highestRepeatCount = Math.max(this.#highestRepeatCount, count);
   }
 
-  #targetOf(request: ObservedRequest, knownObject: KubeObject | undefined): ObjectIdentity | undefined {
+  #targetOf(request: RecordedRequest, knownObject: KubeObject | undefined): ObjectIdentity | undefined {
     const { name } = request;
     const resource = resourceOf(request);
     const namespace = resource === 'namespaces' ? '' : request.namespace;

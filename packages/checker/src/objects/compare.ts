@@ -1,6 +1,5 @@
-// For `kubelab shake`: compares the cluster's objects after an operator ran with a fault against the same
-// objects in fault-free runs. Objects are identified by ids that are stable across runs. A stage is a
-// scenario step that changes objects, plus the waits after it.
+// Compares the cluster's objects after a run with a fault against the same objects in fault-free runs.
+// Objects are identified by ids that are stable across runs.
 
 import type { Difference } from './contract.js';
 import { findRandomPrefixes } from './names.js';

@@ -1,5 +1,21 @@
 import type { Entry, ObjectIdentity } from './contract.js';
 
+export function resourceOf({
+  group,
+  resource,
+}: {
+  readonly group: string;
+  readonly resource: string;
+}): string {
+  return group === '' ? resource : `${resource}.${group}`;
+}
+
+/** The keys of objects are `/registry/GROUP/PLURAL/...`, with `core` for the group without a name. */
+export function resourceOfKey(storeKey: string): string {
+  const [, , group = '', resource = ''] = storeKey.split('/');
+  return resourceOf({ group: group === 'core' ? '' : group, resource });
+}
+
 /** Returns an object's key, such as `secrets/default/a-ca`, or `nodes/node-1` without a namespace. */
 export function keyOf({ resource, namespace, name }: Omit<ObjectIdentity, 'generateName'>): string {
   return [resource, namespace, name].filter((part) => part !== '').join('/');
@@ -26,7 +42,7 @@ function keyWithoutSuffix(target: ObjectIdentity): string {
 }
 
 /**
- * Gives each object an id that is the same in every run of `kubelab shake`, even if object names are
+ * Gives each object an id that is the same in every run, even if object names are
  * generated or random.
  */
 export class StableNames {

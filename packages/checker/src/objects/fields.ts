@@ -1,4 +1,4 @@
-// Flattens Kubernetes objects to paths and values, so that `kubelab shake` can compare them field by field.
+// Flattens Kubernetes objects to paths and values, so that they can be compared field by field.
 
 import { isObject } from '@kubelab/api';
 

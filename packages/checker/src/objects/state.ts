@@ -26,7 +26,7 @@ const tokenVolumePattern = /kube-api-access-[a-z0-9]{5}/g;
 const scheduledResources = /^(pods|endpoints|endpointslices\.discovery\.k8s\.io)$/;
 
 /**
- * The cluster's objects after one step of a `kubelab shake` scenario, in a form that can be compared between
+ * The cluster's objects after one stage of a run, in a form that can be compared between
  * runs. Objects with the same id, such as `pods/default/web-*`, form a group. Uids, generated names and
  * addresses are replaced by placeholders that name the object they refer to, so a reference to the wrong
  * object, or to a deleted one, still differs.

@@ -2,8 +2,8 @@ import { isObject, type KubeObject } from '@kubelab/api';
 import type { ObjectIdentity } from './contract.js';
 
 /**
- * Selects objects, or one field and its subfields, that `kubelab shake` ignores both when it compares runs
- * and when it waits for the operator to become idle.
+ * Selects objects, or one field and its subfields, that are ignored both when runs are compared and when
+ * a run waits for the cluster to become idle.
  */
 export interface IgnoreRule {
   readonly resource: RegExp;

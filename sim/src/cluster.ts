@@ -100,6 +100,7 @@ export class SimulatedEtcdCluster {
       readonly withLogs: boolean;
       readonly withHistory?: boolean | undefined;
       readonly cpuWaitedMsOf?: ObservationOptions['cpuWaitedMsOf'];
+      readonly linksOf?: ObservationOptions['linksOf'];
       /** Number of members at the start. */
       readonly members?: number;
       readonly timing?: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number };

@@ -5,7 +5,7 @@ import {
   withLifecycleSteps,
 } from '@kubelab/component';
 import { createTelemetry, formatLogLine } from '@kubelab/telemetry';
-import { createLinks } from '@kubelab/wire';
+import { createLinks, type Links } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { SimulationRecorder } from './recording.js';
 
@@ -23,6 +23,8 @@ export interface ObservationOptions {
   readonly withHistory?: boolean | undefined;
   /** How long a host has waited for a CPU so far. Default: never. */
   readonly cpuWaitedMsOf?: ((host: string) => number) | undefined;
+  /** Returns the message faults of a host's outgoing links. Default: none. */
+  readonly linksOf?: ((host: string) => Links | undefined) | undefined;
   readonly recorder?: SimulationRecorder | undefined;
   /** Adds a line to the timeline. */
   readonly note: (line: string) => void;
@@ -37,7 +39,7 @@ export type ComponentDependencies = Pick<ComponentConfig, 'name' | 'telemetry' |
 export function runSimulated(
   world: World,
   component: string,
-  { withLogs, withHistory = false, cpuWaitedMsOf, recorder, note }: ObservationOptions,
+  { withLogs, withHistory = false, cpuWaitedMsOf, linksOf, recorder, note }: ObservationOptions,
   start: (dependencies: ComponentDependencies) => Promise<RunningComponent>,
 ): Promise<RunningComponent> {
   const { host: name } = world;
@@ -50,7 +52,7 @@ export function runSimulated(
     keepsJournal: withHistory,
   });
   recorder?.recordTelemetry(telemetry);
-  const links = createLinks();
+  const links = linksOf?.(name) ?? createLinks();
   const processInfo = () => ({ pid: 0, memoryBytes: 0 });
   let running: RunningComponent | undefined;
   const debug = debugService({

@@ -15,6 +15,7 @@ import { controllerBugs, isControllerBug } from './planted/controller-bugs.js';
 import { historyBugs, isHistoryBug } from './planted/history-bugs.js';
 import { isStoreBug, type StoreBug, storeBugs } from './planted/store-bugs.js';
 import { type RunResult, runSeed } from './run.js';
+import { runSearchCommand } from './search/command.js';
 import { runSeeds } from './seeds.adapter.js';
 import { shrinkSchedule } from './shrink.js';
 
@@ -44,6 +45,8 @@ Usage: npm run sim -- [--seeds N [--from N] [--jobs N] | --nightly | --seed N | 
   -o json        one JSON object per seed
   --cluster      simulate the whole control plane with hollow kubelets and a workload. Takes the flags above except --page
                  and --nightly, and --minutes N: virtual minutes with faults (default ${faultMinutesDefault})
+  --search       inject one fault at each step of a catalogue of operations on a whole cluster. Takes --jobs, --logs, -o and:
+                 --sample N: only N faults per operation, chosen by --seed; --only PATTERN: only the faults with such a name
   --stories      compare incident reports with steady clients. A seed has ${schedulesPerSeed} schedules of up to three faults.
                  Takes --seeds (default ${incidentSeeds}), --from, --jobs, --planted and -o; --seed N prints the reports
 
@@ -68,6 +71,7 @@ Examples:
   npm run sim -- --seed 42
   npm run sim -- --planted all
   npm run sim -- --cluster --seeds 1000
+  npm run sim -- --search --only 'job:*:restart-after'
   npm run sim -- --explore
 `;
 
@@ -90,6 +94,9 @@ function parseOptions() {
         worker: { type: 'boolean', default: false },
         cluster: { type: 'boolean', default: false },
         stories: { type: 'boolean', default: false },
+        search: { type: 'boolean', default: false },
+        sample: { type: 'string' },
+        only: { type: 'string', multiple: true, default: [] },
         minutes: { type: 'string' },
         explore: { type: 'boolean', default: false },
         states: { type: 'string', default: '2000000' },
@@ -311,6 +318,24 @@ async function simulateIncidents(): Promise<boolean> {
   return passed;
 }
 
+function searchOperations(): Promise<boolean> {
+  const { only, sample, seed = '1', from, step, logs } = flags;
+  return runSearchCommand(
+    {
+      only,
+      jobs,
+      logs,
+      json,
+      sample: sample === undefined ? undefined : parsePositiveInt('sample', sample),
+      seed: parsePositiveInt('seed', seed),
+      worker: flags.worker
+        ? { from: parsePositiveInt('from', from), step: parsePositiveInt('step', step) }
+        : undefined,
+    },
+    { print, progress: showProgress },
+  );
+}
+
 process.on('unhandledRejection', (error) => {
   process.stderr.write(`sim: unhandled rejection: ${error instanceof Error ? error.stack : String(error)}\n`);
   process.exit(3);
@@ -322,6 +347,7 @@ async function main(): Promise<boolean> {
   const isSingleRun = flags.seed !== undefined || flags.explore;
   if (flags.planted === 'all' && isSingleRun && (flags.cluster || !flags.stories))
     exitWithUsageError("with --seed or --explore, --planted needs the name of one bug, not 'all'");
+  if (flags.search) return searchOperations();
   if (flags.cluster) return simulateCluster();
   if (flags.stories) return simulateIncidents();
   const bugName = flags.planted;

@@ -10,6 +10,8 @@ export interface SeedRange {
   readonly planted: string | undefined;
   /** Additional flags for the workers. */
   readonly flags?: readonly string[];
+  /** The real time limit per seed, if it is not `seedTimeoutMs`. */
+  readonly timeoutMs?: number;
 }
 
 export interface SeedTotals {
@@ -53,7 +55,11 @@ export async function runSeeds<R extends { readonly violation?: object | undefin
     for (let seed = firstSeed; seed < range.from + range.count && !shouldStop; ) {
       const child = startWorker({ ...range, from: seed, count: range.from + range.count - seed, jobs });
       workers.add(child);
-      seed = await readResults(child, seed, jobs, recordResult);
+      seed = await readResults(
+        child,
+        { from: seed, step: jobs, timeoutMs: range.timeoutMs ?? seedTimeoutMs },
+        recordResult,
+      );
       workers.delete(child);
       if (shouldStop || seed >= range.from + range.count) return;
       crashed.push(seed);
@@ -82,14 +88,13 @@ function startWorker({ from, count, jobs, planted, flags = [] }: SeedRange): Chi
  */
 function readResults<R>(
   child: ChildProcess,
-  from: number,
-  step: number,
+  { from, step, timeoutMs }: { readonly from: number; readonly step: number; readonly timeoutMs: number },
   recordResult: (result: R) => void,
 ): Promise<number> {
   let partialLine = '';
   let seed = from;
   const kill = () => void child.kill('SIGKILL');
-  let watchdog = setTimeout(kill, seedTimeoutMs);
+  let watchdog = setTimeout(kill, timeoutMs);
   child.stdout?.on('data', (chunk: Buffer) => {
     const lines = `${partialLine}${chunk.toString()}`.split('\n');
     partialLine = lines.pop() ?? '';
@@ -98,7 +103,7 @@ function readResults<R>(
       recordResult(JSON.parse(line));
     }
     clearTimeout(watchdog);
-    watchdog = setTimeout(kill, seedTimeoutMs);
+    watchdog = setTimeout(kill, timeoutMs);
   });
   return new Promise((resolve) =>
     child.on('close', () => {

@@ -38,6 +38,11 @@ export class EtcdMirror {
     return found;
   }
 
+  /** Finds an object by its name alone, in any namespace. */
+  find<T extends KubeObject>(kind: string, name: string): T | undefined {
+    return this.list<T>(kind).find(({ metadata }) => metadata.name === name);
+  }
+
   all(): KubeObject[] {
     return [...this.#objects.values()];
   }

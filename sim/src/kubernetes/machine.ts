@@ -1,5 +1,6 @@
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import {
+  type ContainerStatus,
   HollowRuntime,
   type PodSandbox,
   type PodSandboxConfig,
@@ -22,7 +23,9 @@ const refuseProbe = () => Promise.reject(new Error('a hollow pod has no network 
 export class Machine extends HollowRuntime {
   readonly #name: string;
   /** Called after a container has started. */
-  onContainerStart: (() => void) | undefined;
+  onContainerStart: ((container: ContainerStatus) => void) | undefined;
+  /** The folder of static pods on the kubelet's disk, from its next start on. */
+  manifestDirectory: string | undefined;
   readonly #addresses: { readonly nodeIp: string; readonly podCidr: string };
   #kubeletWorld: World;
 
@@ -44,6 +47,7 @@ export class Machine extends HollowRuntime {
       capacity,
       clusterDns: { servers: ['10.96.0.10'], domain: 'cluster.local' },
       runtime: this,
+      manifestDirectory: this.manifestDirectory,
       probeClient: { http: refuseProbe, tcp: refuseProbe, grpc: refuseProbe },
       // Hollow containers read no files.
       writeFolder: () => undefined,
@@ -58,6 +62,16 @@ export class Machine extends HollowRuntime {
     for (const { id } of this.runningSandboxes()) void this.RemovePodSandbox(id);
   }
 
+  /** Kills all containers, and keeps their records, as a reboot does. */
+  async killContainers(): Promise<void> {
+    for (const { id } of this.runningSandboxes()) await this.StopPodSandbox(id);
+  }
+
+  /** Kills all containers, and forgets every pod, including finished ones. */
+  async loseDisk(): Promise<void> {
+    for (const { id } of await this.ListPodSandbox()) await this.RemovePodSandbox(id);
+  }
+
   override async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
     // Only a pod that has no sandbox yet gets a start delay.
     if (!this.has(config.uid)) await this.#waitUpTo(startMsMax);
@@ -66,7 +80,8 @@ export class Machine extends HollowRuntime {
 
   override async StartContainer(id: string): Promise<void> {
     await super.StartContainer(id);
-    this.onContainerStart?.();
+    const container = await this.ContainerStatus(id);
+    if (container !== undefined) this.onContainerStart?.(container);
   }
 
   override async StopContainer(id: string, timeoutMs: number): Promise<void> {

@@ -1,4 +1,4 @@
-import { defaultTokenConfig, type RunningApiserver } from '@kubelab/apiserver';
+import { type ApiserverConfig, defaultTokenConfig, type RunningApiserver } from '@kubelab/apiserver';
 import { Client, connectApiserver } from '@kubelab/client';
 import { type ComponentConfig, operatorsGroup, type RunningComponent } from '@kubelab/component';
 import type { startControllerManager } from '@kubelab/controller-manager';
@@ -42,6 +42,11 @@ export interface ClusterOptions extends ObservationOptions {
   /** Replaces the controller-manager, for example with a copy that has a deliberately planted bug. */
   readonly startControllerManager?: typeof startControllerManager;
   readonly startHistory?: typeof startHistory;
+  /** Whether there is a second controller-manager and scheduler. Default: true. */
+  readonly hasStandbys?: boolean;
+  readonly apiserverSettings?: Partial<ApiserverConfig>;
+  /** Called whenever an apiserver has started. */
+  readonly onApiserver?: (apiserver: RunningApiserver) => void;
   /** Default: the cluster has no kube-proxy. */
   readonly startProxy?: StartComponent;
   readonly fail: (property: string, message: string) => void;
@@ -71,31 +76,39 @@ export class SimulatedCluster {
       withLogs,
       withHistory,
       cpuWaitedMsOf: options.cpuWaitedMsOf,
+      linksOf: options.linksOf,
       members: settings.members,
       timing: { electionTimeoutMs: 1_000, heartbeatIntervalMs: 200 },
       recorder: options.recorder,
     });
     for (const index of [0, 1]) {
       this.#addHost(`apiserver-${index}`, 'apiserver', (...args) => this.#startApiserver(...args));
+      if (index > 0 && options.hasStandbys === false) continue;
       this.#addHost(`controller-manager-${index}`, 'controller-manager', (...args) =>
         this.#startControllerManager(...args),
       );
       this.#addHost(`scheduler-${index}`, 'scheduler', (...args) => this.#startScheduler(...args));
     }
-    for (const [index, name] of this.nodeNames.entries()) {
-      const machine = new Machine(simulation, name, index + 1);
-      const tls = tlsOf(`system:node:${name}`, ['system:nodes']);
-      this.machines.set(name, machine);
-      this.#addHost(name, 'kubelet', (world, dependencies) =>
-        machine.startKubelet(world, configOf(dependencies, tls)),
-      );
-    }
+    while (this.machines.size < settings.nodes) this.addNode();
     if (options.startProxy !== undefined) this.#addHost('kube-proxy-3', 'kube-proxy', options.startProxy);
     if (withHistory === true) this.#addHost('history-0', 'history', (...args) => this.#startHistory(...args));
   }
 
   get nodeNames(): string[] {
-    return Array.from({ length: this.#options.settings.nodes }, (_, index) => `node-${index + 1}`);
+    return [...this.machines.keys()];
+  }
+
+  /** Adds a machine, and returns its name. Its kubelet starts with start() or restart(). */
+  addNode(): string {
+    const nodeNumber = this.machines.size + 1;
+    const name = `node-${nodeNumber}`;
+    const machine = new Machine(this.#simulation, name, nodeNumber);
+    const tls = tlsOf(`system:node:${name}`, ['system:nodes']);
+    this.machines.set(name, machine);
+    this.#addHost(name, 'kubelet', (world, dependencies) =>
+      machine.startKubelet(world, configOf(dependencies, tls)),
+    );
+    return name;
   }
 
   /** All hosts that faults may affect. */
@@ -173,10 +186,10 @@ export class SimulatedCluster {
   }
 
   /** Creates a cluster-admin API client on a simulated host outside the cluster. */
-  adminClient(name: string): { readonly world: World; readonly client: Client } {
+  adminClient(name: string, addresses = apiservers): { readonly world: World; readonly client: Client } {
     const world = this.#simulation.world(name);
     const tls = tlsOf('kubernetes-admin', ['system:masters']);
-    return { world, client: this.#createClient(world, tls, apiservers) };
+    return { world, client: this.#createClient(world, tls, addresses) };
   }
 
   #addHost(name: string, component: string, start: StartComponent): void {
@@ -189,13 +202,16 @@ export class SimulatedCluster {
     return new Client(connectApiserver({ world, telemetry, links: createLinks() }, { addresses, tls }));
   }
 
-  #startApiserver(world: World, dependencies: ComponentDependencies): Promise<RunningApiserver> {
+  async #startApiserver(world: World, dependencies: ComponentDependencies): Promise<RunningApiserver> {
     tokenConfig ??= defaultTokenConfig();
     const config = configOf(dependencies, tlsOf(world.host, ['kubelab:apiservers']));
-    return startSimulatedApiserver(world, config, {
+    const apiserver = await startSimulatedApiserver(world, config, {
+      ...this.#options.apiserverSettings,
       tokens: tokenConfig,
       members: this.#options.settings.members,
     });
+    this.#options.onApiserver?.(apiserver);
+    return apiserver;
   }
 
   #startControllerManager(world: World, dependencies: ComponentDependencies): Promise<RunningComponent> {

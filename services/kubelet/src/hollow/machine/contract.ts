@@ -16,6 +16,8 @@ export interface SimulatedMachine {
   readonly clusterDns: ClusterDns;
   readonly runtime: SimulatedRuntime;
   readonly probeClient: ProbeClient;
+  /** The folder of static pods on the kubelet's disk. Default: there are no static pods. */
+  readonly manifestDirectory?: string | undefined;
   /** Absent in simulations without chaos-0. */
   readonly faults?: FaultableNode;
   /** Replaces the content of a folder of the machine. `files` maps relative paths to file contents. */

@@ -50,7 +50,7 @@ export async function startSimulatedKubelet(
     events: config.withEvents === false ? { record: () => {} } : events,
     backoff: new Backoff(config.containerRestartBackoffMs),
     allocatable: capacity,
-    manifestDirectory: undefined,
+    manifestDirectory: machine.manifestDirectory,
     dnsOf: async (pod) => buildPodDns(pod, machine.clusterDns, ''),
     simulatedVolumes: (pod, sources) => setUpSimulatedVolumes(machine, pod, sources),
     readSimulatedVolume: async (directory, path) => machine.readFile?.(`${directory}/${path}`),

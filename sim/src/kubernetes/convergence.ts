@@ -41,13 +41,11 @@ export function convergenceProblems(
     ...checkVolumes(etcdMirror),
     ...checkQuotas(etcdMirror),
     ...checkNamespaces(etcdMirror),
-    ...checkGarbageCollection(etcdMirror),
+    ...findMissingOwners(etcdMirror),
+    ...findTerminatingObjects(etcdMirror),
     ...checkNodes(etcdMirror),
   ];
 }
-
-/** Events are ignored, because they also refer to deleted objects. */
-const isEvent = ({ kind }: KubeObject) => kind === 'Event';
 
 function activePodsOf(etcdMirror: EtcdMirror, uid: string | undefined): Pod[] {
   return etcdMirror.list<Pod>('Pod').filter((pod) => isActive(pod) && controllerUidOf(pod) === uid);
@@ -249,21 +247,24 @@ function checkNamespaces(etcdMirror: EtcdMirror): string[] {
     ]);
 }
 
-/** Every owner must exist, and no object may still be terminating. */
-function checkGarbageCollection(etcdMirror: EtcdMirror): string[] {
+export function findMissingOwners(etcdMirror: EtcdMirror): string[] {
   const allObjects = etcdMirror.all();
   const uids = new Set(allObjects.map(({ metadata }) => metadata.uid));
-  return allObjects.flatMap((object) => {
-    const { metadata, kind } = object;
-    if (isEvent(object)) return [];
-    const missingOwners = (metadata.ownerReferences ?? []).filter(({ uid }) => !uids.has(uid));
-    return [
-      ...missingOwners.map((owner) => `${kind} ${metadata.name} is an orphan of ${owner.kind} ${owner.name}`),
-      ...(metadata.deletionTimestamp === undefined
-        ? []
-        : [`${kind} ${metadata.name} is on its way out, finalizers: [${metadata.finalizers ?? ''}]`]),
-    ];
-  });
+  return allObjects.flatMap(({ metadata, kind }) =>
+    (metadata.ownerReferences ?? [])
+      .filter(({ uid }) => !uids.has(uid))
+      .map((owner) => `${kind} ${metadata.name} is an orphan of ${owner.kind} ${owner.name}`),
+  );
+}
+
+function findTerminatingObjects(etcdMirror: EtcdMirror): string[] {
+  return etcdMirror
+    .all()
+    .filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
+    .map(
+      ({ kind, metadata }) =>
+        `${kind} ${metadata.name} is terminating, finalizers: [${metadata.finalizers ?? ''}]`,
+    );
 }
 
 function checkNodes(etcdMirror: EtcdMirror): string[] {

@@ -80,7 +80,8 @@ export async function bootstrap(
   keys: SigningKeys,
   minor: number | undefined,
 ): Promise<Map<string, Uint8Array>> {
-  const simulation = createSimulation({ seed: 1 });
+  // With the seed of a run, the apiservers would generate the same uids again in that run.
+  const simulation = createSimulation({ seed: 1_000 });
   const fail = (_property: string, message: string) => {
     throw new Error(message);
   };

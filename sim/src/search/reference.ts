@@ -29,6 +29,17 @@ function followsFromDeadContainers({ object, path }: Difference): boolean {
   return object.startsWith('jobs.batch/') && /^\.status\.(failed|failedIndexes)$/.test(path);
 }
 
+/**
+ * A recreated Deployment may find its predecessor's ReplicaSet still there, and then chooses another name.
+ * The Deployment's status still shows whether it has the right pods.
+ */
+function followsFromNameCollision({ object, path }: Difference): boolean {
+  return (
+    /^(pods|replicasets\.apps)\//.test(object) ||
+    /^\.status\.(collisionCount|conditions\[Progressing\]\.message)/.test(path)
+  );
+}
+
 /** Fault-free runs of the same actions with different seeds. Fields in which they differ are not compared. */
 export class Reference {
   readonly #runs: readonly Run[];
@@ -49,8 +60,10 @@ export class Reference {
     this.#checkpoints.set(stage, references);
     const actual = this.#checkpointOf(entries, stage);
     const killsContainers = /^(lose-disk|reboot)/.test(plan.kind);
+    const recreatesDeployment = 'object' in plan && plan.object.startsWith('deployments.apps/');
     return compareCheckpoints(references, actual).filter((difference) => {
       if (killsContainers && followsFromDeadContainers(difference)) return false;
+      if (recreatesDeployment && followsFromNameCollision(difference)) return false;
       if (difference.in !== 'creations' && difference.in !== 'deletions') return true;
       if (plan.kind.startsWith('recreate')) return false;
       // A late component may skip an object that it would have deleted again, but must not create more.

@@ -1,9 +1,10 @@
 import type { Pod } from '@kubelab/api';
 import type { ApiFaultControl } from '@kubelab/apiserver';
-import { type Difference, type Entry, Recorder, resourceOfKey } from '@kubelab/checker/objects';
+import { type Difference, type Entry, keyOf, Recorder, resourceOfKey } from '@kubelab/checker/objects';
 import { createLinks } from '@kubelab/wire';
 import { createSimulation, type Simulation } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
+import { findMissingOwners } from '../kubernetes/convergence.js';
 import { EtcdMirror } from '../kubernetes/etcd-mirror.js';
 import { ClusterInvariants, controllerUidOf, isTerminal } from '../kubernetes/invariants.js';
 import type { SimulatedCluster } from '../kubernetes/simulated-cluster.js';
@@ -187,17 +188,17 @@ class OperationRun {
       },
       (error: unknown) => this.#fail('operation', `a request of the user is refused: ${messageOf(error)}`),
     );
-    await this.#settle(stage, quietMs);
+    await this.#settle(stage);
     record.recreatableObjects = this.#recreatableObjects();
     const hasFaultAtRest = this.#problem === undefined && injector?.afterStage() === true;
     if (!hasFaultAtRest && !isLast) return;
     const endMs = this.#simulation.nowMs + lingerMs;
     await this.#runUntil('final state', () => (this.#simulation.nowMs < endMs ? ['time'] : []));
-    await this.#settle(stage, quietMs);
+    await this.#settle(stage);
   }
 
   /** Runs until the user and the fault have ended, and the objects are at rest in an allowed state. */
-  async #settle(stage: Stage, restMs: number): Promise<void> {
+  async #settle(stage: Stage): Promise<void> {
     let judged = { changedAtMs: -1, problems: [] as readonly string[] };
     await this.#runUntil('final state', () => {
       if (!this.#isUserDone) return ['the user still waits'];
@@ -206,13 +207,15 @@ class OperationRun {
         return [blockedRecreation];
       }
       const isRecreationReference = this.#options.findDifferences === undefined && this.#injector?.hasFired;
-      if (!this.#isQuiet(isRecreationReference ? lingerMs : restMs)) return ['the objects keep changing'];
+      if (!this.#isQuiet(quietMs)) return ['the objects keep changing'];
       if (judged.changedAtMs !== this.#changedAtMs)
         judged = {
           changedAtMs: this.#changedAtMs,
           problems: isRecreationReference ? [] : this.#judge(stage),
         };
-      return judged.problems.length > 0 ? judged.problems : this.#findStrayContainers();
+      return judged.problems.length > 0
+        ? judged.problems
+        : [...this.#findStrayContainers(), ...findMissingOwners(this.#objects)];
     });
   }
 
@@ -246,12 +249,17 @@ class OperationRun {
 
   /** The user's objects, and the pods of StatefulSets. */
   #recreatableObjects(): string[] {
+    const controlledKeys = new Set(
+      this.#recorder.entries.flatMap((entry) =>
+        entry.is === 'change' && controllerUidOf(entry.object) !== undefined ? [keyOf(entry.target)] : [],
+      ),
+    );
     return this.#objects.all().flatMap((object) => {
       const key = objectKeyOf(object);
       const isStatefulPod =
         object.kind === 'Pod' && object.metadata.ownerReferences?.[0]?.kind === 'StatefulSet';
       // An adopted object would compete with the replacement that its controller creates.
-      const isUsers = this.#user.manifests.has(key) && controllerUidOf(object) === undefined;
+      const isUsers = this.#user.manifests.has(key) && !controlledKeys.has(key);
       return isUsers || isStatefulPod ? [key] : [];
     });
   }

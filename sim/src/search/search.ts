@@ -44,7 +44,7 @@ export async function searchOperation(
   /** Returns undefined if a run fails, or if its object cannot be recreated. */
   const runWithoutFaults = async (name: string, variant: Pick<RunOptions, 'plan' | 'usesOtherOrder'>) => {
     const runs: Run[] = [];
-    for (const seed of referenceSeeds) {
+    for (const seed of referenceSeeds.slice(0, variant.plan === undefined ? undefined : 2)) {
       const run = await runOperation({ ...common, seed, ...variant });
       if (run.problem?.message === blockedRecreation || recordProblem(name, run)) return undefined;
       runs.push(run);

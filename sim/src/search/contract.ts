@@ -33,8 +33,8 @@ export interface Operation {
   readonly stages: readonly Stage[];
   /** Objects and fields whose value depends on timing, in the syntax of `kubelab shake --ignore`. */
   readonly ignores?: readonly string[];
-  /** Whether every informer gets the fault `unlistable`, and not only those that the operation concerns. */
-  readonly failsEveryList?: boolean;
+  /** Whether informers that the operation does not concern get faults too, such as that of heartbeats. */
+  readonly coversEveryInformer?: boolean;
 }
 
 /** One of a component's write requests. Runs are deterministic, so it is the same up to the fault. */

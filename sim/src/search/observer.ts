@@ -54,12 +54,9 @@ export class ComponentObserver {
         if (target !== undefined) this.stages.at(-1)?.writes.push({ host, action, target, ...write });
         return injector()?.afterWrite(host, request, target && response.object?.metadata.uid);
       },
-      onEvent: (watch, event) => {
+      onEvent: (watch) => {
         const resources = this.stages.at(-1)?.notifiedResources;
-        const resource = resourceOf(watch);
-        // Heartbeats and Events occur in every stage, and say nothing about the operation.
-        if (resources !== undefined && !/^(Lease|Event)$/.test(event.object.kind))
-          addTo(resources, host, resource);
+        if (resources !== undefined) addTo(resources, host, resourceOf(watch));
       },
     };
   }

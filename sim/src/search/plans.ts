@@ -2,6 +2,8 @@ import { keyOf } from '@kubelab/checker/objects';
 import { apiservers } from '../kubernetes/control-plane.js';
 import type { HostFaultKind, Operation, Plan, Run, StageRecord } from './contract.js';
 
+/** Heartbeats and Events occur in every stage, and say nothing about the operation. */
+const isBackground = (resource: string) => /^(leases|events)\b/.test(resource);
 const isNode = (host: string) => host.startsWith('node-');
 
 /** Derives the faults of every stage from the operation's fault-free run. */
@@ -47,16 +49,24 @@ function hostPlans({ writes }: StageRecord, stage: number): Plan[] {
  * earlier stages. A component that writes nothing in a stage could still do harm, unless it is a kubelet.
  */
 function informerPlans(operation: Operation, run: Run, stage: number): Plan[] {
-  const { notifiedResources, writes } = run.stages[stage] ?? { notifiedResources: new Map(), writes: [] };
+  const { notifiedResources, writes } = run.stages[stage] ?? {
+    notifiedResources: new Map<string, Set<string>>(),
+    writes: [],
+  };
   return [...run.watchedResources].flatMap(([host, watched]): Plan[] => {
     const isWriter = writes.some((write) => write.host === host);
     if (!isWriter && !host.startsWith('controller-manager')) return [];
     const concerned = run.stages
       .slice(0, stage + 1)
       .flatMap((record) => [...(record.notifiedResources.get(host) ?? [])]);
-    const unlistable = operation.failsEveryList ? watched : new Set(concerned);
+    const unlistable = operation.coversEveryInformer
+      ? watched
+      : new Set(concerned.filter((resource) => !isBackground(resource)));
+    const delayable = [...(notifiedResources.get(host) ?? [])].filter(
+      (resource) => operation.coversEveryInformer || !isBackground(resource),
+    );
     return [
-      ...[...(notifiedResources.get(host) ?? [])].flatMap((resource): Plan[] => [
+      ...delayable.flatMap((resource): Plan[] => [
         { stage, kind: 'lag', host, resource },
         { stage, kind: 'miss', host, resource },
       ]),

@@ -25,7 +25,8 @@ export interface PodSettings {
   /** Settings of the simulated container, such as `run-duration` (services/kubelet/src/runtime/hollow). */
   readonly behavior?: Readonly<Record<string, string>>;
   readonly container?: Fields;
-  readonly spec?: Fields;
+  /** The container mounts all `volumes`. */
+  readonly spec?: Fields & { readonly volumes?: readonly (Fields & { readonly name: string })[] };
   readonly metadata?: Fields;
 }
 
@@ -36,9 +37,10 @@ export function template(
   const annotations = Object.fromEntries(
     Object.entries(behavior).map(([key, value]) => [`hollow.kubelab.dev/${key}`, value]),
   );
+  const volumeMounts = spec?.volumes?.map(({ name }) => ({ name, mountPath: `/${name}` }));
   return {
     metadata: { labels: { app }, annotations, ...metadata },
-    spec: { containers: [{ name: 'main', image: 'app:1', ...container }], ...spec },
+    spec: { containers: [{ name: 'main', image: 'app:1', volumeMounts, ...container }], ...spec },
   };
 }
 

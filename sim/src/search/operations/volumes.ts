@@ -1,12 +1,27 @@
-import type { VolumeAttachment } from '@kubelab/api';
+import type { Pod, VolumeAttachment } from '@kubelab/api';
 import type { Operation } from '../contract.js';
 import type { OperationUser } from '../user.js';
 import { all, count, exists, has, hasCondition, isGone, isOn, isSet, readyPods } from './goals.js';
-import { claim, claimSpec, clusterObject, mounting, node, onNode, pod, preferring } from './manifests.js';
+import {
+  claim,
+  claimSpec,
+  clusterObject,
+  mounting,
+  node,
+  onNode,
+  pod,
+  preferring,
+  workload,
+} from './manifests.js';
 
 const data = claim('data');
 const writer = pod('writer', { spec: { ...mounting('data'), ...onNode('node-1') } });
-const mobileWriter = pod('writer', { spec: { ...mounting('data'), ...preferring('node-2') } });
+const mobileWriter = workload(
+  'ReplicaSet',
+  'writer',
+  {},
+  { spec: { ...mounting('data'), ...preferring('node-2') } },
+);
 const scratch = pod('scratch', {
   spec: {
     ...onNode('node-1'),
@@ -146,7 +161,15 @@ export const volumeOperations: readonly Operation[] = [
           await user.sleep(5_000);
           await removeNode(user, 'node-2');
         },
-        isDone: all(count('Pod', 0), has(data, 'status.phase', 'Bound')),
+        // The volume is lost with its node, so the replacement of the pod cannot be scheduled.
+        isDone: all(
+          has(data, 'status.phase', 'Bound'),
+          (objects) =>
+            objects
+              .list<Pod>('Pod')
+              .map(({ spec }) => spec?.nodeName ?? 'none')
+              .join() === 'none',
+        ),
         otherOrder: {
           act: async (user) => {
             await removeNode(user, 'node-2');

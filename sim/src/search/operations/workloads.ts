@@ -44,7 +44,7 @@ export const workloadOperations: readonly Operation[] = [
   {
     name: 'scale',
     controllers: ['replicationcontroller'],
-    failsEveryList: true,
+    coversEveryInformer: true,
     stages: [
       {
         text: 'create a ReplicationController',

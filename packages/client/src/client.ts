@@ -15,6 +15,14 @@ import {
 import type { Traceparent } from '@kubelab/telemetry';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ApiRequest, ApiResponse, ApiTransport } from './transport.js';
+import {
+  identityOf,
+  isObjectTarget,
+  type ObjectName,
+  replacedAsNotFound,
+  type WriteTarget,
+  withUid,
+} from './uid-preconditions.js';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -47,10 +55,24 @@ const patchContentTypes: Readonly<Record<PatchType, string>> = {
   apply: 'application/apply-patch+yaml',
 };
 
+type PatchContext = CallContext & { readonly fieldManager?: string; readonly force?: boolean };
+
+interface DeleteOptions {
+  readonly gracePeriodSeconds?: number;
+  readonly propagationPolicy?: string;
+  readonly preconditions?: {
+    readonly uid?: string | undefined;
+    readonly resourceVersion?: string | undefined;
+  };
+}
+
 /** A watch event with the trace of the write that caused it. */
 export type TracedEvent<T extends KubeObject> = WatchEvent<T> & { readonly trace: Traceparent | undefined };
 
-/** Accesses the objects of one kind in a cluster. Every call rejects with ApiError. */
+/**
+ * Accesses the objects of one kind in a cluster. Every call rejects with ApiError. A patch, deletion or
+ * eviction whose target is an object rejects with NotFound if a successor with the same name has replaced it.
+ */
 export class KindClient<T extends KubeObject> {
   readonly kind: KindInfo;
   readonly #transport: ApiTransport;
@@ -105,41 +127,43 @@ export class KindClient<T extends KubeObject> {
   }
 
   patch(
-    target: { readonly namespace?: string | undefined; readonly name: string; readonly subresource?: string },
+    target: KubeObject | (ObjectName & { readonly subresource?: string }),
     type: PatchType,
     patch: unknown,
-    context?: CallContext & { readonly fieldManager?: string; readonly force?: boolean },
+    context?: PatchContext,
   ): Promise<T> {
-    const { fieldManager, force, ...callContext } = context ?? {};
-    const subresource = target.subresource === undefined ? '' : `/${target.subresource}`;
-    return this.#requestObject({
-      method: 'PATCH',
-      path: `${objectPath(this.kind, target.namespace, target.name)}${subresource}`,
-      query: { fieldManager, force: force === undefined ? undefined : String(force) },
-      headers: { 'content-type': patchContentTypes[type] },
-      body: encodeJson(patch),
-      ...callContext,
-    });
+    const subresource = isObjectTarget(target) ? '' : (target.subresource ?? '');
+    return this.#patch(target, subresource, { type, patch }, context);
   }
 
-  async delete(
-    target: { readonly namespace?: string | undefined; readonly name: string },
-    options: {
-      readonly gracePeriodSeconds?: number;
-      readonly propagationPolicy?: string;
-      readonly preconditions?: {
-        readonly uid?: string | undefined;
-        readonly resourceVersion?: string | undefined;
-      };
-    } = {},
-    context?: CallContext,
-  ): Promise<void> {
-    await this.#call({
-      method: 'DELETE',
-      path: objectPath(this.kind, target.namespace, target.name),
-      body: encodeJson(options),
-      ...context,
-    });
+  patchStatus(object: KubeObject, type: PatchType, patch: unknown, context?: PatchContext): Promise<T> {
+    return this.#patch(object, 'status', { type, patch }, context);
+  }
+
+  async delete(target: WriteTarget, options: DeleteOptions = {}, context?: CallContext): Promise<void> {
+    const { namespace, name, uid } = identityOf(target);
+    const path = objectPath(this.kind, namespace, name);
+    const body = encodeJson(withUidPrecondition(options, uid));
+    await replacedAsNotFound(this.kind, target, this.#call({ method: 'DELETE', path, body, ...context }));
+  }
+
+  /** Deletes an object unless it has changed. Use this if the reason for the deletion is in the object. */
+  deleteIfUnchanged(object: KubeObject, options: DeleteOptions = {}, context?: CallContext): Promise<void> {
+    const { resourceVersion } = object.metadata;
+    return this.delete(object, { ...options, preconditions: { resourceVersion } }, context);
+  }
+
+  /** Deletes a pod if its PodDisruptionBudget allows that. */
+  async evict(pod: KubeObject, options: DeleteOptions = {}, context?: CallContext): Promise<void> {
+    const { namespace, name, uid } = pod.metadata;
+    const deleteOptions = withUidPrecondition(options, uid);
+    const eviction = {
+      apiVersion: 'policy/v1',
+      kind: 'Eviction',
+      metadata: { namespace, name },
+      deleteOptions,
+    };
+    await replacedAsNotFound(this.kind, pod, this.post({ namespace, name }, 'eviction', eviction, context));
   }
 
   /** Deletes all objects of the kind in a namespace. Their dependents are collected in the background. */
@@ -155,7 +179,7 @@ export class KindClient<T extends KubeObject> {
 
   /** Sends a POST to a subresource, such as binding, eviction or token, and returns the response. */
   async post(
-    target: { readonly namespace?: string | undefined; readonly name: string },
+    target: ObjectName,
     subresource: string,
     body: unknown,
     context?: CallContext,
@@ -169,12 +193,7 @@ export class KindClient<T extends KubeObject> {
   }
 
   /** Sends a PUT to a subresource other than status, such as finalize. */
-  async put(
-    target: { readonly namespace?: string | undefined; readonly name: string },
-    subresource: string,
-    body: unknown,
-    context?: CallContext,
-  ): Promise<void> {
+  async put(target: ObjectName, subresource: string, body: unknown, context?: CallContext): Promise<void> {
     await this.#call({
       method: 'PUT',
       path: `${objectPath(this.kind, target.namespace, target.name)}/${subresource}`,
@@ -221,6 +240,24 @@ export class KindClient<T extends KubeObject> {
     if (value.type === 'ERROR') throw watchError(value.object);
     if (value.type === 'BOOKMARK') return { trace, ...value };
     return { type: value.type, object: withoutNulls(this.kind, value.object), trace };
+  }
+
+  #patch(
+    target: WriteTarget,
+    subresource: string,
+    { type, patch }: { readonly type: PatchType; readonly patch: unknown },
+    { fieldManager, force, ...callContext }: PatchContext = {},
+  ): Promise<T> {
+    const { namespace, name } = identityOf(target);
+    const request = this.#requestObject({
+      method: 'PATCH',
+      path: `${objectPath(this.kind, namespace, name)}${subresource === '' ? '' : `/${subresource}`}`,
+      query: { fieldManager, force: force === undefined ? undefined : String(force) },
+      headers: { 'content-type': patchContentTypes[type] },
+      body: encodeJson(isObjectTarget(target) ? withUid(this.kind, target, subresource, patch) : patch),
+      ...callContext,
+    });
+    return isObjectTarget(target) ? replacedAsNotFound(this.kind, target, request) : request;
   }
 
   #putObject(subresource: string, object: T, context?: CallContext): Promise<T> {
@@ -308,6 +345,10 @@ export class Client {
   read(path: string, query: Readonly<Record<string, string>>, context?: CallContext): Promise<unknown> {
     return send(this.transport, { method: 'GET', path, query, ...context });
   }
+}
+
+function withUidPrecondition(options: DeleteOptions, uid: string | undefined): DeleteOptions {
+  return uid === undefined ? options : { ...options, preconditions: { uid, ...options.preconditions } };
 }
 
 async function send(transport: ApiTransport, request: ApiRequest): Promise<unknown> {

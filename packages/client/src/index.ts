@@ -24,6 +24,7 @@ export { type Health, HealthChecks, type OpenProbe, wireProbes } from './health-
 export { type EndpointChange, endpointChanges, podSubject } from './incident-subjects.js';
 export { type Index, Informer, type InformerHandlers, keyOf, splitKey } from './informer.js';
 export { electionTimes, LeaderElector } from './leader-election.js';
+export { confirmUnchanged, getOrConfirmAbsent, ignoringNotFound, readLive } from './live-reads.js';
 export { describeApiMessage } from './message-label.js';
 export { renewNodeLease } from './node-lease.js';
 export { createWatchableProcess, type ProcessWatch, type WatchProcess } from './process-watch.js';

@@ -4,6 +4,7 @@ import { type ApiRequest, type ApiTransport, Client, EventRecorder, Informer, ke
 import { silentTelemetry } from '@kubelab/telemetry';
 import { type ControllerOptions, runControllers } from '../src/controller.js';
 import { controllers as every } from '../src/controllers/index.js';
+import { ClientFaults } from './client-faults.js';
 
 /** How the simulated kubelets treat a pod: when it becomes ready and how it exits. */
 export interface PodBehavior {
@@ -46,6 +47,7 @@ export class TestCluster extends SimulatedCluster {
   readonly options: ControllerOptions;
   /** All versions of all pods, in order. */
   readonly podHistory: Pod[] = [];
+  readonly faults = new ClientFaults();
   readonly #stopController = new AbortController();
   readonly #informers: { stop(): void }[] = [];
   #controllersStopped: Promise<void> = Promise.resolve();
@@ -89,7 +91,7 @@ export class TestCluster extends SimulatedCluster {
     if (unknownNames.length > 0) throw new Error(`no such controllers: ${unknownNames.join(', ')}`);
     const { world, options } = this;
     const log = this.errorRecordingLogger('controller-manager');
-    const transport = this.transportOf(controllerManagerUser);
+    const transport = this.faults.wrap(this.transportOf(controllerManagerUser));
     const client = new Client(
       withInterceptors(transport, rejectRequest ?? (() => undefined), mockResponse ?? (() => undefined)),
     );

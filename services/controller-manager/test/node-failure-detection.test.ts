@@ -60,7 +60,7 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
   await fixture.remove(makeNode('b')).collectWrites();
   t.equal(
     fixture.events.map((event) => event.split(':')[0]).join(),
-    'RegisteredNode,RegisteredNode,NodeNotReady,NodeNotReady,RemovingNode',
+    'RegisteredNode,RegisteredNode,NodeNotReady,RemovingNode',
   );
   t.equal(
     fixture.incidentSteps.map(({ kind }) => kind).join(),

@@ -10,14 +10,16 @@ import {
   type Taint,
   timestamp,
 } from '@kubelab/api';
-import { type CallContext, isNotFound } from '@kubelab/client';
+import { type CallContext, type Index, readLive } from '@kubelab/client';
 import { timingsOf } from '@kubelab/world';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { EvictionRateLimiter } from './eviction-rates.js';
 import { NodeHeartbeats, resolveNodeTimeouts } from './node-heartbeats.js';
 import { NodeIncidentRecorder } from './node-incident-recorder.js';
 import { computeTaints, isReadinessNoExecute, unreachableTaintKey } from './node-taints.js';
+import { LostNodePods } from './pod-readiness.js';
 
+const leaseNamespace = 'kube-node-lease';
 const conditionTypes = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
 /**
@@ -38,6 +40,8 @@ export const nodeLifecycleController: Controller = {
     context.stopSignal.addEventListener('abort', () => heartbeats.stop(), { once: true });
     const rateLimiter = new EvictionRateLimiter(context.world);
     const podsByNode = context.informer<Pod>(podKind).addIndex((pod) => [pod.spec?.nodeName ?? '']);
+    const lostNodePods = new LostNodePods(context, incidents);
+    const nodeContext = { ...context, incidents, heartbeats, rateLimiter, podsByNode, lostNodePods };
     context.informer<Node>(nodeKind).addHandlers({
       changed: (node, oldNode, trace) => {
         if (oldNode === undefined)
@@ -59,13 +63,15 @@ export const nodeLifecycleController: Controller = {
           `event: Removing Node ${node.metadata.name} from Controller`,
         );
         incidents.recordRemoval(node.metadata.name);
+        heartbeats.forget(node.metadata.name);
+        lostNodePods.forget(node.metadata.name);
         queue.add(node.metadata.name);
       },
     });
     context.informer<Lease>(leaseKind).addHandlers({
       changed: (lease) => {
         heartbeats.recordLeaseEvent();
-        if (lease.metadata.namespace === 'kube-node-lease') heartbeats.recordHeartbeat(lease.metadata.name);
+        if (lease.metadata.namespace === leaseNamespace) heartbeats.recordHeartbeat(lease.metadata.name);
       },
     });
     return async (name, callContext) => {
@@ -74,23 +80,7 @@ export const nodeLifecycleController: Controller = {
         heartbeats.forget(name);
         return undefined;
       }
-      const lossReason = heartbeats.lossReasonOf(node);
-      if (lossReason === undefined && conditionStatusOf(node, 'Ready') !== 'Unknown') incidents.forget(name);
-      const updatedNode =
-        lossReason === undefined || conditionStatusOf(node, 'Ready') === 'Unknown'
-          ? node
-          : await markUnknown(
-              { ...context, incidents },
-              node,
-              podsByNode.get(name),
-              incidents.recordLoss(name, lossReason, callContext),
-            );
-      await syncNode(
-        { ...context, incidents },
-        updatedNode,
-        rateLimiter,
-        incidents.withLossTrace(name, callContext),
-      );
+      await checkNode(nodeContext, node, callContext);
       return { requeueAfterMs: checkIntervalMs };
     };
   },
@@ -99,6 +89,53 @@ export const nodeLifecycleController: Controller = {
 interface NodeContext extends ControllerContext {
   /** Records this controller's actions in kubelab's incident timeline. */
   readonly incidents: NodeIncidentRecorder;
+  readonly heartbeats: NodeHeartbeats;
+  readonly rateLimiter: EvictionRateLimiter;
+  readonly podsByNode: Index<Pod>;
+  readonly lostNodePods: LostNodePods;
+}
+
+const isUnknown = (node: Node) => conditionStatusOf(node, 'Ready') === 'Unknown';
+
+async function checkNode(context: NodeContext, cachedNode: Node, callContext: CallContext): Promise<void> {
+  const { incidents, lostNodePods } = context;
+  const { name } = cachedNode.metadata;
+  const lossReason = context.heartbeats.lossReasonOf(cachedNode);
+  if (lossReason === undefined && !isUnknown(cachedNode)) {
+    incidents.forget(name);
+    lostNodePods.forget(name);
+    return syncNode(context, cachedNode, callContext);
+  }
+  // Pods are examined at every check, because the informer may report a Ready pod long after the loss.
+  const readyPods = lostNodePods.findDue(name, context.podsByNode.get(name));
+  if (isUnknown(cachedNode) && readyPods.length === 0)
+    return syncNode(context, cachedNode, incidents.withLossTrace(name, callContext));
+  // The node may have recovered, or may already be marked, without the informer having reported it.
+  const node = await readLive<Node>(context, nodeKind, cachedNode.metadata, callContext);
+  if (node === undefined) return;
+  if (isUnknown(node)) {
+    const lossContext = incidents.withLossTrace(name, callContext);
+    await lostNodePods.markNotReady(name, readyPods, lossContext);
+    return syncNode(context, node, lossContext);
+  }
+  if (lossReason === undefined || isUnknown(cachedNode)) return;
+  if (lossReason === 'silent' && (await hasUnseenHeartbeat(context, { cachedNode, node }, callContext)))
+    return;
+  const lossContext = incidents.recordLoss(name, lossReason, callContext);
+  await syncNode(context, await markUnknown(context, node, readyPods, lossContext), lossContext);
+}
+
+/** Whether the apiserver has a heartbeat that the informers have not reported yet. */
+async function hasUnseenHeartbeat(
+  context: NodeContext,
+  { cachedNode, node }: { readonly cachedNode: Node; readonly node: Node },
+  callContext: CallContext,
+): Promise<boolean> {
+  const { name } = node.metadata;
+  const cachedLease = context.informer<Lease>(leaseKind).get(`${leaseNamespace}/${name}`);
+  const lease = await readLive<Lease>(context, leaseKind, { namespace: leaseNamespace, name }, callContext);
+  if (lease === undefined) return heartbeatTimeOf(node) !== heartbeatTimeOf(cachedNode);
+  return lease.metadata.resourceVersion !== cachedLease?.metadata.resourceVersion;
 }
 
 /** Returns when the kubelet last wrote the node's status. */
@@ -146,42 +183,13 @@ async function markUnknown(
   ];
   if (conditionStatusOf(node, 'Ready') === 'True')
     recordNodeEvent(context, node, 'NodeNotReady', 'status is now: NodeNotReady');
-  await markPodsNotReady(context, pods, callContext);
+  await context.lostNodePods.markNotReady(node.metadata.name, pods, callContext);
   const timeMs = context.incidents.nowMs();
   const updatedNode = await context.client
     .for<Node>(nodeKind)
     .updateStatus({ ...node, status: { ...node.status, conditions } }, callContext);
   context.incidents.recordNotReady(node.metadata.name, timeMs, callContext);
   return updatedNode;
-}
-
-/** Marks the pods of a lost node as not ready, so that Services stop using them. */
-async function markPodsNotReady(
-  context: NodeContext,
-  pods: readonly Pod[],
-  callContext: CallContext,
-): Promise<void> {
-  const lastTransitionTime = timestamp(context.world.clock.nowMs());
-  for (const pod of pods) {
-    const ready = pod.status?.conditions?.find((condition) => condition.type === 'Ready');
-    if (ready?.status !== 'True') continue;
-    const patch = { status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime }] } };
-    const target = { namespace: pod.metadata.namespace, name: pod.metadata.name, subresource: 'status' };
-    const message = 'Node is not ready';
-    context.events.record(pod, {
-      type: 'Warning',
-      reason: 'NodeNotReady',
-      message,
-      trace: callContext.trace,
-    });
-    try {
-      const timeMs = context.incidents.nowMs();
-      await context.client.for<Pod>(podKind).patch(target, 'strategic', patch, callContext);
-      context.incidents.recordPodNotReady(pod, timeMs, callContext);
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-    }
-  }
 }
 
 function conditionStatusOf(node: Node, type: string): string | undefined {
@@ -197,19 +205,16 @@ function betaLabelUpdatesOf({ metadata: { labels = {} } }: Node): [string, strin
 }
 
 /** Updates taints and labels. NoExecute, which evicts pods, is added only if the eviction rate allows it. */
-async function syncNode(
-  context: NodeContext,
-  node: Node,
-  rateLimiter: EvictionRateLimiter,
-  callContext: CallContext,
-): Promise<void> {
+async function syncNode(context: NodeContext, node: Node, callContext: CallContext): Promise<void> {
   const oldTaints = node.spec?.taints ?? [];
   const isNotReady = (conditionStatusOf(node, 'Ready') ?? 'True') !== 'True';
-  const nodes = isNotReady ? context.informer<Node>(nodeKind).list() : [];
+  const cachedNodes = isNotReady ? context.informer<Node>(nodeKind).list() : [];
+  // The informer may still report this node as ready.
+  const nodes = cachedNodes.map((other) => (other.metadata.name === node.metadata.name ? node : other));
   // If no node is ready, the fault is probably in the control plane, so pending evictions are canceled too.
   const hasReadyNode = nodes.some((other) => conditionStatusOf(other, 'Ready') === 'True');
   const mayEvict =
-    hasReadyNode && (oldTaints.some(isReadinessNoExecute) || rateLimiter.tryAcquire(node, nodes));
+    hasReadyNode && (oldTaints.some(isReadinessNoExecute) || context.rateLimiter.tryAcquire(node, nodes));
   if (isNotReady && !mayEvict) context.incidents.recordEvictionDelay(node.metadata.name, { hasReadyNode });
   const taints = computeTaints(node, mayEvict, timestamp(context.world.clock.nowMs()));
   const labels = betaLabelUpdatesOf(node);
@@ -217,7 +222,7 @@ async function syncNode(
   const { name, resourceVersion } = node.metadata;
   const patch = { metadata: { resourceVersion, labels: Object.fromEntries(labels) }, spec: { taints } };
   const timeMs = context.incidents.nowMs();
-  await context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, callContext);
+  await context.client.for<Node>(nodeKind).patch(node, 'merge', patch, callContext);
   const isUnreachableNoExecute = (taint: Taint) =>
     taint.key === unreachableTaintKey && taint.effect === 'NoExecute';
   if (taints.some(isUnreachableNoExecute) && !oldTaints.some(isUnreachableNoExecute))

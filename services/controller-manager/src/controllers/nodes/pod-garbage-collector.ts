@@ -1,9 +1,9 @@
 import { conditionPatch, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
-import { type CallContext, keyOf } from '@kubelab/client';
+import { type CallContext, ignoringNotFound, keyOf, readLive } from '@kubelab/client';
 import { timingsOf } from '@kubelab/world';
-import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue } from '../../common/conditions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
+import { isFinished, isTerminating } from '../../pods.js';
 import { sweepTerminatedPods } from './terminated-pods.js';
 
 /**
@@ -27,8 +27,7 @@ export const podGarbageCollector: Controller = {
     const nodes = context.informer<Node>(nodeKind);
     const podsByNode = pods.addIndex((pod) => [pod.spec?.nodeName ?? '']);
     const nodeOf = (pod: Pod) => nodes.get(pod.spec?.nodeName ?? '');
-    const isTerminatingOutOfService = (pod: Pod) =>
-      pod.metadata.deletionTimestamp !== undefined && isOutOfService(nodeOf(pod));
+    const isTerminatingOutOfService = (pod: Pod) => isTerminating(pod) && isOutOfService(nodeOf(pod));
     nodes.addHandlers({
       changed: (node) => {
         if (isOutOfService(node)) for (const pod of podsByNode.get(node.metadata.name)) queue.add(keyOf(pod));
@@ -40,7 +39,7 @@ export const podGarbageCollector: Controller = {
     pods.addHandlers({
       changed: (pod) => {
         if ((pod.spec?.nodeName ?? '') === '') return;
-        // The informer may just be behind, so check again after a delay.
+        // A kubelet registers its deleted Node again, so the pod gets a grace period.
         if (nodeOf(pod) === undefined) queue.addAfter(keyOf(pod), orphanGraceMs);
         else if (isTerminatingOutOfService(pod)) queue.add(keyOf(pod));
       },
@@ -54,9 +53,14 @@ export const podGarbageCollector: Controller = {
         return sweepTerminatedPods(context, callContext);
       }
       const pod = pods.get(key);
-      const isOrphan = pod !== undefined && (pod.spec?.nodeName ?? '') !== '' && nodeOf(pod) === undefined;
-      if (pod !== undefined && (isOrphan || isTerminatingOutOfService(pod)))
-        await failAndDelete(context, pod, isOrphan, callContext);
+      const name = pod?.spec?.nodeName ?? '';
+      if (pod === undefined || name === '') return undefined;
+      if (nodeOf(pod) !== undefined && !isTerminatingOutOfService(pod)) return undefined;
+      // The informer may have missed the Node's creation, its recovery, or the removal of its taint.
+      const node = await readLive<Node>(context, nodeKind, { name }, callContext);
+      if (node !== undefined && !(isTerminating(pod) && isOutOfService(node)))
+        return { requeueAfterMs: orphanGraceMs };
+      await failAndDelete(context, pod, node === undefined, callContext);
       return undefined;
     };
   },
@@ -78,12 +82,16 @@ function isOutOfService(node: Node | undefined): boolean {
 /** Marks the pod as failed before deleting it, so that jobs know that it did not complete. */
 async function failAndDelete(
   context: ControllerContext,
-  { metadata: { namespace, name, uid, generation: observedGeneration = 0 }, status }: Pod,
+  cachedPod: Pod,
   isOrphan: boolean,
   callContext: CallContext,
 ): Promise<void> {
   const client = context.client.for<Pod>(podKind);
-  if (status?.phase !== 'Succeeded' && status?.phase !== 'Failed') {
+  // The pod may have succeeded since the informer saw it, and must then keep that phase.
+  const pod = await readLive<Pod>(context, podKind, cachedPod.metadata, callContext);
+  if (pod === undefined) return;
+  if (!isFinished(pod)) {
+    const { resourceVersion, generation: observedGeneration = 0 } = pod.metadata;
     const message = 'PodGC: node no longer exists';
     const condition = {
       type: 'DisruptionTarget',
@@ -92,14 +100,13 @@ async function failAndDelete(
       message,
       observedGeneration,
     };
-    const conditions = conditionPatch(status?.conditions, condition, context.world.clock.nowMs());
+    const conditions = conditionPatch(pod.status?.conditions, condition, context.world.clock.nowMs());
     const patch = {
-      metadata: { uid },
+      metadata: { resourceVersion },
       status: { phase: 'Failed', observedGeneration, ...(isOrphan ? conditions : {}) },
     };
-    const target = { namespace, name, subresource: 'status' };
-    if ((await ignoringNotFound(client.patch(target, 'strategic', patch, callContext))) === undefined) return;
+    if ((await ignoringNotFound(client.patchStatus(pod, 'strategic', patch, callContext))) === undefined)
+      return;
   }
-  const options = { gracePeriodSeconds: 0, preconditions: { uid } };
-  await ignoringNotFound(client.delete({ namespace, name }, options, callContext));
+  await ignoringNotFound(client.delete(pod, { gracePeriodSeconds: 0 }, callContext));
 }

@@ -1,4 +1,4 @@
-import type { PersistentVolumeClaim, Pod } from '@kubelab/api';
+import type { Event, PersistentVolumeClaim, Pod } from '@kubelab/api';
 import { claimChainsOf, claimNamesOf, describeClaimAttachment } from '@kubelab/api/pod-claims';
 import { deletionOf, findSuspectedChanges } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
@@ -6,6 +6,8 @@ import { createFinding, getObject, latestWarning, mostSevere, prependSymptom, re
 import { kubectlArgsOf } from './formatting.js';
 import { diagnoseMissing, referenceEditSuspect } from './missing.js';
 import { diagnoseRejectedClaim } from './rejected-creation.js';
+
+const selectedNodeAnnotation = 'volume.kubernetes.io/selected-node';
 
 /**
  * Explains why a PVC is not usable. If the PVC was created from a StatefulSet's volumeClaimTemplates, blames
@@ -56,19 +58,34 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
   const classOrVolume = await getObject(evidence, kind, dependencyRef);
   if (dependencyRef.name !== '' && classOrVolume === undefined)
     return prependSymptom(ref, 'is not bound', await diagnoseMissing(evidence, dependencyRef, ref));
-  const warning = await latestWarning(evidence, claim, /Failed|Mismatch/);
+  const selectedNode = claim.metadata.annotations?.[selectedNodeAnnotation];
+  const nodeRef = { kind: 'Node', namespace: '', name: selectedNode ?? '' };
+  if (
+    selectedNode !== undefined &&
+    volumeName === '' &&
+    (await getObject(evidence, 'Node', nodeRef)) === undefined
+  )
+    return {
+      ...prependSymptom(
+        ref,
+        `waits for a volume on ${selectedNode}`,
+        await diagnoseMissing(evidence, nodeRef),
+      ),
+      fix: `The provisioner should let the scheduler select another node. If it does not, run 'kubectl annotate ${kubectlArgsOf(ref)} ${selectedNodeAnnotation}-'.`,
+    };
+  // A warning about the selected node is outdated once the provisioner has given up that node.
+  const isCurrent = ({ message = '' }: Event) =>
+    !message.startsWith('failed to get target node') || message.includes(`"${selectedNode}"`);
+  const warning = await latestWarning(evidence, claim, /Failed|Mismatch/, isCurrent);
   if (warning !== undefined || classOrVolume === undefined) {
     const reason = warning?.message ?? 'it has no StorageClass, and no available PersistentVolume matches';
-    return createFinding(
-      'broken',
-      ref,
-      `is not bound: ${reason}`,
-      await findSuspectedChanges(evidence, { ...ref, fields: /^spec/, isInferred: true }),
-    );
+    // The PVC's spec is not the cause if the cluster lacks a ready node.
+    const changes = reason.endsWith('no node is ready to hold it')
+      ? []
+      : await findSuspectedChanges(evidence, { ...ref, fields: /^spec/, isInferred: true });
+    return createFinding('broken', ref, `is not bound: ${reason}`, changes);
   }
-  const needsPod =
-    classOrVolume.volumeBindingMode === 'WaitForFirstConsumer' &&
-    claim.metadata.annotations?.['volume.kubernetes.io/selected-node'] === undefined;
+  const needsPod = classOrVolume.volumeBindingMode === 'WaitForFirstConsumer' && selectedNode === undefined;
   const isUsed = (await evidence.list('Pod', ref.namespace)).some((pod) =>
     claimNamesOf(pod).includes(ref.name),
   );

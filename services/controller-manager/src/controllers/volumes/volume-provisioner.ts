@@ -18,8 +18,7 @@ import {
   type StorageClass,
   separateFileSystemAnnotation,
 } from '@kubelab/api';
-import type { CallContext } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { type CallContext, ignoringNotFound, readLive } from '@kubelab/client';
 import { isTrue } from '../../common/conditions.js';
 import type { ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
@@ -29,23 +28,19 @@ import {
   listUnenforced,
   topologyTermsOf,
 } from './local-settings.js';
+import { selectedNodeAnnotation } from './volume-match.js';
 
 const hostnameLabel = 'kubernetes.io/hostname';
 
 /**
- * Returns the node that the scheduler selected or, for Immediate binding, the ready node with the fewest
- * volumes, preferably one without taints. The class must allow the node.
+ * Chooses the node for Immediate binding: the ready node with the fewest volumes, preferably one without
+ * taints. The class must allow the node.
  */
-function chooseNode(
-  context: ControllerContext,
-  storageClass: StorageClass,
-  selectedNode: string | undefined,
-): Node | undefined {
+function chooseNode(context: ControllerContext, storageClass: StorageClass): Node | undefined {
   const nodes = context
     .informer<Node>(nodeKind)
     .list()
     .filter((node) => isInAllowedTopology(storageClass, node));
-  if (selectedNode !== undefined) return nodes.find(({ metadata }) => metadata.name === selectedNode);
   const volumes = context.informer<PersistentVolume>(persistentVolumeKind).list();
   const volumeCountOf = (node: Node) => volumes.filter((volume) => isPinnedTo(volume, node)).length;
   const readyNodes = nodes.filter(
@@ -57,6 +52,33 @@ function chooseNode(
   return (openNodes.length > 0 ? openNodes : readyNodes).sort(
     (a, b) => volumeCountOf(a) - volumeCountOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1),
   )[0];
+}
+
+/**
+ * Returns the node that the scheduler selected. If that node cannot hold the volume, removes the PVC's
+ * annotation, so that the scheduler selects another node, and returns undefined.
+ */
+async function findSelectedNode(
+  context: ControllerContext,
+  { claim, storageClass }: { readonly claim: PersistentVolumeClaim; readonly storageClass: StorageClass },
+  name: string,
+  callContext: CallContext,
+): Promise<Node | undefined> {
+  // A volume on a deleted node could never be used, so the informer's answer is not enough.
+  const node = await readLive<Node>(context, nodeKind, { name }, callContext);
+  if (node !== undefined && isInAllowedTopology(storageClass, node)) return node;
+  const { resourceVersion } = claim.metadata;
+  const patch = { metadata: { resourceVersion, annotations: { [selectedNodeAnnotation]: null } } };
+  await context.client.for(persistentVolumeClaimKind).patch(claim, 'merge', patch, callContext);
+  const problem = node === undefined ? 'not found' : 'is not in allowedTopologies';
+  const message = `failed to get target node: node "${name}" ${problem}; the scheduler will select another node`;
+  context.events.record(claim, {
+    type: 'Warning',
+    reason: 'ProvisioningFailed',
+    message,
+    trace: callContext.trace,
+  });
+  return undefined;
 }
 
 const hostnameOf = ({ metadata }: Node): string => metadata.labels?.[hostnameLabel] ?? metadata.name;
@@ -93,7 +115,11 @@ export async function provisionLocalVolume(
 ): Promise<void> {
   const recordEvent = (type: 'Normal' | 'Warning', reason: string, message: string) =>
     context.events.record(claim, { type, reason, message, trace: callContext.trace });
-  const node = chooseNode(context, storageClass, selectedNode);
+  const node =
+    selectedNode === undefined
+      ? chooseNode(context, storageClass)
+      : await findSelectedNode(context, { claim, storageClass }, selectedNode, callContext);
+  if (node === undefined && selectedNode !== undefined) return;
   const volumeDescription = `volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}`;
   const rejectionReason =
     explainUnsupported(claim, storageClass) ?? explainUnshareable(context, storageClass);

@@ -38,7 +38,7 @@ t.test('a write that is addressed to an object never changes its successor', asy
   for (const [name, write] of Object.entries(writes))
     await t.rejects(
       cluster.runUntilDone(() => write(predecessor)),
-      { reason: 'NotFound' },
+      /not found/,
       name,
     );
   t.strictSame(await cluster.get(podKind, 'web'), successor);
@@ -46,11 +46,11 @@ t.test('a write that is addressed to an object never changes its successor', asy
   for (const write of Object.values(patches)) await cluster.runUntilDone(() => write(successor));
   await t.rejects(
     cluster.runUntilDone(() => pods.deleteIfUnchanged(successor)),
-    { reason: 'Conflict' },
+    /Operation cannot be fulfilled/,
   );
   await cluster.runUntilDone(() => pods.evict(successor));
   const applyAgain = () => pods.patch(successor, 'apply', intent, applier);
-  await t.rejects(cluster.runUntilDone(applyAgain), { reason: 'NotFound' }, 'an apply creates nothing');
+  await t.rejects(cluster.runUntilDone(applyAgain), /not found/, 'an apply creates nothing');
 });
 
 t.test('a status patch of a custom object never changes its successor', async (t) => {
@@ -76,7 +76,7 @@ t.test('a status patch of a custom object never changes its successor', async (t
     cluster.runUntilDone(() =>
       cluster.client.for(kind).patchStatus(target, 'merge', { status: { open: true } }),
     );
-  await t.rejects(open(predecessor), { reason: 'Conflict' });
+  await t.rejects(open(predecessor), /Operation cannot be fulfilled/);
   t.strictSame((await open(successor)).status, { open: true });
 });
 
@@ -92,8 +92,8 @@ t.test('live reads tell an object from its successor and from its later versions
     [await read({ ...predecessor.metadata, ...metadata }), await read(metadata)],
     [undefined, successor],
   );
-  await t.rejects(confirm(predecessor), { reason: 'NotFound' });
+  await t.rejects(confirm(predecessor), /not found/);
   await t.resolves(confirm(successor));
   await cluster.patch(configMapKind, 'web', labelPatch);
-  await t.rejects(confirm(successor), { reason: 'Conflict' });
+  await t.rejects(confirm(successor), /Operation cannot be fulfilled/);
 });

@@ -1,6 +1,7 @@
 import { type Service, serviceKind } from '@kubelab/api';
 import { SimulatedCluster, simulateApiserver } from '@kubelab/apiserver/testing';
 import { Client, EventRecorder, runControllers } from '@kubelab/client';
+import { ClientFaults } from '@kubelab/client/testing';
 import type { CloudController } from '../src/controller.js';
 import type { CloudProvider } from '../src/provider.js';
 import { selectControllers } from '../src/start.js';
@@ -9,6 +10,7 @@ export const controllerUser = { name: 'system:cloud-controller-manager', groups:
 
 /** The real apiserver and the cloud controllers with their real permissions, in virtual time. */
 export class CloudCluster extends SimulatedCluster {
+  readonly faults = new ClientFaults();
   #stopController = new AbortController();
   #controllersStopped: Promise<void> = Promise.resolve();
 
@@ -30,7 +32,7 @@ export class CloudCluster extends SimulatedCluster {
   startControllers(cloud: CloudProvider, extraControllers: readonly CloudController[] = []): void {
     const { world } = this;
     const log = this.errorRecordingLogger('cloud-controller-manager');
-    const client = new Client(this.transportOf(controllerUser));
+    const client = new Client(this.faults.wrap(this.transportOf(controllerUser)));
     const events = new EventRecorder({ world, log, client, component: 'cloud-controller-manager' });
     this.#stopController = new AbortController();
     this.#controllersStopped = runControllers(

@@ -1,10 +1,10 @@
 import { type Node, nodeKind, type Pod, podKind, type Versioned } from '@kubelab/api';
 import { type SimulatedApiserver, SimulatedCluster, simulateApiserver } from '@kubelab/apiserver/testing';
 import { type ApiRequest, type ApiTransport, Client, EventRecorder, Informer, keyOf } from '@kubelab/client';
+import { ClientFaults } from '@kubelab/client/testing';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { type ControllerOptions, runControllers } from '../src/controller.js';
 import { controllers as every } from '../src/controllers/index.js';
-import { ClientFaults } from './client-faults.js';
 
 /** How the simulated kubelets treat a pod: when it becomes ready and how it exits. */
 export interface PodBehavior {

@@ -1,10 +1,10 @@
 import { statusErrors } from '@kubelab/api';
-import type { ApiRequest, ApiTransport } from '@kubelab/client';
+import type { ApiRequest, ApiTransport } from '../src/transport.js';
 
-/** Faults between the controllers and the apiserver. */
+/** Faults between a client and the apiserver, for tests of controllers. */
 export class ClientFaults {
   readonly #stalls = new Map<string, Promise<void>>();
-  #failure: { readonly pattern: RegExp; readonly isExecuted: boolean } | undefined;
+  #failure: { readonly pattern: RegExp; readonly isExecuted: boolean; readonly error: Error } | undefined;
 
   /** Holds back the watch events of a resource, such as `pods`, until the returned function is called. */
   stallWatch(resource: string): () => void {
@@ -18,14 +18,14 @@ export class ClientFaults {
     return resume;
   }
 
-  /** The next request whose `METHOD PATH` matches is executed, but times out. */
-  loseResponse(pattern: RegExp): void {
-    this.#failure = { pattern, isExecuted: true };
+  /** The next request whose `METHOD PATH` matches is executed, but fails. */
+  loseResponse(pattern: RegExp, error: Error = statusErrors.timeout('no response')): void {
+    this.#failure = { pattern, isExecuted: true, error };
   }
 
   /** The next request whose `METHOD PATH` matches times out without being executed. */
   loseRequest(pattern: RegExp): void {
-    this.#failure = { pattern, isExecuted: false };
+    this.#failure = { pattern, isExecuted: false, error: statusErrors.timeout('no response') };
   }
 
   wrap(transport: ApiTransport): ApiTransport {
@@ -53,6 +53,6 @@ export class ClientFaults {
       return transport.request(request);
     this.#failure = undefined;
     if (failure.isExecuted) await transport.request(request);
-    throw statusErrors.timeout('no response');
+    throw failure.error;
   }
 }

@@ -1,9 +1,10 @@
 import { ApiError, type Lease, leaseKind, microTimestamp } from '@kubelab/api';
 import type { Logger, Tracer } from '@kubelab/telemetry';
 import { type Address, ObservedTime, timingsOf, type World } from '@kubelab/world';
-import { type Client, isConflict, isNotFound, type KindClient } from './client.js';
+import { Client, isConflict, isNotFound, type KindClient } from './client.js';
 import { recordLeaseLost, recordTakeover } from './lease-steps.js';
 import type { ProcessWatch, WatchableProcess } from './process-watch.js';
+import { TermFence } from './term-fence.js';
 
 /**
  * Kubernetes' default timings for leader election. A paused or disconnected holder is replaced at most
@@ -80,8 +81,11 @@ export interface ElectionOptions {
    * is replaced only when its lease expires.
    */
   readonly watchable?: WatchableProcess | undefined;
-  /** Does the leader's work until the signal aborts. Called again for each later term. */
-  readonly lead: (signal: AbortSignal) => Promise<void>;
+  /**
+   * Does the leader's work until the signal aborts. Called again for each later term. `client` can write only
+   * during this term.
+   */
+  readonly lead: (signal: AbortSignal, client: Client) => Promise<void>;
   /**
    * While this function returns true, the holder uses a short lease, so that a standby takes over within four
    * seconds of any failure. That costs one write per second. The old holder keeps leading until it sees its
@@ -151,6 +155,7 @@ export class LeaderElector {
     const { world, log, identity } = this.#options;
     const { signal } = this.#stopController;
     let leaderWork: Promise<void> | undefined;
+    let fence: TermFence | undefined;
     while (!signal.aborted) {
       this.#wakeUp = new AbortController();
       const holdsLease = await this.#tryAcquireOrRenew();
@@ -159,7 +164,8 @@ export class LeaderElector {
         log.info({ lease: this.#options.name, identity }, 'started leading');
         this.#hasLed = true;
         this.#termController = new AbortController();
-        leaderWork = this.#options.lead(this.#termController.signal);
+        fence = new TermFence(this.#options.client.transport, () => this.#untilRenewDeadlineMs() > 0);
+        leaderWork = this.#options.lead(this.#termController.signal, new Client(fence));
       } else if (
         this.#termController !== undefined &&
         !holdsLease &&
@@ -168,6 +174,7 @@ export class LeaderElector {
         log.warn({ lease: this.#options.name, identity }, 'stopped leading');
         recordLeaseLost(this.#options, isPastDeadline ? electionTimes.renewDeadlineMs : undefined);
         this.#termController.abort();
+        await fence?.close();
         await leaderWork;
         this.#termController = undefined;
       }

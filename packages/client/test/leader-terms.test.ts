@@ -1,6 +1,6 @@
 // Tests LeaderElector with several instances on a simulated network. They compete for one Lease in a fake API
 // that rejects stale writes.
-import { apiError, type Lease } from '@kubelab/api';
+import { apiError, configMapKind, type Lease } from '@kubelab/api';
 import { serveWire } from '@kubelab/wire';
 import { waitForAbort } from '@kubelab/world';
 import t from 'tap';
@@ -238,4 +238,29 @@ t.test("a standby without a process watch waits until a crashed holder's Lease e
   election.host.simulation.crash('a');
   await election.advanceTime(20_000);
   t.strictSame(election.termChanges, ['+a 0', '+b 15']);
+});
+
+t.test("a term's client cannot write once the renew deadline has passed", async (t) => {
+  const election = new Election();
+  let termClient: Client | undefined;
+  const a = await election.startElector('a', {
+    lead: async (signal, client) => {
+      termClient ??= client;
+      await waitForAbort(signal);
+    },
+  });
+  const write = () =>
+    termClient?.for(configMapKind).delete({ namespace: 'default', name: 'a' }) ?? Promise.resolve();
+  const sentWrites = () => a.requests.filter(({ method }) => method === 'DELETE');
+  election.disconnectedElectors.add('a');
+  election.latenciesMs.push(20_000);
+  const pendingWrite = t.rejects(write());
+  await election.advanceTime(13_000);
+  t.equal(sentWrites()[0]?.signal?.aborted, true, 'a waiting write is canceled');
+  election.disconnectedElectors.clear();
+  await election.advanceTime(10_000);
+  await pendingWrite;
+  t.ok(a.elector.isLeader);
+  await t.rejects(write(), /has not renewed/, 'also in a later term');
+  t.equal(sentWrites().length, 1);
 });

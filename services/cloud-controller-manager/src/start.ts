@@ -87,11 +87,11 @@ export async function startCloudControllerManager(
     // Standbys connect to this address to notice when the leader exits. It is the node's address, because in
     // a container this process shares a node's network and its name does not resolve.
     watchable: createWatchableProcess(context, { name: config.ingressHost, address: server.address, tls }),
-    lead: (signal) => {
+    lead: (signal, termClient) => {
       // Each leadership term gets a new provider, because another leader may have changed the load balancers
       // meanwhile.
       const cloud = createMachineProvider(config);
-      const controllerContext = { world, log, tracer, client, events, queueMetrics, cloud };
+      const controllerContext = { world, log, tracer, client: termClient, events, queueMetrics, cloud };
       return runControllers(
         [...selectControllers(cloud), builtInIngressController],
         controllerContext,

@@ -1,4 +1,4 @@
-import type { Ingress, IngressClass } from '@kubelab/api';
+import { endpointSliceKind, type Ingress, type IngressClass, serviceKind } from '@kubelab/api';
 import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
 import { ingressController } from '../src/controllers/ingress.js';
@@ -99,4 +99,32 @@ t.test('a deleted kubelab IngressClass is recreated only when the controller res
     async () => (await readDefaultAnnotation(cluster)) !== undefined,
   );
   t.strictSame(cluster.errors, []);
+});
+
+t.test('the cleanup after the last Ingress completes although a response is lost', async (t) => {
+  const cluster = await CloudCluster.start(t);
+  await cluster.addNode('node-1');
+  const tryPort = async () => undefined;
+  startIngressController(
+    cluster,
+    createMachineProvider({ loadBalancers: { range: '127.160.0.0/16', tryPort } }),
+  );
+  await import('../src/ingress/proxy.js'); // Virtual time does not wait for modules to load.
+  await cluster.create<Ingress>(ingressKind, {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata: { name: 'web', namespace: 'default' },
+    spec: { ingressClassName: 'kubelab', defaultBackend: { service: { name: 'web', port: { number: 80 } } } },
+  });
+  const addressCount = async () =>
+    (await cluster.get<Ingress>(ingressKind, 'web')).status?.loadBalancer?.ingress?.length ?? 0;
+  await cluster.waitUntil('the Ingress has an address', async () => (await addressCount()) > 0);
+  cluster.faults.loseResponse(/DELETE .*services/);
+  await cluster.patch(ingressKind, 'web', { spec: { ingressClassName: 'nginx' } });
+  await cluster.advance(5_000);
+  const leftovers = [
+    await cluster.find(serviceKind, 'kubelab-ingress'),
+    await cluster.find(endpointSliceKind, 'kubelab-ingress'),
+  ];
+  t.strictSame([await addressCount(), leftovers], [0, [undefined, undefined]]);
 });

@@ -199,3 +199,28 @@ t.test('a disk whose real attachment differs from its VolumeAttachment is reatta
     attachError: { message: /FailedPrecondition.*attached to node-1/ },
   });
 });
+
+t.test('a disk is kept if its reclaim policy has changed since the informer saw the PV', async (t) => {
+  const { cluster, disks, createClaim, attach } = await startWithDriver(t);
+  const id = await createClaim('data');
+  const attachment = await attach(id);
+  await cluster.patch(volumeKind, id, { status: { phase: 'Released' } }, 'status');
+  await cluster.advance(1_000);
+  cluster.faults.stallWatch('persistentvolumes');
+  await cluster.patch(volumeKind, id, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
+  await cluster.delete(volumeAttachmentKind, attachment);
+  await cluster.advance(5_000);
+  t.strictSame([[...disks.records.keys()], cluster.errors], [[id], []]);
+});
+
+t.test('a PVC that was expanded before the informer reported its PV gets its size', async (t) => {
+  const { cluster, createClaim } = await startWithDriver(t);
+  await createClaim('first');
+  const resume = cluster.faults.stallWatch('persistentvolumes');
+  await createClaim('data');
+  await cluster.patch(claimKind, 'data', { spec: { resources: { requests: { storage: '2Gi' } } } });
+  await cluster.advance(1_000);
+  resume();
+  await cluster.advance(1_000);
+  t.match(await cluster.get(claimKind, 'data'), { status: { capacity: { storage: '2Gi' } } });
+});

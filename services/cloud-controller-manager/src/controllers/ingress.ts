@@ -94,10 +94,8 @@ class IngressReconciler {
     const servedIngresses = ingresses.filter((ingress) => this.#isManaged(ingress));
     const service = this.#context.informer<Service>(serviceKind).get(ingressServiceKey);
     const address = service?.status?.loadBalancer?.ingress?.[0]?.ip;
-    if (servedIngresses.length === 0) {
-      this.stop();
-      if (service !== undefined) await deleteIngressService(client, callContext);
-    } else {
+    if (servedIngresses.length === 0) this.stop();
+    else {
       this.#activeProxy ??= await this.#startProxy();
       if (this.#activeProxy === undefined) return;
       this.#activeProxy.proxy.setIngresses(servedIngresses);
@@ -115,6 +113,9 @@ class IngressReconciler {
       if (servedIngresses.includes(ingress)) await this.#publishAddress(ingress, address, callContext);
       else if (isStale) await this.#publishAddress(ingress, undefined, callContext);
     }
+    // The Service is deleted last, because only its address identifies the statuses to clear.
+    if (servedIngresses.length === 0 && service !== undefined)
+      await deleteIngressService(client, service, callContext);
   }
 
   stop(): void {
@@ -183,10 +184,9 @@ class IngressReconciler {
   ): Promise<void> {
     const desiredAddresses = address === undefined ? [] : [{ ip: address }];
     if (deepEqual(ingress.status?.loadBalancer?.ingress ?? [], desiredAddresses)) return;
-    const { namespace, name, resourceVersion } = ingress.metadata;
+    const { resourceVersion } = ingress.metadata;
     const patch = { metadata: { resourceVersion }, status: { loadBalancer: { ingress: desiredAddresses } } };
-    const target = { namespace, name, subresource: 'status' };
-    await this.#context.client.for<Ingress>(ingressKind).patch(target, 'merge', patch, callContext);
+    await this.#context.client.for<Ingress>(ingressKind).patchStatus(ingress, 'merge', patch, callContext);
     if (address !== undefined) await this.#reportUnservedPorts(ingress, callContext);
   }
 
@@ -222,7 +222,7 @@ class IngressReconciler {
     );
     if (builtInClass !== undefined && hasOtherDefault && isDefault(builtInClass)) {
       const patch = { metadata: { annotations: { [defaultClassAnnotation]: 'false' } } };
-      await client.patch({ name: className }, 'merge', patch, callContext);
+      await client.patch(builtInClass, 'merge', patch, callContext);
     }
     if (builtInClass === undefined && !this.#wasClassEnsured)
       await client.create(

@@ -44,7 +44,7 @@ async function reconcile(
   node: Node,
   callContext: CallContext,
 ): Promise<void> {
-  const { name, uid } = node.metadata;
+  const { name } = node.metadata;
   const client = context.client.for<Node>(nodeKind);
   if (!isReady(node) && !(await instances.exists(node))) {
     const message = `Deleting node ${name} because it does not exist in the cloud provider`;
@@ -54,7 +54,7 @@ async function reconcile(
       message,
       trace: callContext.trace,
     });
-    await client.delete({ name }, { preconditions: { uid } }, callContext);
+    await client.deleteIfUnchanged(node, {}, callContext);
     return;
   }
   if (!isUninitialized(node) && providerIdOf(node) !== '') return;
@@ -63,9 +63,9 @@ async function reconcile(
   const { addresses } = metadata;
   const latestNode =
     isUninitialized(node) && addresses !== undefined
-      ? await client.patch({ name, subresource: 'status' }, 'merge', { status: { addresses } }, callContext)
+      ? await client.patchStatus(node, 'merge', { status: { addresses } }, callContext)
       : node;
-  await client.patch({ name }, 'merge', buildNodePatch(latestNode, metadata), callContext);
+  await client.patch(node, 'merge', buildNodePatch(latestNode, metadata), callContext);
 }
 
 function buildNodePatch(node: Node, metadata: InstanceMetadata): object {

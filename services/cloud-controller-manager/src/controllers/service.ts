@@ -147,10 +147,11 @@ class LoadBalancerReconciler {
    * triggers a retry.
    */
   #patchStatus(finalizers: readonly string[], status: object | undefined): Promise<Service> {
-    const { namespace, name, resourceVersion } = this.#service.metadata;
-    const target = { namespace, name, subresource: 'status' };
+    const { resourceVersion } = this.#service.metadata;
     const patch = { metadata: { resourceVersion, finalizers }, ...(status === undefined ? {} : { status }) };
-    return this.#context.client.for<Service>(serviceKind).patch(target, 'merge', patch, this.#callContext);
+    return this.#context.client
+      .for<Service>(serviceKind)
+      .patchStatus(this.#service, 'merge', patch, this.#callContext);
   }
 
   #recordEvent(type: 'Normal' | 'Warning', reason: string, message: string): void {

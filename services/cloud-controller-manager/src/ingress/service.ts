@@ -7,7 +7,7 @@ import {
   type Service,
   serviceKind,
 } from '@kubelab/api';
-import { type CallContext, type Client, isNotFound } from '@kubelab/client';
+import { type CallContext, type Client, ignoringNotFound, isNotFound } from '@kubelab/client';
 
 const namespace = 'kube-system';
 const name = 'kubelab-ingress';
@@ -83,17 +83,18 @@ export interface IngressNodePorts {
  */
 export async function ensureNodePorts(
   client: Client,
-  { metadata: { resourceVersion }, spec }: Service,
+  service: Service,
   nodePorts: IngressNodePorts,
   callContext: CallContext,
 ): Promise<string | undefined> {
+  const { metadata, spec } = service;
   const desiredPorts = (spec?.ports ?? []).map((port) =>
     port.name === 'http' || port.name === 'https' ? { ...port, nodePort: nodePorts[port.name] } : port,
   );
   if (deepEqual(desiredPorts, spec?.ports)) return undefined;
   try {
-    const patch = { metadata: { resourceVersion }, spec: { ports: desiredPorts } };
-    await client.for<Service>(serviceKind).patch({ namespace, name }, 'merge', patch, callContext);
+    const patch = { metadata: { resourceVersion: metadata.resourceVersion }, spec: { ports: desiredPorts } };
+    await client.for<Service>(serviceKind).patch(service, 'merge', patch, callContext);
     return undefined;
   } catch (error) {
     if (error instanceof ApiError && error.reason === 'Invalid') return error.message;
@@ -101,14 +102,14 @@ export async function ensureNodePorts(
   }
 }
 
-/** Deletes the Service and its EndpointSlice. */
-export async function deleteIngressService(client: Client, callContext: CallContext): Promise<void> {
-  for (const kind of [serviceKind, endpointSliceKind])
-    try {
-      await client.for(kind).delete({ namespace, name }, {}, callContext);
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-    }
+/** Deletes the EndpointSlice and then the Service, whose existence makes an interrupted cleanup resume. */
+export async function deleteIngressService(
+  client: Client,
+  service: Service,
+  callContext: CallContext,
+): Promise<void> {
+  await ignoringNotFound(client.for(endpointSliceKind).delete({ namespace, name }, {}, callContext));
+  await ignoringNotFound(client.for(serviceKind).delete(service, {}, callContext));
 }
 
 function buildService(): Service {

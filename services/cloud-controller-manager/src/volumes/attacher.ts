@@ -1,6 +1,6 @@
 import { type PersistentVolume, timestamp, type VolumeAttachment } from '@kubelab/api';
 import { attachmentName, volumeAttachmentKind } from '@kubelab/api/csi-volumes';
-import { type CallContext, isNotFound, type ReconcileResult } from '@kubelab/client';
+import { type CallContext, confirmUnchanged, type ReconcileResult, readLive } from '@kubelab/client';
 import { GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { CloudError } from '../provider.js';
 import {
@@ -69,7 +69,7 @@ async function attach(
     };
     await context.client
       .for(volumeAttachmentKind)
-      .patch(metadata, 'merge', { metadata: metadataPatch }, callContext);
+      .patch(attachment, 'merge', { metadata: metadataPatch }, callContext);
   }
   const request = { volumeId, nodeId: spec.nodeName, volumeCapability: toVolumeCapability(volume) };
   try {
@@ -92,9 +92,11 @@ async function detach(
   const finalizer = finalizerOf(context.driver);
   if (!metadata.finalizers?.includes(finalizer)) return;
   const volumeId = metadata.annotations?.[volumeHandleAnnotation];
+  // Another leader may have finished this detach, and a successor with the same name may use the disk.
+  await confirmUnchanged(context, volumeAttachmentKind, attachment, callContext);
   await context.csi.controllerUnpublishVolume({ volumeId, nodeId: spec.nodeName });
   const patch = { metadata: buildFinalizerPatch(attachment, finalizer, false) };
-  await context.client.for(volumeAttachmentKind).patch(metadata, 'merge', patch, callContext);
+  await context.client.for(volumeAttachmentKind).patch(attachment, 'merge', patch, callContext);
 }
 
 /**
@@ -111,21 +113,16 @@ export async function detachFromStaleNodes(
     entries.find(({ volume }) => volume?.volumeId === volumeId)?.status?.publishedNodeIds ?? [];
   for (const nodeId of attachedNodes) {
     const name = attachmentName({ driver: context.driver, volumeHandle: volumeId }, nodeId);
-    try {
-      await context.client.for(volumeAttachmentKind).get(undefined, name, callContext);
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
+    if ((await readLive(context, volumeAttachmentKind, { name }, callContext)) === undefined)
       await context.csi.controllerUnpublishVolume({ volumeId, nodeId });
-    }
   }
 }
 
 async function writeStatus(
   { client }: VolumeContext,
-  { metadata: { name, uid } }: VolumeAttachment,
+  attachment: VolumeAttachment,
   status: object,
   callContext: CallContext,
 ): Promise<void> {
-  const target = { name, subresource: 'status' };
-  await client.for(volumeAttachmentKind).patch(target, 'merge', { metadata: { uid }, status }, callContext);
+  await client.for(volumeAttachmentKind).patchStatus(attachment, 'merge', { status }, callContext);
 }

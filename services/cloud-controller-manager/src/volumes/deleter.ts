@@ -1,4 +1,9 @@
-import { type PersistentVolume, provisionedByAnnotation, type VolumeAttachment } from '@kubelab/api';
+import {
+  type PersistentVolume,
+  provisionedByAnnotation,
+  statusErrors,
+  type VolumeAttachment,
+} from '@kubelab/api';
 import { volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import type { CallContext, ReconcileResult } from '@kubelab/client';
 import { detachFromStaleNodes } from './attacher.js';
@@ -24,11 +29,11 @@ export async function reclaimVolume(
   if (spec?.csi === undefined || metadata.annotations?.[provisionedByAnnotation] !== context.driver)
     return undefined;
   const client = context.client.for<PersistentVolume>(volumeKind);
-  const { name, uid, deletionTimestamp, finalizers = [] } = metadata;
+  const { name, deletionTimestamp, finalizers = [] } = metadata;
   const setFinalizer = async (shouldBePresent: boolean) => {
     if (finalizers.includes(deletionFinalizer) === shouldBePresent) return;
     await client.patch(
-      { name },
+      volume,
       'merge',
       { metadata: buildFinalizerPatch(volume, deletionFinalizer, shouldBePresent) },
       callContext,
@@ -46,6 +51,10 @@ export async function reclaimVolume(
   const attachments = context.informer<VolumeAttachment>(volumeAttachmentKind).list();
   if (attachments.some((attachment) => attachment.spec.source.persistentVolumeName === name))
     return undefined;
+  // A user may have chosen to retain or reuse the PV. This controller's role can list PVs, but not get them.
+  const { items } = await client.list({ fieldSelector: `metadata.name=${name}` }, callContext);
+  if (items[0]?.metadata.resourceVersion !== metadata.resourceVersion)
+    throw statusErrors.modified(volumeKind, name);
   try {
     await detachFromStaleNodes(context, spec.csi.volumeHandle, callContext);
     await context.csi.deleteVolume({ volumeId: spec.csi.volumeHandle });
@@ -55,6 +64,6 @@ export async function reclaimVolume(
   }
   // The watch reports the deletion as a change, and the next reconcile removes the finalizer.
   if (isTerminating) await setFinalizer(false);
-  else await client.delete({ name }, { preconditions: { uid } }, callContext);
+  else await client.delete(volume, {}, callContext);
   return undefined;
 }

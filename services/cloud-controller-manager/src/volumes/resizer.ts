@@ -37,10 +37,8 @@ export async function resizeVolume(
     recordEvent('Warning', 'VolumeResizeFailed', message);
     return retryLater;
   }
-  await client.for(volumeKind).patch({ name }, 'merge', { spec: { capacity } }, callContext);
-  const target = { ...claim.metadata, subresource: 'status' };
-  const patch = { metadata: { uid: claim.metadata.uid }, status: { capacity } };
-  await client.for(claimKind).patch(target, 'merge', patch, callContext);
+  await client.for(volumeKind).patch(volume, 'merge', { spec: { capacity } }, callContext);
+  await client.for(claimKind).patchStatus(claim, 'merge', { status: { capacity } }, callContext);
   recordEvent('Normal', 'VolumeResizeSuccessful', 'Resize volume succeeded');
   return undefined;
 }

@@ -57,6 +57,13 @@ export async function startVolumeControllers(
   );
   enqueueChanges('volume', volumes, ({ spec }) => spec?.csi?.driver === driver);
   enqueueChanges('attachment', attachments, ({ spec }) => spec.attacher === driver);
+  // A PVC may have been expanded before the informer reported its PV.
+  volumes.addHandlers({
+    changed: ({ spec }, old, trace) => {
+      if (old === undefined && spec?.csi?.driver === driver && spec.claimRef !== undefined)
+        queue.add(`claim ${spec.claimRef.namespace}/${spec.claimRef.name}`, trace);
+    },
+  });
   // A released PV can be reclaimed only after its attachments are gone.
   attachments.addHandlers({
     deleted: ({ spec }, trace) => queue.add(`volume ${spec.source.persistentVolumeName}`, trace),

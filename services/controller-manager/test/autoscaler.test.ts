@@ -404,4 +404,8 @@ t.test('the HPA scales up from zero only if the HPA itself scaled the workload t
   t.strictSame(await advanceAndReadState(), [3, 'False', 1]);
   await testCluster.patch(deploymentKind, 'web', { spec: { replicas: 0 } });
   t.strictSame(await advanceAndReadState(), [0, 'False', 1]);
+  await testCluster.patch(deploymentKind, 'web', { spec: { replicas: 1 } });
+  value = '0m';
+  testCluster.faults.loseResponse(/PUT .*scale$/);
+  t.strictSame(await advanceAndReadState(), [0, 'True', 1], 'a lost response does not pause the workload');
 });

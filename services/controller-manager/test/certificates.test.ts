@@ -155,3 +155,22 @@ t.test('each signer rejects invalid subjects, SANs and usages', async (t) => {
       `${signer} ${JSON.stringify(overrides)}`,
     );
 });
+
+t.test('a request is approved once its review succeeds', async (t) => {
+  let reviewCount = 0;
+  const refusal = {
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: 'SubjectAccessReview',
+    metadata: { name: '' },
+  };
+  const cluster = await TestCluster.start(t, {
+    controllers: ['csrapproving'],
+    mockResponse: ({ path }) =>
+      path.endsWith('subjectaccessreviews') && reviewCount++ === 0 ? refusal : undefined,
+  });
+  const pem = await createRequestPem('system:node:n1', 'system:nodes');
+  await cluster.create(certificateRequestKind, makeCsr('node', pem, 'kube-apiserver-client-kubelet'));
+  const isApproved = async () => (await findRequest(cluster, 'node'))?.status?.conditions !== undefined;
+  await cluster.waitUntil('the request is approved', isApproved);
+  t.equal(reviewCount, 2);
+});

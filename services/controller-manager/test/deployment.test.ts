@@ -3,7 +3,6 @@ import type { CallContext } from '@kubelab/client';
 import { WireError } from '@kubelab/wire';
 import t from 'tap';
 import { sortForDeletion } from '../src/common/deletion-order.js';
-import { Expectations } from '../src/common/expectations.js';
 import { slowStart } from '../src/common/pod-control.js';
 import { planRollout, scaleProportionally } from '../src/controllers/workloads/deployment-rollout.js';
 import { computeRolloutStatus } from '../src/controllers/workloads/deployment-status.js';
@@ -178,19 +177,6 @@ t.test('a scale-down deletes unscheduled pods first, then unready pods, then the
     sortForDeletion(pods).map((sortedPod) => sortedPod.metadata.name),
     ['unscheduled', 'unready', 'young', 'old'],
   );
-});
-
-t.test('expectations are satisfied by the observed events, or expire after a timeout', async (t) => {
-  const expectations = new Expectations();
-  expectations.expect('k', 2, ['x'], 0);
-  t.ok(expectations.remainingMs('k', 1) > 0);
-  expectations.creationObserved('k');
-  expectations.creationObserved('k');
-  t.ok(expectations.remainingMs('k', 1) > 0);
-  expectations.deletionObserved('k', 'x');
-  t.equal(expectations.remainingMs('k', 1), 0);
-  expectations.expect('k', 1, [], 0);
-  t.equal(expectations.remainingMs('k', 60_000), 0);
 });
 
 t.test('a creation without a response counts as expected, because the object may still appear', async (t) => {

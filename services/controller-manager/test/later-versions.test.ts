@@ -180,6 +180,17 @@ t.test("a device taint evicts the device's pod when the toleration expires", asy
   t.match(await statusAfter(20_000, kinds.taintRuleKind, 'trial'), {
     conditions: [{ message: /would evict: 1/ }],
   });
+  await createTaintRule('withdrawn', 'NoExecute', 'a');
+  await cluster.advance(1_000);
+  const resume = cluster.faults.stallWatch('devicetaintrules');
+  await cluster.delete(kinds.taintRuleKind, 'withdrawn');
+  await cluster.advance(20_000);
+  t.equal(
+    (await cluster.listPods())[0]?.metadata.deletionTimestamp,
+    undefined,
+    'a deleted rule evicts nothing',
+  );
+  resume();
   await createTaintRule('hot', 'NoExecute', 'a');
   t.has(await statusAfter(7_000, kinds.taintRuleKind, 'hot'), { conditions: [{ status: 'True' }] });
   t.has(await statusAfter(3_000, kinds.taintRuleKind, 'hot'), { conditions: [{ status: 'False' }] });

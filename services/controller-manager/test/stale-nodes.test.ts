@@ -130,3 +130,15 @@ t.test('a node is not lost while the apiserver has heartbeats that the informer 
   await cluster.advance(5_000);
   t.equal(await readinessOf(cluster, 'node-2'), 'True');
 });
+
+t.test('a pod is not evicted for a taint that was removed', async (t) => {
+  const cluster = await start(t, 'taint-eviction');
+  const tolerations = [{ key: 'repair', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 20 }];
+  await cluster.create(podKind, makePod('node-2', { tolerations }));
+  await cluster.patch(nodeKind, 'node-2', { spec: { taints: [{ key: 'repair', effect: 'NoExecute' }] } });
+  await cluster.advance(5_000);
+  cluster.faults.stallWatch('nodes');
+  await cluster.patch(nodeKind, 'node-2', { spec: { taints: null } });
+  await cluster.advance(30_000);
+  t.strictSame([(await cluster.listPods()).length, cluster.errors], [1, []]);
+});

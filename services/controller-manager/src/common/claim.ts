@@ -1,7 +1,9 @@
-import { type KindInfo, type KubeObject, matchesSelector, type SelectorLike } from '@kubelab/api';
-import { type CallContext, isNotFound } from '@kubelab/client';
+import { apiError, type KindInfo, type KubeObject, matchesSelector, type SelectorLike } from '@kubelab/api';
+import { type CallContext, ignoringNotFound, readLive } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
 import { controllerOf, controllerReference } from '../owners.js';
+
+export { ignoringNotFound };
 
 /** Describes which objects a controller wants to own, such as the pods of a ReplicaSet. */
 export interface OwnershipClaim<T extends KubeObject> {
@@ -30,7 +32,7 @@ export async function claimObjects<T extends KubeObject>(
   const { owner, selector, candidates, isMember } = claim;
   const isOwnerTerminating = owner.metadata.deletionTimestamp !== undefined;
   const ownedObjects: T[] = [];
-  let mayAdopt: Promise<boolean> | undefined;
+  let ownerCheck: Promise<void> | undefined;
   for (const object of candidates) {
     const { metadata } = object;
     const controller = controllerOf(object);
@@ -42,66 +44,52 @@ export async function claimObjects<T extends KubeObject>(
       continue;
     }
     if (isOwnerTerminating || !isSelected || metadata.deletionTimestamp !== undefined) continue;
-    mayAdopt ??= ownerStillExists(context, claim, callContext);
-    if (!(await mayAdopt)) continue;
+    ownerCheck ??= confirmOwner(context, claim, callContext);
+    await ownerCheck;
     const adopted = await adopt(context, claim, object, callContext);
     if (adopted !== undefined) ownedObjects.push(adopted);
   }
   return ownedObjects;
 }
 
-async function ownerStillExists<T extends KubeObject>(
+/** Rejects if the owner is gone or terminating, so that it does not replace the objects it cannot adopt. */
+async function confirmOwner<T extends KubeObject>(
   context: ControllerContext,
   { owner, ownerKind }: OwnershipClaim<T>,
   callContext: CallContext,
-): Promise<boolean> {
-  const { namespace, name, uid } = owner.metadata;
-  try {
-    const liveOwner = await context.client.for(ownerKind).get(namespace, name, callContext);
-    return liveOwner.metadata.uid === uid && liveOwner.metadata.deletionTimestamp === undefined;
-  } catch (error) {
-    if (isNotFound(error)) return false;
-    throw error;
-  }
+): Promise<void> {
+  const liveOwner = await readLive(context, ownerKind, owner.metadata, callContext);
+  if (liveOwner === undefined || liveOwner.metadata.deletionTimestamp !== undefined)
+    throw apiError('Conflict', `${ownerKind.kind} ${owner.metadata.name} has just been deleted`);
 }
 
 async function adopt<T extends KubeObject>(
   context: ControllerContext,
   { kind, owner, ownerKind, finalizer }: OwnershipClaim<T>,
-  { metadata }: T,
+  object: T,
   callContext: CallContext,
 ): Promise<T | undefined> {
-  const { namespace, name, uid, resourceVersion } = metadata;
+  const { metadata } = object;
+  const { resourceVersion } = metadata;
   const ownerReferences = [...(metadata.ownerReferences ?? []), controllerReference(ownerKind, owner)];
   const finalizers =
     finalizer === undefined ? undefined : [...new Set([finalizer, ...(metadata.finalizers ?? [])])];
-  const patch = { metadata: { uid, resourceVersion, ownerReferences, finalizers } };
-  return ignoringNotFound(
-    context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, callContext),
-  );
+  const patch = { metadata: { resourceVersion, ownerReferences, finalizers } };
+  return ignoringNotFound(context.client.for<T>(kind).patch(object, 'merge', patch, callContext));
 }
 
 async function release<T extends KubeObject>(
   context: ControllerContext,
   { kind, owner, finalizer }: OwnershipClaim<T>,
-  { metadata }: T,
+  object: T,
   callContext: CallContext,
 ): Promise<void> {
-  const { namespace, name, uid, resourceVersion } = metadata;
+  const { metadata } = object;
+  const { resourceVersion } = metadata;
   const ownerReferences = (metadata.ownerReferences ?? []).filter(
     (reference) => reference.uid !== owner.metadata.uid,
   );
   const finalizers = metadata.finalizers?.filter((entry) => entry !== finalizer);
-  const patch = { metadata: { uid, resourceVersion, ownerReferences, finalizers } };
-  await ignoringNotFound(context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, callContext));
-}
-
-/** Returns undefined if the object no longer exists, in which case nothing is left to do. */
-export async function ignoringNotFound<T>(request: Promise<T>): Promise<T | undefined> {
-  try {
-    return await request;
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
+  const patch = { metadata: { resourceVersion, ownerReferences, finalizers } };
+  await ignoringNotFound(context.client.for<T>(kind).patch(object, 'merge', patch, callContext));
 }

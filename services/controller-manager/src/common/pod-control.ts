@@ -86,13 +86,11 @@ async function deletePod(
   pod: Pod,
   callContext: CallContext,
 ): Promise<ApiError | undefined> {
-  const { namespace, name, uid } = pod.metadata;
+  const { name } = pod.metadata;
   const { trace } = callContext;
   getLostPodTracker(context).expectDeletion(pod);
   try {
-    await context.client
-      .for<Pod>(podKind)
-      .delete({ namespace, name }, { preconditions: { uid } }, callContext);
+    await context.client.for<Pod>(podKind).delete(pod, {}, callContext);
     const message = `Deleted pod: ${name}`;
     context.events.record(owner, { type: 'Normal', reason: 'SuccessfulDelete', message, trace });
     return undefined;

@@ -1,7 +1,9 @@
 import type { KindInfo, KubeObject } from '@kubelab/api';
-import { type CallContext, keyOf, type Reconcile, type WorkQueue } from '@kubelab/client';
+import { type CallContext, ignoringNotFound, keyOf, type Reconcile, type WorkQueue } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
-import { ignoringNotFound } from './claim.js';
+
+/** An informer that has to list again never reports a user that came and went meanwhile. */
+const recheckMs = 30_000;
 
 interface ProtectionOptions<T> {
   readonly kind: KindInfo;
@@ -33,7 +35,7 @@ export function protectWithFinalizer<T extends KubeObject>(
   return async (key, callContext) => {
     const object = objects.get(key);
     if (object === undefined || !needsWork(object)) return undefined;
-    if (isTerminating(object) && (await isInUse(object, callContext))) return undefined;
+    if (isTerminating(object) && (await isInUse(object, callContext))) return { requeueAfterMs: recheckMs };
     const { resourceVersion, finalizers: currentFinalizers = [] } = object.metadata;
     const finalizers = isTerminating(object)
       ? currentFinalizers.filter((entry) => entry !== finalizer)
@@ -41,7 +43,7 @@ export function protectWithFinalizer<T extends KubeObject>(
     await ignoringNotFound(
       context.client
         .for(kind)
-        .patch(object.metadata, 'merge', { metadata: { resourceVersion, finalizers } }, callContext),
+        .patch(object, 'merge', { metadata: { resourceVersion, finalizers } }, callContext),
     );
     return undefined;
   };

@@ -9,11 +9,11 @@ import {
   type PodTemplateSpec,
   stableHash,
 } from '@kubelab/api';
-import type { CallContext } from '@kubelab/client';
+import { type CallContext, ignoringNotFound } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
 import { controllerRevisionKind, daemonSetKind } from '../kinds.js';
-import { controllerReference } from '../owners.js';
-import { claimObjects, ignoringNotFound } from './claim.js';
+import { controllerReference, isOwnedBy } from '../owners.js';
+import { claimObjects } from './claim.js';
 import { isSameTemplate } from './templates.js';
 
 /** The label with which pods name their revision. Revisions of DaemonSets have it too. */
@@ -22,7 +22,7 @@ const statefulSetHashLabel = 'controller.kubernetes.io/hash';
 
 export interface RevisionOwner extends KubeObject {
   spec?: { selector: object; template: PodTemplateSpec; revisionHistoryLimit?: number };
-  status?: { collisionCount?: number };
+  status?: { collisionCount?: number; currentRevision?: string; updateRevision?: string };
 }
 
 /** Returns the patch that `kubectl rollout undo` applies to the owner in order to restore the template. */
@@ -43,19 +43,43 @@ export function hashOf(revision: ControllerRevision): string {
   return labels?.[revisionHashLabel] ?? labels?.[statefulSetHashLabel] ?? name;
 }
 
-export async function claimRevisions(
+/**
+ * Returns the revisions of the owner's namespace. They come from the apiserver if the cache lacks one that
+ * the owner needs. Otherwise a number could be used twice, or a StatefulSet could forget its current
+ * revision.
+ */
+async function listRevisions(
+  context: ControllerContext,
+  owner: RevisionOwner,
+  callContext: CallContext,
+): Promise<ControllerRevision[]> {
+  const { namespace, generation = 1 } = owner.metadata;
+  const revisions = context.informer<ControllerRevision>(controllerRevisionKind).inNamespace(namespace);
+  const ownedRevisions = revisions.filter((revision) => isOwnedBy(revision, owner));
+  const isCached = (name: string | undefined) =>
+    !name || ownedRevisions.some(({ metadata }) => metadata.name === name);
+  const isComplete =
+    isCached(owner.status?.currentRevision) &&
+    isCached(owner.status?.updateRevision) &&
+    ownedRevisions.some((revision) => isSameTemplate(templateOf(revision), owner.spec?.template));
+  // The first generation has only had one template.
+  if (isComplete || generation === 1) return revisions;
+  const client = context.client.for<ControllerRevision>(controllerRevisionKind);
+  return (await client.list({ namespace }, callContext)).items;
+}
+
+async function claimRevisions(
   context: ControllerContext,
   owner: RevisionOwner,
   ownerKind: KindInfo,
   callContext: CallContext,
 ): Promise<ControllerRevision[]> {
-  const revisionInformer = context.informer<ControllerRevision>(controllerRevisionKind);
   const claim = {
     owner,
     ownerKind,
     selector: owner.spec?.selector,
     kind: controllerRevisionKind,
-    candidates: revisionInformer.inNamespace(owner.metadata.namespace),
+    candidates: await listRevisions(context, owner, callContext),
   };
   const claimedRevisions = await claimObjects<ControllerRevision>(context, claim, callContext);
   return claimedRevisions.sort(
@@ -175,9 +199,8 @@ export async function truncateHistory(
     0,
     Math.max(0, revisionCount - (owner.spec?.revisionHistoryLimit ?? 10)),
   );
-  for (const { metadata } of excessRevisions) {
-    const { namespace, name, uid } = metadata;
-    const client = context.client.for(controllerRevisionKind);
-    await ignoringNotFound(client.delete({ namespace, name }, { preconditions: { uid } }, callContext));
-  }
+  const client = context.client.for(controllerRevisionKind);
+  // A rollback changes the revision's number, and makes it current again.
+  for (const revision of excessRevisions)
+    await ignoringNotFound(client.deleteIfUnchanged(revision, {}, callContext));
 }

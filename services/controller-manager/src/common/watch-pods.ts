@@ -38,7 +38,7 @@ export function watchOwnedPods<T extends KubeObject>(
     trace: CallContext['trace'],
   ) => {
     for (const key of findOwnerKeys(ownerInformer, ownerType, pod)) {
-      if (eventType === 'created' && controllerOf(pod) !== undefined) expectations.creationObserved(key);
+      if (eventType === 'created') expectations.creationObserved(key, controllerOf(pod)?.uid);
       if (eventType === 'deleted' || pod.metadata.deletionTimestamp !== undefined)
         expectations.deletionObserved(key, pod.metadata.uid ?? '');
       enqueue(key, trace);

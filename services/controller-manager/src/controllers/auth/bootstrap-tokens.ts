@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import { type ConfigMap, configMapKind, deepEqual, type Secret, secretKind } from '@kubelab/api';
-import { isNotFound, keyOf } from '@kubelab/client';
+import { ignoringNotFound, keyOf } from '@kubelab/client';
 import type { Controller } from '../../controller.js';
 
 const tokenType = 'bootstrap.kubernetes.io/token';
@@ -33,14 +33,8 @@ export const tokenCleaner: Controller = {
         queue.addAfter(key, Math.min(remainingMs, waitMaxMs));
         return undefined;
       }
-      const { namespace, name, uid } = secret.metadata;
-      try {
-        await context.client
-          .for<Secret>(secretKind)
-          .delete({ namespace, name }, { preconditions: { uid } }, callContext);
-      } catch (error) {
-        if (!isNotFound(error)) throw error;
-      }
+      // The user may have extended the expiration since the informer saw the token.
+      await ignoringNotFound(context.client.for(secretKind).deleteIfUnchanged(secret, {}, callContext));
       return undefined;
     };
   },

@@ -5,10 +5,9 @@ import {
   type KindInfo,
   type KubeObject,
 } from '@kubelab/api';
-import { type CallContext, keyOf } from '@kubelab/client';
+import { type CallContext, ignoringNotFound, keyOf } from '@kubelab/client';
 import { type CertificateKeyPair, parseCsr, type RequestedCertificate, signCsr } from '@kubelab/pki';
 import { readPemFile, type World } from '@kubelab/world';
-import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { certificateRequestKind, podCertificateKind } from '../../kinds.js';
@@ -19,6 +18,8 @@ const clientSigner = 'kubernetes.io/kube-apiserver-client';
 const kubeletClientSigner = 'kubernetes.io/kube-apiserver-client-kubelet';
 const servingSigner = 'kubernetes.io/kubelet-serving';
 const hourMs = 3_600_000;
+/** A refused review is repeated at this interval, because the requester may be given the permission later. */
+const reviewRetryMs = 30_000;
 /** The maximum and default lifetime of certificates is one year, the minimum ten minutes. */
 const durationMaxMs = 365 * 24 * hourMs;
 const durationMinMs = 600_000;
@@ -128,7 +129,7 @@ export const certificateApprover: Controller = {
         );
         return undefined;
       }
-      return undefined;
+      return { requeueAfterMs: reviewRetryMs };
     };
   },
 };
@@ -255,10 +256,7 @@ function createCleaner<T extends KubeObject>(
         if (request === undefined) return undefined;
         const remainingMs = expiryMsOf(request) - context.world.clock.nowMs();
         if (remainingMs > 0) return { requeueAfterMs: remainingMs };
-        const preconditions = { uid: request.metadata.uid };
-        await ignoringNotFound(
-          context.client.for(kind).delete(request.metadata, { preconditions }, callContext),
-        );
+        await ignoringNotFound(context.client.for(kind).deleteIfUnchanged(request, {}, callContext));
         return undefined;
       };
     },

@@ -1,5 +1,5 @@
 import { aggregatedRules, type ClusterRole, clusterRoleKind, deepEqual } from '@kubelab/api';
-import { ignoringNotFound } from '../../common/claim.js';
+import { ignoringNotFound } from '@kubelab/client';
 import type { Controller } from '../../controller.js';
 
 const fieldManager = 'clusterrole-aggregation-controller';
@@ -25,16 +25,14 @@ export const clusterRoleAggregationController: Controller = {
       const {
         apiVersion,
         kind,
-        metadata: { uid, managedFields = [] },
+        metadata: { managedFields = [] },
       } = role;
       // An apply without `rules` removes them only if this field manager owns them. Otherwise send an empty
       // list.
       const omitsRules = rules.length === 0 && managedFields.some(({ manager }) => manager === fieldManager);
-      const applyPatch = { apiVersion, kind, metadata: { name, uid }, ...(omitsRules ? {} : { rules }) };
+      const applyPatch = { apiVersion, kind, metadata: { name }, ...(omitsRules ? {} : { rules }) };
       const options = { fieldManager, force: true, ...callContext };
-      await ignoringNotFound(
-        context.client.for(clusterRoleKind).patch({ name }, 'apply', applyPatch, options),
-      );
+      await ignoringNotFound(context.client.for(clusterRoleKind).patch(role, 'apply', applyPatch, options));
       return undefined;
     };
   },

@@ -1,5 +1,5 @@
 import { ApiError, type Secret, type ServiceAccount, secretKind, serviceAccountKind } from '@kubelab/api';
-import { type CallContext, isNotFound, keyOf, splitKey } from '@kubelab/client';
+import { type CallContext, getOrConfirmAbsent, isNotFound, keyOf, readLive, splitKey } from '@kubelab/client';
 import { readSigningKey, type SigningKey, signLegacyToken } from '@kubelab/pki/tokens';
 import { readPemFile, type World } from '@kubelab/world';
 import type { Controller, ControllerContext } from '../../controller.js';
@@ -55,8 +55,10 @@ async function removeFromAccounts(
   const { namespace, name } = splitKey(key);
   for (const account of context.informer<ServiceAccount>(serviceAccountKind).inNamespace(namespace)) {
     const secrets = account.secrets?.filter((reference) => reference.name !== name);
-    if (secrets?.length !== account.secrets?.length)
-      await context.client.for(serviceAccountKind).update({ ...account, secrets }, callContext);
+    if (secrets?.length === account.secrets?.length) continue;
+    // The Secret may have been created again.
+    if ((await readLive(context, secretKind, { namespace, name }, callContext)) !== undefined) return;
+    await context.client.for(serviceAccountKind).update({ ...account, secrets }, callContext);
   }
 }
 
@@ -70,15 +72,19 @@ async function reconcile(
   const annotatedUid = metadata.annotations?.[uidAnnotation] ?? '';
   if (name === '' || metadata.deletionTimestamp !== undefined) return;
   const client = context.client.for<Secret>(secretKind);
-  const account = await findAccount(context, metadata.namespace, name);
-  try {
-    if (account === undefined || (annotatedUid !== '' && annotatedUid !== account.metadata.uid)) {
-      const { uid } = metadata;
-      await client.delete(
-        { namespace: metadata.namespace, name: metadata.name },
-        { preconditions: { uid } },
+  const { namespace } = metadata;
+  // A new Secret is tied to the account that exists now, which may be the successor of the cached one.
+  const account = await (annotatedUid === ''
+    ? readLive<ServiceAccount>(context, serviceAccountKind, { namespace, name }, callContext)
+    : getOrConfirmAbsent<ServiceAccount>(
+        context,
+        serviceAccountKind,
+        { namespace, name, uid: annotatedUid },
         callContext,
-      );
+      ));
+  try {
+    if (account === undefined) {
+      await client.deleteIfUnchanged(secret, {}, callContext);
       return;
     }
     const updatedSecret = withTokenData(context, secret, account);
@@ -87,25 +93,6 @@ async function reconcile(
     const hasConflict = error instanceof ApiError && error.reason === 'Conflict';
     // Another client changed the Secret, which triggers another reconciliation.
     if (!isNotFound(error) && !hasConflict) throw error;
-  }
-}
-
-/**
- * Looks up a ServiceAccount. On a cache miss it queries the apiserver, so that the Secret of a newly created
- * account is not deleted by mistake.
- */
-async function findAccount(
-  context: ControllerContext,
-  namespace: string | undefined,
-  name: string,
-): Promise<ServiceAccount | undefined> {
-  const cachedAccount = context.informer<ServiceAccount>(serviceAccountKind).get(`${namespace}/${name}`);
-  if (cachedAccount !== undefined) return cachedAccount;
-  try {
-    return await context.client.for<ServiceAccount>(serviceAccountKind).get(namespace, name);
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
   }
 }
 

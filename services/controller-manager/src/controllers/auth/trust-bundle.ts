@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { ClusterTrustBundle } from '@kubelab/api';
-import { ignoringNotFound } from '../../common/claim.js';
+import { ignoringNotFound } from '@kubelab/client';
 import type { Controller } from '../../controller.js';
 import { trustBundleKind } from '../../kinds.js';
 
@@ -34,8 +34,8 @@ export const trustBundlePublisher: Controller = {
       if (existingBundle === undefined) await client.create({ ...emptyBundle, spec }, callContext);
       else if (existingBundle.spec.trustBundle !== spec.trustBundle)
         await client.update({ ...existingBundle, spec }, callContext);
-      for (const { metadata } of bundles.list().filter(hasOurSigner))
-        if (metadata.name !== name) await ignoringNotFound(client.delete(metadata, {}, callContext));
+      for (const bundle of bundles.list().filter(hasOurSigner))
+        if (bundle.metadata.name !== name) await ignoringNotFound(client.delete(bundle, {}, callContext));
       return undefined;
     };
   },

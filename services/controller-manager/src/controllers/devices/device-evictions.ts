@@ -11,8 +11,7 @@ import {
   taintsDevice,
   tolerates,
 } from '@kubelab/api';
-import type { CallContext } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { type CallContext, ignoringNotFound } from '@kubelab/client';
 import { withCondition } from '../../common/conditions.js';
 import { deleteDisruptedPod } from '../../common/disrupt.js';
 import type { ControllerContext } from '../../controller.js';
@@ -42,16 +41,18 @@ export async function evictFromDevices(
   const rules = servesKind(world, taintRuleKind)
     ? context.informer<DeviceTaintRule>(taintRuleKind).list()
     : [];
-  const driverTaints = collectDriverTaints(context.informer<ResourceSlice>(resourceSliceKind).list());
+  const slices = context.informer<ResourceSlice>(resourceSliceKind).list();
   const deviceUses = listDeviceUses(context);
-  const evictionTimesMs = new Map<Pod, number>();
-  for (const { pod, device } of deviceUses) {
-    const ruleTaints = rules.filter((rule) => taintsDevice(rule, device)).map(({ spec }) => spec.taint);
-    for (const taint of [
-      ...ruleTaints,
-      ...(driverTaints.get(`${device.driver}/${device.pool}/${device.device}`) ?? []),
-    ])
-      evictionTimesMs.set(pod, Math.min(evictionTimesMs.get(pod) ?? never, toleratedUntilMs(device, taint)));
+  let evictionTimesMs = computeEvictionTimes(deviceUses, rules, slices);
+  if ([...evictionTimesMs.values()].some((evictAtMs) => evictAtMs <= world.clock.nowMs())) {
+    // A taint may have been removed since the informers saw it.
+    const { client } = context;
+    const liveRules =
+      rules.length === 0
+        ? []
+        : (await client.for<DeviceTaintRule>(taintRuleKind).list({}, callContext)).items;
+    const liveSlices = (await client.for<ResourceSlice>(resourceSliceKind).list({}, callContext)).items;
+    evictionTimesMs = computeEvictionTimes(deviceUses, liveRules, liveSlices);
   }
   let requeueAfterMs = never;
   for (const [pod, evictAtMs] of evictionTimesMs) {
@@ -66,6 +67,24 @@ export async function evictFromDevices(
   }
   for (const rule of rules) await reportProgress(context, rule, deviceUses, callContext);
   return requeueAfterMs === never ? undefined : { requeueAfterMs };
+}
+
+function computeEvictionTimes(
+  deviceUses: readonly DeviceUse[],
+  rules: readonly DeviceTaintRule[],
+  slices: readonly ResourceSlice[],
+): Map<Pod, number> {
+  const driverTaints = collectDriverTaints(slices);
+  const evictionTimesMs = new Map<Pod, number>();
+  for (const { pod, device } of deviceUses) {
+    const ruleTaints = rules.filter((rule) => taintsDevice(rule, device)).map(({ spec }) => spec.taint);
+    for (const taint of [
+      ...ruleTaints,
+      ...(driverTaints.get(`${device.driver}/${device.pool}/${device.device}`) ?? []),
+    ])
+      evictionTimesMs.set(pod, Math.min(evictionTimesMs.get(pod) ?? never, toleratedUntilMs(device, taint)));
+  }
+  return evictionTimesMs;
 }
 
 function listDeviceUses(context: ControllerContext): DeviceUse[] {

@@ -59,7 +59,7 @@ async function createClaims(
   entries: readonly PodResourceClaim[],
   callContext: CallContext,
 ): Promise<void> {
-  const { namespace, name, uid } = pod.metadata;
+  const { namespace, name } = pod.metadata;
   // Bypass the cache: an earlier attempt may have created claims that neither the informer nor the pod's
   // status has yet.
   const { items } = await context.client.for(resourceClaimKind).list({ namespace }, callContext);
@@ -75,11 +75,9 @@ async function createClaims(
     statuses.set(entry.name, { name: entry.name, resourceClaimName: claim.metadata.name });
   }
   const status = { resourceClaimStatuses: [...statuses.values()] };
-  const applyPatch = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace, name, uid }, status };
+  const applyPatch = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace, name }, status };
   const options = { fieldManager: 'ResourceClaimController', force: true, ...callContext };
-  await context.client
-    .for(podKind)
-    .patch({ namespace, name, subresource: 'status' }, 'apply', applyPatch, options);
+  await context.client.for(podKind).patchStatus(pod, 'apply', applyPatch, options);
 }
 
 /** Returns undefined if the template does not exist. */

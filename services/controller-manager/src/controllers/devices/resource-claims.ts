@@ -5,12 +5,14 @@ import {
   type ResourceResourceClaim as ResourceClaim,
   type ResourceClaimConsumerReference,
 } from '@kubelab/api';
-import { type CallContext, keyOf } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { type CallContext, getOrConfirmAbsent, ignoringNotFound, keyOf } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { claimTemplateKind, resourceClaimKind } from '../../kinds.js';
 import { controllerOf } from '../../owners.js';
 import { claimKeysOf, ensurePodClaims } from './pod-claims.js';
+
+/** The informer may never report the deletion of a pod that it lacks, so its claims are checked again. */
+const uncachedPodRetryMs = 15_000;
 
 /** Whether the pod will never use a device again. */
 function isPodDone({ metadata, spec, status }: Pod): boolean {
@@ -52,8 +54,14 @@ export const resourceClaimController: Controller = {
       if (pod !== undefined && pod.metadata.deletionTimestamp === undefined && !isPodDone(pod))
         await ensurePodClaims(context, pod, callContext);
       const claim = kind === 'claim' ? claims.get(name) : undefined;
-      if (claim !== undefined) await ignoringNotFound(releaseClaim(context, claim, callContext));
-      return undefined;
+      if (claim === undefined) return undefined;
+      await ignoringNotFound(releaseClaim(context, claim, callContext));
+      const hasUncachedPod = claim.status?.reservedFor?.some(
+        (consumer) =>
+          consumer.resource === 'pods' &&
+          pods.get(`${claim.metadata.namespace}/${consumer.name}`)?.metadata.uid !== consumer.uid,
+      );
+      return hasUncachedPod ? { requeueAfterMs: uncachedPodRetryMs } : undefined;
     };
   },
 };
@@ -68,7 +76,7 @@ async function releaseClaim(
   callContext: CallContext,
 ): Promise<void> {
   const client = context.client.for<ResourceClaim>(resourceClaimKind);
-  const { namespace, uid, finalizers = [], deletionTimestamp } = claim.metadata;
+  const { namespace, finalizers = [], deletionTimestamp } = claim.metadata;
   const currentConsumers = claim.status?.reservedFor ?? [];
   const reservedFor: ResourceClaimConsumerReference[] = [];
   for (const consumer of currentConsumers)
@@ -92,7 +100,7 @@ async function releaseClaim(
   const owner = controllerOf(claim);
   const pod = context.informer<Pod>(podKind).get(`${namespace}/${owner?.name}`);
   if (isUnused && pod !== undefined && pod.metadata.uid === owner?.uid && isPodDone(pod))
-    await client.delete(claim.metadata, { preconditions: { uid } }, callContext);
+    await client.delete(claim, {}, callContext);
 }
 
 async function isConsumerActive(
@@ -102,11 +110,7 @@ async function isConsumerActive(
   callContext: CallContext,
 ): Promise<boolean> {
   if (apiGroup !== '' || resource !== 'pods') return true;
-  const cachedPod = context.informer<Pod>(podKind).get(`${namespace}/${name}`);
-  // Ask the apiserver about an unknown pod: the scheduler may have seen it before this informer did.
-  const pod =
-    cachedPod?.metadata.uid === uid
-      ? cachedPod
-      : await ignoringNotFound(context.client.for<Pod>(podKind).get(namespace, name, callContext));
-  return pod?.metadata.uid === uid && !isPodDone(pod);
+  // The scheduler may have seen the pod before this informer did.
+  const pod = await getOrConfirmAbsent<Pod>(context, podKind, { namespace, name, uid }, callContext);
+  return pod !== undefined && !isPodDone(pod);
 }

@@ -8,9 +8,15 @@ import {
   ScheduleError,
   timestamp,
 } from '@kubelab/api';
-import { type CallContext, isNotFound, keyOf, type WorkQueue } from '@kubelab/client';
+import {
+  type CallContext,
+  confirmUnchanged,
+  ignoringNotFound,
+  isNotFound,
+  keyOf,
+  type WorkQueue,
+} from '@kubelab/client';
 import { messageOf } from '@kubelab/world/helpers';
-import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { cronJobKind, jobKind } from '../../kinds.js';
 import { controllerOf, controllerReference, isOwnedBy } from '../../owners.js';
@@ -56,33 +62,57 @@ async function reconcile(
   key: string,
   callContext: CallContext,
 ): Promise<undefined> {
-  const cronJob = context.informer<CronJob>(cronJobKind).get(key);
+  let cronJob = context.informer<CronJob>(cronJobKind).get(key);
   if (cronJob?.spec === undefined) return undefined;
   const { deletionTimestamp } = cronJob.metadata;
   const jobs = await listOwnedJobs(context, cronJob, callContext);
-  const prunedJobs = await pruneHistory(context, cronJob, jobs, callContext);
-  const { status, jobEvents, unexpectedJobs } = computeStatus(cronJob, jobs, prunedJobs);
+  const prunedJobs = findExcessJobs(cronJob, jobs);
+  const { status: observedStatus, jobEvents, unexpectedJobs } = computeStatus(cronJob, jobs, prunedJobs);
+  const status = withLatestRunOf(observedStatus, prunedJobs);
   for (const { metadata } of unexpectedJobs) {
     const message = `Saw a job that the controller did not create or forgot: ${metadata.name}`;
     recordEvent(context, cronJob, 'Warning', 'UnexpectedJob', message);
   }
   const schedule = deletionTimestamp === undefined ? parseScheduleOrWarn(context, cronJob) : undefined;
-  const statusAfterStart =
-    schedule === undefined
-      ? undefined
-      : await startDueJob(context, { cronJob, jobs, status, schedule }, callContext);
-  const newStatus = statusAfterStart ?? status;
-  if (!deepEqual(newStatus, cronJob.status ?? {})) {
-    await context.client
-      .for<CronJob>(cronJobKind)
-      .updateStatus({ ...cronJob, status: newStatus }, callContext);
-    // Record Events only after the status was written, so that a retry after a conflict does not repeat them.
-    for (const [reason, message] of jobEvents) recordEvent(context, cronJob, 'Normal', reason, message);
+  if (prunedJobs.length > 0) {
+    // A Job is the only record of its run and its success until the status has them.
+    cronJob = await writeStatus(context, cronJob, { status, jobEvents: jobEvents.splice(0) }, callContext);
+    for (const job of prunedJobs) await removeJob(context, cronJob, job, callContext);
   }
+  const statusAfterStart =
+    schedule && (await startDueJob(context, { cronJob, jobs, status, schedule }, callContext));
+  await writeStatus(context, cronJob, { status: statusAfterStart ?? status, jobEvents }, callContext);
   const nowMs = context.world.clock.nowMs();
-  const nextRunMs = cronJob.spec.suspend === true ? undefined : schedule?.next(nowMs);
+  const nextRunMs = cronJob.spec?.suspend === true ? undefined : schedule?.next(nowMs);
   if (nextRunMs !== undefined) queue.addAfter(key, nextRunMs - nowMs + clockSkewMarginMs);
   return undefined;
+}
+
+type JobEvent = readonly [reason: string, message: string];
+
+/** Records Events only after the write, so that a retry after a conflict does not repeat them. */
+async function writeStatus(
+  context: ControllerContext,
+  cronJob: CronJob,
+  { status, jobEvents }: { readonly status: CronJobStatus; readonly jobEvents: readonly JobEvent[] },
+  callContext: CallContext,
+): Promise<CronJob> {
+  if (deepEqual(status, cronJob.status ?? {})) return cronJob;
+  const updatedCronJob = await context.client
+    .for<CronJob>(cronJobKind)
+    .updateStatus({ ...cronJob, status }, callContext);
+  for (const [reason, message] of jobEvents) recordEvent(context, cronJob, 'Normal', reason, message);
+  return updatedCronJob;
+}
+
+/** Advances `lastScheduleTime` to the latest run among the Jobs, in case its status write was lost. */
+function withLatestRunOf(status: CronJobStatus, jobs: readonly Job[]): CronJobStatus {
+  const lastRunMs = Date.parse(status.lastScheduleTime ?? '') || 0;
+  const runsMs = jobs.map(
+    ({ metadata }) => Date.parse(metadata.annotations?.[scheduledAnnotation] ?? '') || 0,
+  );
+  const latestRunMs = Math.max(lastRunMs, ...runsMs);
+  return latestRunMs === lastRunMs ? status : { ...status, lastScheduleTime: timestamp(latestRunMs) };
 }
 
 /**
@@ -158,11 +188,11 @@ function computeStatus(
   prunedJobs: readonly Job[],
 ): {
   readonly status: CronJobStatus;
-  readonly jobEvents: readonly (readonly [reason: string, message: string])[];
+  readonly jobEvents: JobEvent[];
   readonly unexpectedJobs: readonly Job[];
 } {
   const oldStatus = cronJob.status ?? {};
-  const jobEvents: [reason: string, message: string][] = [];
+  const jobEvents: JobEvent[] = [];
   const active: ObjectReference[] = [];
   const unexpectedJobs: Job[] = [];
   let lastSuccessAtMs = Date.parse(oldStatus.lastSuccessfulTime ?? '1970-01-01T00:00:00Z');
@@ -308,6 +338,8 @@ async function startDueJob(
     recordEvent(context, cronJob, 'Normal', 'JobAlreadyActive', message);
     return undefined;
   }
+  // The CronJob may have been suspended, or its status may already have this run, whose Job is gone.
+  await confirmUnchanged(context, cronJobKind, cronJob, callContext);
   if (concurrencyPolicy === 'Replace') {
     for (const job of activeJobs) await removeJob(context, cronJob, job, callContext);
   }
@@ -388,10 +420,9 @@ async function removeJob(
   job: Job,
   callContext: CallContext,
 ): Promise<void> {
-  const { namespace, name, uid } = job.metadata;
+  const { name } = job.metadata;
   try {
-    const options = { propagationPolicy: 'Background', preconditions: { uid } };
-    await context.client.for<Job>(jobKind).delete({ namespace, name }, options, callContext);
+    await context.client.for<Job>(jobKind).delete(job, { propagationPolicy: 'Background' }, callContext);
   } catch (error) {
     if (isNotFound(error)) return;
     const errorMessage = messageOf(error);
@@ -401,28 +432,18 @@ async function removeJob(
   recordEvent(context, cronJob, 'Normal', 'SuccessfulDelete', `Deleted job ${name}`);
 }
 
-/** Deletes finished jobs beyond the limits, oldest first, and returns them. */
-async function pruneHistory(
-  context: ControllerContext,
-  cronJob: CronJob,
-  jobs: readonly Job[],
-  callContext: CallContext,
-): Promise<Job[]> {
+/** Returns the finished jobs beyond the history limits, oldest first. */
+function findExcessJobs(cronJob: CronJob, jobs: readonly Job[]): Job[] {
   const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = cronJob.spec ?? {};
   // A Job without a start time gets the year 9999, so that it sorts last.
   const startedAtMsOf = ({ status }: Job) => Date.parse(status?.startTime ?? '9999');
   const byStart = (a: Job, b: Job) =>
     startedAtMsOf(a) - startedAtMsOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1);
-  const findExcessJobs = (type: 'Complete' | 'Failed', limit: number) => {
+  const excessOf = (type: 'Complete' | 'Failed', limit: number) => {
     const finishedJobs = jobs.filter(
       (job) => finalConditionOf(job) === type && job.metadata.deletionTimestamp === undefined,
     );
     return finishedJobs.sort(byStart).slice(0, Math.max(0, finishedJobs.length - limit));
   };
-  const prunedJobs = [
-    ...findExcessJobs('Complete', successfulJobsHistoryLimit),
-    ...findExcessJobs('Failed', failedJobsHistoryLimit),
-  ];
-  for (const job of prunedJobs) await removeJob(context, cronJob, job, callContext);
-  return prunedJobs;
+  return [...excessOf('Complete', successfulJobsHistoryLimit), ...excessOf('Failed', failedJobsHistoryLimit)];
 }

@@ -1,6 +1,5 @@
 import { type Job, type JobStatus, type Pod, podKind } from '@kubelab/api';
-import type { CallContext } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { type CallContext, ignoringNotFound } from '@kubelab/client';
 import type { ControllerContext } from '../../controller.js';
 import { controllerOf } from '../../owners.js';
 import { isActive, isTerminating } from '../../pods.js';
@@ -144,11 +143,9 @@ export async function releasePods(
 }
 
 async function releasePod(context: ControllerContext, pod: Pod, callContext: CallContext): Promise<void> {
-  const { namespace, name, resourceVersion } = pod.metadata;
+  const { resourceVersion } = pod.metadata;
   // An orphan that a job has adopted meanwhile must keep the finalizer.
   const precondition = controllerOf(pod) === undefined ? { resourceVersion } : {};
   const patch = { metadata: { ...precondition, '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] } };
-  await ignoringNotFound(
-    context.client.for<Pod>(podKind).patch({ namespace, name }, 'strategic', patch, callContext),
-  );
+  await ignoringNotFound(context.client.for<Pod>(podKind).patch(pod, 'strategic', patch, callContext));
 }

@@ -71,7 +71,7 @@ class JobManager {
   readonly #queue: WorkQueue;
   readonly #jobs: Informer<Job>;
   readonly #pods: Informer<Pod>;
-  readonly #expectations = new Expectations();
+  readonly #expectations: Expectations;
   readonly #backoffs = new Map<string, Backoff>();
   /**
    * Cached Jobs that are older than this controller's last status write. Their stale counts would rerun
@@ -82,6 +82,7 @@ class JobManager {
   constructor(context: ControllerContext, queue: WorkQueue) {
     this.#context = context;
     this.#queue = queue;
+    this.#expectations = new Expectations(context);
     this.#jobs = context.informer<Job>(jobKind);
     this.#pods = context.informer<Pod>(podKind);
   }
@@ -125,6 +126,7 @@ class JobManager {
   async reconcile(key: string, callContext: CallContext): Promise<undefined> {
     const context = this.#context;
     const { namespace, name } = splitKey(key);
+    const expectationsWaitMs = await this.#expectations.remainingMs(key, callContext);
     const candidates = this.#pods.inNamespace(namespace);
     if (name === '')
       await releasePods(
@@ -142,7 +144,6 @@ class JobManager {
       );
       return undefined;
     }
-    const expectationsWaitMs = this.#expectations.remainingMs(key, context.world.clock.monotonicMs());
     if (expectationsWaitMs > 0) this.#queue.addAfter(key, expectationsWaitMs);
     const claim = { owner: job, ownerKind: jobKind, selector: job.spec?.selector, kind: podKind, candidates };
     const pods = await claimObjects(context, { finalizer: trackingFinalizer, ...claim }, callContext);
@@ -243,11 +244,14 @@ class JobManager {
     let createdCount = podsToCreate.length;
     if (createdCount + podsToDelete.length === 0) return { createdCount };
     // Skip pods that are already gone or terminating. No further event would confirm their expected deletion.
-    const toDelete = podsToDelete
-      .flatMap((pod) => this.#pods.get(keyOf(pod)) ?? [])
-      .filter((pod) => !isTerminating(pod));
+    const toDelete = podsToDelete.filter((pod) => {
+      const cachedPod = this.#pods.get(keyOf(pod));
+      return (
+        cachedPod !== undefined && cachedPod.metadata.uid === pod.metadata.uid && !isTerminating(cachedPod)
+      );
+    });
     const uids = toDelete.map(({ metadata }) => metadata.uid ?? '');
-    this.#expectations.expect(key, createdCount, uids, context.world.clock.monotonicMs());
+    this.#expectations.expect(job, createdCount, uids);
     const deleteError = await deletePods(context, job, toDelete, callContext, (uid) =>
       this.#expectations.deletionObserved(key, uid),
     );
@@ -257,9 +261,10 @@ class JobManager {
       (pod, podCallContext) => createPod(context, job, pod, podCallContext),
       () => {
         createdCount -= 1;
-        this.#expectations.creationObserved(key);
+        this.#expectations.creationObserved(key, job.metadata.uid);
       },
     );
+    for (const error of [deleteError, createError]) this.#expectations.recordFailure(key, error);
     return { createdCount, failure: deleteError ?? createError };
   }
 

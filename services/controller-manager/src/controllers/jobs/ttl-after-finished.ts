@@ -1,6 +1,5 @@
 import type { Job } from '@kubelab/api';
-import { keyOf } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { ignoringNotFound, keyOf } from '@kubelab/client';
 import type { Controller } from '../../controller.js';
 import { jobKind } from '../../kinds.js';
 
@@ -31,24 +30,14 @@ export const ttlAfterFinishedController: Controller = {
     });
     return async (key, callContext) => {
       const job = jobs.get(key);
-      const cachedExpiryMs = expiryMsOf(job);
-      if (job === undefined || cachedExpiryMs === undefined || job.metadata.deletionTimestamp !== undefined)
+      const expiryMs = expiryMsOf(job);
+      if (job === undefined || expiryMs === undefined || job.metadata.deletionTimestamp !== undefined)
         return undefined;
-      const remainingMs = cachedExpiryMs - context.world.clock.nowMs();
+      const remainingMs = expiryMs - context.world.clock.nowMs();
       if (remainingMs > 0) return { requeueAfterMs: remainingMs };
-      const { namespace, name, uid } = job.metadata;
-      // Read the current object, because the watch may be behind and the user may have extended the TTL.
-      const liveJob = await ignoringNotFound(
-        context.client.for<Job>(jobKind).get(namespace, name, callContext),
-      );
-      const liveExpiryMs = expiryMsOf(liveJob);
-      if (liveJob?.metadata.uid !== uid || liveExpiryMs === undefined) return undefined;
-      if (liveExpiryMs > context.world.clock.nowMs())
-        return { requeueAfterMs: liveExpiryMs - context.world.clock.nowMs() };
-      const options = { propagationPolicy: 'Foreground', preconditions: { uid } };
-      await ignoringNotFound(
-        context.client.for<Job>(jobKind).delete({ namespace, name }, options, callContext),
-      );
+      // The user may have extended the TTL since the informer saw the Job.
+      const options = { propagationPolicy: 'Foreground' };
+      await ignoringNotFound(context.client.for<Job>(jobKind).deleteIfUnchanged(job, options, callContext));
       return undefined;
     };
   },

@@ -9,9 +9,8 @@ import {
   qualifiedResource,
   type StorageVersionMigration,
 } from '@kubelab/api';
-import { type CallContext, isConflict, isNotFound, keyOf } from '@kubelab/client';
+import { type CallContext, ignoringNotFound, isConflict, isNotFound, keyOf } from '@kubelab/client';
 import { discoverAggregatedKinds } from '../../aggregated-kinds.js';
-import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import type { ControllerContext } from '../../controller.js';
 import { kindOfCrd } from '../../custom-kinds.js';
@@ -88,7 +87,7 @@ async function rewriteObjects(
   for (const object of objects) {
     const patch = { metadata: { resourceVersion: object.metadata.resourceVersion } };
     try {
-      await client.for(kind).patch(object.metadata, 'merge', patch, { ...callContext, signal: stopSignal });
+      await client.for(kind).patch(object, 'merge', patch, { ...callContext, signal: stopSignal });
     } catch (error) {
       // Another client has written or deleted the object since the list, which migrates it too.
       if (isConflict(error) || isNotFound(error)) continue;

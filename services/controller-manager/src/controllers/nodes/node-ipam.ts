@@ -10,8 +10,7 @@ import {
   parseCidr,
   sizeOfCidr,
 } from '@kubelab/api';
-import { keyOf } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { ignoringNotFound, keyOf } from '@kubelab/client';
 import type { Controller } from '../../controller.js';
 import { recordNodeEvent } from './node-lifecycle.js';
 
@@ -95,7 +94,7 @@ export const nodeIpamController: Controller = {
       assignedCidrs.set(name, podCIDR);
       lastAssignedCidr = podCIDR;
       const patch = { spec: { podCIDR, podCIDRs: [podCIDR] } };
-      await ignoringNotFound(context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, callContext));
+      await ignoringNotFound(context.client.for<Node>(nodeKind).patch(node, 'merge', patch, callContext));
       return undefined;
     };
   },

@@ -119,23 +119,21 @@ async function checkNode(context: NodeContext, cachedNode: Node, callContext: Ca
     return syncNode(context, node, lossContext);
   }
   if (lossReason === undefined || isUnknown(cachedNode)) return;
-  if (lossReason === 'silent' && (await hasUnseenHeartbeat(context, { cachedNode, node }, callContext)))
-    return;
+  // The apiserver may have a heartbeat that the informers have not reported yet.
+  if (heartbeatTimeOf(node) !== heartbeatTimeOf(cachedNode)) return;
+  if (lossReason === 'silent' && (await hasUnseenRenewal(context, name, callContext))) return;
   const lossContext = incidents.recordLoss(name, lossReason, callContext);
   await syncNode(context, await markUnknown(context, node, readyPods, lossContext), lossContext);
 }
 
-/** Whether the apiserver has a heartbeat that the informers have not reported yet. */
-async function hasUnseenHeartbeat(
+async function hasUnseenRenewal(
   context: NodeContext,
-  { cachedNode, node }: { readonly cachedNode: Node; readonly node: Node },
+  name: string,
   callContext: CallContext,
 ): Promise<boolean> {
-  const { name } = node.metadata;
   const cachedLease = context.informer<Lease>(leaseKind).get(`${leaseNamespace}/${name}`);
   const lease = await readLive<Lease>(context, leaseKind, { namespace: leaseNamespace, name }, callContext);
-  if (lease === undefined) return heartbeatTimeOf(node) !== heartbeatTimeOf(cachedNode);
-  return lease.metadata.resourceVersion !== cachedLease?.metadata.resourceVersion;
+  return lease !== undefined && lease.metadata.resourceVersion !== cachedLease?.metadata.resourceVersion;
 }
 
 /** Returns when the kubelet last wrote the node's status. */

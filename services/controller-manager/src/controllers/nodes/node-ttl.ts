@@ -1,5 +1,5 @@
 import { type Node, nodeKind } from '@kubelab/api';
-import { ignoringNotFound } from '../../common/claim.js';
+import { ignoringNotFound } from '@kubelab/client';
 import type { Controller } from '../../controller.js';
 
 const ttlAnnotation = 'node.alpha.kubernetes.io/ttl';
@@ -28,9 +28,9 @@ export const nodeTtlController: Controller = {
     return async (name, callContext) => {
       const node = nodes.get(name);
       const seconds = node && newTtlOf(node);
-      if (seconds === undefined) return undefined;
+      if (node === undefined || seconds === undefined) return undefined;
       const patch = { metadata: { annotations: { [ttlAnnotation]: seconds } } };
-      await ignoringNotFound(context.client.for(nodeKind).patch({ name }, 'merge', patch, callContext));
+      await ignoringNotFound(context.client.for(nodeKind).patch(node, 'merge', patch, callContext));
       return undefined;
     };
 

@@ -5,10 +5,11 @@ import {
   nodeKind,
   type Pod,
   podKind,
+  statusErrors,
   type Taint,
   tolerates,
 } from '@kubelab/api';
-import { type CallContext, keyOf, podSubject } from '@kubelab/client';
+import { type CallContext, keyOf, podSubject, readLive } from '@kubelab/client';
 import { formatSeconds, type Step } from '@kubelab/telemetry';
 import { deleteDisruptedPod } from '../../common/disrupt.js';
 import { getLostPodTracker } from '../../common/lost-pods.js';
@@ -98,8 +99,13 @@ export const taintEvictionController: Controller = {
         // The eviction continues the trace of the taint.
         queue.addAfter(key, evictionAtMs - nowMs, callContext.trace);
       } else {
+        // The taint may have been removed since the informer saw the Node.
+        const name = pod.spec?.nodeName ?? '';
+        const liveTaints = noExecuteTaintsOf(await readLive<Node>(context, nodeKind, { name }, callContext));
+        if ((computeEvictionTime(pod, liveTaints, taintedSinceMs) ?? Number.POSITIVE_INFINITY) > nowMs)
+          throw statusErrors.modified(nodeKind, name);
         plannedEvictions.delete(key);
-        await evict(context, pod, taints, callContext);
+        await evict(context, pod, liveTaints, callContext);
       }
       return undefined;
     };

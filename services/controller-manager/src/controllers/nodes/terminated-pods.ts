@@ -1,6 +1,5 @@
 import { type Pod, podKind } from '@kubelab/api';
-import type { CallContext } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { type CallContext, ignoringNotFound } from '@kubelab/client';
 import type { ControllerContext } from '../../controller.js';
 
 /** Kubernetes' default of --terminated-pod-gc-threshold. */
@@ -37,10 +36,7 @@ export async function sweepTerminatedPods(
   const client = context.client.for<Pod>(podKind);
   const runWorker = async () => {
     for (let pod = podsToDelete.shift(); pod !== undefined; pod = podsToDelete.shift()) {
-      const { namespace, name, uid } = pod.metadata;
-      await ignoringNotFound(
-        client.delete({ namespace, name }, { gracePeriodSeconds: 0, preconditions: { uid } }, callContext),
-      );
+      await ignoringNotFound(client.delete(pod, { gracePeriodSeconds: 0 }, callContext));
     }
   };
   await Promise.all(Array.from({ length: concurrentDeletionsMax }, runWorker));

@@ -14,7 +14,7 @@ import {
   sameStatus,
   timestamp,
 } from '@kubelab/api';
-import { type CallContext, isConflict, keyOf } from '@kubelab/client';
+import { type CallContext, isConflict, keyOf, writeMayHaveExecuted } from '@kubelab/client';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { autoscalerKind } from '../../kinds.js';
@@ -308,7 +308,10 @@ class Reconciliation {
         );
       } catch (error) {
         if (!(error instanceof ApiError) || isConflict(error)) throw error;
-        if (replicas === 0) this.#setScaledToZero(false);
+        // After a server error or a lost response, the workload may have been scaled all the same.
+        if (writeMayHaveExecuted(error))
+          recordScaleEvent(this.#history, target.replicas, replicas, this.#nowMs);
+        if (replicas === 0 && error.code < 500) this.#setScaledToZero(false);
         this.#recordEvent('Warning', 'FailedRescale', `${rescaleMessage}; error: ${error.message}`);
         this.#setCondition(
           'AbleToScale',

@@ -10,8 +10,13 @@ import {
   replicaSetKind,
   sameStatus,
 } from '@kubelab/api';
-import { type CallContext, keyOf, type WorkQueue } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import {
+  type CallContext,
+  getOrConfirmAbsent,
+  ignoringNotFound,
+  keyOf,
+  type WorkQueue,
+} from '@kubelab/client';
 import { withCondition } from '../../common/conditions.js';
 import { resolvePercent } from '../../common/percent.js';
 import type { Controller, ControllerContext } from '../../controller.js';
@@ -24,6 +29,8 @@ import { disruptionExpiryMsOf, resetStaleDisruption } from './stale-disruption.j
 
 /** A granted eviction counts against the budget for this long, unless the pod's deletion is seen earlier. */
 const deletionTimeoutMs = 120_000;
+/** No event reports that a missing owner or its kind has appeared, so such a budget is computed again. */
+const failedSyncRetryMs = 30_000;
 /** Distinguishes pod keys from PodDisruptionBudget keys in the work queue. */
 const podPrefix = 'pod:';
 type Budget = PodDisruptionBudget;
@@ -97,6 +104,7 @@ async function reconcile(
   recordProblems(context, budget, { pods, expected }, callContext.trace);
   if (!sameStatus(disruptionBudgetKind, status, budget.status))
     await context.client.for<Budget>(disruptionBudgetKind).updateStatus({ ...budget, status }, callContext);
+  if (typeof expected === 'string') queue.addAfter(key, failedSyncRetryMs);
   for (const grantedAt of Object.values(disruptedPods))
     queue.addAfter(key, Date.parse(grantedAt) + deletionTimeoutMs - nowMs);
   return undefined;
@@ -190,7 +198,14 @@ async function sumOwnerScales(
     if (kind === undefined) return `no matches for kind "${owner.kind}" in version "${owner.apiVersion}"`;
     if (!hasScale(kind)) return `${groupResourceOf(kind)} does not implement the scale subresource`;
     const replicaSet =
-      kind === replicaSetKind ? context.informer(kind).get(`${namespace}/${owner.name}`) : undefined;
+      kind === replicaSetKind
+        ? await getOrConfirmAbsent(
+            context,
+            kind,
+            { namespace, name: owner.name, uid: owner.uid },
+            callContext,
+          )
+        : undefined;
     const replicaSetOwner = replicaSet && controllerOf(replicaSet);
     // Use the Deployment instead of its ReplicaSet, because a Deployment has several ReplicaSets during a
     // rollout.

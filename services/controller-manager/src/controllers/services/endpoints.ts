@@ -15,8 +15,16 @@ import {
   type ServicePort,
   serviceKind,
 } from '@kubelab/api';
-import { type CallContext, isNamespaceTerminating, keyOf, splitKey, type WorkQueue } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import {
+  type CallContext,
+  ignoringNotFound,
+  isNamespaceTerminating,
+  keyOf,
+  type ReconcileResult,
+  readLive,
+  splitKey,
+  type WorkQueue,
+} from '@kubelab/client';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { isReady, podAddressOf } from '../../pods.js';
 import { definedEntries, headlessLabel, leaderAnnotation } from './metadata.js';
@@ -29,6 +37,8 @@ const overCapacityAnnotation = 'endpoints.kubernetes.io/over-capacity';
 /** The label with the name of the controller that wrote the Endpoints. */
 const managedByLabel = 'endpoints.kubernetes.io/managed-by';
 const controllerName = 'endpoint-controller';
+/** Endpoints are checked again at this interval while the informer lacks their Service. */
+const uncachedServiceRetryMs = 15_000;
 
 /** Reconciles a Service when it changes, or when one of its pods does. */
 export function watchServices(context: ControllerContext, queue: WorkQueue): void {
@@ -186,9 +196,12 @@ export const endpointsController: Controller = {
     endpointsInformer.addHandlers({
       changed: (endpoints, old) => {
         const hasService = services.get(keyOf(endpoints)) !== undefined;
-        // React to changed subsets, even after the controller's own writes. If the watch was behind, the
-        // previous comparison used an old state and must be repeated.
-        const hasNewSubsets = hasService && old !== undefined && !deepEqual(old.subsets, endpoints.subsets);
+        // React to changes, even after the controller's own writes. If the watch was behind, the previous
+        // comparison used an old state and must be repeated.
+        const hasChanged =
+          hasService &&
+          old !== undefined &&
+          !deepEqual([old.subsets, old.metadata.labels], [endpoints.subsets, endpoints.metadata.labels]);
         // Endpoints without a Service remain if the Service was deleted while no controller ran, or during a
         // write. During the initial sync, all Endpoints except leader election locks are checked. Later, only
         // Endpoints that this controller wrote are checked, because a user may create Endpoints before their
@@ -197,7 +210,7 @@ export const endpointsController: Controller = {
         const mayBeLeftover =
           (endpoints.metadata.labels?.[managedByLabel] === controllerName && !hasService) ||
           (!endpointsInformer.synced && !isLock);
-        if (hasNewSubsets || mayBeLeftover) queue.add(keyOf(endpoints));
+        if (hasChanged || mayBeLeftover) queue.add(keyOf(endpoints));
       },
       deleted: (endpoints) => queue.add(keyOf(endpoints)),
     });
@@ -212,15 +225,16 @@ async function reconcileEndpoints(
   triggerTimes: TriggerTimes,
   key: string,
   callContext: CallContext,
-): Promise<undefined> {
+): Promise<ReconcileResult | undefined> {
   const service = context.informer<Service>(serviceKind).get(key);
   const existingEndpoints = context.informer<Endpoints>(endpointsKind).get(key);
   const client = context.client.for<Endpoints>(endpointsKind);
   if (service === undefined) {
-    if (existingEndpoints !== undefined)
-      await ignoringNotFound(
-        client.delete(splitKey(key), { preconditions: { uid: existingEndpoints.metadata.uid } }, callContext),
-      );
+    if (existingEndpoints === undefined) return undefined;
+    // The Endpoints may belong to a Service that the informer has not reported yet.
+    if ((await readLive(context, serviceKind, splitKey(key), callContext)) !== undefined)
+      return { requeueAfterMs: uncachedServiceRetryMs };
+    await ignoringNotFound(client.delete(existingEndpoints, {}, callContext));
     return undefined;
   }
   if (!hasManagedEndpoints(service)) return undefined;

@@ -8,7 +8,7 @@ import {
   serviceKind,
   standardIp,
 } from '@kubelab/api';
-import { keyOf } from '@kubelab/client';
+import { type CallContext, keyOf, readLive } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { isReady, podAddressOf } from '../../pods.js';
 import {
@@ -56,15 +56,18 @@ export const endpointSliceController: Controller = {
       if (writer.requeueIfCacheStale(key, callContext)) return undefined;
       const service = services.get(key);
       if (service === undefined) {
-        const ownedSlices = writer
-          .slicesOf(key)
-          .filter(({ metadata }) => metadata.ownerReferences !== undefined);
-        await writer.remove(key, ownedSlices, callContext);
+        await writer.removeWhere(key, ({ metadata }) => metadata.ownerReferences !== undefined, callContext);
         return undefined;
       }
       if (!hasManagedEndpoints(service)) return undefined;
       const matchingPods = listSelectedPods(context, service);
-      const pods = withoutOrphanedPods(context, service, matchingPods);
+      const uncachedNodes = findUncachedNodes(context, service, matchingPods);
+      const pods = await withoutOrphanedPods(
+        context,
+        service,
+        { pods: matchingPods, uncachedNodes },
+        callContext,
+      );
       const groups = buildEndpointGroups(context, service, pods, hintEvents);
       const labels = {
         ...service.metadata.labels,
@@ -89,7 +92,7 @@ export const endpointSliceController: Controller = {
           ]);
         throw error;
       }
-      return pods.length < matchingPods.length ? { requeueAfterMs: missingNodeRetryMs } : undefined;
+      return uncachedNodes.size > 0 ? { requeueAfterMs: missingNodeRetryMs } : undefined;
     };
   },
 };
@@ -118,18 +121,31 @@ function recordUpdateFailure(
   events.record(service, { type: 'Warning', reason: 'FailedToUpdateEndpointSlices', message });
 }
 
+const isBackendOf = (service: Service, pod: Pod) =>
+  serviceFamilies(service).some((family) => isBackend(pod, family));
+
+/** Returns the names of the backends' Nodes that the informer lacks. */
+function findUncachedNodes(context: ControllerContext, service: Service, pods: readonly Pod[]): Set<string> {
+  if (service.spec?.publishNotReadyAddresses === true) return new Set();
+  const nodes = context.informer<Node>(nodeKind);
+  return new Set(
+    pods
+      .filter((pod) => nodes.get(pod.spec?.nodeName ?? '') === undefined && isBackendOf(service, pod))
+      .flatMap(({ spec }) => spec?.nodeName ?? []),
+  );
+}
+
 /** Leaves out the pods whose Node is gone, and reports them. */
-function withoutOrphanedPods(
+async function withoutOrphanedPods(
   context: ControllerContext,
   service: Service,
-  pods: readonly Pod[],
-): readonly Pod[] {
-  if (service.spec?.publishNotReadyAddresses === true) return pods;
-  const nodes = context.informer<Node>(nodeKind);
-  const isOrphaned = (pod: Pod) =>
-    pod.spec?.nodeName !== undefined &&
-    nodes.get(pod.spec.nodeName) === undefined &&
-    serviceFamilies(service).some((family) => isBackend(pod, family));
+  { pods, uncachedNodes }: { readonly pods: readonly Pod[]; readonly uncachedNodes: ReadonlySet<string> },
+  callContext: CallContext,
+): Promise<readonly Pod[]> {
+  const deletedNodes = new Set<string | undefined>();
+  for (const name of uncachedNodes)
+    if ((await readLive(context, nodeKind, { name }, callContext)) === undefined) deletedNodes.add(name);
+  const isOrphaned = (pod: Pod) => deletedNodes.has(pod.spec?.nodeName) && isBackendOf(service, pod);
   const serviceDescription = `Service ${keyOf(service)}`;
   const errors = pods
     .filter(isOrphaned)

@@ -38,7 +38,7 @@ export const endpointSliceMirroringController: Controller = {
       if (writer.requeueIfCacheStale(key, callContext)) return undefined;
       const owner = endpoints.get(key);
       if (owner === undefined || !isMirrored(owner, services.get(key))) {
-        await writer.remove(key, writer.slicesOf(key), callContext);
+        await writer.removeWhere(key, () => true, callContext);
         return undefined;
       }
       const annotations = { ...owner.metadata.annotations, [lastAppliedAnnotation]: undefined };

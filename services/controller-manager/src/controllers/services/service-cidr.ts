@@ -1,6 +1,5 @@
-import { containsIp, knownKind, parseCidr, parseIp, type ServiceCIDR } from '@kubelab/api';
-import type { CallContext } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { containsIp, type KubeObject, knownKind, parseCidr, parseIp, type ServiceCIDR } from '@kubelab/api';
+import { type CallContext, ignoringNotFound } from '@kubelab/client';
 import { withCondition } from '../../common/conditions.js';
 import { protectWithFinalizer } from '../../common/protection.js';
 import type { Controller, ControllerContext } from '../../controller.js';
@@ -36,12 +35,17 @@ export const serviceCidrController: Controller = {
     ranges.addHandlers({ changed: enqueueAll });
     context.informer(addressKind).addHandlers({ deleted: enqueueAll });
     const isInUse = async (range: ServiceCIDR, callContext: CallContext) => {
-      if (hasUncoveredAddresses(context, range)) {
+      const remainingMs =
+        Date.parse(range.metadata.deletionTimestamp ?? '') + deletionGraceMs - context.world.clock.nowMs();
+      // The last check asks the apiserver, because the informer may lack an address.
+      const addresses =
+        remainingMs > 0
+          ? context.informer(addressKind).list()
+          : (await context.client.for(addressKind).list({}, callContext)).items;
+      if (hasUncoveredAddresses(context, range, addresses)) {
         await setReadyCondition(context, range, terminatingState, callContext);
         return true;
       }
-      const remainingMs =
-        Date.parse(range.metadata.deletionTimestamp ?? '') + deletionGraceMs - context.world.clock.nowMs();
       if (remainingMs > 0) queue.addAfter(range.metadata.name, remainingMs);
       return remainingMs > 0;
     };
@@ -61,17 +65,18 @@ export const serviceCidrController: Controller = {
 };
 
 /** Whether the ServiceCIDR contains an allocated IP that would lie outside every remaining ServiceCIDR. */
-function hasUncoveredAddresses(context: ControllerContext, range: ServiceCIDR): boolean {
+function hasUncoveredAddresses(
+  context: ControllerContext,
+  range: ServiceCIDR,
+  addresses: readonly KubeObject[],
+): boolean {
   const liveRanges = context.informer<ServiceCIDR>(serviceCidrKind).list().filter(isLive);
-  return context
-    .informer(addressKind)
-    .list()
-    .some(
-      ({ metadata: { name, labels } }) =>
-        labels?.['ipaddress.kubernetes.io/managed-by'] === 'ipallocator.k8s.io' &&
-        containsAddress(range, name) &&
-        !liveRanges.some((other) => containsAddress(other, name)),
-    );
+  return addresses.some(
+    ({ metadata: { name, labels } }) =>
+      labels?.['ipaddress.kubernetes.io/managed-by'] === 'ipallocator.k8s.io' &&
+      containsAddress(range, name) &&
+      !liveRanges.some((other) => containsAddress(other, name)),
+  );
 }
 
 function containsAddress({ spec }: ServiceCIDR, text: string): boolean {
@@ -97,7 +102,5 @@ async function setReadyCondition(
     status: { conditions },
   };
   const options = { fieldManager: 'service-cidr-controller', force: true, ...callContext };
-  await ignoringNotFound(
-    client.for(serviceCidrKind).patch({ name, subresource: 'status' }, 'apply', applyPatch, options),
-  );
+  await ignoringNotFound(client.for(serviceCidrKind).patchStatus(range, 'apply', applyPatch, options));
 }

@@ -1,4 +1,5 @@
 import {
+  ApiError,
   deepEqual,
   type Endpoint,
   type EndpointSlice,
@@ -10,11 +11,11 @@ import {
   type CallContext,
   endpointChanges,
   type Index,
+  ignoringNotFound,
   keyOf,
   splitKey,
   type WorkQueue,
 } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { controllerReference, isOwnedBy } from '../../owners.js';
 import { definedEntries, headlessLabel, type MetadataMap } from './metadata.js';
@@ -24,11 +25,12 @@ import { triggerTimeAnnotation } from './trigger-times.js';
 
 /** An incident report names a pod change as the cause of an endpoint change only within this time. */
 const podChangeAgeMaxMs = 30_000;
-/** How long to wait for a write to appear in the informer cache. */
+/** How long to wait for a write to appear in the cache. Later, slices are read from the apiserver. */
 const watchTimeoutMs = 2_000;
 const serviceLabel = 'kubernetes.io/service-name';
 const managedByLabel = 'endpointslice.kubernetes.io/managed-by';
 
+const isLive = ({ metadata }: EndpointSlice) => metadata.deletionTimestamp === undefined;
 const isEmpty = ({ endpoints, ports }: EndpointSlice | EndpointGroup) => !endpoints?.length && !ports?.length;
 
 interface WriterOptions {
@@ -55,8 +57,8 @@ export class SliceWriter {
   readonly #options: WriterOptions;
   readonly #slices: Index<EndpointSlice>;
   /**
-   * The last write for each key. `trace` is the trace context of a postponed reconciliation, which resumes
-   * when the informer reports the write.
+   * The last write for each key, until the informer has reported it. `version` is infinite if the outcome is
+   * unknown. `trace` is the trace context of a postponed reconciliation.
    */
   readonly #lastWrites = new Map<
     string,
@@ -69,8 +71,7 @@ export class SliceWriter {
     this.#context = context;
     this.#queue = queue;
     this.#options = options;
-    const serviceKeysOf = ({ metadata: { namespace, labels } }: EndpointSlice) =>
-      labels?.[managedByLabel] === options.manager ? [`${namespace}/${labels[serviceLabel]}`] : [];
+    const serviceKeysOf = (slice: EndpointSlice) => this.#serviceKeysOf(slice);
     const onSliceEvent = (slice: EndpointSlice) => {
       this.#cacheVersion = Math.max(this.#cacheVersion, Number(slice.metadata.resourceVersion));
       for (const key of serviceKeysOf(slice)) queue.add(key, this.#lastWrites.get(key)?.trace);
@@ -87,22 +88,36 @@ export class SliceWriter {
     });
   }
 
+  #serviceKeysOf({ metadata: { namespace, labels } }: EndpointSlice): string[] {
+    return labels?.[managedByLabel] === this.#options.manager ? [`${namespace}/${labels[serviceLabel]}`] : [];
+  }
+
   slicesOf(key: string): EndpointSlice[] {
-    return this.#slices.get(key).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    return this.#slices.get(key).filter(isLive);
+  }
+
+  /** Returns the slices from the apiserver if the cache may lack the last write, which would be repeated. */
+  async #currentSlicesOf(key: string, callContext: CallContext): Promise<EndpointSlice[]> {
+    const lastWrite = this.#lastWrites.get(key);
+    if (lastWrite === undefined) return this.slicesOf(key);
+    const { namespace, name } = splitKey(key);
+    const { items } = await this.#context.client
+      .for<EndpointSlice>(endpointSliceKind)
+      .list({ namespace, labelSelector: `${serviceLabel}=${name}` }, callContext);
+    const slices = items.filter((slice) => this.#serviceKeysOf(slice).includes(key));
+    lastWrite.version = Math.max(0, ...slices.map(({ metadata }) => Number(metadata.resourceVersion)));
+    return slices.filter(isLive);
   }
 
   /**
-   * Returns true, and requeues the key, if the informer has not seen the last write yet. Reconciling from
-   * that stale cache would repeat the write.
+   * Returns true, and requeues the key, if the informer is about to report the last write.
    */
   requeueIfCacheStale(key: string, { trace }: CallContext): boolean {
     const lastWrite = this.#lastWrites.get(key);
     if (lastWrite === undefined) return false;
     const remainingMs = lastWrite.timeoutAtMs - this.#context.world.clock.monotonicMs();
-    if (lastWrite.version <= this.#cacheVersion || remainingMs <= 0) {
-      this.#lastWrites.delete(key);
-      return false;
-    }
+    if (lastWrite.version <= this.#cacheVersion) this.#lastWrites.delete(key);
+    if (lastWrite.version <= this.#cacheVersion || remainingMs <= 0) return false;
     lastWrite.trace = trace ?? lastWrite.trace;
     this.#queue.addAfter(key, remainingMs);
     return true;
@@ -132,7 +147,7 @@ export class SliceWriter {
       deepEqual(comparableLabelsOf(slice), labels) &&
       (desiredMetadata.annotations === undefined ||
         deepEqual(withTriggerTime(slice.metadata.annotations), withTriggerTime(desiredMetadata.annotations)));
-    const existingSlices = this.slicesOf(key);
+    const existingSlices = await this.#currentSlicesOf(key, callContext);
     // The empty slice of an earlier Service with this name is reused until there are endpoints.
     const ownedSlices = existingSlices.filter(
       (slice) => isOwnedBy(slice, owner) || (staysEmpty(slice) && hasDesiredMetadata(slice)),
@@ -176,18 +191,27 @@ export class SliceWriter {
     // removes the owner reference from slices that must remain.
     const unownedSlices =
       deletionTimestamp === undefined ? existingSlices.filter((slice) => !ownedSlices.includes(slice)) : [];
-    await this.remove(key, [...remove, ...unownedSlices], callContext);
+    await this.#remove(key, [...remove, ...unownedSlices], callContext);
   }
 
-  async remove(key: string, slices: readonly EndpointSlice[], callContext: CallContext): Promise<void> {
+  /** Deletes the matching slices of a key that needs none. */
+  async removeWhere(
+    key: string,
+    matches: (slice: EndpointSlice) => boolean,
+    callContext: CallContext,
+  ): Promise<void> {
+    const slices = await this.#currentSlicesOf(key, callContext);
+    await this.#remove(key, slices.filter(matches), callContext);
+    this.#lastWrites.delete(key);
+  }
+
+  async #remove(key: string, slices: readonly EndpointSlice[], callContext: CallContext): Promise<void> {
     const client = this.#context.client.for(endpointSliceKind);
-    for (const { metadata, endpoints } of slices) {
+    for (const slice of slices) {
+      const { metadata, endpoints } = slice;
       const recordChanges = createChangeRecorder(this.#context, key, callContext, metadata);
-      // The preconditions protect a slice that was orphaned after the informer saw it.
-      const { uid, resourceVersion } = metadata;
-      await ignoringNotFound(
-        client.delete(metadata, { preconditions: { uid, resourceVersion } }, callContext),
-      );
+      // The slice may have been orphaned since the informer saw it.
+      await ignoringNotFound(client.deleteIfUnchanged(slice, {}, callContext));
       recordChanges(endpoints ?? [], []);
     }
   }
@@ -200,9 +224,13 @@ export class SliceWriter {
   ) {
     const client = this.#context.client.for<EndpointSlice>(endpointSliceKind);
     const recordChanges = createChangeRecorder(this.#context, key, callContext, slice.metadata);
-    const { metadata } = await (oldSlice === undefined
-      ? client.create(slice, callContext)
-      : client.update(slice, callContext));
+    const write =
+      oldSlice === undefined ? client.create(slice, callContext) : client.update(slice, callContext);
+    const { metadata } = await write.catch((error: unknown) => {
+      if (error instanceof ApiError && error.code >= 500)
+        this.#lastWrites.set(key, { version: Number.POSITIVE_INFINITY, timeoutAtMs: 0 });
+      throw error;
+    });
     const timeoutAtMs = this.#context.world.clock.monotonicMs() + watchTimeoutMs;
     this.#lastWrites.set(key, { version: Number(metadata.resourceVersion), timeoutAtMs });
     recordChanges(oldSlice?.endpoints ?? [], slice.endpoints ?? []);

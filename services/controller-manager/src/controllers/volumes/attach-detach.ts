@@ -17,8 +17,16 @@ import {
   volumeAttachmentKind,
 } from '@kubelab/api/csi-volumes';
 import { claimNamesOf } from '@kubelab/api/pod-claims';
-import { type CallContext, type Index, keyOf, type ReconcileResult, type WorkQueue } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import {
+  type CallContext,
+  confirmUnchanged,
+  type Index,
+  ignoringNotFound,
+  keyOf,
+  type ReconcileResult,
+  readLive,
+  type WorkQueue,
+} from '@kubelab/client';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
 import {
@@ -150,7 +158,7 @@ class AttachDetach {
     const node =
       unneededNames.length === 0
         ? this.#context.informer<Node>(nodeKind).get(nodeName)
-        : await ignoringNotFound(client.for<Node>(nodeKind).get(undefined, nodeName, callContext));
+        : await readLive<Node>(this.#context, nodeKind, { name: nodeName }, callContext);
     const toDetach = liveAttachments.filter(({ metadata: { name } }) => {
       const sinceMs = unneededSinceMs.get(name);
       return sinceMs !== undefined && mayDetach(name, node, nowMs - sinceMs);
@@ -160,10 +168,8 @@ class AttachDetach {
     );
     if (node !== undefined)
       await this.#reportAttached(node, completedAttachments, desiredVolumes, callContext);
-    for (const { metadata } of toDetach) {
-      const options = { preconditions: { uid: metadata.uid } };
-      await ignoringNotFound(client.for(volumeAttachmentKind).delete(metadata, options, callContext));
-    }
+    for (const attachment of toDetach)
+      await ignoringNotFound(client.for(volumeAttachmentKind).delete(attachment, {}, callContext));
     const requeueDelaysMs = [...unneededSinceMs.values()].map((sinceMs) => sinceMs + unmountWaitMs - nowMs);
     if (usesControllerAttach(node))
       requeueDelaysMs.push(...(await this.#attachAll(nodeName, desiredVolumes, state, callContext)));
@@ -220,11 +226,15 @@ class AttachDetach {
       ...addedVolumes.map(({ uniqueName }) => ({ name: uniqueName, devicePath: '' })),
     ];
     if (deepEqual(updatedVolumes, reportedVolumes)) return;
+    // The kubelet mounts what is listed, and the informer may still show an attachment that was deleted.
+    for (const attachment of completedAttachments)
+      if (unreportedNames.has(attachment.metadata.name))
+        await confirmUnchanged(this.#context, volumeAttachmentKind, attachment, callContext);
     const patch = {
       metadata: { resourceVersion },
       status: { volumesAttached: updatedVolumes.length > 0 ? updatedVolumes : null },
     };
-    await client.for<Node>(nodeKind).patch({ name, subresource: 'status' }, 'merge', patch, callContext);
+    await client.for<Node>(nodeKind).patchStatus(node, 'merge', patch, callContext);
     for (const { volume, pods } of addedVolumes) {
       const message = `AttachVolume.Attach succeeded for volume "${volume.metadata.name}" `;
       for (const pod of pods)

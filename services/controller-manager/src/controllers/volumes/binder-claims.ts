@@ -9,7 +9,7 @@ import {
   type StorageClass,
 } from '@kubelab/api';
 import { claimNamesOf } from '@kubelab/api/pod-claims';
-import type { CallContext } from '@kubelab/client';
+import { type CallContext, confirmUnchanged, readLive } from '@kubelab/client';
 import type { ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
 import { isActive } from '../../pods.js';
@@ -108,23 +108,33 @@ class ClaimBinder {
   }
 
   async checkBinding(): Promise<void> {
-    const { spec, metadata } = this.#claim;
-    const volume = this.#volumes.get(spec?.volumeName ?? '');
+    const { spec, status } = this.#claim;
+    const name = spec?.volumeName ?? '';
+    const cachedVolume = this.#volumes.get(name);
+    const isIntact = cachedVolume !== undefined && this.#mayBind(cachedVolume);
+    // Ask the apiserver before a loss is reported, because the informer may be behind.
+    const volume =
+      isIntact || name === '' || status?.phase === 'Lost'
+        ? cachedVolume
+        : await readLive<PersistentVolume>(this.#context, persistentVolumeKind, { name }, this.#callContext);
     if (volume === undefined) {
       const lostItem = spec?.volumeName ? 'its PersistentVolume' : 'reference to PersistentVolume';
       return this.#markLost('ClaimLost', `Bound claim has lost ${lostItem}. Data on the volume is lost!`);
     }
-    // isReservedFor() also accepts a claimRef without a uid: the informer may have the volume from before the
-    // binding.
-    if (
-      volume.spec?.claimRef === undefined ||
-      volume.spec.claimRef.uid === metadata.uid ||
-      isReservedFor(volume, this.#claim)
-    )
-      return this.#bind(volume);
+    if (this.#mayBind(volume)) return this.#bind(volume);
     return this.#markLost(
       'ClaimMisbound',
       'Two claims are bound to the same volume, this one is bound incorrectly',
+    );
+  }
+
+  /** isReservedFor() also accepts a claimRef without a uid: the informer may have the volume from before. */
+  #mayBind(volume: PersistentVolume): boolean {
+    const { claimRef } = volume.spec ?? {};
+    return (
+      claimRef === undefined ||
+      claimRef.uid === this.#claim.metadata.uid ||
+      isReservedFor(volume, this.#claim)
     );
   }
 
@@ -162,6 +172,8 @@ class ClaimBinder {
   async #reserve(volume: PersistentVolume): Promise<PersistentVolume> {
     const { namespace = '', name, uid = '', resourceVersion = '' } = this.#claim.metadata;
     if (volume.spec?.claimRef?.uid === uid) return volume;
+    // A volume that is bound to a deleted PVC would be reclaimed at once.
+    await confirmUnchanged(this.#context, persistentVolumeClaimKind, this.#claim, this.#callContext);
     const claimRef = {
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',

@@ -4,11 +4,9 @@ import {
   type PersistentVolumeClaim,
   provisionedByAnnotation,
 } from '@kubelab/api';
-import type { CallContext } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { type CallContext, getOrConfirmAbsent, ignoringNotFound } from '@kubelab/client';
 import type { ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
-import { claimKeyOf } from './volume-match.js';
 import { deletionErrorOf, hasExternalDeleter } from './volume-plugins.js';
 import { removeVolumeData } from './volume-provisioner.js';
 
@@ -25,7 +23,13 @@ export async function reconcileVolume(
     await setPhase(context, volume, { phase: 'Available' }, callContext);
     return;
   }
-  const claim = await findBoundClaim(context, volume, callContext);
+  const { namespace, name = '', uid } = volume.spec.claimRef;
+  const claim = await getOrConfirmAbsent<PersistentVolumeClaim>(
+    context,
+    persistentVolumeClaimKind,
+    { namespace, name, uid },
+    callContext,
+  );
   if (claim === undefined) return reclaim(context, volume, callContext);
   if (!claim.spec?.volumeName) warnOnVolumeModeMismatch(context, volume, claim);
   // Nothing to do here: any incomplete binding is finished when the PVC is reconciled.
@@ -69,23 +73,6 @@ export async function setPhase(
     .updateStatus({ ...volume, status: { ...otherFields, ...desiredStatus } }, callContext);
 }
 
-async function findBoundClaim(
-  context: ControllerContext,
-  volume: PersistentVolume,
-  callContext: CallContext,
-) {
-  const { namespace, name = '', uid } = volume.spec?.claimRef ?? {};
-  const cachedClaim = context
-    .informer<PersistentVolumeClaim>(persistentVolumeClaimKind)
-    .get(claimKeyOf(volume));
-  if (cachedClaim?.metadata.uid === uid) return cachedClaim;
-  // Ask the apiserver before the volume is reclaimed, because the watch may be behind.
-  const liveClaim = await ignoringNotFound(
-    context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).get(namespace, name, callContext),
-  );
-  return liveClaim?.metadata.uid === uid ? liveClaim : undefined;
-}
-
 /**
  * Returns the PV without its claimRef. If a user pre-bound the PV, only the UID is removed, so the PV stays
  * reserved for that PVC name.
@@ -124,10 +111,13 @@ async function reclaim(
     });
   const isLocal = isLocallyProvisioned(volume);
   if (policy !== 'Delete' || (!isLocal && hasExternalDeleter(volume))) return;
-  const failureReason = isLocal ? await removeVolumeData(context, volume) : deletionErrorOf(volume);
+  const failureReason = isLocal
+    ? await removeVolumeData(context, volume, callContext)
+    : deletionErrorOf(volume);
   if (failureReason !== undefined) return markFailed('VolumeFailedDelete', failureReason);
-  const { name, uid } = volume.metadata;
+  const client = context.client.for(persistentVolumeKind);
+  // Once the data is gone, the PV must follow, whatever has changed.
   await ignoringNotFound(
-    context.client.for(persistentVolumeKind).delete({ name }, { preconditions: { uid } }, callContext),
+    isLocal ? client.delete(volume, {}, callContext) : client.deleteIfUnchanged(volume, {}, callContext),
   );
 }

@@ -7,8 +7,7 @@ import {
   type PersistentVolumeClaim,
   type StorageClass,
 } from '@kubelab/api';
-import { type CallContext, keyOf } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { type CallContext, ignoringNotFound, keyOf } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
 import { provisionerAnnotation, selectedNodeAnnotation, storageClassNameOf } from './volume-match.js';
@@ -70,12 +69,10 @@ async function deleteIfReleased(
 ): Promise<void> {
   const volume = context.informer<PersistentVolume>(persistentVolumeKind).get(name);
   if (volume?.status?.phase !== 'Released' || !isLocallyProvisioned(volume)) return;
-  const { uid, deletionTimestamp } = volume.metadata;
+  const { deletionTimestamp } = volume.metadata;
   if (volume.spec?.persistentVolumeReclaimPolicy !== 'Delete' || deletionTimestamp !== undefined) return;
-  const failure = await removeVolumeData(context, volume);
+  const failure = await removeVolumeData(context, volume, callContext);
   if (failure === undefined)
-    await ignoringNotFound(
-      context.client.for(persistentVolumeKind).delete({ name }, { preconditions: { uid } }, callContext),
-    );
+    await ignoringNotFound(context.client.for(persistentVolumeKind).delete(volume, {}, callContext));
   else context.events.record(volume, { type: 'Warning', reason: 'VolumeFailedDelete', message: failure });
 }

@@ -84,10 +84,16 @@ export const attributesClassProtection: Controller = {
     return protectWithFinalizer(context, queue, {
       kind: attributesClassKind,
       finalizer: 'kubernetes.io/vac-protection',
-      isInUse: ({ metadata }) =>
-        [...claims.list(), ...volumes.list()].some((claimOrVolume) =>
-          attributesClassesOf(claimOrVolume).includes(metadata.name),
-        ),
+      isInUse: async ({ metadata }, callContext) => {
+        // Ask the apiserver, because a PVC or PV may just have been created.
+        for (const kind of [persistentVolumeClaimKind, persistentVolumeKind]) {
+          const { items } = await context.client
+            .for<PersistentVolumeClaim | PersistentVolume>(kind)
+            .list({}, callContext);
+          if (items.some((item) => attributesClassesOf(item).includes(metadata.name))) return true;
+        }
+        return false;
+      },
     });
   },
 };

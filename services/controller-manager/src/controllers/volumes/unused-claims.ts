@@ -1,7 +1,6 @@
 import { type PersistentVolumeClaim, type Pod, podKind } from '@kubelab/api';
 import { claimNamesOf } from '@kubelab/api/pod-claims';
-import { keyOf } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { ignoringNotFound, keyOf } from '@kubelab/client';
 import { withCondition } from '../../common/conditions.js';
 import type { Controller } from '../../controller.js';
 import { persistentVolumeClaimKind } from '../../kinds.js';

@@ -67,7 +67,13 @@ export const volumeBinderController: Controller = {
     return async (key, callContext) => {
       const [kind, name = ''] = key.split(' ');
       const volume = kind === 'volume' ? volumes.get(name) : undefined;
-      if (volume !== undefined) await reconcileVolume(context, volume, callContext);
+      if (volume !== undefined) {
+        await reconcileVolume(context, volume, callContext);
+        // The informer may never report the deletion of a PVC that it lacks.
+        const isClaimCached = claims.get(claimKeyOf(volume))?.metadata.uid === volume.spec?.claimRef?.uid;
+        const isReleased = ['Released', 'Failed'].includes(volume.status?.phase ?? '');
+        return isClaimCached || isReleased ? undefined : { requeueAfterMs: resyncMs };
+      }
       const claim = kind === 'claim' ? claims.get(name) : undefined;
       if (claim === undefined) return undefined;
       await reconcileClaim(context, claim, callContext);

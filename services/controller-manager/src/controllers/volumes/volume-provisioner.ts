@@ -18,7 +18,7 @@ import {
   type StorageClass,
   separateFileSystemAnnotation,
 } from '@kubelab/api';
-import { type CallContext, ignoringNotFound, readLive } from '@kubelab/client';
+import { type CallContext, confirmUnchanged, ignoringNotFound, readLive } from '@kubelab/client';
 import { isTrue } from '../../common/conditions.js';
 import type { ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
@@ -189,27 +189,31 @@ export async function provisionLocalVolume(
 
 /**
  * Deletes the data of a released volume. If the folder is not on this machine, asks the volume's nodes to
- * delete it. Returns an error message if the provisioner did not create the folder.
+ * delete it. Returns an error message if the provisioner did not create the folder. Rejects if the PV has
+ * changed, because a user may have chosen to retain or reuse it.
  */
 export async function removeVolumeData(
   context: ControllerContext,
   volume: PersistentVolume,
+  callContext: CallContext,
 ): Promise<string | undefined> {
   const { name } = volume.metadata;
   const path = await localVolumeFolder(volume, context.options.localVolumeDir, context.world.disk);
   if (!isProvisionedFolder({ name, path }))
     return `the folder ${path} was not deleted, because ${localProvisioner} did not create it`;
+  await confirmUnchanged(context, persistentVolumeKind, volume, callContext);
   if (await context.world.disk.exists(path)) {
     await context.world.disk.remove(path);
     return undefined;
   }
   const terms = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms;
   const patch = { metadata: { annotations: { [`${deleteVolumePrefix}${name}`]: path } } };
-  for (const node of context.informer<Node>(nodeKind).list()) {
+  // The informer may lack the volume's node, whose folder would then stay for ever.
+  for (const node of (await context.client.for<Node>(nodeKind).list({}, callContext)).items) {
     const mayHoldData = terms === undefined || isPinnedTo(volume, node) || compileNodeTerms(terms)(node);
     if (mayHoldData && node.metadata.annotations?.[deletesVolumesAnnotation] === 'true')
       await ignoringNotFound(
-        context.client.for(nodeKind).patch({ name: node.metadata.name }, 'merge', patch),
+        context.client.for(nodeKind).patch({ name: node.metadata.name }, 'merge', patch, callContext),
       );
   }
   return undefined;

@@ -42,10 +42,11 @@ export const daemonSetController: Controller = {
   workers: 2,
   start: (context, queue) => {
     const sets = context.informer<DaemonSet>(daemonSetKind);
-    const expectations = new Expectations();
+    const expectations = new Expectations(context);
+    const controller = new DaemonSetReconciler(context, queue, expectations);
     sets.addHandlers({
       changed: (set, _old, trace) => queue.add(keyOf(set), trace),
-      deleted: (set) => queue.add(keyOf(set)),
+      deleted: (set) => controller.forget(keyOf(set)),
     });
     const enqueueAll = () => {
       for (const set of sets.list()) queue.add(keyOf(set));
@@ -57,7 +58,6 @@ export const daemonSetController: Controller = {
     const ownerType: OwnerType<DaemonSet> = { kind: daemonSetKind, selectorOf: ({ spec }) => spec?.selector };
     watchOwnedPods(context, ownerType, queue, expectations);
     watchOwned(context, ownerType, controllerRevisionKind, queue);
-    const controller = new DaemonSetReconciler(context, queue, expectations);
     return (key, callContext) => controller.reconcile(key, callContext);
   },
 };
@@ -85,13 +85,13 @@ class DaemonSetReconciler {
 
   async reconcile(key: string, callContext: CallContext): Promise<undefined> {
     const context = this.#context;
+    const expectationsWaitMs = await this.#expectations.remainingMs(key, callContext);
     const set = context.informer<DaemonSet>(daemonSetKind).get(key);
     if (set?.spec === undefined) {
-      this.#forget(key);
+      this.forget(key);
       return undefined;
     }
     if (set.metadata.deletionTimestamp !== undefined) return undefined;
-    const expectationsWaitMs = this.#expectations.remainingMs(key, context.world.clock.monotonicMs());
     const expectationsSatisfied = expectationsWaitMs === 0;
     if (!expectationsSatisfied) this.#queue.addAfter(key, expectationsWaitMs);
     const pods = await claimObjects<Pod>(
@@ -173,16 +173,17 @@ class DaemonSetReconciler {
     const nodesNeedingPod = plan.nodesNeedingPod.slice(0, burstMax);
     if (toDelete.length + nodesNeedingPod.length === 0) return undefined;
     const uids = toDelete.map(({ metadata }) => metadata.uid ?? '');
-    this.#expectations.expect(key, nodesNeedingPod.length, uids, context.world.clock.monotonicMs());
+    this.#expectations.expect(set, nodesNeedingPod.length, uids);
     const failure = await slowStart(
       nodesNeedingPod,
       callContext,
       (node, podCallContext) => createPod(context, set, pinToNode(template, node), podCallContext),
-      () => this.#expectations.creationObserved(key),
+      () => this.#expectations.creationObserved(key, set.metadata.uid),
     );
     const deleteError = await deletePods(context, set, toDelete, callContext, (uid) =>
       this.#expectations.deletionObserved(key, uid),
     );
+    for (const error of [failure, deleteError]) this.#expectations.recordFailure(key, error);
     return failure ?? deleteError;
   }
 
@@ -209,7 +210,7 @@ class DaemonSetReconciler {
     return false;
   }
 
-  #forget(key: string): void {
+  forget(key: string): void {
     this.#expectations.forget(key);
     for (const backoffKey of [...this.#backoffs.keys()])
       if (backoffKey.startsWith(`${key} `)) this.#backoffs.delete(backoffKey);

@@ -8,8 +8,7 @@ import {
   replicaSetKind,
   statusErrors,
 } from '@kubelab/api';
-import { type CallContext, isNamespaceTerminating } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { type CallContext, ignoringNotFound, isNamespaceTerminating } from '@kubelab/client';
 import type { ControllerContext } from '../../controller.js';
 import { isOwnedBy } from '../../owners.js';
 import { replicaAnnotationsOf } from './deployment-limits.js';
@@ -70,11 +69,9 @@ export async function syncCurrentSet(
   const minReadySeconds = deployment.spec?.minReadySeconds ?? 0;
   if (Object.keys(annotations).length === 0 && (currentSet.spec?.minReadySeconds ?? 0) === minReadySeconds)
     return currentSet;
-  const { namespace, name, resourceVersion } = currentSet.metadata;
+  const { resourceVersion } = currentSet.metadata;
   const patch = { metadata: { resourceVersion, annotations }, spec: { minReadySeconds } };
-  return await context.client
-    .for<ReplicaSet>(replicaSetKind)
-    .patch({ namespace, name }, 'merge', patch, callContext);
+  return await context.client.for<ReplicaSet>(replicaSetKind).patch(currentSet, 'merge', patch, callContext);
 }
 
 /**
@@ -94,7 +91,7 @@ export async function scaleReplicaSet(
     ([name, value]) => set.metadata.annotations?.[name] === value,
   );
   if (oldReplicas === replicas && hasSameAnnotations) return;
-  const { namespace, name } = set.metadata;
+  const { name } = set.metadata;
   const patch = [
     { op: 'test', path: '/spec/replicas', value: oldReplicas },
     { op: 'add', path: '/spec/replicas', value: replicas },
@@ -104,9 +101,7 @@ export async function scaleReplicaSet(
     }),
   ];
   try {
-    await context.client
-      .for<ReplicaSet>(replicaSetKind)
-      .patch({ namespace, name }, 'json', patch, callContext);
+    await context.client.for<ReplicaSet>(replicaSetKind).patch(set, 'json', patch, callContext);
   } catch (error) {
     // Report a failed `test` of the patch as a conflict. Such an error differs from a validation error by
     // having no `details.causes`.
@@ -146,9 +141,7 @@ export async function pruneOldReplicaSets(
     .slice(0, Math.max(0, liveSets.length - limit))
     .filter((set) => (set.spec?.replicas ?? 0) === 0 && (set.status?.replicas ?? 0) === 0)
     .filter(({ metadata, status }) => (metadata.generation ?? 0) <= (status?.observedGeneration ?? 0));
-  for (const { metadata } of excessSets) {
-    const target = { namespace: metadata.namespace, name: metadata.name };
-    const options = { preconditions: { uid: metadata.uid } };
-    await ignoringNotFound(context.client.for(replicaSetKind).delete(target, options, callContext));
-  }
+  // A rollback may have scaled a set up since the informer saw it.
+  for (const set of excessSets)
+    await ignoringNotFound(context.client.for(replicaSetKind).deleteIfUnchanged(set, {}, callContext));
 }

@@ -1,4 +1,5 @@
 import {
+  apiError,
   type Deployment,
   deploymentKind,
   type Pod,
@@ -41,15 +42,17 @@ export const deploymentController: Controller = {
       replicaSetKind,
       queue,
     );
-    // The strategy Recreate waits until the last old pod has disappeared.
+    // The strategy Recreate waits until the last old pod has finished or disappeared.
+    const onPodEnded = (pod: Pod, trace: CallContext['trace']) => {
+      const { namespace } = pod.metadata;
+      const set = sets.get(`${namespace}/${controllerOf(pod)?.name}`);
+      if (set === undefined) return;
+      const key = `${namespace}/${controllerOf(set)?.name}`;
+      if (deployments.get(key)?.spec?.strategy?.type === 'Recreate') queue.add(key, trace);
+    };
     context.informer<Pod>(podKind).addHandlers({
-      deleted: (pod, trace) => {
-        const { namespace } = pod.metadata;
-        const set = sets.get(`${namespace}/${controllerOf(pod)?.name}`);
-        if (set === undefined) return;
-        const key = `${namespace}/${controllerOf(set)?.name}`;
-        if (deployments.get(key)?.spec?.strategy?.type === 'Recreate') queue.add(key, trace);
-      },
+      changed: (pod, _old, trace) => isFinished(pod) && onPodEnded(pod, trace),
+      deleted: onPodEnded,
     });
     return (key, callContext) => reconcile(context, key, callContext);
   },
@@ -94,6 +97,23 @@ async function reconcile(
   return remainingMs === undefined ? undefined : { requeueAfterMs: Math.max(0, remainingMs) + 1_000 };
 }
 
+/**
+ * Returns the ReplicaSets of the Deployment's namespace. Before a rollout begins, they come from the
+ * apiserver, because a plan that overlooks the set of the previous template would create too many pods.
+ */
+async function listReplicaSets(
+  context: ControllerContext,
+  deployment: Deployment,
+  callContext: CallContext,
+): Promise<ReplicaSet[]> {
+  const { namespace, generation = 1 } = deployment.metadata;
+  const sets = context.informer<ReplicaSet>(replicaSetKind).inNamespace(namespace);
+  const ownedSets = sets.filter((set) => isOwnedBy(set, deployment));
+  // The first generation has only had one template.
+  if (generation === 1 || currentSetOf(deployment, ownedSets) !== undefined) return sets;
+  return (await context.client.for<ReplicaSet>(replicaSetKind).list({ namespace }, callContext)).items;
+}
+
 async function claimReplicaSets(
   context: ControllerContext,
   deployment: Deployment,
@@ -104,7 +124,7 @@ async function claimReplicaSets(
     ownerKind: deploymentKind,
     selector: deployment.spec?.selector,
     kind: replicaSetKind,
-    candidates: context.informer<ReplicaSet>(replicaSetKind).inNamespace(deployment.metadata.namespace),
+    candidates: await listReplicaSets(context, deployment, callContext),
   };
   const sets = await claimObjects(context, claim, callContext);
   const currentSet = currentSetOf(deployment, sets);
@@ -147,7 +167,8 @@ async function advanceRollout(
   let deployment = initialDeployment;
   const nowMs = context.world.clock.nowMs();
   const waitsForOldPods =
-    deployment.spec?.strategy?.type === 'Recreate' && mayHavePods(context, deployment, oldSets);
+    deployment.spec?.strategy?.type === 'Recreate' &&
+    (await mayHaveOldPods(context, deployment, sets, callContext));
   if (currentSet === undefined && !waitsForOldPods) {
     currentSet = await createReplicaSet(context, deployment, oldSets, callContext);
     const message = `Created new replica set "${currentSet.metadata.name}"`;
@@ -163,15 +184,21 @@ async function advanceRollout(
 }
 
 /**
- * Whether any of these ReplicaSets may still have running pods. Terminating pods count; Succeeded and Failed
- * pods do not.
+ * Whether the old ReplicaSets may still have running pods. Terminating pods count; Succeeded and Failed pods
+ * do not. Rejects if the informer lacks such a pod, because no event may follow.
  */
-function mayHavePods(
+async function mayHaveOldPods(
   context: ControllerContext,
-  { metadata }: Deployment,
-  sets: readonly ReplicaSet[],
-): boolean {
-  if (sets.some(({ spec, status }) => (spec?.replicas ?? 0) + (status?.replicas ?? 0) > 0)) return true;
-  const pods = context.informer<Pod>(podKind).inNamespace(metadata.namespace);
-  return pods.some((pod) => !isFinished(pod) && sets.some((set) => isOwnedBy(pod, set)));
+  { metadata: { namespace }, spec: deploymentSpec }: Deployment,
+  { oldSets, currentSet }: DeploymentReplicaSets,
+  callContext: CallContext,
+): Promise<boolean> {
+  if (oldSets.some(({ spec, status }) => (spec?.replicas ?? 0) + (status?.replicas ?? 0) > 0)) return true;
+  const isOldPod = (pod: Pod) => !isFinished(pod) && oldSets.some((set) => isOwnedBy(pod, set));
+  if (context.informer<Pod>(podKind).inNamespace(namespace).some(isOldPod)) return true;
+  const startsNewPods = !currentSet?.spec?.replicas && deploymentSpec?.replicas !== 0;
+  if (oldSets.length === 0 || !startsNewPods) return false;
+  const { items } = await context.client.for<Pod>(podKind).list({ namespace }, callContext);
+  if (items.some(isOldPod)) throw apiError('Conflict', 'the informer has not reported an old pod yet');
+  return false;
 }

@@ -70,12 +70,13 @@ class ReplicaManager<T extends ReplicaSetLike> {
   readonly #context: ControllerContext;
   readonly #queue: WorkQueue;
   readonly #replicaKind: ReplicaKind<T>;
-  readonly #expectations = new Expectations();
+  readonly #expectations: Expectations;
 
   constructor(context: ControllerContext, queue: WorkQueue, replicaKind: ReplicaKind<T>) {
     this.#context = context;
     this.#queue = queue;
     this.#replicaKind = replicaKind;
+    this.#expectations = new Expectations(context);
   }
 
   watch(): void {
@@ -91,14 +92,12 @@ class ReplicaManager<T extends ReplicaSetLike> {
   async reconcile(key: string, callContext: CallContext): Promise<undefined> {
     const { world } = this.#context;
     const { kind, selectorOf } = this.#replicaKind;
+    const expectationsWaitMs = await this.#expectations.remainingMs(key, callContext);
     const set = this.#context.informer<T>(kind).get(key);
     if (set?.spec === undefined) {
       this.#expectations.forget(key);
       return undefined;
     }
-    // Check the expectations before reading the pods. An event in between can then only delay an
-    // action, never cause a duplicate.
-    const expectationsWaitMs = this.#expectations.remainingMs(key, world.clock.monotonicMs());
     const expectationsSatisfied = expectationsWaitMs === 0;
     if (!expectationsSatisfied) this.#queue.addAfter(key, expectationsWaitMs);
     const activePods = await claimObjects<Pod>(
@@ -114,6 +113,7 @@ class ReplicaManager<T extends ReplicaSetLike> {
     );
     const mayScale = expectationsSatisfied && set.metadata.deletionTimestamp === undefined;
     const failure = mayScale ? await this.#manageReplicas(key, set, activePods, callContext) : undefined;
+    this.#expectations.recordFailure(key, failure);
     const minReadySeconds = set.spec.minReadySeconds ?? 0;
     const nowMs = world.clock.nowMs();
     const availabilities = activePods.map((pod) => availability(pod, minReadySeconds, nowMs));
@@ -138,21 +138,20 @@ class ReplicaManager<T extends ReplicaSetLike> {
     const expectations = this.#expectations;
     const { kind } = this.#replicaKind;
     const surplusCount = activePods.length - (set.spec?.replicas ?? 1);
-    const nowMs = context.world.clock.monotonicMs();
     if (surplusCount === 0) return undefined;
     if (surplusCount < 0) {
       const count = Math.min(-surplusCount, burstMax);
-      expectations.expect(key, count, [], nowMs);
+      expectations.expect(set, count, []);
       const pods = Array.from({ length: count }, () => podFromTemplate(set, kind, set.spec?.template));
       const create = (pod: Pod, podCallContext: CallContext) => createPod(context, set, pod, podCallContext);
-      return slowStart(pods, callContext, create, () => expectations.creationObserved(key));
+      return slowStart(pods, callContext, create, () => expectations.creationObserved(key, set.metadata.uid));
     }
     const toDelete = sortForDeletion(activePods, createDeletionCosts(this.#findRelatedPods(set))).slice(
       0,
       Math.min(surplusCount, burstMax),
     );
     const uids = toDelete.map((pod) => pod.metadata.uid ?? '');
-    expectations.expect(key, 0, uids, nowMs);
+    expectations.expect(set, 0, uids);
     return await deletePods(context, set, toDelete, callContext, (uid) =>
       expectations.deletionObserved(key, uid),
     );

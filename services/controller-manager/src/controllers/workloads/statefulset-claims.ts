@@ -8,8 +8,7 @@ import {
   podKind,
   type StatefulSet,
 } from '@kubelab/api';
-import type { CallContext } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { type CallContext, ignoringNotFound, readLive } from '@kubelab/client';
 import type { ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, statefulSetKind } from '../../kinds.js';
 import { controllerReference } from '../../owners.js';
@@ -25,13 +24,42 @@ function findClaims(context: ControllerContext, set: StatefulSet, ordinal: numbe
   );
 }
 
+/** Reads the PVCs from the apiserver. With `whenScaled: Delete`, their owners decide over their data. */
+async function readClaims(
+  context: ControllerContext,
+  set: StatefulSet,
+  ordinal: number,
+  callContext: CallContext,
+): Promise<PersistentVolumeClaim[]> {
+  const claims: PersistentVolumeClaim[] = [];
+  for (const template of set.spec?.volumeClaimTemplates ?? []) {
+    const identity = { namespace: set.metadata.namespace, name: claimNameFor(set, template, ordinal) };
+    const claim = await readLive<PersistentVolumeClaim>(
+      context,
+      persistentVolumeClaimKind,
+      identity,
+      callContext,
+    );
+    if (claim !== undefined) claims.push(claim);
+  }
+  return claims;
+}
+
+const deletesWhenScaled = ({ spec }: StatefulSet) =>
+  spec?.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete';
+
 /**
  * Whether a PVC of this ordinal is still owned by a pod that a scale-down removed. The garbage collector is
  * about to delete such a PVC.
  */
-export function hasStaleClaim(context: ControllerContext, set: StatefulSet, ordinal: number): boolean {
-  if (set.spec?.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return false;
-  return findClaims(context, set, ordinal)
+export async function hasStaleClaim(
+  context: ControllerContext,
+  set: StatefulSet,
+  ordinal: number,
+  callContext: CallContext,
+): Promise<boolean> {
+  if (!deletesWhenScaled(set)) return false;
+  return (await readClaims(context, set, ordinal, callContext))
     .flatMap(({ metadata }) => metadata.ownerReferences ?? [])
     .some(({ kind, name }) => kind === 'Pod' && name === `${set.metadata.name}-${ordinal}`);
 }
@@ -118,9 +146,13 @@ export async function syncClaimOwners(
   isScaledDown: boolean,
   callContext: CallContext,
 ): Promise<boolean> {
-  const { namespace, uid: setUid } = set.metadata;
+  const { uid: setUid } = set.metadata;
   let isChanged = false;
-  for (const claim of findClaims(context, set, ordinal)) {
+  const claims =
+    isScaledDown && deletesWhenScaled(set) && pod.metadata.deletionTimestamp === undefined
+      ? await readClaims(context, set, ordinal, callContext)
+      : findClaims(context, set, ordinal);
+  for (const claim of claims) {
     const currentOwners = claim.metadata.ownerReferences ?? [];
     const managedOwners = currentOwners.filter(
       (reference) =>
@@ -132,10 +164,10 @@ export async function syncClaimOwners(
       ? []
       : retentionOwners(set, pod, isScaledDown);
     if (deepEqual(managedOwners, desiredOwners)) continue;
-    const { name, uid, resourceVersion } = claim.metadata;
-    const patch = { metadata: { uid, resourceVersion, ownerReferences: [...otherOwners, ...desiredOwners] } };
+    const { resourceVersion } = claim.metadata;
+    const patch = { metadata: { resourceVersion, ownerReferences: [...otherOwners, ...desiredOwners] } };
     const client = context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind);
-    await ignoringNotFound(client.patch({ namespace, name }, 'merge', patch, callContext));
+    await ignoringNotFound(client.patch(claim, 'merge', patch, callContext));
     isChanged = true;
   }
   return isChanged;

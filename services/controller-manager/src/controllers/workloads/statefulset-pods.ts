@@ -103,12 +103,12 @@ export async function repairStatefulPod(
   callContext: CallContext,
 ): Promise<void> {
   const { pod, ordinal } = slot;
-  const { namespace, name, uid, labels } = pod.metadata;
+  const { name, labels } = pod.metadata;
   const hasNewOwners = await syncClaimOwners(context, set, slot, false, callContext);
   if (!hasNewOwners && labels?.[podNameLabel] === name) return;
-  const patch = { metadata: { uid, labels: { [podNameLabel]: name, [podIndexLabel]: String(ordinal) } } };
+  const patch = { metadata: { labels: { [podNameLabel]: name, [podIndexLabel]: String(ordinal) } } };
   await runAndRecordEvent(context, { set, pod, verb: 'Update' }, callContext, () =>
-    context.client.for(podKind).patch({ namespace, name }, 'merge', patch, callContext),
+    context.client.for(podKind).patch(pod, 'merge', patch, callContext),
   );
 }
 
@@ -118,8 +118,7 @@ export function deleteStatefulPod(
   pod: Pod,
   callContext: CallContext,
 ): Promise<void> {
-  const { namespace, name, uid } = pod.metadata;
   return runAndRecordEvent(context, { set, pod, verb: 'Delete' }, callContext, () =>
-    context.client.for(podKind).delete({ namespace, name }, { preconditions: { uid } }, callContext),
+    context.client.for(podKind).delete(pod, {}, callContext),
   );
 }

@@ -1,5 +1,6 @@
 import {
   type ControllerRevision,
+  deepEqual,
   hasFeature,
   type PersistentVolumeClaim,
   type Pod,
@@ -12,6 +13,7 @@ import { type CallContext, keyOf, type ReconcileResult, type WorkQueue } from '@
 import { claimObjects } from '../../common/claim.js';
 import { Expectations } from '../../common/expectations.js';
 import { revisionHashLabel, syncRevisions, templateOf, truncateHistory } from '../../common/revisions.js';
+import { type OwnerType, watchOwned } from '../../common/watch-owned.js';
 import { watchOwnedPods } from '../../common/watch-pods.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerRevisionKind, persistentVolumeClaimKind, statefulSetKind } from '../../kinds.js';
@@ -42,26 +44,29 @@ export const statefulSetController: Controller = {
   workers: 4,
   start: (context, queue) => {
     const sets = context.informer<StatefulSet>(statefulSetKind);
-    // Registers the informer from which reconciliations later read ControllerRevisions.
-    context.informer<ControllerRevision>(controllerRevisionKind);
+    const ownerType: OwnerType<StatefulSet> = {
+      kind: statefulSetKind,
+      selectorOf: ({ spec }) => spec?.selector,
+    };
+    watchOwned(context, ownerType, controllerRevisionKind, queue);
+    const enqueueSetsOf = ({ metadata }: PersistentVolumeClaim, trace: CallContext['trace']) => {
+      for (const set of sets.inNamespace(metadata.namespace))
+        if (metadata.name.includes(`-${set.metadata.name}-`)) queue.add(keyOf(set), trace);
+    };
     context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).addHandlers({
+      // The owners of a claim were compared with an outdated or missing copy.
+      changed: (claim, old, trace) =>
+        (old === undefined || !deepEqual(old.metadata.ownerReferences, claim.metadata.ownerReferences)) &&
+        enqueueSetsOf(claim, trace),
       // A pod may be waiting for the deletion of its former claim.
-      deleted: ({ metadata }, trace) => {
-        for (const set of sets.inNamespace(metadata.namespace))
-          if (metadata.name.includes(`-${set.metadata.name}-`)) queue.add(keyOf(set), trace);
-      },
+      deleted: enqueueSetsOf,
     });
-    const expectations = new Expectations();
+    const expectations = new Expectations(context);
     sets.addHandlers({
       changed: (set, _old, trace) => queue.add(keyOf(set), trace),
       deleted: (set) => expectations.forget(keyOf(set)),
     });
-    watchOwnedPods<StatefulSet>(
-      context,
-      { kind: statefulSetKind, selectorOf: ({ spec }) => spec?.selector },
-      queue,
-      expectations,
-    );
+    watchOwnedPods(context, ownerType, queue, expectations);
     return (key, callContext) => reconcile({ context, queue, expectations }, key, callContext);
   },
 };
@@ -78,12 +83,12 @@ async function reconcile(
   callContext: CallContext,
 ): Promise<ReconcileResult | undefined> {
   const { context, queue, expectations } = dependencies;
+  const expectationsWaitMs = await expectations.remainingMs(key, callContext);
   const set = context.informer<StatefulSet>(statefulSetKind).get(key);
   if (set?.spec === undefined) {
     expectations.forget(key);
     return undefined;
   }
-  const expectationsWaitMs = expectations.remainingMs(key, context.world.clock.monotonicMs());
   if (expectationsWaitMs > 0) return { requeueAfterMs: expectationsWaitMs };
   const pods = await claimObjects<Pod>(
     context,
@@ -119,7 +124,7 @@ async function reconcile(
   try {
     await repairPodsAndClaims(context, set, layout, nowMs, callContext);
     const steps = planStatefulSet(set, layout, { update: revisionNames.updateRevision }, nowMs);
-    await applySteps(dependencies, { key, set, pods, currentRevision, updateRevision }, steps, callContext);
+    await applySteps(dependencies, { set, pods, currentRevision, updateRevision }, steps, callContext);
   } catch (error) {
     expectations.forget(key);
     failure = error;
@@ -165,7 +170,6 @@ async function repairPodsAndClaims(
 async function applySteps(
   { context, expectations }: Dependencies,
   state: {
-    readonly key: string;
     readonly set: StatefulSet;
     readonly pods: readonly Pod[];
     readonly currentRevision: ControllerRevision;
@@ -174,17 +178,19 @@ async function applySteps(
   plannedSteps: readonly Step[],
   callContext: CallContext,
 ): Promise<void> {
-  const { key, set, pods, currentRevision, updateRevision } = state;
+  const { set, pods, currentRevision, updateRevision } = state;
   const informer = context.informer<Pod>(podKind);
+  const blockedSteps = new Set<Step>();
+  for (const step of plannedSteps)
+    if (step.do === 'create' && (await hasStaleClaim(context, set, step.ordinal, callContext)))
+      blockedSteps.add(step);
   // Skip pods that have changed since they were read. If a pod is already deleted, no event would confirm its
   // deletion.
   const steps = plannedSteps.filter((step) =>
-    step.do === 'create'
-      ? !hasStaleClaim(context, set, step.ordinal)
-      : informer.get(keyOf(step.pod)) === step.pod,
+    step.do === 'create' ? !blockedSteps.has(step) : informer.get(keyOf(step.pod)) === step.pod,
   );
   const deletedUids = steps.flatMap((step) => (step.do === 'delete' ? (step.pod.metadata.uid ?? '') : []));
-  expectations.expect(key, steps.length - deletedUids.length, deletedUids, context.world.clock.monotonicMs());
+  expectations.expect(set, steps.length - deletedUids.length, deletedUids);
   // Count the pods here: status.currentReplicas may still include a pod that the update has deleted.
   const currentReplicas = countPodsAtRevision(pods, currentRevision.metadata.name);
   for (const step of steps) {

@@ -13,6 +13,9 @@ import { EventCorrelator } from './event-correlator.js';
 
 /** The maximum number of queued events. Further events are dropped, and their number is logged. */
 const queueMax = 1_000;
+/** While the API is unavailable, an Event is retried until it is this old. client-go also tries for 2 min. */
+const retryAgeMaxMs = 120_000;
+const retryDelayMs = 2_000;
 
 export interface EventInput {
   readonly type: 'Normal' | 'Warning';
@@ -21,6 +24,13 @@ export interface EventInput {
   /** For example `spec.containers{web}`. */
   readonly fieldPath?: string;
   readonly trace?: Traceparent | undefined;
+}
+
+interface RecordedEvent {
+  readonly object: KubeObject;
+  readonly input: EventInput;
+  /** The time of the `record` call, which may be long before the write. */
+  readonly recordedAtMs: number;
 }
 
 interface RecorderOptions {
@@ -43,11 +53,11 @@ export class EventRecorder {
   readonly #options: RecorderOptions;
   readonly #children = new Map<string, EventRecorder>();
   readonly #correlator = new EventCorrelator();
-  #queue: { readonly object: KubeObject; readonly input: EventInput }[] = [];
+  #queue: RecordedEvent[] = [];
   #lastNanos = 0n;
   #isWriting = false;
   #droppedCount = 0;
-  #isStopped = false;
+  readonly #stopController = new AbortController();
 
   constructor(options: RecorderOptions) {
     this.#options = options;
@@ -61,12 +71,12 @@ export class EventRecorder {
   }
 
   record(object: KubeObject, input: EventInput): void {
-    if (this.#isStopped) return;
+    if (this.#stopController.signal.aborted) return;
     if (this.#queue.length >= queueMax) {
       this.#droppedCount += 1;
       return;
     }
-    this.#queue.push({ object, input });
+    this.#queue.push({ object, input, recordedAtMs: this.#world.clock.nowMs() });
     if (!this.#isWriting) void this.#drainQueue();
   }
 
@@ -84,7 +94,7 @@ export class EventRecorder {
 
   stop(): void {
     for (const child of this.#children.values()) child.stop();
-    this.#isStopped = true;
+    this.#stopController.abort();
     this.#queue = [];
   }
 
@@ -92,7 +102,7 @@ export class EventRecorder {
     this.#isWriting = true;
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
       try {
-        await this.#writeEvent(next.object, next.input);
+        await this.#writeEvent(next);
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         this.#log.debug({ reason: next.input.reason, error: error.message }, 'an Event could not be written');
@@ -107,25 +117,26 @@ export class EventRecorder {
     this.#droppedCount = 0;
   }
 
-  async #writeEvent(object: KubeObject, input: EventInput): Promise<void> {
+  async #writeEvent({ object, input, recordedAtMs }: RecordedEvent): Promise<void> {
     const { namespace = 'default', uid, name } = object.metadata;
-    const nowMs = this.#world.clock.nowMs();
     const identity = {
       subject: [object.apiVersion, object.kind, namespace, name, uid, input.type].join('\0'),
       reason: input.reason,
       fieldPath: input.fieldPath,
       message: input.message,
     };
-    const { message, record, dropped } = this.#correlator.correlate(identity, nowMs, () =>
-      this.#generateName(name),
+    const { message, record, dropped } = this.#correlator.correlate(identity, recordedAtMs, () =>
+      this.#generateName(name, recordedAtMs),
     );
     if (dropped) return;
-    const now = timestamp(nowMs);
+    const now = timestamp(recordedAtMs);
     const options = { trace: input.trace };
     if (record.count > 1) {
       const patch = { count: record.count, lastTimestamp: now, message };
       try {
-        await this.#eventClient.patch({ namespace, name: record.name }, 'merge', patch, options);
+        await this.#retrying(recordedAtMs, () =>
+          this.#eventClient.patch({ namespace, name: record.name }, 'merge', patch, options),
+        );
         return;
       } catch (error) {
         if (!isNotFound(error)) throw error; // The Event has expired or was deleted, so create it again.
@@ -137,7 +148,25 @@ export class EventRecorder {
       message === input.message ? {} : { message, reportingComponent: '', reportingInstance: '' };
     const repeatFields =
       record.count > 1 ? { count: record.count, firstTimestamp: timestamp(record.firstSeenAtMs) } : {};
-    await this.#eventClient.create({ ...event, ...combinedFields, ...repeatFields }, options);
+    await this.#retrying(recordedAtMs, () =>
+      this.#eventClient.create({ ...event, ...combinedFields, ...repeatFields }, options),
+    );
+  }
+
+  /** A repeated write is harmless, because it has the same name and count. */
+  async #retrying(recordedAtMs: number, write: () => Promise<unknown>): Promise<void> {
+    const { signal } = this.#stopController;
+    while (!signal.aborted) {
+      try {
+        await write();
+        return;
+      } catch (error) {
+        const isOutage = error instanceof ApiError && (error.code === 503 || error.code === 504);
+        if (!isOutage || this.#world.clock.nowMs() - recordedAtMs >= retryAgeMaxMs) throw error;
+      }
+      // The sleep rejects only when the recorder stops, which ends the loop.
+      await this.#world.timers.sleep(retryDelayMs, signal).catch(() => {});
+    }
   }
 
   /**
@@ -145,8 +174,8 @@ export class EventRecorder {
    * creation. If the result is invalid, as for the object `system:node` or a very long name, the Event gets a
    * random name.
    */
-  #generateName(objectName: string): string {
-    const now = BigInt(Math.floor(this.#world.clock.nowMs())) * 1_000_000n;
+  #generateName(objectName: string, recordedAtMs: number): string {
+    const now = BigInt(Math.floor(recordedAtMs)) * 1_000_000n;
     // A random part distinguishes recorders that write about the same object within a millisecond.
     const baseNanos = this.#lastNanos < now ? now : this.#lastNanos + 1n;
     this.#lastNanos = baseNanos + BigInt(this.#world.random.int(1_000));

@@ -1,4 +1,4 @@
-import type { Pod } from '@kubelab/api';
+import { type Pod, timestamp } from '@kubelab/api';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
@@ -122,4 +122,23 @@ t.test('a recorder rate-limits bursts, survives API errors, and writes nothing a
   await advanceTime(1);
   t.strictSame(api.events, [{ reason: 'Begun', name: 'web', message: 'done' }]);
   t.strictSame(logMessages, ['warn the queue of Events is full; some Events were dropped']);
+});
+
+t.test('an Event has the time at which it was recorded, and outlasts an API outage', async (t) => {
+  const host = simulatedHost();
+  const api = new MemoryApi();
+  api.injectError = () => 503;
+  const recorder = new EventRecorder({ client: new Client(api), component: 'kubelet', ...host });
+  const recordedTimes: string[] = [];
+  for (const reason of ['First', 'Second']) {
+    recorder.record(pod, { type: 'Normal', reason, message: '' });
+    recordedTimes.push(timestamp(host.world.clock.nowMs()));
+    await host.advanceTime(25_000);
+  }
+  api.injectError = undefined;
+  await host.advanceTime(5_000);
+  t.strictSame(
+    api.list('events').map(({ lastTimestamp }) => lastTimestamp),
+    recordedTimes,
+  );
 });

@@ -108,6 +108,8 @@ export interface CustomKind {
     old: KubeObject | undefined,
     request: { readonly subresource: string; readonly warn: (text: string) => void },
   ): FieldError[];
+  /** False for a CRD that has replaced this kind's CRD, and has another spec. */
+  readonly isDefinedBy?: (definition: KubeObject) => boolean;
   /** The apiVersion of stored objects. */
   readonly storedApiVersion: string;
   /**

@@ -23,6 +23,7 @@ export class FaultyStore implements Store {
   readonly #onClosed: () => Promise<void>;
   readonly #watches = new Set<BreakableWatch>();
   #refCount = 0;
+  #watchHold: Promise<void> | undefined;
   /** While true, every call fails as if etcd had no leader. */
   isUnavailable = false;
   /** Delay for each response of a watch. */
@@ -51,6 +52,15 @@ export class FaultyStore implements Store {
     return (await this.#store.status()).header.revision;
   }
 
+  /** Withholds the responses of all watches until the returned function is called. */
+  holdWatches(): () => void {
+    let release = () => {};
+    this.#watchHold = new Promise((resolve) => {
+      release = resolve;
+    });
+    return release;
+  }
+
   /** Ends all watches with the error for compacted revisions. */
   breakWatches(): void {
     for (const watch of [...this.#watches]) watch.fail(storeError('compacted', { compactRevision: 1 }));
@@ -70,6 +80,7 @@ export class FaultyStore implements Store {
   watch(request: WatchRequest, options?: { readonly signal?: AbortSignal }): StoreWatch {
     const watch: BreakableWatch = new BreakableWatch(this.#store.watch(request, options), {
       delay: async () => {
+        if (this.#watchHold !== undefined) await this.#watchHold;
         if (this.watchDelayMs > 0) await new Promise((resolve) => setTimeout(resolve, this.watchDelayMs));
       },
       onEnd: () => this.#watches.delete(watch),

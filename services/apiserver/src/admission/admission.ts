@@ -1,4 +1,5 @@
 import { type KindInfo, secretKind } from '@kubelab/api';
+import type { RequestScope } from '../request/scope.js';
 import type { Storage, TxnAdditions } from '../storage/storage.js';
 import { noTxnAdditions } from '../storage/storage.js';
 import type {
@@ -24,6 +25,7 @@ export class Admission {
   /** The plugins that add conditions or writes to the etcd transaction that stores an object. */
   readonly #reservingPlugins: readonly AdmissionPlugin[];
   readonly #authorizingPlugins: readonly AdmissionPlugin[];
+  readonly #cacheReadingPlugins: readonly AdmissionPlugin[];
   readonly restrictsNodes: boolean;
   readonly #mutex = new KeyedMutex();
 
@@ -38,18 +40,28 @@ export class Admission {
     };
     this.restrictsNodes = plugins.some(({ name }) => name === 'NodeRestriction');
     this.#authorizingPlugins = plugins.filter((plugin) => plugin.authorizeWrite !== undefined);
+    this.#cacheReadingPlugins = plugins.filter((plugin) => plugin.cacheCondition !== undefined);
     this.#reservingPlugins = plugins.filter(
       ({ lockKey, reserve }) => lockKey !== undefined || reserve !== undefined,
     );
   }
 
   /** Whether a plugin can be skipped, because no object of the kind that configures it exists. */
-  #isUnconfigured(configuredBy: KindInfo | undefined, kind: KindInfo): boolean {
+  #isUnconfigured(configuredBy: KindInfo | undefined, { kind, scope }: ReviewedAttributes): boolean {
     // The plugins for webhooks and policies also validate their configurations, so they must run even for the
     // first configuration, when the cache is still empty.
     if (configuredBy === undefined || kind.group === mutatingWebhookKind.group) return false;
     const cache = this.#storage.cache(configuredBy);
-    return cache.loaded && cache.size === 0;
+    return cache.loaded && cache.size === 0 && !scope.bypassesCaches;
+  }
+
+  /** Call this before `admit`. The conditions hold if the plugins' caches lack nothing that matters. */
+  cacheConditions({ bypassesCaches }: RequestScope, kind: KindInfo, namespace: string): TxnAdditions {
+    if (bypassesCaches || !kind.namespaced) return noTxnAdditions;
+    const compare = this.#cacheReadingPlugins.flatMap(
+      (plugin) => plugin.cacheCondition?.(kind, namespace) ?? [],
+    );
+    return { compare, operations: [] };
   }
 
   async admit(attributes: Attributes): Promise<void> {
@@ -96,7 +108,7 @@ export class Admission {
   ): Promise<boolean> {
     const { clock } = this.#observer;
     const phase = this.#phases[method](attributes);
-    const { kind, bodyKind, scope } = attributes;
+    const { bodyKind, scope } = attributes;
     // A subresource request such as an Eviction is admitted in two parts. Webhooks and policies see the
     // request itself, and the other plugins later see the write that it causes.
     const isSubresourceRequest = bodyKind !== undefined;
@@ -106,7 +118,7 @@ export class Admission {
     let stepStartedAtMs = phaseStartedAtMs;
     for (const step of phase.steps) {
       if (!runsAllPlugins && step.seesOriginalRequest !== isSubresourceRequest) continue;
-      if (this.#isUnconfigured(step.configuredBy, kind)) {
+      if (this.#isUnconfigured(step.configuredBy, attributes)) {
         step.accepted(0);
         continue;
       }
@@ -136,8 +148,7 @@ export class Admission {
     write: (txnAdditions: TxnAdditions) => Promise<T>,
   ): Promise<T> {
     for (const plugin of this.#reservingPlugins) {
-      if (plugin.lockKey === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind))
-        continue;
+      if (plugin.lockKey === undefined || this.#isUnconfigured(plugin.configuredBy, attributes)) continue;
       const key = await plugin.lockKey(attributes);
       if (key !== undefined)
         return this.#mutex.runExclusive(key, async () => write(await this.#reserve(attributes)));
@@ -148,8 +159,7 @@ export class Admission {
   async #reserve(attributes: Attributes): Promise<TxnAdditions> {
     let reservations = noTxnAdditions;
     for (const plugin of this.#reservingPlugins) {
-      if (plugin.reserve === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind))
-        continue;
+      if (plugin.reserve === undefined || this.#isUnconfigured(plugin.configuredBy, attributes)) continue;
       const reservation = await plugin.reserve(attributes);
       if (reservation !== undefined) reservations = mergeTxnAdditions(reservations, reservation);
     }

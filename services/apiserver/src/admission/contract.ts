@@ -1,4 +1,5 @@
 import type { KindInfo, KubeObject } from '@kubelab/api';
+import type { Compare } from '@kubelab/store';
 import type { World } from '@kubelab/world';
 import type { Authorizer } from '../auth/authorize.js';
 import type { DeleteOptions } from '../request/delete-options.js';
@@ -67,6 +68,11 @@ export interface AdmissionPlugin {
    * changes that follow from an Eviction.
    */
   readonly seesOriginalRequest?: true;
+  /**
+   * Called before a namespaced object is admitted for creation. Returns a condition for its transaction that
+   * fails if the plugin's cache is behind. The request is then repeated with `scope.bypassesCaches`.
+   */
+  cacheCondition?(kind: KindInfo, namespace: string): Compare | undefined;
   /**
    * May change the object, in place. Not called for deletions. Returning 'again' runs all plugins once more.
    */

@@ -5,6 +5,7 @@ import {
   type CustomResourceDefinition,
   type CustomResourceDefinitionVersion,
   customSubresources,
+  deepEqual,
   defineSchemaTypes,
   embeddedErrors,
   embeddedTypeErrors,
@@ -110,6 +111,7 @@ export function buildServedVersion(
     custom: {
       ...buildCustomKind(schema, version, groupVersionOf({ group, version: storageVersion }), timeRules),
       ...conversion,
+      isDefinedBy: (other) => other.metadata.uid === definition.metadata.uid || deepEqual(other.spec, spec),
     },
   };
   const columns = customColumns(version);

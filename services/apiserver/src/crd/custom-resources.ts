@@ -9,12 +9,14 @@ import {
   hasFeature,
   jsonText,
   type KindInfo,
+  type KubeObject,
   statusErrors,
   withCondition,
 } from '@kubelab/api';
 import { StoreError } from '@kubelab/store';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
+import { terminatingDefinitionText } from '../admission/plugins/definition-lifecycle.js';
 import type { ApiObjects } from '../objects/api-objects.js';
 import type { CustomDocuments } from '../openapi/documents.js';
 import type { GroupVersion } from '../request/group-version.js';
@@ -134,8 +136,7 @@ export class CustomResources {
   /** Rejects new objects while their definition is being deleted. */
   assertCreatable(kind: KindInfo, name: () => string): void {
     if (!this.#isTerminating(kind)) return;
-    const text = 'create not allowed while custom resource definition is terminating';
-    throw statusErrors.forbidden(kind, name(), text);
+    throw statusErrors.forbidden(kind, name(), terminatingDefinitionText);
   }
 
   /** Built-in and custom groups and versions, in the order of discovery. */
@@ -325,27 +326,27 @@ export class CustomResources {
    * remain.
    */
   async #cleanUp(definition: CustomResourceDefinition): Promise<boolean> {
-    const { name, finalizers = [] } = definition.metadata;
+    const { name, uid, finalizers = [] } = definition.metadata;
     if (!finalizers.includes(cleanupFinalizer)) return true;
-    const storageVersion = this.#servedCrds.get(name)?.versions.find(({ version }) => version.storage);
-    const remainingCount = storageVersion === undefined ? 0 : await this.#deleteAll(storageVersion.kind);
-    const ref = { kind: crdKind, namespace: '', name };
-    if (remainingCount > 0) {
-      await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {
-        const { status } = object as CustomResourceDefinition;
-        if (status !== undefined)
-          status.conditions = withCondition(
-            status.conditions,
-            terminatingCondition,
-            this.#world.clock.nowMs(),
-          );
-      });
+    const servedCrd = this.#servedCrds.get(name);
+    // Only a CRD that was never established has no objects.
+    if (hasTrueCondition(definition, 'Established') && servedCrd?.definition.metadata.uid !== uid)
       return false;
-    }
-    await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', ({ metadata }) => {
-      metadata.finalizers = (metadata.finalizers ?? []).filter((finalizer) => finalizer !== cleanupFinalizer);
+    const storageVersion = servedCrd?.versions.find(({ version }) => version.storage);
+    const remainingCount =
+      storageVersion === undefined ? 0 : await this.#deleteAll(definition, storageVersion.kind);
+    const ref = { kind: crdKind, namespace: '', name };
+    await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {
+      assertSameDefinition(definition, object);
+      const { metadata, status } = object as CustomResourceDefinition;
+      if (remainingCount === 0)
+        metadata.finalizers = (metadata.finalizers ?? []).filter(
+          (finalizer) => finalizer !== cleanupFinalizer,
+        );
+      else if (status !== undefined)
+        status.conditions = withCondition(status.conditions, terminatingCondition, this.#world.clock.nowMs());
     });
-    return true;
+    return remainingCount === 0;
   }
 
   /**
@@ -353,19 +354,22 @@ export class CustomResources {
    * policies are not called, because the webhook servers may already be gone. An object that cannot be
    * deleted does not block the deletion of the others.
    */
-  async #deleteAll(kind: KindInfo): Promise<number> {
+  async #deleteAll(definition: CustomResourceDefinition, kind: KindInfo): Promise<number> {
     const { storage } = this.#apiObjects;
     const listObjects = async () => {
       const pageOptions = { namespace: '', after: '', revision: await storage.currentRevision(), limit: 0 };
-      return (await storage.pageAt(kind, pageOptions)).objects;
+      const { objects } = await storage.pageAt(kind, pageOptions);
+      // If the CRD still exists after the list, the objects belong to it and not to a successor.
+      assertSameDefinition(definition, await storage.get(crdKind, '', definition.metadata.name));
+      return objects;
     };
     const scope: RequestScope = { ...serverScope(this.#world), skipsWebhooks: true };
     let failure: ApiError | undefined;
     for (const { object } of await listObjects()) {
-      const { namespace = '', name, deletionTimestamp } = object.metadata;
+      const { namespace = '', name, uid, deletionTimestamp } = object.metadata;
       if (deletionTimestamp !== undefined) continue;
       try {
-        await this.#apiObjects.delete(scope, { kind, namespace, name }, {});
+        await this.#apiObjects.delete(scope, { kind, namespace, name }, { preconditions: { uid } });
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         if (error.reason !== 'NotFound') failure ??= error; // NotFound: already deleted.
@@ -374,6 +378,11 @@ export class CustomResources {
     if (failure !== undefined) throw failure;
     return (await listObjects()).length;
   }
+}
+
+/** Throws NotFound if another apiserver has finished the deletion while this server's cache was behind. */
+function assertSameDefinition({ metadata }: KubeObject, stored: KubeObject | undefined): void {
+  if (stored?.metadata.uid !== metadata.uid) throw statusErrors.notFound(crdKind, metadata.name);
 }
 
 /** Whether two states of a definition determine the same served kinds. */

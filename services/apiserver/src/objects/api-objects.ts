@@ -15,7 +15,13 @@ import { type Admission, mergeTxnAdditions } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
 import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
-import { noTxnAdditions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
+import {
+  noTxnAdditions,
+  RacedError,
+  type Storage,
+  type TxnAdditions,
+  type WriteOptions,
+} from '../storage/storage.js';
 import { isReadAsStored, simulateStorage } from '../storage/stored-form.js';
 import { canBeRemoved, isAlreadyTerminating, planDeletion } from './deletion.js';
 import { dedupeOwnerReferences } from './identity.js';
@@ -86,11 +92,11 @@ export class ApiObjects {
   }
 
   /**
-   * Creates an object. Tries again if a generated name is taken, or if another request has taken a reserved
-   * address or quota meanwhile.
+   * Creates an object. Tries again if a generated name is taken, if another request has taken a reserved
+   * address or quota meanwhile, or if admission has read an outdated cache.
    */
   async create(
-    scope: RequestScope,
+    requestScope: RequestScope,
     kind: KindInfo,
     namespace: string,
     sent: KubeObject,
@@ -99,16 +105,17 @@ export class ApiObjects {
     const { resourceVersion = '' } = sent.metadata;
     const isNameGenerated = sent.metadata.name === '' && (sent.metadata.generateName ?? '') !== '';
     for (let attempt = 1; ; attempt += 1) {
+      const scope: RequestScope = attempt === 1 ? requestScope : { bypassesCaches: true, ...requestScope };
+      const conditions = this.#admission.cacheConditions(scope, kind, namespace);
       const object = await this.#preparer.prepareCreate(scope, { kind, namespace }, deepClone(sent), options);
       if (!scope.dryRun) checkNoResourceVersion(resourceVersion);
       else if (resourceVersion !== '') object.metadata.resourceVersion = resourceVersion;
       try {
-        return await this.#storeNew(scope, kind, object);
+        return await this.#storeNew(scope, kind, object, conditions);
       } catch (error) {
         if (!(error instanceof RacedError)) throw error;
         const existingObject = await this.storage.get(kind, namespace, object.metadata.name);
-        // The name is free, so the conflict concerned a reservation, such as an address.
-        // The next attempt makes a new reservation.
+        // The name is free, so the conflict concerned a cache, or a reservation such as an address.
         if (existingObject === undefined && attempt < conflictAttemptsMax) {
           await backOff(scope, attempt);
           continue;
@@ -120,8 +127,14 @@ export class ApiObjects {
     }
   }
 
-  async #storeNew(scope: RequestScope, kind: KindInfo, object: KubeObject): Promise<KubeObject> {
-    const txnAdditions = await this.#strategyOf(kind).txnAdditions?.(undefined, object, scope);
+  async #storeNew(
+    scope: RequestScope,
+    kind: KindInfo,
+    object: KubeObject,
+    conditions: TxnAdditions,
+  ): Promise<KubeObject> {
+    const allocations = await this.#strategyOf(kind).txnAdditions?.(undefined, object, scope);
+    const txnAdditions = mergeTxnAdditions(conditions, allocations ?? noTxnAdditions);
     return this.#admission.withReservations(creationAttributes(scope, kind, object), async (reservations) => {
       if (scope.dryRun) {
         const { namespace = '', name } = object.metadata;
@@ -129,7 +142,7 @@ export class ApiObjects {
         if (existingObject === undefined) return simulateStorage(kind, object);
         throw alreadyExistsError(kind, object, existingObject);
       }
-      const allTxnAdditions = mergeTxnAdditions(txnAdditions ?? noTxnAdditions, reservations);
+      const allTxnAdditions = mergeTxnAdditions(txnAdditions, reservations);
       return writeWithSizeFallback(scope, object, (toStore) =>
         this.storage.create(kind, toStore, { scope, txnAdditions: allTxnAdditions }),
       );

@@ -42,6 +42,11 @@ export interface RequestScope {
    * inspects the recorded request.
    */
   readonly writes?: AcceptedWrite[] | undefined;
+  /**
+   * Set when a create is repeated because a condition of its transaction failed. A cache may be behind, so
+   * admission reads the namespace, the CRD, quotas and LimitRanges from the store.
+   */
+  readonly bypassesCaches?: true;
   readonly trace: string | undefined;
   /** Absent if the request is not traced. */
   readonly tracer?: Tracer | undefined;

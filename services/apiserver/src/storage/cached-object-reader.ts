@@ -1,5 +1,7 @@
 import type { KindInfo, KubeObject } from '@kubelab/api';
-import { objectKeyText } from './keys.js';
+import { type Compare, prefixEnd } from '@kubelab/store';
+import type { RequestScope } from '../request/scope.js';
+import { collectionPrefix, objectKeyText } from './keys.js';
 import type { Storage } from './storage.js';
 
 /**
@@ -25,12 +27,39 @@ export class CachedObjectReader {
     return (namespace === undefined ? cache.all() : cache.list(namespace)).map(({ object }) => object as T);
   }
 
+  /** Lists the objects of a namespace: from the store if the request bypasses the caches. */
+  async listFor<T extends KubeObject>(
+    { bypassesCaches }: RequestScope,
+    kind: KindInfo,
+    namespace: string,
+  ): Promise<readonly T[]> {
+    if (!bypassesCaches || namespace === '') return this.list(kind, namespace);
+    const page = { namespace, after: '', revision: await this.#storage.currentRevision(), limit: 0 };
+    return (await this.#storage.pageAt(kind, page)).objects.map(({ object }) => object as T);
+  }
+
+  /** Returns a condition that holds if the namespace has no object of the kind that the cache lacks now. */
+  noneMissing(kind: KindInfo, namespace: string): Compare {
+    const key = collectionPrefix(kind, namespace);
+    const number = this.#storage.cache(kind).revision + 1;
+    return { key, rangeEnd: prefixEnd(key), target: 'createRevision', result: 'less', number };
+  }
+
   /**
    * Reads from the cache, and from the store if the cache does not contain the object,
    * so that new objects are found.
    */
   async get<T extends KubeObject>(kind: KindInfo, namespace: string, name: string): Promise<T | undefined> {
-    const cached = this.#storage.cache(kind).get(objectKeyText(kind, namespace, name))?.object;
-    return (cached ?? (await this.#storage.get(kind, namespace, name))) as T | undefined;
+    return (this.cached(kind, namespace, name) ?? (await this.stored(kind, namespace, name))) as
+      | T
+      | undefined;
+  }
+
+  cached(kind: KindInfo, namespace: string, name: string): KubeObject | undefined {
+    return this.#storage.cache(kind).get(objectKeyText(kind, namespace, name))?.object;
+  }
+
+  stored(kind: KindInfo, namespace: string, name: string): Promise<KubeObject | undefined> {
+    return this.#storage.get(kind, namespace, name);
   }
 }

@@ -11,6 +11,7 @@ import {
 import { persistentVolumeClaimResize } from './claim-resize.js';
 import { defaultIngressClass, defaultStorageClass } from './class-defaults.js';
 import { defaultTolerationSeconds } from './default-tolerations.js';
+import { definitionLifecycle } from './definition-lifecycle.js';
 import { denyPrivileged } from './deny-privileged.js';
 import { limitRanger } from './limit-ranger.js';
 import { namespaceLifecycle } from './namespace-lifecycle.js';
@@ -35,6 +36,7 @@ export function admissionPlugins(dependencies: PluginDependencies): readonly Adm
   return [
     denyPrivileged,
     namespaceLifecycle(dependencies),
+    definitionLifecycle(dependencies),
     limitRanger(dependencies),
     serviceAccount(dependencies),
     nodeRestriction(dependencies),

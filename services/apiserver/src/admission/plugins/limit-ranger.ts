@@ -24,12 +24,16 @@ const defaultsAnnotation = 'kubernetes.io/limit-ranger';
  */
 export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new CachedObjectReader(storage);
-  const listLimitRanges = ({ object }: Attributes) =>
-    lookup.list<LimitRange>(limitRangeKind, object.metadata.namespace ?? '');
+  const listLimitRanges = ({ object, scope }: Attributes) =>
+    lookup.listFor<LimitRange>(scope, limitRangeKind, object.metadata.namespace ?? '');
   return {
     name: 'LimitRanger',
     configuredBy: limitRangeKind,
     operations: ['CREATE', 'UPDATE'],
+    cacheCondition: (kind, namespace) =>
+      kind === podKind || kind === persistentVolumeClaimKind
+        ? lookup.noneMissing(limitRangeKind, namespace)
+        : undefined,
     admit: async (attributes) => {
       const { kind, operation, subresource, object } = attributes;
       if (kind !== podKind || (operation !== 'CREATE' && subresource !== 'resize')) return;

@@ -1,7 +1,8 @@
 import { namespaceKind, statusErrors } from '@kubelab/api';
 import { CachedObjectReader } from '../../storage/cached-object-reader.js';
-import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
+import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
 import { nameForError } from '../name-for-error.js';
+import { findParent, whileUnchanged } from '../parents.js';
 
 /** Namespaces that the apiserver creates. */
 export const systemNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];
@@ -13,22 +14,28 @@ const undeletableNamespaces = new Set(['default', 'kube-system', 'kube-public'])
  */
 export function namespaceLifecycle({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new CachedObjectReader(storage);
+  const getActiveNamespace = async ({ kind, object, scope }: Attributes) => {
+    const { namespace = '' } = object.metadata;
+    const namespaceObject = await findParent(lookup, namespaceKind, namespace, scope);
+    if (namespaceObject === undefined) throw statusErrors.notFound(namespaceKind, namespace);
+    if (namespaceObject.metadata.deletionTimestamp === undefined) return namespaceObject;
+    const why = `unable to create new content in namespace ${namespace} because it is being terminated`;
+    const message = `namespace ${namespace} is being terminated`;
+    throw statusErrors.forbidden(kind, nameForError(object.metadata), why, [
+      { reason: 'NamespaceTerminating', message, field: 'metadata.namespace' },
+    ]);
+  };
+  const addsContent = ({ operation, kind }: Attributes) => operation === 'CREATE' && kind.namespaced;
   return {
     name: 'NamespaceLifecycle',
     operations: ['CREATE', 'DELETE'],
-    admit: async ({ operation, kind, object }) => {
-      const { namespace = '' } = object.metadata;
-      const name = nameForError(object.metadata);
-      if (operation !== 'CREATE' || !kind.namespaced) return;
-      const namespaceObject = await lookup.get(namespaceKind, '', namespace);
-      if (namespaceObject === undefined) throw statusErrors.notFound(namespaceKind, namespace);
-      if (namespaceObject.metadata.deletionTimestamp === undefined) return;
-      const why = `unable to create new content in namespace ${namespace} because it is being terminated`;
-      const message = `namespace ${namespace} is being terminated`;
-      throw statusErrors.forbidden(kind, name, why, [
-        { reason: 'NamespaceTerminating', message, field: 'metadata.namespace' },
-      ]);
+    admit: async (attributes) => {
+      if (addsContent(attributes)) await getActiveNamespace(attributes);
     },
+    reserve: async (attributes) =>
+      addsContent(attributes)
+        ? whileUnchanged(namespaceKind, await getActiveNamespace(attributes))
+        : undefined,
     validate: ({ operation, kind, object }) => {
       if (
         operation !== 'DELETE' ||

@@ -39,7 +39,7 @@ const isChargedOnUpdate = (kind: KindInfo) =>
  */
 export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new CachedObjectReader(storage);
-  const findQuotas = async ({ kind, object, old, operation, subresource }: Attributes) => {
+  const findQuotas = async ({ kind, object, old, operation, subresource, scope }: Attributes) => {
     if (!kind.namespaced) return [];
     const isResize = kind === podKind && subresource === 'resize';
     const changesScope = () =>
@@ -47,12 +47,17 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
     const isChargedUpdate = isResize || (subresource === '' && (isChargedOnUpdate(kind) || changesScope()));
     if (operation === 'DELETE' || (operation === 'UPDATE' && !isChargedUpdate)) return [];
     if (operation === 'CREATE' && subresource !== '') return [];
-    const quotas = await lookup.list<ResourceQuota>(resourceQuotaKind, object.metadata.namespace ?? '');
+    const quotas = await lookup.listFor<ResourceQuota>(
+      scope,
+      resourceQuotaKind,
+      object.metadata.namespace ?? '',
+    );
     return quotas.filter((quota) => trackedResources(quota, kind).length > 0);
   };
   return {
     name: 'ResourceQuota',
     configuredBy: resourceQuotaKind,
+    cacheCondition: (_kind, namespace) => lookup.noneMissing(resourceQuotaKind, namespace),
     lockKey: async (attributes) => {
       const quotas = await findQuotas(attributes);
       return quotas.length === 0 ? undefined : `quota/${attributes.object.metadata.namespace}`;

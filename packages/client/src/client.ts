@@ -204,9 +204,13 @@ export class KindClient<T extends KubeObject> {
 
   /**
    * Yields events after a resourceVersion until the server ends the watch. Throws
-   * the ApiError of an ERROR event.
+   * the ApiError of an ERROR event. Calls `onOpen` when the server has accepted the watch.
    */
-  async *watch(options: ListOptions, signal: AbortSignal): AsyncGenerator<TracedEvent<T>> {
+  async *watch(
+    options: ListOptions,
+    signal: AbortSignal,
+    onOpen?: () => void,
+  ): AsyncGenerator<TracedEvent<T>> {
     const { namespace, labelSelector, fieldSelector, resourceVersion } = options;
     const query = {
       watch: 'true',
@@ -221,6 +225,7 @@ export class KindClient<T extends KubeObject> {
       query,
       signal,
     });
+    if (stream.code < 400) onOpen?.();
     // A chunk may end inside a character, so each watch has a decoder of its own.
     const streamDecoder = new TextDecoder();
     let bufferedText = '';

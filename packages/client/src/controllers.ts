@@ -1,10 +1,12 @@
 import { type FeatureName, hasFeature, type KindInfo, type KubeObject } from '@kubelab/api';
 import type { Logger, Tracer } from '@kubelab/telemetry';
-import { type World, waitForAbort } from '@kubelab/world';
+import type { World } from '@kubelab/world';
 import type { Client } from './client.js';
 import type { EventRecorder } from './events.js';
-import { Informer } from './informer.js';
+import type { Informer } from './informer.js';
+import { monitorInformers } from './informer-monitor.js';
 import type { QueueMetrics } from './queue-metrics.js';
+import { InformerGate, SharedInformers } from './shared-informers.js';
 import { type Reconcile, runWorkers, WorkQueue } from './work-queue.js';
 
 /**
@@ -26,7 +28,11 @@ export interface ControllerDependencies {
  * so there is one watch per kind.
  */
 export interface ControllerRunContext {
-  informer<T extends KubeObject>(kind: KindInfo): Informer<T>;
+  /**
+   * The controller does not reconcile while this informer has not synced, or can no longer list. With
+   * `isOptional`, it does: it must then use the informer only as a trigger, and decide by live reads.
+   */
+  informer<T extends KubeObject>(kind: KindInfo, options?: { readonly isOptional?: boolean }): Informer<T>;
   /** Stops the informer of a kind that is no longer served. */
   releaseInformer(kind: KindInfo): void;
   /** Aborts when the controllers must stop. */
@@ -45,111 +51,46 @@ export interface ControllerOf<Context> {
   start(context: Context, queue: WorkQueue): Reconcile;
 }
 
-type AnyInformer = Pick<Informer<KubeObject>, 'synced' | 'whenSynced' | 'whenSettled' | 'stop'>;
-
 /**
- * Informers by kind, which start on first use. One map contains informers of different types; the cast is
- * safe because each kind has exactly one type.
- */
-class SharedInformers {
-  readonly #world: World;
-  readonly #log: Logger;
-  readonly #client: Client;
-  readonly #informersByKind = new Map<KindInfo, AnyInformer>();
-
-  constructor({ world, log, client }: ControllerDependencies) {
-    this.#world = world;
-    this.#log = log;
-    this.#client = client;
-  }
-
-  get<T extends KubeObject>(kind: KindInfo): Informer<T> {
-    const existing = this.#informersByKind.get(kind);
-    if (existing !== undefined) return existing as Informer<T>;
-    const informer = new Informer<T>(this.#client, kind, {
-      world: this.#world,
-      log: this.#log,
-      mayBeAbsent: kind.custom === undefined,
-    });
-    informer.start();
-    this.#informersByKind.set(kind, informer);
-    return informer;
-  }
-
-  release(kind: KindInfo): void {
-    this.#informersByKind.get(kind)?.stop();
-    this.#informersByKind.delete(kind);
-  }
-
-  whenSettled(): Promise<unknown> {
-    return Promise.all([...this.#informersByKind.values()].map((informer) => informer.whenSettled()));
-  }
-
-  stop(): void {
-    for (const informer of this.#informersByKind.values()) informer.stop();
-  }
-}
-
-/**
- * Runs the controllers until the signal aborts. Reconciliations begin when all informers are synced. If RBAC
- * forbids listing a kind, only the controllers that requested its informer in `start` keep waiting.
+ * Runs the controllers until the signal aborts. A controller reconciles only while the informers that it has
+ * requested are synced, so a kind that cannot be listed blocks only the controllers that need it.
  */
 export async function runControllers<Base extends ControllerDependencies>(
   controllers: readonly ControllerOf<Base & ControllerRunContext>[],
   dependencies: Base,
   signal: AbortSignal,
 ): Promise<void> {
-  const { log, tracer } = dependencies;
+  const { world, log, tracer, client } = dependencies;
   const tracerOption = tracer === undefined ? {} : { tracer };
+  monitorInformers(client, { world, log });
   const informers = new SharedInformers(dependencies);
-  // While a controller's `start` runs, this map collects the informers that the controller requests.
-  let requestedInformers: Map<KindInfo, AnyInformer> | undefined;
-  const runContext: ControllerRunContext = {
-    informer: <T extends KubeObject>(kind: KindInfo) => {
-      const informer = informers.get<T>(kind);
-      requestedInformers?.set(kind, informer);
-      return informer;
-    },
-    releaseInformer: (kind) => informers.release(kind),
-    stopSignal: signal,
-  };
-  const enabledControllers = controllers.filter(
-    ({ feature }) => !feature || hasFeature(dependencies.world, feature),
-  );
+  const enabledControllers = controllers.filter(({ feature }) => !feature || hasFeature(world, feature));
   const startedControllers = enabledControllers.map((controller) => {
-    const queue = new WorkQueue(dependencies.world, dependencies.queueMetrics?.observerFor(controller.name));
-    const events = dependencies.events.forComponent(
-      controller.eventSource ?? `${controller.name}-controller`,
+    const { name, eventSource = `${name}-controller` } = controller;
+    const queue = new WorkQueue(world, dependencies.queueMetrics?.observerFor(name));
+    const gate = new InformerGate(name, informers, dependencies, signal);
+    const runContext: ControllerRunContext = {
+      informer: (kind, options) => (options?.isOptional ? gate.optional(kind) : gate.require(kind)),
+      releaseInformer: (kind) => gate.release(kind),
+      stopSignal: signal,
+    };
+    const events = dependencies.events.forComponent(eventSource);
+    const reconcile = controller.start(
+      { ...dependencies, ...runContext, events, client: gate.client },
+      queue,
     );
-    requestedInformers = new Map();
-    const reconcile = controller.start({ ...dependencies, ...runContext, events }, queue);
-    return { controller, queue, reconcile, requiredInformers: [...requestedInformers] };
+    return { controller, queue, gate, reconcile };
   });
-  requestedInformers = undefined;
   const stop = () => {
     for (const { queue } of startedControllers) queue.stop();
     informers.stop();
   };
   signal.addEventListener('abort', stop, { once: true });
   if (signal.aborted) stop();
-  const whenStopped = waitForAbort(signal);
-  // An informer is settled when it has synced, or when the apiserver keeps forbidding its list request.
-  await Promise.race([informers.whenSettled(), whenStopped]);
   await Promise.all(
-    startedControllers.map(async ({ controller: { name, workers }, queue, reconcile, requiredInformers }) => {
-      const unsyncedInformers = requiredInformers.filter(([, informer]) => !informer.synced);
-      if (unsyncedInformers.length > 0 && !signal.aborted) {
-        const resources = unsyncedInformers.map(([{ resource }]) => resource);
-        log.warn(
-          { controller: name, resources },
-          'this controller is waiting for permission to list these kinds; check its RBAC rules',
-        );
-        await Promise.race([
-          Promise.all(unsyncedInformers.map(([, informer]) => informer.whenSynced())),
-          whenStopped,
-        ]);
-      }
-      await runWorkers(queue, reconcile, { workers, log, name, ...tracerOption });
+    startedControllers.map(async ({ controller: { name, workers }, queue, gate, reconcile }) => {
+      await gate.whenStartable();
+      await runWorkers(queue, gate.guard(reconcile, queue), { workers, log, name, ...tracerOption });
     }),
   );
 }

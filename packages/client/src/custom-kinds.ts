@@ -1,5 +1,24 @@
-import { type CustomResourceDefinition, crdKind, type KindInfo } from '@kubelab/api';
-import type { Client, ListOptions } from './client.js';
+import {
+  ApiError,
+  type CustomResourceDefinition,
+  crdKind,
+  groupVersionOf,
+  type KindInfo,
+} from '@kubelab/api';
+import { propertiesOf } from '@kubelab/world/helpers';
+import type { CallContext, Client, ListOptions } from './client.js';
+
+/** Asks the API's discovery. A 404 for a list alone does not prove that there are no objects. */
+export async function isKindServed(client: Client, kind: KindInfo, context?: CallContext): Promise<boolean> {
+  try {
+    const path = `/${kind.group === '' ? 'api' : 'apis'}/${groupVersionOf(kind)}`;
+    const { resources } = propertiesOf(await client.read(path, {}, context));
+    return Array.isArray(resources) && resources.some((entry) => propertiesOf(entry).name === kind.resource);
+  } catch (error) {
+    if (error instanceof ApiError && error.code === 404) return false;
+    throw error;
+  }
+}
 
 /** Finds a custom kind for which `matches` is true. Prefers the version in which objects are stored. */
 export async function findCustomKind(

@@ -17,12 +17,13 @@ export {
   type ControllerRunContext,
   runControllers,
 } from './controllers.js';
-export { findCustomKind } from './custom-kinds.js';
+export { findCustomKind, isKindServed } from './custom-kinds.js';
 export { EndpointSyncLimiter } from './endpoint-sync-limiter.js';
 export { type EventInput, EventRecorder } from './events.js';
 export { type Health, HealthChecks, type OpenProbe, wireProbes } from './health-checks.js';
 export { type EndpointChange, endpointChanges, podSubject } from './incident-subjects.js';
 export { type Index, Informer, type InformerHandlers, keyOf, splitKey } from './informer.js';
+export { monitorInformers } from './informer-monitor.js';
 export { electionTimes, LeaderElector } from './leader-election.js';
 export { confirmUnchanged, getOrConfirmAbsent, ignoringNotFound, readLive } from './live-reads.js';
 export { describeApiMessage } from './message-label.js';

@@ -1,22 +1,18 @@
-import { ApiError, type KindInfo, type KubeObject, shareParts } from '@kubelab/api';
+import { ApiError, type KindInfo, type KubeObject, shareParts, statusErrors } from '@kubelab/api';
 import type { Logger, Traceparent } from '@kubelab/telemetry';
-import type { World } from '@kubelab/world';
+import type { Timer, World } from '@kubelab/world';
 import type { Client, KindClient, ListOptions } from './client.js';
+import { isKindServed } from './custom-kinds.js';
+import { type InformerMonitor, type InformerUsers, monitorOf, type Verb } from './informer-monitor.js';
 
 const defaultRetryDelayMinMs = 50;
 const retryDelayMaxMs = 5_000;
 /** A longer Retry-After is shortened to this. */
 const retryAfterMaxMs = 60_000;
-/**
- * A kind counts as forbidden when it was refused for this long. The delay gives a new cluster time to create
- * its RBAC roles.
- */
-const forbiddenAfterMs = 5_000;
-/**
- * A warning is logged only after a kind has been forbidden for this long, because a busy machine needs more
- * time to create the RBAC roles.
- */
-const warnAfterMs = 30_000;
+/** A watch that the server has not accepted after this time is canceled and retried. */
+const watchOpenTimeoutMs = 10_000;
+/** A watch without events works once it has been open for this long. It may begin with an ERROR event. */
+const watchProvenAfterMs = 500;
 
 export interface InformerHandlers<T> {
   /**
@@ -25,6 +21,8 @@ export interface InformerHandlers<T> {
    */
   changed?(object: T, oldObject: T | undefined, trace: Traceparent | undefined): void;
   deleted?(object: T, trace: Traceparent | undefined): void;
+  /** Called after each list. Objects that were created and deleted since the last event were missed. */
+  listed?(): void;
 }
 
 export interface InformerOptions extends Omit<ListOptions, 'resourceVersion'> {
@@ -34,6 +32,8 @@ export interface InformerOptions extends Omit<ListOptions, 'resourceVersion'> {
   readonly mayBeAbsent?: boolean;
   /** The first delay before a failed list or watch is retried. Jitter shortens it by up to half. */
   readonly retryDelayMinMs?: number;
+  /** For reports of a stall. */
+  readonly users?: InformerUsers;
 }
 
 /** `default/web`, or `node-1` for objects without a namespace. */
@@ -91,8 +91,14 @@ class ObjectIndex<T extends KubeObject> implements Index<T> {
  * Keeps a local copy of all objects of a kind: it lists them, then watches for changes, like client-go's
  * reflector and informer. Callers must not modify the objects: all readers share them, and equal nested
  * values are shared between objects to save memory.
+ *
+ * The copy never goes back in time, whichever apiserver responds. Lists have no resourceVersion, so they are
+ * as new as the store, and a watch ignores events that are older than the copy.
  */
 export class Informer<T extends KubeObject> {
+  readonly kind: KindInfo;
+  readonly users: InformerUsers | undefined;
+  readonly #cluster: Client;
   readonly #client: KindClient<T>;
   readonly #options: InformerOptions;
   readonly #objects = new Map<string, T>();
@@ -101,18 +107,21 @@ export class Informer<T extends KubeObject> {
   readonly #indexes: ObjectIndex<T>[] = [this.#namespaceIndex];
   readonly #stopController = new AbortController();
   readonly #syncWaiters: (() => void)[] = [];
-  readonly #syncOrForbiddenWaiters: (() => void)[] = [];
+  readonly #currentWaiters: (() => void)[] = [];
   /**
    * The object that was added last. The next new object is often a replica of the same workload, and can
    * share nested values with this object.
    */
   #lastAdded: T | undefined;
   #synced = false;
-  #isForbidden = false;
-  #hasWarned = false;
-  #firstForbiddenAtMs: number | undefined;
+  /** The resourceVersion from which the next watch starts. Undefined if a list is needed. */
+  #version: string | undefined;
+  #monitor: InformerMonitor | undefined;
 
   constructor(client: Client, kind: KindInfo, options: InformerOptions) {
+    this.kind = kind;
+    this.users = options.users;
+    this.#cluster = client;
     this.#client = client.for<T>(kind);
     this.#options = options;
   }
@@ -122,22 +131,30 @@ export class Informer<T extends KubeObject> {
     return this.#synced;
   }
 
+  /** Whether the informer has synced, and has not lost the ability to list since. */
+  get isCurrent(): boolean {
+    return this.#synced && this.#monitor?.isStalled(this, 'list') !== true;
+  }
+
   start(): void {
+    // An informer of one namespace serves a single pod or task, which reports its own failures.
+    if (this.#options.namespace === undefined) this.#monitor = monitorOf(this.#cluster);
     void this.#run();
   }
 
   stop(): void {
     this.#stopController.abort();
+    this.#settle('list', 'watch');
   }
 
   whenSynced(): Promise<void> {
     return this.#synced ? Promise.resolve() : new Promise((resolve) => this.#syncWaiters.push(resolve));
   }
 
-  /** Resolves when the informer is synced, or when the server keeps forbidding the list. */
-  whenSettled(): Promise<void> {
-    if (this.#synced || this.#isForbidden) return Promise.resolve();
-    return new Promise((resolve) => this.#syncOrForbiddenWaiters.push(resolve));
+  /** Resolves when `isCurrent` is true, or when the informer stops. */
+  whenCurrent(): Promise<void> {
+    if (this.isCurrent || this.#stopController.signal.aborted) return Promise.resolve();
+    return new Promise((resolve) => this.#currentWaiters.push(resolve));
   }
 
   /** Calls the handlers for all existing objects, then for changes. */
@@ -171,41 +188,28 @@ export class Informer<T extends KubeObject> {
     return index;
   }
 
-  /** Lists the objects, then watches for changes. Lists again only if changes were lost (410). */
+  /** Lists the objects, then watches. Lists again if changes were lost (410), or if the watch is stalled. */
   async #run(): Promise<void> {
-    const { world, log, retryDelayMinMs = defaultRetryDelayMinMs } = this.#options;
+    const { world, retryDelayMinMs = defaultRetryDelayMinMs } = this.#options;
     const { signal } = this.#stopController;
+    const isWatchStalled = () => this.#monitor?.isStalled(this, 'watch') === true;
     let delayMs = retryDelayMinMs;
-    let version: string | undefined;
+    const resetDelay = () => {
+      delayMs = retryDelayMinMs;
+    };
     while (!signal.aborted) {
-      let retryAfterMs = 0;
-      try {
-        version ??= await this.#list();
-        for await (const event of this.#client.watch(
-          { ...this.#options, resourceVersion: version },
-          signal,
-        )) {
-          delayMs = retryDelayMinMs;
-          version = event.object.metadata.resourceVersion ?? version;
-          if (event.type === 'DELETED') this.#remove(event.object, event.trace);
-          else if (event.type !== 'BOOKMARK') this.#put(event.object, event.trace);
-        }
-        delayMs = retryDelayMinMs;
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error;
-        if (signal.aborted) return;
-        if (!this.#synced) this.#handleListError(error);
+      const needsList = this.#version === undefined || isWatchStalled();
+      let error = needsList ? await this.#attempt('list', () => this.#list()) : undefined;
+      const version = this.#version;
+      if (version !== undefined && !signal.aborted) {
+        error = await this.#attempt('watch', () => this.#watch(version, resetDelay));
         // Retry quickly while no server is reachable: it causes no load, and the watch resumes sooner.
-        if (version !== undefined && error.code === 503) delayMs = retryDelayMinMs;
-        retryAfterMs = Math.min(retryAfterMaxMs, (error.status.details?.retryAfterSeconds ?? 0) * 1000);
-        // 410: the changes since this version are no longer available, so list again.
-        if (error.code === 410) version = undefined;
-        log.debug(
-          { resource: this.#client.kind.resource, error: error.message },
-          'the watch was interrupted; reconnecting',
-        );
+        if (error === undefined || (error.code === 503 && !isWatchStalled())) resetDelay();
       }
       if (signal.aborted) return;
+      // 410: the changes since this version are no longer available, so list again.
+      if (error?.code === 410) this.#version = undefined;
+      const retryAfterMs = Math.min(retryAfterMaxMs, (error?.status.details?.retryAfterSeconds ?? 0) * 1000);
       // The sleep rejects only when the informer stops, which ends the loop.
       await world.timers
         .sleep(retryAfterMs + delayMs * (0.5 + world.random.next() / 2), signal)
@@ -214,42 +218,111 @@ export class Informer<T extends KubeObject> {
     }
   }
 
-  async #list(): Promise<string> {
+  /** Returns the request's error, if any. */
+  async #attempt(verb: Verb, request: () => Promise<void>): Promise<ApiError | undefined> {
+    this.#monitor?.started(this, verb);
+    try {
+      await request();
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      const isAbsent = error.code === 404 && (await this.#isAbsent());
+      if (this.#stopController.signal.aborted) return error;
+      if (isAbsent) this.#markAbsent();
+      else if (verb === 'watch' && error.code === 410) this.#monitor?.settled(this, verb);
+      else this.#monitor?.failed(this, verb, error);
+      const fields = { resource: this.kind.resource, error: error.message };
+      this.#options.log.debug(fields, 'the watch was interrupted; reconnecting');
+      return error;
+    }
+  }
+
+  async #list(): Promise<void> {
     const { items, resourceVersion } = await this.#client.list(this.#options, {
       signal: this.#stopController.signal,
     });
     const listedKeys = new Set(items.map(keyOf));
     for (const [key, object] of [...this.#objects]) if (!listedKeys.has(key)) this.#remove(object, undefined);
     for (const item of items) this.#put(item, undefined);
+    this.#version = resourceVersion;
     this.#markSynced();
-    return resourceVersion;
+    this.#settle('list');
+    for (const handler of this.#handlers) handler.listed?.();
+  }
+
+  async #watch(startVersion: string, onEvent: () => void): Promise<void> {
+    const { timers } = this.#options.world;
+    const stopSignal = this.#stopController.signal;
+    const watchController = new AbortController();
+    const cancel = () => watchController.abort();
+    stopSignal.addEventListener('abort', cancel, { once: true });
+    let timer: Timer | undefined = timers.setTimeout(cancel, watchOpenTimeoutMs);
+    const markWorking = () => {
+      timer?.cancel();
+      timer = undefined;
+      this.#settle('list', 'watch');
+    };
+    const onOpen = () => {
+      timer?.cancel();
+      timer = timers.setTimeout(markWorking, watchProvenAfterMs);
+    };
+    try {
+      const options = { ...this.#options, resourceVersion: startVersion };
+      for await (const { type, object, trace } of this.#client.watch(
+        options,
+        watchController.signal,
+        onOpen,
+      )) {
+        if (timer !== undefined) markWorking();
+        onEvent();
+        const { resourceVersion = this.#version } = object.metadata;
+        // The comparison is false for the opaque versions of some aggregated APIs.
+        const isOld = Number(resourceVersion) < Number(this.#version);
+        if (!isOld) this.#version = resourceVersion;
+        // Some servers report a deletion with the object's last version.
+        const isCached = () => this.get(keyOf(object))?.metadata.resourceVersion === resourceVersion;
+        if (type === 'DELETED' && (!isOld || isCached())) this.#remove(object, trace);
+        else if (type !== 'BOOKMARK' && !isOld) this.#put(object, trace);
+      }
+    } catch (error) {
+      if (!(error instanceof ApiError) || !watchController.signal.aborted) throw error;
+    } finally {
+      timer?.cancel();
+      stopSignal.removeEventListener('abort', cancel);
+    }
+    if (watchController.signal.aborted) throw statusErrors.serviceUnavailable('the watch got no response');
+  }
+
+  #settle(...verbs: readonly Verb[]): void {
+    this.#monitor?.settled(this, ...verbs);
+    for (const wake of this.#currentWaiters.splice(0)) wake();
   }
 
   #markSynced(): void {
     this.#synced = true;
-    for (const wake of [...this.#syncWaiters.splice(0), ...this.#syncOrForbiddenWaiters.splice(0)]) wake();
+    for (const wake of this.#syncWaiters.splice(0)) wake();
   }
 
-  #handleListError({ code, message }: ApiError): void {
-    const { world, log, mayBeAbsent } = this.#options;
-    const { resource, group, version } = this.#client.kind;
-    if (code === 404 && mayBeAbsent === true) {
-      log.warn(
+  /** If discovery fails too, the kind counts as served. */
+  async #isAbsent(): Promise<boolean> {
+    if (this.#options.mayBeAbsent !== true) return false;
+    try {
+      return !(await isKindServed(this.#cluster, this.kind, { signal: this.#stopController.signal }));
+    } catch (error) {
+      if (error instanceof ApiError) return false;
+      throw error;
+    }
+  }
+
+  #markAbsent(): void {
+    const { resource, group, version } = this.kind;
+    if (!this.#synced)
+      this.#options.log.warn(
         { resource, group, version },
         'the apiserver does not serve this kind; treating its list as empty',
       );
-      this.#markSynced();
-    } else if (code === 403 && !this.#hasWarned) {
-      this.#firstForbiddenAtMs ??= world.clock.monotonicMs();
-      const forbiddenForMs = world.clock.monotonicMs() - this.#firstForbiddenAtMs;
-      if (forbiddenForMs < forbiddenAfterMs) return;
-      const logMessage = 'listing this kind is forbidden; retrying until the RBAC rules allow it';
-      this.#hasWarned = forbiddenForMs >= warnAfterMs;
-      if (this.#hasWarned) log.warn({ resource, error: message }, logMessage);
-      else if (!this.#isForbidden) log.info({ resource, error: message }, logMessage);
-      this.#isForbidden = true;
-      for (const wake of this.#syncOrForbiddenWaiters.splice(0)) wake();
-    }
+    this.#markSynced();
+    this.#settle('list', 'watch');
   }
 
   #put(object: T, trace: Traceparent | undefined): void {

@@ -181,7 +181,7 @@ export class MemoryApi implements ApiTransport {
       });
     const storedObject = this.get(kind.resource, key);
     return storedObject === undefined
-      ? errorResponse(404, `${kind.resource} "${key}" not found`)
+      ? notFoundResponse(kind.resource, key)
       : jsonResponse(200, storedObject);
   }
 
@@ -197,7 +197,7 @@ export class MemoryApi implements ApiTransport {
       return jsonResponse(201, body);
     }
     const storedObject = this.get(resource, key);
-    if (storedObject === undefined) return errorResponse(404, `${resource} "${key}" not found`);
+    if (storedObject === undefined) return notFoundResponse(resource, key);
     if (method === 'POST' && subresource === 'binding') return this.#bind(storedObject, body);
     if (method === 'DELETE') {
       this.remove(resource, key, trace);
@@ -262,7 +262,11 @@ function jsonResponse(code: number, value: unknown): ApiResponse {
   return { code, headers: {}, body: encoder.encode(JSON.stringify(value)) };
 }
 
-function errorResponse(code: number, message: string): ApiResponse {
+function notFoundResponse(resource: string, key: string): ApiResponse {
+  return errorResponse(404, `${resource} "${key}" not found`, { name: key.slice(key.indexOf('/') + 1) });
+}
+
+function errorResponse(code: number, message: string, details?: object): ApiResponse {
   const reason = code === 404 ? 'NotFound' : code === 409 ? 'Conflict' : 'InternalError';
   return jsonResponse(code, {
     kind: 'Status',
@@ -271,6 +275,7 @@ function errorResponse(code: number, message: string): ApiResponse {
     status: 'Failure',
     message,
     reason,
+    details,
     code,
   });
 }

@@ -71,20 +71,33 @@ t.test('a watch reopens within 50 ms if it ends normally, fails after an event, 
   }
 });
 
-t.test('a failed list is retried with backoff; only a persistent 403 resolves whenSettled()', async (t) => {
+t.test('a failed list is retried with backoff', async (t) => {
   for (const code of [403, 404, 503]) {
     const { transport, informer, advanceTime } = setUpInformer();
     transport.onRequest = () => jsonResponse('refused', code);
-    const settledWithin = (durationMs: number) =>
-      Promise.race([informer.whenSettled().then(() => true), advanceTime(durationMs).then(() => false)]);
-    await advanceTime(60_000);
     informer.start();
-    t.equal(await settledWithin(4_900), false);
-    await advanceTime(6_000);
+    await advanceTime(11_000);
     // With exponential backoff from 50 ms, only a few requests fit into these eleven seconds.
     t.ok(transport.requests.length < 13);
-    t.strictSame([await settledWithin(1), informer.synced], [code === 403, false]);
+    t.equal(informer.synced, false);
   }
+});
+
+t.test('an informer ignores the old events of a lagging apiserver, and lists consistently', async (t) => {
+  const { transport, informer, advanceTime } = setUpInformer();
+  const items = [makePod('a', { uid: 'new', resourceVersion: '8' })];
+  transport.onRequest = () => jsonResponse({ metadata: { resourceVersion: '9' }, items });
+  const oldEvents = [
+    { type: 'MODIFIED', object: makePod('a', { uid: 'old', resourceVersion: '3' }) },
+    { type: 'DELETED', object: makePod('a', { uid: 'old', resourceVersion: '4' }) },
+    { type: 'ADDED', object: makePod('deleted-later', { resourceVersion: '5' }) },
+    { type: 'BOOKMARK', object: makePod('', { resourceVersion: '6' }) },
+  ];
+  transport.onStream = () => streamOf(oldEvents.map(jsonLine));
+  informer.start();
+  await advanceTime(200);
+  t.strictSame(informer.list(), items);
+  t.strictSame([...new Set(transport.requests.map(({ query }) => query?.resourceVersion))], [undefined, '9']);
 });
 
 t.test('handlers and indexes added after the sync get the existing objects and later changes', async (t) => {
@@ -94,7 +107,7 @@ t.test('handlers and indexes added after the sync get the existing objects and l
   for (const name of 'abc') api.put('pods', makePod(name, { finalizers: ['x', 'y'] }));
   informer.start();
   await host.runUntilSettled(informer.whenSynced());
-  await host.runUntilSettled(Promise.all([informer.whenSynced(), informer.whenSettled()]));
+  await host.runUntilSettled(Promise.all([informer.whenSynced(), informer.whenCurrent()]));
   const changedKeys: string[] = [];
   informer.addHandlers({ changed: (object) => changedKeys.push(keyOf(object)) });
   const index = informer.addIndex(({ metadata }) => metadata.finalizers ?? []);

@@ -62,6 +62,9 @@ export type Step =
   | StepVariant<'raft.preCampaign' | 'raft.preVote' | 'raft.campaign' | 'raft.vote', 'vote'>
   | StepVariant<'raft.elected' | 'raft.committed' | 'raft.followed', 'term'>
   | StepVariant<'lease.holderLost' | 'lease.acquired', 'lease'>
+  // `informers/COMPONENT`: the component cannot list or watch some kinds, although the apiserver is ready.
+  | StepVariant<'informers.stalled', 'informers', 'controllers'>
+  | StepVariant<'informers.resumed', 'informers'>
   | StepVariant<'lease.lost', 'lease', 'targets'>
   | StepVariant<
       'node.missed' | 'node.lost' | 'node.notReady' | 'node.spared' | 'node.ready' | 'node.removed',
@@ -187,6 +190,8 @@ interface StepDetails {
   readonly probePassedMs: number;
   /** The component was throttled by its container's limit of this many CPUs. */
   readonly cpuLimit: number;
+  /** The stalled controllers. Absent for a component that has no controllers. */
+  readonly controllers: readonly string[];
   /** The kind of component that has to act next. */
   readonly waitsFor: string;
   /** Failures with the same group belong to one incident, as long as they keep coming. */

@@ -33,12 +33,13 @@ interface Discovery {
 
 const isAggregated = (apiService: APIService | undefined) => apiService?.spec?.service !== undefined;
 
-/** Runs discovery against the aggregated APIs (APIServices that are backed by a Service). */
+/** Runs discovery against the aggregated APIs (APIServices that are backed by a Service). Uses no cache. */
 export async function discoverAggregatedKinds(
   context: ControllerContext,
   callContext: CallContext,
 ): Promise<Discovery> {
-  const apiServices = context.informer<APIService>(apiServiceKind).list().filter(isAggregated);
+  const { items } = await context.client.for<APIService>(apiServiceKind).list({}, callContext);
+  const apiServices = items.filter(isAggregated);
   apiServices.sort((a, b) => (a.spec?.versionPriority ?? 0) - (b.spec?.versionPriority ?? 0));
   const kindsByResource = new Map<string, KindInfo>();
   const unavailableApis: string[] = [];
@@ -103,7 +104,7 @@ function parseResourceList(
     }));
 }
 
-const isGarbageCollectable = ({ verbs }: KindInfo) =>
+export const isGarbageCollectable = ({ verbs }: KindInfo) =>
   ['list', 'watch', 'delete'].every((verb) => verbs.includes(verb));
 
 /** Keeps the kinds of the available aggregated APIs up to date. */
@@ -150,7 +151,7 @@ const trackersByInformer = new WeakMap<Informer<APIService>, AggregatedKindTrack
 
 /** Returns the tracker of the kinds that aggregated APIs serve. All running controllers share one tracker. */
 export function getAggregatedKinds(context: ControllerContext): AggregatedKindTracker {
-  const apiServices = context.informer<APIService>(apiServiceKind);
+  const apiServices = context.informer<APIService>(apiServiceKind, { isOptional: true });
   const tracker = trackersByInformer.get(apiServices) ?? new AggregatedKindTracker(context, apiServices);
   trackersByInformer.set(apiServices, tracker);
   return tracker;

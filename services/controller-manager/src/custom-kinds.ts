@@ -1,8 +1,19 @@
-import { type CustomResourceDefinition, crdKind, customSubresources, type KindInfo } from '@kubelab/api';
-import { getAggregatedKinds, type KindHandlers } from './aggregated-kinds.js';
+import {
+  ApiError,
+  type CustomResourceDefinition,
+  crdKind,
+  customSubresources,
+  type KindInfo,
+  kindsOf,
+} from '@kubelab/api';
+import type { CallContext } from '@kubelab/client';
+import { discoverAggregatedKinds, getAggregatedKinds, type KindHandlers } from './aggregated-kinds.js';
 import type { ControllerContext } from './controller.js';
 
 const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'];
+
+/** Whether `kindOfCrd` has returned this kind. */
+export const isFromCrd = (kind: KindInfo): boolean => kind.verbs === verbs;
 
 /** Returns a CRD's kind in a served version, or undefined if there is none. */
 export function kindOfCrd({ spec, status }: CustomResourceDefinition): KindInfo | undefined {
@@ -32,24 +43,59 @@ export function kindOfCrd({ spec, status }: CustomResourceDefinition): KindInfo 
   };
 }
 
-/** Returns the custom kinds that are currently served. */
-export function listCustomKinds(context: ControllerContext): KindInfo[] {
+export interface ServedKinds {
+  /** Built-in, custom and aggregated kinds. */
+  readonly kinds: readonly KindInfo[];
+  /** The `GROUP/VERSION` of each aggregated API whose kinds are unknown. */
+  readonly unavailableApis: readonly string[];
+  /** If the CRDs or the APIServices could not be listed, `kinds` is incomplete. */
+  readonly failures: readonly ApiError[];
+}
+
+/** Reads all served kinds from the apiserver. Use this before concluding that no object of any kind exists. */
+export async function discoverKinds(
+  context: ControllerContext,
+  callContext: CallContext,
+): Promise<ServedKinds> {
+  const failures: ApiError[] = [];
+  const recordFailure = (error: unknown) => {
+    if (!(error instanceof ApiError)) throw error;
+    failures.push(error);
+    return undefined;
+  };
+  const [customKinds = [], aggregated] = await Promise.all([
+    readCustomKinds(context, callContext).catch(recordFailure),
+    discoverAggregatedKinds(context, callContext).catch(recordFailure),
+  ]);
+  return {
+    kinds: [...kindsOf(context.world), ...customKinds, ...(aggregated?.kinds ?? [])],
+    unavailableApis: aggregated?.unavailableApis ?? [],
+    failures,
+  };
+}
+
+async function readCustomKinds({ client }: ControllerContext, callContext: CallContext): Promise<KindInfo[]> {
+  const { items } = await client.for<CustomResourceDefinition>(crdKind).list({}, callContext);
+  return items.flatMap((definition) => kindOfCrd(definition) ?? []);
+}
+
+function cachedCustomKinds(context: ControllerContext): KindInfo[] {
   return context
-    .informer<CustomResourceDefinition>(crdKind)
+    .informer<CustomResourceDefinition>(crdKind, { isOptional: true })
     .list()
     .flatMap((definition) => kindOfCrd(definition) ?? []);
 }
 
 /**
  * Finds the custom or aggregated kind of an owner or dependent, regardless of the API version in the
- * reference.
+ * reference. The result comes from caches, so a new kind may be missing.
  */
 export function findCustomKind(
   context: ControllerContext,
   group: string,
   kind: string,
 ): KindInfo | undefined {
-  return [...listCustomKinds(context), ...getAggregatedKinds(context).kinds].find(
+  return [...cachedCustomKinds(context), ...getAggregatedKinds(context).kinds].find(
     (info) => info.group === group && info.kind === kind,
   );
 }
@@ -67,7 +113,7 @@ export function watchCustomKinds(context: ControllerContext, handlers: KindHandl
     kindsByCrdName.delete(name);
     handlers.removed(kind);
   };
-  context.informer<CustomResourceDefinition>(crdKind).addHandlers({
+  context.informer<CustomResourceDefinition>(crdKind, { isOptional: true }).addHandlers({
     changed: (definition) => {
       const { name } = definition.metadata;
       const kind = kindOfCrd(definition);

@@ -1,7 +1,7 @@
 // Tests how the namespace controller and the garbage collector handle an aggregated API. A
 // `ControllerFixture` runs one controller against fixed objects and records its writes.
 
-import type { KubeObject } from '@kubelab/api';
+import { type KubeObject, statusErrors } from '@kubelab/api';
 import t from 'tap';
 import type { Controller } from '../src/controller.js';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
@@ -28,6 +28,9 @@ function createFixture(controller: Controller, object: KubeObject): ControllerFi
   fixture.responses.set('/apis/a.io/v1', { resources });
   for (const path of ['widgets', 'namespaces/default/widgets'])
     fixture.responses.set(`/apis/a.io/v1/${path}`, { metadata: {}, items: [widget] });
+  fixture.responses.set('/apis/a.io/v1/namespaces/default/widgets/a', widget);
+  const { status } = statusErrors.notFound({ group: 'a.io', resource: 'widgets' }, 'gone');
+  fixture.responses.set('/apis/a.io/v1/namespaces/default/widgets/gone', status);
   return fixture;
 }
 

@@ -27,7 +27,7 @@ export class ControllerFixture {
   readonly incidentSteps: Step[] = [];
   /** Maps a request prefix, such as `POST pods`, to the error with which matching writes fail. */
   readonly writeErrors = new Map<string, ApiError>();
-  /** Responses to reads and deletions by path, for APIs that are not built in. */
+  /** Responses to reads and deletions by path, for APIs that are not built in. A Status sets its code. */
   readonly responses = new Map<string, object>();
   readonly #simulation = createSimulation({ seed: 1, startMs: testStartMs });
   readonly #world = this.#simulation.world('controller-manager');
@@ -96,7 +96,11 @@ export class ControllerFixture {
     const response = this.responses.get(request.path);
     return response === undefined
       ? this.#api.request(request)
-      : { code: 200, headers: {}, body: Buffer.from(JSON.stringify(response)) };
+      : {
+          code: 'code' in response ? Number(response.code) : 200,
+          headers: {},
+          body: Buffer.from(JSON.stringify(response)),
+        };
   }
 
   async #respond(request: ApiRequest) {

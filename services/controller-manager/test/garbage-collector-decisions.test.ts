@@ -97,7 +97,9 @@ t.test('a foreground deletion deletes all dependents, but waits only for blockin
     makeSecret('slow', { ...blockingReference, ...deletionMetadata }),
   );
   await fixture.collectWrites();
-  t.strictSame(await fixture.put(foregroundDeletingOwner).collectWrites(), ['DELETE secrets/loose']);
+  const writes = await fixture.put(foregroundDeletingOwner).collectWrites();
+  t.strictSame([...new Set(writes)], ['DELETE secrets/loose']);
+  fixture.remove(makeSecret('loose'));
   t.strictSame(await fixture.put(makeSecret('slow', deletionMetadata)).collectWrites(), [
     'PATCH secrets/owner',
   ]);

@@ -14,12 +14,15 @@ import {
   type ResourceQuota,
   type Resources,
 } from '@kubelab/api';
-import { type CallContext, isNotFound, keyOf } from '@kubelab/client';
+import { type CallContext, isConflict, keyOf } from '@kubelab/client';
+import { ignoringNotFound } from '../common/claim.js';
 import type { Controller, ControllerContext } from '../controller.js';
 import { watchCustomKinds } from '../custom-kinds.js';
 
 /** Several deletions within this time cause a single recount. */
 const debounceMs = 100;
+/** A kind that cannot be listed must not occupy a worker for long. */
+const listDeadlineMs = 10_000;
 /** The interval of full recounts, which find changes that caused no watch event. */
 const resyncMs = 300_000;
 
@@ -51,14 +54,16 @@ export const resourceQuotaController: Controller = {
   start: (context, queue) => {
     const quotas = context.informer<ResourceQuota>(knownKind('', 'v1', 'ResourceQuota'));
     const watchUsage = follower(context, (namespace, kind) => {
-      for (const quota of quotas.list())
-        if (quota.metadata.namespace === namespace && limitsKind(quota, kind))
-          queue.addAfter(keyOf(quota), debounceMs);
+      for (const quota of namespace === undefined ? quotas.list() : quotas.inNamespace(namespace))
+        if (limitsKind(quota, kind)) queue.addAfter(keyOf(quota), debounceMs);
     });
     for (const kind of alwaysWatchedKinds) watchUsage(kind);
     const servedKinds = new Set(kindsOf(context.world));
-    const limitedKindsOf = (quota: ResourceQuota) =>
-      [...servedKinds].filter((kind) => kind.namespaced && limitsKind(quota, kind));
+    const watchLimitedKinds = (quota: ResourceQuota) => {
+      const limitedKinds = [...servedKinds].filter((kind) => kind.namespaced && limitsKind(quota, kind));
+      for (const kind of limitedKinds) watchUsage(kind);
+      return limitedKinds;
+    };
     const enqueueQuotasFor = (kind: KindInfo) => {
       for (const quota of quotas.list()) if (limitsKind(quota, kind)) queue.add(keyOf(quota));
     };
@@ -82,19 +87,19 @@ export const resourceQuotaController: Controller = {
     return async (key, callContext) => {
       const quota = quotas.get(key);
       if (quota === undefined) return undefined;
-      for (const kind of limitedKindsOf(quota)) watchUsage(kind);
-      return recountUsage(context, quota, limitedKindsOf, callContext);
+      return recountUsage(context, quota, watchLimitedKinds, callContext);
     };
   },
 };
 
 /**
  * Returns a function that starts watching a kind. The watch calls `onUsageChange` for each object that is
- * deleted or whose usage or scopes have changed.
+ * deleted or whose usage or scopes have changed, and without a namespace after a list, which may hide such
+ * changes.
  */
 function follower(
   context: ControllerContext,
-  onUsageChange: (namespace: string, kind: KindInfo) => void,
+  onUsageChange: (namespace: string | undefined, kind: KindInfo) => void,
 ): (kind: KindInfo) => void {
   const watchedKinds = new WeakSet<KindInfo>();
   return (kind) => {
@@ -105,7 +110,8 @@ function follower(
       quotaUsage(kind, object),
       mutableScopeFields(kind, object),
     ];
-    context.informer<KubeObject>(kind).addHandlers({
+    context.informer<KubeObject>(kind, { isOptional: true }).addHandlers({
+      listed: () => onUsageChange(undefined, kind),
       changed: (object, old) => {
         if (old !== undefined && !deepEqual(usageAndScopesOf(object), usageAndScopesOf(old)))
           onUsageChange(namespaceOf(object), kind);
@@ -126,35 +132,46 @@ async function recountUsage(
   callContext: CallContext,
 ): Promise<{ requeueAfterMs: number } | undefined> {
   const client = context.client.for<ResourceQuota>(knownKind('', 'v1', 'ResourceQuota'));
-  try {
-    const quota = await client.get(namespace, name, callContext);
-    const hard = quota.spec?.hard ?? {};
-    const limitedKinds = limitedKindsOf(quota);
-    // Only resources of a served kind are counted from 0. Other resources keep the usage in the status, if
-    // any.
-    const countableResources = Object.keys(hard).filter((resource) =>
-      limitedKinds.some((kind) => quotaAppliesToKind(resource, kind)),
-    );
-    let used: Resources = {
-      ...pickLimitedResources(quota.status?.used ?? {}, hard),
-      ...Object.fromEntries(countableResources.map((resource) => [resource, '0'])),
-    };
-    const nowMs = context.world.clock.nowMs();
-    for (const kind of limitedKinds) {
-      const { items } = await context.client.for(kind).list({ namespace }, callContext);
+  const quota = await ignoringNotFound(client.get(namespace, name, callContext));
+  if (quota === undefined) return undefined;
+  const hard = quota.spec?.hard ?? {};
+  const resourcesOf = (kind: KindInfo) =>
+    Object.keys(hard).filter((resource) => quotaAppliesToKind(resource, kind));
+  const nowMs = context.world.clock.nowMs();
+  let counted: Resources = {};
+  const failures = new Map<KindInfo, ApiError>();
+  for (const kind of limitedKindsOf(quota)) {
+    try {
+      const listContext = { deadlineMs: listDeadlineMs, ...callContext };
+      const { items } = await context.client.for(kind).list({ namespace }, listContext);
+      counted = { ...Object.fromEntries(resourcesOf(kind).map((resource) => [resource, '0'])), ...counted };
       for (const item of items)
         if (matchesQuotaScopes(quota, kind, item))
-          used = addResources(used, pickLimitedResources(quotaUsage(kind, item, nowMs), hard));
+          counted = addResources(counted, pickLimitedResources(quotaUsage(kind, item, nowMs), hard));
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      failures.set(kind, error);
     }
-    const status = { hard: { ...hard }, used: { ...used } };
+  }
+  // The resources of a kind that is not served, or cannot be listed, keep the usage in the status, if any.
+  const unknownResources = [...failures.keys()].flatMap(resourcesOf);
+  const used = {
+    ...pickLimitedResources(quota.status?.used ?? {}, hard),
+    ...Object.fromEntries(
+      Object.entries(counted).filter(([resource]) => !unknownResources.includes(resource)),
+    ),
+  };
+  const status = { hard: { ...hard }, used };
+  try {
     if (!deepEqual({ hard: {}, used: {}, ...quota.status }, status))
-      await client.updateStatus({ ...quota, status }, callContext);
+      await ignoringNotFound(client.updateStatus({ ...quota, status }, callContext));
   } catch (error) {
-    if (isNotFound(error)) return undefined;
     // An object was admitted in the meantime, so count again.
-    if (error instanceof ApiError && error.reason === 'Conflict') return { requeueAfterMs: debounceMs };
+    if (isConflict(error)) return { requeueAfterMs: debounceMs };
     throw error;
   }
+  const [failure] = failures.values();
+  if (failure !== undefined) throw failure;
   return { requeueAfterMs: resyncMs };
 }
 

@@ -8,6 +8,7 @@ import {
   type ServiceAccount,
   serviceAccountKind,
 } from '@kubelab/api';
+import type { ReconcileResult } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../../controller.js';
 
 const rootCaName = 'kube-root-ca.crt';
@@ -17,16 +18,26 @@ const rootCaDescription =
   'the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of ' +
   'Kubernetes clusters.';
 
-async function ignoreExpectedErrors(createRequest: Promise<unknown>): Promise<undefined> {
+const recheckMs = 10_000;
+
+/**
+ * Checks again later, because the informer reports no deletion of an object that it has never seen. Other
+ * errors, such as a quota's or a webhook's rejection, are retried.
+ */
+async function createIfMissing(createRequest: Promise<unknown>): Promise<ReconcileResult> {
   try {
     await createRequest;
   } catch (error) {
-    const isExpected =
-      error instanceof ApiError &&
-      (error.reason === 'AlreadyExists' || error.reason === 'Forbidden' || error.reason === 'NotFound');
-    if (!isExpected) throw error; // The object already exists, or its namespace is being deleted.
+    // NotFound: the namespace is gone.
+    if (!(error instanceof ApiError) || !['AlreadyExists', 'NotFound'].includes(error.reason ?? ''))
+      throw error;
   }
-  return undefined;
+  return { requeueAfterMs: recheckMs };
+}
+
+function isActive(context: ControllerContext, name: string): boolean {
+  const namespace = context.informer<Namespace>(namespaceKind).get(name);
+  return namespace !== undefined && namespace.metadata.deletionTimestamp === undefined;
 }
 
 function onActiveNamespace(context: ControllerContext, enqueue: (name: string) => void): void {
@@ -48,17 +59,14 @@ export const serviceAccountController: Controller = {
         account.metadata.name === 'default' && queue.add(account.metadata.namespace ?? ''),
     });
     return async (namespace, callContext) => {
-      if (
-        accounts.get(`${namespace}/default`) !== undefined ||
-        context.informer<Namespace>(namespaceKind).get(namespace) === undefined
-      )
+      if (accounts.get(`${namespace}/default`) !== undefined || !isActive(context, namespace))
         return undefined;
       const account: ServiceAccount = {
         apiVersion: 'v1',
         kind: 'ServiceAccount',
         metadata: { name: 'default', namespace },
       };
-      return ignoreExpectedErrors(
+      return createIfMissing(
         context.client.for<ServiceAccount>(serviceAccountKind).create(account, callContext),
       );
     };
@@ -76,7 +84,7 @@ export const rootCaPublisher: Controller = {
       configMap.metadata.name === rootCaName && queue.add(configMap.metadata.namespace ?? '');
     configMaps.addHandlers({ changed: enqueueIfRootCa, deleted: enqueueIfRootCa });
     return async (namespace, callContext) => {
-      if (context.informer<Namespace>(namespaceKind).get(namespace) === undefined) return undefined;
+      if (!isActive(context, namespace)) return undefined;
       const { caPem, servingCertPem } = context.options;
       const data = { 'ca.crt': servingCertPem === undefined ? caPem : `${servingCertPem.trim()}\n${caPem}` };
       const existingConfigMap = configMaps.get(`${namespace}/${rootCaName}`);
@@ -87,7 +95,7 @@ export const rootCaPublisher: Controller = {
       };
       const metadata = { ...existingConfigMap?.metadata, name: rootCaName, namespace, annotations };
       if (existingConfigMap === undefined)
-        return ignoreExpectedErrors(
+        return createIfMissing(
           client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, callContext),
         );
       if (

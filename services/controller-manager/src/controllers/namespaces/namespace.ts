@@ -4,19 +4,18 @@ import {
   deepEqual,
   type KindInfo,
   type KubeObject,
-  kindsOf,
   type Namespace,
   namespaceKind,
   type Pod,
   podKind,
+  qualifiedResource,
+  statusErrors,
 } from '@kubelab/api';
-import { type CallContext, isNotFound, type KindClient } from '@kubelab/client';
+import { type CallContext, isKindServed, type KindClient } from '@kubelab/client';
 import { timingsOf } from '@kubelab/world';
-import { discoverAggregatedKinds } from '../../aggregated-kinds.js';
 import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
-import { listCustomKinds } from '../../custom-kinds.js';
-import { apiServiceKind } from '../../kinds.js';
+import { discoverKinds, isFromCrd } from '../../custom-kinds.js';
 import {
   computeNamespaceConditions,
   contentWhilePodsRemain,
@@ -32,15 +31,13 @@ const isEmpty = ({ countsByKind, failures }: NamespaceContent) => countsByKind.s
 
 /**
  * Deletes the content of a terminating namespace, kind by kind, and removes its
- * finalizer when nothing is left.
+ * finalizer when nothing is left. The apiserver's transactions keep new objects out of such a namespace, and
+ * the controller reads the namespace, the kinds and the objects live, so one empty pass is proof.
  */
 export const namespaceController: Controller = {
   name: 'namespace',
   workers: 10,
   start: (context, queue) => {
-    // Registers the informers from which custom and aggregated kinds are read later.
-    context.informer(crdKind);
-    context.informer(apiServiceKind);
     context.informer<Namespace>(namespaceKind).addHandlers({
       // React only to the beginning of the deletion, because the controller's own status writes must not
       // trigger an immediate reconciliation.
@@ -61,23 +58,23 @@ async function reconcile(
   name: string,
   callContext: CallContext,
 ): Promise<{ requeueAfterMs: number } | undefined> {
-  const namespace = context.informer<Namespace>(namespaceKind).get(name);
+  // The cache may still show a predecessor of the same name.
+  const namespace = await getNamespace(context, name, callContext);
   if (namespace?.metadata.deletionTimestamp === undefined) return undefined;
   if (!namespace.spec?.finalizers?.length) return undefined;
-  const discovery = await discoverAggregatedKinds(context, callContext);
-  const nonPodKinds = [...kindsOf(context.world), ...listCustomKinds(context), ...discovery.kinds].filter(
+  const discovery = await discoverKinds(context, callContext);
+  const nonPodKinds = discovery.kinds.filter(
     (kind) => kind.namespaced && kind !== podKind && kind.verbs.includes('delete'),
   );
   const remainingContent: NamespaceContent = {
     countsByKind: new Map(),
     countsByFinalizer: new Map(),
-    failures: [],
+    failures: [...discovery.failures],
   };
-  // A create that was admitted before the deletion may arrive late, so repeat until a pass finds nothing to
-  // delete.
-  let deletedCount = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
+  // Other apiservers, such as aggregated ones, may store a create late, so repeat until a pass finds nothing.
+  let deletedCount = await deleteContent(context, namespace, nonPodKinds, remainingContent, callContext);
   while (deletedCount > 0 && isEmpty(remainingContent))
-    deletedCount = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
+    deletedCount = await deleteContent(context, namespace, nonPodKinds, remainingContent, callContext);
   const sinceDeletionMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
   // The keys are `RESOURCE.GROUP`, and the group of pods is empty.
   const contentToReport = remainingContent.countsByKind.has('pods.')
@@ -104,6 +101,14 @@ async function reconcile(
   return undefined;
 }
 
+function getNamespace(
+  { client }: ControllerContext,
+  name: string,
+  callContext: CallContext,
+): Promise<Namespace | undefined> {
+  return ignoringNotFound(client.for<Namespace>(namespaceKind).get(undefined, name, callContext));
+}
+
 /**
  * Whether the remaining pods are past their grace period although no finalizer holds them, for example on a
  * failed node.
@@ -115,7 +120,7 @@ function hasOverduePods(
   sinceDeletionMs: number,
 ): boolean {
   if (remainingContent.countsByFinalizer.size > 0) return false;
-  const pods = context.informer<Pod>(podKind).inNamespace(namespace);
+  const pods = context.informer<Pod>(podKind, { isOptional: true }).inNamespace(namespace);
   return (
     pods.length > 0 &&
     pods.every(({ spec }) => (spec?.terminationGracePeriodSeconds ?? 0) * 1_000 <= sinceDeletionMs)
@@ -125,7 +130,7 @@ function hasOverduePods(
 /** Returns the number of deleted objects. */
 async function deleteContent(
   context: ControllerContext,
-  namespace: string,
+  namespace: Namespace,
   nonPodKinds: readonly KindInfo[],
   remainingContent: NamespaceContent,
   callContext: CallContext,
@@ -141,21 +146,27 @@ async function deleteContent(
 /** Deletes the objects of one kind. Errors are recorded, so that the other kinds are still deleted. */
 async function deleteObjectsOfKind(
   context: ControllerContext,
-  namespace: string,
+  { metadata: { name: namespace, uid } }: Namespace,
   kind: KindInfo,
   remainingContent: NamespaceContent,
   callContext: CallContext,
 ): Promise<number> {
   const client = context.client.for(kind);
   const increment = (counts: Map<string, number>, key: string) => counts.set(key, (counts.get(key) ?? 0) + 1);
+  // A user may remove the finalizer and create the namespace again while this pass is running.
+  const deleteUnlessReplaced = async (objects: readonly KubeObject[]) => {
+    if ((await getNamespace(context, namespace, callContext))?.metadata.uid !== uid)
+      throw statusErrors.modified(namespaceKind, namespace);
+    await deleteAll(client, namespace, objects, callContext);
+  };
   try {
     if (!kind.verbs.includes('list')) {
-      await deleteAll(client, namespace, [], callContext);
+      await deleteUnlessReplaced([]);
       return 0;
     }
     const { items } = await client.list({ namespace }, callContext);
     const liveObjects = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-    if (liveObjects.length > 0) await deleteAll(client, namespace, liveObjects, callContext);
+    if (liveObjects.length > 0) await deleteUnlessReplaced(liveObjects);
     const remainingObjects =
       liveObjects.length === 0 ? items : (await client.list({ namespace }, callContext)).items;
     for (const { metadata } of remainingObjects) {
@@ -166,7 +177,7 @@ async function deleteObjectsOfKind(
     return liveObjects.length;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    if (!isNotFound(error) || !(await isKindRemoved(context, kind, callContext)))
+    if (error.code !== 404 || !(await isKindRemoved(context, kind, callContext)))
       remainingContent.failures.push(error);
     return 0;
   }
@@ -183,20 +194,23 @@ async function deleteAll(
   callContext: CallContext,
 ): Promise<void> {
   if (client.kind.verbs.includes('deletecollection')) return client.deleteCollection(namespace, callContext);
-  for (const { metadata } of objects)
-    await ignoringNotFound(client.delete(metadata, { propagationPolicy: 'Background' }, callContext));
+  for (const { metadata } of objects) {
+    const options = { propagationPolicy: 'Background', preconditions: { uid: metadata.uid } };
+    await ignoringNotFound(client.delete(metadata, options, callContext));
+  }
 }
 
 /**
- * Whether a custom kind no longer exists. A 404 from a list request does not prove that, because it can also
- * occur while the CRD is being updated.
+ * Whether a kind is not served. A 404 from a list request does not prove that, because it can also occur
+ * while a CRD is being updated.
  */
 async function isKindRemoved(
   { client }: ControllerContext,
-  { resource, group }: KindInfo,
+  kind: KindInfo,
   callContext: CallContext,
 ): Promise<boolean> {
-  const definition = client.for(crdKind).get(undefined, `${resource}.${group}`, callContext);
+  if (!isFromCrd(kind)) return !(await isKindServed(client, kind, callContext));
+  const definition = client.for(crdKind).get(undefined, qualifiedResource(kind), callContext);
   return (await ignoringNotFound(definition)) === undefined;
 }
 

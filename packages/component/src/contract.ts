@@ -37,7 +37,7 @@ export interface RunningComponent {
    * synced. A standby counts as ready.
    */
   ready(): boolean;
-  /** Conditions that only this kind of component can observe, such as etcd's alarms. */
+  /** Conditions that only this kind of component can observe, such as etcd's alarms or a stalled informer. */
   hostConditions?(): readonly HostCondition[];
   /** The mode in which Services are proxied. Only kube-proxy sets this field. */
   readonly proxyMode?: string | undefined;

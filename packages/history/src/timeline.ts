@@ -221,6 +221,7 @@ const failureKinds: ReadonlySet<IncidentStep['kind']> = new Set([
   'job.failed',
   'raft.majorityLost',
   'app.failing',
+  'informers.stalled',
 ] as const);
 
 /** Reports whether the step is a failure, not a reaction to one. */

@@ -4,6 +4,7 @@ import {
   createWatchableProcess,
   EventRecorder,
   LeaderElector,
+  monitorInformers,
   QueueMetrics,
   runControllers,
   wireProbes,
@@ -51,6 +52,7 @@ export async function startCloudControllerManager(
   const context = { world, telemetry, links };
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
+  const informerMonitor = monitorInformers(client, { world, ...telemetry });
   const events = new EventRecorder({ world, log, client, component: 'cloud-controller-manager' });
   const queueMetrics = new QueueMetrics(world, telemetry.metrics);
   // Serves the debug service over the wire protocol, kubelab's internal RPC protocol.
@@ -108,6 +110,7 @@ export async function startCloudControllerManager(
     address: server.address,
     role: () => (elector.isLeader ? 'active' : 'standby'),
     ready: () => hasObservedLease,
+    hostConditions: () => informerMonitor.conditions(),
     stop: async () => {
       unsubscribe();
       await elector.stop();

@@ -4,6 +4,7 @@ import {
   createWatchableProcess,
   EventRecorder,
   LeaderElector,
+  monitorInformers,
   QueueMetrics,
 } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
@@ -77,6 +78,7 @@ export async function startControllerManager(
   if (caPem === undefined)
     log.warn({}, 'the kubeconfig has no CA certificate, so kube-root-ca.crt is not published');
   const client = new Client(transport);
+  const informerMonitor = monitorInformers(client, { world, ...telemetry });
   const events = new EventRecorder({ world, log, client, component: 'kube-controller-manager' });
   const { nodeMonitorGraceMs, nodeRestartGraceMs, terminatedPodsMax } = config;
   const { localVolumeDir, tokenKey, signer, servingCertPem } = config;
@@ -122,6 +124,7 @@ export async function startControllerManager(
     address,
     role: () => (elector.isLeader ? 'active' : 'standby'),
     ready: () => hasObservedLease,
+    hostConditions: () => informerMonitor.conditions(),
     stop: async () => {
       await elector.stop();
       events.stop();

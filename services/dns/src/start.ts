@@ -6,7 +6,13 @@ import {
   type Service,
   serviceKind,
 } from '@kubelab/api';
-import { Client, connectApiserver, createWatchableProcess, Informer } from '@kubelab/client';
+import {
+  Client,
+  connectApiserver,
+  createWatchableProcess,
+  Informer,
+  monitorInformers,
+} from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
@@ -54,6 +60,7 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
   const context = { world, telemetry, links };
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
+  const informerMonitor = monitorInformers(client, { world, ...telemetry });
   const informers = {
     namespaces: new Informer<Namespace>(client, namespaceKind, { world, log }),
     services: new Informer<Service>(client, serviceKind, { world, log }),
@@ -109,6 +116,7 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
     dnsAddress: listener.address,
     role: () => 'serving',
     ready: isSynced,
+    hostConditions: () => informerMonitor.conditions(),
     stop: async () => {
       if (isStopped) return;
       isStopped = true;

@@ -1,5 +1,5 @@
 import { type Node, nodeKind, type Pod, podKind, type Service } from '@kubelab/api';
-import { Client, connectApiserver, EventRecorder, Informer } from '@kubelab/client';
+import { Client, connectApiserver, EventRecorder, Informer, monitorInformers } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { NftablesWatch } from '@kubelab/component';
 import { HopRecorder } from '@kubelab/telemetry/connections';
@@ -65,6 +65,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const context = { world, telemetry, links };
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
+  const informerMonitor = monitorInformers(client, { world, ...telemetry });
   // Watch only this node's Node object, which contains its zone. The object does not exist until the kubelet
   // registers it.
   const fieldSelector = `metadata.name=${config.nodeName}`;
@@ -119,6 +120,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     faults,
     role: () => 'serving',
     ready: () => feed.synced,
+    hostConditions: () => informerMonitor.conditions(),
     proxyMode: config.proxyMode,
     stop: async () => {
       syncLoop.stop();

@@ -1,5 +1,5 @@
 import type { Pod } from '@kubelab/api';
-import { Client, connectApiserver, EventRecorder } from '@kubelab/client';
+import { Client, connectApiserver, EventRecorder, monitorInformers } from '@kubelab/client';
 import {
   type ComponentConfig,
   nodeFaultService,
@@ -142,6 +142,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const { runtime, podNetwork, faults, ...runtimeInfo } = await openNodeRuntime(world, config, machine);
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
+  const informerMonitor = monitorInformers(client, { world, ...telemetry });
   const events = new EventRecorder({ world, log, client, component: 'kubelet', host: nodeName });
   const commonOptions = { world, log, client, nodeName, nodeIp, nodeIpv6: ipv6?.nodeIp };
   const podLayer: PodLayer = createPodLayer(config, commonOptions, {
@@ -196,6 +197,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     address: server.address,
     role: () => 'serving',
     ready: () => podSyncLoop.synced && heartbeat.isRegistered,
+    hostConditions: () => informerMonitor.conditions(),
     stopGraceMs: shutdownPeriods.shutdownGracePeriodMs + stopMarginMs,
     stop: async () => {
       metrics.shutdownStartTime.set({}, world.clock.nowMs() / 1000);

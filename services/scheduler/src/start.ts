@@ -1,4 +1,10 @@
-import { Client, connectCluster, createWatchableProcess, LeaderElector } from '@kubelab/client';
+import {
+  Client,
+  connectCluster,
+  createWatchableProcess,
+  LeaderElector,
+  monitorInformers,
+} from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
@@ -25,6 +31,7 @@ export async function startScheduler(world: World, config: SchedulerConfig): Pro
   const context = { world, telemetry, links };
   const { transport } = await connectCluster(context, { addresses: config.apiservers, tls, kubeconfig });
   const client = new Client(transport);
+  const informerMonitor = monitorInformers(client, { world, ...telemetry });
   const configuration =
     config.configuration === undefined ? defaultConfiguration : parseConfiguration(config.configuration);
   const { tracer, metrics, journal } = telemetry;
@@ -54,6 +61,7 @@ export async function startScheduler(world: World, config: SchedulerConfig): Pro
     address,
     role: () => (elector.isLeader ? 'active' : 'standby'),
     ready: () => scheduler.synced,
+    hostConditions: () => informerMonitor.conditions(),
     stop: async () => {
       await elector.stop();
       scheduler.stop();

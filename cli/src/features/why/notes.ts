@@ -31,9 +31,9 @@ export function truncateNotes(notes: readonly string[]): string[] {
 export const formatAgo = (durationMs: number): string =>
   `${formatDuration(Math.max(1, Math.round(durationMs / 1_000)) * 1_000)} ago`;
 
-/** Lists the faults and failed components that no finding names, and the data that could not be read. */
+/** Lists the faults and the failed or stalled components that no finding names, and the data that could not be read. */
 export function clusterNotes(
-  { faults, components, missingDataNotes }: LiveEvidence,
+  { faults, components, stalls, missingDataNotes }: LiveEvidence,
   findings: readonly Finding[],
 ): string[] {
   // A finding's `links` are the chain of objects from the symptom to the cause.
@@ -55,6 +55,9 @@ export function clusterNotes(
     ...(failedComponents.length > 0
       ? [`Down or not responding: ${failedComponents.map(({ name }) => name).join(', ')}`]
       : []),
+    ...truncateNotes(
+      stalls.filter(({ stall }) => !mentionedNames.has(stall.instance)).map(({ problem }) => problem),
+    ),
     ...new Set(missingDataNotes),
   ];
 }

@@ -21,6 +21,7 @@ import { isFinished } from '@kubelab/network-policy';
 import { findKindFailure, findNodeDisruption, findPodDisruption } from './disruptions.js';
 import type { LiveEvidence } from './read-evidence.js';
 import { podsBehind, type ServiceUse, serviceDisruptions } from './service-disruptions.js';
+import { withStall } from './stalls.js';
 
 interface Scope extends ServiceUse {
   /** The result of podsOf(). */
@@ -41,7 +42,9 @@ export async function collectFindings(
       escalateIfServiceInUse(evidence, withComponentFailure(evidence, finding), { target, pods: scope.pods }),
     ),
   );
-  return mergeFindings(objectFindings, await findDisruptions(evidence, target, scope));
+  return mergeFindings(objectFindings, await findDisruptions(evidence, target, scope)).map((finding) =>
+    withStall(evidence.stalls, finding, { target, pods: scope.pods }),
+  );
 }
 
 /** A disruption replaces the findings that only describe its effects. Independent causes stay. */

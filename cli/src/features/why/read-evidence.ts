@@ -22,6 +22,7 @@ import { clusterOf, requireRunning } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { probeApi } from './api-outage.js';
 import { type LastKnown, openObjectSource } from './object-source.js';
+import { readStalls, type Stall } from './stalls.js';
 
 const historyDeadlineMs = 15_000;
 const logLinesMax = 20;
@@ -33,6 +34,8 @@ const logLinesMax = 20;
 export interface LiveEvidence extends Evidence, Reachability {
   /** The currently active faults. */
   readonly faults: readonly FaultRecord[];
+  /** The components that cannot list or watch a kind. */
+  readonly stalls: readonly Stall[];
   /** Warnings about data sources that could not be read. The list grows while evidence is fetched. */
   readonly missingDataNotes: readonly string[];
   /** Why history-0 is unavailable, if it is. */
@@ -88,10 +91,11 @@ export async function withSession<T>(
       ]);
       if (api.apiserver === undefined && historyError !== undefined)
         await requireRunning(host.world, knownCluster);
-      const { transport, lastKnown } = await openObjectSource(
-        { context, queries, history, missingDataNotes },
-        api,
-      );
+      const [{ transport, lastKnown }, stalls] = await Promise.all([
+        openObjectSource({ context, queries, history, missingDataNotes }, api),
+        // Without the API, its outage is the explanation.
+        api.apiserver === undefined ? [] : readStalls(queries, specs, reachability),
+      ]);
       const client = new Client(transport);
       // Secrets are read in order to redact log lines. Do not rely on stale Secrets, because their current
       // values would go unredacted.
@@ -101,6 +105,7 @@ export async function withSession<T>(
         ...reachability,
         dependencies: createDependencyReader(tryQuery, missingDataNotes),
         faults,
+        stalls,
         missingDataNotes,
         withoutHistory: historyError,
         lastKnown,

@@ -11,7 +11,7 @@ export const hostSubjects = ['disk', 'owner', 'open files', 'clock', 'address', 
 
 export interface HostCondition {
   readonly kind: string;
-  readonly subject: (typeof hostSubjects)[number];
+  readonly subject: (typeof hostSubjects)[number] | 'stalled components';
   /** With a `failure`, the cluster is not ready. A `warning` does not change an exit code. */
   readonly severity: 'failure' | 'warning';
   readonly problem: string;
@@ -19,6 +19,11 @@ export interface HostCondition {
   readonly remedy: string;
   /** The cluster's data directory, for readers that do not know it. Only components on the host set it. */
   readonly dataDirectory?: string;
+  /**
+   * Set if a component cannot list or watch a kind (packages/client/src/stall-reports.ts). `controllers` are
+   * those that wait for it, if the component has controllers.
+   */
+  readonly stall?: { readonly instance: string; readonly controllers?: readonly string[] };
 }
 
 /** The container or host in which a condition was observed. */

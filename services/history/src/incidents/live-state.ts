@@ -1,5 +1,6 @@
 import { ApiError, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
+import { parseConditions } from '@kubelab/component/host-conditions';
 import { noBytes, WireError } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Sources } from '../recorder.js';
@@ -48,6 +49,8 @@ export class LiveState {
         return this.#hasInstanceInRole('etcd-raft', 'leader');
       case 'leaseVacant':
         return this.#hasInstanceInRole(componentKindOf(openedBy.instance) ?? '', 'active');
+      case 'stalled':
+        return this.#isFreeOfStalls(name);
       case 'nodeUndetected':
       case 'nodeNotReady':
       case 'evictionPending':
@@ -80,6 +83,13 @@ export class LiveState {
       if (propertiesOf(head).role === role) return this.#isReady(name);
     }
     return false;
+  }
+
+  async #isFreeOfStalls(name: string): Promise<boolean> {
+    const client = this.#sources.list().find((source) => source.name === name)?.client;
+    if (!client?.connected) return false;
+    const { head } = await client.request('debug.status', { head: {}, payload: noBytes }, callOptions);
+    return parseConditions(propertiesOf(head).conditions).every(({ stall }) => stall === undefined);
   }
 
   /** history-0 has the permission to list objects, but not to get them. */

@@ -7,6 +7,7 @@ import {
   connectApiserver,
   EventRecorder,
   HealthChecks,
+  monitorInformers,
   runControllers,
   wireProbes,
 } from '@kubelab/client';
@@ -44,6 +45,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   const context = { world, telemetry, links };
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
+  const informerMonitor = monitorInformers(client, { world, ...telemetry });
   const events = new EventRecorder({ world, log, client, component: 'load-balancer' });
   const healthChecks = new HealthChecks(world, wireProbes(context, tls));
   const health = new NodeHealth(healthChecks, config.healthPorts);
@@ -82,6 +84,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
     address: server.address,
     role: () => 'serving',
     ready: () => isReady,
+    hostConditions: () => informerMonitor.conditions(),
     stop: async () => {
       stopController.abort();
       await controllersDone;

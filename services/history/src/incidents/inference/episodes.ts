@@ -79,6 +79,7 @@ export function continuesEpisode(graph: IncidentGraph, overload: Event, { timeMs
  */
 export function canFollowFromOverload(event: Event, cause: Event, hasOwnCause: boolean): boolean {
   if (roleOf(event) === 'action' || event.dockerAction !== undefined) return false;
+  if (is(event, 'informers.stalled')) return false;
   if (is(event, 'app.failing')) return !hasOwnCause;
   if (is(event, 'component.silent')) return isTimeout(event);
   if (is(event, 'container.crashed')) return is(cause, 'container.unhealthy');

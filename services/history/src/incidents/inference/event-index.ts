@@ -67,6 +67,7 @@ function identitiesOf(event: Event): string[] {
   return [
     subject,
     ...(isAbout(event, 'raft') ? [`member/${instance}`] : []),
+    ...(is(event, 'lease.acquired') ? [`component/${instance}`] : []),
     ...targets.map((name) => `component/${name}`),
     ...(sendsSignals ? targets.map((name) => `process/${name}`) : []),
   ];

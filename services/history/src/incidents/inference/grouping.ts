@@ -47,8 +47,8 @@ function newestIncident(graphs: readonly IncidentGraph[]): IncidentGraph | undef
 
 class Grouping {
   /**
-   * The incidents to which each event belongs. Only a command that repairs several failures belongs to more
-   * than one.
+   * The incidents to which each event belongs. Only a command that repairs several failures, or a stall
+   * that follows from both a fault and a restart, belongs to more than one.
    */
   readonly incidentsByEvent = new Multimap<Event, IncidentGraph>();
   /** Like `incidentsByEvent`, but limited to the incidents that still accept events. */
@@ -195,7 +195,8 @@ class Grouping {
     repairedConditions: readonly Condition[],
   ): IncidentGraph[] {
     const candidates = [...new Set(links.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause)))];
-    if (is(event, 'command.mended') || candidates.length === 1) return candidates;
+    const isShared = is(event, 'command.mended') || (isAbout(event, 'informers') && candidates.length > 0);
+    if (isShared || candidates.length === 1) return candidates;
     const waitingIncidents = this.#conditionsConcerning(event, repairedConditions).flatMap(({ openedBy }) =>
       this.#openIncidentsByEvent.list(openedBy),
     );

@@ -174,8 +174,15 @@ const rules: Readonly<Record<RuleName, Rule>> = {
   },
   'missing-controller': {
     appliesTo: (event) => is(event, 'app.failing'),
-    causeOf: ({ waitsFor }, { findOpeningEvent }) =>
-      waitsFor === undefined ? undefined : findOpeningEvent(['noInstance', waitsFor]),
+    causeOf: ({ waitsFor }, { model, findOpeningEvent }) =>
+      waitsFor === undefined
+        ? undefined
+        : findOpeningEvent(
+            ['noInstance', waitsFor],
+            ...model.evidence.components
+              .filter((name) => isComponentKind(name, waitsFor))
+              .map((name): ConditionKey => ['stalled', name]),
+          ),
   },
   'lost-endpoint': {
     appliesTo: isUnexplainedOutage,

@@ -20,6 +20,7 @@ const blocksRecoveryByType = {
   noLeader: true,
   noQuorum: true,
   leaseVacant: true,
+  stalled: true,
   nodeUndetected: true,
   nodeCutOff: true,
   evictionPending: true,
@@ -106,6 +107,8 @@ const conditionsByEvent: Readonly<
   'raft.majorityBack': { closes: [keyedByEtcd('noQuorum')] },
   'lease.holderLost': { opens: [keyedByName('leaseVacant')] },
   'lease.acquired': { closes: [keyedByName('leaseVacant')] },
+  'informers.stalled': { opens: [keyedByName('stalled')], closes: [keyedByName('stalled')] },
+  'informers.resumed': { closes: [keyedByName('stalled')] },
   'node.missed': { opens: [keyedByKubelet('nodeUndetected')] },
   'node.lost': {
     opens: [keyedByName('evictionPending')],
@@ -132,6 +135,7 @@ const conditionsByEvent: Readonly<
 const processKeys = (name: string): ConditionKey[] => [
   ['leaderUnknown', name],
   ['deposed', name],
+  ['stalled', name],
   ['disconnected', `${name}/apiserver`],
   ['disconnected', `${name}/etcd-raft`],
 ];

@@ -52,6 +52,7 @@ const roles: Readonly<Partial<Record<StepKind, Role>>> = {
   'cluster.ended': 'failure',
   'cluster.paused': 'failure',
   'app.failing': 'failure',
+  'informers.stalled': 'failure',
   'raft.leaderLost': 'symptom',
   'raft.steppedDown': 'symptom',
   'lease.holderLost': 'symptom',

@@ -3,8 +3,8 @@ import type { BlindSpot } from '../availability/blind-spots.js';
 import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { Multimap } from '../model/multimap.js';
-import { isComponentKind } from '../model/names.js';
-import { mergeSpans, type Span, totalDurationMs } from '../model/spans.js';
+import { componentKindOf, isComponentKind } from '../model/names.js';
+import { forever, mergeSpans, type Span, totalDurationMs } from '../model/spans.js';
 import { apiCaveats, describeApiImpact } from './api-line.js';
 import { formatBySeverity, type ImpactLine } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
@@ -77,6 +77,23 @@ function withDuration(line: ImpactLine, spans: readonly Span[], nowMs: number): 
   };
 }
 
+/** Returns the periods in which a component could not list or watch a kind. */
+function stallsIn({ conditions }: Assessment['graph']) {
+  return conditions
+    .filter(({ type }) => type === 'stalled')
+    .map(({ name, openedBy: { timeMs, controllers = [], wording }, closedBy }) => ({
+      fromMs: timeMs,
+      toMs: closedBy?.timeMs ?? forever,
+      instance: name,
+      componentKind: componentKindOf(name) ?? '',
+      controllers,
+      title: wording?.title ?? `${name} is stalled`,
+    }));
+}
+
+const stopsPodReplacement = ({ controllers }: { readonly controllers: readonly string[] }) =>
+  controllers.includes('replicaset');
+
 /** Describes the failed components that clients depend on. */
 function componentOutageLines(
   { graph, services, totalFailures, proxyOutages }: Assessment,
@@ -87,7 +104,11 @@ function componentOutageLines(
   const outageEndTimesMs = services.flatMap(({ down }) => down.at(-1)?.toMs ?? []);
   const firstServedAtMs = outageEndTimesMs.length === 0 ? 0 : Math.min(...outageEndTimesMs);
   const isNotable = ({ toMs }: Span) => !graph.has('cluster.ended') || toMs > firstServedAtMs;
-  const byKind = Multimap.of(totalFailures.filter(isNotable), ({ componentKind }) => [componentKind]);
+  const stalls = stallsIn(graph);
+  const byKind = Multimap.of(
+    [...totalFailures.filter(isNotable), ...stalls.filter(stopsPodReplacement)],
+    ({ componentKind }) => [componentKind],
+  );
   const componentLines = [...byKind].flatMap(([kind, spans]) => {
     const line = isProxyInKernel && kind === 'kube-proxy' ? undefined : totalFailureLines[kind];
     return line === undefined ? [] : withDuration(line, spans, nowMs);
@@ -98,7 +119,15 @@ function componentOutageLines(
       return withDuration({ subject: `DNS and Services on ${node}`, severity: 'down', text }, spans, nowMs);
     },
   );
-  return [...componentLines, ...nodeLines];
+  const stallLines = [...Multimap.of(stalls, ({ title }) => [title])].map(
+    ([title, spans]): ImpactLine => ({
+      subject: spans[0]?.instance ?? title,
+      severity: 'degraded',
+      lengthMs: totalDurationMs(mergeSpans(spans), nowMs),
+      text: `${title} (${durationText(mergeSpans(spans), nowMs)})`,
+    }),
+  );
+  return [...componentLines, ...stallLines, ...nodeLines];
 }
 
 /** Describes the failed checks of a scenario, and the broken objects whose traffic is not measured. */

@@ -32,6 +32,7 @@ const conditionTexts: Readonly<Record<ConditionType, (name: string, openedBy: Ev
   noLeader: () => 'etcd has no leader',
   noQuorum: () => 'etcd has no quorum',
   leaseVacant: (name) => `nobody holds the Lease ${name}`,
+  stalled: (name, { wording }) => wording?.title ?? `${name} is stalled`,
   nodeUndetected: (name) => `${name} still counts as Ready`,
   nodeCutOff: (name) => `${name} still counts as Ready`,
   evictionPending: (name) => `${name} is lost, and its pods are not being evicted`,

@@ -1,6 +1,6 @@
 import { ApiError, type KindInfo, type KubeObject, shareParts, statusErrors } from '@kubelab/api';
 import type { Logger, Traceparent } from '@kubelab/telemetry';
-import type { Timer, World } from '@kubelab/world';
+import type { World } from '@kubelab/world';
 import type { Client, KindClient, ListOptions } from './client.js';
 import { isKindServed } from './custom-kinds.js';
 import { type InformerMonitor, type InformerUsers, monitorOf, type Verb } from './informer-monitor.js';
@@ -11,7 +11,7 @@ const retryDelayMaxMs = 5_000;
 const retryAfterMaxMs = 60_000;
 /** A watch that the server has not accepted after this time is canceled and retried. */
 const watchOpenTimeoutMs = 10_000;
-/** A watch without events works once it has been open for this long. It may begin with an ERROR event. */
+/** After this time, an open watch has not begun with an ERROR event, and has delivered the missed events. */
 const watchProvenAfterMs = 500;
 
 export interface InformerHandlers<T> {
@@ -256,15 +256,11 @@ export class Informer<T extends KubeObject> {
     const watchController = new AbortController();
     const cancel = () => watchController.abort();
     stopSignal.addEventListener('abort', cancel, { once: true });
-    let timer: Timer | undefined = timers.setTimeout(cancel, watchOpenTimeoutMs);
-    const markWorking = () => {
-      timer?.cancel();
-      timer = undefined;
-      this.#settle('list', 'watch');
-    };
+    let timer = timers.setTimeout(cancel, watchOpenTimeoutMs);
+    let hasEvents = false;
     const onOpen = () => {
-      timer?.cancel();
-      timer = timers.setTimeout(markWorking, watchProvenAfterMs);
+      timer.cancel();
+      timer = timers.setTimeout(() => this.#settle('list', 'watch'), watchProvenAfterMs);
     };
     try {
       const options = { ...this.#options, resourceVersion: startVersion };
@@ -273,7 +269,8 @@ export class Informer<T extends KubeObject> {
         watchController.signal,
         onOpen,
       )) {
-        if (timer !== undefined) markWorking();
+        if (!hasEvents) this.#monitor?.settled(this, 'watch');
+        hasEvents = true;
         onEvent();
         const { resourceVersion = this.#version } = object.metadata;
         // The comparison is false for the opaque versions of some aggregated APIs.
@@ -287,7 +284,7 @@ export class Informer<T extends KubeObject> {
     } catch (error) {
       if (!(error instanceof ApiError) || !watchController.signal.aborted) throw error;
     } finally {
-      timer?.cancel();
+      timer.cancel();
       stopSignal.removeEventListener('abort', cancel);
     }
     if (watchController.signal.aborted) throw statusErrors.serviceUnavailable('the watch got no response');

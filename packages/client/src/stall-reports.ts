@@ -6,7 +6,7 @@ const namesMax = 4;
 const reasonLengthMax = 200;
 /** A stall that begins this soon after a start or a takeover belongs to the same incident. */
 const startupMs = 10_000;
-const remedy =
+const generalRemedy =
   "remove the cause of the error: an injected fault ('kubelab chaos list'), a missing RBAC rule, or a failing webhook or aggregated API";
 
 export interface Stall {
@@ -40,6 +40,11 @@ const controllersText = (names: readonly string[], singular: string, plural: str
     ? `the ${names[0]} controller ${singular}`
     : `the controllers ${listNames(names)} ${plural}`;
 
+/** The apiserver names an injected fault in its error message. */
+const faultIdsOf = (stalls: readonly Stall[]) => [
+  ...new Set(stalls.flatMap(({ reason }) => /injected fault ([\w.-]+)/.exec(reason)?.[1] ?? [])),
+];
+
 function summarize(allStalls: readonly Stall[]) {
   const listStalls = allStalls.filter(({ verb }) => verb === 'list');
   const stalls = listStalls.length > 0 ? listStalls : allStalls;
@@ -65,12 +70,13 @@ function summarize(allStalls: readonly Stall[]) {
 
 export function stallCondition(instance: string, stalls: readonly Stall[]): StallCondition {
   const { text, isBlocking, controllers } = summarize(stalls);
+  const [faultId] = faultIdsOf(stalls);
   return {
     kind: `stalled/${instance}`,
     subject: 'stalled components',
     severity: isBlocking ? 'failure' : 'warning',
     problem: `${instance} ${text}`,
-    remedy,
+    remedy: faultId === undefined ? generalRemedy : `run 'kubelab chaos heal ${faultId}'`,
     stall: { instance, ...(controllers && { controllers }) },
   };
 }
@@ -91,13 +97,10 @@ export function stallStep(
       causes: [previousStep],
     };
   const { inability, text, effect, controllers } = summarize(stalls);
-  const faultIds = new Set(
-    stalls.flatMap(({ reason }) => /injected fault ([\w.-]+)/.exec(reason)?.[1] ?? []),
-  );
-  const firstCauses: StepCause[] = [
-    ...[...faultIds].map((id): StepCause => ({ kind: 'fault.injected', subject: `fault/${id}` })),
+  const faultIds = faultIdsOf(stalls);
+  const startCauses: StepCause[] = [
     { kind: 'lease.acquired', subject: `component/${instance}`, withinMs: startupMs },
-    { kind: 'component.started', subject: `component/${instance}`, withinMs: startupMs },
+    { kind: 'component.started', subject: `component/${instance}`, withinMs: startupMs, otherwise: true },
   ];
   const [faultId] = faultIds;
   return {
@@ -110,7 +113,10 @@ export function stallStep(
         ? `To see why ${instance} is stalled, run: kubelab status`
         : `To heal the fault, run: kubelab chaos heal ${faultId}`,
     controllers,
-    causes: isFirst ? firstCauses : [previousStep],
+    causes: [
+      ...(isFirst ? startCauses : [previousStep]),
+      ...faultIds.map((id): StepCause => ({ kind: 'fault.injected', subject: `fault/${id}` })),
+    ],
     timeMs: isFirst ? nowMs - Math.max(...stalls.map(({ ageMs }) => ageMs)) : nowMs,
   };
 }

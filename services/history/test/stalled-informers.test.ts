@@ -69,3 +69,17 @@ t.test('a stall without a known cause is an incident, which ends with the proces
   t.match(explain(stall), [{ state: 'ongoing', title }]);
   t.notOk(explain(stall, createStep(50, manager, 'component.started'))[0]?.open.includes(title));
 });
+
+t.test('during a fault on requests, a takeover is no recovery until a stall could be reported', async (t) => {
+  const stateAt = (seconds: number) =>
+    incidentReports(restartIntoStall.slice(0, -1), [], {
+      components: [...components, manager],
+      nowMs: atSecond(seconds),
+    })[1]?.state;
+  t.strictSame([stateAt(15), stateAt(25)], ['ongoing', 'resolved']);
+});
+
+t.test('a stall that ends with its process has lasted until then', async (t) => {
+  const exit = createStep(50, 'history-0', 'component.ended', { subject: `component/${manager}` });
+  t.equal(explain(...restartIntoStall, exit)[1]?.recoveredMs, atSecond(50));
+});

@@ -129,7 +129,7 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
     const isStale = model.evidence.notStoringSinceMs !== undefined && progress.open.length > 0;
     // Without new events, neither a recovery nor the end of an outage can be confirmed.
     const isUndecided = isStale && progress.recovery === undefined && endMs === undefined;
-    const state = isUndecided ? 'ongoing' : stateOf(impact, endMs, nowMs);
+    const state = isUndecided ? 'ongoing' : stateOf(impact, endMs, model);
     // While pods are still missing, more connections may fail.
     const isFinal =
       state !== 'ongoing' ||
@@ -216,7 +216,7 @@ function hasFailingService({ symptoms, services }: Impact): boolean {
   );
 }
 
-function stateOf(impact: Impact, endMs: number | undefined, nowMs: number): IncidentState {
+function stateOf(impact: Impact, endMs: number | undefined, model: ClusterModel): IncidentState {
   const { graph, progress, api } = impact;
   if (hasFailingService(impact) || impact.totalFailures.some(({ toMs }) => toMs === forever))
     return 'ongoing';
@@ -232,7 +232,18 @@ function stateOf(impact: Impact, endMs: number | undefined, nowMs: number): Inci
   // Pods that were never ready open no condition until they are evicted.
   if (open.length > 0 && !graph.has('pod.evicted'))
     deadlines.push(...graph.events('node.tainted').map(({ untilMs = 0 }) => untilMs + detectionMs));
-  if (nowMs < Math.max(...deadlines)) return 'ongoing';
+  // During a fault on requests, the new holder of a Lease may yet report that it cannot list a kind.
+  const hasRequestFault = ({ timeMs }: Event) =>
+    model.actions.some(
+      (action) => action.targets.length === 0 && !action.onset.pods && covers(action, timeMs),
+    );
+  deadlines.push(
+    ...graph
+      .events('lease.acquired')
+      .filter(hasRequestFault)
+      .map(({ timeMs }) => timeMs + detectionMs),
+  );
+  if (model.evidence.nowMs < Math.max(...deadlines)) return 'ongoing';
   return open.length === 0 ? 'resolved' : 'recovered';
 }
 

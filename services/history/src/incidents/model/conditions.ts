@@ -73,7 +73,10 @@ const keyedByCondition: KeysOfEvent = ({ name }) =>
     .map((type) => [type, nameOf(name)]);
 
 const opensDown = { opens: [keyedByName('down')] };
-const opensOnExit = { opens: [keyedByName('down'), keyedByKubelet('nodeUndetected')] };
+const opensOnExit = {
+  opens: [keyedByName('down'), keyedByKubelet('nodeUndetected')],
+  closes: [keyedByName('stalled')],
+};
 const closedByResponse = keyedByName('unresponsive', 'paused', 'nodeUndetected');
 const closesOnLeaderFound = {
   closes: [keyedByReporter('leaderUnknown', 'deposed'), keyedByEtcd('noLeader')],

@@ -52,7 +52,7 @@ export interface ServedKinds {
   readonly failures: readonly ApiError[];
 }
 
-/** Reads all served kinds from the apiserver. Use this before concluding that no object of any kind exists. */
+/** Reads all served kinds from the apiserver, for a search that must not miss any object. */
 export async function discoverKinds(
   context: ControllerContext,
   callContext: CallContext,

@@ -31,7 +31,7 @@ export function truncateNotes(notes: readonly string[]): string[] {
 export const formatAgo = (durationMs: number): string =>
   `${formatDuration(Math.max(1, Math.round(durationMs / 1_000)) * 1_000)} ago`;
 
-/** Lists the faults and the failed or stalled components that no finding names, and the data that could not be read. */
+/** Lists the faults, failed or stalled components that no finding names, and the unreadable data. */
 export function clusterNotes(
   { faults, components, stalls, missingDataNotes }: LiveEvidence,
   findings: readonly Finding[],

@@ -32,7 +32,7 @@ import type { OwnerGraph } from './owner-graph.js';
 
 const workers = 2;
 const concurrentListsMax = 8;
-/** An owner waits this long for kinds that cannot be listed, as in Kubernetes (kubernetes/kubernetes#127105). */
+/** An owner waits this long for kinds that cannot be listed (compare kubernetes/kubernetes#127105). */
 const unlistableWaitMs = 30_000;
 /** The delay of the next pass after a change or a failure. */
 const retryMs = 2_000;

@@ -4,8 +4,8 @@ import type { ControllerContext } from '../../controller.js';
 import { type GraphNode, isBeingDeleted, ownersOf, waitsForDependents } from './objects.js';
 
 /**
- * The graph of owners and dependents, based on the informers. Any of them may lag or lack a kind, so the graph
- * only says which objects to examine.
+ * The graph of owners and dependents, based on the informers. Any of them may lag or lack a kind, so the
+ * graph only says which objects to examine.
  */
 export class OwnerGraph {
   readonly #context: ControllerContext;

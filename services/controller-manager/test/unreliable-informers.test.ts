@@ -256,14 +256,15 @@ t.test('a stale cache does not let the controller empty a recreated namespace', 
 });
 
 t.test('the default ServiceAccount is created after a rejection has ended', async (t) => {
-  const { cluster, restart } = await setUp(t, 'serviceaccount');
-  const metadata = { name: 'none', namespace: 'default' };
+  const { cluster, restart, create } = await setUp(t, 'serviceaccount');
+  await create(namespaceKind, 'shop');
+  const metadata = { name: 'none', namespace: 'shop' };
   const spec = { hard: { 'count/serviceaccounts': '0' } };
   await cluster.create(quotaKind, { apiVersion: 'v1', kind: 'ResourceQuota', metadata, spec });
   await restart();
-  await cluster.delete(quotaKind, 'none');
+  await cluster.runUntilDone(() => cluster.client.for(quotaKind).delete(metadata));
   await cluster.advance(5_000);
-  t.ok(await cluster.get(serviceAccountKind, 'default'));
+  t.ok(await cluster.get(serviceAccountKind, 'default', 'shop'));
 });
 
 t.test('a quota counts the kinds that can be listed, and the others when they can again', async (t) => {

@@ -4,7 +4,7 @@ import { silentTelemetry, type Tracer } from '@kubelab/telemetry';
 import { createSimulation, type Simulation, type World } from '@kubelab/world';
 import { NodeShutdown } from '../src/node/shutdown.js';
 import { Backoff } from '../src/pod/containers/backoff.js';
-import { PodManager } from '../src/pod/manager.js';
+import { PodManager, type PodManagerOptions } from '../src/pod/manager.js';
 import { EnvWatches } from '../src/pod/sources/env-watches.js';
 import { type ExecResult, type LinuxContainerResources, RuntimeError } from '../src/runtime/cri.js';
 import { HollowRuntime } from '../src/runtime/hollow/runtime.js';
@@ -69,7 +69,9 @@ export interface VirtualKubelet {
   /** Advances virtual time. */
   advanceTime(ms: number): Promise<void>;
   /** Simulates a kubelet restart: the pod manager loses its in-memory state, but containers keep running. */
-  restart(): void;
+  restart(overrides?: Partial<PodManagerOptions>): void;
+  /** Like restart(), but the node also loses its containers and all records of them. */
+  loseDisk(): Promise<void>;
   stop(): void;
 }
 
@@ -104,7 +106,7 @@ export function virtualKubelet(
   const options = { ...dependencies, nodeIp: '127.0.0.1', nodeName: 'node-1', allocatable, isShuttingDown };
   let envWatches = new EnvWatches(options);
   let podManager = new PodManager({ envWatches, ...options });
-  pods.addHandlers({ changed: (pod) => podManager.updateGracePeriod(pod) });
+  pods.addHandlers({ changed: (pod) => podManager.observe(pod) });
   pods.start();
   void runWorkers(queue, (key, context) => podManager.reconcile(key, context), {
     workers: 8,
@@ -124,6 +126,12 @@ export function virtualKubelet(
         .length,
     reportNotReady: async () => void runtime.calls.push(`${simulation.nowMs} not ready`),
   });
+  const restart: VirtualKubelet['restart'] = (overrides) => {
+    envWatches.stop();
+    envWatches = new EnvWatches(options);
+    podManager = new PodManager({ envWatches, ...options, ...overrides });
+    for (const pod of pods.list()) queue.add(keyOf(pod));
+  };
   return {
     simulation,
     world,
@@ -150,11 +158,10 @@ export function virtualKubelet(
       simulation.schedule(ms, () => {});
       await simulation.run({ untilMs: simulation.nowMs + ms });
     },
-    restart: () => {
-      envWatches.stop();
-      envWatches = new EnvWatches(options);
-      podManager = new PodManager({ envWatches, ...options });
-      for (const pod of pods.list()) queue.add(keyOf(pod));
+    restart,
+    loseDisk: async () => {
+      for (const { id } of await runtime.ListPodSandbox()) await runtime.RemovePodSandbox(id);
+      restart();
     },
     stop: () => {
       queue.stop();

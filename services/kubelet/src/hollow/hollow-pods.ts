@@ -73,6 +73,7 @@ export class HollowPods {
     this.#podInformer.addHandlers({
       changed: (pod, oldPod, trace) => {
         const node = this.#nodes.get(pod.spec?.nodeName ?? '');
+        node?.manager.observe(pod);
         if (node?.manager.needsReconcile(pod, oldPod) === true) this.#enqueue(pod, trace);
       },
       deleted: (pod, trace) => this.#enqueue(pod, trace),
@@ -104,13 +105,26 @@ export class HollowPods {
     const { log } = this.#options;
     this.#podInformer.start();
     this.#ruleSource.informer.start();
-    void Promise.all([this.#podInformer.whenSynced(), this.#ruleSource.informer.whenSynced()]).then(() =>
-      runWorkers(this.#queue, (key, { trace }) => this.#reconcile(key, trace), {
+    void Promise.all([this.#podInformer.whenSynced(), this.#ruleSource.informer.whenSynced()]).then(() => {
+      this.#adoptPods();
+      return runWorkers(this.#queue, (key, { trace }) => this.#reconcile(key, trace), {
         workers,
         log,
         name: 'hollow-kubelet',
-      }),
-    );
+      });
+    });
+  }
+
+  /**
+   * Restores the pods that a previous kubelet started, all before the first reconciliation. Otherwise a new
+   * pod could take their addresses and resources.
+   */
+  #adoptPods(): void {
+    for (const pod of this.pods()) {
+      const { phase } = pod.status ?? {};
+      if (phase === 'Succeeded' || phase === 'Failed') continue;
+      this.#nodes.get(pod.spec?.nodeName ?? '')?.runtime.adopt(toHollowPod(pod, this.#ruleSource.rules));
+    }
   }
 
   stop(): void {
@@ -164,17 +178,12 @@ export class HollowPods {
   }
 
   /**
-   * Returns the remaining start delay of a pod. A pod that a previous kubelet started is adopted, and has no
-   * delay.
+   * Returns the remaining start delay of a pod. A pod that a previous kubelet started has no delay.
    */
   #remainingStartDelayMs(pod: Pod, runtime: HollowRuntime): number {
     const { uid = '', deletionTimestamp } = pod.metadata;
     const { rules } = this.#ruleSource;
     if (runtime.has(uid) || deletionTimestamp !== undefined) return 0;
-    if (pod.status?.podIP !== undefined && pod.status.phase === 'Running') {
-      runtime.adopt(toHollowPod(pod, rules));
-      return 0;
-    }
     const delaySetting = readHollowSetting(annotationsWithRules(pod, rules), 'start-delay') ?? '';
     const delayMs = parsePeriodMs(delaySetting) ?? this.#options.startDelayMs;
     const scheduledTime = pod.status?.conditions?.find(

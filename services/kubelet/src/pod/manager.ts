@@ -6,62 +6,60 @@ import {
   podKind,
   type Service,
 } from '@kubelab/api';
-import { type Client, type EventRecorder, type Informer, isNotFound, type WorkQueue } from '@kubelab/client';
+import {
+  type Client,
+  type EventRecorder,
+  type Informer,
+  isConflict,
+  isNotFound,
+  keyOf,
+  type WorkQueue,
+} from '@kubelab/client';
 import type { Logger, Traceparent, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { timingsOf } from '@kubelab/world';
 import type { PowerLossVolumes } from '../power-loss/contract.js';
 import type { ProbeClient } from '../probes/client.js';
 import { type ContainerRuntime, type PodSandbox, RuntimeError } from '../runtime/cri.js';
 import { Admission, type AdmissionDependencies } from './admission/admission.js';
 import { Allocations } from './admission/resize.js';
-import { apiWaitMs } from './api-wait.js';
 import type { Backoff } from './containers/backoff.js';
 import {
   ContainerManager,
   type ContainerManagerDependencies,
   failureRetryMs,
-  type PreparedPod,
 } from './containers/containers.js';
 import { dependencyRetryMs } from './containers/image-puller.js';
-import { currentRoundOf } from './containers/restart-all.js';
 import { PodStopper, type PodStopperDependencies } from './containers/stop.js';
-import { notEnforcedReason } from './containers/unsupported.js';
 import { PendingOperations } from './pending-operations.js';
-import { planPod } from './plan.js';
+import { PlanRunner } from './plan-runner.js';
 import { updatePodTrace } from './pod-spans.js';
 import { buildSandboxConfig } from './sandbox-config.js';
 import type { PodDns } from './sources/dns.js';
-import { type CertificateSource, ConfigError, type EnvSources } from './sources/env.js';
+import type { CertificateSource, EnvSources } from './sources/env.js';
 import type { EnvWatches } from './sources/env-watches.js';
 import { LastKnownSources } from './sources/last-known.js';
 import { ObjectCache } from './sources/object-cache.js';
 import { ServiceAccountTokens } from './sources/service-account-tokens.js';
 import { createEnvSources } from './sources/sources.js';
-import { fieldPathOf, graceMsOf, msUntilActiveDeadline, withUsedVolumes } from './spec.js';
-import { buildContainerViews, StatusReporter } from './status/report.js';
-import { listRuns, type Runs } from './status/runs.js';
+import { fieldPathOf, graceMsOf, isStaticPod, msUntilActiveDeadline, withUsedVolumes } from './spec.js';
+import { StatusReporter } from './status/report.js';
 import { shutdownMessages } from './status/shutdown-messages.js';
-import { isOwnWrite } from './status/written-status.js';
-import {
-  containerStatesFromStatus,
-  isTerminal,
-  type MountedVolumes,
-  type PodSyncState,
-} from './sync-state.js';
-import { type CsiVolumes, VolumePending } from './volumes/csi-contract.js';
+import { isOwnWrite, recordStoredStatus, withStoredStatus } from './status/written-status.js';
+import { containerStatesFromStatus, isTerminal, type PodSyncState } from './sync-state.js';
+import type { CsiVolumes } from './volumes/csi-contract.js';
 import { hasMemoryVolumes, removeMemoryVolumes } from './volumes/empty-dir.adapter.js';
+import { VolumeMounter, type VolumeMounterDependencies } from './volumes/mounter.js';
 import { prefetchVolumeSources } from './volumes/prefetch.js';
-import { VolumeAccess } from './volumes/volume-access.js';
 import { readVolumeText } from './volumes/volume-text.adapter.js';
-import { areVolumesIntact, hasRefreshedVolumes, setUpVolumes, tearDownVolumes } from './volumes/volumes.js';
+import { tearDownVolumes } from './volumes/volumes.js';
 
 /** Sandboxes of simulated nodes have no directory. */
 const hasDirectory = (sandbox: PodSandbox | undefined): sandbox is PodSandbox =>
   (sandbox?.directory ?? '') !== '';
 
 export interface PodManagerOptions
-  extends Pick<AdmissionDependencies, 'allocatable' | 'nodeName' | 'isShuttingDown'>,
+  extends Pick<AdmissionDependencies, 'allocatable' | 'nodeName' | 'isShuttingDown' | 'pods'>,
+    Pick<VolumeMounterDependencies, 'simulatedVolumes'>,
     Pick<ContainerManagerDependencies, 'beforeStart'> {
   readonly world: World;
   readonly log: Logger;
@@ -69,8 +67,8 @@ export interface PodManagerOptions
   readonly client: Client;
   readonly runtime: ContainerRuntime;
   readonly events: Pick<EventRecorder, 'record'>;
-  readonly pods: Pick<Informer<Pod>, 'get'>;
-  readonly services: Pick<Informer<Service>, 'list'>;
+  /** Until the Services are known, only static pods start containers. */
+  readonly services: Pick<Informer<Service>, 'list'> & { readonly synced?: boolean };
   readonly queue: WorkQueue;
   readonly backoff: Backoff;
   readonly nodeIp: string;
@@ -87,8 +85,6 @@ export interface PodManagerOptions
   readonly dnsOf?: (pod: Pod) => Promise<PodDns>;
   /** Default: real sockets. */
   readonly probeClient?: ProbeClient;
-  /** Used instead of setUpVolumes() on a simulated machine, with the same contract. */
-  readonly simulatedVolumes?: (pod: Pod, sources: EnvSources) => Promise<ReadonlyMap<string, string>>;
   readonly readSimulatedVolume?: typeof readVolumeText;
   /** Undefined on nodes without processes. */
   readonly certificates?: CertificateSource;
@@ -105,11 +101,12 @@ export class PodManager {
   readonly #objectCache: ObjectCache;
   readonly #allocations: Allocations;
   readonly #admission: Admission;
-  readonly #volumeAccess: VolumeAccess;
+  readonly #mounter: VolumeMounter;
   readonly #stopper: PodStopper;
   readonly #operations = new PendingOperations();
   readonly #reporter: StatusReporter;
   readonly #containerManager: ContainerManager;
+  readonly #planRunner: PlanRunner;
 
   constructor(options: PodManagerOptions) {
     this.#options = options;
@@ -121,14 +118,28 @@ export class PodManager {
     const recordEvent: PodStopperDependencies['recordEvent'] = (...args) => this.#recordEvent(...args);
     this.#stopper = new PodStopper({ ...options, recordEvent });
     this.#admission = new Admission({ ...options, allocations: this.#allocations });
-    this.#volumeAccess = new VolumeAccess(options);
+    const sources: ContainerManagerDependencies['sources'] = (...args) => this.#createEnvSources(...args);
+    this.#mounter = new VolumeMounter({
+      ...options,
+      tokens: this.#tokens,
+      podStates: this.#podStates,
+      sources,
+      recordWarning: (pod, reason, message) => this.#recordEvent(pod, 'Warning', reason, message),
+    });
     this.#containerManager = new ContainerManager({
       ...options,
       recordEvent,
       pendingOperations: this.#operations,
       stopper: this.#stopper,
       reporter: this.#reporter,
-      sources: (pod, podState, sandbox) => this.#createEnvSources(pod, podState, sandbox),
+      sources,
+    });
+    this.#planRunner = new PlanRunner({
+      ...options,
+      recordEvent,
+      containerManager: this.#containerManager,
+      stopper: this.#stopper,
+      reporter: this.#reporter,
     });
   }
 
@@ -143,24 +154,26 @@ export class PodManager {
     context: { readonly trace: Traceparent | undefined },
   ): Promise<{ requeueAfterMs?: number } | undefined> {
     const { pods, runtime, envWatches } = this.#options;
-    const pod = pods.get(key);
-    if (pod === undefined) envWatches?.release(key);
+    const cachedPod = pods.get(key);
+    const uid = cachedPod?.metadata.uid;
+    if (cachedPod === undefined) envWatches?.release(key);
     const sandboxes = (await runtime.ListPodSandbox()).filter(
       (listed) => `${listed.namespace}/${listed.name}` === key,
     );
-    for (const sandbox of sandboxes)
-      if (sandbox.uid !== pod?.metadata.uid) await this.#removeSandbox(sandbox);
-    await tearDownVolumes(this.#options, key, pod?.metadata.uid);
-    if (pod?.metadata.uid === undefined) return undefined;
-    const podState = this.#stateOf(pod);
+    for (const sandbox of sandboxes) if (sandbox.uid !== uid) await this.#removeSandbox(sandbox);
+    this.#forgetPodsExcept(key, uid);
+    await tearDownVolumes(this.#options, key, uid);
+    if (cachedPod === undefined || uid === undefined) return undefined;
+    const podState = this.#stateOf(cachedPod);
+    const pod = withStoredStatus(cachedPod, podState);
     updatePodTrace(podState, context.trace, pod, this.#options.world.clock.monotonicMs());
-    const sandbox = sandboxes.find(({ uid }) => uid === pod.metadata.uid);
+    const sandbox = sandboxes.find((listed) => listed.uid === uid);
     if (pod.metadata.deletionTimestamp !== undefined) return this.#terminate(pod, podState, sandbox);
     if (isTerminal(pod, podState)) {
-      this.#allocations.release(pod.metadata.uid);
+      this.#allocations.release(uid);
       envWatches?.release(key);
       if (sandbox !== undefined && podState.mountedVolumes !== undefined && podState.failure === undefined)
-        await this.#finishContainers({
+        await this.#planRunner.finish({
           pod,
           podState,
           sandbox,
@@ -174,6 +187,7 @@ export class PodManager {
     }
     const untilDeadlineMs = msUntilActiveDeadline(pod, this.#options.world.clock.nowMs());
     if (sandbox === undefined) await this.#admission.admit(pod, podState);
+    else await this.#admission.restoreAllocations(pod);
     if (podState.failure?.graceMs !== undefined)
       return this.#stopFailedPod(pod, podState, sandbox, Math.min(podState.failure.graceMs, graceMsOf(pod)));
     if (untilDeadlineMs <= 0) return this.#expire(pod, podState, sandbox);
@@ -189,9 +203,19 @@ export class PodManager {
     return !isOwnWrite(pod, oldPod, this.#podStates.get(pod.metadata.uid ?? '')?.writtenVersion);
   }
 
-  /** A terminating pod occupies its worker, so a shorter grace period cannot wait for `reconcile`. */
-  updateGracePeriod(pod: Pod): void {
+  /**
+   * Takes note of a changed pod, also while its worker is busy. A terminating pod occupies its worker, so a
+   * shorter grace period cannot wait for `reconcile`.
+   */
+  observe(pod: Pod): void {
     this.#stopper.updateGracePeriod(pod);
+    const podState = this.#podStates.get(pod.metadata.uid ?? '');
+    if (podState !== undefined) recordStoredStatus(podState, pod);
+  }
+
+  /** Whether a pod has mounted the folder at this path. */
+  isMounted(path: string): boolean {
+    return this.#mounter.isMounted(path);
   }
 
   /** Returns why a container is not running, for clients that request its log. */
@@ -252,7 +276,12 @@ export class PodManager {
     const knownSinceMs = this.#options.world.clock.monotonicMs();
     const restartsProbes = hasFeature(this.#options.world, 'ChangeContainerStatusOnKubeletRestart');
     const containers = restartsProbes ? new Map() : containerStatesFromStatus(pod);
-    const podState: PodSyncState = { knownSinceMs, containers, terminationMessages: new Map() };
+    const podState: PodSyncState = {
+      key: keyOf(pod),
+      knownSinceMs,
+      containers,
+      terminationMessages: new Map(),
+    };
     this.#podStates.set(uid, podState);
     return podState;
   }
@@ -267,6 +296,14 @@ export class PodManager {
     }
     await this.#operations.run(() => runtime.RemovePodSandbox(sandbox.id));
     this.#forgetPod(sandbox.uid);
+  }
+
+  /** A pod can be deleted before it has a sandbox. */
+  #forgetPodsExcept(key: string, retainedUid: string | undefined): void {
+    for (const [uid, podState] of this.#podStates)
+      if (podState.key === key && uid !== retainedUid) this.#forgetPod(uid);
+    for (const allocation of this.#allocations.pods())
+      if (allocation.key === key && allocation.uid !== retainedUid) this.#allocations.release(allocation.uid);
   }
 
   #forgetPod(uid: string): void {
@@ -307,10 +344,15 @@ export class PodManager {
     existingSandbox: PodSandbox | undefined,
   ): Promise<{ requeueAfterMs: number } | undefined> {
     const running = this.#runPod(pod, podState, existingSandbox);
-    const reportedPod =
-      existingSandbox === undefined ? await this.#reporter.reportSlowStart(pod, podState, running) : pod;
+    if (existingSandbox === undefined) await this.#reporter.reportSlowStart(pod, podState, running);
     const { sandbox, waitMs } = await running;
-    const reportDelayMs = await this.#reporter.reportWithoutBlocking(reportedPod, podState, sandbox);
+    const reportDelayMs = await this.#reporter
+      .reportWithoutBlocking(pod, podState, sandbox)
+      .catch((error: unknown) => {
+        // Probes and restarts must not wait for the back-off of a failed write.
+        if (Number.isFinite(waitMs)) this.#options.queue.addAfter(podState.key, waitMs);
+        throw error;
+      });
     const requeueAfterMs = Math.min(waitMs, reportDelayMs);
     return Number.isFinite(requeueAfterMs) ? { requeueAfterMs } : undefined;
   }
@@ -342,17 +384,14 @@ export class PodManager {
       this.#recordEvent(pod, 'Warning', 'FailedCreatePodSandBox', message);
       return { sandbox: existingSandbox, waitMs: failureRetryMs };
     }
-    let volumes: MountedVolumes;
-    try {
-      volumes = await this.#operations.run(() =>
-        this.#ensureMounted(withUsedVolumes(pod), podState, sandbox),
-      );
-    } catch (error) {
-      if (!(error instanceof ConfigError)) throw error;
-      if (!(error instanceof VolumePending)) this.#recordEvent(pod, 'Warning', 'FailedMount', error.message);
-      return { sandbox, waitMs: dependencyRetryMs };
+    const volumes = await this.#operations.run(() =>
+      this.#mounter.ensureMounted(withUsedVolumes(pod), podState, sandbox),
+    );
+    if (volumes === undefined || (this.#options.services.synced === false && !isStaticPod(pod))) {
+      const probeDelayMs = await this.#planRunner.supervise({ pod, podState, sandbox });
+      return { sandbox, waitMs: Math.min(probeDelayMs, dependencyRetryMs) };
     }
-    const waitMs = await this.#syncContainers({ pod, podState, sandbox, volumes: volumes.directories });
+    const waitMs = await this.#planRunner.sync({ pod, podState, sandbox, volumes: volumes.directories });
     const refreshDelayMs = Math.max(0, volumes.dueMs - this.#options.world.clock.monotonicMs());
     return { sandbox, waitMs: Math.min(waitMs, refreshDelayMs) };
   }
@@ -364,92 +403,16 @@ export class PodManager {
   }
 
   /**
-   * Performs the actions that planPod() chooses for the pod's containers. Returns the delay until the next
-   * check.
-   */
-  async #syncContainers(preparedPod: PreparedPod): Promise<number> {
-    const { pod, podState, sandbox } = preparedPod;
-    const runs = await this.#applyRestartAll(preparedPod);
-    let waitMs = Number.POSITIVE_INFINITY;
-    for (const action of planPod(pod, buildContainerViews(pod, podState, runs), sandbox.attempt))
-      if (action.do === 'complete') await this.#stopper.stopAll(pod, sandbox);
-      else waitMs = Math.min(waitMs, await this.#containerManager.perform(preparedPod, action));
-    return waitMs;
-  }
-
-  /**
-   * Records the exits of containers that ended after the last sync, but before the pod was reported as
-   * terminal.
-   */
-  async #finishContainers(preparedPod: PreparedPod): Promise<void> {
-    const { pod, podState, sandbox } = preparedPod;
-    const runs = await listRuns(this.#options.runtime, sandbox);
-    for (const action of planPod(pod, buildContainerViews(pod, podState, runs), sandbox.attempt))
-      if (action.do === 'finish') await this.#containerManager.perform(preparedPod, action);
-  }
-
-  /**
-   * Kills all containers if a RestartAllContainers rule has matched (see restart-all.ts). Returns the
-   * resulting container statuses.
-   */
-  async #applyRestartAll({ pod, podState, sandbox }: PreparedPod): Promise<Runs> {
-    const runs = await listRuns(this.#options.runtime, sandbox);
-    // Each restart of all containers begins a new numbered round. A run is one execution of a container.
-    const { roundNumber, outdatedRuns, isNew } = currentRoundOf(pod, podState, runs);
-    const isRoundReported = podState.restartAllCount === roundNumber;
-    podState.restartAllCount = roundNumber;
-    if (!isNew) return runs;
-    for (const run of outdatedRuns.filter(({ state }) => state === 'CONTAINER_RUNNING')) {
-      this.#recordEvent(pod, 'Normal', 'Killing', `Stopping container ${run.name} to restart all containers`);
-      await this.#stopper.stop(pod, run, sandbox, 0);
-    }
-    if (!isRoundReported) await this.#reporter.reportWithoutBlocking(pod, podState, sandbox);
-    return listRuns(this.#options.runtime, sandbox);
-  }
-
-  async #ensureMounted(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): Promise<MountedVolumes> {
-    const { world, localVolumeDirectory, csi, powerLoss, simulatedVolumes } = this.#options;
-    const { labels, annotations } = pod.metadata;
-    const inputs = JSON.stringify([labels, annotations, pod.spec?.volumes?.length]);
-    const previousMounts = podState.mountedVolumes;
-    const isCurrent = previousMounts?.inputs === inputs && world.clock.monotonicMs() < previousMounts.dueMs;
-    // A pod that was killed because its disk was detached must not start again without the disk.
-    if (isCurrent && (await areVolumesIntact(this.#options, sandbox, previousMounts.directories)))
-      return previousMounts;
-    const isInUse = (path: string) => this.#isVolumeInUse(path, sandbox);
-    const sources = this.#volumeAccess.guard(this.#createEnvSources(pod, podState, sandbox), sandbox);
-    const warn = (message: string) => {
-      if (previousMounts === undefined) this.#recordEvent(pod, 'Warning', notEnforcedReason, message);
-    };
-    const directories = await (simulatedVolumes?.(pod, sources) ??
-      setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory, csi, powerLoss, warn }));
-    const needsPeriodicSync = hasRefreshedVolumes(pod) || (await csi?.areIntact(sandbox.uid)) !== undefined;
-    const syncIntervalMs = needsPeriodicSync ? timingsOf(world).volumeSyncMs : Number.POSITIVE_INFINITY;
-    // Wait at least `apiWaitMs`: a token that cannot be renewed stays overdue, which would cause a busy loop.
-    const renewDelayMs = Math.max(apiWaitMs, this.#tokens.refreshInMs(sandbox.uid));
-    const dueMs = world.clock.monotonicMs() + Math.min(syncIntervalMs, renewDelayMs);
-    podState.mountedVolumes = { directories, dueMs, inputs };
-    return podState.mountedVolumes;
-  }
-
-  /**
-   * Whether a pod already uses this volume path. Checks running containers too, because a kubelet that has
-   * just started has no record of their mounts.
-   */
-  async #isVolumeInUse(path: string, sandbox: PodSandbox): Promise<boolean> {
-    for (const { mountedVolumes } of this.#podStates.values())
-      if ([...(mountedVolumes?.directories.values() ?? [])].includes(path)) return true;
-    const runs = await this.#options.runtime.ListContainers(sandbox.id);
-    return runs.some(({ state }) => state === 'CONTAINER_RUNNING');
-  }
-
-  /**
-   * Stops the containers (SIGTERM, grace period, SIGKILL), reports the last
-   * status, then deletes the Pod object.
+   * Stops the containers (SIGTERM, grace period, SIGKILL), reports the terminal phase, then deletes the Pod
+   * object. A pod that never started gets a terminal phase too, because a Job may wait for it.
    */
   async #terminate(pod: Pod, podState: PodSyncState, sandbox: PodSandbox | undefined): Promise<undefined> {
     const { runtime, client } = this.#options;
     const { namespace, name, uid } = pod.metadata;
+    const latestPod = (): Pod => {
+      const cachedPod = this.#options.pods.get(podState.key) ?? pod;
+      return cachedPod.metadata.uid === uid ? cachedPod : pod;
+    };
     if (sandbox !== undefined) {
       const runningContainers = (await runtime.ListContainers(sandbox.id)).filter(
         (run) => run.state === 'CONTAINER_RUNNING',
@@ -458,14 +421,10 @@ export class PodManager {
         if (podState.hasReportedKilling !== true)
           this.#recordEvent(pod, 'Normal', 'Killing', `Stopping container ${run.name}`);
       podState.hasReportedKilling = true;
-      const latestPod = (): Pod => {
-        const cachedPod = this.#options.pods.get(`${namespace}/${name}`) ?? pod;
-        return cachedPod.metadata.uid === uid ? cachedPod : pod;
-      };
       const stopping = this.#stopper.terminate(latestPod(), sandbox);
       await this.#containerManager.probeWhileStopping({ pod, podState, sandbox }, stopping);
-      await this.#reporter.report(latestPod(), podState, sandbox);
     }
+    await this.#reporter.report(latestPod(), podState, sandbox);
     await tearDownVolumes(this.#options, `${namespace}/${name}`);
     try {
       await client
@@ -476,7 +435,8 @@ export class PodManager {
           { trace: podState.trace },
         );
     } catch (error) {
-      if (!isNotFound(error)) throw error;
+      // A conflict means that another pod has taken the name.
+      if (!isNotFound(error) && !isConflict(error)) throw error;
     }
     if (sandbox !== undefined) await this.#removeSandbox(sandbox);
     this.#forgetPod(uid ?? '');

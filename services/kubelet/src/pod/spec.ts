@@ -4,6 +4,9 @@ import type { Container, NodeRuntimeHandler, Pod, Volume, VolumeMount } from '@k
 import type { Mount } from '../runtime/cri.js';
 import { ConfigError, expandVariables, findVariableNames } from './sources/env.js';
 
+/** Marks a mirror Pod. Its value is the UID of the static pod. */
+export const mirrorAnnotation = 'kubernetes.io/config.mirror';
+
 export function isStaticPod({ metadata }: Pick<Pod, 'metadata'>): boolean {
   return metadata.annotations?.['kubernetes.io/config.source'] === 'file';
 }

@@ -115,7 +115,7 @@ export class PodSyncLoop {
     this.#podInformer.addHandlers({
       changed: (pod, oldPod, trace) => {
         this.#recordStartLatency(pod, oldPod);
-        this.manager.updateGracePeriod(pod);
+        this.manager.observe(pod);
         if (this.manager.needsReconcile(pod, oldPod)) queue.add(keyOf(pod), trace);
       },
       deleted: (pod, trace) => {
@@ -172,14 +172,15 @@ export class PodSyncLoop {
     this.#podInformer.start();
     this.#serviceInformer.start();
     this.#staticPods.start();
-    void Promise.all([this.#podInformer.whenSynced(), this.#serviceInformer.whenSynced()]).then(async () => {
+    void this.#podInformer.whenSynced().then(async () => {
       for (const { namespace, name } of await runtime.ListPodSandbox())
         this.#queue.add(`${namespace}/${name}`);
     });
-    // Both informers must have synced before sandboxes are removed or environments are built.
-    // Static pods do not wait for them.
+    void this.#serviceInformer.whenSynced().then(() => {
+      for (const pod of this.pods()) this.#queue.add(keyOf(pod));
+    });
     const reconcile: Reconcile = async (key, context) => {
-      if (!this.synced && !this.#staticPods.has(key)) return { requeueAfterMs: unsyncedRetryMs };
+      if (!this.#isDesiredStateKnown(key)) return { requeueAfterMs: unsyncedRetryMs };
       const startedAtMs = world.clock.monotonicMs();
       const result = await this.manager.reconcile(key, context).catch((error: unknown) => {
         this.#reportFileError(key, error);
@@ -193,6 +194,15 @@ export class PodSyncLoop {
     if (!world.isStrict)
       runtime.GetContainerEvents(({ namespace, name }) => this.#queue.add(`${namespace}/${name}`));
     this.#timer = world.timers.setInterval(() => void this.#relist(), relistIntervalMs);
+  }
+
+  /**
+   * A pod counts as deleted only when both of its possible sources have been read: the API and the folder of
+   * static pods. A static pod does not wait for the API.
+   */
+  #isDesiredStateKnown(key: string): boolean {
+    if (this.#staticPods.has(key)) return true;
+    return this.#podInformer.synced && (this.#staticPods.synced || this.pod(key) !== undefined);
   }
 
   /** Without this Event, only the kubelet's log would say why the pod stays in ContainerCreating. */

@@ -1,6 +1,7 @@
 import type { Pod, PodStatus, ResourceRequirements } from '@kubelab/api';
 import type { StepCause } from '@kubelab/telemetry';
 import { type ProbeRun, type ProberDependencies, resumeProbes } from '../probes/prober.js';
+import type { ContainerStatus } from '../runtime/cri.js';
 import type { Image } from '../runtime/process/images.js';
 import type { PodTrace } from './pod-spans.js';
 import type { PodDns } from './sources/dns.js';
@@ -9,12 +10,16 @@ import { containersOf, isStaticPod } from './spec.js';
 
 /** State that the kubelet keeps about a pod between reconciliations. It is lost when the kubelet restarts. */
 export interface PodSyncState extends PodTrace {
+  /** `namespace/name`. */
+  readonly key: string;
   /** Monotonic time when the kubelet first saw the pod. */
   readonly knownSinceMs: number;
   mountedVolumes?: MountedVolumes | undefined;
   readonly containers: Map<string, ContainerSyncState>;
   /** Termination messages of exited containers, by container id. */
   readonly terminationMessages: Map<string, string>;
+  /** The runs that only the pod's status knows (lost-runs.ts). */
+  lostRuns?: Map<string, ContainerStatus>;
   sources?: LastKnownSources;
   /** A status write that the pod's worker no longer waits for. */
   backgroundWrite?: StatusWrite | undefined;
@@ -22,8 +27,8 @@ export interface PodSyncState extends PodTrace {
   writtenStatus?: string;
   /** The pod's resourceVersion after the kubelet's last status write, whose content is `writtenStatus`. */
   writtenVersion?: string | undefined;
-  /** Whether the last written status had the Ready condition set to True. */
-  wroteReady?: boolean;
+  /** The latest status that the API is known to have. The informer may lag behind it. */
+  stored?: { readonly resourceVersion: string; readonly status: PodStatus };
   /** Identifies the latest container start in incident reports. Kept until the pod is ready. */
   lastStart?: StepCause | undefined;
   /** True once the `Killing` Events for the pod's deletion are recorded. */
@@ -43,8 +48,7 @@ export interface StatusWrite {
   readonly statusJson: string;
   readonly startedAtMs: number;
   readonly abortController: AbortController;
-  /** Resolves to the stored status, if it is known. */
-  readonly done: Promise<PodStatus | undefined>;
+  readonly done: Promise<void>;
 }
 
 /** The volumes as they were last set up. Files that the kubelet writes are updated at `dueMs`. */

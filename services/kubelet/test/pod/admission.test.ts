@@ -136,10 +136,16 @@ t.test('pods from before a kubelet restart stay admitted, and keep their host po
     allocatable,
     events: { record: () => {} },
   });
-  const podState: PodSyncState = { knownSinceMs: 0, containers: new Map(), terminationMessages: new Map() };
+  const podState: PodSyncState = {
+    key: '',
+    knownSinceMs: 0,
+    containers: new Map(),
+    terminationMessages: new Map(),
+  };
   await admission.admit(createPod('new'), podState);
   t.equal(podState.failure?.reason, 'NodePorts', 'a pod from before the restart keeps its host port');
   const oldPodState: PodSyncState = {
+    key: '',
     knownSinceMs: 0,
     containers: new Map(),
     terminationMessages: new Map(),

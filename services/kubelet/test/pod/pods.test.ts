@@ -207,3 +207,55 @@ t.test('a failed status call right after a container starts does not count as a 
   t.equal(failedCalls, 1);
   t.notOk(api.eventReasons().includes('Failed'));
 });
+
+t.test('a restarted kubelet restarts a container with the last files of a deleted ConfigMap', async (t) => {
+  const directory = freshDirectory();
+  const api = new PodApi();
+  const metadata = { namespace: 'default', name: 'settings' };
+  api.put('configmaps', { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { color: 'blue' } });
+  const volumes = [{ name: 'settings', configMap: { name: 'settings' } }];
+  api.putPod(
+    shellPod(
+      'web',
+      'sleep 30',
+      { volumes },
+      { volumeMounts: [{ name: 'settings', mountPath: '/settings' }] },
+    ),
+  );
+  const firstKubelet = await startKubelet(directory, api);
+  await eventually('it runs', () => mainContainerStatus(api.pod('web'))?.state?.running);
+  await firstKubelet.stop();
+  api.remove('configmaps', 'default/settings');
+  const kubelet = await startKubelet(directory, api);
+  t.teardown(() => kubelet.destroy());
+  await eventually('the refresh fails', () => api.eventReasons().includes('FailedMount'));
+  await kubelet.runtime.StopContainer('uid-web_main_0', 0);
+  await eventually('it runs again', () => mainContainerStatus(api.pod('web'))?.restartCount === 1);
+  const bytes = await world.disk.readFile(`${directory}/node/pods/uid-web/volumes/settings/color`);
+  t.equal(new TextDecoder().decode(bytes), 'blue');
+});
+
+t.test('a restarted kubelet removes no sandbox before it has read the static pods', async (t) => {
+  const directory = freshDirectory();
+  const api = new PodApi();
+  api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1' } });
+  await world.disk.makeDirectory(`${directory}/manifests`);
+  const manifest = { ...shellPod('web', 'sleep 30'), metadata: { name: 'web' } };
+  await world.disk.writeFileAtomic(`${directory}/manifests/web.json`, JSON.stringify(manifest));
+  const firstKubelet = await startKubelet(directory, api);
+  await eventually('it runs', () => api.eventReasons().includes('Started'));
+  const [container] = await firstKubelet.runtime.ListContainers();
+  await firstKubelet.stop();
+
+  const list = world.disk.list.bind(world.disk);
+  t.capture(world.disk, 'list', async (path: string) => {
+    if (path.endsWith('/manifests')) await world.timers.sleep(300);
+    return list(path);
+  });
+  const kubelet = await startKubelet(directory, api);
+  t.teardown(() => kubelet.destroy());
+  await eventually('the manifest is read', () => kubelet.loop.pod('default/web-node-1'));
+  t.match(await kubelet.runtime.ListContainers(), [
+    { state: 'CONTAINER_RUNNING', startedAtMs: container?.startedAtMs },
+  ]);
+});

@@ -235,11 +235,15 @@ t.test(
 t.test(
   'a static pod waits only briefly for its status write, because the API may depend on the pod',
   async (t) => {
-    const { options, api, staticPods, advance: advanceTime, writeManifest } = await setUp();
+    const { options, api, pods, staticPods, advance: advanceTime, writeManifest } = await setUp();
     await writeManifest('web.yaml', manifestWithImage('one'));
     staticPods.start();
     await advanceTime(3_000);
+    const podWithoutMirror = staticPods.get(staticPodKey) ?? [];
+    pods.start();
+    await advanceTime(25_000);
     staticPods.stop();
+    pods.stop();
     const requests = t.capture(api, 'request', api.request);
     const runtime = { ListContainers: async () => [] };
     const reporter = new StatusReporter({
@@ -248,10 +252,12 @@ t.test(
       nodeIp: '127.32.0.1',
       pendingResizeOf: () => undefined,
     });
-    const podState = { knownSinceMs: 0, containers: new Map(), terminationMessages: new Map() };
-    for (const pod of [staticPods.get(staticPodKey) ?? []].flat())
+    const podState = { key: '', knownSinceMs: 0, containers: new Map(), terminationMessages: new Map() };
+    for (const pod of [podWithoutMirror, staticPods.get(staticPodKey) ?? []].flat())
       await reporter.report(pod, podState, undefined);
-    t.match(requests(), [{ args: [{ method: 'PATCH', deadlineMs: 3_000 }] }]);
+    const calls = requests();
+    t.match(calls, [{ args: [{ method: 'PATCH', deadlineMs: 3_000 }] }]);
+    t.equal(calls.length, 1, 'nothing is written until the mirror Pod exists');
   },
 );
 

@@ -18,7 +18,7 @@ import type { EnvSources } from '../../src/pod/sources/env.js';
 import { mountsOf } from '../../src/pod/spec.js';
 import { ensureUntypedHostPath } from '../../src/pod/volumes/host-path.adapter.js';
 import { findNewestLogFiles, NodeLogs } from '../../src/pod/volumes/node-logs.adapter.js';
-import { setUpVolumes } from '../../src/pod/volumes/volumes.js';
+import { setUpVolume } from '../../src/pod/volumes/volumes.js';
 import { createVarLogReader } from '../../src/streaming/var-log.js';
 import {
   eventually,
@@ -81,7 +81,7 @@ async function setUp(t: { teardown(containerRun: () => unknown): void }) {
       metadata: { name: 'web', namespace: 'default', uid: 'u', labels },
       spec: { containers: [{ name: 'main', ...limits }], volumes: [volume] },
     };
-    return (await setUpVolumes(world, pod, sandbox, sources)).get(volume.name) ?? '';
+    return setUpVolume(volume, { world, pod, sandbox, sources });
   };
   return { directory, sources, sandbox, mount };
 }
@@ -159,7 +159,9 @@ t.test('volumes can be mounted inside a ConfigMap volume, even after the ConfigM
   };
   for (const color of ['blue', 'grey']) {
     sources.objects.set('configmap/colors', { sky: toBytes(color) });
-    const path = (await setUpVolumes(world, pod, sandbox, sources)).get('config') ?? '';
+    const [path = ''] = await Promise.all(
+      (pod.spec?.volumes ?? []).map((volume) => setUpVolume(volume, { world, pod, sandbox, sources })),
+    );
     t.ok((await stat(`${path}/var/cache`)).isDirectory());
     t.ok((await stat(`${path}/more.conf`)).isFile());
     t.equal(await readFile(`${path}/sky`, 'utf8'), color);
@@ -353,10 +355,10 @@ t.test('PVCs of the local provisioner follow a moved or copied data folder', asy
     const spec = { hostPath: { path: `${directory}/old/${name}` } };
     sources.claims.set('disk', { spec: { volumeName: name }, status: { phase: 'Bound' } });
     sources.volumes.set(name, { metadata: { name, annotations }, spec });
-    const volumePaths = await setUpVolumes(world, pod, sandbox, sources, {
-      localVolumeDirectory: `${directory}/new`,
-    });
-    return volumePaths.get('data')?.slice(directory.length);
+    const localVolumeDirectory = `${directory}/new`;
+    const volume = { name: 'data', persistentVolumeClaim: { claimName: 'disk' } };
+    const path = await setUpVolume(volume, { world, pod, sandbox, sources, localVolumeDirectory });
+    return path.slice(directory.length);
   };
   for (const path of ['new/pvc-moved', 'new/pvc-copied', 'old/pvc-copied'])
     await mkdir(`${directory}/${path}`, { recursive: true });

@@ -18,7 +18,8 @@ import { type Allocations, allocatableAmount, type PodRequests, podRequestsOf } 
 export interface AdmissionDependencies {
   readonly client: Client;
   readonly runtime: Pick<ContainerRuntime, 'ListPodSandbox'>;
-  readonly pods: { get(key: string): Pod | undefined };
+  /** `list` may be omitted if every pod that a previous kubelet admitted has a sandbox. */
+  readonly pods: { get(key: string): Pod | undefined; list?(): readonly Pod[] };
   readonly allocations: Allocations;
   readonly allocatable: Allocatable;
   /** The Node whose labels a pod must match. If undefined, labels are not checked. */
@@ -63,9 +64,25 @@ export class Admission {
     podState.failure = { reason, message: `Pod was rejected: ${message}`, graceMs: 0 };
   }
 
+  /**
+   * Restores the allocations of all pods that a previous kubelet admitted, so that they are counted before
+   * `nextPod` is admitted or resized. These pods have a sandbox or, if the node has lost its files, a start time.
+   */
+  async restoreAllocations(nextPod: Pod): Promise<void> {
+    const { runtime, pods, allocations } = this.#dependencies;
+    if (allocations.has(nextPod)) return;
+    for (const { namespace, name, uid } of await runtime.ListPodSandbox()) {
+      const runningPod = this.#findActivePod(`${namespace}/${name}`, uid);
+      if (runningPod !== undefined) allocations.adopt(runningPod);
+    }
+    for (const pod of pods.list?.() ?? [])
+      if (pod.status?.startTime !== undefined && isActive(pod)) allocations.adopt(pod);
+  }
+
   async #tryAllocate(pod: Pod): Promise<Rejection | undefined> {
-    const { runtime, allocations, isShuttingDown } = this.#dependencies;
+    const { allocations, isShuttingDown } = this.#dependencies;
     if (isShuttingDown?.() === true) return { reason: 'NodeShutdown', message: shutdownMessages.rejected };
+    await this.restoreAllocations(pod);
     if (allocations.has(pod)) return undefined;
     if ((pod.spec?.os?.name ?? 'linux') !== 'linux')
       return {
@@ -73,11 +90,6 @@ export class Admission {
         message: "Failed to admit pod as the OS field doesn't match node OS",
       };
     const matchesNode = await this.#matchesNode(pod);
-    // Count the pods that a previous kubelet started: they run, but have no allocation yet.
-    for (const { namespace, name, uid } of await runtime.ListPodSandbox()) {
-      const runningPod = this.#findActivePod(`${namespace}/${name}`, uid);
-      if (runningPod !== undefined) allocations.adopt(runningPod);
-    }
     // No other pod can be admitted between the check and the allocation, because both are synchronous.
     const rejection =
       (isCritical(pod) ? undefined : this.#checkResources(pod)) ??
@@ -119,10 +131,11 @@ export class Admission {
 
   #findActivePod(key: string, uid: string): Pod | undefined {
     const pod = this.#dependencies.pods.get(key);
-    const phase = pod?.status?.phase;
-    return pod?.metadata.uid === uid && phase !== 'Succeeded' && phase !== 'Failed' ? pod : undefined;
+    return pod?.metadata.uid === uid && isActive(pod) ? pod : undefined;
   }
 }
+
+const isActive = ({ status }: Pod) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
 
 function findResourceShortage(
   podRequests: PodRequests,

@@ -135,16 +135,13 @@ export function recordReadiness(
   status: PodStatus,
   timeMs: number | undefined,
 ): void {
-  // The informer may not have the kubelet's own last write yet.
-  const isStale = Number(pod.metadata.resourceVersion) < Number(podState.writtenVersion);
-  const wasReady = isStale ? podState.wroteReady === true : isReady(pod.status);
-  podState.wroteReady = isReady(status);
+  const [wasReady, wroteReady] = [isReady(pod.status), isReady(status)];
   // After a quick restart the pod is ready without having been reported as unready.
-  const isReadyAfterStart = podState.wroteReady && podState.lastStart !== undefined;
-  if (wasReady === podState.wroteReady && !isReadyAfterStart) return;
+  const isReadyAfterStart = wroteReady && podState.lastStart !== undefined;
+  if (wasReady === wroteReady && !isReadyAfterStart) return;
   const subject = podSubject(pod);
   const commonFields = { subject, timeMs, trace: podState.trace };
-  if (!podState.wroteReady) {
+  if (!wroteReady) {
     const causes = [{ kind: 'container.crashed', subject, withinMs: 10_000 } as const];
     const text = `reports that pod ${keyOf(pod)} is not ready`;
     const probePassedMs = tracer && probeLastPassedAtMs(podState, { tracer, clock });

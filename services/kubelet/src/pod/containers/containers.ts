@@ -139,6 +139,17 @@ export class ContainerManager {
     }
   }
 
+  /** Probes a running container of a pod in which no container can start. Returns the delay until the next check. */
+  probe(
+    stalledPod: Omit<PreparedPod, 'volumes'>,
+    container: Container,
+    run: ContainerStatus,
+  ): Promise<number> {
+    const containerState = stalledPod.podState.containers.get(container.name) ?? {};
+    stalledPod.podState.containers.set(container.name, containerState);
+    return this.#evaluateProbes({ ...stalledPod, container, containerState }, run);
+  }
+
   /** Waits for `stopping`. Meanwhile, runs the pod's readiness probes and reports changed verdicts. */
   probeWhileStopping(
     { pod, podState, sandbox }: Omit<PreparedPod, 'volumes'>,
@@ -432,7 +443,7 @@ export class ContainerManager {
    * Evaluates the probes of a running container, and stops the container if a liveness or startup probe has
    * failed. Returns the delay until the next check.
    */
-  async #evaluateProbes(context: ContainerContext, run: ContainerStatus): Promise<number> {
+  async #evaluateProbes(context: ProbeContext, run: ContainerStatus): Promise<number> {
     const { stopper } = this.#dependencies;
     const { pod, container, sandbox } = context;
     const outcome = this.#runProbes(context, run);

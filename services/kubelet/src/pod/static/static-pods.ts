@@ -2,9 +2,8 @@ import { ApiError, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
 import { type Client, type Informer, isNotFound, keyOf } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import { DiskError, type Timer, timingsOf, type World } from '@kubelab/world';
+import { mirrorAnnotation } from '../spec.js';
 import { StaticPodFolder } from './static-pod-folder.js';
-
-const mirrorAnnotation = 'kubernetes.io/config.mirror';
 
 export interface StaticPodsOptions {
   readonly world: World;
@@ -30,6 +29,7 @@ export class StaticPods {
   /** Pods whose mirror the API has refused, so that each refusal is logged once. */
   readonly #podsWithRejectedMirror = new WeakSet<Pod>();
   #isSyncing = false;
+  #hasReadFolder = false;
   #timer: Timer | undefined;
 
   constructor(options: StaticPodsOptions) {
@@ -51,21 +51,29 @@ export class StaticPods {
     this.#timer?.cancel();
   }
 
+  /** True once the static pods are known. */
+  get synced(): boolean {
+    return this.#hasReadFolder || this.#options.directory === undefined;
+  }
+
   has(key: string): boolean {
     return this.#staticPods.has(key);
   }
 
   /**
    * Returns the pod that the kubelet is to run: the static pod with this key, combined with its mirror Pod's
-   * status, or else the regular Pod from the API. Returns undefined for a mirror without a file.
+   * status and resourceVersion, or else the regular Pod from the API. Returns undefined for a mirror without
+   * a file.
    */
   get(key: string): Pod | undefined {
     const staticPod = this.#staticPods.get(key);
     const apiPod = this.#options.pods.get(key);
     if (staticPod === undefined)
       return apiPod?.metadata.annotations?.[mirrorAnnotation] === undefined ? apiPod : undefined;
-    const status = apiPod !== undefined && isMirrorOf(apiPod, staticPod) ? apiPod.status : undefined;
-    return status === undefined ? staticPod : { ...staticPod, status };
+    if (apiPod === undefined || !isMirrorOf(apiPod, staticPod)) return staticPod;
+    const { metadata, status = {} } = apiPod;
+    const { resourceVersion = '' } = metadata;
+    return { ...staticPod, metadata: { ...staticPod.metadata, resourceVersion }, status };
   }
 
   /** Returns all pods that the kubelet is to run; see get(). */
@@ -111,6 +119,7 @@ export class StaticPods {
       else this.#staticPods.set(key, manifestPod);
       onChange(key);
     }
+    this.#hasReadFolder = true;
   }
 
   /** Creates missing mirrors in the API and deletes outdated ones. */

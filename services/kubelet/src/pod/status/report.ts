@@ -1,5 +1,5 @@
 import { type Container, hasFeature, type Pod, type PodStatus, podKind } from '@kubelab/api';
-import { type Client, isNotFound } from '@kubelab/client';
+import { type Client, isConflict, isNotFound } from '@kubelab/client';
 import type { Logger, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { ProbeKind } from '../../probes/container.js';
@@ -8,11 +8,12 @@ import { chooseResizeStep } from '../admission/resize.js';
 import { apiWaitMs, completesInTime } from '../api-wait.js';
 import { recordReadiness } from '../containers/container-steps.js';
 import { currentRoundOf } from '../containers/restart-all.js';
-import { containersOf, isStaticPod } from '../spec.js';
-import type { PodSyncState, StatusWrite } from '../sync-state.js';
+import { containersOf, isStaticPod, mirrorAnnotation } from '../spec.js';
+import { isTerminal, type PodSyncState, type StatusWrite } from '../sync-state.js';
+import { withLostRuns } from './lost-runs.js';
 import { listRunsWithMessages, type Runs } from './runs.js';
 import { type ContainerView, computePodStatus, type PodView, statusPatch } from './status.js';
-import { matchesApiStatus } from './written-status.js';
+import { matchesApiStatus, recordStoredStatus, withStoredStatus } from './written-status.js';
 
 /**
  * The timeout for a static pod's status write. The write can block restarts of the pod, and the API itself
@@ -32,6 +33,9 @@ const cancelOutdatedWriteAfterMs = 5_000;
  */
 const firstStatusDelayMs = 100;
 
+/** After this many conflicts in a row, a write fails, and the pod's next reconciliation repeats it. */
+const conflictsMax = 3;
+
 const restartingAllState = { reason: 'RestartingAllContainers' };
 
 export interface StatusReporterDependencies {
@@ -45,7 +49,18 @@ export interface StatusReporterDependencies {
   readonly pendingResizeOf: (uid: string) => PodView['resizePending'];
 }
 
-/** Writes a pod's status to the API if it changed. */
+/** What the runtime knows about a pod at one moment. */
+interface Observation {
+  readonly podState: PodSyncState;
+  readonly sandbox: PodSandbox | undefined;
+  readonly runs: Runs;
+}
+
+/**
+ * Writes a pod's status to the API if it changed. A write applies only to the version of the pod from which
+ * it was computed. So it neither reaches another pod with the same name, nor reverts a terminal phase that the
+ * informer has not delivered yet.
+ */
 export class StatusReporter {
   readonly #dependencies: StatusReporterDependencies;
 
@@ -80,13 +95,10 @@ export class StatusReporter {
     if (await completesInTime(this.#dependencies.world.timers, write.done)) return true;
     const done = write.done
       .catch((error: unknown) => {
-        // The write may have been executed, so the stored status is unknown.
-        podState.writtenStatus = '';
         this.#dependencies.log.debug(
           { pod: pod.metadata.name, error },
           'the status write failed; will retry',
         );
-        return undefined;
       })
       .finally(() => {
         podState.backgroundWrite = undefined;
@@ -97,51 +109,38 @@ export class StatusReporter {
 
   /**
    * Reports the containers of a new pod as waiting, unless `starting` finishes first. `starting` must not
-   * write a status itself. Never rejects. Returns the pod with its stored status, whose times the next report
-   * has to keep.
+   * write a status itself. Never rejects.
    */
-  async reportSlowStart(pod: Pod, podState: PodSyncState, starting: Promise<unknown>): Promise<Pod> {
+  async reportSlowStart(pod: Pod, podState: PodSyncState, starting: Promise<unknown>): Promise<void> {
     const { world, log } = this.#dependencies;
-    if (pod.status?.startTime !== undefined || podState.writtenStatus !== undefined) return pod;
+    if (pod.status?.startTime !== undefined || podState.writtenStatus !== undefined) return;
     try {
-      if (await completesInTime(world.timers, starting, firstStatusDelayMs)) return pod;
+      if (await completesInTime(world.timers, starting, firstStatusDelayMs)) return;
       const write = await this.#startWrite(pod, podState, undefined);
-      if (write === undefined || !(await this.#awaitBriefly(pod, podState, write))) return pod;
-      const status = await write.done;
-      return status === undefined ? pod : { ...pod, status };
+      if (write !== undefined) await this.#awaitBriefly(pod, podState, write);
     } catch (error) {
       log.debug({ pod: pod.metadata.name, error }, 'the first status was not written; will retry');
-      return pod;
     }
   }
 
   /** Returns undefined if the status is unchanged, or if another write is running. */
   async #startWrite(
-    pod: Pod,
+    cachedPod: Pod,
     podState: PodSyncState,
     sandbox: PodSandbox | undefined,
   ): Promise<StatusWrite | undefined> {
+    // A static pod without a mirror Pod has no object to write to.
+    if (isStaticPod(cachedPod) && cachedPod.metadata.resourceVersion === undefined) return undefined;
     const runs =
       sandbox === undefined
-        ? undefined
-        : await listRunsWithMessages(this.#dependencies, pod, podState, sandbox);
-    const { world, nodeIp, nodeIpv6 } = this.#dependencies;
-    const status = computePodStatus(pod, {
-      containers: buildContainerViews(pod, podState, runs),
-      podIp: sandbox?.ip,
-      hostIp: nodeIp,
-      additionalPodIps: sandbox?.additionalIps ?? [],
-      additionalHostIps: nodeIpv6 === undefined ? [] : [nodeIpv6],
-      nowMs: world.clock.nowMs(),
-      ...(podState.failure === undefined ? {} : { failure: podState.failure }),
-      isRestartingAll: currentRoundOf(pod, podState, runs).isNew,
-      reportsPodResources: hasFeature(world, 'InPlacePodLevelResourcesVerticalScaling'),
-      resizePending: this.#dependencies.pendingResizeOf(pod.metadata.uid ?? ''),
-    });
-    // Ignore the times of conditions in the comparison: they change only together with the conditions.
-    const conditionsWithoutTimes = status.conditions?.map(({ lastTransitionTime: _time, ...rest }) => rest);
-    const statusJson = JSON.stringify({ ...status, conditions: conditionsWithoutTimes });
-    const nowMs = world.clock.monotonicMs();
+        ? new Map()
+        : await listRunsWithMessages(this.#dependencies, cachedPod, podState, sandbox);
+    const observation = { podState, sandbox, runs };
+    const pod = withStoredStatus(cachedPod, podState);
+    const status = this.#computeStatus(pod, observation);
+    if (status === undefined) return undefined;
+    const statusJson = toComparableJson(status);
+    const nowMs = this.#dependencies.world.clock.monotonicMs();
     const { backgroundWrite } = podState;
     if (backgroundWrite !== undefined) {
       if (
@@ -156,37 +155,92 @@ export class StatusReporter {
       pod.status?.podIP === undefined && podState.writtenStatus !== undefined && isStaticPod(pod);
     if (podState.writtenStatus === statusJson && !isNewMirror && matchesApiStatus(pod, status))
       return undefined;
-    const write = { statusJson, startedAtMs: nowMs, abortController: new AbortController() };
-    return { ...write, done: this.#patchStatus(pod, podState, status, write) };
+    const abortController = new AbortController();
+    const done = this.#write(pod, status, observation, abortController.signal);
+    return { statusJson, startedAtMs: nowMs, abortController, done };
   }
 
-  async #patchStatus(
-    pod: Pod,
-    podState: PodSyncState,
-    status: PodStatus,
-    { statusJson, abortController }: Omit<StatusWrite, 'done'>,
-  ): Promise<PodStatus | undefined> {
+  /** Returns undefined if the status is final: the pod has terminated, and its sandbox is gone. */
+  #computeStatus(pod: Pod, observation: Observation): PodStatus | undefined {
+    const { world, nodeIp, nodeIpv6 } = this.#dependencies;
+    const { podState, sandbox } = observation;
+    const hasTerminated = isTerminal(pod, podState);
+    if (hasTerminated && sandbox === undefined) return undefined;
+    const nowMs = world.clock.nowMs();
+    const runs = withLostRuns(observation.runs, pod, podState, nowMs);
+    return computePodStatus(pod, {
+      containers: buildContainerViews(pod, podState, runs),
+      podIp: sandbox?.ip,
+      hostIp: nodeIp,
+      additionalPodIps: sandbox?.additionalIps ?? [],
+      additionalHostIps: nodeIpv6 === undefined ? [] : [nodeIpv6],
+      nowMs,
+      terminalPhase: hasTerminated ? pod.status?.phase : undefined,
+      ...(podState.failure === undefined || hasTerminated ? {} : { failure: podState.failure }),
+      isRestartingAll: currentRoundOf(pod, podState, runs).isNew,
+      reportsPodResources: hasFeature(world, 'InPlacePodLevelResourcesVerticalScaling'),
+      resizePending: this.#dependencies.pendingResizeOf(pod.metadata.uid ?? ''),
+    });
+  }
+
+  /** After a conflict, reads the pod from the API and computes its status again. */
+  async #write(
+    knownPod: Pod,
+    firstStatus: PodStatus,
+    observation: Observation,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { world, client, tracer } = this.#dependencies;
-    const { namespace, name } = pod.metadata;
-    try {
-      const target = { namespace, name, subresource: 'status' };
-      const patch = { status: statusPatch(status, pod.status) };
-      const deadlineOption = isStaticPod(pod) ? { deadlineMs: staticPodWriteTimeoutMs } : {};
+    const { podState } = observation;
+    const { namespace, name, uid } = knownPod.metadata;
+    const pods = client.for<Pod>(podKind);
+    const isStatic = isStaticPod(knownPod);
+    const call = {
+      trace: podState.trace,
+      signal,
+      ...(isStatic ? { deadlineMs: staticPodWriteTimeoutMs } : {}),
+    };
+    let pod = knownPod;
+    let status: PodStatus | undefined = firstStatus;
+    // A write that fails may still have been executed.
+    podState.writtenStatus = '';
+    for (let conflicts = 0; status !== undefined; conflicts += 1) {
+      // A mirror Pod does not have the UID of its static pod. Its resourceVersion alone identifies it.
+      const metadata = { uid: isStatic ? undefined : uid, resourceVersion: pod.metadata.resourceVersion };
+      const patch = { metadata, status: statusPatch(status, pod.status) };
       const sentAtMs = tracer?.nowMs();
-      const updatedPod = await client.for<Pod>(podKind).patch(target, 'strategic', patch, {
-        trace: podState.trace,
-        signal: abortController.signal,
-        ...deadlineOption,
+      try {
+        const updatedPod = await pods.patch(
+          { namespace, name, subresource: 'status' },
+          'strategic',
+          patch,
+          call,
+        );
+        recordReadiness({ tracer, clock: world.clock }, { pod, podState }, status, sentAtMs);
+        podState.writtenStatus = toComparableJson(status);
+        podState.writtenVersion = updatedPod.metadata.resourceVersion;
+        return recordStoredStatus(podState, updatedPod);
+      } catch (error) {
+        if (isNotFound(error)) return; // The pod was deleted; the informer will report it.
+        if (!isConflict(error) || conflicts >= conflictsMax) throw error;
+      }
+      const livePod = await pods.get(namespace, name, call).catch((error: unknown) => {
+        if (!isNotFound(error)) throw error;
       });
-      recordReadiness({ tracer, clock: world.clock }, { pod, podState }, status, sentAtMs);
-      podState.writtenStatus = statusJson;
-      podState.writtenVersion = updatedPod.metadata.resourceVersion;
-      return updatedPod.status;
-    } catch (error) {
-      if (!isNotFound(error)) throw error; // The pod was deleted; the informer will report it.
-      return undefined;
+      const liveUid = isStatic ? livePod?.metadata.annotations?.[mirrorAnnotation] : livePod?.metadata.uid;
+      if (!livePod || liveUid !== uid) return;
+      const { resourceVersion = '' } = livePod.metadata;
+      podState.stored = { resourceVersion, status: livePod.status ?? {} };
+      pod = { ...pod, metadata: { ...pod.metadata, resourceVersion }, status: podState.stored.status };
+      status = this.#computeStatus(pod, observation);
     }
   }
+}
+
+/** Leaves out the times of conditions: they change only together with the conditions. */
+function toComparableJson(status: PodStatus): string {
+  const conditions = status.conditions?.map(({ lastTransitionTime: _time, ...rest }) => rest);
+  return JSON.stringify({ ...status, conditions });
 }
 
 /**

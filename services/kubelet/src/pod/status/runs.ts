@@ -3,6 +3,7 @@ import type { World } from '@kubelab/world';
 import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../runtime/cri.js';
 import { containersOf } from '../spec.js';
 import type { PodSyncState } from '../sync-state.js';
+import { withLostRuns } from './lost-runs.js';
 import { readTerminationMessage, terminationLogPathOf } from './termination-message.js';
 
 /**
@@ -11,7 +12,20 @@ import { readTerminationMessage, terminationLogPathOf } from './termination-mess
  */
 export type Runs = ReadonlyMap<string, readonly ContainerStatus[]>;
 
+interface RunSources {
+  readonly runtime: Pick<ContainerRuntime, 'ListContainers'>;
+  readonly world: World;
+}
+
+/** Returns the runs that the runtime or the pod's status knows. */
 export async function listRuns(
+  { runtime, world }: RunSources,
+  { pod, podState, sandbox }: { pod: Pod; podState: PodSyncState; sandbox: PodSandbox },
+): Promise<Runs> {
+  return withLostRuns(await listRuntimeRuns(runtime, sandbox), pod, podState, world.clock.nowMs());
+}
+
+async function listRuntimeRuns(
   runtime: Pick<ContainerRuntime, 'ListContainers'>,
   sandbox: PodSandbox,
 ): Promise<Runs> {
@@ -22,14 +36,14 @@ export async function listRuns(
   return runs;
 }
 
-/** Returns the runs together with their termination messages. */
+/** Returns the runtime's runs together with their termination messages. */
 export async function listRunsWithMessages(
-  { runtime, world }: { readonly runtime: Pick<ContainerRuntime, 'ListContainers'>; readonly world: World },
+  { runtime, world }: RunSources,
   pod: Pod,
   podState: PodSyncState,
   sandbox: PodSandbox,
 ): Promise<Runs> {
-  const runs = await listRuns(runtime, sandbox);
+  const runs = await listRuntimeRuns(runtime, sandbox);
   const pendingEntries = containersOf(pod).map(async (container) => {
     const runsWithMessages = (runs.get(container.name) ?? []).map(async (run) => {
       if (run.state !== 'CONTAINER_EXITED') return run;

@@ -11,6 +11,7 @@ import {
 } from '@kubelab/api';
 import type { ContainerStatus as RuntimeStatus } from '../../runtime/cri.js';
 import { imageOfRun, isSidecar, shouldRestart } from '../containers/restart-policy.js';
+import { unknownExit } from './lost-runs.js';
 
 /** The kubelet's knowledge about one container, in addition to the runtime's status. */
 export interface ContainerView {
@@ -42,6 +43,8 @@ export interface PodView {
   readonly additionalPodIps?: readonly string[];
   readonly additionalHostIps?: readonly string[];
   readonly nowMs: number;
+  /** The phase Succeeded or Failed, if the API already has it. It never changes again. */
+  readonly terminalPhase?: string | undefined;
   /** Set if the node terminated the pod. */
   readonly failure?: { readonly reason: string; readonly message: string };
   /** Why the resources requested by an in-place resize are not allocated yet. */
@@ -61,16 +64,20 @@ export function computePodStatus(pod: Pod, view: PodView): PodStatus {
   const appContainers = pod.spec?.containers ?? [];
   const initContainers = pod.spec?.initContainers ?? [];
   const previousStatus = pod.status ?? {};
-  const isPodInitialized = unfinishedInitContainer(pod, view.containers) === undefined;
-  const phase = computePodPhase(pod, view, isPodInitialized);
+  const nextInitContainer = unfinishedInitContainer(pod, view.containers);
+  const isPodInitialized = nextInitContainer === undefined;
+  const phase = view.terminalPhase ?? computePodPhase(pod, view, isPodInitialized);
   const isTerminal = phase === 'Succeeded' || phase === 'Failed';
   const failure = isTerminal ? view.failure : undefined;
   const waitingReason = isPodInitialized ? 'ContainerCreating' : 'PodInitializing';
-  const appStatuses = appContainers.map((container) =>
-    computeContainerStatus(container, view.containers.get(container.name), waitingReason),
-  );
+  const isDeleted = pod.metadata.deletionTimestamp !== undefined;
+  const statusOf = (container: Container, reason: string, isDue: boolean) =>
+    isTerminal && (isDeleted || failure !== undefined)
+      ? computeFinalStatus(container, view.containers.get(container.name), reason, isDeleted && isDue)
+      : computeContainerStatus(container, view.containers.get(container.name), reason);
+  const appStatuses = appContainers.map((container) => statusOf(container, waitingReason, isPodInitialized));
   const initStatuses = initContainers.map((container) =>
-    computeContainerStatus(container, view.containers.get(container.name), 'PodInitializing'),
+    statusOf(container, 'PodInitializing', container === nextInitContainer),
   );
   // The pod's readiness does not depend on ephemeral containers, so they always count as not ready.
   const ephemeralStatuses = (pod.spec?.ephemeralContainers ?? []).map((container) => ({
@@ -257,15 +264,19 @@ function withTransitionTimes(conditions: readonly PodCondition[], pod: Pod, nowM
 }
 
 function computePodPhase(pod: Pod, view: PodView, isPodInitialized: boolean): string {
-  if (view.failure !== undefined) {
+  const latestRunOf = (container: Container) => view.containers.get(container.name)?.runs[0];
+  // The kubelet starts nothing in such a pod, so the pod ends with its last running container.
+  if (view.failure !== undefined || pod.metadata.deletionTimestamp !== undefined) {
     // Controllers replace a Failed pod, so the phase must not change while containers still run.
     const isStopping = [...view.containers.values()].some(
       ({ runs }) => runs[0]?.state === 'CONTAINER_RUNNING',
     );
-    if (!isStopping) return 'Failed';
-    return isPodInitialized ? 'Running' : 'Pending';
+    if (isStopping) return isPodInitialized ? 'Running' : 'Pending';
+    const hasSucceeded = (run: RuntimeStatus | undefined) =>
+      run?.state === 'CONTAINER_EXITED' && run.exitCode === 0;
+    const isComplete = pod.spec?.containers.map(latestRunOf).every(hasSucceeded) === true;
+    return isComplete && view.failure === undefined ? 'Succeeded' : 'Failed';
   }
-  const latestRunOf = (container: Container) => view.containers.get(container.name)?.runs[0];
   const isOutdated = ({ name }: Container) => view.containers.get(name)?.isOutdated;
   const hasFailedInitContainer = (pod.spec?.initContainers ?? []).some((container) => {
     const run = isOutdated(container) ? undefined : latestRunOf(container);
@@ -285,8 +296,7 @@ function computePodPhase(pod: Pod, view: PodView, isPodInitialized: boolean): st
     const run = latestRunOf(container);
     return run !== undefined && shouldRestart(pod, container, run);
   };
-  if (pod.metadata.deletionTimestamp === undefined && pod.spec?.containers.some(willRestart))
-    return 'Running';
+  if (pod.spec?.containers.some(willRestart)) return 'Running';
   return exitedRuns.every((run) => run?.exitCode === 0) ? 'Succeeded' : 'Failed';
 }
 
@@ -310,6 +320,22 @@ function isInitialized(container: Container, view: ContainerView | undefined): b
   return run?.state === 'CONTAINER_EXITED' && run.exitCode === 0;
 }
 
+/**
+ * Returns the status of a container whose pod the kubelet has stopped, so that it waits for no restart. As in
+ * Kubernetes, a container that was next to start when its pod was deleted (`hasMissedStart`) counts as failed.
+ */
+function computeFinalStatus(
+  container: Container,
+  view: ContainerView | undefined,
+  waitingReason: string,
+  hasMissedStart: boolean,
+) {
+  const finalView = view?.runs[0]?.state === 'CONTAINER_EXITED' ? { ...view, waiting: undefined } : view;
+  const status = computeContainerStatus(container, finalView, waitingReason);
+  if (!hasMissedStart || status.state.waiting === undefined) return status;
+  return { ...status, state: { terminated: { ...unknownExit } } };
+}
+
 function computeContainerStatus(
   container: Container,
   view: ContainerView | undefined,
@@ -323,6 +349,8 @@ function computeContainerStatus(
   const isRunning = run?.state === 'CONTAINER_RUNNING' && view?.waiting === undefined;
   const lastStateRun = waitingState !== undefined && run?.state === 'CONTAINER_EXITED' ? run : previousRun;
   const hasSucceeded = run?.state === 'CONTAINER_EXITED' && run.exitCode === 0;
+  const state: ContainerState =
+    waitingState === undefined && run !== undefined ? stateOf(run) : { waiting: { ...waitingState } };
   return {
     name: container.name,
     image: imageOfRun(container, waitingState === undefined ? run : undefined),
@@ -334,7 +362,7 @@ function computeContainerStatus(
     started: isRunning && view?.started === true,
     restartCount: run?.attempt ?? 0,
     ...(run === undefined ? {} : containerResourceStatus(container, view)),
-    state: waitingState === undefined && run !== undefined ? stateOf(run) : { waiting: { ...waitingState } },
+    state,
     lastState:
       lastStateRun === undefined || lastStateRun.state !== 'CONTAINER_EXITED' ? {} : stateOf(lastStateRun),
   };

@@ -1,9 +1,25 @@
 import { deepEqual, type Pod, type PodStatus } from '@kubelab/api';
+import type { PodSyncState } from '../sync-state.js';
+
+/** Remembers the status of a pod from a response or a watch event, unless a later status is known. */
+export function recordStoredStatus(podState: PodSyncState, { metadata, status = {} }: Pod): void {
+  const { resourceVersion = '' } = metadata;
+  if (Number(resourceVersion) >= Number(podState.stored?.resourceVersion ?? 0))
+    podState.stored = { resourceVersion, status };
+}
+
+/** Returns the pod with the latest known status, and with the resourceVersion of that status. */
+export function withStoredStatus(pod: Pod, { stored }: PodSyncState): Pod {
+  const isBehind = Number(pod.metadata.resourceVersion) < Number(stored?.resourceVersion);
+  if (stored === undefined || !isBehind) return pod;
+  const { resourceVersion, status } = stored;
+  return { ...pod, metadata: { ...pod.metadata, resourceVersion }, status };
+}
 
 /**
  * Whether the API still shows the status that the kubelet reported. When a node stops sending heartbeats, a
  * controller writes Ready: False to its pods. The pods themselves have not changed, so without this check the
- * kubelet would never set Ready back to True. A stale cache only causes a redundant write.
+ * kubelet would never set Ready back to True.
  */
 export function matchesApiStatus(pod: Pod, { conditions = [] }: PodStatus): boolean {
   const storedConditions = pod.status?.conditions ?? [];

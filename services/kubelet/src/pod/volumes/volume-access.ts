@@ -4,7 +4,7 @@ import type { ContainerRuntime, PodSandbox } from '../../runtime/cri.js';
 import { ConfigError, type EnvSources } from '../sources/env.js';
 import { withUsedVolumes } from '../spec.js';
 
-interface Dependencies {
+export interface VolumeAccessDependencies {
   readonly client: Client;
   readonly runtime: Pick<ContainerRuntime, 'ListPodSandbox' | 'ListContainers'>;
   readonly pods: Pick<Informer<Pod>, 'get'>;
@@ -18,12 +18,12 @@ interface Dependencies {
  * runs. A pod that already has containers keeps its volumes.
  */
 export class VolumeAccess {
-  readonly #dependencies: Dependencies;
+  readonly #dependencies: VolumeAccessDependencies;
   /** The UID of the last pod that was given each ReadWriteOncePod volume, by the volume's name. */
   readonly #holders = new Map<string, string>();
   #lastAcquisition: Promise<unknown> = Promise.resolve();
 
-  constructor(dependencies: Dependencies) {
+  constructor(dependencies: VolumeAccessDependencies) {
     this.#dependencies = dependencies;
   }
 

@@ -67,32 +67,23 @@ interface VolumeContext extends VolumeOptions {
 }
 
 /**
- * Sets up the pod's volumes and updates the files that the kubelet writes. Returns the path of each volume.
+ * Sets up one of the pod's volumes, or updates the files that the kubelet writes to it. Returns its path.
  * Rejects with ConfigError if something is missing, not supported, or refused by the system.
  */
-export async function setUpVolumes(
-  world: World,
-  pod: Pod,
-  sandbox: PodSandbox,
-  sources: EnvSources,
-  options: VolumeOptions = {},
-): Promise<ReadonlyMap<string, string>> {
-  const directories = new Map<string, string>();
-  for (const volume of pod.spec?.volumes ?? []) {
-    const fail = (reason: string) =>
-      new ConfigError(`MountVolume.SetUp failed for volume "${volume.name}" : ${reason}`);
-    try {
-      directories.set(
-        volume.name,
-        await setUpVolume(volume, { world, pod, sandbox, sources, fail, ...options }),
-      );
-    } catch (error) {
-      const isSystemError = error instanceof RuntimeError || systemCodeOf(error) !== undefined;
-      throw error instanceof Error && isSystemError ? fail(error.message) : error;
-    }
+export async function setUpVolume(volume: Volume, context: Omit<VolumeContext, 'fail'>): Promise<string> {
+  const fail = (reason: string) =>
+    new ConfigError(`MountVolume.SetUp failed for volume "${volume.name}" : ${reason}`);
+  try {
+    return await setUpByType(volume, { fail, ...context });
+  } catch (error) {
+    const isSystemError = error instanceof RuntimeError || systemCodeOf(error) !== undefined;
+    throw error instanceof Error && isSystemError ? fail(error.message) : error;
   }
-  return directories;
 }
+
+/** The folder of a volume whose files the kubelet writes. */
+export const volumeDirectoryOf = (sandbox: PodSandbox, { name }: Volume): string =>
+  `${sandbox.directory}/volumes/${name}`;
 
 /** Releases the persistent and CSI volumes of all pods with this key, except for the pod `retainedUid`. */
 export async function tearDownVolumes(
@@ -104,7 +95,7 @@ export async function tearDownVolumes(
   await csi?.tearDown(podKey, retainedUid);
 }
 
-/** Whether the paths that setUpVolumes() returned for this pod still work. */
+/** Whether the paths that setUpVolume() returned for this pod still work. */
 export async function areVolumesIntact(
   { world, csi, powerLoss, localVolumeDirectory }: VolumeOptions & { readonly world: World },
   { uid, directory }: PodSandbox,
@@ -118,9 +109,9 @@ export async function areVolumesIntact(
   return (await csi?.areIntact(uid)) !== false && (await powerLoss?.areIntact(uid)) !== false;
 }
 
-async function setUpVolume(volume: Volume, context: VolumeContext): Promise<string> {
+async function setUpByType(volume: Volume, context: VolumeContext): Promise<string> {
   const { world, pod, sandbox, fail } = context;
-  const directory = `${sandbox.directory}/volumes/${volume.name}`;
+  const directory = volumeDirectoryOf(sandbox, volume);
   const { hostPath, emptyDir, persistentVolumeClaim, ephemeral } = volume;
   if (hostPath !== undefined)
     return setUpHostPath(await redirectLogPath(hostPath.path, sandbox), hostPath.type ?? '', context);

@@ -307,10 +307,12 @@ export class HollowRuntime implements SimulatedRuntime {
   adopt(pod: Pod): void {
     const { uid = '', name, namespace = 'default', annotations = {} } = pod.metadata;
     const { podIP, containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
+    const { ephemeralContainerStatuses = [] } = pod.status ?? {};
     if (podIP === undefined || this.#sandboxes.has(uid)) return;
     const hostNetwork = pod.spec?.hostNetwork === true;
     this.#addSandbox({ uid, name, namespace, annotations, hostNetwork }, podIP);
-    for (const status of [...initContainerStatuses, ...containerStatuses]) this.#adoptContainer(uid, status);
+    for (const status of [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses])
+      this.#adoptContainer(uid, status);
   }
 
   #adoptContainer(podSandboxId: string, reportedStatus: PodContainerStatus): void {

@@ -56,12 +56,24 @@ export async function diagnoseContainer(context: ContainerDiagnosisInput): Promi
     container.restartPolicy !== 'Always' &&
     pod.spec?.initContainers?.some(({ name }) => name === container.name);
   if (blocksPod && running !== undefined) return diagnoseInit(context, parseTimestampMs(running.startedAt));
-  if (status.ready) return undefined;
+  if (status.ready || hasCompleted(context)) return undefined;
   const hasFailed =
     terminated !== undefined && terminated.exitCode !== 0 && pod.spec?.restartPolicy === 'Never';
   if (hasFailed || /CrashLoop|RunContainer|Hook/.test(reason)) return diagnoseTermination(context);
   if (running !== undefined) return diagnoseProbe(context, parseTimestampMs(running.startedAt));
   return terminated && { ...(await diagnoseTermination(context)), state: 'waiting' };
+}
+
+/** Whether the container has exited successfully, and is not meant to run again. */
+export function hasCompleted({
+  pod: { spec },
+  container,
+  status,
+}: Pick<ContainerDiagnosisInput, 'pod' | 'container' | 'status'>): boolean {
+  if (status.state?.terminated?.exitCode !== 0) return false;
+  const isInit = spec?.initContainers?.some(({ name }) => name === container.name) === true;
+  const policy = container.restartPolicy ?? (isInit ? 'Never' : (spec?.restartPolicy ?? 'Always'));
+  return policy !== 'Always';
 }
 
 /** Explains a failed pull of the container's image or of an image volume. */
@@ -139,6 +151,11 @@ async function diagnoseTermination(context: ContainerDiagnosisInput): Promise<Fi
       ...inferredSuspect('command|image$|workingDir|lifecycle'),
       isInferred: false,
     });
+  if (reason === 'ContainerStatusUnknown')
+    return {
+      ...(await failureFinding(`was lost: ${pod.spec?.nodeName} no longer has a record of it (${reason})`)),
+      lastLogLine: undefined,
+    };
   if (reason === 'OOMKilled') {
     const oomFinding = await failureFinding(
       'ran out of memory (OOMKilled)',

@@ -1,6 +1,6 @@
 import type { Pod } from '@kubelab/api';
 import { diagnosePodClaims } from './claim.js';
-import { diagnoseContainer } from './container.js';
+import { diagnoseContainer, hasCompleted } from './container.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import {
   conditionOf,
@@ -13,6 +13,7 @@ import {
   refOf,
 } from './findings.js';
 import { diagnoseConfigError, diagnoseMissing } from './missing.js';
+import { diagnoseBlockedRestart, withFailedRefresh } from './mounts.js';
 import { diagnoseNotReadyNode } from './node.js';
 import { diagnoseScheduling } from './scheduling.js';
 import { isRecentlyCreated, isTerminatingOnTime } from './time-limits.js';
@@ -44,7 +45,7 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
   const ref = refOf(pod);
   const { metadata, spec, status = {} } = pod;
   if (status.phase === 'Succeeded') return createFinding('works', ref, 'has completed');
-  if (isReady(pod)) return createFinding('works', ref, 'is ready');
+  if (isReady(pod)) return withFailedRefresh(evidence, pod, createFinding('works', ref, 'is ready'));
   const specOwner = refOf(await findSpecOwner(evidence, pod));
   if (spec?.nodeName) {
     const nodeRef = { kind: 'Node', namespace: '', name: spec.nodeName };
@@ -61,12 +62,7 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
         hasWrongNodeName ? nodeFinding : { ...nodeFinding, isFault: true },
       );
   }
-  if (metadata.deletionTimestamp)
-    return createFinding(
-      'waiting',
-      ref,
-      `is being deleted${metadata.finalizers?.length ? `, and is waiting for the finalizers ${metadata.finalizers.join(', ')}` : ''}`,
-    );
+  if (metadata.deletionTimestamp) return createFinding('waiting', ref, describeDeletion(pod));
   if (status.phase === 'Failed' && status.reason) {
     const text = status.reason === 'Evicted' ? 'was evicted' : `has failed (${status.reason})`;
     const remedy = controllerOf(pod)
@@ -88,9 +84,21 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
     : diagnoseScheduling(evidence, pod, specOwner);
 }
 
+/** A Job's finalizer, for example, stays until the kubelet has reported a terminal phase. */
+function describeDeletion({ metadata: { finalizers = [] }, spec, status }: Pod): string {
+  if (finalizers.length === 0) return 'is being deleted';
+  const awaitsKubelet = Boolean(spec?.nodeName) && status?.phase !== 'Failed';
+  const kubeletText = awaitsKubelet
+    ? `the kubelet of ${spec?.nodeName} to report that it has stopped, and for `
+    : '';
+  return `is being deleted, and is waiting for ${kubeletText}the finalizers ${finalizers.join(', ')}`;
+}
+
 async function diagnoseScheduledPod(evidence: Evidence, pod: Pod, specOwner: Ref): Promise<Finding> {
   const ref = refOf(pod);
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
+  const blockedRestart = await diagnoseBlockedRestart(evidence, pod, specOwner);
+  if (blockedRestart !== undefined) return blockedRestart;
   const findings: Finding[] = [];
   for (const container of [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]) {
     const status = statuses.find(({ name }) => name === container.name);
@@ -99,13 +107,33 @@ async function diagnoseScheduledPod(evidence: Evidence, pod: Pod, specOwner: Ref
     if (containerDiagnosis !== undefined) findings.push(containerDiagnosis);
   }
   const containerFinding = mostSevere(findings);
-  if (containerFinding !== undefined) return containerFinding;
+  if (containerFinding !== undefined) return withFailedRefresh(evidence, pod, containerFinding);
   const startingFinding = (text: string) =>
     markExpected(createFinding('waiting', ref, text), isRecentlyCreated(pod, evidence.nowMs));
+  const completedNames = (pod.spec?.containers ?? []).flatMap((container) => {
+    const status = statuses.find(({ name }) => name === container.name);
+    return status !== undefined && hasCompleted({ pod, container, status }) ? [container.name] : [];
+  });
+  if (pod.status?.phase === 'Running' && completedNames.length > 0) {
+    const subject =
+      completedNames.length === 1
+        ? `container ${completedNames[0]} has`
+        : `containers ${completedNames.join(', ')} have`;
+    return markExpected(
+      createFinding('waiting', ref, `is still running, and is not ready because its ${subject} completed`),
+    );
+  }
   if (pod.status?.phase === 'Running')
     return startingFinding(`is not ready: ${conditionOf(pod, 'Ready')?.message ?? ''}`);
   const { message } =
     (await latestWarning(evidence, pod, /^Failed(Mount|AttachVolume|CreatePodSandBox)$/)) ?? {};
+  if (
+    message === undefined &&
+    pod.status?.startTime === undefined &&
+    statuses.length === 0 &&
+    !isRecentlyCreated(pod, evidence.nowMs)
+  )
+    return startingFinding(`is bound to ${pod.spec?.nodeName}, whose kubelet has not reported on it yet`);
   if (message === undefined) return startingFinding(`is starting on ${pod.spec?.nodeName}`);
   const configFinding = await diagnoseConfigError(evidence, message, specOwner);
   return configFinding

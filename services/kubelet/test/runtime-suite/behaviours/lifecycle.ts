@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import type { Behaviour } from '../behaviour.js';
 import { scriptContainer, TestPod, world } from '../harness.js';
 
@@ -261,6 +262,18 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       const [finalStatus] = await pod.delete(1);
       assert.equal(finalStatus?.state?.terminated?.exitCode, 137);
       assert.ok(world.clock.monotonicMs() - deletedAtMs >= 950, 'the grace period has passed');
+    },
+  },
+  {
+    name: 'the program of the image pause exits on SIGTERM',
+    run: async (node) => {
+      const description = readFileSync(new URL('../../../../../../images/pause/image.json', import.meta.url), 'utf8');
+      const { entrypoint: command } = JSON.parse(description);
+      const pod = createTestPod(node, 'pause', { containers: [{ name: 'main', command }] });
+      await pod.untilReady();
+      await pod.exec('sleep', '0.2'); // The shell installs its signal handler meanwhile.
+      const [finalStatus] = await pod.delete(5);
+      assert.equal(finalStatus?.state?.terminated?.exitCode, 0);
     },
   },
   {

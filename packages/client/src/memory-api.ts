@@ -209,7 +209,7 @@ export class MemoryApi implements ApiTransport {
       : mergePatch(storedObject, body);
     if (!isKubeObject(patchedObject)) return errorResponse(400, 'not an object');
     this.put(resource, patchedObject, trace);
-    return jsonResponse(200, patchedObject);
+    return jsonResponse(200, this.get(resource, key));
   }
 
   #bind(pod: KubeObject, body: Record<string, unknown>): ApiResponse {

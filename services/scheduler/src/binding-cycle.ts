@@ -59,16 +59,21 @@ export async function awaitPermits(waits: readonly PermitWait[], sleep: Sleep): 
   return status;
 }
 
-/** Runs all PreBind plugins, then the Bind plugins until one binds the pod, then all PostBind plugins. */
+/**
+ * Runs all PreBind plugins, then the Bind plugins until one binds the pod, then all PostBind plugins. PreBind
+ * can take minutes, so the pod is bound only if `leadership` has not been aborted meanwhile.
+ */
 export async function bindPod(
   profile: Profile,
   podInfo: PodInfo,
   nodeName: string,
+  leadership: AbortSignal,
 ): Promise<Status | undefined> {
   for (const plugin of profile.plugins.preBind) {
     const status = await plugin.preBind?.(podInfo, nodeName);
     if (status !== undefined) return withExtensionPoint('PreBind', status);
   }
+  if (leadership.aborted) return errorStatus('Bind', 'this scheduler is no longer the leader');
   const status = await runBindPlugins(profile.plugins.bind, podInfo, nodeName);
   if (status !== undefined) return status;
   for (const plugin of profile.plugins.postBind) plugin.postBind?.(podInfo, nodeName);

@@ -114,12 +114,18 @@ class PodEventHandler {
   onDeleted(pod: Pod): void {
     const { cache, nominator, statusWriter, queue } = this.#targets;
     const key = keyOf(pod);
+    const assumedNodeName = cache.isAssumed(key) ? cache.nodeOf(key) : undefined;
     cache.removePod(key);
     queue()?.remove(key);
     nominator.remove(key);
     statusWriter.drop(key);
+    // A watch that had to list the pods again may report the deletion of a pod without its binding.
+    if (assumedNodeName !== undefined && pod.spec !== undefined) {
+      const before = { ...pod, spec: { ...pod.spec, nodeName: assumedNodeName } };
+      queue()?.handleEvent({ kind: 'AssignedPod/Delete', pod: { before } });
+    }
     // A deleted pod also releases the node that it was nominated to.
-    if ((pod.spec?.nodeName ?? '') !== '' || (pod.status?.nominatedNodeName ?? '') !== '')
+    else if ((pod.spec?.nodeName ?? '') !== '' || (pod.status?.nominatedNodeName ?? '') !== '')
       queue()?.handleEvent({ kind: 'AssignedPod/Delete', pod: { before: pod } });
   }
 

@@ -1,7 +1,7 @@
 import { hasFeature, type Pod } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import type { Journal, Logger, Metrics, Tracer } from '@kubelab/telemetry';
-import type { Timer, World } from '@kubelab/world';
+import type { World } from '@kubelab/world';
 import { ApiActions } from './actions.js';
 import {
   awaitPermits,
@@ -24,6 +24,7 @@ import type { Profile } from './framework/profile.js';
 import { type Decision, schedulePod } from './framework/schedule-pod.js';
 import type { Status } from './framework/status.js';
 import { Informers } from './informers.js';
+import { isStillPending } from './pending-pod.js';
 import { PodTraces } from './pod-traces.js';
 import { HintTable } from './queue/hint-table.js';
 import { Nominator } from './queue/nominator.js';
@@ -45,8 +46,6 @@ const concurrentBindingsMax = 64;
  * How long the scheduling loop runs before it yields to the event loop, so that watch events are processed.
  */
 const timeSliceMs = 5;
-/** How often the cache drops assumed pods whose binding never appeared in the watch. */
-const expiryIntervalMs = 5_000;
 
 export interface SchedulerDependencies {
   readonly world: World;
@@ -83,6 +82,8 @@ export class Scheduler {
   /** Called with the record of every cycle. */
   onDecision: ((record: DecisionRecord) => void) | undefined;
   #queue: SchedulingQueue | undefined;
+  /** The signal of the latest term as the leader. */
+  #leadership = AbortSignal.abort();
 
   constructor(dependencies: SchedulerDependencies) {
     const { world, log, client, configuration } = dependencies;
@@ -106,6 +107,7 @@ export class Scheduler {
         events: this.#eventWriter,
         world,
         traceOf: (pod) => this.#traces.get(pod),
+        isLeader: () => !this.#leadership.aborted,
       }),
       random: world.random,
       sleep: (delayMs) => this.#bindingSlots.releaseDuring(() => world.timers.sleep(delayMs)),
@@ -210,8 +212,8 @@ export class Scheduler {
       onGated: (info, status) => this.#recordGated(info, status),
     });
     this.#queue = queue;
+    this.#leadership = signal;
     queue.start();
-    const expiryTimer = this.#startExpiryTimer(queue);
     signal.addEventListener('abort', () => queue.close(), { once: true });
     for (const pod of this.#informers.pods.list()) {
       const info = createPodInfo(pod);
@@ -223,9 +225,8 @@ export class Scheduler {
       queue.add(info);
     }
     await this.#runSchedulingLoop(queue);
-    expiryTimer.cancel();
     this.#queue = undefined;
-    this.#cache.clearAssumed();
+    this.#cache.forgetUnbound();
   }
 
   /** Records that preEnqueue rejected a pod. */
@@ -246,16 +247,6 @@ export class Scheduler {
       : { preEnqueue: profile.plugins.preEnqueue, hints };
   }
 
-  #startExpiryTimer(queue: SchedulingQueue): Timer {
-    const { world, log } = this.#dependencies;
-    return world.timers.setInterval(() => {
-      for (const { key, pod } of this.#cache.expire(world.clock.monotonicMs())) {
-        log.warn({ pod: key }, 'a pod binding was not observed in time; releasing its reserved resources');
-        queue.handleEvent({ kind: 'AssignedPod/Delete', pod: { before: pod } });
-      }
-    }, expiryIntervalMs);
-  }
-
   /** Takes pods from the queue and schedules them, one after the other. */
   async #runSchedulingLoop(queue: SchedulingQueue): Promise<void> {
     const { clock, timers } = this.#dependencies.world;
@@ -264,6 +255,7 @@ export class Scheduler {
       const queuedPod = queue.tryTake() ?? (await queue.take());
       if (queuedPod === undefined) return;
       if (!this.#bindingSlots.tryAcquire()) await this.#bindingSlots.acquire();
+      if (this.#leadership.aborted) return this.#bindingSlots.release();
       const binding = this.#scheduleOne(queue, queuedPod);
       if (binding === undefined) this.#bindingSlots.release();
       else void binding.finally(() => this.#bindingSlots.release());
@@ -295,7 +287,9 @@ export class Scheduler {
     const profile = this.#profiles.get(info.pod.spec?.schedulerName ?? '');
     const currentPod = this.#informers.pods.get(info.key);
     const isObsolete =
-      currentPod === undefined || !isStillPending(currentPod, info) || this.#cache.isAssumed(info.key);
+      currentPod === undefined ||
+      !isStillPending(currentPod, info.pod.metadata.uid) ||
+      this.#cache.isAssumed(info.key);
     if (profile === undefined || isObsolete) {
       queue.done(info);
       return undefined;
@@ -350,6 +344,7 @@ export class Scheduler {
     const { queue, queuedPod, profile, nodeName, waits, startedAtMs } = binding;
     const { info } = queuedPod;
     const { world, log, tracer, journal } = this.#dependencies;
+    const leadership = this.#leadership;
     const span = this.#traces.startSpan('bind', info.key);
     const sleep = (delayMs: number, signal: AbortSignal) => world.timers.sleep(delayMs, signal);
     const permitRejection =
@@ -362,18 +357,20 @@ export class Scheduler {
       profile.plugins.preBind.some((plugin) => plugin.needsPreBind?.(info));
     if (shouldNominate) await this.#statusWriter.nominate(info.pod, nodeName);
     const timeMs = tracer?.nowMs();
-    const status = permitRejection ?? (await bindPod(profile, info, nodeName));
+    const status = permitRejection ?? (await bindPod(profile, info, nodeName, leadership));
     if (status !== undefined) {
       this.#metrics?.recordAttempt(resultOf(status), profile.schedulerName, startedAtMs);
       span?.end(status.reasons.join(', '));
       log.warn({ pod: info.key, node: nodeName, error: status.reasons.join(', ') }, 'binding failed');
+      // The pod now belongs to the next leader, which may be this instance again.
+      if (leadership.aborted) return runUnreservePlugins(profile, info, nodeName);
       this.#rollBack(queue, profile, info, nodeName);
       this.#handleRejection(queue, queuedPod, status, shouldNominate ? '' : undefined);
       return;
     }
-    this.#cache.finishBinding(info, world.clock.monotonicMs());
+    this.#cache.finishBinding(info);
     queue.done(info);
-    this.#nominator.remove(info.key);
+    if (this.#informers.pods.get(info.key)?.metadata.uid === info.uid) this.#nominator.remove(info.key);
     log.info({ pod: info.key, node: nodeName }, 'bound');
     if (journal?.isEnabled) journalDecision(journal, info.uid, binding.record);
     const note = `Successfully assigned ${info.key} to ${nodeName}`;
@@ -454,7 +451,7 @@ export class Scheduler {
     const { key } = queuedPod.info;
     const pod = this.#informers.pods.get(key);
     // The pod was deleted, replaced or bound in the meantime, so there is nothing to report.
-    if (pod === undefined || !isStillPending(pod, queuedPod.info)) {
+    if (pod === undefined || !isStillPending(pod, queuedPod.info.pod.metadata.uid)) {
       queue.done(queuedPod.info);
       return;
     }
@@ -486,13 +483,4 @@ interface PendingBinding {
 
 function resultOf({ code }: Status): 'error' | 'unschedulable' {
   return code === 'error' ? 'error' : 'unschedulable';
-}
-
-/** Returns whether the pod is still the one that was queued, and still has no node. */
-function isStillPending({ metadata, spec }: Pod, info: PodInfo): boolean {
-  return (
-    metadata.uid === info.pod.metadata.uid &&
-    metadata.deletionTimestamp === undefined &&
-    (spec?.nodeName ?? '') === ''
-  );
 }

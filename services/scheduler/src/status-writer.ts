@@ -1,8 +1,9 @@
-import { ApiError, conditionPatch, type Pod, podKind } from '@kubelab/api';
+import { ApiError, conditionPatch, type Pod } from '@kubelab/api';
 import { type Client, keyOf } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { truncateMessage } from './framework/fit-error.js';
+import { patchPendingStatus } from './pending-pod.js';
 
 /** The maximum number of concurrent status patches. */
 const concurrentWritesMax = 16;
@@ -69,7 +70,7 @@ export class StatusWriter {
 
   /** Announces the node to which the pod is being bound. The binding does not depend on this write. */
   nominate(pod: Pod, nominatedNodeName: string): Promise<void> {
-    return this.#patch(pod, { nominatedNodeName });
+    return this.#patch(pod, () => ({ nominatedNodeName }));
   }
 
   async #runWriter(): Promise<void> {
@@ -98,18 +99,16 @@ export class StatusWriter {
     const nomination =
       nominatedNode === undefined ? {} : { nominatedNodeName: nominatedNode === '' ? null : nominatedNode };
     const nowMs = this.#dependencies.world.clock.nowMs();
-    await this.#patch(pod, { ...conditionPatch(pod.status?.conditions, condition, nowMs), ...nomination });
+    await this.#patch(pod, ({ status }) => ({
+      ...conditionPatch(status?.conditions, condition, nowMs),
+      ...nomination,
+    }));
   }
 
-  async #patch(pod: Pod, status: object): Promise<void> {
+  async #patch(pod: Pod, statusOf: (pod: Pod) => object): Promise<void> {
     const { client, log } = this.#dependencies;
-    const { namespace, name } = pod.metadata;
     try {
-      await client.for<Pod>(podKind).patch({ namespace, name, subresource: 'status' }, 'strategic', {
-        // The UID ensures that a recreated pod with the same name is not patched.
-        metadata: { uid: pod.metadata.uid },
-        status,
-      });
+      await patchPendingStatus(client, pod, statusOf);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       log.debug({ pod: keyOf(pod), error: error.message }, "could not update the pod's scheduling status");

@@ -7,7 +7,7 @@ import { makePod, node, withRequests, zoneLabel } from './support.js';
 
 const makePodInfo = (...args: Parameters<typeof makePod>) => createPodInfo(makePod(...args));
 
-t.test('an assumed pod uses its resources until it is observed, forgotten or expired', async (t) => {
+t.test('an assumed pod uses its resources until it is observed or forgotten', async (t) => {
   const cache = new SchedulerCache();
   cache.putNode(node('a'));
   const requestedMilliCpu = () => cache.node('a')?.requestedMilliCpu;
@@ -18,17 +18,12 @@ t.test('an assumed pod uses its resources until it is observed, forgotten or exp
   t.equal(requestedMilliCpu(), 0);
 
   cache.assume(makePodInfo('x', withRequests('1')), 'a');
-  // `expire` and `finishBinding` take the current time in ms. An assumed pod expires 30 s after its binding.
-  t.strictSame(cache.expire(1e9), [], 'a pod does not expire while its binding is in progress');
-  cache.finishBinding(makePodInfo('x'), 0);
-  t.strictSame(cache.expire(29_999), []);
-  t.equal(cache.expire(30_000).length, 1);
-  t.equal(requestedMilliCpu(), 0);
+  cache.assume(makePodInfo('y', withRequests('2')), 'a');
+  cache.finishBinding(makePodInfo('x'));
+  cache.forgetUnbound();
+  t.equal(requestedMilliCpu(), 1_000, 'a former leader keeps only its finished bindings');
 
-  cache.assume(makePodInfo('x', withRequests('1')), 'a');
-  cache.finishBinding(makePodInfo('x'), 0);
   cache.putPod(makePodInfo('x', { boundTo: 'a', ...withRequests('1') }), 'a');
-  t.strictSame(cache.expire(1e9), [], 'an observed pod does not expire');
   cache.forget(makePodInfo('x'));
   t.equal(requestedMilliCpu(), 1_000, 'an observed pod is not forgotten');
   cache.removePod('default/x');
@@ -45,9 +40,10 @@ t.test('a binding that fails late does not affect a later pod of the same name',
   cache.removePod('default/db-0');
   cache.assume(recreatedPod, 'a');
   cache.forget(oldPod);
-  cache.finishBinding(oldPod, 0);
+  cache.finishBinding(oldPod);
   t.equal(cache.node('a')?.requestedMilliCpu, 2_000);
-  t.strictSame(cache.expire(1e9), []);
+  cache.forgetUnbound();
+  t.equal(cache.node('a')?.requestedMilliCpu, 0);
 });
 
 t.test('a pod counts on its observed node, not on the assumed one', async (t) => {

@@ -1,74 +1,10 @@
-import { newestVersion, oldestVersion, type Pod } from '@kubelab/api';
-import { Client } from '@kubelab/client';
+import { newestVersion, type Pod } from '@kubelab/api';
 import { MemoryApi } from '@kubelab/client/memory-api';
-import { Metrics, silentTelemetry } from '@kubelab/telemetry';
-import { createSimulation } from '@kubelab/world';
-import t, { type Test } from 'tap';
-import { parseConfiguration } from '../src/config/configuration.js';
+import t from 'tap';
 import { decisionAnnotation, parseDecisionAnnotation } from '../src/record/retained-decision.js';
-import { Scheduler } from '../src/scheduler.js';
+import { defaultConfig, setUp } from './running-scheduler.js';
 import { makePod, node, withRequests } from './support.js';
 import { makePvc, storageClass } from './volume-objects.js';
-
-const defaultConfig = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n';
-
-/** Starts a complete scheduler with a simulated apiserver, in virtual time. */
-async function setUp(
-  t: Test,
-  config = defaultConfig,
-  api = new MemoryApi(),
-  kubernetesVersion = oldestVersion,
-) {
-  const simulation = createSimulation({ seed: 7 });
-  const world = { ...simulation.world('scheduler-0'), kubernetesVersion };
-  const { log, journal } = silentTelemetry(world, 'scheduler', 'scheduler-0');
-  const metrics = new Metrics();
-  // The journal is the telemetry buffer from which the history service collects scheduling decisions.
-  const journalEntries: unknown[] = [];
-  const scheduler = new Scheduler({
-    journal: {
-      ...journal,
-      isEnabled: true,
-      addLazy: (_category, line) => journalEntries.push(JSON.parse(line())),
-    },
-    world,
-    log,
-    client: new Client(api),
-    configuration: parseConfiguration(config),
-    metrics,
-  });
-  const leaderAbort = new AbortController();
-  let nowMs = 0;
-  const advanceTime = async (forMs: number) => {
-    nowMs += forMs;
-    await simulation.run({ untilMs: nowMs });
-  };
-  scheduler.start();
-  const leaderLoop = scheduler.lead(leaderAbort.signal);
-  await advanceTime(100);
-  t.teardown(async () => {
-    leaderAbort.abort();
-    scheduler.stop();
-    await advanceTime(100);
-    await leaderLoop;
-  });
-  const nodeOf = (name: string) => (api.get('pods', `default/${name}`) as Pod | undefined)?.spec?.nodeName;
-  const scheduledCondition = (name: string) =>
-    (api.get('pods', `default/${name}`) as Pod | undefined)?.status?.conditions?.find(
-      ({ type }) => type === 'PodScheduled',
-    );
-  const putPod = (added: Pod) => api.put('pods', added);
-  return {
-    api,
-    scheduler,
-    advance: advanceTime,
-    nodeOf,
-    scheduledCondition,
-    putPod,
-    metrics,
-    journalEntries,
-  };
-}
 
 t.test('pods are spread over nodes, with an event for each', async (t) => {
   const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t);

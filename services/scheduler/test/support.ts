@@ -172,12 +172,13 @@ export function createCluster(clusterOptions: ClusterOptions): TestCluster {
     nominations: nominator,
     actions: {
       bind: noop,
+      isPending: async () => true,
       preempt: async (victim: PodInfo, preemptor: PodInfo, nodeName: string) => {
         preemptions.push(`${victim.pod.metadata.name} for ${preemptor.pod.metadata.name} on ${nodeName}`);
       },
       clearNomination: noop,
-      selectNode: noop,
-      bindVolume: noop,
+      selectNode: async (claim) => claim,
+      bindVolume: async (volume) => volume,
       reserveClaim: async (claim) => claim,
       deallocateClaim: noop,
       ...actions,

@@ -1,6 +1,11 @@
 // Tests the Reserve and PreBind steps of the VolumeBinding plugin. The StorageClass `made` has a dynamic
 // provisioner.
-import { type PersistentVolume, type PersistentVolumeClaim, statusErrors } from '@kubelab/api';
+import {
+  type KubeObject,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  statusErrors,
+} from '@kubelab/api';
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { volumeBinding } from '../src/plugins/volume-binding.js';
@@ -22,13 +27,18 @@ const pvcWithSelectedNode = {
   metadata: { annotations: { 'volume.kubernetes.io/selected-node': 'a' }, ...metadataFor('data') },
 };
 
+const atVersion = <T extends KubeObject>(object: T, resourceVersion: string): T => ({
+  ...object,
+  metadata: { ...object.metadata, resourceVersion },
+});
+
 /**
  * Runs Reserve on node `a` for a pod with these PVCs. The returned `bind` runs PreBind, and resolves with
  * 'bound' or the error message.
  */
 function reserveNodeA(claims: PersistentVolumeClaim[], volumes: PersistentVolume[]) {
   const incomingPod = podWithPvcs(...claims.map(({ metadata }) => metadata.name));
-  const state = { claims, pods: [incomingPod], nodes: [...nodes], nowMs: 0, onPoll: () => {} };
+  const state = { claims, volumes, pods: [incomingPod], nodes: [...nodes], nowMs: 0, onPoll: () => {} };
   const writes: string[] = [];
   const { handle, cache } = createCluster({
     nodes: state.nodes,
@@ -39,9 +49,14 @@ function reserveNodeA(claims: PersistentVolumeClaim[], volumes: PersistentVolume
       pods: listerOf(state.pods),
     },
     actions: {
-      selectNode: async ({ metadata }, name) => void writes.push(`${metadata.name} on ${name}`),
-      bindVolume: async (chosenVolume, { metadata }) =>
-        void writes.push(`${metadata.name} gets ${chosenVolume.metadata.name}`),
+      selectNode: async (claim, name) => {
+        writes.push(`${claim.metadata.name} on ${name}`);
+        return atVersion(claim, '2');
+      },
+      bindVolume: async (chosenVolume, { metadata }) => {
+        writes.push(`${metadata.name} gets ${chosenVolume.metadata.name}`);
+        return atVersion(chosenVolume, '2');
+      },
     },
   });
   const sleep = async (delayMs: number) => {
@@ -119,4 +134,41 @@ t.test('a refused write fails the binding, and an unexpected error is rethrown',
   };
   t.equal(await bindFailingWith(statusErrors.badRequest('no')), 'binding volumes: no');
   await t.rejects(bindFailingWith(new TypeError('bug')), TypeError);
+});
+
+t.test('a write that is undone between two polls ends the wait', async (t) => {
+  const staticPvc = makePvc('data');
+  const cases: [
+    PersistentVolumeClaim,
+    (state: ReturnType<typeof reserveNodeA>['state']) => unknown,
+    RegExp,
+  ][] = [
+    [dynamicPvc, ({ claims }) => claims.fill(atVersion(dynamicPvc, '3')), /provisioning failed/],
+    [
+      staticPvc,
+      ({ volumes }) => volumes.fill(atVersion(makePv('free'), '3')),
+      /ClaimRef got reset for pv "free"/,
+    ],
+    [staticPvc, ({ volumes }) => volumes.pop(), /pv "free" not found/],
+    [
+      staticPvc,
+      ({ claims }) => claims.fill({ ...staticPvc, metadata: { ...staticPvc.metadata, uid: 'new' } }),
+      /replaced/,
+    ],
+  ];
+  for (const [claim, change, expected] of cases) {
+    const { state, bind } = reserveNodeA([claim], [makePv('free')]);
+    state.onPoll = () => change(state);
+    t.match(await bind(), expected);
+    t.equal(state.nowMs, 250);
+  }
+});
+
+t.test('a pod is not bound before the cache shows whether its node can reach the new volume', async (t) => {
+  const { state, bind } = reserveNodeA([pvcWithSelectedNode], []);
+  state.onPoll = () => {
+    state.claims.fill(boundPvc('data', 'far'));
+    if (state.nowMs === 1_000) state.volumes.push(makePv('far', pinnedToNode('b')));
+  };
+  t.match(await bind(), /pv "far" node affinity doesn't match node "a"/);
 });

@@ -313,13 +313,17 @@ t.test('preBind selects the node for provisioning, and succeeds once the PVC is 
   const selections: string[] = [];
   const testCluster = createCluster({
     nodes,
-    listers: { ...makeListers({ claims: [dataPvc] }), pods: listerOf([podWithPvcs('data')]) },
+    listers: {
+      ...makeListers({ claims: [dataPvc], volumes: [makePv('made')] }),
+      pods: listerOf([podWithPvcs('data')]),
+    },
     actions: {
       selectNode: async (selected, name) => {
         selections.push(`${selected.metadata.name} on ${name}`);
         // Simulates the provisioner.
         dataPvc.spec = { ...dataPvc.spec, volumeName: 'made' };
         dataPvc.status = { phase: 'Bound' };
+        return selected;
       },
     },
   });

@@ -2,24 +2,21 @@ import type { Node } from '@kubelab/api';
 import { NodeInfo } from '../framework/node-info.js';
 import type { PodInfo } from '../framework/pod-info.js';
 
-/** If a bound pod does not appear in the watch within this time, its resources on the node are released. */
-const assumedTtlMs = 30_000;
-
 interface CachedPod {
   readonly info: PodInfo;
   readonly nodeName: string;
   /** The pod was assigned by this scheduler but has not appeared as bound yet. */
   readonly isAssumed: boolean;
-  /** When the assumption expires. Undefined while the binding is in progress. */
-  readonly deadlineMs?: number;
+  /** The apiserver has accepted the binding of this assumed pod. */
+  readonly isBound?: true;
 }
 
 /**
  * The scheduler's view of the nodes and their pods. When the scheduler picks a node, it optimistically adds
  * the pod to that node (`assume`), so that the pod's resources count before the binding completes. The
- * assumption ends when the watch reports the bound pod (`putPod`), the binding fails (`forget`), or the watch
- * event does not arrive in time (`expire`). `takeChangedNodes` returns the nodes that changed since its last
- * call.
+ * assumption ends when the watch reports the bound pod (`putPod`) or its deletion, or when the binding fails
+ * (`forget`). It has no time limit, because a lagging watch would then let the scheduler overfill the node
+ * (kubernetes/kubernetes#106361). `takeChangedNodes` returns the nodes that changed since its last call.
  */
 export class SchedulerCache {
   readonly #nodes = new Map<string, NodeInfo>();
@@ -88,14 +85,10 @@ export class SchedulerCache {
     return this.#pods.get(key)?.nodeName;
   }
 
-  /**
-   * Called when the apiserver has accepted the binding. The pod must then appear in
-   * the watch before the deadline.
-   */
-  finishBinding(info: PodInfo, nowMs: number): void {
+  /** Called when the apiserver has accepted the binding. */
+  finishBinding(info: PodInfo): void {
     const assumedPod = this.#findAssumed(info);
-    if (assumedPod !== undefined)
-      this.#pods.set(info.key, { ...assumedPod, deadlineMs: nowMs + assumedTtlMs });
+    if (assumedPod !== undefined) this.#pods.set(info.key, { isBound: true, ...assumedPod });
   }
 
   /** Called when the binding failed. Removes the assumption. */
@@ -113,15 +106,6 @@ export class SchedulerCache {
     return cachedPod?.isAssumed === true && cachedPod.info.uid === uid ? cachedPod : undefined;
   }
 
-  /** Removes and returns the assumed pods that did not appear in time. */
-  expire(nowMs: number): PodInfo[] {
-    const expiredPods = [...this.#pods.values()].filter(
-      ({ isAssumed, deadlineMs }) => isAssumed && deadlineMs !== undefined && deadlineMs <= nowMs,
-    );
-    for (const assumed of expiredPods) this.#remove(assumed);
-    return expiredPods.map(({ info }) => info);
-  }
-
   /** Returns the nodes that changed since the last call. The value of a deleted node is undefined. */
   takeChangedNodes(): [string, NodeInfo | undefined][] {
     const changedNodes = [...this.#changedNodeNames].map((name): [string, NodeInfo | undefined] => [
@@ -132,9 +116,9 @@ export class SchedulerCache {
     return changedNodes;
   }
 
-  /** Removes all assumed pods. Bound pods and nodes stay. */
-  clearAssumed(): void {
-    for (const pod of [...this.#pods.values()]) if (pod.isAssumed) this.#remove(pod);
+  /** Removes the assumed pods whose binding is still in progress. */
+  forgetUnbound(): void {
+    for (const pod of [...this.#pods.values()]) if (pod.isAssumed && !pod.isBound) this.#remove(pod);
   }
 
   #add(pod: CachedPod): void {

@@ -187,14 +187,17 @@ export interface Lister<T extends KubeObject> {
 
 /** Changes that plugins can make in the cluster. All calls reject with ApiError. */
 export interface SchedulerActions {
+  /** Resolves if the pod is bound to the node, even if the response was lost. */
   bind(pod: PodInfo, nodeName: string): Promise<void>;
+  /** Asks the API, not the cache, whether the pod still exists and needs a node. */
+  isPending(pod: PodInfo): Promise<boolean>;
   /** Sets the condition DisruptionTarget, deletes the pod with its own grace period, and records an Event. */
   preempt(victim: PodInfo, preemptor: PodInfo, nodeName: string): Promise<void>;
   clearNomination(pod: PodInfo): Promise<void>;
-  /** Sets volume.kubernetes.io/selected-node, so that the provisioner creates the volume. */
-  selectNode(claim: PersistentVolumeClaim, nodeName: string): Promise<void>;
-  /** Sets the volume's claimRef. The volume binder then completes the binding. */
-  bindVolume(volume: PersistentVolume, claim: PersistentVolumeClaim): Promise<void>;
+  /** Sets volume.kubernetes.io/selected-node, so that the provisioner creates the volume. Returns the written PVC. */
+  selectNode(claim: PersistentVolumeClaim, nodeName: string): Promise<PersistentVolumeClaim>;
+  /** Sets the volume's claimRef. The volume binder then completes the binding. Returns the written volume. */
+  bindVolume(volume: PersistentVolume, claim: PersistentVolumeClaim): Promise<PersistentVolume>;
   /** Adds the pod to the claim's consumers, together with a new allocation. Returns the written claim. */
   reserveClaim(
     claim: ResourceClaim,

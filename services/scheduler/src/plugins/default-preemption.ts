@@ -43,6 +43,8 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
    * preemptor while its victims were being deleted.
    */
   const activePreemptions = new Map<string, { retryRequested: boolean }>();
+  /** The keys of deleted victims, by UID. The cache may not show their deletion yet. */
+  const deletedVictims = new Map<string, string>();
   return {
     name,
     preEnqueue: ({ key }) => {
@@ -52,7 +54,7 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
       return preemptionInProgress;
     },
     postFilter: (failedCycle) => {
-      const reason = ineligibilityReason(failedCycle, handle);
+      const reason = ineligibilityReason(failedCycle, handle, deletedVictims);
       if (reason !== undefined) return { nominatedNode: undefined, message: `preemption: ${reason}` };
       const { candidates, refusals } = findCandidates(failedCycle, args, handle);
       const bestCandidate = pickCandidate(candidates);
@@ -60,7 +62,9 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
       const { pod } = failedCycle;
       const preemption = { retryRequested: false };
       activePreemptions.set(pod.key, preemption);
-      void evictVictims(bestCandidate, pod, handle).then((hasSucceeded) => {
+      for (const [uid, key] of deletedVictims)
+        if (handle.listers.pods.get(key)?.metadata.uid !== uid) deletedVictims.delete(uid);
+      void evictVictims(bestCandidate, pod, handle, deletedVictims).then((hasSucceeded) => {
         activePreemptions.delete(pod.key);
         if (!hasSucceeded) handle.retry(pod);
         else if (preemption.retryRequested) handle.activate(pod);
@@ -75,13 +79,16 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
 function ineligibilityReason(
   { pod, snapshot, rejectedNodes }: FailedCycle,
   { nominations }: Handle,
+  deletedVictims: ReadonlyMap<string, string>,
 ): string | undefined {
   if (pod.pod.spec?.preemptionPolicy === 'Never') return 'not eligible due to preemptionPolicy=Never.';
   const nominatedNodeName = nominations.nodeOf(pod.key) ?? pod.pod.status?.nominatedNodeName ?? '';
   if (nominatedNodeName === '' || isUnresolvableOn(rejectedNodes, nominatedNodeName)) return undefined;
   const hasTerminatingVictim = snapshot
     .node(nominatedNodeName)
-    ?.pods.some((other) => other.priority < pod.priority && isBeingPreempted(other));
+    ?.pods.some(
+      (other) => other.priority < pod.priority && (isBeingPreempted(other) || deletedVictims.has(other.uid)),
+    );
   return hasTerminatingVictim === true
     ? 'not eligible due to a terminating pod on the nominated node.'
     : undefined;
@@ -202,9 +209,12 @@ async function evictVictims(
   { node, victims }: Candidate,
   preemptor: PodInfo,
   handle: Handle,
+  deletedVictims: Map<string, string>,
 ): Promise<boolean> {
-  handle.onPreemption?.(victims.length);
   try {
+    // The cache may still show a pod that has been deleted, or that another scheduler has bound.
+    if (!(await handle.actions.isPending(preemptor))) return true;
+    handle.onPreemption?.(victims.length);
     // Clear the nominations of lower-priority pods on this node, so that they are rescheduled immediately.
     const displacedPods = handle.nominations
       .podsOn(node.name)
@@ -212,8 +222,10 @@ async function evictVictims(
     for (const other of displacedPods) await handle.actions.clearNomination(other);
     const remainingVictims = [...victims];
     const deleteRemaining = async (): Promise<void> => {
-      for (let victim = remainingVictims.shift(); victim !== undefined; victim = remainingVictims.shift())
+      for (let victim = remainingVictims.shift(); victim !== undefined; victim = remainingVictims.shift()) {
         await handle.actions.preempt(victim, preemptor, node.name);
+        deletedVictims.set(victim.uid, victim.key);
+      }
     };
     await Promise.all(
       Array.from({ length: Math.min(concurrentDeletionsMax, remainingVictims.length) }, deleteRemaining),

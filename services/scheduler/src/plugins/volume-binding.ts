@@ -1,6 +1,7 @@
 import {
   ApiError,
   hasFeature,
+  type KubeObject,
   type Node,
   type PersistentVolume,
   type PersistentVolumeClaim,
@@ -241,12 +242,18 @@ class VolumeBinder {
     if (plan === undefined) return undefined;
     const { actions } = this.#handle;
     try {
-      for (const { claim, volume } of plan.staticBindings) await actions.bindVolume(volume, claim);
+      const writtenBindings: BindingPlan['staticBindings'][number][] = [];
+      for (const { claim, volume } of plan.staticBindings)
+        writtenBindings.push({ claim, volume: await actions.bindVolume(volume, claim) });
+      const writtenClaims: PersistentVolumeClaim[] = [];
       for (const claim of plan.claimsToProvision) {
-        if (claim.metadata.annotations?.[selectedNodeAnnotation] !== nodeName)
-          await actions.selectNode(claim, nodeName);
+        const isSelected = claim.metadata.annotations?.[selectedNodeAnnotation] === nodeName;
+        writtenClaims.push(isSelected ? claim : await actions.selectNode(claim, nodeName));
       }
-      return await this.#waitUntilBound(info, nodeName);
+      return await this.#waitUntilBound(info, nodeName, {
+        staticBindings: writtenBindings,
+        claimsToProvision: writtenClaims,
+      });
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       return errorStatus(name, `binding volumes: ${error.message}`);
@@ -267,34 +274,68 @@ class VolumeBinder {
     return errorStatus(name, `binding volumes: ${mismatch}: no matching NodeSelectorTerms`);
   }
 
-  async #waitUntilBound(info: PodInfo, nodeName: string): Promise<Status | undefined> {
+  /**
+   * Returns why a binding cannot complete any more. The plan holds the objects as they were written, so that
+   * an older version in the cache is not mistaken for a write that has been undone.
+   */
+  #findUndoneWrite({ staticBindings, claimsToProvision }: BindingPlan, nodeName: string): string | undefined {
+    const { claims, volumes } = this.#handle.listers;
+    for (const { claim, volume } of staticBindings) {
+      const { name: volumeName } = volume.metadata;
+      const cachedVolume = volumes.get(volumeName);
+      if (cachedVolume === undefined) return `failed to check binding: pv "${volumeName}" not found`;
+      if (claims.get(claimKey(claim))?.metadata.uid !== claim.metadata.uid)
+        return `PVC "${claim.metadata.name}" was replaced`;
+      if (!isOlder(cachedVolume, volume) && cachedVolume.spec?.claimRef?.uid !== claim.metadata.uid)
+        return `ClaimRef got reset for pv "${volumeName}"`;
+    }
+    for (const claim of claimsToProvision) {
+      const cachedClaim = claims.get(claimKey(claim));
+      if (cachedClaim === undefined || isBound(cachedClaim) || isOlder(cachedClaim, claim)) continue;
+      // The provisioner removes the annotation if it cannot provision the volume on that node.
+      // Another node must then be chosen.
+      if (cachedClaim.metadata.annotations?.[selectedNodeAnnotation] !== nodeName)
+        return `provisioning failed for PVC "${claim.metadata.name}"`;
+    }
+    return undefined;
+  }
+
+  async #waitUntilBound(
+    info: PodInfo,
+    nodeName: string,
+    writtenPlan: BindingPlan,
+  ): Promise<Status | undefined> {
     const { listers, now, sleep } = this.#handle;
     const deadlineMs = now() + this.#timeoutMs;
-    const claimsWithSelectedNode = new Set<string>();
     for (;;) {
       const podMetadata = listers.pods.get(info.key)?.metadata;
       if (podMetadata?.uid !== info.uid || podMetadata.deletionTimestamp !== undefined)
         return errorStatus(name, 'binding volumes: pod does not exist any more');
       const claims = resolvePvcsOrError(info.pod, listers);
       if (typeof claims === 'string') return errorStatus(name, `binding volumes: ${claims}`);
-      const unboundClaims = claims.filter((claim) => !isBound(claim));
       const node = listers.nodes.get(nodeName);
       if (node === undefined)
         return errorStatus(
           name,
           `binding volumes: failed to get node "${nodeName}": node "${nodeName}" not found`,
         );
-      if (unboundClaims.length === 0) return this.#checkProvisioned(claims, node);
-      for (const claim of unboundClaims) {
-        // The provisioner removes the annotation if it cannot provision the volume on that node.
-        // Another node must then be chosen.
-        if (claim.metadata.annotations?.[selectedNodeAnnotation] !== undefined)
-          claimsWithSelectedNode.add(claimKey(claim));
-        else if (claimsWithSelectedNode.has(claimKey(claim)))
-          return errorStatus(name, `binding volumes: provisioning failed for PVC "${claim.metadata.name}"`);
-      }
+      // A new volume can be checked only when the cache has it.
+      if (
+        claims.every(
+          (claim) => isBound(claim) && listers.volumes.get(claim.spec?.volumeName ?? '') !== undefined,
+        )
+      )
+        return this.#checkProvisioned(claims, node);
+      const problem = this.#findUndoneWrite(writtenPlan, nodeName);
+      if (problem !== undefined) return errorStatus(name, `binding volumes: ${problem}`);
       if (now() >= deadlineMs) return errorStatus(name, 'binding volumes: context deadline exceeded');
       await sleep(pollIntervalMs);
     }
   }
+}
+
+function isOlder(cachedObject: KubeObject, writtenObject: KubeObject): boolean {
+  return (
+    Number(cachedObject.metadata.resourceVersion ?? 0) < Number(writtenObject.metadata.resourceVersion ?? 0)
+  );
 }

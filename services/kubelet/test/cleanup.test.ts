@@ -22,37 +22,43 @@ interface ContainerRecord {
   readonly process?: { readonly pid: number; readonly startToken: string };
 }
 
-t.test('a container is cleaned up even if the kubelet died before recording its process', async (t) => {
-  const directory = freshDirectory();
-  const api = new PodApi();
-  const kubelet = await startKubelet(directory, api);
-  t.teardown(() => world.disk.remove(directory));
-  // The pod `known` keeps its process record, and the other two lose theirs. The next kubelet must kill
-  // `taken-up`, and stopping the node must kill `unknown`.
-  for (const name of ['known', 'unknown', 'taken-up']) api.putPod(shellPod(name, 'exec sleep 60'));
-  const isRunning = (name: string) => api.pod(name)?.status?.phase === 'Running';
-  await eventually('all three pods are running', () => ['known', 'unknown', 'taken-up'].every(isRunning));
-  await kubelet.stop();
-  /**
-   * Simulates a kubelet that was killed after starting a container, but before saving its process to
-   * container.json.
-   */
-  const eraseProcessRecord = async (name: string) => {
-    const path = `${directory}/node/pods/uid-${name}/containers/main_0/container.json`;
-    const file = await readRecord<ContainerRecord>(world, path);
-    await writeRecord(world, path, { ...file, startedAtMs: 0, process: undefined });
-    if (file?.process === undefined) throw new Error(`${name} is not recorded`);
-    return file.process;
-  };
-  const orphan = await eraseProcessRecord('taken-up');
-  // Opening the runtime performs the recovery of a restarted kubelet.
-  await openProcessRuntime(directory);
-  for (let n = 0; n < 100 && (await world.processes.isAlive(orphan)); n += 1) await world.timers.sleep(20);
-  t.notOk(await world.processes.isAlive(orphan), 'the next kubelet kills the unrecorded container');
-  const secondOrphan = await eraseProcessRecord('unknown');
-  await stopAllPods(world, { dataDirectory: `${directory}/node` });
-  t.notOk(await world.processes.isAlive(secondOrphan), 'an unrecorded container does not outlive its node');
-});
+t.test(
+  'a container is adopted or cleaned up even if the kubelet died before recording its process',
+  async (t) => {
+    const directory = freshDirectory();
+    const api = new PodApi();
+    const kubelet = await startKubelet(directory, api);
+    t.teardown(() => world.disk.remove(directory));
+    // The pod `known` keeps its process record, and the other two lose theirs. The next kubelet must adopt
+    // `taken-up`, and stopping the node must kill `unknown`.
+    for (const name of ['known', 'unknown', 'taken-up']) api.putPod(shellPod(name, 'exec sleep 60'));
+    const isRunning = (name: string) => api.pod(name)?.status?.phase === 'Running';
+    await eventually('all three pods are running', () => ['known', 'unknown', 'taken-up'].every(isRunning));
+    await kubelet.stop();
+    /**
+     * Simulates a kubelet that was killed after starting a container, but before saving its process to
+     * container.json.
+     */
+    const eraseProcessRecord = async (name: string) => {
+      const path = `${directory}/node/pods/uid-${name}/containers/main_0/container.json`;
+      const file = await readRecord<ContainerRecord>(world, path);
+      await writeRecord(world, path, { ...file, startedAtMs: 0, process: undefined });
+      if (file?.process === undefined) throw new Error(`${name} is not recorded`);
+      return file.process;
+    };
+    const orphan = await eraseProcessRecord('taken-up');
+    // Opening the runtime performs the recovery of a restarted kubelet.
+    const runtime = await openProcessRuntime(directory);
+    t.equal((await runtime.ContainerStatus('uid-taken-up_main_0'))?.state, 'CONTAINER_RUNNING');
+    t.ok(
+      await world.processes.isAlive(orphan),
+      'the next kubelet does not start the container a second time',
+    );
+    const secondOrphan = await eraseProcessRecord('unknown');
+    await stopAllPods(world, { dataDirectory: `${directory}/node` });
+    t.notOk(await world.processes.isAlive(secondOrphan), 'an unrecorded container does not outlive its node');
+  },
+);
 
 t.test('a node in a container keeps its pods, although its data directory has the same path', async (t) => {
   const unshareFlags = ['--map-root-user', '--pid', '--kill-child'];

@@ -11,6 +11,7 @@ import { isLogWriterAlive, type LogWriterProcess } from './log-writer.js';
 import { killUnrecordedProcesses } from './orphans.adapter.js';
 import { PodAddresses } from './pod-addresses.js';
 import { readRecord, writeRecord } from './process/files.js';
+import { readRecordedProcess } from './recorded-process.js';
 import { hasSandboxRecord, hasUserNamespace, readSandbox, writeSandbox } from './sandbox-record.js';
 
 export const deletedFilesWarning =
@@ -71,6 +72,8 @@ export class Inventory<Sandbox extends StoredSandbox> {
    */
   async loadFromDisk(callbacks: {
     readonly sandbox?: (sandbox: Sandbox) => Promise<void>;
+    /** Whether the files in a container's folder show that its command was started. */
+    readonly hasStarted?: (directory: string) => Promise<boolean>;
     readonly container: (file: ContainerFile, directory: string) => Promise<void>;
     readonly newAddress?: (sandbox: Sandbox, oldIp: string) => Promise<void>;
   }): Promise<void> {
@@ -90,9 +93,8 @@ export class Inventory<Sandbox extends StoredSandbox> {
       await callbacks.sandbox?.(sandbox);
       const folder = `${sandbox.directory}/containers`;
       for (const name of (await world.disk.exists(folder)) ? await world.disk.list(folder) : []) {
-        const file = await readRecord<ContainerFile>(world, `${folder}/${name}/container.json`);
+        const file = await this.#loadContainer(`${uid}_${name}`, `${folder}/${name}`, callbacks.hasStarted);
         if (file === undefined) continue;
-        this.#containers.set(`${uid}_${name}`, file);
         if (await this.#exitedWithNode(file, `${folder}/${name}`))
           await writeRecord(world, `${folder}/${name}/${interruptedFile}`, {});
         await callbacks.container(file, `${folder}/${name}`);
@@ -107,6 +109,25 @@ export class Inventory<Sandbox extends StoredSandbox> {
       const savedSandbox = await this.saveSandbox({ ...sandbox, ...addresses, attempt: attempt + 1 });
       if (ip !== undefined) await callbacks.newAddress?.(savedSandbox, oldIp);
     }
+  }
+
+  /**
+   * The previous kubelet may have exited between the start of a container and the record of that start. Such
+   * a container is adopted, because its restart policy may forbid a second start.
+   */
+  async #loadContainer(
+    id: string,
+    directory: string,
+    hasStarted: ((directory: string) => Promise<boolean>) | undefined,
+  ): Promise<ContainerFile | undefined> {
+    const { world } = this.#options;
+    const file = await readRecord<ContainerFile>(world, `${directory}/container.json`);
+    if (file === undefined) return undefined;
+    this.#containers.set(id, file);
+    if (file.startedAtMs > 0 || file.exitCode !== undefined || !(await hasStarted?.(directory))) return file;
+    const process = await readRecordedProcess(world, `${directory}/shim`);
+    await this.saveContainer(id, { ...file, startedAtMs: file.createdAtMs, process });
+    return this.#containers.get(id);
   }
 
   async #hasProcesses({ id, pause }: Sandbox): Promise<boolean> {

@@ -342,7 +342,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     },
   );
 
-  await t.test('a container that an earlier kubelet did not record is killed, not duplicated', async (t) => {
+  await t.test('a container that an earlier kubelet did not record is not started again', async (t) => {
     const pod = createPod(node, 'begun', { containers: [scriptContainer('exec sleep 300')] });
     await pod.untilReady();
     const folder = `${node.directory}/node/pods/uid-begun/containers/main_0`;
@@ -355,22 +355,9 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       JSON.stringify({ ...containerRecord, startedAtMs: 0, process: undefined }),
     );
     await node.restart();
-    for (let attempt = 0; attempt < 1_000 && (await world.processes.isAlive(initProcess)); attempt += 1)
-      await world.timers.sleep(25);
-    t.notOk(await world.processes.isAlive(initProcess));
-    // The killed process stays a zombie until it is reaped, so look for a process with a different start
-    // time.
-    const findNewProcess = async () => {
-      const recorded = await readRecordedProcess(world, `${folder}/init`);
-      return recorded?.startToken === initProcess.startToken ? undefined : recorded;
-    };
-    let newProcess = await findNewProcess();
-    for (let attempt = 0; attempt < 1_000 && newProcess === undefined; attempt += 1) {
-      await world.timers.sleep(25);
-      newProcess = await findNewProcess();
-    }
-    t.ok(newProcess, 'a new process runs');
-    await pod.untilReady();
+    t.equal((await node.kubelet.runtime.ContainerStatus('uid-begun_main_0'))?.state, 'CONTAINER_RUNNING');
+    t.equal(await pod.exec('echo', 'reachable'), 'reachable\n');
+    t.ok(await world.processes.isAlive(initProcess));
   });
 
   await t.test(

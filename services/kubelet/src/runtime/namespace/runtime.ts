@@ -49,6 +49,7 @@ import { commandsFolder, execInContainer, execSyncInContainer } from './exec.js'
 import { resizeTerminal } from './host/host.adapter.js';
 import { claimHostIds } from './host/host-ids.adapter.js';
 import type { NamespaceImages } from './image/images.js';
+import { hasStarted } from './monitor.js';
 import type { PodNetwork } from './network/pod-network.js';
 import { connectToPodPort } from './network/port-forward.js';
 import { type NamespaceRuntimeOptions, type NodeResources, setUpNode } from './node-setup.js';
@@ -117,9 +118,9 @@ export class NamespaceRuntime implements ContainerRuntime {
         if (!(await world.disk.exists(`${directory}/${pausePlanFile}`)))
           await killPodProcesses(world, directory);
       },
+      hasStarted: (directory) => hasStarted(world, directory),
       container: async ({ startedAtMs }, directory) => {
-        // The previous kubelet exited while starting this container, so the container is killed and started
-        // again.
+        // The previous kubelet exited before this container's command began, so the start is repeated.
         if (startedAtMs === 0) await killRecordedProcesses(world, directory);
         await killExecs(world, directory, 'SIGTERM', { keepsBackground: true });
         await world.disk.remove(`${directory}/${commandsFolder}`);

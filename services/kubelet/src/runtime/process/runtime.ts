@@ -19,7 +19,6 @@ import { copyImageVolumes } from '../image-volume.adapter.js';
 import { deletedFilesWarning, Inventory, type SharedNodeState } from '../inventory.js';
 import { LogWriterProcess, makePipe, waitForLogDrain } from '../log-writer.js';
 import { killOverMemoryLimit } from '../memory-limits.js';
-import { readRecordedProcess } from '../recorded-process.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
 import { attachToContainer } from './attach.js';
@@ -111,12 +110,8 @@ export class ProcessRuntime implements ContainerRuntime {
         await addPodAddress(world, podDeviceOf(options), sandbox.ip);
         await runtime.#dns.prepare(sandbox);
       },
-      container: async ({ startedAtMs }, directory) => {
-        // The previous kubelet exited while starting this container, so the container is killed and started
-        // again.
-        const strayShim =
-          startedAtMs === 0 ? await readRecordedProcess(world, `${directory}/shim`) : undefined;
-        if (strayShim !== undefined) await world.processes.signal(strayShim, 'SIGKILL', { group: true });
+      hasStarted: (directory) => world.disk.exists(`${directory}/shim`),
+      container: async (_file, directory) => {
         // Kill the exec commands, whose clients were connected through the previous kubelet.
         await killExecs(world, directory, 'SIGKILL', { keepsBackground: true });
       },

@@ -51,3 +51,16 @@ t.test('a shutdown continues if the API fails, and otherwise marks the node as n
   await heartbeat.reportShutdown();
   t.equal(await getReadyStatus(), 'False');
 });
+
+t.test('a deleted Node is registered again, even if the watch does not report the deletion', async (t) => {
+  const { api, heartbeat, getReadyStatus } = setUp(t);
+  api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1' } });
+  api.injectError = (method) => (method === 'PATCH' ? 500 : undefined);
+  heartbeat.start();
+  await eventually('the cache has the Node', () => heartbeat.nodeInformer.synced);
+  api.delayWatches();
+  api.remove('nodes', 'node-1');
+  api.injectError = undefined;
+  await eventually('registered', () => heartbeat.isRegistered);
+  t.equal(await getReadyStatus(), 'True');
+});

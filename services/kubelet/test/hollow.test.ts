@@ -219,6 +219,9 @@ t.test('a hollow kubelet remembers only the deletions of its own nodes', async (
   const writeCount = cluster.api.writes.length;
   await cluster.advanceTime(10 * minuteMs);
   t.equal(cluster.api.writes.length, writeCount, 'a deleted node reports no status');
+  cluster.api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: 'hollow-0' } });
+  await cluster.advanceTime(minuteMs);
+  t.equal(cluster.api.writes.length, writeCount + 7, 'a recreated node gets a status and six lease renewals');
   cluster.stop();
 });
 
@@ -411,6 +414,24 @@ t.test("a restarted hollow kubelet keeps its pods' IPs, start times and restart 
     'the 60 s count from the original start',
   );
   restartedCluster.stop();
+});
+
+t.test('a restarted hollow kubelet restores all pods before it starts a new one', async (t) => {
+  const originalCluster = startHollowCluster(1);
+  originalCluster.addPod('new', { node: 9 }); // It comes first in the list, but has no node yet.
+  originalCluster.addPod('job', {
+    annotations: { 'hollow.kubelab.dev/run-duration': '60s' },
+    spec: { restartPolicy: 'Never', initContainers: [{ name: 'setup', image: 'web' }] },
+  });
+  await originalCluster.advanceTime(5_000);
+  const statusBefore = originalCluster.pod('job')?.status;
+  originalCluster.stop();
+  originalCluster.addPod('new');
+  const cluster = startHollowCluster(1, { previousCluster: originalCluster });
+  await cluster.advanceTime(5_000);
+  t.strictSame(cluster.pod('job')?.status, statusBefore);
+  t.not(cluster.pod('new')?.status?.podIP, statusBefore?.podIP);
+  cluster.stop();
 });
 
 t.test('500 nodes and 2,000 pods: every pod runs after one status write', async (t) => {

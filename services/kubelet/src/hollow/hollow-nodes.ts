@@ -55,7 +55,8 @@ export interface HollowNodesOptions {
 /**
  * Registers the hollow (simulated) Nodes and renews their leases and statuses, spread evenly over the
  * interval. A Node with the annotation `hollow.kubelab.dev/heartbeat: stop` sends no heartbeats until the
- * annotation is removed. A deleted Node stays deleted until the next start, as with Kubernetes' kubelets.
+ * annotation is removed. A deleted Node stays deleted until the next start, as with Kubernetes' kubelets. If
+ * another client creates it again, its heartbeats continue.
  */
 export class HollowNodes {
   readonly #options: HollowNodesOptions;
@@ -78,7 +79,9 @@ export class HollowNodes {
     this.#informer = new Informer<Node>(client, nodeKind, { world, log, ...selector });
     this.#informer.addHandlers({
       changed: (node) => {
-        if (this.#nodeNames.has(node.metadata.name) && !this.#isReadyOrNew(node) && !isHeartbeatStopped(node))
+        const isRecreated = this.#deletedNodes.delete(node.metadata.name);
+        const needsStatus = isRecreated || !this.#isReadyOrNew(node);
+        if (this.#nodeNames.has(node.metadata.name) && needsStatus && !isHeartbeatStopped(node))
           this.#enqueue(() => this.#reportStatus(node.metadata.name));
       },
       deleted: ({ metadata: { name } }) => {
@@ -162,7 +165,6 @@ export class HollowNodes {
 
   #runHeartbeat(name: string): void {
     const { wheel } = this.#options;
-    if (this.#deletedNodes.has(name)) return;
     const node = this.#informer.get(name);
     if (node === undefined || isHeartbeatStopped(node)) {
       wheel.schedule(leaseRenewIntervalMs, () => this.#runHeartbeat(name));
@@ -175,7 +177,6 @@ export class HollowNodes {
   }
 
   #reportStatusPeriodically(name: string): void {
-    if (this.#deletedNodes.has(name)) return;
     if (!isHeartbeatStopped(this.#informer.get(name))) this.#enqueue(() => this.#reportStatus(name));
     this.#options.wheel.schedule(statusIntervalMs, () => this.#reportStatusPeriodically(name));
   }

@@ -107,11 +107,14 @@ export class Heartbeat {
   async #run(): Promise<void> {
     const { world, log } = this.#options;
     let statusReportedAtMs = Number.NEGATIVE_INFINITY;
+    let isCacheOutdated = false;
     while (!this.#isStopped) {
       this.#wakeUp = new AbortController();
       let delayMs = leaseRenewIntervalMs;
       try {
-        const node = this.nodeInformer.get(this.#options.nodeName) ?? (await this.#getOrCreateNode());
+        const cachedNode = this.nodeInformer.get(this.#options.nodeName);
+        const node: Node = (isCacheOutdated ? undefined : cachedNode) ?? (await this.#getOrCreateNode());
+        isCacheOutdated = node.metadata.uid !== cachedNode?.metadata.uid;
         const nowMs = world.clock.monotonicMs();
         if (!this.#hasExpectedReadiness(node) || nowMs - statusReportedAtMs >= statusIntervalMs) {
           await this.#reportStatus(node);
@@ -122,6 +125,8 @@ export class Heartbeat {
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         log.debug({ error: error.message }, 'the heartbeat failed; it is retried');
+        // The Node was deleted, and the watch has not reported that yet.
+        isCacheOutdated ||= isNotFound(error);
         delayMs = retryDelayMs;
       }
       // The sleep rejects if the loop is woken early, or if the heartbeat stops.

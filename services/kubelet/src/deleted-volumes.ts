@@ -33,10 +33,17 @@ export function startVolumeDeleter(
   const queue = new WorkQueue(world);
   ownNode.addHandlers({ changed: (node) => queue.add(node.metadata.name) });
   const reconcile = async (name: string): Promise<undefined> => {
-    const node = ownNode.get(name);
-    if (node === undefined) return;
+    const cachedNode = ownNode.get(name);
+    if (cachedNode === undefined) return;
+    const nodes = client.for<Node>(nodeKind);
+    // A deletion cannot be undone, and the cache may show a request that has been withdrawn.
+    const hasRequests = Object.keys(cachedNode.metadata.annotations ?? {}).some((key) =>
+      key.startsWith(deleteVolumePrefix),
+    );
+    const node = hasRequests ? await nodes.get(undefined, name) : cachedNode;
+    const { uid } = node.metadata;
     await deleteRequestedVolumes(node, log, protectedVolumes, (annotations) =>
-      client.for(nodeKind).patch({ name }, 'merge', { metadata: { annotations } }),
+      nodes.patch({ name }, 'merge', { metadata: { uid, annotations } }),
     );
   };
   void runWorkers(queue, reconcile, { workers: 1, log, name: 'volume-deleter' });

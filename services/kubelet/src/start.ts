@@ -190,6 +190,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     isMounted: (name) => faults.powerLoss.isMounted(name),
     hasSeparateFileSystem: config.network === 'interface',
   });
+  heartbeat.nodeInformer.addHandlers({ changed: (node) => csi.observeNode(node) });
   heartbeat.start();
   for (const reconciler of networkReconcilers) reconciler.start();
   stats.start();

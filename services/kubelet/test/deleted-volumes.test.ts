@@ -1,10 +1,12 @@
 import { readdirSync } from 'node:fs';
 import { relative } from 'node:path';
 import { deletesVolumesAnnotation, deleteVolumePrefix, type Node } from '@kubelab/api';
+import { Client, type InformerHandlers } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { deleteRequestedVolumes } from '../src/deleted-volumes.js';
+import { deleteRequestedVolumes, startVolumeDeleter } from '../src/deleted-volumes.js';
+import { eventually, PodApi, world } from './cluster.js';
 
 const { log } = silentTelemetry(createSimulation({ seed: 1 }).world('node-1'), 'kubelet', 'node-1');
 
@@ -68,4 +70,24 @@ t.test('the Node shows whether it has its own file system', async (t) => {
     await deleteRequestedVolumes(node, log, volumes, async (changes) => patches.push(changes));
     t.strictSame(patches, expectedPatches);
   }
+});
+
+t.test('a request that only the cache shows deletes nothing', async (t) => {
+  const name = `pvc-${'a'.repeat(36)}`;
+  const root = t.testdir({ [name]: {} });
+  const node: Node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1' } };
+  const annotations = { [deleteVolumePrefix + name]: `${root}/${name}` };
+  const cachedNode = { ...node, metadata: { ...node.metadata, annotations } };
+  const api = new PodApi();
+  api.put('nodes', node);
+  const cache = {
+    get: () => cachedNode,
+    addHandlers: (handlers: InformerHandlers<Node>) => handlers.changed?.(cachedNode, undefined, undefined),
+  };
+  const volumes = { diskDirectory: undefined, isMounted: () => false };
+  const deleter = startVolumeDeleter({ world, log, client: new Client(api) }, cache, volumes);
+  t.teardown(() => deleter.stop());
+  await eventually('the Node is annotated', () => api.writeCount('PATCH nodes') > 0);
+  await world.timers.sleep(100);
+  t.strictSame(readdirSync(root), [name]);
 });

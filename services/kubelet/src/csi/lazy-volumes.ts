@@ -1,3 +1,4 @@
+import type { Node } from '@kubelab/api';
 import type { Timer } from '@kubelab/world';
 import { watchOnce } from '../log/watch.adapter.js';
 import type { CsiRequest, CsiVolumes } from '../pod/volumes/csi-contract.js';
@@ -27,6 +28,17 @@ export class LazyVolumes implements CsiVolumes {
     await world.disk.makeDirectory(pods, { private: true });
     if ((await world.disk.list(pods)).length > 0) await this.#load();
     await this.#watchRegistry();
+  }
+
+  /**
+   * A node that has lost its files has no record of the volumes that it reported as in use. The volume
+   * manager has to withdraw them, or they are never detached.
+   */
+  observeNode({ status }: Node): void {
+    if (!status?.volumesInUse?.length) return;
+    this.#load().catch((error: unknown) =>
+      this.#options.log.warn({ error }, 'could not start the CSI volume manager'),
+    );
   }
 
   async stop(): Promise<void> {

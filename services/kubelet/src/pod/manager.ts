@@ -213,11 +213,6 @@ export class PodManager {
     if (podState !== undefined) recordStoredStatus(podState, pod);
   }
 
-  /** Whether a pod has mounted the folder at this path. */
-  isMounted(path: string): boolean {
-    return this.#mounter.isMounted(path);
-  }
-
   /** Returns why a container is not running, for clients that request its log. */
   waitingReasonOf(uid: string, container: string): string | undefined {
     return this.#podStates.get(uid)?.containers.get(container)?.waiting?.reason;

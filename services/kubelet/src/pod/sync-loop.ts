@@ -172,7 +172,9 @@ export class PodSyncLoop {
     this.#podInformer.start();
     this.#serviceInformer.start();
     this.#staticPods.start();
+    // Pods may have been deleted while the kubelet was down.
     void this.#podInformer.whenSynced().then(async () => {
+      for (const key of this.#options.powerLoss?.podKeys() ?? []) this.#queue.add(key);
       for (const { namespace, name } of await runtime.ListPodSandbox())
         this.#queue.add(`${namespace}/${name}`);
     });

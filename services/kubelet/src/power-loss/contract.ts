@@ -24,6 +24,8 @@ export interface PowerLossVolumes {
   setUp(pod: Pod, volume: PersistentVolume, folder: string): Promise<string>;
   /** Releases the volumes of the pods with this key, except `retainedUid`. They must have exited. */
   tearDown(podKey: string, retainedUid?: string): Promise<void>;
+  /** The keys of the pods that hold a volume. */
+  podKeys(): string[];
   /** Whether a pod uses the PersistentVolume with this name, tracked or not. */
   isMounted(name: string): boolean;
   /** False if a file server of the pod has exited, so that setUp() must be repeated. */

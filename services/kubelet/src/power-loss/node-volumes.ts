@@ -83,6 +83,10 @@ export class NodeVolumes implements PowerLossVolumes {
     });
   }
 
+  podKeys(): string[] {
+    return this.#volumes.flatMap(({ pods }) => pods.map(({ key }) => key));
+  }
+
   isMounted(name: string): boolean {
     return this.#volumes.some((volume) => volume.name === name);
   }

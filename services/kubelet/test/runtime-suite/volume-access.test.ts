@@ -50,3 +50,22 @@ t.test("a pod cannot mount another node's volume", async (t) => {
   t.match(await elsewhere.until('refused', () => mountFailureOf(elsewhere)), /NodeAffinity check failed/);
   t.notOk(isRunning(elsewhere));
 });
+
+t.test('a new pod cannot mount a PVC that is being deleted, or the volume of a former PVC', async (t) => {
+  const createPod = createVolume('leaving', {});
+  const user = createPod('user');
+  await user.until('running', () => isRunning(user));
+  for (const claim of node.api
+    .list('persistentvolumeclaims')
+    .filter(({ metadata }) => metadata.name === 'leaving'))
+    node.api.put('persistentvolumeclaims', {
+      ...claim,
+      metadata: { deletionTimestamp: '2100-01-01T00:00:00Z', ...claim.metadata },
+    });
+  const late = createPod('late');
+  t.match(await late.until('refused', () => mountFailureOf(late)), /PVC is being deleted/);
+  const heir = createVolume('inherited', { claimRef: { name: 'inherited', uid: 'former' } })('heir');
+  t.match(await heir.until('refused', () => mountFailureOf(heir)), /has the UID former/);
+  t.strictSame([user, late, heir].map(isRunning), [true, false, false]);
+  t.equal(mountFailureOf(user), undefined);
+});

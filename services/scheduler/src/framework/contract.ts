@@ -194,7 +194,10 @@ export interface SchedulerActions {
   /** Sets the condition DisruptionTarget, deletes the pod with its own grace period, and records an Event. */
   preempt(victim: PodInfo, preemptor: PodInfo, nodeName: string): Promise<void>;
   clearNomination(pod: PodInfo): Promise<void>;
-  /** Sets volume.kubernetes.io/selected-node, so that the provisioner creates the volume. Returns the written PVC. */
+  /**
+   * Sets volume.kubernetes.io/selected-node, so that the provisioner creates the volume. Returns the written
+   * PVC.
+   */
   selectNode(claim: PersistentVolumeClaim, nodeName: string): Promise<PersistentVolumeClaim>;
   /** Sets the volume's claimRef. The volume binder then completes the binding. Returns the written volume. */
   bindVolume(volume: PersistentVolume, claim: PersistentVolumeClaim): Promise<PersistentVolume>;

@@ -66,7 +66,8 @@ export class Admission {
 
   /**
    * Restores the allocations of all pods that a previous kubelet admitted, so that they are counted before
-   * `nextPod` is admitted or resized. These pods have a sandbox or, if the node has lost its files, a start time.
+   * `nextPod` is admitted or resized. These pods have a sandbox or, if the node has lost its files, a start
+   * time.
    */
   async restoreAllocations(nextPod: Pod): Promise<void> {
     const { runtime, pods, allocations } = this.#dependencies;

@@ -139,7 +139,10 @@ export class ContainerManager {
     }
   }
 
-  /** Probes a running container of a pod in which no container can start. Returns the delay until the next check. */
+  /**
+   * Probes a running container of a pod in which no container can start. Returns the delay until the next
+   * check.
+   */
   probe(
     stalledPod: Omit<PreparedPod, 'volumes'>,
     container: Container,

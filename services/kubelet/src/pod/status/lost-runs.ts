@@ -6,7 +6,6 @@ import {
   sandboxAttemptAnnotation,
 } from '../../runtime/cri.js';
 import type { PodSyncState } from '../sync-state.js';
-import type { Runs } from './runs.js';
 
 /** Kubernetes' state for a container whose exit nobody observed. */
 export const unknownExit = {
@@ -29,7 +28,12 @@ interface ReportedRun {
  * disk. A run that was running counts as terminated. So the restart policy applies to it, and the restart
  * count continues.
  */
-export function withLostRuns(runs: Runs, pod: Pod, podState: PodSyncState, nowMs: number): Runs {
+export function withLostRuns(
+  runs: ReadonlyMap<string, readonly ContainerStatus[]>,
+  pod: Pod,
+  podState: PodSyncState,
+  nowMs: number,
+): typeof runs {
   const { initContainerStatuses, containerStatuses, ephemeralContainerStatuses } = pod.status ?? {};
   const statuses = [initContainerStatuses, containerStatuses, ephemeralContainerStatuses].flatMap(
     (list) => list ?? [],

@@ -58,8 +58,8 @@ interface Observation {
 
 /**
  * Writes a pod's status to the API if it changed. A write applies only to the version of the pod from which
- * it was computed. So it neither reaches another pod with the same name, nor reverts a terminal phase that the
- * informer has not delivered yet.
+ * it was computed. So it neither reaches another pod with the same name, nor reverts a terminal phase that
+ * the informer has not delivered yet.
  */
 export class StatusReporter {
   readonly #dependencies: StatusReporterDependencies;

@@ -322,7 +322,8 @@ function isInitialized(container: Container, view: ContainerView | undefined): b
 
 /**
  * Returns the status of a container whose pod the kubelet has stopped, so that it waits for no restart. As in
- * Kubernetes, a container that was next to start when its pod was deleted (`hasMissedStart`) counts as failed.
+ * Kubernetes, a container that was next to start when its pod was deleted (`hasMissedStart`) counts as
+ * failed.
  */
 function computeFinalStatus(
   container: Container,

@@ -86,13 +86,6 @@ export class VolumeMounter {
     return podState.mountedVolumes;
   }
 
-  /** Whether a pod that this kubelet manages has mounted this path. */
-  isMounted(path: string): boolean {
-    for (const { mountedVolumes } of this.#dependencies.podStates.values())
-      if ([...(mountedVolumes?.directories.values() ?? [])].includes(path)) return true;
-    return false;
-  }
-
   /** Returns the volume's path, or undefined after a failure. */
   async #trySetUp(volume: Volume, context: MountContext): Promise<string | undefined> {
     const { runtime, recordWarning } = this.#dependencies;
@@ -148,9 +141,13 @@ export class VolumeMounter {
     return hasRunInSandbox && (await world.disk.exists(`${directory}/..data`)) ? directory : undefined;
   }
 
-  /** Checks running containers too, because a kubelet that has just started has no record of their mounts. */
+  /**
+   * Whether a pod already uses this path. Checks running containers too, because a kubelet that has just
+   * started has no record of their mounts.
+   */
   async #isInUse(path: string, sandbox: PodSandbox): Promise<boolean> {
-    if (this.isMounted(path)) return true;
+    for (const { mountedVolumes } of this.#dependencies.podStates.values())
+      if ([...(mountedVolumes?.directories.values() ?? [])].includes(path)) return true;
     const runs = await this.#dependencies.runtime.ListContainers(sandbox.id);
     return runs.some(({ state }) => state === 'CONTAINER_RUNNING');
   }

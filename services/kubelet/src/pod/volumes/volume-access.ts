@@ -1,4 +1,11 @@
-import { compileNodeTerms, type Node, nodeKind, type PersistentVolume, type Pod } from '@kubelab/api';
+import {
+  compileNodeTerms,
+  type Node,
+  nodeKind,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type Pod,
+} from '@kubelab/api';
 import type { Client, Informer } from '@kubelab/client';
 import type { ContainerRuntime, PodSandbox } from '../../runtime/cri.js';
 import { ConfigError, type EnvSources } from '../sources/env.js';
@@ -15,7 +22,8 @@ export interface VolumeAccessDependencies {
 /**
  * Enforces a PersistentVolume's node affinity and the access mode ReadWriteOncePod, like Kubernetes' kubelet.
  * The scheduler checks both, but it sees neither a pod with `nodeName` nor a force-deleted pod that still
- * runs. A pod that already has containers keeps its volumes.
+ * runs. Also refuses a PVC that is being deleted, or whose volume belongs to another PVC by now. A pod that
+ * already has containers keeps its volumes.
  */
 export class VolumeAccess {
   readonly #dependencies: VolumeAccessDependencies;
@@ -29,19 +37,34 @@ export class VolumeAccess {
 
   /** Returns sources whose `persistentVolume` rejects with ConfigError if the pod must not mount it. */
   guard(sources: EnvSources, sandbox: PodSandbox): EnvSources {
+    const claimsByVolume = new Map<string | undefined, PersistentVolumeClaim | undefined>();
+    const claim = async (name: string) => {
+      const foundClaim = await sources.claim(name);
+      claimsByVolume.set(foundClaim?.spec?.volumeName, foundClaim);
+      return foundClaim;
+    };
     const persistentVolume = async (name: string) => {
       const volume = await sources.persistentVolume(name);
-      if (volume !== undefined) await this.#admit(volume, sandbox);
+      if (volume !== undefined) await this.#admit(volume, claimsByVolume.get(name), sandbox);
       return volume;
     };
-    return { ...sources, persistentVolume };
+    return { ...sources, claim, persistentVolume };
   }
 
-  async #admit(volume: PersistentVolume, sandbox: PodSandbox): Promise<void> {
+  async #admit(
+    volume: PersistentVolume,
+    claim: PersistentVolumeClaim | undefined,
+    sandbox: PodSandbox,
+  ): Promise<void> {
     const { nodeAffinity, accessModes = [] } = volume.spec ?? {};
     const isExclusive = accessModes.includes('ReadWriteOncePod');
-    if (nodeAffinity === undefined && !isExclusive) return;
+    const claimProblem = claim && findClaimProblem(claim, volume);
+    if (nodeAffinity === undefined && !isExclusive && claimProblem === undefined) return;
     if ((await this.#dependencies.runtime.ListContainers(sandbox.id)).length > 0) return;
+    if (claimProblem !== undefined)
+      throw new ConfigError(
+        `error processing PVC ${sandbox.namespace}/${claim?.metadata.name}: ${claimProblem}`,
+      );
     await this.#checkNodeAffinity(volume);
     if (!isExclusive) return;
     // One at a time, so that two pods that start together cannot both find the volume unused.
@@ -85,6 +108,13 @@ export class VolumeAccess {
     const isFinished = isDeleted || ['Succeeded', 'Failed'].includes(pod.status?.phase ?? '');
     return !isFinished && (isHolder || containers.length > 0);
   }
+}
+
+function findClaimProblem({ metadata }: PersistentVolumeClaim, volume: PersistentVolume): string | undefined {
+  if (metadata.deletionTimestamp !== undefined) return 'PVC is being deleted';
+  const boundUid = volume.spec?.claimRef?.uid;
+  if (!boundUid || boundUid === metadata.uid) return undefined;
+  return `the claimRef of PV ${volume.metadata.name} has the UID ${boundUid}, not the PVC's UID ${metadata.uid}`;
 }
 
 function hasClaim({ metadata, spec }: Pod, claimName: string | undefined): boolean {

@@ -267,7 +267,10 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'the program of the image pause exits on SIGTERM',
     run: async (node) => {
-      const description = readFileSync(new URL('../../../../../../images/pause/image.json', import.meta.url), 'utf8');
+      const description = readFileSync(
+        new URL('../../../../../../images/pause/image.json', import.meta.url),
+        'utf8',
+      );
       const { entrypoint: command } = JSON.parse(description);
       const pod = createTestPod(node, 'pause', { containers: [{ name: 'main', command }] });
       await pod.untilReady();

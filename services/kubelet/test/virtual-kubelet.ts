@@ -106,7 +106,7 @@ export function virtualKubelet(
   const options = { ...dependencies, nodeIp: '127.0.0.1', nodeName: 'node-1', allocatable, isShuttingDown };
   let envWatches = new EnvWatches(options);
   let podManager = new PodManager({ envWatches, ...options });
-  pods.addHandlers({ changed: (pod) => podManager.observe(pod) });
+  pods.addHandlers({ changed: (pod, oldPod) => podManager.observe(pod, oldPod) });
   pods.start();
   void runWorkers(queue, (key, context) => podManager.reconcile(key, context), {
     workers: 8,

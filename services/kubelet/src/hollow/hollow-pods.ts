@@ -73,7 +73,7 @@ export class HollowPods {
     this.#podInformer.addHandlers({
       changed: (pod, oldPod, trace) => {
         const node = this.#nodes.get(pod.spec?.nodeName ?? '');
-        node?.manager.observe(pod);
+        node?.manager.observe(pod, oldPod);
         if (node?.manager.needsReconcile(pod, oldPod) === true) this.#enqueue(pod, trace);
       },
       deleted: (pod, trace) => this.#enqueue(pod, trace),

@@ -207,10 +207,14 @@ export class PodManager {
    * Takes note of a changed pod, also while its worker is busy. A terminating pod occupies its worker, so a
    * shorter grace period cannot wait for `reconcile`.
    */
-  observe(pod: Pod): void {
+  observe(pod: Pod, oldPod: Pod | undefined): void {
     this.#stopper.updateGracePeriod(pod);
     const podState = this.#podStates.get(pod.metadata.uid ?? '');
-    if (podState !== undefined) recordStoredStatus(podState, pod);
+    if (podState === undefined) return;
+    // Versions go back if etcd is restored from a snapshot.
+    if (Number(pod.metadata.resourceVersion) < Number(oldPod?.metadata.resourceVersion))
+      podState.stored = undefined;
+    recordStoredStatus(podState, pod);
   }
 
   /** Returns why a container is not running, for clients that request its log. */

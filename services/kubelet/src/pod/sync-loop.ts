@@ -115,7 +115,7 @@ export class PodSyncLoop {
     this.#podInformer.addHandlers({
       changed: (pod, oldPod, trace) => {
         this.#recordStartLatency(pod, oldPod);
-        this.manager.observe(pod);
+        this.manager.observe(pod, oldPod);
         if (this.manager.needsReconcile(pod, oldPod)) queue.add(keyOf(pod), trace);
       },
       deleted: (pod, trace) => {

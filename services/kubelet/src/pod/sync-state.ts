@@ -28,7 +28,7 @@ export interface PodSyncState extends PodTrace {
   /** The pod's resourceVersion after the kubelet's last status write, whose content is `writtenStatus`. */
   writtenVersion?: string | undefined;
   /** The latest status that the API is known to have. The informer may lag behind it. */
-  stored?: { readonly resourceVersion: string; readonly status: PodStatus };
+  stored?: { readonly resourceVersion: string; readonly status: PodStatus } | undefined;
   /** Identifies the latest container start in incident reports. Kept until the pod is ready. */
   lastStart?: StepCause | undefined;
   /** True once the `Killing` Events for the pod's deletion are recorded. */

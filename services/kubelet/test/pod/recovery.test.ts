@@ -144,6 +144,19 @@ t.test('a terminal phase never changes', async (t) => {
   });
 });
 
+t.test('an earlier status that a restored backup brings back is corrected', async (t) => {
+  const kubelet = startKubelet(t);
+  kubelet.addPod('web', {}, runsFor('10s'));
+  await kubelet.advanceTime(1_000);
+  const firstRunStatus = kubelet.pod('web')?.status ?? {};
+  await kubelet.advanceTime(10_000);
+  for (const status of [firstRunStatus, { phase: 'Pending' }]) {
+    kubelet.api.changePod('web', (pod) => ({ ...pod, status }));
+    await kubelet.advanceTime(1_000);
+    t.match(kubelet.pod('web')?.status, { phase: 'Running', containerStatuses: [{ restartCount: 1 }] });
+  }
+});
+
 t.test('the start time and the deadline do not move while the watch lags', async (t) => {
   const kubelet = startKubelet(t);
   const originalRequest = kubelet.api.request.bind(kubelet.api);

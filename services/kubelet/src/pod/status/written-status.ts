@@ -19,9 +19,17 @@ export function withStoredStatus(pod: Pod, { stored }: PodSyncState): Pod {
 /**
  * Whether the API still shows the status that the kubelet reported. When a node stops sending heartbeats, a
  * controller writes Ready: False to its pods. The pods themselves have not changed, so without this check the
- * kubelet would never set Ready back to True.
+ * kubelet would never set Ready back to True. A restored backup can also bring back an earlier phase or
+ * earlier containers.
  */
-export function matchesApiStatus(pod: Pod, { conditions = [] }: PodStatus): boolean {
+export function matchesApiStatus(
+  pod: Pod,
+  { conditions = [], phase, containerStatuses }: PodStatus,
+): boolean {
+  const idsOf = (statuses: PodStatus['containerStatuses']) =>
+    statuses?.map(({ containerID }) => containerID).join();
+  if (pod.status?.phase !== phase || idsOf(pod.status?.containerStatuses) !== idsOf(containerStatuses))
+    return false;
   const storedConditions = pod.status?.conditions ?? [];
   return conditions.every(({ type, status }) => {
     const storedCondition = storedConditions.find((condition) => condition.type === type);

@@ -2,7 +2,7 @@ import { ApiError, type Status, statusErrors } from '@kubelab/api';
 import { apiRequestContent, parseRequestHead } from '@kubelab/telemetry/contents';
 import {
   type DialOptions,
-  dialWire,
+  dialServingServer,
   FailoverRecorder,
   type Message,
   noBytes,
@@ -24,7 +24,8 @@ const retryDelayMs = 100;
 
 /**
  * Connects to the apiservers over kubelab's internal RPC protocol (packages/wire). The transport uses one
- * apiserver at a time, and fails over to another when the connection breaks.
+ * apiserver at a time, and fails over to another when the connection breaks, or when only that apiserver
+ * has lost etcd.
  */
 export function connectApiserver(
   context: WireContext,
@@ -33,12 +34,13 @@ export function connectApiserver(
   // This records lost and restored connections for incident reports.
   const failoverSteps = new FailoverRecorder(context.telemetry, 'apiserver', { failsOverImmediately: true });
   // For message traces, `describe` labels each message and `decodeContent` decodes a request's content.
-  const client: WireClient = dialWire(context, {
+  const client: WireClient = dialServingServer(context, {
     ...options,
     to: 'apiserver',
     describe: describeApiMessage,
     decodeContent: (_method, { head, payload }) => apiRequestContent(parseRequestHead(head), payload),
     onLost: (server, reason) => failoverSteps.recordLoss(server, reason),
+    onLeave: (server) => failoverSteps.recordLeaving(server),
     onOpen: () => failoverSteps.recordRecovery(client.server),
   });
   return apiTransportOver(context, client);

@@ -36,6 +36,7 @@ export interface ClientSessionHandlers {
   onOpen(): void;
   /** The server accepts no new requests, but still answers those in progress. */
   onGoAway(): void;
+  onServingChanged(): void;
   onClose(reason: string, wasAbrupt: boolean): void;
 }
 
@@ -50,6 +51,8 @@ export class ClientSession {
   #nextId = 1;
   #isRetiring = false;
   #sendsDatagrams = false;
+  /** False while the server has announced that it cannot serve. */
+  isServing = true;
 
   constructor(
     context: WireContext,
@@ -211,6 +214,11 @@ export class ClientSession {
         break;
       case 'goAway':
         this.#handlers.onGoAway();
+        break;
+      case 'notServing':
+      case 'serving':
+        this.isServing = frame.type === 'serving';
+        this.#handlers.onServingChanged();
         break;
       default:
         throw new ProtocolError(`a server does not send ${frame.type}`);

@@ -10,7 +10,7 @@ import {
   type CallOptions,
   type DialOptions,
   type Message,
-  type WireClient,
+  type MovableWireClient,
   type WireContext,
   WireError,
   type WireStream,
@@ -27,7 +27,7 @@ import { StreamEndpoint } from './stream.js';
  * Creates a client for kubelab's RPC protocol between components. The client connects in the background to
  * one of the addresses, and reconnects after failures.
  */
-export function dialWire(context: WireContext, options: DialOptions): WireClient {
+export function dialWire(context: WireContext, options: DialOptions): MovableWireClient {
   const client = new Client(context, options);
   client.start();
   return client;
@@ -38,7 +38,7 @@ export function dialWire(context: WireContext, options: DialOptions): WireClient
  * the calls already sent on it fail. If a server announces its shutdown, its requests in progress complete
  * while the client opens a new connection.
  */
-class Client implements WireClient {
+class Client implements MovableWireClient {
   readonly #context: WireContext;
   readonly #options: DialOptions;
   #nextAddressIndex: number;
@@ -58,6 +58,8 @@ class Client implements WireClient {
   #backoffFailures = 0;
   /** The failures since the last connection of any length. Callers read this count. */
   #dialFailures = 0;
+  /** The servers that were skipped since the last connection, because they cannot serve. */
+  #skippedServers = 0;
   dialError: NetworkErrorCode | undefined;
   /** The last connection closed without a close message. */
   #closedAbruptly = false;
@@ -95,6 +97,10 @@ class Client implements WireClient {
     return this.#dialFailures;
   }
 
+  get address(): Address | undefined {
+    return this.#address;
+  }
+
   start(): void {
     void this.#dial();
   }
@@ -103,6 +109,13 @@ class Client implements WireClient {
     if (this.#redialTimer === undefined) return;
     this.dialError = undefined;
     this.#scheduleDial(0);
+  }
+
+  moveTo(address: Address): void {
+    const session = this.#session;
+    if (session === undefined) return;
+    this.#session = undefined;
+    this.#abandon(session, this.#indexOf(address));
   }
 
   request(method: string, message: Message, options: CallOptions = {}): Promise<Message> {
@@ -219,7 +232,7 @@ class Client implements WireClient {
   /* ------------------------------------------------------------ connection */
 
   async #dial(): Promise<void> {
-    const { tls } = this.#options;
+    const { tls, serverName } = this.#options;
     const addresses = currentValueOf(this.#options.addresses);
     const address = addresses[this.#nextAddressIndex % addresses.length];
     this.#address = address;
@@ -231,6 +244,7 @@ class Client implements WireClient {
       const { world } = this.#context;
       const options = {
         tls,
+        serverName,
         messageBytesMax: limits.messageBytesMax,
         timeoutMs: this.#options.connectTimeoutMs ?? limits.connectTimeoutMs,
         signal: controller.signal,
@@ -287,6 +301,9 @@ class Client implements WireClient {
     const session: ClientSession = new ClientSession(this.#context, connection, this.#options, {
       onOpen: () => this.#onOpened(session),
       onGoAway: () => this.#onGoAway(session),
+      onServingChanged: () => {
+        if (this.#session === session) this.#options.onServingKnown?.(session.isServing);
+      },
       onClose: (reason, wasAbrupt) => {
         this.#closedAbruptly = wasAbrupt;
         this.#onDisconnected(session, reason, openedAtMs);
@@ -302,9 +319,16 @@ class Client implements WireClient {
       this.#leaveRemovedServer(session);
       return;
     }
+    if (!session.isServing && this.#skippedServers < this.#attemptsPerRound - 1) {
+      this.#skippedServers += 1;
+      this.#abandon(session, this.#indexOf(this.#address) + 1);
+      return;
+    }
     this.#session = session;
     this.#dialFailures = 0;
+    this.#skippedServers = 0;
     this.#options.onOpen?.();
+    this.#options.onServingKnown?.(session.isServing);
     for (const pendingCall of this.#queuedCalls) {
       if (session.isClosed) return; // The remaining calls wait for the next connection.
       this.#queuedCalls.delete(pendingCall);
@@ -312,11 +336,23 @@ class Client implements WireClient {
     }
   }
 
-  #isAddressConfigured(): boolean {
-    const { host, port } = this.#address ?? {};
-    return currentValueOf(this.#options.addresses).some(
-      (other) => other.host === host && other.port === port,
+  /** Closes the connection to a server that cannot serve, and dials the address with this index. */
+  #abandon(session: ClientSession, addressIndex: number): void {
+    this.#lastFailure = `${session.peerName} cannot serve requests`;
+    this.#nextAddressIndex = Math.max(0, addressIndex);
+    this.#scheduleDial(0);
+    session.retire();
+    session.close(1000, 'the server cannot serve requests');
+  }
+
+  #indexOf(address: Address | undefined): number {
+    return currentValueOf(this.#options.addresses).findIndex(
+      ({ host, port }) => host === address?.host && port === address.port,
     );
+  }
+
+  #isAddressConfigured(): boolean {
+    return this.#indexOf(this.#address) >= 0;
   }
 
   /**

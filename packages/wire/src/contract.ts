@@ -10,7 +10,7 @@ import type {
   TlsMaterial,
   World,
 } from '@kubelab/world';
-import type { MaybeLive } from './live-value.js';
+import type { LiveValue, MaybeLive } from './live-value.js';
 
 /**
  * A message has a small structured `head` (msgpack) and a raw `payload`, which is sent and received without
@@ -130,11 +130,20 @@ export interface WireService {
   readonly decodeContent?: (method: string, request: Message, reply?: Message) => MessageContent | undefined;
 }
 
+/** The state of a server that can run without being able to serve, such as an apiserver without etcd. */
+export interface ServerHealth {
+  /** Announced to all clients. The server still handles requests while this is false. */
+  readonly isServing: LiveValue<boolean>;
+  /** Tests now whether the server can serve. Every client may call this, as `health.check`. */
+  check(): Promise<boolean>;
+}
+
 export interface ServeOptions {
   readonly address: Address;
   readonly tls: TlsMaterial;
   /** Services on the same port; their method names must differ. */
   readonly services: readonly WireService[];
+  readonly health?: ServerHealth | undefined;
 }
 
 export interface WireServer {
@@ -158,12 +167,15 @@ export interface DialOptions {
   /**
    * Tried in turn, starting at a random one. After each round of failures there is a delay with
    * exponential backoff and full jitter. If the connected server is taken off the list, its requests are
-   * completed, its streams fail with `unavailable`, and the client continues with another one.
+   * completed, its streams fail with `unavailable`, and the client continues with another one. A server
+   * that cannot serve (`ServerHealth`) is used for a new connection only after the others have been tried.
    */
   readonly addresses: MaybeLive<readonly Address[]>;
   readonly tls: TlsMaterial;
   /** Name of the called component for links and traces, until it introduces itself. */
   readonly to: string;
+  /** The name that the server's certificate must have. Default: the host of its address. */
+  readonly serverName?: string | undefined;
   /** Tries the next address while an attempt is still pending. CLI commands use this to connect faster. */
   readonly overlapsAttempts?: boolean | undefined;
   /** Replaces `limits.connectTimeoutMs`, for callers that have no other server to try. */
@@ -183,6 +195,8 @@ export interface DialOptions {
   readonly onRefused?: ((machine: string | undefined, hasTimedOut: boolean) => void) | undefined;
   /** Called after each connection, once the server has introduced itself. */
   readonly onOpen?: (() => void) | undefined;
+  /** Called after each connection, and whenever its server announces a change of its `ServerHealth`. */
+  readonly onServingKnown?: ((isServing: boolean) => void) | undefined;
   /** Called when the connection for new requests is lost, unless this side closed it. */
   readonly onLost?:
     | ((server: string, lossReason: ConnectionLoss, sinceLastMessageMs: number) => void)
@@ -231,6 +245,13 @@ export interface WireClient {
     options?: { readonly trace?: Traceparent | undefined },
   ): boolean;
   close(): Promise<void>;
+}
+
+export interface MovableWireClient extends WireClient {
+  /** The address of the current connection, or of the latest attempt. */
+  readonly address: Address | undefined;
+  /** Closes the connection, and connects to `address` first. Calls in progress fail with `unavailable`. */
+  moveTo(address: Address): void;
 }
 
 /** A received message with its sender's trace context. */

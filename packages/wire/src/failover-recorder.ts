@@ -59,6 +59,17 @@ export class FailoverRecorder {
     });
   }
 
+  /** Records that the client leaves an apiserver that has lost etcd. */
+  recordLeaving(server: string): void {
+    this.#lostServer = server;
+    this.#telemetry.tracer.recordStep({
+      kind: 'connection.lost',
+      subject: this.#subject,
+      text: `leaves ${server}: its requests to etcd do not complete`,
+      causes: [{ kind: 'api.stalled', subject: `api/${server}/writes` }],
+    });
+  }
+
   /** Records the reconnection or failover. Does nothing if no server has been lost. */
   recordRecovery(server: string | undefined): void {
     if (this.#lostServer === undefined || server === undefined) return;

@@ -52,7 +52,7 @@ export type Frame =
       readonly message: Message;
       readonly trace: string | undefined;
     }
-  | { readonly type: 'ping' | 'pong' | 'goAway' };
+  | { readonly type: 'ping' | 'pong' | 'goAway' | 'notServing' | 'serving' };
 
 const frameTypes = [
   'hello',
@@ -69,13 +69,16 @@ const frameTypes = [
   'ping',
   'pong',
   'goAway',
-] as const satisfies readonly Frame['type'][];
-const codesByType: ReadonlyMap<Frame['type'], number> = new Map(frameTypes.map((type, code) => [type, code]));
+  'repeat',
+  'notServing',
+  'serving',
+] as const satisfies readonly (Frame['type'] | 'repeat')[];
+const codesByType: ReadonlyMap<string, number> = new Map(frameTypes.map((type, code) => [type, code]));
 /**
  * The type code of a repeat frame: a streamMessage with the same content as the previous frame, but for
  * another stream. Only the stream ID is sent, which makes many identical watches on one connection cheap.
  */
-const repeatCode = frameTypes.length;
+const repeatCode = frameTypes.indexOf('repeat');
 
 /** The value that encodes an infinite deadline. Valid deadlines in milliseconds are smaller. */
 const noDeadline = 2 ** 53 - 1;
@@ -308,10 +311,10 @@ class FrameReader extends ByteReader {
 
   /** `previousFrame`: the previous frame of the same message. */
   readFrame(previousFrame: Frame | undefined): Frame {
-    const code = this.u8();
-    if (code === repeatCode) return this.#readRepeatFrame(previousFrame);
-    const type = frameTypes[code];
+    const type = frameTypes[this.u8()];
     switch (type) {
+      case 'repeat':
+        return this.#readRepeatFrame(previousFrame);
       case 'request':
       case 'streamOpen': {
         const id = this.uint();
@@ -348,9 +351,7 @@ class FrameReader extends ByteReader {
     return this.#requireEnd({ type, id: this.uint(), message, trace });
   }
 
-  #readControlFrame(
-    type: 'hello' | 'window' | 'cancel' | 'streamEnd' | 'ping' | 'pong' | 'goAway' | undefined,
-  ): Frame {
+  #readControlFrame(type: Frame['type'] | undefined): Frame {
     switch (type) {
       case 'hello':
         return { type, version: this.uint(), name: this.text() };
@@ -362,6 +363,8 @@ class FrameReader extends ByteReader {
       case 'ping':
       case 'pong':
       case 'goAway':
+      case 'notServing':
+      case 'serving':
         return { type };
       default:
         throw new ProtocolError('unknown frame type');

@@ -3,6 +3,7 @@ export { dialWire } from './client.js';
 export * from './contract.js';
 export { FailoverRecorder } from './failover-recorder.js';
 export { decodeFrames } from './frame.js';
+export { AlternativeSearch, addressKeyOf, type Candidate, dialServingServer, HealthProbe } from './health.js';
 export { closeCodes, limits } from './limits.js';
 export { createLinks } from './links.js';
 export {

@@ -59,6 +59,17 @@ export const limits = {
    * server that accepts and then drops connections.
    */
   stableAfterMs: 2_000,
+  /**
+   * The time between the two health checks that a server must pass before it takes over another server's
+   * clients. It grows with the length of an outage that both servers shared, because the other server may be
+   * waiting for up to `redialDelayMaxMs` before it recovers too.
+   */
+  steadyMinMs: 1_000,
+  steadyMaxMs: 3_000,
+  /** The range of a health check's deadline, and the pause after a failed check. */
+  healthCheckMinMs: 1_000,
+  healthCheckMaxMs: 5_000,
+  healthRetryMs: 250,
   requestDeadlineMs: 10_000,
   /** The shortest interval between two checks for expired deadlines. */
   sweepIntervalMs: 50,

@@ -103,8 +103,14 @@ export class ServerSession {
     return this.#requests.size > 0;
   }
 
-  start(): void {
+  /** The announcement precedes the hello frame, so that the client has not sent any request yet. */
+  start(isServing: boolean): void {
+    if (!isServing) this.announce(false);
     this.#session.start();
+  }
+
+  announce(isServing: boolean): void {
+    this.#session.send({ type: isServing ? 'serving' : 'notServing' });
   }
 
   /**

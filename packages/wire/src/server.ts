@@ -1,6 +1,8 @@
 import type { HttpGetResponse, Identity } from '@kubelab/world';
 import {
+  noBytes,
   type ServeOptions,
+  type ServerHealth,
   type WireContext,
   WireError,
   type WireServer,
@@ -11,14 +13,17 @@ import { type MethodTable, ServerSession } from './server-session.js';
 
 const closeGraceMsDefault = 1_000;
 const closePollMs = 10;
+export const healthCheckMethod = 'health.check';
 
 /**
  * Starts a server for kubelab's RPC protocol between components. The same port also serves the services'
  * HTTPS endpoints, such as /metrics.
  */
 export async function serveWire(context: WireContext, options: ServeOptions): Promise<WireServer> {
+  const { health } = options;
+  const services = health === undefined ? options.services : [...options.services, healthService(health)];
   const methods: MethodTable = {
-    unary: buildMethodMap(options.services, (service) => service.unary),
+    unary: buildMethodMap(services, (service) => service.unary),
     stream: buildMethodMap(options.services, (service) => service.stream),
     datagram: buildMethodMap(options.services, (service) => service.datagram),
   };
@@ -34,14 +39,18 @@ export async function serveWire(context: WireContext, options: ServeOptions): Pr
         sessions.delete(session),
       );
       sessions.add(session);
-      session.start();
+      session.start(health?.isServing.current ?? true);
       if (isDraining) session.drain();
     },
+  });
+  const unsubscribe = health?.isServing.onChange((isServing) => {
+    for (const session of sessions) session.announce(isServing);
   });
   return {
     address: listener.address,
     close: async (graceMs = closeGraceMsDefault) => {
       isDraining = true;
+      unsubscribe?.();
       for (const session of sessions) session.drain();
       const { clock, timers } = context.world;
       const deadlineAtMs = clock.monotonicMs() + graceMs;
@@ -54,6 +63,10 @@ export async function serveWire(context: WireContext, options: ServeOptions): Pr
       await listener.close();
     },
   };
+}
+
+function healthService(health: ServerHealth): WireService {
+  return { unary: { [healthCheckMethod]: async () => ({ head: await health.check(), payload: noBytes }) } };
 }
 
 async function serveHttpGet(

@@ -9,7 +9,7 @@ import { closeCodes, limits } from './limits.js';
 import { type FrameInfo, LinkSender } from './link-sender.js';
 
 export interface SessionHandlers {
-  /** The other side has introduced itself. No other frame arrives before that. */
+  /** The other side has introduced itself. Only notServing can arrive before that. */
   onOpen(): void;
   /** Receives all frames except hello, ping and pong, in order. Throws ProtocolError for an invalid one. */
   onFrame(frame: Frame): void;
@@ -299,7 +299,8 @@ export class Session {
 
   #handleFrame(frame: Frame): void {
     if (frame.type === 'hello') this.#onHello(frame.version, frame.name);
-    else if (!this.#helloReceived) throw new ProtocolError(`${frame.type} before hello`);
+    else if (!this.#helloReceived && frame.type !== 'notServing')
+      throw new ProtocolError(`${frame.type} before hello`);
     else if (frame.type === 'ping') this.send({ type: 'pong' });
     else if (frame.type !== 'pong') this.#handlers.onFrame(frame);
   }

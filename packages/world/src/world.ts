@@ -143,6 +143,8 @@ export interface HttpGetResponse {
 export interface ConnectOptions {
   readonly address: Address;
   readonly tls: TlsMaterial;
+  /** The name that the server's certificate must have. Default: the host of `address`. */
+  readonly serverName?: string | undefined;
   readonly messageBytesMax: number;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;

@@ -2,7 +2,7 @@ import type { Cidr } from '@kubelab/api';
 import { podKind } from '@kubelab/api';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import type { Store } from '@kubelab/store';
-import { serveWire, type WireContext } from '@kubelab/wire';
+import { type ServerHealth, serveWire, type WireContext } from '@kubelab/wire';
 import type { Address, TlsMaterial, World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
 import { Admission } from './admission/admission.js';
@@ -129,8 +129,8 @@ export async function startApiserver(
   const store = await openStore({ world, telemetry, links }, config.store, () =>
     meter?.onMemberDisconnected(),
   );
-  if (telemetry.journal.isEnabled) meter = new AvailabilityMeter(world, telemetry, store);
-  return serveApiserver(world, config, meter?.instrumentedStore() ?? store);
+  meter = new AvailabilityMeter(world, telemetry, store);
+  return serveApiserver(world, config, meter.instrumentedStore(), meter);
 }
 
 /** Creates the storage and flow control, with their metrics. */
@@ -257,11 +257,12 @@ async function serveTransports(
     faults: ApiFaults;
     tokens: Tokens;
     accessMetrics: AccessMetrics;
+    health: ServerHealth | undefined;
   },
 ) {
   const { world } = context;
   const { telemetry, tls, name, secureTls = tls } = config;
-  const { handler, auditor, bootstrap, faults, tokens, accessMetrics } = dependencies;
+  const { handler, auditor, bootstrap, faults, tokens, accessMetrics, health } = dependencies;
   const tracedChangesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
   const writeSampler = new WriteTraceSampler(world.clock, tracedChangesMax);
   const transportOptions = { world, auditor, tracer: telemetry.tracer, writeSampler };
@@ -283,15 +284,24 @@ async function serveTransports(
     authenticateAndCount,
   );
   const wireServices = [wireApiService, config.debug, faults.service()];
-  const wireServer = await serveWire(context, { address: config.listen, tls, services: wireServices });
+  const wireServer = await serveWire(context, {
+    address: config.listen,
+    tls,
+    services: wireServices,
+    health,
+  });
   return { httpsServer, wireServer };
 }
 
-/** Starts an apiserver with the given store. Stopping the apiserver closes the store. */
+/**
+ * Starts an apiserver with the given store. Stopping the apiserver closes the store. Without `meter`, clients
+ * are not told when the store is lost, which suits a single instance.
+ */
 export async function serveApiserver(
   world: World,
   config: ApiserverConfig,
   store: Store,
+  meter?: AvailabilityMeter,
 ): Promise<RunningApiserver> {
   const { telemetry, tls, secureTls = tls, frontProxy = tls } = config;
   const context: WireContext = { world, telemetry, links: config.links };
@@ -310,7 +320,8 @@ export async function serveApiserver(
   const boundAddress = (): Address => httpsServer.address;
   const bootstrap = createBootstrap(world, config, { apiObjects, services, apiServices }, boundAddress);
   let isStopping = false;
-  const storeResponds = () => storage.ready && apiServices.synced && bootstrap.storeResponds;
+  const storeResponds = () =>
+    storage.ready && apiServices.synced && bootstrap.storeResponds && !meter?.hasLostStore;
   const ready = () => storeResponds() && bootstrap.isReady && !isStopping;
   const faults = new ApiFaults(context, storage, customResources);
   const auditor = config.audit && new Auditor(world, telemetry, config.audit);
@@ -343,6 +354,7 @@ export async function serveApiserver(
     auditor,
     bootstrap,
     faults,
+    health: meter,
   });
   storage.start();
   void storage.loadRemainingKinds();

@@ -370,7 +370,7 @@ function upgradeToWebSocket(options: ConnectOptions, tcpSocket: Socket): Promise
           secureContext: credentialsOf(options.tls).context,
           session: resumableSession?.session,
           host,
-          servername: isIP(host) === 0 ? host : '',
+          servername: options.serverName ?? (isIP(host) === 0 ? host : ''),
         });
         // The server offers sessions right after the handshake, before the WebSocket opens.
         tlsSocket.on('session', (offeredSession: Buffer) => {

@@ -1,5 +1,6 @@
 import { type Store, StoreError, type TxnRequest } from '@kubelab/store';
 import type { Telemetry } from '@kubelab/telemetry';
+import { LiveValue, limits, type ServerHealth } from '@kubelab/wire';
 import type { Timer, World } from '@kubelab/world';
 import { slowRequestRecorder } from './slow-requests.js';
 import { StallTracker } from './stall.js';
@@ -11,6 +12,10 @@ const idleProbeMs = 2_000;
  */
 const probeEveryMs = 200;
 const longStallMs = 10_000;
+/** After this many checks without a successful read or write, the apiserver announces that it cannot serve. */
+const notServingAfterChecks = 1_600 / probeEveryMs;
+/** After this many checks without a successful read, it is not ready. An election takes less time. */
+const unreadyAfterChecks = 5_000 / probeEveryMs;
 const probeOptions = { deadlineMs: 1_200 };
 /** Errors that count as a store outage. Other errors are caused by the request. */
 const outageCodes: ReadonlySet<StoreError['code']> = new Set([
@@ -34,12 +39,13 @@ const noopWrite: TxnRequest = {
 };
 
 /**
- * Detects the periods in which this apiserver cannot read from or write to etcd, for incident reports. It
- * observes regular requests, and sends probes when idle or stalled. Probes are normally reads, which add
+ * Detects the periods in which this apiserver cannot read from or write to etcd, for incident reports and
+ * for clients that could use another apiserver. It observes regular requests, and sends probes when idle or stalled. Probes are normally reads, which add
  * nothing to the Raft log. A write probe is sent only after a stall, once a read has succeeded, so that probe
  * entries do not pile up on a leader without a quorum.
  */
-export class AvailabilityMeter {
+export class AvailabilityMeter implements ServerHealth {
+  readonly isServing = new LiveValue(true);
   readonly #world: Pick<World, 'timers'>;
   readonly #telemetry: Telemetry;
   readonly #store: Store;
@@ -48,6 +54,7 @@ export class AvailabilityMeter {
   #timer: Timer | undefined;
   #nextCheckAtMs = Number.POSITIVE_INFINITY;
   #isProbingWrite = false;
+  #healthCheck: Promise<boolean> | undefined;
   #isClosed = false;
   readonly #recordWriteDuration: (tookMs: number) => void;
 
@@ -59,6 +66,25 @@ export class AvailabilityMeter {
     this.#readTracker = new StallTracker(telemetry.tracer, telemetry.instance, 'reads');
     this.#writeTracker = new StallTracker(telemetry.tracer, telemetry.instance, 'writes');
     this.#scheduleCheck(probeEveryMs, telemetry.tracer.nowMs());
+  }
+
+  get hasLostStore(): boolean {
+    return this.#readTracker.waitedChecks >= unreadyAfterChecks;
+  }
+
+  /** Tests a write, which needs the leader and a majority. Concurrent callers share one transaction. */
+  check(): Promise<boolean> {
+    if (!this.isServing.current) return Promise.resolve(false);
+    const onEnd = (error?: unknown) => {
+      this.#healthCheck = undefined;
+      if (error !== undefined && !(error instanceof StoreError)) throw error;
+      return error === undefined;
+    };
+    this.#healthCheck ??= this.#observe(
+      this.#writeTracker,
+      this.#store.txn(noopWrite, { deadlineMs: limits.healthCheckMaxMs }),
+    ).then(() => onEnd(), onEnd);
+    return this.#healthCheck;
   }
 
   /** Returns the store whose requests are measured. Closing that store stops the probes. */
@@ -112,6 +138,7 @@ export class AvailabilityMeter {
       this.#recordStalls(nowMs);
       this.#readTracker.onSuccess(nowMs);
       if (tracker === this.#writeTracker) tracker.onSuccess(nowMs);
+      if (!this.isServing.current) this.#updateServing();
     };
     response.then(
       () => finish(true),
@@ -127,6 +154,11 @@ export class AvailabilityMeter {
     this.#writeTracker.recordIfStalled(nowMs);
   }
 
+  #updateServing(): void {
+    const waitedChecks = Math.max(this.#readTracker.waitedChecks, this.#writeTracker.waitedChecks);
+    this.isServing.set(waitedChecks < notServingAfterChecks);
+  }
+
   #scheduleCheck(delayMs: number, nowMs: number): void {
     if (this.#isClosed || this.#nextCheckAtMs <= nowMs + delayMs) return;
     this.#timer?.cancel();
@@ -137,6 +169,9 @@ export class AvailabilityMeter {
   #check(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#recordStalls(nowMs);
+    for (const tracker of [this.#readTracker, this.#writeTracker])
+      if (tracker.waitingSinceMs !== undefined) tracker.waitedChecks += 1;
+    this.#updateServing();
     const waitingSinceMs = this.#writeTracker.waitingSinceMs ?? this.#readTracker.waitingSinceMs;
     const dueAtMs =
       waitingSinceMs === undefined

@@ -17,6 +17,8 @@ export class StallTracker {
   /** When the first request after the last success began. */
   waitingSinceMs: number | undefined;
   lastSuccessAtMs: number;
+  /** The meter's checks during the current wait. Unlike time, they do not add up while the process is paused. */
+  waitedChecks = 0;
   #thresholdMs = stallMinMs;
   #isStalled = true;
 
@@ -73,6 +75,7 @@ export class StallTracker {
     this.#isStalled = false;
     this.#thresholdMs = stallMinMs;
     this.waitingSinceMs = undefined;
+    this.waitedChecks = 0;
     this.lastSuccessAtMs = nowMs;
   }
 }

@@ -2,6 +2,9 @@ import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 
 const commandTimeoutMs = 5_000;
+const outputBytesMax = 4 * 2 ** 20;
+/** Marks the IPv4 addresses on `lo` that belong to kube-proxy, so that its next process can remove them. */
+const label = 'lo:service';
 
 export interface LocalAddressesOptions {
   readonly world: World;
@@ -17,11 +20,14 @@ export interface LocalAddressesOptions {
 export class LocalAddresses {
   readonly #options: LocalAddressesOptions;
   readonly #assignedAddresses = new Set<string>();
+  readonly #usesLabel: boolean;
+  #hasListedAddresses = false;
   #deviceName: string | undefined;
   #syncQueue: Promise<void> = Promise.resolve();
 
   constructor(options: LocalAddressesOptions) {
     this.#options = options;
+    this.#usesLabel = 'name' in options.device && options.device.name === 'lo';
   }
 
   /**
@@ -48,12 +54,21 @@ export class LocalAddresses {
     this.#deviceName ??= await this.#findDevice();
     const device = this.#deviceName;
     if (device === undefined) return;
+    if (this.#usesLabel && !this.#hasListedAddresses) await this.#adoptAddresses();
     for (const address of desiredAddresses)
       if (!this.#assignedAddresses.has(address) && (await this.#changeAddress('replace', address, device)))
         this.#assignedAddresses.add(address);
     for (const address of [...this.#assignedAddresses])
       if (!retainedAddresses.has(address) && (await this.#changeAddress('del', address, device)))
         this.#assignedAddresses.delete(address);
+  }
+
+  /** Takes over the addresses of an earlier process, whose Services may have been deleted since. */
+  async #adoptAddresses(): Promise<void> {
+    const listing = await this.#runIp(['-o', '-4', 'addr', 'show', 'dev', 'lo', 'label', label]);
+    this.#hasListedAddresses = listing !== undefined;
+    for (const [, address = ''] of listing?.matchAll(/ inet ([\d.]+)\/32 /g) ?? [])
+      this.#assignedAddresses.add(address);
   }
 
   /**
@@ -72,7 +87,12 @@ export class LocalAddresses {
     // Skip duplicate address detection, during which a new IPv6 address would be unusable.
     const addressArgs = address.includes(':')
       ? [`${address}/128`, 'dev', device, 'nodad']
-      : [`${address}/32`, 'dev', device];
+      : [
+          `${address}/32`,
+          'dev',
+          device,
+          ...(this.#usesLabel && action === 'replace' ? ['label', label] : []),
+        ];
     return (await this.#runIp(['addr', action, ...addressArgs])) !== undefined;
   }
 
@@ -86,7 +106,7 @@ export class LocalAddresses {
         env: { PATH: '/usr/sbin:/sbin:/usr/bin:/bin' },
         workingDirectory: '/',
         timeoutMs: commandTimeoutMs,
-        outputBytesMax: 4_096,
+        outputBytesMax,
       });
       if (exitCode === 0) return new TextDecoder().decode(stdout);
       log.error({ command: `ip ${args.join(' ')}`, output: new TextDecoder().decode(stderr) }, 'ip failed');

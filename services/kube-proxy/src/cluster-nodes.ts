@@ -28,6 +28,11 @@ export class ClusterNodes {
     return this.#nodes.synced ? this.#nodes.list() : undefined;
   }
 
+  /** Whether list() has been called, and has no result yet. */
+  get isLoading(): boolean {
+    return this.#isStarted && !this.#nodes.synced;
+  }
+
   stop(): void {
     this.#nodes.stop();
   }

@@ -39,6 +39,11 @@ export class NodePods {
       },
     });
     this.#pods.start();
+    void this.#pods.whenSynced().then(onChange);
+  }
+
+  get synced(): boolean {
+    return this.#pods.synced;
   }
 
   listeners(): DesiredListener[] {

@@ -113,14 +113,15 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   feed.start();
   onTopologyChange(nodes, scheduleSync);
   nodes.start();
+  void nodes.whenSynced().then(scheduleSync);
   policies.start(scheduleSync);
   const resyncTimer = world.timers.setInterval(scheduleSync, resyncIntervalMs);
   return {
     address: server.address,
     faults,
     role: () => 'serving',
-    ready: () => feed.synced,
     hostConditions: () => informerMonitor.conditions(),
+    ready: syncLoop.hasSynced,
     proxyMode: config.proxyMode,
     stop: async () => {
       syncLoop.stop();
@@ -148,6 +149,8 @@ interface SyncLoop {
   readonly nftablesServices: NodeServices | undefined;
   readonly pods: NodePods;
   readonly scheduleSync: () => void;
+  /** Whether the data plane has received its first rules. */
+  readonly hasSynced: () => boolean;
   /** Stops syncing. The caller stops `allNodes`, `nftablesServices` and `pods`. */
   readonly stop: () => void;
 }
@@ -163,14 +166,17 @@ function createSyncLoop(world: World, config: KubeProxyConfig, dependencies: Syn
   let syncTimer: Timer | undefined;
   let retryTimer: Timer | undefined;
   let isStopped = false;
+  let hasSynced = false;
   /** Calculates the listeners from the objects in the API, and applies the differences. */
   const sync = async () => {
     syncTimer = undefined;
     // Wait for the informers, because incomplete data would remove listeners that are still needed.
-    if (isStopped || !feed.synced || !policies.isSynced) return;
+    if (isStopped || !feed.synced || !policies.isSynced || !nodes.synced) return;
     const serviceState = { ...feed.current(), nodeName: config.nodeName };
     const node = nodes.get(config.nodeName);
     const otherNodeFields = otherNodesInput(serviceState, config, () => allNodes.list());
+    // The kernel still has the previous process's rules, including those for hostPorts and external IPs.
+    if (nftablesServices !== undefined && !hasSynced && (!pods.synced || allNodes.isLoading)) return;
     const serviceListeners = desiredListeners({
       ...serviceState,
       ...localNodeInput(node, config),
@@ -196,6 +202,7 @@ function createSyncLoop(world: World, config: KubeProxyConfig, dependencies: Syn
       healthChecks(serviceState),
       applyKernelRules,
     );
+    hasSynced = true;
     // The retry has its own timer, so that it does not delay other changes.
     retryTimer?.cancel();
     if (unassignedAddresses.size > 0) retryTimer = world.timers.setTimeout(scheduleSync, addressRetryMs);
@@ -217,7 +224,7 @@ function createSyncLoop(world: World, config: KubeProxyConfig, dependencies: Syn
     syncTimer?.cancel();
     retryTimer?.cancel();
   };
-  return { allNodes, nftablesServices, pods, scheduleSync, stop };
+  return { allNodes, nftablesServices, pods, scheduleSync, hasSynced: () => hasSynced, stop };
 }
 
 function createClientNames(

@@ -311,9 +311,18 @@ t.test('UDP flows to removed endpoints are found', async (t) => {
     '',
   ];
   const listeners = listenersOf([dns], [createSlice({ '10.244.1.2': 'node-1' }, 5353, 'UDP')]);
-  t.strictSame(findStaleFlows(entries.join('\n'), listeners), [
-    { host: '10.96.0.7', port: 53, endpoint: '10.244.1.3' },
-    { host: '10.96.0.7', port: 53, endpoint: '10.96.0.7' },
-    { host: '192.0.2.1', port: 30_053, endpoint: '10.244.1.3' },
-  ]);
+  const findIn = (current: typeof listeners, former: typeof listeners = []) =>
+    findStaleFlows(entries.join('\n'), current, former).map(
+      ({ host, port, endpoint, endpointPort }) => `${host}:${port} ${endpoint}:${endpointPort}`,
+    );
+  const staleFlows = [
+    '10.96.0.7:53 10.244.1.3:5353',
+    '10.96.0.7:53 10.96.0.7:5353',
+    '192.0.2.1:30053 10.244.1.3:5353',
+  ];
+  t.strictSame(findIn(listeners, listeners), staleFlows);
+  const allFlows = ['10.96.0.7:53 10.244.1.2:5353', ...staleFlows];
+  t.strictSame(findIn([], listeners), allFlows, 'the Service was deleted');
+  const withNewPort = listenersOf([dns], [createSlice({ '10.244.1.2': 'node-1' }, 5354, 'UDP')]);
+  t.strictSame(findIn(withNewPort), allFlows, 'the target port has changed');
 });

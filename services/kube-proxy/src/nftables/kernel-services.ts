@@ -46,8 +46,8 @@ export class KernelServices {
   #lastError = '';
   /** The endpoints that were last written to the kernel, by Service port. */
   #endpoints: ReadonlyMap<string, string> = new Map();
-  /** The UDP endpoints for which stale conntrack entries were last removed. */
-  #lastClearedEndpoints = '';
+  /** The UDP listeners for which stale conntrack entries were last removed. */
+  #clearedListeners: readonly DesiredListener[] = [];
 
   constructor(options: KernelServicesOptions) {
     this.#options = options;
@@ -126,28 +126,18 @@ export class KernelServices {
     }, retryDelayMs);
   }
 
-  /** Removes the conntrack entries for UDP endpoints that no longer serve. */
+  /** Removes the conntrack entries for UDP endpoints that no longer serve, and for deleted Services. */
   async #clearStaleFlows({ listeners }: ServiceTableInput): Promise<void> {
     const udpListeners = listeners.filter(({ protocol }) => protocol === 'UDP');
-    const endpoints = JSON.stringify(
-      udpListeners.map(({ key, backends, serving = backends }) => [key, serving.map(({ host }) => host)]),
-    );
-    if (udpListeners.length === 0 || endpoints === this.#lastClearedEndpoints) return;
+    if (endpointsTextOf(udpListeners) === endpointsTextOf(this.#clearedListeners)) return;
     try {
       const family = this.#options.table.startsWith('ip6 ') ? 'ipv6' : 'ipv4';
       const entries = await this.#runConntrack(['-L', '-f', family, '-p', 'udp']);
-      for (const { host, port, endpoint } of findStaleFlows(entries, udpListeners)) {
+      const staleFlows = findStaleFlows(entries, udpListeners, this.#clearedListeners);
+      for (const { host, port, endpoint, endpointPort } of staleFlows) {
         const destinationArgs = ['--orig-dst', host, '--orig-port-dst', String(port)];
-        await this.#runConntrack([
-          '-D',
-          '-f',
-          family,
-          '-p',
-          'udp',
-          ...destinationArgs,
-          '--reply-src',
-          endpoint,
-        ]);
+        const endpointArgs = ['--reply-src', endpoint, '--reply-port-src', String(endpointPort)];
+        await this.#runConntrack(['-D', '-f', family, '-p', 'udp', ...destinationArgs, ...endpointArgs]);
       }
     } catch (error) {
       this.#options.log.info(
@@ -155,11 +145,20 @@ export class KernelServices {
         'the conntrack command failed, so UDP clients may keep a removed endpoint; check that it is installed',
       );
     }
-    this.#lastClearedEndpoints = endpoints;
+    this.#clearedListeners = udpListeners;
   }
 
   #runConntrack(args: readonly string[]): Promise<string> {
     const limits = { timeoutMs: commandTimeoutMs, outputBytesMax: entriesBytesMax };
     return runConntrack(this.#options.world, args, limits);
   }
+}
+
+function endpointsTextOf(listeners: readonly DesiredListener[]): string {
+  return JSON.stringify(
+    listeners.map(({ key, backends, serving = backends }) => [
+      key,
+      serving.map(({ host, port }) => [host, port]),
+    ]),
+  );
 }

@@ -289,6 +289,7 @@ function addEndpointChain(
     parts.sets.set(affinitySet, {
       type,
       more: `flags dynamic,timeout; timeout ${Math.ceil(affinityMs / 1000)}s;`,
+      keepsElements: true,
       elements: new Map(),
     });
   const chain = addChain(parts, 'endpoint', name, [

@@ -60,6 +60,43 @@ export function diffTables(table: string, oldTable: NftTable | undefined, newTab
   return { apply: commands.join('\n'), cleanUp: cleanUp.join('\n') };
 }
 
+/** A chain, set or map that is in the kernel. */
+export interface NftObject {
+  readonly kind: string;
+  readonly name: string;
+}
+
+/** Returns the objects of one table in the output of `nft list chains`, `list sets` and `list maps`. Pure. */
+export function parseObjects(table: string, listing: string): NftObject[] {
+  return listing
+    .split(/^table /m)
+    .filter((block) => block.startsWith(`${table} {`))
+    .flatMap((block) => [...block.matchAll(/^\t(chain|set|map) (\S+) \{/gm)])
+    .map(([, kind = '', name = '']) => ({ kind, name }));
+}
+
+/**
+ * Returns the commands that rewrite a table of which only the names of its objects are known. Unlike a
+ * replacement, this keeps the elements of the sets with `keepsElements`. Pure.
+ */
+export function rewriteTable(table: string, existing: readonly NftObject[], newTable: NftTable): TableChange {
+  const chains = existing.filter(({ kind }) => kind === 'chain');
+  const sets = existing.filter(({ kind }) => kind !== 'chain');
+  const flushes = sets
+    .filter(({ name }) => newTable.sets.get(name)?.keepsElements !== true)
+    .map(({ kind, name }) => `flush ${kind} ${table} ${name}`);
+  const unusedObjects = [
+    ...chains.filter(({ name }) => !newTable.chains.has(name)),
+    ...sets.filter(({ name }) => !newTable.sets.has(name)),
+  ];
+  // Adding a chain or set that exists does not change it.
+  const additions = diffTables(table, emptyTable, newTable).apply;
+  return {
+    apply: [`flush table ${table}`, ...flushes, additions].join('\n'),
+    cleanUp: unusedObjects.map(({ kind, name }) => `delete ${kind} ${table} ${name}`).join('\n'),
+  };
+}
+
 function elementCommands(command: string, elements: readonly string[]): string[] {
   const commands: string[] = [];
   for (let offset = 0; offset < elements.length; offset += elementsPerCommandMax)

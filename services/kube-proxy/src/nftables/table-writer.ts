@@ -2,7 +2,7 @@ import type { NftablesWatch } from '@kubelab/component';
 import type { World } from '@kubelab/world';
 import { runNetworkCommand } from './command.js';
 import type { NftTable } from './table.js';
-import { diffTables, type TableChange } from './table-change.js';
+import { diffTables, parseObjects, rewriteTable, type TableChange } from './table-change.js';
 
 /**
  * Notifies the owner of a table when another program has removed it. The next write() recreates the whole
@@ -18,7 +18,7 @@ export class TableWriter {
   readonly #world: World;
   readonly #tableName: string;
   readonly #watcher: RemovalWatcher | undefined;
-  /** The contents of the table in the kernel. Undefined: unknown, so the next change replaces the table. */
+  /** The contents of the table in the kernel. Undefined: unknown, so the next change rewrites the table. */
   #appliedTable: NftTable | undefined;
   #isKnownAbsent = false;
   /** Another process has removed the table, perhaps while it was being changed. */
@@ -58,13 +58,35 @@ export class TableWriter {
   async #update(desiredTable: NftTable): Promise<void> {
     if (this.#wasRemovedExternally) this.#appliedTable = undefined;
     this.#wasRemovedExternally = false;
-    await this.#commit(diffTables(this.#tableName, this.#appliedTable, desiredTable));
+    if (this.#appliedTable !== undefined || !(await this.#tryRewrite(desiredTable)))
+      await this.#commit(diffTables(this.#tableName, this.#appliedTable, desiredTable));
     this.#isKnownAbsent = false;
     this.#appliedTable = desiredTable;
     this.#watcher?.watch?.watch(this.#tableName, () => {
       this.#wasRemovedExternally = true;
       this.#watcher?.onRemoved();
     });
+  }
+
+  /**
+   * Rewrites a table that an earlier process has left, if it has elements to keep. Returns false if the table
+   * still has to be replaced.
+   */
+  async #tryRewrite(desiredTable: NftTable): Promise<boolean> {
+    const isKept = (name: string) => desiredTable.sets.get(name)?.keepsElements === true;
+    if (![...desiredTable.sets.keys()].some(isKept)) return false;
+    const [family] = this.#tableName.split(' ');
+    const commands = ['chains', 'sets', 'maps'].map((kinds) => `list ${kinds} ${family}`);
+    try {
+      const listings = commands.map((command) => runNetworkCommand(this.#world, 'nft', ['--terse', command]));
+      const existing = parseObjects(this.#tableName, (await Promise.all(listings)).join('\n'));
+      if (!existing.some(({ name }) => isKept(name))) return false;
+      await this.#commit(rewriteTable(this.#tableName, existing, desiredTable));
+      return true;
+    } catch {
+      // Another version may have declared a set or chain differently. Other causes recur in the replacement.
+      return false;
+    }
   }
 
   /** Prefers a single transaction, because each run of `nft` first loads all tables of the machine. */

@@ -11,6 +11,8 @@ export interface NftSet {
   readonly isTypeof?: true;
   /** Further properties, for example `flags interval;`. */
   readonly more?: string;
+  /** The elements that rules have added must survive when the table is rewritten, as after a restart. */
+  readonly keepsElements?: true;
   /**
    * Keys and values. In a plain set, the values are empty strings. A dynamic set, which rules fill at run
    * time, has no entries here.

@@ -8,33 +8,39 @@ export interface UdpFlows {
   readonly port: number;
   /** The destination after DNAT. It equals `host` if the datagrams are not translated. */
   readonly endpoint: string;
+  readonly endpointPort: number;
 }
 
 /**
  * Returns the flows whose endpoint no longer serves its Service, and flows that began before the Service had
  * endpoints. The kernel would keep both for as long as their clients send datagrams. `conntrackOutput` is the
- * output of `conntrack -L`. Pure.
+ * output of `conntrack -L`. The addresses of `formerListeners` that are gone have no endpoints. Pure.
  */
-export function findStaleFlows(conntrackOutput: string, listeners: readonly DesiredListener[]): UdpFlows[] {
+export function findStaleFlows(
+  conntrackOutput: string,
+  listeners: readonly DesiredListener[],
+  formerListeners: readonly DesiredListener[] = [],
+): UdpFlows[] {
   const endpointsByAddress = new Map<string, ReadonlySet<string>>();
-  for (const { protocol, host, port, backends, serving: servingBackends = backends } of listeners)
+  const emptiedListeners = formerListeners.map((listener) => ({ ...listener, backends: [], serving: [] }));
+  for (const { protocol, host, port, backends, serving = backends } of [...emptiedListeners, ...listeners])
     if (protocol === 'UDP')
       endpointsByAddress.set(
         `${isAnyAddress(host) ? '' : host}:${port}`,
-        new Set(servingBackends.map(({ host: backendHost }) => backendHost)),
+        new Set(serving.map((backend) => `${backend.host}:${backend.port}`)),
       );
   const staleByKey = new Map<string, UdpFlows>();
   for (const line of conntrackOutput.split('\n')) {
     const flow = parseEntry(line);
     if (flow === undefined) continue;
-    const { host, port, endpoint } = flow;
+    const { host, port, endpoint, endpointPort } = flow;
     // Match a NodePort only if the entry was translated. Otherwise it may be unrelated traffic to the same
     // port number on another host.
     const endpoints =
       endpointsByAddress.get(`${host}:${port}`) ??
       (host === endpoint ? undefined : endpointsByAddress.get(`:${port}`));
-    if (endpoints !== undefined && !endpoints.has(endpoint))
-      staleByKey.set(`${host}:${port} ${endpoint}`, flow);
+    if (endpoints !== undefined && !endpoints.has(`${endpoint}:${endpointPort}`))
+      staleByKey.set(`${host}:${port} ${endpoint}:${endpointPort}`, flow);
   }
   return [...staleByKey.values()];
 }
@@ -44,7 +50,8 @@ export function findStaleFlows(conntrackOutput: string, listeners: readonly Desi
  * dport=4444`: a conntrack entry lists the original direction first, and then the reply direction.
  */
 function parseEntry(line: string): UdpFlows | undefined {
-  const [, host, port, endpoint] = /dst=(\S+) sport=\d+ dport=(\d+).* src=(\S+)/.exec(line) ?? [];
+  const [, host, port, endpoint, endpointPort] =
+    /dst=(\S+) sport=\d+ dport=(\d+).* src=(\S+) dst=\S+ sport=(\d+)/.exec(line) ?? [];
   if (host === undefined || port === undefined || endpoint === undefined) return undefined;
-  return { host, port: Number(port), endpoint };
+  return { host, port: Number(port), endpoint, endpointPort: Number(endpointPort) };
 }

@@ -6,6 +6,7 @@ import type {
   Address,
   HttpGetResponse,
   Identity,
+  Network,
   NetworkErrorCode,
   TlsMaterial,
   World,
@@ -144,6 +145,8 @@ export interface ServeOptions {
   /** Services on the same port; their method names must differ. */
   readonly services: readonly WireService[];
   readonly health?: ServerHealth | undefined;
+  /** Replaces the world's listener, to share the port of another server. */
+  readonly listen?: Network['listen'];
 }
 
 export interface WireServer {

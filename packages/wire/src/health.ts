@@ -1,6 +1,6 @@
 // How clients leave a server that runs but cannot serve. docs/design/failure-detection.md has the contract.
 
-import type { Address, World } from '@kubelab/world';
+import type { Address, Timer, World } from '@kubelab/world';
 import { dialWire } from './client.js';
 import { type DialOptions, noBytes, type WireClient, type WireContext, WireError } from './contract.js';
 import { limits } from './limits.js';
@@ -26,6 +26,7 @@ export class HealthProbe implements Candidate {
     context: WireContext,
     options: Pick<DialOptions, 'tls' | 'to' | 'serverName'> & {
       readonly address: Address;
+      /** Called after each announcement, and when the connection opens or closes. */
       readonly onChange?: () => void;
     },
   ) {
@@ -35,10 +36,10 @@ export class HealthProbe implements Candidate {
       ...dialOptions,
       addresses: [address],
       onServingKnown: (isServing) => {
-        if (this.isNotServing !== isServing) return;
         this.isNotServing = !isServing;
         onChange?.();
       },
+      onClose: onChange,
     });
   }
 
@@ -142,22 +143,26 @@ export function dialServingServer(
 ): WireClient {
   const { world } = context;
   const { addresses, tls, to } = options;
+  const probes = new Map<string, HealthProbe>();
   let search: AbortController | undefined;
+  let lingerTimer: Timer | undefined;
+  const probeOf = (address: Address) => {
+    const probe = probes.get(addressKeyOf(address)) ?? new HealthProbe(context, { address, tls, to });
+    probes.set(addressKeyOf(address), probe);
+    return probe;
+  };
+  const endProbes = () => {
+    lingerTimer?.cancel();
+    for (const probe of probes.values()) probe.end();
+    probes.clear();
+  };
   const endSearch = () => {
-    search?.abort();
+    if (search === undefined) return;
+    search.abort();
     search = undefined;
+    lingerTimer = world.timers.setTimeout(endProbes, limits.healthProbeLingerMs);
   };
   const moveToAlternative = async (signal: AbortSignal): Promise<void> => {
-    const probes = new Map<string, HealthProbe>();
-    const probeOf = (address: Address) => {
-      const probe = probes.get(addressKeyOf(address)) ?? new HealthProbe(context, { address, tls, to });
-      probes.set(addressKeyOf(address), probe);
-      return probe;
-    };
-    const endProbes = () => {
-      for (const probe of probes.values()) probe.end();
-    };
-    signal.addEventListener('abort', endProbes, { once: true });
     const currentKey = client.address && addressKeyOf(client.address);
     const candidates = () =>
       currentValueOf(addresses)
@@ -165,7 +170,6 @@ export function dialServingServer(
         .map(probeOf);
     const alternative = await new AlternativeSearch(world, candidates, signal).next();
     if (alternative === undefined || signal.aborted) return;
-    endSearch();
     if (client.server !== undefined) options.onLeave?.(client.server);
     client.moveTo(alternative.address);
   };
@@ -174,12 +178,15 @@ export function dialServingServer(
     onServingKnown: (isServing) => {
       endSearch();
       if (isServing) return;
+      lingerTimer?.cancel();
       search = new AbortController();
       void moveToAlternative(search.signal);
     },
     onClose: () => {
-      if (!client.connected) endSearch();
       options.onClose?.();
+      if (client.connected) return;
+      endSearch();
+      endProbes();
     },
   });
   return client;

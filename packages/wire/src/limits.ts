@@ -70,6 +70,11 @@ export const limits = {
   healthCheckMinMs: 1_000,
   healthCheckMaxMs: 5_000,
   healthRetryMs: 250,
+  /**
+   * How long a client keeps its connections to other servers after its own has recovered. On an overloaded
+   * machine, new TLS handshakes at each stall would add to the load.
+   */
+  healthProbeLingerMs: 30_000,
   requestDeadlineMs: 10_000,
   /** The shortest interval between two checks for expired deadlines. */
   sweepIntervalMs: 50,

@@ -29,7 +29,8 @@ export async function serveWire(context: WireContext, options: ServeOptions): Pr
   };
   const sessions = new Set<ServerSession>();
   let isDraining = false;
-  const listener = await context.world.network.listen({
+  const { listen = (listenOptions) => context.world.network.listen(listenOptions) } = options;
+  const listener = await listen({
     address: options.address,
     tls: options.tls,
     messageBytesMax: limits.messageBytesMax,

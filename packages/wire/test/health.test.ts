@@ -8,7 +8,14 @@ const emptyMessage = { head: null, payload: noBytes };
 
 async function startServer(hosts: SimulatedHosts, name: string) {
   const host = hosts.createHost(name);
-  const server = { name, isServing: new LiveValue(true), checkMs: 0, checkCount: 0, canPass: true };
+  const server = {
+    name,
+    isServing: new LiveValue(true),
+    checkMs: 0,
+    checkCount: 0,
+    connectionCount: 0,
+    canPass: true,
+  };
   const check = async () => {
     server.checkCount += 1;
     await host.world.timers.sleep(server.checkMs);
@@ -20,6 +27,14 @@ async function startServer(hosts: SimulatedHosts, name: string) {
     services: [
       { unary: { name: () => ({ head: name, payload: noBytes }), hang: () => new Promise(() => {}) } },
     ],
+    listen: (options) =>
+      host.world.network.listen({
+        ...options,
+        accept: (connection) => {
+          server.connectionCount += 1;
+          options.accept(connection);
+        },
+      }),
     health: { isServing: server.isServing, check },
   });
   return server;
@@ -73,6 +88,19 @@ testPair('a client stays with a server that recovers at once', async (t, { curre
     await sleep(800);
   }
   t.strictSame(leftServers, []);
+});
+
+testPair('repeated stalls share one connection to the other server, which then closes', async (t, pair) => {
+  const { current, other, sleep } = pair;
+  for (let round = 0; round < 10; round += 1) {
+    current.isServing.set(round % 2 === 1);
+    await sleep(800);
+  }
+  await sleep(30_000);
+  t.equal(other.connectionCount, 1);
+  current.isServing.set(false);
+  await sleep(100);
+  t.equal(other.connectionCount, 2);
 });
 
 testPair('a client stays if the other server has not noticed the outage yet', async (t, pair) => {

@@ -14,7 +14,7 @@ export {
 export { createInProcessNetwork } from './real/in-process-network.js';
 export { createRealWorld } from './real/index.js';
 export { ignoreErrorCodes, writeToPipe } from './real/named-pipe.adapter.js';
-export { identityOf } from './real/network.adapter.js';
+export { identityOf, SharedPort } from './real/network.adapter.js';
 export { ignoreAcceptErrors, resetSocket } from './real/socket.adapter.js';
 export { syncFileSystem } from './real/sync-file-system.adapter.js';
 export { realClock, realTimers } from './real/time.adapter.js';

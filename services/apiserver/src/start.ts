@@ -44,6 +44,7 @@ import { tracedStore } from './storage/traced-store.js';
 import { openStore, type StoreConfig } from './store-config.js';
 import { createStrategyLookup } from './strategies.js';
 import { serveHttps } from './transport/https.adapter.js';
+import { superviseHttpsClients } from './transport/https-clients.js';
 import { createWireService } from './transport/wire.js';
 import { WebhookConnections } from './webhook/webhook-caller.adapter.js';
 
@@ -258,11 +259,12 @@ async function serveTransports(
     tokens: Tokens;
     accessMetrics: AccessMetrics;
     health: ServerHealth | undefined;
+    storage: Storage;
   },
 ) {
   const { world } = context;
   const { telemetry, tls, name, secureTls = tls } = config;
-  const { handler, auditor, bootstrap, faults, tokens, accessMetrics, health } = dependencies;
+  const { handler, auditor, bootstrap, faults, tokens, accessMetrics, health, storage } = dependencies;
   const tracedChangesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
   const writeSampler = new WriteTraceSampler(world.clock, tracedChangesMax);
   const transportOptions = { world, auditor, tracer: telemetry.tracer, writeSampler };
@@ -290,7 +292,20 @@ async function serveTransports(
     services: wireServices,
     health,
   });
-  return { httpsServer, wireServer };
+  const { clients } = httpsServer;
+  const stopSupervision =
+    health &&
+    clients &&
+    (await superviseHttpsClients(context, {
+      tls: secureTls,
+      advertise: config.advertise.port === 0 ? httpsServer.address : config.advertise,
+      health,
+      clients,
+      storage,
+      removeEndpoint: (address) => bootstrap.removeEndpoint(address),
+    }));
+  const close = () => Promise.all([stopSupervision?.(), httpsServer.close(), wireServer.close()]);
+  return { address: wireServer.address, secureAddress: httpsServer.address, close };
 }
 
 /**
@@ -317,7 +332,7 @@ export async function serveApiserver(
     frontProxy,
     ...objectLayer,
   });
-  const boundAddress = (): Address => httpsServer.address;
+  const boundAddress = (): Address => transports.secureAddress;
   const bootstrap = createBootstrap(world, config, { apiObjects, services, apiServices }, boundAddress);
   let isStopping = false;
   const storeResponds = () =>
@@ -348,13 +363,14 @@ export async function serveApiserver(
       shutdown: () => !isStopping,
     }),
   });
-  const { httpsServer, wireServer } = await serveTransports(context, config, {
+  const transports = await serveTransports(context, config, {
     ...access,
     handler,
     auditor,
     bootstrap,
     faults,
     health: meter,
+    storage,
   });
   storage.start();
   void storage.loadRemainingKinds();
@@ -366,14 +382,14 @@ export async function serveApiserver(
     isStopping = true;
     for (const part of [faults, ...backgroundTasks]) part.stop();
     await bootstrap.stop();
-    await Promise.all([httpsServer.close(), wireServer.close()]);
+    await transports.close();
     objectLayer.webhooks.close();
     storage.stop();
     await store.close();
   };
   return {
-    address: wireServer.address,
-    secureAddress: httpsServer.address,
+    address: transports.address,
+    secureAddress: transports.secureAddress,
     handler,
     faults,
     role: () => 'serving',

@@ -1,3 +1,4 @@
+import type { ApiserverMonitor } from '@kubelab/client/apiserver-monitor';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timers } from '@kubelab/world';
 import type { HandshakeMeter } from './handshake-meter.js';
@@ -16,6 +17,7 @@ interface ApiserverHealthOptions {
   readonly log: Logger;
   readonly connect: ConnectStream;
   readonly meter: HandshakeMeter;
+  readonly monitor: Pick<ApiserverMonitor, 'serving'>;
 }
 
 interface Suspect {
@@ -27,7 +29,7 @@ interface Suspect {
 const keyOf = ({ host, port }: Backend): string => `${host}:${port}`;
 
 /**
- * Keeps new connections away from an apiserver that has stopped responding. The kernel still accepts
+ * Keeps new connections away from an apiserver that has lost etcd, or has stopped responding. The kernel still accepts
  * connections for a paused process, so the balancer does not notice such a failure.
  *
  * The clients' handshakes serve as health checks, so an idle cluster pays nothing. Once an apiserver gets no
@@ -46,12 +48,16 @@ export class ApiserverHealth implements BackendHealth {
     callback();
   }
 
-  /** Unresponsive apiservers remain the last resort, so that a client waits instead of being reset. */
+  /**
+   * Apiservers without etcd are the second choice, because they can still serve their caches. Unresponsive
+   * ones remain the last resort, so that a client waits instead of being reset.
+   */
   withHealthyBackends(listener: DesiredListener): DesiredListener {
-    const backends = listener.backends.filter(
+    const responsive = listener.backends.filter(
       (backend) => !this.#suspects.get(keyOf(backend))?.isUnresponsive,
     );
-    return { preferred: { backends }, ...listener };
+    const serving = this.#options.monitor.serving(responsive);
+    return { preferred: { backends: serving.length > 0 ? serving : responsive }, ...listener };
   }
 
   /** Implements `TcpConnectionOptions.beginResponseWait`. */

@@ -1,6 +1,7 @@
+import { ApiserverMonitor } from '@kubelab/client/apiserver-monitor';
 import { type ComponentConfig, FlagError, type RunningComponent } from '@kubelab/component';
 import { ConnectionCounter, HopRecorder } from '@kubelab/telemetry/connections';
-import { currentValueOf, type MaybeLive, onChange, serveWire } from '@kubelab/wire';
+import { currentValueOf, type MaybeLive, mapLiveValue, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { ApiserverHealth } from './apiserver-health.js';
 import { HandshakeMeter } from './handshake-meter.js';
@@ -37,7 +38,7 @@ function parseAddress(text: string): Address {
 
 /**
  * Starts the API endpoint: the TCP load balancer in front of the apiservers, to which kubectl connects. It
- * does not terminate TLS. Each connection goes to a responsive apiserver that accepts it.
+ * does not terminate TLS. Each connection goes to an apiserver that responds and can reach etcd, if there is one.
  */
 export async function startEndpoint(world: World, config: EndpointConfig): Promise<RunningComponent> {
   const { telemetry, links, tls, names = {} } = config;
@@ -46,11 +47,14 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
   const counter = new ConnectionCounter(world.timers, telemetry.journal);
   // The meter reports apiservers that are slow to respond to a new connection.
   const handshakeMeter = new HandshakeMeter(world.timers, telemetry.tracer);
+  const addresses = mapLiveValue(config.forwards, (forwards) => forwards.flatMap(({ to }) => to));
+  const monitor = new ApiserverMonitor({ world, telemetry }, { addresses, tls });
   const health = new ApiserverHealth({
     timers: world.timers,
     log: telemetry.log,
     connect: connectStream,
     meter: handshakeMeter,
+    monitor,
   });
   const proxy = new TcpProxy({
     world,
@@ -78,6 +82,7 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
       for (const unsubscribe of unsubscribers) unsubscribe();
       proxy.stop();
       health.stop();
+      monitor.stop();
       handshakeMeter.stop();
       counter.flush();
       await server.close();

@@ -79,6 +79,7 @@ const purposes: readonly (readonly [RegExp, string])[] = [
     'A controller publishes the pods behind a Service, to which kube-proxy sends connections.',
   ],
   [/^GET .*\/(healthz|livez|readyz)/, 'A client checks whether this apiserver can serve requests.'],
+  [/^health\./, 'An apiserver has lost etcd, so its clients move to one that passes this health check.'],
   [/^(GET|HEAD) /, 'A client reads from the API.'],
   [/^POST /, 'A client creates an object; the apiserver checks it, fills in defaults and stores it.'],
   [/^PUT /, 'A client replaces an object; this fails if its resourceVersion is out of date.'],

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { createServer } from 'node:https';
 import { type AddressInfo, connect as connectTcp, isIP, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
-import { type ClientOptions, WebSocket, WebSocketServer } from 'ws';
+import { type ClientOptions, type ServerOptions, WebSocket, WebSocketServer } from 'ws';
 import { truncateCloseReason } from '../header-value.js';
 import { codeOf, messageOf } from '../helpers.js';
 import {
@@ -243,14 +243,7 @@ async function listen(options: ListenOptions): Promise<Listener> {
     credentials = readCredentials();
     httpsServer.setSecureContext(credentials);
   });
-  const server = new WebSocketServer({
-    server: httpsServer,
-    perMessageDeflate: false,
-    maxPayload: options.messageBytesMax,
-    skipUTF8Validation: true,
-    clientTracking: true,
-    handleProtocols: (offeredProtocols) => (offeredProtocols.has(subprotocol) ? subprotocol : false),
-  });
+  const server = createWebSocketServer(options, { server: httpsServer });
   serveHttpSafely(httpsServer, {
     request: (request, response) => {
       const respond = ({ status, contentType, text }: HttpGetResponse) => {
@@ -264,15 +257,6 @@ async function listen(options: ListenOptions): Promise<Listener> {
     },
     onError: () => undefined, // The client got 400; a listener has no log of its own.
   });
-  server.on('connection', (ws, request) => {
-    try {
-      const socket = asTls(request.socket);
-      options.accept(new RealConnection(ws, socket, subjectOf(socket.getPeerX509Certificate())));
-    } catch {
-      ws.terminate(); // An error while accepting a peer ends only that peer's connection.
-    }
-  });
-  server.on('error', () => undefined); // The https server reports the same errors.
   await new Promise<void>((resolve, reject) => {
     httpsServer.once('error', (error) => reject(toNetworkError(error, `cannot listen on ${host}:${port}`)));
     httpsServer.listen({ host, port, backlog: 511 }, resolve);
@@ -288,6 +272,57 @@ async function listen(options: ListenOptions): Promise<Listener> {
         httpsServer.closeAllConnections();
       }),
   };
+}
+
+function createWebSocketServer(
+  options: ListenOptions,
+  source: Pick<ServerOptions, 'server' | 'noServer'>,
+): WebSocketServer {
+  const server = new WebSocketServer({
+    ...source,
+    perMessageDeflate: false,
+    maxPayload: options.messageBytesMax,
+    skipUTF8Validation: true,
+    clientTracking: true,
+    handleProtocols: (offeredProtocols) => (offeredProtocols.has(subprotocol) ? subprotocol : false),
+  });
+  server.on('connection', (ws, request) => {
+    try {
+      const socket = asTls(request.socket);
+      options.accept(new RealConnection(ws, socket, subjectOf(socket.getPeerX509Certificate())));
+    } catch {
+      ws.terminate(); // An error while accepting a peer ends only that peer's connection.
+    }
+  });
+  server.on('error', () => undefined); // The https server reports the same errors.
+  return server;
+}
+
+/** Accepts the connections of `Network.connect` on the port of another HTTPS server. */
+export class SharedPort {
+  #server: WebSocketServer | undefined;
+
+  readonly listen: Network['listen'] = async (options) => {
+    const server = createWebSocketServer(options, { noServer: true });
+    this.#server = server;
+    const close = async () => {
+      this.#server = undefined;
+      for (const client of server.clients) client.terminate();
+    };
+    return { address: options.address, close };
+  };
+
+  /** Returns false if the request is for another protocol, or if its client has no valid certificate. */
+  takeUpgrade(request: IncomingMessage, head: Buffer): boolean {
+    const { socket, headers } = request;
+    const server = this.#server;
+    if (server === undefined || headers['sec-websocket-protocol'] !== subprotocol) return false;
+    // Node.js reports a resumed TLS session as authorized even if it began without a certificate.
+    if (!isTls(socket) || !socket.authorized || socket.getPeerCertificate().subject === undefined)
+      return false;
+    server.handleUpgrade(request, socket, head, (ws) => server.emit('connection', ws, request));
+    return true;
+  }
 }
 
 const wrongPortText = `this port speaks WebSocket (${subprotocol}) to kubelab's components; kubectl needs the API port from the kubeconfig\n`;

@@ -48,6 +48,19 @@ export class ApiserverEndpoints {
     );
   }
 
+  /** Deletes the heartbeat of another instance, which returns to the Service with its next heartbeat. */
+  async remove({ host, port }: Address): Promise<void> {
+    const prefix = bytesOf(instancePrefix);
+    const { kvs } = await this.#store.range({ key: prefix, rangeEnd: prefixEnd(prefix) });
+    const heartbeats = kvs.filter(({ value }) =>
+      parseHeartbeat(textOf(value)).some(({ address }) => address.host === host && address.port === port),
+    );
+    if (heartbeats.length === 0) return;
+    const success = heartbeats.map(({ key }) => ({ type: 'deleteRange', key }) as const);
+    await this.#store.txn({ compare: [], success, failure: [] });
+    await this.heartbeat();
+  }
+
   /**
    * Writes this instance's heartbeat, and updates the endpoints of the Service `kubernetes`
    * to the instances that are alive.

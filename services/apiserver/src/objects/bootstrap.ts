@@ -152,6 +152,12 @@ export class Bootstrap {
     await this.#runLoggingErrors('leave', () => this.#endpoints.deregister());
   }
 
+  /** Removes another apiserver from the endpoints of the Service `kubernetes`. */
+  async removeEndpoint(address: Address): Promise<void> {
+    if (this.#isReady && !this.#stopped)
+      await this.#runLoggingErrors('instances', () => this.#endpoints.remove(address));
+  }
+
   #runEvery(periodMs: number, work: () => Promise<void>): void {
     let isRunning = false;
     const tick = () => {

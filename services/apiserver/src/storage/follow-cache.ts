@@ -7,12 +7,13 @@ const loadCheckMs = 20;
 /**
  * Calls `onChange` with undefined once the cache is loaded, and then with each object that was created,
  * changed or deleted. If the cache misses events and reloads, the sequence starts over with undefined.
- * Returns a function that unsubscribes.
+ * With `onlyKey`, other objects are not reported or decoded. Returns a function that unsubscribes.
  */
 export function followCache(
   { timers }: Pick<World, 'timers'>,
   cache: WatchCache,
   onChange: (object: KubeObject | undefined) => void,
+  onlyKey?: string,
 ): () => void {
   let isStopped = false;
   let unsubscribe = () => {};
@@ -21,7 +22,10 @@ export function followCache(
     while (!isStopped && !cache.loaded) await timers.sleep(loadCheckMs);
     if (isStopped) return;
     unsubscribe = cache.subscribe(cache.revision, {
-      onEvent: ({ current, previous }) => onChange((current ?? previous)?.object),
+      onEvent: ({ current, previous }) => {
+        const stored = current ?? previous;
+        if (onlyKey === undefined || stored?.key === onlyKey) onChange(stored?.object);
+      },
       onExpired: () => {
         unsubscribe();
         // Subscribe again in the next turn, when the cache has finished loading its new state.

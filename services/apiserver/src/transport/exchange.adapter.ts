@@ -66,7 +66,7 @@ export function isMethod(method: string): method is Method {
   return supportedMethods.has(method);
 }
 
-function statusReply(body: object, code: number): ApiReply {
+export function statusReply(body: object, code: number): ApiReply {
   return {
     code,
     headers: { 'content-type': 'application/json' },

@@ -5,6 +5,7 @@ import { TLSSocket } from 'node:tls';
 import {
   type Address,
   NetworkError,
+  SharedPort,
   serveHttpSafely,
   type Timer,
   timingsOf,
@@ -29,7 +30,9 @@ import {
   writeStreamedBody,
 } from './exchange.adapter.js';
 import { serveHttp2 } from './http2.adapter.js';
+import type { HttpsClients } from './https-clients.js';
 import { OpenStreams } from './open-streams.js';
+import { WaitingRequests } from './waiting-requests.adapter.js';
 
 const headersTimeoutMs = 10_000;
 /**
@@ -47,26 +50,21 @@ const connectionsMax = 5_000;
  * kubectl and other Go programs choose HTTP/2: http2.adapter.ts serves their requests, except upgrades.
  */
 export async function serveHttps(
-  options: HttpsOptions,
-): Promise<{ address: Address; close(): Promise<void> }> {
+  serveOptions: HttpsOptions,
+): Promise<{ address: Address; clients?: HttpsClients; close(): Promise<void> }> {
+  const waitingRequests = new WaitingRequests();
+  const options = { ...serveOptions, handler: waitingRequests.track(serveOptions.handler) };
   const { tls, address } = options;
-  const server = createServer({
-    ca: tls.caPem,
-    cert: tls.certPem,
-    key: tls.keyPem,
-    requestCert: true,
-    rejectUnauthorized: false,
-    minVersion: 'TLSv1.2',
-    headersTimeout: headersTimeoutMs,
-    maxHeaderSize: headerBytesMax,
-    ALPNProtocols: ['h2', 'http/1.1'],
-  });
+  const server = createHttpsServer(tls);
+  const wirePort = new SharedPort();
+  let releaseCount = 0;
   const streams = new OpenStreams();
   const batcher = new RequestBatcher(options.world.timers);
   const http2 = serveHttp2(server, options, { headerBytesMax, streams, batcher });
   // The server no longer tracks connections after their upgrade, so they are closed separately.
   const upgradedSockets = new Set<Duplex>();
   const upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> | undefined => {
+    if (wirePort.takeUpgrade(request, head)) return undefined;
     // Until the upgrade, the connection is served like any other request.
     const response = new ServerResponse(request);
     if (!(socket instanceof TLSSocket)) {
@@ -84,19 +82,31 @@ export async function serveHttps(
   };
   serveHttpSafely(server, {
     request: (request, response) => {
-      response.on('finish', () => server.listening || closeIdle(server));
+      const releasesBefore = releaseCount;
+      response.on('finish', () => {
+        if (releaseCount > releasesBefore) request.socket.end();
+        else if (!server.listening) closeIdle(server);
+      });
       return serve(options, { request, response, streams, batcher });
     },
     upgrade,
     onError: (error) => options.log.warn({ error }, 'could not send the response to a request'),
   });
-  server.maxConnections = connectionsMax;
-  server.keepAliveTimeout = 60_000;
   await listen(server, address);
   const boundAddress = server.address();
   const port = typeof boundAddress === 'object' && boundAddress !== null ? boundAddress.port : address.port;
   return {
     address: { host: address.host, port },
+    clients: {
+      listen: wirePort.listen,
+      release: () => {
+        releaseCount += 1;
+        http2.drain();
+        server.closeIdleConnections();
+        streams.abortWatches();
+        waitingRequests.release();
+      },
+    },
     close: async () => {
       for (const socket of upgradedSockets) socket.destroy();
       const serverClosed = new Promise<void>((resolve) => server.close(() => resolve()));
@@ -107,6 +117,23 @@ export async function serveHttps(
       http2.close();
     },
   };
+}
+
+function createHttpsServer(tls: HttpsOptions['tls']): Server {
+  const server = createServer({
+    ca: tls.caPem,
+    cert: tls.certPem,
+    key: tls.keyPem,
+    requestCert: true,
+    rejectUnauthorized: false,
+    minVersion: 'TLSv1.2',
+    headersTimeout: headersTimeoutMs,
+    maxHeaderSize: headerBytesMax,
+    ALPNProtocols: ['h2', 'http/1.1'],
+  });
+  server.maxConnections = connectionsMax;
+  server.keepAliveTimeout = 60_000;
+  return server;
 }
 
 /**

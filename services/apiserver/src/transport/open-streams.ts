@@ -7,7 +7,7 @@ import { type Query, readBoolean } from '../request/request-info.js';
  * not cut off, because clients would mistake a truncated response for a complete one.
  */
 export class OpenStreams {
-  readonly #controllers = new Set<AbortController>();
+  readonly #controllers = new Map<AbortController, { readonly isWatch: boolean }>();
   #isStopping = false;
 
   /**
@@ -19,12 +19,17 @@ export class OpenStreams {
       streamContent === 'events' || (streamContent === 'bytes' && readBoolean(query, 'follow'));
     if (body instanceof Uint8Array || !isEndless) return () => {};
     if (this.#isStopping) controller.abort();
-    this.#controllers.add(controller);
+    this.#controllers.set(controller, { isWatch: streamContent === 'events' });
     return () => this.#controllers.delete(controller);
   }
 
   abortAll(): void {
     this.#isStopping = true;
-    for (const controller of this.#controllers) controller.abort();
+    for (const controller of this.#controllers.keys()) controller.abort();
+  }
+
+  /** Logs come from a kubelet, so they can continue without etcd. */
+  abortWatches(): void {
+    for (const [controller, { isWatch }] of this.#controllers) if (isWatch) controller.abort();
   }
 }

@@ -1,15 +1,13 @@
 // Determines the cluster's overall health for `kubelab status`, from the component statuses and a test read
 // from the API.
 
-import { ApiError, type Service, serviceKind } from '@kubelab/api';
 import { type HostCondition, isFailure } from '@kubelab/component/host-conditions';
 import { hasBadData, restoringRole } from '@kubelab/etcd-raft/roles';
-import { withApiClient } from '@kubelab/supervisor/api-client';
-import { clusterPaths, type KnownCluster } from '@kubelab/supervisor/cluster';
+import { addressesOf, clusterPaths, type KnownCluster } from '@kubelab/supervisor/cluster';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { withQueryTimeout } from '@kubelab/wire';
-import { findEmptyServices } from '../../cluster/empty-services.js';
 import type { CommandHost } from '../../host/command-host.js';
+import { ServiceReader } from './service-reader.js';
 
 const timeoutMs = 3_000;
 /** The shorter timeout for the test read, used when a failed component is likely to block the read. */
@@ -43,28 +41,24 @@ export interface Health {
  * Returns the Services without endpoints, or undefined if the API does not serve a consistent read. The read
  * runs while `status` is pending, so that their timeouts do not add up.
  */
-export function probeApi(
+export async function probeApi(
   host: CommandHost,
-  cluster: KnownCluster,
+  { cluster, tls }: KnownCluster,
   status: Promise<{ readonly components: readonly Component[] }>,
 ): Promise<string[] | undefined> {
-  return withApiClient(host.createWireContext('kubelab'), cluster, async (client) => {
-    const readServices = async (signal: AbortSignal) => {
-      const { items } = await client.for<Service>(serviceKind).list({}, { signal });
-      return findEmptyServices(client, items, { signal });
-    };
-    const read = withQueryTimeout(host.world, readServices, timeoutMs).then(
-      (result) => ('value' in result ? result.value : undefined),
-      (error: unknown) => {
-        if (!(error instanceof ApiError)) throw error;
-        return undefined;
-      },
+  const context = host.createWireContext('kubelab');
+  const reader = new ServiceReader(context, { addresses: addressesOf(cluster, 'apiserver'), tls });
+  try {
+    const read = withQueryTimeout(host.world, () => reader.findEmptyServices(), timeoutMs).then((result) =>
+      'value' in result ? result.value : undefined,
     );
     const isQuick = finishesWithin(host, read, shortTimeoutMs);
     const { components } = await status;
     if (!mayServe(components)) return undefined;
-    return !mayBlockReads(components) || (await isQuick) ? read : undefined;
-  });
+    return !mayBlockReads(components) || (await isQuick) ? await read : undefined;
+  } finally {
+    await reader.close();
+  }
 }
 
 /** The time counts from this call. The work continues if it takes longer. */

@@ -14,6 +14,7 @@ import {
   mergeSpans,
   overlap,
   type Span,
+  subtractSpans,
   totalDurationMs,
   widenSpan,
 } from '../model/spans.js';
@@ -134,6 +135,28 @@ export function findUnexplainedStalls(model: ClusterModel): Event[] {
       (outage) => !apiserverStarts.some(({ timeMs }) => covers(widenSpan(outage, lateReportMs), timeMs)),
     )
     .map(({ fromMs }) => createEvent({ ...stallFields, timeMs: fromMs }));
+}
+
+/**
+ * Returns the events that begin and end each long stall of one apiserver, during which it was running and
+ * another apiserver kept serving.
+ */
+export function findLoneStallEvents({ api, events, failures, evidence }: ClusterModel): Event[] {
+  const writeEvents = events.filter(
+    (event) => is(event, 'api.stalled', 'api.served') && event.name.endsWith('/writes'),
+  );
+  return api.etcdStalls.flatMap(({ server, ...stall }) => {
+    const explainedSpans = [...api.writes, ...failures.filter(({ component }) => component === server)];
+    const loneSpans = subtractSpans(
+      [stall],
+      mergeSpans(explainedSpans.map((span) => widenSpan(span, reactionMs))),
+    );
+    if (totalDurationMs(loneSpans, evidence.nowMs) < lateReportMs) return [];
+    return writeEvents.filter(
+      (event) =>
+        event.instance === server && event.timeMs === (is(event, 'api.stalled') ? stall.fromMs : stall.toMs),
+    );
+  });
 }
 
 /** Assigns each moment of an outage to at most one incident. Returns a function that looks up the result. */

@@ -14,7 +14,7 @@ import { Multimap } from '../model/multimap.js';
 import { componentKindOf } from '../model/names.js';
 import { covers, widenSpan } from '../model/spans.js';
 import { expiryMs, lateReportMs, longestTimeoutMs, reactionMs, recurrenceMs } from '../model/tolerances.js';
-import { findUnexplainedStalls } from './api-impact.js';
+import { findLoneStallEvents, findUnexplainedStalls } from './api-impact.js';
 import { sortCausally } from './causal-order.js';
 import { canFollowFromOverload, closingTimeMs, continuesEpisode, overloadOf } from './episodes.js';
 import { IncidentGraph, type Incidents, type Link } from './graph.js';
@@ -66,11 +66,12 @@ class Grouping {
   constructor(model: ClusterModel) {
     this.#model = model;
     this.#suspects = new Suspects(model);
-    const events = model.events.filter(
-      (event) => !isAbout(event, 'api') && !this.#isStaleSchedulingFailure(event),
-    );
+    const loneStallEvents = new Set(findLoneStallEvents(model));
+    // Other stalls are measurements of an incident's impact, and not part of its timeline.
+    const isStep = (event: Event) => !isAbout(event, 'api') || loneStallEvents.has(event);
+    const events = model.events.filter((event) => isStep(event) && !this.#isStaleSchedulingFailure(event));
     this.#recordedLinks = sortCausally(sortByTime([...events, ...findUnexplainedStalls(model)]), (event) =>
-      recordedCausesOf(event, this.#suspects),
+      recordedCausesOf(event, this.#suspects).filter(({ cause }) => isStep(cause)),
     );
   }
 

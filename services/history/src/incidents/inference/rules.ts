@@ -60,6 +60,9 @@ type RuleName = Exclude<InferenceRule, 'cpu-limit'>;
 
 const isFault = (event: Event): boolean => is(event, 'fault.injected');
 
+const isLoneStall = (event: Event): boolean =>
+  is(event, 'api.stalled') && isComponentKind(event.instance, 'apiserver');
+
 export const isElection = (event: Event): boolean =>
   is(
     event,
@@ -146,13 +149,15 @@ const rules: Readonly<Record<RuleName, Rule>> = {
       isExit(event) ||
       is(event, 'component.silent', 'component.stopping') ||
       isAbout(event, 'container') ||
-      is(event, 'pod.notReady'),
+      is(event, 'pod.notReady') ||
+      isLoneStall(event),
     causeOf: (event, { model }) =>
       model.actions.findLast(
         (action) =>
           is(action.onset, 'fault.injected') &&
           covers(widenSpan(action, clockErrorMs, timingErrorMs), event.timeMs) &&
           (action.onset.pods?.includes(event.name) ||
+            (isLoneStall(event) && action.targets.includes(event.instance)) ||
             (action.onset.includesPods &&
               action.targets.includes(isExit(event) ? event.name : event.instance))),
       )?.onset,
@@ -219,8 +224,16 @@ const rules: Readonly<Record<RuleName, Rule>> = {
   },
   'api-outage': {
     appliesTo: (event, { hasContextCause }) =>
-      is(event, 'lease.lost', 'lease.holderLost', 'node.lost') && !hasContextCause,
-    causeOf: ({ timeMs }, { model, graphs }) => {
+      (is(event, 'lease.lost', 'lease.holderLost', 'node.lost') || isLoneStall(event)) && !hasContextCause,
+    causeOf: (event, { model, graphs }) => {
+      const { earliestMs, timeMs } = event;
+      // One apiserver may need much longer than the others to get over a failure in etcd.
+      if (isLoneStall(event))
+        return graphs.findLast(
+          (graph) =>
+            graph.startMs >= earliestMs - reactionMs &&
+            graph.components().some((name) => isComponentKind(name, 'etcd-raft')),
+        )?.root;
       const outage = model.api.writes.findLast(
         (span) => span.toMs - span.fromMs >= timingErrorMs && covers(widenSpan(span, 0, expiryMs), timeMs),
       );

@@ -29,6 +29,8 @@ export interface ApiOutages {
   readonly futileWaits: readonly Disturbance[];
   /** An apiserver kept its connections, but completed no write, or responded to no new connection. */
   readonly byServer: readonly (Outage & { readonly server: string })[];
+  /** The part of `byServer` that the apiservers have reported: their writes to etcd did not complete. */
+  readonly etcdStalls: readonly (Span & { readonly server: string })[];
   /** Some requests or new connections were slow, on an apiserver that had not failed. */
   readonly slowSpans: readonly Span[];
   /** Single writes and consistent lists that took long. */
@@ -111,6 +113,9 @@ export function apiOutagesIn(
         ...downtimesOf(server, 'unresponsive'),
         ...handshakeStallsOf(server).filter((stall) => isRunning(server, stall)),
       ]).map((outage) => ({ ...outage, server })),
+    ),
+    etcdStalls: servers.flatMap((server) =>
+      stallsOf(events, server, 'writes').map(({ fromMs, toMs }) => ({ server, fromMs, toMs })),
     ),
     slowSpans: slowOperations.filter(
       (operation) =>

@@ -14,6 +14,7 @@ const blocksRecoveryByType = {
   unresponsive: false,
   nodeNotReady: false,
   deposed: false,
+  withoutEtcd: false,
   noInstance: true,
   disconnected: true,
   leaderUnknown: true,
@@ -54,6 +55,9 @@ const createKeyBuilder =
 const keyedByName = createKeyBuilder(({ name }) => [name]);
 const keyedBySubject = createKeyBuilder(({ subject }) => [subject]);
 const keyedByReporter = createKeyBuilder(({ instance }) => [instance]);
+const keyedByApiserver = createKeyBuilder(({ instance }) =>
+  isComponentKind(instance, 'apiserver') ? [instance] : [],
+);
 const keyedByEtcd = createKeyBuilder(() => ['etcd']);
 const keyedByKubelet = createKeyBuilder(({ name }) => (isComponentKind(name, 'kubelet') ? [name] : []));
 const keyedByPauseTarget = createKeyBuilder((event) => (isPauseCommand(event) ? event.targets : []));
@@ -101,6 +105,8 @@ const conditionsByEvent: Readonly<
   'component.ready': { closes: [keyedByName('down'), closedByResponse] },
   'connection.lost': { opens: [keyedByName('disconnected')] },
   'connection.moved': { closes: [keyedByName('disconnected')] },
+  'api.stalled': { opens: [keyedByApiserver('withoutEtcd')] },
+  'api.served': { closes: [keyedByApiserver('withoutEtcd')] },
   'raft.leaderLost': { opens: [keyedByReporter('leaderUnknown')] },
   'raft.steppedDown': { opens: [keyedByReporter('deposed'), keyedByEtcd('noLeader')] },
   'raft.elected': { opens: [keyedByReporter('leaderUnknown')] },
@@ -139,6 +145,7 @@ const processKeys = (name: string): ConditionKey[] => [
   ['leaderUnknown', name],
   ['deposed', name],
   ['stalled', name],
+  ['withoutEtcd', name],
   ['disconnected', `${name}/apiserver`],
   ['disconnected', `${name}/etcd-raft`],
 ];

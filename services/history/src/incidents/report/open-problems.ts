@@ -25,6 +25,7 @@ const conditionTexts: Readonly<Record<ConditionType, (name: string, openedBy: Ev
   unresponsive: (name) => `${name} is not responding`,
   nodeNotReady: (name) => `${name} is NotReady`,
   deposed: (name) => `${name} has no leader`,
+  withoutEtcd: (name) => `${name} cannot write to etcd`,
   noInstance: (name) => `no ${name} is running`,
   disconnected: (name, { instance }) => `${instance} cannot reach any ${nameOf(name)}`,
   leaderUnknown: (name, { kind }) =>

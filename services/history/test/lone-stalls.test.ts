@@ -1,7 +1,7 @@
 // Tests the incidents of an apiserver that loses etcd while another one keeps serving.
 
 import t from 'tap';
-import { apiStall, createStep, incidentReports } from './evidence.js';
+import { apiStall, atSecond, createStep, incidentReports } from './evidence.js';
 
 const moveOf = (client: string, second: number) => {
   const subject = `link/${client}/apiserver` as const;
@@ -35,6 +35,13 @@ t.test('without a known cause, the stall is an incident that stays open until it
   const [ended] = incidentReports(stallUntil(150));
   t.equal(ended?.state, 'resolved');
   t.match(ended?.effect?.noticed, 'API writes stalled through apiserver-1 for 49.0 s');
+});
+
+t.test('a busy machine explains a stall only if it is brief', async (t) => {
+  const shortage = createStep(95, 'apiserver-1', 'machine.overloaded', { untilMs: atSecond(160) });
+  const originsWith = (endSecond: number) =>
+    incidentReports([shortage, ...stallUntil(endSecond)]).map(({ origin }) => origin);
+  t.strictSame([originsWith(108), originsWith(150)], [['overload'], ['unknown']]);
 });
 
 t.test('a short stall opens no incident, even if a client has moved', async (t) => {

@@ -29,8 +29,8 @@ interface Suspect {
 const keyOf = ({ host, port }: Backend): string => `${host}:${port}`;
 
 /**
- * Keeps new connections away from an apiserver that has lost etcd, or has stopped responding. The kernel still accepts
- * connections for a paused process, so the balancer does not notice such a failure.
+ * Keeps new connections away from an apiserver that has lost etcd, or has stopped responding. The kernel
+ * still accepts connections for a paused process, so the balancer does not notice such a failure.
  *
  * The clients' handshakes serve as health checks, so an idle cluster pays nothing. Once an apiserver gets no
  * more clients, the endpoint checks it: it connects, sends a FIN, and waits for the process to close too.

@@ -38,7 +38,8 @@ function parseAddress(text: string): Address {
 
 /**
  * Starts the API endpoint: the TCP load balancer in front of the apiservers, to which kubectl connects. It
- * does not terminate TLS. Each connection goes to an apiserver that responds and can reach etcd, if there is one.
+ * does not terminate TLS. Each connection goes to an apiserver that responds and can reach etcd, if there is
+ * one.
  */
 export async function startEndpoint(world: World, config: EndpointConfig): Promise<RunningComponent> {
   const { telemetry, links, tls, names = {} } = config;

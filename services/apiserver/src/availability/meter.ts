@@ -12,7 +12,7 @@ const idleProbeMs = 2_000;
  */
 const probeEveryMs = 200;
 const longStallMs = 10_000;
-/** After this many checks without a successful read or write, the apiserver announces that it cannot serve. */
+/** After this many checks without a successful read or write, the apiserver is not serving. */
 const notServingAfterChecks = 1_600 / probeEveryMs;
 /** After this many checks without a successful read, it is not ready. An election takes less time. */
 const unreadyAfterChecks = 5_000 / probeEveryMs;
@@ -39,10 +39,10 @@ const noopWrite: TxnRequest = {
 };
 
 /**
- * Detects the periods in which this apiserver cannot read from or write to etcd, for incident reports and
- * for clients that could use another apiserver. It observes regular requests, and sends probes when idle or stalled. Probes are normally reads, which add
- * nothing to the Raft log. A write probe is sent only after a stall, once a read has succeeded, so that probe
- * entries do not pile up on a leader without a quorum.
+ * Detects the periods in which this apiserver cannot read from or write to etcd, for incident reports and for
+ * clients that could use another apiserver. It observes regular requests, and sends probes when idle or
+ * stalled. Probes are normally reads, which add nothing to the Raft log. A write probe is sent only after a
+ * stall, once a read has succeeded, so that probe entries do not pile up on a leader without a quorum.
  */
 export class AvailabilityMeter implements ServerHealth {
   readonly isServing = new LiveValue(true);

@@ -17,7 +17,7 @@ export class StallTracker {
   /** When the first request after the last success began. */
   waitingSinceMs: number | undefined;
   lastSuccessAtMs: number;
-  /** The meter's checks during the current wait. Unlike time, they do not add up while the process is paused. */
+  /** The meter's checks during the current wait. Unlike time, they stop while the process is paused. */
   waitedChecks = 0;
   #thresholdMs = stallMinMs;
   #isStalled = true;

@@ -25,6 +25,12 @@ export function findShortageBehind(timeout: Event, model: ClusterModel): Event |
   if (throttling !== undefined) return throttling.onset;
   // A pause or a partition is a better explanation, so wait until it would have been detected.
   if (model.evidence.nowMs < timeout.timeMs + detectionMs) return undefined;
+  // A shortage that lets another apiserver keep serving does not block all writes of this one for so long.
+  const isLongStall = model.api.etcdStalls.some(
+    ({ server, fromMs, toMs }) =>
+      server === timeout.instance && fromMs === timeout.timeMs && toMs - fromMs > detectionMs,
+  );
+  if (isLongStall) return undefined;
   const shortages = model.cpuShortages.filter(({ onset }) => onset.cpuLimit === undefined);
   if (is(timeout, 'component.silent')) return findStarvation(timeout, shortages, model)?.onset;
   // An election timeout is about a second long, and the other timeouts are several seconds long.

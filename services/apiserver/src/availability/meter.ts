@@ -54,7 +54,7 @@ export class AvailabilityMeter implements ServerHealth {
   #timer: Timer | undefined;
   #nextCheckAtMs = Number.POSITIVE_INFINITY;
   #isProbingWrite = false;
-  #healthCheck: Promise<boolean> | undefined;
+  #healthCheck: { readonly startedAtMs: number; readonly result: Promise<boolean> } | undefined;
   #isClosed = false;
   readonly #recordWriteDuration: (tookMs: number) => void;
 
@@ -72,19 +72,29 @@ export class AvailabilityMeter implements ServerHealth {
     return this.#readTracker.waitedChecks >= unreadyAfterChecks;
   }
 
-  /** Tests a write, which needs the leader and a majority. Concurrent callers share one transaction. */
+  /**
+   * Tests a write, which needs the leader and a majority. Callers that arrive together share a transaction.
+   * Later ones do not wait for it, because it may hang on a member that has since been replaced.
+   */
   check(): Promise<boolean> {
     if (!this.isServing.current) return Promise.resolve(false);
-    const onEnd = (error?: unknown) => {
-      this.#healthCheck = undefined;
-      if (error !== undefined && !(error instanceof StoreError)) throw error;
-      return error === undefined;
-    };
-    this.#healthCheck ??= this.#observe(
-      this.#writeTracker,
-      this.#store.txn(noopWrite, { deadlineMs: limits.healthCheckMaxMs }),
-    ).then(() => onEnd(), onEnd);
-    return this.#healthCheck;
+    const nowMs = this.#telemetry.tracer.nowMs();
+    if (this.#healthCheck === undefined || nowMs - this.#healthCheck.startedAtMs >= probeEveryMs)
+      this.#healthCheck = { startedAtMs: nowMs, result: this.#testWrite() };
+    return this.#healthCheck.result;
+  }
+
+  async #testWrite(): Promise<boolean> {
+    try {
+      await this.#observe(
+        this.#writeTracker,
+        this.#store.txn(noopWrite, { deadlineMs: limits.healthCheckMaxMs }),
+      );
+      return true;
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      return false;
+    }
   }
 
   /** Returns the store whose requests are measured. Closing that store stops the probes. */

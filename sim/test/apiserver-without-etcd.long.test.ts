@@ -49,7 +49,11 @@ for (const [description, side] of [
     );
     const impacts = incidents.map(({ effect }) => effect?.noticed).join(' ');
     t.match(impacts, `API writes stalled through ${side[0]} for`);
-    if (side.length === 1) t.equal(incidents.length, 1);
+    if (side.length > 1) return;
+    const recoverySeconds = incidents.map(({ startMs, recoveredMs = 0 }) =>
+      Math.round((recoveredMs - startMs) / 1_000),
+    );
+    t.strictSame(recoverySeconds, [3], 'one incident, which recovers when the clients have moved');
   });
 
 t.test('components keep their apiserver during elections and without a quorum', async (t) => {

@@ -67,6 +67,11 @@ export class FailoverRecorder {
       subject: this.#subject,
       text: `leaves ${server}: its requests to etcd do not complete`,
       causes: [{ kind: 'api.stalled', subject: `api/${server}/writes` }],
+      wait: {
+        setting: 'the fixed limit for an apiserver without etcd',
+        value: formatSeconds(limits.notServingAfterMs + limits.steadyMinMs),
+        kubernetes: "set by the load balancer's health check",
+      },
     });
   }
 

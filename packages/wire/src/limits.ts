@@ -59,6 +59,8 @@ export const limits = {
    * server that accepts and then drops connections.
    */
   stableAfterMs: 2_000,
+  /** How long a server's own requests hang before it announces that it is not serving. */
+  notServingAfterMs: 1_600,
   /**
    * The time between the two health checks that a server must pass before it takes over another server's
    * clients. It grows with the length of an outage that both servers shared, because the other server may be

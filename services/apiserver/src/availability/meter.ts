@@ -13,7 +13,7 @@ const idleProbeMs = 2_000;
 const probeEveryMs = 200;
 const longStallMs = 10_000;
 /** After this many checks without a successful read or write, the apiserver is not serving. */
-const notServingAfterChecks = 1_600 / probeEveryMs;
+const notServingAfterChecks = limits.notServingAfterMs / probeEveryMs;
 /** After this many checks without a successful read, it is not ready. An election takes less time. */
 const unreadyAfterChecks = 5_000 / probeEveryMs;
 const probeOptions = { deadlineMs: 1_200 };
@@ -46,7 +46,7 @@ const noopWrite: TxnRequest = {
  */
 export class AvailabilityMeter implements ServerHealth {
   readonly isServing = new LiveValue(true);
-  readonly #world: Pick<World, 'timers'>;
+  readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #telemetry: Telemetry;
   readonly #store: Store;
   readonly #readTracker: StallTracker;
@@ -58,7 +58,7 @@ export class AvailabilityMeter implements ServerHealth {
   #isClosed = false;
   readonly #recordWriteDuration: (tookMs: number) => void;
 
-  constructor(world: Pick<World, 'timers'>, telemetry: Telemetry, store: Store) {
+  constructor(world: Pick<World, 'clock' | 'timers'>, telemetry: Telemetry, store: Store) {
     this.#world = world;
     this.#telemetry = telemetry;
     this.#store = store;
@@ -78,7 +78,7 @@ export class AvailabilityMeter implements ServerHealth {
    */
   check(): Promise<boolean> {
     if (!this.isServing.current) return Promise.resolve(false);
-    const nowMs = this.#telemetry.tracer.nowMs();
+    const nowMs = this.#world.clock.monotonicMs();
     if (this.#healthCheck === undefined || nowMs - this.#healthCheck.startedAtMs >= probeEveryMs)
       this.#healthCheck = { startedAtMs: nowMs, result: this.#testWrite() };
     return this.#healthCheck.result;

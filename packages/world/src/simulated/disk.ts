@@ -92,11 +92,15 @@ export class SimulatedDisk {
         continue;
       }
       const keepsPrefixOnly = roll < 0.8;
-      const prefixSectors = random.int(Math.ceil(data.byteLength / sectorBytes) + 1);
-      for (let sector = 0; sector * sectorBytes < data.byteLength; sector += 1) {
+      // Sectors are aligned with the file, so a write may begin in the middle of one.
+      const offsetInSector = position % sectorBytes;
+      const sectorCount = Math.ceil((offsetInSector + data.byteLength) / sectorBytes);
+      const prefixSectors = random.int(sectorCount + 1);
+      for (let sector = 0; sector < sectorCount; sector += 1) {
         if (keepsPrefixOnly ? sector >= prefixSectors : random.next() < 0.5) continue;
-        const start = sector * sectorBytes;
-        content = overlay(content, position + start, data.subarray(start, start + sectorBytes));
+        const end = (sector + 1) * sectorBytes - offsetInSector;
+        const start = Math.max(0, end - sectorBytes);
+        content = overlay(content, position + start, data.subarray(start, end));
       }
     }
     file.content = content;

@@ -121,7 +121,7 @@ export function frameAt(bytes: Uint8Array, position: number): Uint8Array | undef
   return body.byteLength === header.length && crc32(body) === header.crc ? body : undefined;
 }
 
-function headerAt(bytes: Uint8Array, position: number): { length: number; crc: number } | undefined {
+export function headerAt(bytes: Uint8Array, position: number): { length: number; crc: number } | undefined {
   if (position + headerBytes > bytes.byteLength) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset + position, headerBytes);
   if (view.getUint32(0, true) !== magic || view.getFloat64(8, true) !== position) return undefined;

@@ -3,6 +3,7 @@ import { lostDataRemedy } from '../backup/contract.js';
 import type { Entry, HardState, SnapshotMetadata } from '../raft/types.js';
 import { decodeFrame, frameAt, hasLaterHeader, headerBytes, type WalRecord } from './frames.js';
 import { isMarkedAsLost, type LogEnd, readLogEnd } from './markers.js';
+import { isTornWrite, isZero } from './torn-write.js';
 
 const fileNamePattern = /^[0-9a-f]{16}\.wal$/;
 
@@ -80,7 +81,7 @@ export async function readWal(disk: Disk, directory: string): Promise<StoredWal>
   const { snapshot, entries } = replay;
   const hasLostData = await isMarkedAsLost(disk, directory);
   const hardState = hasLostData ? { ...replay.hardState, hasLostData } : replay.hardState;
-  const isTorn = bytes.subarray(position).some((byte) => byte !== 0);
+  const isTorn = !isZero(bytes.subarray(position));
   const contents = { hardState, snapshot, entries };
   return { contents, segments, position, size: bytes.byteLength, isTorn, corruption };
 }
@@ -108,7 +109,7 @@ function readSegment(
     if (payload === undefined) {
       // Each frame is synced before the next is written. So a later header proves
       // that this frame was once complete.
-      if (isLast && !hasLaterHeader(bytes, position + 1)) return { position };
+      if (isLast && !hasLaterHeader(bytes, position + 1) && isTornWrite(bytes, position)) return { position };
       return { position, damage: 'a synced record does not match its checksum' };
     }
     // Entries are views of the segment's bytes, not copies. A segment's bytes stay in memory while the log

@@ -11,9 +11,10 @@ import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import { type MemberRecord, readMemberRecord } from '../server/bootstrap/data-directory.js';
 import { createMemberRecord, urlOf } from '../server/bootstrap/new-cluster.js';
 import { fetchCluster } from '../server/peers/peers.js';
+import { reportIntegrity } from '../server/replication/integrity-steps.js';
 import { bootstrapIndex } from '../server/replication/recovery.js';
 import { type EtcdRaftConfig, startMember } from '../server/start.js';
-import { isMarkedAsLost } from '../wal/markers.js';
+import { isMarkedAsDiverged, isMarkedAsLost } from '../wal/markers.js';
 import { listSegments, WalCorruptionError } from '../wal/read-wal.js';
 import { SnapshotStore } from '../wal/snapshot-file.js';
 import { type BootstrapState, createBootstrapService, queryBootstrapState } from './bootstrap-state.js';
@@ -22,7 +23,7 @@ import { isFenced, MemberFolder } from './member-folder.js';
 import { otherMembers } from './reset-member.js';
 import { restoreService } from './restore-service.js';
 import { withRetainedPort } from './retained-port.js';
-import { dataLostRole, restoringRole } from './roles.js';
+import { dataLostRole, divergedRole, restoringRole } from './roles.js';
 import { repairWhenPossible } from './self-repair.js';
 import { serveWithoutStore } from './stand-by.js';
 
@@ -82,11 +83,18 @@ async function startOrStandBy(context: WireContext, config: GuardedConfig): Prom
   let dataError: Error;
   let standby: RunningComponent;
   try {
-    if (!(await hasLog(world, `${directory}/wal`)))
+    if (await isMarkedAsLost(world.disk, `${directory}/wal`)) await requireRecord(world, config);
+    else if (!(await hasLog(world, `${directory}/wal`)))
       await requireFirstStart(context, config, serveWhileWaiting);
     return await startMember(world, config, services);
   } catch (error) {
     if (!(error instanceof UnusableDataError || error instanceof WalCorruptionError)) throw error;
+    // A repair would discard what is left of data that no other member has.
+    if (await isMarkedAsDiverged(world.disk, `${directory}/wal`)) {
+      telemetry.log.error({}, error.message);
+      reportIntegrity(telemetry, 'unverified', 'diverged');
+      return await standBy(context, config, divergedRole);
+    }
     dataError = error;
     standby = await standBy(context, config, dataLostRole);
   } finally {
@@ -117,7 +125,18 @@ async function hasFiles({ disk }: World, directory: string): Promise<boolean> {
 async function hasLog({ disk }: World, directory: string): Promise<boolean> {
   for (const path of await listSegments(disk, directory))
     if (((await disk.fileSize(path)) ?? 0) > 0) return true;
-  return isMarkedAsLost(disk, directory);
+  return false;
+}
+
+/**
+ * A crash during resetMember() can leave only the marker. The flags may give another ID than the member had,
+ * so the other members must be asked again.
+ */
+async function requireRecord(world: World, { name, dataDirectory }: GuardedConfig): Promise<void> {
+  if ((await readMemberRecord(world, dataDirectory)) !== undefined) return;
+  throw new UnusableDataError(
+    `${name} has lost its data, and its repair has not finished. ${lostDataRemedy(name)}`,
+  );
 }
 
 function restoreServices(world: World, config: GuardedConfig, isStandingBy: boolean): WireService[] {

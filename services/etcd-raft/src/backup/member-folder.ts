@@ -16,7 +16,7 @@ const isStagedFile = (name: string) => name.startsWith('staged-');
  * The files and directories that a restore deletes. member.json comes first, so that a crash cannot leave the
  * member's id on disk without its WAL.
  */
-const dataEntries = ['member.json', 'wal', 'wal-end.json', 'wal-lost', 'snapshots', 'state'];
+const dataEntries = ['member.json', 'wal', 'wal-end.json', 'wal-lost', 'wal-diverged', 'snapshots', 'state'];
 
 export const isFenced = ({ disk }: World, directory: string): Promise<boolean> =>
   disk.exists(`${directory}/${fenceFileName}`);

@@ -34,7 +34,7 @@ export class RaftCore {
    * The leader's log contradicts an entry that this member knows to be committed. Only lost data elsewhere
    * can cause that. This member then takes no further part, which preserves its data.
    */
-  hasDiverged = false;
+  hasDiverged: boolean;
   #configuration: Configuration;
   #quorum: Quorum;
 
@@ -55,6 +55,7 @@ export class RaftCore {
     this.heartbeatTicks = config.heartbeatTicks;
     this.#configuration = savedState.configuration;
     this.#quorum = new Quorum(savedState.configuration);
+    this.hasDiverged = savedState.hardState.hasDiverged === true;
     if (savedState.hardState.hasLostData === true) this.beginRepair();
   }
 
@@ -62,6 +63,13 @@ export class RaftCore {
     const { role, term, votedFor, leader, durableTerm, repairId, hasDiverged } = this;
     const roleState = [role, term, votedFor, leader, durableTerm, repairId, hasDiverged];
     return [...roleState, this.#configuration, this.outbox, this.log];
+  }
+
+  get hardState(): HardState {
+    const { term, votedFor, log } = this;
+    const state = { term, votedFor, commit: log.commit };
+    if (this.hasDiverged) return { hasDiverged: true, ...state };
+    return this.repairId === undefined ? state : { hasLostData: true, ...state };
   }
 
   beginRepair(): void {

@@ -6,10 +6,11 @@ import { RaftCore } from './core.js';
 import { ElectionTimer } from './election-timer.js';
 import { Follower } from './follower.js';
 import { Leader, type MembershipOutcome, type ProposalOutcome } from './leader.js';
-import { assertRaft, type RaftLog } from './log.js';
+import { assertRaft, type LogBase, type RaftLog } from './log.js';
 import type { Progress } from './progress.js';
 import { ReadyTracker } from './ready-tracker.js';
 import { replyToOutdated, replyToPreVote, replyToVote } from './replies.js';
+import { contradictsBoundaries } from './term-boundaries.js';
 import type { HardState, RaftConfig, RaftMessage, Ready, Role, SnapshotMetadata } from './types.js';
 
 /**
@@ -76,9 +77,7 @@ export class Raft {
   }
 
   get hardState(): HardState {
-    const { term, votedFor, repairId, log } = this.#core;
-    if (repairId === undefined) return { term, votedFor, commit: log.commit };
-    return { term, votedFor, commit: log.commit, hasLostData: true };
+    return this.#core.hardState;
   }
 
   get integrity(): LogIntegrity {
@@ -259,13 +258,15 @@ export class Raft {
 
   /**
    * The transport received a leader's offer of a snapshot. Counts as a message from the leader; returns
-   * false if that leader is outdated.
+   * false if that leader is outdated, or if its `boundaries` show that it lacks a committed entry.
    */
-  onSnapshotOffer(from: MemberId, term: number): boolean {
+  onSnapshotOffer(from: MemberId, term: number, boundaries: readonly LogBase[] = []): boolean {
     if (term < this.term || this.role === 'leader' || this.#core.hasDiverged) return false;
     if (term > this.term) this.#becomeFollower(term, from);
-    this.#followLeader(from);
-    return true;
+    this.#core.hasDiverged = contradictsBoundaries(this.log, boundaries);
+    if (this.#core.hasDiverged) this.#becomeFollower(term, undefined);
+    else this.#followLeader(from);
+    return !this.#core.hasDiverged;
   }
 
   /** Sends this member's last index to the leader after a snapshot has been received. */

@@ -89,10 +89,10 @@ export class ReadyTracker {
     return committed;
   }
 
-  #mustPersistHardState({ term, votedFor, hasLostData }: HardState): boolean {
+  #mustPersistHardState({ term, votedFor, hasLostData, hasDiverged }: HardState): boolean {
     const saved = this.#hardState;
     if (this.#mustPersistCommit || hasLostData !== saved.hasLostData) return true;
-    return term !== saved.term || votedFor !== saved.votedFor;
+    return term !== saved.term || votedFor !== saved.votedFor || hasDiverged !== saved.hasDiverged;
   }
 
   /** A member applies only entries that are on its own disk, so that they are still there after a restart. */

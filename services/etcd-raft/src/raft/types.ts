@@ -32,6 +32,8 @@ export interface HardState {
   readonly commit: number;
   /** Set from the moment this member knows that its disk has lost data, until it is repaired (repair.ts). */
   readonly hasLostData?: true | undefined;
+  /** Set for good once a leader's history has contradicted a committed entry (`RaftCore.hasDiverged`). */
+  readonly hasDiverged?: true | undefined;
 }
 
 export interface SnapshotMetadata {

@@ -1,10 +1,11 @@
-// The two small files next to the directory of the write-ahead log. README.md describes them.
+// The small files next to the directory of the write-ahead log. README.md describes them.
 
 import { DamagedDocumentError, type Disk, decodeDocument, encodeDocument } from '@kubelab/world';
 
 const endFormat = 1;
 const endPath = (directory: string) => `${directory}-end.json`;
 const lossPath = (directory: string) => `${directory}-lost`;
+const divergencePath = (directory: string) => `${directory}-diverged`;
 
 /** A position in the segment with this sequence number. */
 export interface LogEnd {
@@ -44,4 +45,14 @@ export async function markAsLost(disk: Disk, directory: string): Promise<void> {
 export async function markAsRepaired(disk: Disk, directory: string): Promise<void> {
   await disk.remove(lossPath(directory));
   await disk.syncDirectory(directory.slice(0, directory.lastIndexOf('/')));
+}
+
+export const isMarkedAsDiverged = (disk: Disk, directory: string): Promise<boolean> =>
+  disk.exists(divergencePath(directory));
+
+export async function markAsDiverged(disk: Disk, directory: string): Promise<void> {
+  await disk.writeFileAtomic(
+    divergencePath(directory),
+    'This member has data that the others do not have.\n',
+  );
 }

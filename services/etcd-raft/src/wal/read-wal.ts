@@ -2,7 +2,7 @@ import type { Disk } from '@kubelab/world';
 import { lostDataRemedy } from '../backup/contract.js';
 import type { Entry, HardState, SnapshotMetadata } from '../raft/types.js';
 import { decodeFrame, frameAt, hasLaterHeader, headerBytes, type WalRecord } from './frames.js';
-import { isMarkedAsLost, type LogEnd, readLogEnd } from './markers.js';
+import { isMarkedAsDiverged, isMarkedAsLost, type LogEnd, readLogEnd } from './markers.js';
 import { isTornWrite, isZero } from './torn-write.js';
 
 const fileNamePattern = /^[0-9a-f]{16}\.wal$/;
@@ -79,11 +79,15 @@ export async function readWal(disk: Disk, directory: string): Promise<StoredWal>
   }
   corruption ??= await checkEnd(disk, directory, { sequence: segments.at(-1)?.sequence ?? 0, position });
   const { snapshot, entries } = replay;
-  const hasLostData = await isMarkedAsLost(disk, directory);
-  const hardState = hasLostData ? { ...replay.hardState, hasLostData } : replay.hardState;
+  const hardState = await withMarkers(disk, directory, replay.hardState);
   const isTorn = !isZero(bytes.subarray(position));
   const contents = { hardState, snapshot, entries };
   return { contents, segments, position, size: bytes.byteLength, isTorn, corruption };
+}
+
+async function withMarkers(disk: Disk, directory: string, state: HardState): Promise<HardState> {
+  if (await isMarkedAsDiverged(disk, directory)) return { hasDiverged: true, ...state };
+  return (await isMarkedAsLost(disk, directory)) ? { hasLostData: true, ...state } : state;
 }
 
 /** Detects a log that is shorter than it was when the member last started or stopped. */

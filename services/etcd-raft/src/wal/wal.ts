@@ -2,7 +2,7 @@ import type { Logger } from '@kubelab/telemetry';
 import { type Disk, DiskError, type DiskFile } from '@kubelab/world';
 import type { HardState } from '../raft/types.js';
 import { encodeHeader, encodeRecord, headerBytes, type WalRecord } from './frames.js';
-import { markAsLost, markAsRepaired, writeLogEnd } from './markers.js';
+import { markAsDiverged, markAsLost, markAsRepaired, writeLogEnd } from './markers.js';
 import { readWal, type Segment, segmentPath, type WalContents } from './read-wal.js';
 
 /**
@@ -96,9 +96,11 @@ export class Wal {
       if (this.#position > segmentBytesMax) await this.#rotate();
       const wasLost = this.#hardState.hasLostData === true;
       const isLost = record.hardState === undefined ? wasLost : record.hardState.hasLostData === true;
+      const hasDiverged = record.hardState?.hasDiverged === true;
+      if (hasDiverged) await markAsDiverged(this.#disk, this.#directory);
       if (isLost && !wasLost) await markAsLost(this.#disk, this.#directory);
       await this.#write(record);
-      if (wasLost && !isLost) await markAsRepaired(this.#disk, this.#directory);
+      if (wasLost && !isLost && !hasDiverged) await markAsRepaired(this.#disk, this.#directory);
     } catch (error) {
       this.#failure = error instanceof Error ? error : new Error(String(error));
       throw this.#failure;
@@ -112,7 +114,8 @@ export class Wal {
       if (oldestSegment === undefined || oldestSegment.lastIndex > index) return;
       await this.#disk.remove(oldestSegment.path);
       await this.#disk.syncDirectory(this.#directory);
-      this.#segments = this.#segments.slice(1);
+      // An overlapping call may have removed the same segment.
+      this.#segments = this.#segments.filter((segment) => segment !== oldestSegment);
     }
   }
 

@@ -13,6 +13,8 @@ import {
 import type { Address, TlsMaterial } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { decodeMessage, describeMessage, type EncodedMessage, encodeMessage } from '../../raft/codec.js';
+import type { LogBase } from '../../raft/log.js';
+import { decodeBoundaries, encodeBoundaries } from '../../raft/term-boundaries.js';
 import type { RaftMessage } from '../../raft/types.js';
 import type { SnapshotOffer } from '../../wal/snapshot-file.js';
 import { revealRaftMessage } from './raft-contents.js';
@@ -27,7 +29,11 @@ const snapshotMethod = 'raft.snapshot';
 /** A snapshot offered by another member, with that leader's id and term. */
 export interface SnapshotTransfer extends SnapshotOffer {
   readonly from: MemberId;
+  /** The member for which the snapshot is meant. kubelab 0.18.4 sends neither this nor `boundaries`. */
+  readonly to?: MemberId | undefined;
   readonly term: number;
+  /** The leader's term boundaries (raft/term-boundaries.ts), and the snapshot's last entry. */
+  readonly boundaries?: readonly LogBase[] | undefined;
 }
 
 /** Receives a snapshot. */
@@ -130,10 +136,10 @@ export function createRaftTransport(
       else connection.client.sendDatagram(messageMethod, toWire(encodeMessage(message)));
     },
     onRefused: (listener) => void refusalListeners.add(listener),
-    sendSnapshot: async (to, { term, index, bytes, checksum }, readChunks) => {
+    sendSnapshot: async (to, { term, index, bytes, checksum, boundaries = [] }, readChunks) => {
       const client = connections.get(to)?.client;
       if (client === undefined) throw new WireError('notFound', `the address of member ${to} is not known`);
-      const head = { from: id, term, index, bytes, checksum };
+      const head = { from: id, to, term, index, bytes, checksum, boundaries: encodeBoundaries(boundaries) };
       const stream = client.openStream(
         snapshotMethod,
         { head, payload: noBytes },
@@ -186,7 +192,7 @@ export function raftService(receiver: RaftReceiver): WireService {
     },
     stream: {
       [snapshotMethod]: async (stream, { head }) => {
-        const { from } = propertiesOf(head);
+        const { from, to, boundaries } = propertiesOf(head);
         if (typeof from !== 'string')
           throw new WireError('invalidArgument', 'snapshot: from must be a member');
         const numericFields = {
@@ -195,7 +201,12 @@ export function raftService(receiver: RaftReceiver): WireService {
           bytes: readUnsignedInt(head, 'bytes'),
           checksum: readUnsignedInt(head, 'checksum'),
         };
-        const sink = await receiver.snapshot({ from, ...numericFields });
+        const sink = await receiver.snapshot({
+          from,
+          to: typeof to === 'string' ? to : undefined,
+          boundaries: decodeBoundaries(boundaries),
+          ...numericFields,
+        });
         let isComplete = false;
         try {
           stream.send({ head: { offset: sink.offset }, payload: noBytes });

@@ -12,6 +12,7 @@ import { decodeConfigurationData, isVoter } from '../../raft/configuration.js';
 import type { Raft } from '../../raft/raft.js';
 import type { Entry, RaftMessage, Ready } from '../../raft/types.js';
 import { SnapshotStore } from '../../wal/snapshot-file.js';
+import { TermFile } from '../../wal/term-file.js';
 import { Wal } from '../../wal/wal.js';
 import type { RaftReceiver, SnapshotSink, SnapshotTransfer } from '../peers/raft-transport.js';
 import { CommitNotifier } from './commit-notifier.js';
@@ -44,6 +45,7 @@ export async function startRaftNode(
   const { log } = options.telemetry;
   if (options.snapshotKeepEntries < 1) throw new RangeError('snapshotKeepEntries must be at least 1');
   const snapshots = new SnapshotStore(world.disk, `${dataDirectory}/snapshots`, log);
+  const terms = await TermFile.open(world.disk, `${dataDirectory}/snapshots`);
   const { wal, contents } = await Wal.open(world.disk, `${dataDirectory}/wal`, log);
   try {
     const recovered = await recover({
@@ -55,7 +57,7 @@ export async function startRaftNode(
       bootstrap,
       log,
     });
-    const node = new RaftLoop(world, options, { recovered, wal, snapshots });
+    const node = new RaftLoop(world, options, { recovered, wal, snapshots, terms });
     node.start();
     return { node, receiver: node, raft: () => node.raft, clock: node.clock };
   } catch (error) {
@@ -104,9 +106,10 @@ class RaftLoop implements RaftNode, RaftReceiver {
       readonly recovered: RecoveredState;
       readonly wal: Wal;
       readonly snapshots: SnapshotStore;
+      readonly terms: TermFile;
     },
   ) {
-    const { recovered, wal, snapshots } = dependencies;
+    const { recovered, wal, snapshots, terms } = dependencies;
     const { log } = options.telemetry;
     this.#world = world;
     this.#options = options;
@@ -143,6 +146,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       raft: this.#raft,
       wal,
       store: snapshots,
+      terms,
       stateMachine: options.stateMachine,
       transport: options.transport,
       log,

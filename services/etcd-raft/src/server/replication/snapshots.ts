@@ -2,9 +2,12 @@ import type { MemberId } from '@kubelab/store';
 import type { Logger } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { StateMachine } from '../../contract.js';
+import type { LogBase } from '../../raft/log.js';
 import type { Raft } from '../../raft/raft.js';
+import { boundariesOf } from '../../raft/term-boundaries.js';
 import type { SnapshotMetadata } from '../../raft/types.js';
 import type { IncomingSnapshot, SnapshotFile, SnapshotStore } from '../../wal/snapshot-file.js';
+import type { TermFile } from '../../wal/term-file.js';
 import type { Wal } from '../../wal/wal.js';
 import type { RaftTransport, SnapshotSink, SnapshotTransfer } from '../peers/raft-transport.js';
 import { resetLogToSnapshot } from './recovery.js';
@@ -25,6 +28,7 @@ interface Dependencies {
   readonly raft: Raft;
   readonly wal: Wal;
   readonly store: SnapshotStore;
+  readonly terms: TermFile;
   readonly stateMachine: StateMachine;
   readonly transport: RaftTransport;
   readonly log: Logger;
@@ -128,9 +132,11 @@ export class Snapshots {
   }
 
   async #compactLog(compactIndex: number): Promise<void> {
-    const { raft, wal, stopped } = this.#dependencies;
+    const { raft, wal, terms, stopped } = this.#dependencies;
     if (stopped() || compactIndex <= raft.log.snapshot.index) return;
+    const boundaries = boundariesOf(raft.log, compactIndex);
     raft.log.compact(compactIndex);
+    await terms.add(boundaries);
     await wal.releaseTo(compactIndex);
   }
 
@@ -157,7 +163,7 @@ export class Snapshots {
 
   /** Sends a snapshot to a follower whose log ends before this member's log starts. */
   send(to: MemberId): void {
-    const { raft, transport, log, store, wakeRaftLoop } = this.#dependencies;
+    const { raft, transport, log, store, terms, wakeRaftLoop } = this.#dependencies;
     const { term } = raft;
     void this.#runInBackground(async () => {
       let index: number | undefined;
@@ -166,7 +172,8 @@ export class Snapshots {
         if (file === undefined) return;
         const { metadata, bytes, checksum } = file;
         log.info({ to, index: metadata.index, bytes }, 'sending a snapshot');
-        const transfer = { from: raft.id, term, index: metadata.index, bytes, checksum };
+        const boundaries = [...terms.boundaries, ...boundariesOf(raft.log, metadata.index), metadata];
+        const transfer = { from: raft.id, term, index: metadata.index, bytes, checksum, boundaries };
         await transport.sendSnapshot(to, transfer, (offset) => store.readRaw(file, offset));
         index = metadata.index;
       } catch (error) {
@@ -192,12 +199,16 @@ export class Snapshots {
 
   async receive(transfer: SnapshotTransfer): Promise<SnapshotSink> {
     const { raft, store, wakeRaftLoop, catchUpClock } = this.#dependencies;
-    const { from, term, index, bytes } = transfer;
+    const { from, to = raft.id, term, index, bytes, boundaries = [] } = transfer;
+    // This member's folder is a copy from before a replacement, or belongs to another cluster.
+    if (to !== raft.id) throw new WireError('failedPrecondition', `this member is ${raft.id}, not ${to}`);
     const recordLeaderContact = () => {
       catchUpClock();
-      if (!raft.onSnapshotOffer(from, term))
-        throw new WireError('failedPrecondition', `term ${term} is over`);
+      const isAccepted = raft.onSnapshotOffer(from, term, boundaries);
       wakeRaftLoop();
+      if (isAccepted) return;
+      const reason = raft.integrity === 'diverged' ? 'this member has diverged' : `term ${term} is over`;
+      throw new WireError('failedPrecondition', reason);
     };
     recordLeaderContact();
     // This member already has the snapshot's entries, so it reports all bytes as received.
@@ -230,7 +241,7 @@ export class Snapshots {
         try {
           const file = await incomingSnapshot.finish();
           recordLeaderContact();
-          await this.#runInBackground(() => this.#install(file));
+          await this.#runInBackground(() => this.#install(file, boundaries));
         } finally {
           clearIncomingSnapshot();
         }
@@ -242,9 +253,10 @@ export class Snapshots {
    * Installs a received snapshot file: records it in the WAL, then replaces the state. After a crash in
    * between, a restart finds either the old or the new state.
    */
-  async #install(file: SnapshotFile): Promise<void> {
-    const { raft, wal, store, stateMachine, log, withDiskLock } = this.#dependencies;
+  async #install(file: SnapshotFile, boundaries: readonly LogBase[]): Promise<void> {
+    const { raft, wal, store, terms, stateMachine, log, withDiskLock } = this.#dependencies;
     const { metadata } = file;
+    await terms.add(boundaries);
     await withDiskLock(async () => {
       if (!raft.beginRestore(metadata)) return;
       await resetLogToSnapshot(wal, raft.hardState, metadata);

@@ -14,6 +14,7 @@ import {
   authorityExtensions,
   encodeHost,
   encodeName,
+  hasOtherIssuer,
   leafExtensions,
   type NameAndKey,
   signCertificate,
@@ -51,7 +52,7 @@ export interface IssueOptions {
 
 /**
  * Creates a CA. It takes over the key of `previous` if that is intact, and also the name, so that all
- * certificates of the previous CA stay valid.
+ * certificates of the previous CA stay valid. Further certificates in the text of an intact CA are kept.
  */
 export async function createAuthority(
   commonName: string,
@@ -70,7 +71,8 @@ export async function createAuthority(
     extensions: authorityExtensions(subject),
     ...validityFields(options),
   };
-  return { certPem: signCertificate(fields, createPrivateKey(keyPem)), keyPem };
+  const bundle = previousCertificate ? previous.certPem.split(/(?<=-----END CERTIFICATE-----\r?\n)/) : [];
+  return { certPem: signCertificate(fields, createPrivateKey(keyPem)) + bundle.slice(1).join(''), keyPem };
 }
 
 /**
@@ -138,9 +140,8 @@ export function isAuthorityIntact(authority: CertificateKeyPair): boolean {
 
 function parseAuthority(authority: CertificateKeyPair): X509Certificate | undefined {
   const certificate = parsePair(authority);
-  // The first certificate of a chain is not self-signed.
-  const isChain = authority.certPem.split('BEGIN CERTIFICATE').length > 2;
-  return certificate?.ca && (isChain || certificate.verify(certificate.publicKey)) ? certificate : undefined;
+  if (!certificate?.ca) return undefined;
+  return certificate.verify(certificate.publicKey) || hasOtherIssuer(certificate) ? certificate : undefined;
 }
 
 /** Signs a test message, because a key with a changed digit may still parse. */

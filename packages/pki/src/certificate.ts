@@ -1,6 +1,6 @@
 // A minimal X.509 encoder (RFC 5280) for the certificates of kubelab's components. The general X.509 library,
 // which handles users' CSRs, would add half a second to the start of a new cluster.
-import { createHash, type KeyObject, sign, X509Certificate } from 'node:crypto';
+import { createHash, type KeyObject, sign, verify, X509Certificate } from 'node:crypto';
 import { decodeElements, encode, tags } from './der.js';
 
 const fromHex = (text: string) => Buffer.from(text, 'hex');
@@ -87,6 +87,24 @@ export function subjectOf({ raw }: X509Certificate): NameAndKey {
   const [_serialNumber, _algorithm, _issuer, _validity, name, publicKey] = fields;
   if (name === undefined || publicKey === undefined) throw new Error('the certificate has no subject');
   return { name: sequence(name.body), publicKey: sequence(publicKey.body) };
+}
+
+/**
+ * Whether another CA has issued the certificate. A self-signed certificate with a damaged name also has two
+ * different names, but its signature matches again if both are the same.
+ */
+export function hasOtherIssuer({ raw, issuer, subject, publicKey }: X509Certificate): boolean {
+  if (issuer === subject) return false;
+  const fields = decodeElements(bodyAt(bodyAt(raw, 0), 0));
+  const [, , issuerName, , subjectName] = fields.filter(({ tag }) => tag !== fieldTags.version);
+  const signature = bodyAt(bodyAt(raw, 0), 2).subarray(1);
+  return ![issuerName, subjectName].some((name) => {
+    const sameNames = fields.map(
+      (field) => (field === issuerName || field === subjectName ? name : field) ?? field,
+    );
+    const signedBytes = sequence(...sameNames.map(({ tag, body }) => encode(tag, body)));
+    return publicKey.asymmetricKeyType === 'ec' && verify('sha256', signedBytes, publicKey, signature);
+  });
 }
 
 /** Returns the content of the DER element with this index, without its tag and length. */

@@ -2,5 +2,13 @@
 // issues certificates.
 export { adminName, type ClusterIdentities, componentCertificates } from './identities.js';
 export { kubeconfig, replaceCredentials } from './kubeconfig.js';
-export { expiryOf, findDamagedFile, loadTls, needsRenewal, type Validity, validityOf } from './load.js';
+export {
+  expiryOf,
+  findDamagedFile,
+  isIntermediate,
+  loadTls,
+  needsRenewal,
+  type Validity,
+  validityOf,
+} from './load.js';
 export type { CertificateSpec, RepairListener } from './store.js';

@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { identityOf, readPemFile, type TlsMaterial, type World } from '@kubelab/world';
 
-export { isValidAt, needsRenewal, type Validity, validityOf } from './validity.js';
+export { isIntermediate, isValidAt, needsRenewal, type Validity, validityOf } from './validity.js';
 
 /** Reads the certificate files named by a component's flags. */
 export async function loadTls(

@@ -10,7 +10,7 @@ import {
 } from './authority.js';
 import { readVerifyingKeys } from './jwt.js';
 import { acceptedKeysPem, generateSigningKeyPem, parseServiceAccountKeys } from './service-account-keys.js';
-import { needsRenewal, validityOf } from './validity.js';
+import { isIntermediate, needsRenewal, validityOf } from './validity.js';
 
 const minuteMs = 60_000;
 const dayMs = 86_400_000;
@@ -42,7 +42,7 @@ const frontProxyClient: CertificateSpec = {
 
 const sharedFiles = ['ca.crt', 'sa.key', 'front-proxy-ca.crt', 'front-proxy-client.crt'];
 
-/** Receives a sentence for the user about each file that was repaired. */
+/** Receives a sentence for the user about each file that was repaired, or that only the user can renew. */
 export type RepairListener = (note: string) => void;
 
 /**
@@ -105,13 +105,21 @@ async function ensureAuthority(
   const previous = await readPair(world, directory, baseName);
   const isIntact = isAuthorityIntact(previous);
   if (isIntact && !needsRenewal(validityOf(previous.certPem), world.clock.nowMs())) return previous;
-  const authority = await createAuthority(commonName, issueOptions(world, authorityDays), previous);
   const path = `${directory}/${baseName}`;
+  if (isIntact && isIntermediate(previous.certPem)) {
+    const { fromMs, untilMs } = validityOf(previous.certPem);
+    const period = `from ${new Date(fromMs).toISOString()} to ${new Date(untilMs).toISOString()}`;
+    onRepair(
+      `${path}.crt is valid only ${period}, and was issued by another CA. Renew it there, or delete it to get a self-signed certificate`,
+    );
+    return previous;
+  }
+  const authority = await createAuthority(commonName, issueOptions(world, authorityDays), previous);
   if (!isIntact) await keepCopy(world, `${path}.crt`, previous.certPem);
   if (authority.keyPem !== previous.keyPem) await keepCopy(world, `${path}.key`, previous.keyPem);
   await writePair(world, directory, baseName, authority);
   if (authority.keyPem === previous.keyPem && !isIntact)
-    onRepair(`${path}.crt was missing or did not match its key, and has been issued again`);
+    onRepair(`${path}.crt was missing, was damaged or did not match its key, and has been issued again`);
   else if (authority.keyPem !== previous.keyPem && previous.certPem + previous.keyPem !== '')
     onRepair(
       `${path}.key was missing or damaged, so the CA and its certificates have been replaced; earlier copies of them no longer work`,

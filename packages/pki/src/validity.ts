@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import { hasOtherIssuer } from './certificate.js';
 
 /** A certificate that expires sooner than this is replaced. */
 const renewBeforeMs = 30 * 86_400_000;
@@ -25,4 +26,9 @@ export function isValidAt({ fromMs, untilMs }: Validity, nowMs: number): boolean
 /** Whether a certificate is not valid yet, expires soon, or has expired. */
 export function needsRenewal(validity: Validity, nowMs: number): boolean {
   return !isValidAt(validity, nowMs) || !isValidAt(validity, nowMs + renewBeforeMs);
+}
+
+/** Whether this is the certificate of an intermediate CA, which only its issuer can renew. */
+export function isIntermediate(authorityPem: string): boolean {
+  return hasOtherIssuer(new X509Certificate(authorityPem));
 }

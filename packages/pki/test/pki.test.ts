@@ -1,7 +1,8 @@
-import { generateKeyPairSync, X509Certificate } from 'node:crypto';
+import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { createSimulation, type World } from '@kubelab/world';
 import t from 'tap';
 import { createAuthority, isCertificateUsable, issueCertificate } from '../src/authority.js';
+import { authorityExtensions, signCertificate, subjectOf } from '../src/certificate.js';
 import {
   type CertificateSpec,
   componentCertificates,
@@ -154,6 +155,63 @@ t.test(
     });
   },
 );
+
+t.test('a CA that another CA has issued is never replaced, and its expiry is announced', async (t) => {
+  for (const isChain of [false, true])
+    await withSimulatedWorld(async (world, skewClock) => {
+      const options = { nowMs: world.clock.nowMs(), days: 100, serialNumber: Uint8Array.of(1) };
+      const [root, own] = [await createAuthority('root', options), await createAuthority('team', options)];
+      const subject = subjectOf(new X509Certificate(own.certPem));
+      const fields = {
+        subject,
+        issuer: subjectOf(new X509Certificate(root.certPem)),
+        extensions: authorityExtensions(subject),
+        serialNumber: '41',
+        notBefore: new Date(options.nowMs - dayMs),
+        notAfter: new Date(options.nowMs + 100 * dayMs),
+      };
+      const caPem = signCertificate(fields, createPrivateKey(root.keyPem)) + (isChain ? root.certPem : '');
+      await world.disk.writeFileAtomic(`${directory}/ca.crt`, caPem);
+      await world.disk.writeFileAtomic(`${directory}/ca.key`, own.keyPem);
+      await ensurePki(world, directory, [request], (note) => t.fail(note));
+      t.ok(await isTrusted(world, caPem));
+      skewClock(80 * dayMs);
+      const notes: string[] = [];
+      await ensurePki(world, directory, [request], (note) => notes.push(note));
+      t.match(notes, { length: 1, 0: /ca\.crt is valid only from .* issued by another CA/ });
+      t.equal(await readPkiFile(world, 'ca.crt'), caPem);
+    });
+});
+
+t.test('a CA with a damaged name is not mistaken for an intermediate CA', async (t) => {
+  for (const search of ['indexOf', 'lastIndexOf'] as const)
+    await withSimulatedWorld(async (world) => {
+      await ensurePki(world, directory, [request]);
+      const caPem = await readPkiFile(world, 'ca.crt');
+      const raw = Buffer.from(new X509Certificate(caPem).raw);
+      raw.write('j', raw[search]('kubelab-ca'));
+      await world.disk.writeFileAtomic(`${directory}/ca.crt`, new X509Certificate(raw).toString());
+      const notes: string[] = [];
+      await ensurePki(world, directory, [request], (note) => notes.push(note));
+      t.match(notes, { length: 1, 0: 'has been issued again' });
+      t.ok(await isTrusted(world, caPem));
+    });
+});
+
+t.test('the renewal of a CA keeps the other certificates in its file', async (t) => {
+  await withSimulatedWorld(async (world, skewClock) => {
+    await ensurePki(world, directory, [request]);
+    const [caPem, otherPem] = [
+      await readPkiFile(world, 'ca.crt'),
+      await readPkiFile(world, 'front-proxy-ca.crt'),
+    ];
+    await world.disk.writeFileAtomic(`${directory}/ca.crt`, caPem + otherPem);
+    skewClock(3_640 * dayMs);
+    await ensurePki(world, directory, [request]);
+    t.ok(await isTrusted(world, caPem));
+    t.ok((await readPkiFile(world, 'ca.crt')).endsWith(otherPem));
+  });
+});
 
 t.test('every component has its Kubernetes identity', async (t) => {
   // `electedInstances` is the number of replicas of each component that uses leader election.

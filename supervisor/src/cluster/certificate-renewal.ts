@@ -1,4 +1,4 @@
-import { adminName, needsRenewal, type Validity, validityOf } from '@kubelab/pki/files';
+import { adminName, isIntermediate, needsRenewal, type Validity, validityOf } from '@kubelab/pki/files';
 import type { Logger } from '@kubelab/telemetry';
 import { readPemFile, type Timer, type TlsMaterial, type World } from '@kubelab/world';
 import { clusterPaths } from './cluster-file.js';
@@ -78,9 +78,11 @@ export function startCertificateRenewal(
 /**
  * Returns the period in which the CAs and the oldest certificates are valid. All certificates are reissued
  * together with front-proxy-client, so no component's certificate expires earlier, except by an injected
- * fault.
+ * fault. Intermediate CAs are left out, because they cannot be renewed here.
  */
 async function readValidity({ disk }: World, pki: string): Promise<Validity> {
-  const names = ['ca', 'front-proxy-ca', 'front-proxy-client', adminName];
-  return validityOf(...(await Promise.all(names.map((name) => readPemFile(disk, `${pki}/${name}.crt`)))));
+  const read = (...names: string[]) =>
+    Promise.all(names.map((name) => readPemFile(disk, `${pki}/${name}.crt`)));
+  const authorities = (await read('ca', 'front-proxy-ca')).filter((pem) => !isIntermediate(pem));
+  return validityOf(...authorities, ...(await read('front-proxy-client', adminName)));
 }

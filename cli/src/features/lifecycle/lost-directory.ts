@@ -9,7 +9,13 @@ import { type ClusterProcess, listProcessesOf } from '../../cluster/cluster-proc
 import { writeStopNote } from '../../cluster/stop-notes.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { readMergeRecord, removeMergedContext, unmergeKubeconfig } from '../kubeconfig/user-kubeconfig.js';
-import { createTemporaryFolder, type DirectoryLoss, watchDirectory } from './directory-watch.adapter.js';
+import {
+  createTemporaryFolder,
+  type DirectoryLoss,
+  isNodeName,
+  NodeFolders,
+  watchDirectory,
+} from './directory-watch.adapter.js';
 import { stopOrphanedPods } from './shutdown.js';
 
 const pollMs = 1_000;
@@ -28,6 +34,7 @@ export async function stopIfDirectoryIsLost(
   const { world } = host;
   const { dataDirectory } = cluster;
   const findLoss = watchDirectory(dataDirectory);
+  const nodeFolders = new NodeFolders(dataDirectory);
   // In an isolated network, the kernel removes everything that the nodes have created.
   const leavesPods = placementOf(host, cluster) === 'machine';
   const nodeRecords = new Map<string, Uint8Array>();
@@ -37,6 +44,7 @@ export async function stopIfDirectoryIsLost(
   let loss = findLoss();
   for (; loss === undefined; loss = findLoss()) {
     if (stopped.signal.aborted) return;
+    nodeFolders.remember();
     if (leavesPods && cluster.runtime === 'namespace')
       await rememberNodeRecords(world, dataDirectory, nodeRecords).catch(ignoreDiskError);
     mergeRecord ??= await readMergeRecord(host, dataDirectory).catch(() => undefined);
@@ -51,7 +59,10 @@ export async function stopIfDirectoryIsLost(
   await finished;
   for (const reference of references)
     if (reference) await world.processes.signal(reference, 'SIGKILL', { group: true });
-  await removeRecreatedFolders(host, dataDirectory, loss, leavesPods);
+  if (await hasOnlyNodeFolders(world, dataDirectory)) {
+    if (leavesPods) await stopOrphanedPods(host, dataDirectory);
+    await removeRecreatedFolders(world, dataDirectory, loss, nodeFolders);
+  }
   if (loss.movedTo === undefined) {
     if (leavesPods) await removeNodeResources(host, nodeRecords, helpers);
     if (mergeRecord !== undefined) await removeMergedContext(host, mergeRecord);
@@ -63,22 +74,27 @@ export async function stopIfDirectoryIsLost(
 }
 
 /**
- * Until they stop, kubelets recreate their folders at the old path and restart their pods. Leaves a path
- * alone that has any other content, which may be data or a new cluster.
+ * Until they stop, kubelets recreate their folders at the old path and restart their pods. Any other content
+ * may be data or a new cluster.
  */
-async function removeRecreatedFolders(
-  host: CommandHost,
+async function hasOnlyNodeFolders({ disk }: World, dataDirectory: string): Promise<boolean> {
+  return (await disk.list(dataDirectory).catch(ignoreDiskError))?.every(isNodeName) ?? false;
+}
+
+/** Keeps the original node folders, because the user may be moving the directory entry by entry. */
+export async function removeRecreatedFolders(
+  { disk }: World,
   dataDirectory: string,
   { movedTo }: DirectoryLoss,
-  leavesPods: boolean,
+  nodeFolders: NodeFolders,
 ): Promise<void> {
-  const { disk } = host.world;
   const names = await disk.list(dataDirectory).catch(ignoreDiskError);
-  if (!names?.every((name) => /^node-\d+$/.test(name))) return;
-  if (leavesPods) await stopOrphanedPods(host, dataDirectory);
+  if (names === undefined) return;
+  const recreatedNames = names.filter((name) => isNodeName(name) && !nodeFolders.isOriginal(name));
   // A deleted directory's path may be a mount point. A moved one's must be free for moving it back.
-  for (const path of movedTo === undefined
-    ? names.map((name) => `${dataDirectory}/${name}`)
+  const keepsDirectory = movedTo === undefined || recreatedNames.length < names.length;
+  for (const path of keepsDirectory
+    ? recreatedNames.map((name) => `${dataDirectory}/${name}`)
     : [dataDirectory])
     await disk.remove(path).catch(ignoreDiskError);
 }
@@ -99,7 +115,7 @@ async function rememberNodeRecords(
   dataDirectory: string,
   records: Map<string, Uint8Array>,
 ): Promise<void> {
-  for (const node of (await disk.list(dataDirectory)).filter((name) => /^node-\d+$/.test(name))) {
+  for (const node of (await disk.list(dataDirectory)).filter(isNodeName)) {
     const paths = nodeRecordNames.map((name) => `${node}/${name}`);
     for (const path of paths.some((known) => records.has(known)) ? [] : paths)
       if (await disk.exists(`${dataDirectory}/${path}`))

@@ -113,6 +113,24 @@ t.test('the remedy for lost data depends on the quorum', async (t) => {
   );
 });
 
+t.test('no repair or replacement is promised that cannot finish', async (t) => {
+  const diverged = { state: 'starting', role: 'diverged' } as const;
+  const lines = remediesFor({ 'etcd-raft-1': dataLost, 'etcd-raft-2': diverged });
+  t.notMatch(lines.join(), /repair|kubelab replace/);
+  t.match(lines.at(-1), /cannot regain its quorum.*first run 'kubelab backup --member etcd-raft-2 /);
+  const electing = { state: 'starting', role: 'preCandidate' } as const;
+  t.strictSame(remediesFor({ 'etcd-raft-0': electing, 'etcd-raft-1': dataLost, 'etcd-raft-2': electing }), [
+    'etcd-raft-1 has lost its data, and cannot repair itself until the other members have elected a leader',
+  ]);
+  const three = makeStatuses({ 'etcd-raft-1': dataLost }).slice(0, 3);
+  t.match(remediesOf(three.slice(0, 2)), { length: 1, 0: 'cannot regain its quorum' }, 'two members');
+  const twoMore = three.slice(1).map((member, index) => ({ ...member, name: `etcd-raft-${3 + index}` }));
+  t.equal(
+    remediesOf([...three, ...twoMore])[0],
+    "etcd-raft-1 has lost its data, and cannot repair itself, because the data of etcd-raft-3 is unusable too; to replace it now, run 'kubelab replace etcd-raft-1'",
+  );
+});
+
 t.test('the error of a member process is shown only while it restarts', async (t) => {
   const lastError = 'its log is empty';
   t.strictSame(remediesFor({ 'etcd-raft-1': { state: 'restarting', lastError } }), [

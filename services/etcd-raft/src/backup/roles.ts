@@ -46,7 +46,7 @@ export function dataLossStep(name: string, after: 'component.started' | 'compone
     actor: name,
     text: 'has lost its data, and does not vote',
     title: `${name} lost its data`,
-    remedy: `It repairs itself when all other etcd members are running. To replace it instead, run: kubelab replace ${name}. If most members have lost their data, run: kubelab restore FILE`,
+    remedy: `It can repair itself only in a cluster of three or more etcd members, while all others are running with intact data. Otherwise, if a majority is intact, run: kubelab replace ${name}. If no majority has its data, run: kubelab restore FILE`,
     causes: [{ kind: after, subject }],
   };
 }

@@ -188,7 +188,7 @@ export function termAt(status: RaftMemberStatus | undefined, index: number): num
 
 /** Explains the roles of a member that cannot trust its data, and therefore does not vote. */
 export const badDataNotes: Readonly<Record<string, string>> = {
-  lost: 'This member has lost data. It does not vote until the leader has repaired it.',
+  lost: 'This member has lost data. It does not vote until it is repaired or replaced. A repair needs all other members, with intact data.',
   diverged: "This member's data differs from the leader's. It takes no part until it is replaced.",
 };
 

@@ -13,6 +13,7 @@ const exposingSeeds: Readonly<Record<StoreBug, number>> = {
   commitOlderTermByCounting: 111,
   trustsOlderCopy: 12,
   votesAfterDataLoss: 8,
+  corruptWriteIsTorn: 1,
   repairWithoutLog: 1,
   readWithoutQuorum: 6,
   followerReadsLocally: 23,

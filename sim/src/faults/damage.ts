@@ -8,15 +8,21 @@ export interface MemberData {
   readonly database: DurableData;
 }
 
-/** `olderCopy` is the member's data at an earlier time. `at` in [0, 1) selects a position in a file. */
-type Damage = (
-  data: MemberData,
-  inputs: { readonly olderCopy: MemberData; readonly at: number },
-) => MemberData;
+export interface DamageInputs {
+  /** The member's data at an earlier time. */
+  readonly olderCopy: MemberData;
+  /** In [0, 1). Selects a position in a file. */
+  readonly at: number;
+}
+
+type Damage = (data: MemberData, inputs: DamageInputs) => MemberData;
 
 const isSegment = (path: string) => path.endsWith('.wal');
 const isSnapshot = (path: string) => path.endsWith('.snap');
 
+const frameMagic = 'KWAL';
+
+const writtenLength = (bytes: Uint8Array) => bytes.findLastIndex((byte) => byte !== 0) + 1;
 const truncate = (bytes: Uint8Array, position: number) => bytes.slice(0, position);
 const flipBit = (bytes: Uint8Array, position: number) =>
   bytes.map((byte, index) => (index === position ? byte ^ (1 << (position % 8)) : byte));
@@ -29,10 +35,17 @@ function changeNewest(matches: (path: string) => boolean, change: typeof truncat
     const path = [...files.keys()].filter(matches).sort().at(-1);
     const bytes = files.get(path ?? '');
     if (path === undefined || bytes === undefined) return { files, database };
-    const position = Math.floor(at * (bytes.findLastIndex((byte) => byte !== 0) + 1));
+    const position = Math.floor(at * writtenLength(bytes));
     return { files: new Map(files).set(path, change(bytes, position)), database };
   };
 }
+
+/** Flips a bit in the last frame of the log, which only its content distinguishes from a torn write. */
+const corruptLastWrite: Damage = (data, inputs) =>
+  changeNewest(isSegment, (bytes) => {
+    const start = Math.max(0, Buffer.from(bytes).lastIndexOf(frameMagic));
+    return flipBit(bytes, start + Math.floor(inputs.at * (writtenLength(bytes) - start)));
+  })(data, inputs);
 
 function remove(matches: (path: string) => boolean): Damage {
   return ({ files, database }) => ({
@@ -50,6 +63,7 @@ export const damages = {
   },
   'a truncated log': changeNewest(isSegment, truncate),
   'a corrupt log': changeNewest(isSegment, flipBit),
+  'a corrupt last write': corruptLastWrite,
   'no log': remove((path) => path.startsWith('wal/')),
   'a truncated snapshot': changeNewest(isSnapshot, truncate),
   'a corrupt snapshot': changeNewest(isSnapshot, flipBit),
@@ -60,7 +74,12 @@ export const damages = {
 
 export type DamageKind = keyof typeof damages;
 
-/** Adds the marker with which a member remembers that it has lost data. */
-export function withLossMarker({ files, database }: MemberData): MemberData {
-  return { files: new Map(files).set('wal-lost', new Uint8Array(0)), database };
-}
+/** These kinds can leave files that a crash at an earlier time would also have left. */
+const undetectableKinds: readonly DamageKind[] = [
+  'an older copy of its folder',
+  'an older copy of its log',
+  'a truncated log',
+];
+
+/** Whether a member must notice the loss without the help of the leader that it acknowledged entries to. */
+export const isDetectable = (kind: DamageKind): boolean => !undetectableKinds.includes(kind);

@@ -2,7 +2,7 @@ import type { RaftObservation } from '@kubelab/etcd-raft';
 import type { Simulation } from '@kubelab/world';
 import type { SimulatedEtcdCluster } from '../cluster.js';
 import { Violation } from '../invariants.js';
-import { type MemberData, withLossMarker } from './damage.js';
+import { type DamageInputs, type DamageKind, damages, isDetectable } from './damage.js';
 
 type Raft = RaftObservation['raft'];
 
@@ -13,20 +13,20 @@ interface ForgottenState {
   readonly term: number;
   readonly lastIndex: number;
   readonly lastTerm: number;
+  readonly isDetectable: boolean;
 }
 
 /**
  * Makes one member at a time lose synced data, and keeps the run within the contract of docs/design/raft.md.
  *
- * No algorithm is safe if a member that cannot know of its loss breaks a forgotten promise, for example by
- * voting for a candidate that lacks an entry that it acknowledged. This class knows what was forgotten.
- * Before such a vote is sent, it crashes the member and marks the loss on its disk. Everything else,
- * including each vote of a member that knows of its loss, is left to the invariants.
+ * A member gets no help with damage that it can detect. After an older copy, however, no algorithm is safe if
+ * the member breaks a forgotten promise before a leader has told it of the loss. The member then crashes
+ * before it sends such a vote. Its files are never changed to reveal the loss.
  */
 export class LostData {
   readonly #simulation: Simulation;
   readonly #cluster: SimulatedEtcdCluster;
-  #forgotten: ForgottenState = { term: 0, lastIndex: 0, lastTerm: 0 };
+  #forgotten: ForgottenState = { term: 0, lastIndex: 0, lastTerm: 0, isDetectable: true };
   /** The damaged member's current process, and its state at its previous step. */
   #previous: { readonly raft: Raft; readonly vote: string; readonly wasLost: boolean } | undefined;
   /** The members that have been damaged. A crash can make a member repeat a finished repair. */
@@ -40,21 +40,22 @@ export class LostData {
 
   /**
    * Crashes a member and replaces its data. Returns false, and does nothing, if the member is down, another
-   * member is damaged, or the others are no quorum.
+   * member is damaged, or the loss would be outside the contract.
    */
-  inject(name: string, damage: (data: MemberData) => MemberData): boolean {
+  inject(name: string, kind: DamageKind, inputs: DamageInputs): boolean {
     const cluster = this.#cluster;
     const raft = cluster.raft(name);
     if (raft === undefined || cluster.damagedMember() !== undefined || !cluster.hasQuorumWithout(name))
       return false;
     const { term, log } = raft;
-    this.#forgotten = { term, lastIndex: log.lastIndex, lastTerm: log.lastTerm };
+    // A member that has forgotten its term, and cannot know that, would follow a leader of an earlier term.
+    const isAnyTermEarlier = cluster.members().some((other) => (cluster.raft(other)?.term ?? term) < term);
+    if (isAnyTermEarlier && !isDetectable(kind)) return false;
+    const { lastIndex, lastTerm } = log;
+    this.#forgotten = { term, lastIndex, lastTerm, isDetectable: isDetectable(kind) };
     this.#everDamaged.add(name);
     cluster.crash(name);
-    const data = damage(cluster.copyData(name));
-    // A member that has forgotten its term would follow a leader of an earlier term.
-    const isAnyTermEarlier = cluster.members().some((other) => (cluster.raft(other)?.term ?? term) < term);
-    cluster.replaceData(name, isAnyTermEarlier ? withLossMarker(data) : data);
+    cluster.replaceData(name, damages[kind](cluster.copyData(name), inputs));
     return true;
   }
 
@@ -72,7 +73,13 @@ export class LostData {
     if (previous.wasLost && !this.#hasForgottenLog(raft))
       throw new Violation('repair', `${name} votes again without entry ${this.#forgotten.lastIndex}`);
     if (integrity === 'verified' && this.#hasForgottenState(raft)) this.#settle(name, raft);
-    else if (!previous.wasLost && vote !== '' && vote !== previous.vote) this.#checkBlindVote(name, raft);
+    else if (
+      !previous.wasLost &&
+      vote !== '' &&
+      vote !== previous.vote &&
+      this.#isOutsideContract(name, raft)
+    )
+      this.#crashBeforeVote(name, raft);
   }
 
   /** The member counts as repaired when its disk no longer has the marker. */
@@ -82,17 +89,24 @@ export class LostData {
     this.#cluster.markRepaired(name);
   }
 
-  /** The vote is harmless if every other member has what was forgotten. */
-  #checkBlindVote(name: string, raft: Raft): void {
+  /** Whether the member's new vote may break a promise that it cannot know of. */
+  #isOutsideContract(name: string, { hardState: { term, votedFor } }: Raft): boolean {
+    if (this.#forgotten.isDetectable) return false;
     const cluster = this.#cluster;
-    const others = cluster.members().filter((other) => other !== name);
-    if (others.every((other) => this.#hasForgottenState(cluster.raft(other)))) return;
+    const others = cluster.members().flatMap((other) => (other === name ? [] : [cluster.raft(other)]));
+    if (others.every((other) => this.#hasForgottenState(other))) return false;
+    const candidate = [cluster.raft(name), ...others].find((raft) => raft?.id === votedFor);
+    // The member would have given this vote without its loss too.
+    return !(term > this.#forgotten.term && candidate?.term === term && this.#hasForgottenLog(candidate));
+  }
+
+  #crashBeforeVote(name: string, raft: Raft): void {
+    const cluster = this.#cluster;
     // The vote is sent after it is written, which takes longer than this.
     this.#simulation.schedule(0, () => {
       if (cluster.raft(name) !== raft) return;
-      cluster.note(`${name} would vote without knowing of its loss, so the loss is marked on its disk`);
+      cluster.note(`${name} crashes before a vote that its older state makes unsafe`);
       cluster.crash(name);
-      cluster.replaceData(name, withLossMarker(cluster.copyData(name)));
       this.#simulation.schedule(restartDelayMs, () => cluster.restart(name));
     });
   }

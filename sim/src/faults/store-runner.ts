@@ -2,7 +2,7 @@ import type { InFlightMessage, Simulation } from '@kubelab/world';
 import type { SimulatedEtcdCluster } from '../cluster.js';
 import type { EtcdAdmin } from '../etcd-admin.js';
 import type { SimulationRecorder } from '../recording.js';
-import { damages, type MemberData } from './damage.js';
+import { isDetectable } from './damage.js';
 import { partitionHost } from './host-fault.js';
 import { FaultInjector, healthySyncMsMax } from './injector.js';
 import { LostData } from './lost-data.js';
@@ -183,30 +183,37 @@ export class FaultRunner {
     if (fault.cutMs > 0) this.#cutOff(name, fault.cutMs);
     whenRunning(fault.cutMs, (copiedId) => {
       const olderCopy = cluster.copyData(name);
-      if (fault.temptsToVote) this.#temptToVote(name, fault.copyAgeMs);
+      const crashLeader = fault.temptsToVote ? this.#temptToVote(name, fault.copyAgeMs) : undefined;
       whenRunning(fault.copyAgeMs, (id) => {
-        const damage = (data: MemberData) => damages[fault.damage](data, { olderCopy, at: fault.at });
-        if (id !== copiedId || !this.#lostData.inject(name, damage)) return;
+        if (id !== copiedId || !this.#lostData.inject(name, fault.damage, { olderCopy, at: fault.at }))
+          return;
         cluster.note(`${name} crashes, and is left with ${fault.damage}`);
+        if (isDetectable(fault.damage)) crashLeader?.();
         this.injector.endAfter(fault.downMs, () => cluster.restart(name));
       });
     });
   }
 
-  /** See `DataLoss.temptsToVote`. The member `name` loses its data after `lossInMs`. */
-  #temptToVote(name: string, lossInMs: number): void {
+  /**
+   * See `DataLoss.temptsToVote`. The member `name` loses its data after `lossInMs`. Returns a function that
+   * crashes the leader without waiting for the member to learn of its loss.
+   */
+  #temptToVote(name: string, lossInMs: number): (() => void) | undefined {
     const cluster = this.#etcdCluster;
     const leader = cluster.leader();
     const follower = cluster.members().find((member) => member !== name && member !== leader);
-    if (leader === undefined || leader === name || follower === undefined) return;
+    if (leader === undefined || leader === name || follower === undefined) return undefined;
     cluster.note(`${follower} is cut off`);
     this.#cutOff(follower, lossInMs + temptationMs);
-    const stopWaiting = cluster.onStep((member, { raft }) => {
-      if (member !== name || raft.integrity !== 'lost' || this.#isHealed) return;
+    const crashLeader = () => {
       stopWaiting();
       cluster.note(`the leader ${leader} crashes`);
       this.injector.inject({ kind: 'kill', target: leader, durationMs: 2 * temptationMs });
+    };
+    const stopWaiting = cluster.onStep((member, { raft }) => {
+      if (member === name && raft.integrity === 'lost' && !this.#isHealed) crashLeader();
     });
     this.#simulation.schedule(lossInMs + temptationMs, stopWaiting);
+    return crashLeader;
   }
 }

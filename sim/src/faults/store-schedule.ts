@@ -40,8 +40,8 @@ export interface DataLoss {
   readonly copyAgeMs: number;
   readonly downMs: number;
   /**
-   * Another follower is cut off until the member knows of its loss, and then the leader crashes. The follower
-   * lacks committed entries, and could win with the member's vote.
+   * Another follower is cut off, and the leader crashes as soon as the member can know of its loss. The
+   * follower lacks committed entries, and could win with the member's vote.
    */
   readonly temptsToVote: boolean;
 }
@@ -107,12 +107,11 @@ function weightedFaults(random: Random): (readonly [weight: number, draw: () => 
     return { target: isLeader ? 'leader' : randomMember(), fault };
   };
   // The member returns before the leader, which has no quorum meanwhile, steps down.
-  const drawTemptation = (): TargetedFault => {
+  const drawTemptation = (damage: DamageKind): TargetedFault => {
     const timing = { cutMs: 0, copyAgeMs: 200 + randomUpTo(300), downMs: 5 + randomUpTo(30) };
-    const damage = 'an older copy of its folder';
     return {
       target: randomMember(),
-      fault: { kind: 'dataLoss', damage, at: 0, ...timing, temptsToVote: true },
+      fault: { kind: 'dataLoss', damage, at: random.next(), ...timing, temptsToVote: true },
     };
   };
   const drawLinkRates = () => ({
@@ -147,7 +146,8 @@ function weightedFaults(random: Random): (readonly [weight: number, draw: () => 
     [1, () => ({ fault: { kind: 'hunt', strikes: drawCrashes() } })],
     [1, () => faultOn(randomMember(), { kind: 'clock', skewMs: (random.next() - 0.5) * 120_000 })],
     [0.7, () => drawDataLoss('an older copy of its folder')],
-    [0.7, drawTemptation],
+    [0.7, () => drawTemptation('an older copy of its folder')],
+    [0.7, () => drawTemptation('a corrupt last write')],
     [1.5, () => drawDataLoss(damageKinds[random.int(damageKinds.length)])],
     [0.7, () => ({ target: randomMember(), fault: { kind: 'transfer' } })],
     [0.5, () => ({ fault: { kind: 'grow' } })],

@@ -56,6 +56,11 @@ export const storeBugs = {
     breaks: 'leader completeness',
     edits: [{ file: 'raft/replies.js', find: 'core.repairId === undefined && ', replace: '' }],
   },
+  corruptWriteIsTorn: {
+    effect: 'a member takes any invalid last frame for a torn write, and keeps its vote',
+    breaks: 'leader completeness',
+    edits: [{ file: 'wal/read-wal.js', find: ' && isTornWrite(bytes, position)', replace: '' }],
+  },
   repairWithoutLog: {
     effect: 'a member that has lost data votes again before it has caught up',
     breaks: 'repair',

@@ -33,3 +33,21 @@ t.test('a late grant from an earlier term is not counted as a vote', async (t) =
   t.strictSame(campaign?.causes, [{ kind: 'raft.preVote', subject: 'vote/5/a/b' }]);
   t.equal(election?.text, 'has 2 votes, a majority, and is the leader of term 5');
 });
+
+t.test('a member that diverges does not report that its leader stopped responding', async (t) => {
+  const telemetry = silentTelemetry(createSimulation({ seed: 1 }).world('a'), 'etcd-raft', 'a');
+  const calls = t.capture(telemetry.tracer, 'recordStep');
+  const raft = createMember('a');
+  const disk = { isStalled: false };
+  const steps = new ElectionSteps({ telemetry, raft, disk, nameOf: String, electionTimeoutMs: () => 1_000 });
+  raft.log.reset({ index: 7, term: 1 });
+  for (const boundaries of [[], [{ index: 5, term: 2 }]]) {
+    raft.onSnapshotOffer('b', 2, boundaries);
+    steps.recordChanges();
+  }
+  t.equal(raft.integrity, 'diverged');
+  t.strictSame(
+    calls().map(({ args }) => args[0].kind),
+    ['raft.followed'],
+  );
+});

@@ -85,10 +85,13 @@ export class ElectionSteps {
 
   /** Records a change of role, term or leader. `isConnectionRefused`: a connection has just been refused. */
   recordChanges(isConnectionRefused = false): void {
-    const { role, term, leader, id } = this.#dependencies.raft;
+    const { raft } = this.#dependencies;
+    const { role, term, leader, id } = raft;
     if (role === this.#role && term === this.#term && leader === this.#leader) return;
     const previousState = { role: this.#role, term: this.#term, leader: this.#leader };
     [this.#role, this.#term, this.#leader] = [role, term, leader];
+    // A member that diverges leaves a leader that still responds. integrity-steps.ts reports that.
+    if (raft.integrity === 'diverged') return;
     if (previousState.leader === id) this.#recordStepDown(term > previousState.term);
     else if (previousState.leader !== undefined && leader === undefined && term === previousState.term)
       this.#recordLeaderLost(previousState.leader, isConnectionRefused);

@@ -46,7 +46,7 @@ export function dataLossStep(name: string, after: 'component.started' | 'compone
     actor: name,
     text: 'has lost its data, and does not vote',
     title: `${name} lost its data`,
-    remedy: `It can repair itself only in a cluster of three or more etcd members, while all others are running with intact data. Otherwise, if a majority is intact, run: kubelab replace ${name}. If no majority has its data, run: kubelab restore FILE`,
+    remedy: `It can repair itself only in a cluster of three or more etcd members, while all others are running with intact data. To replace it instead, which needs a running majority, run: kubelab replace ${name}. If no majority has its data, run: kubelab restore FILE`,
     causes: [{ kind: after, subject }],
   };
 }

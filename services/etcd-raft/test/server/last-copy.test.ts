@@ -1,10 +1,12 @@
 // Tests that neither a repair nor a snapshot destroys the last copy of an acknowledged write.
 
 import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks } from '@kubelab/wire';
 import t from 'tap';
 import { MemberFolder } from '../../src/backup/member-folder.js';
 import { appendHash } from '../../src/bolt/with-hash.js';
-import { EtcdCluster, put, readValue, testCaller, txnOf } from './etcd-cluster.js';
+import { createRaftTransport } from '../../src/server/peers/raft-transport.js';
+import { EtcdCluster, put, readValue, testCaller, tlsOf, txnOf } from './etcd-cluster.js';
 
 const names = ['a', 'b', 'c'];
 const frequentSnapshots = { snapshotEntries: 10, snapshotKeepEntries: 2 };
@@ -152,29 +154,20 @@ t.test('a snapshot does not replace committed entries that the leader never had'
   });
 });
 
-t.test("a snapshot does not replace another cluster's data", async (t) => {
-  const otherCluster = new EtcdCluster(4, { salt: 'other' });
-  await otherCluster.run(async () => {
-    await startCluster(otherCluster);
-    await writeKey(otherCluster, 'precious');
-    await otherCluster.wait(200);
-  });
-  const cluster = new EtcdCluster(4, { salt: 'own', ...frequentSnapshots });
+t.test('a member refuses a snapshot that is meant for another member at its address', async (t) => {
+  const cluster = new EtcdCluster(4);
   await cluster.run(async () => {
     const { follower } = await startCluster(cluster);
-    await compactLogs(cluster);
-    const { memberId } = (await cluster.server(follower).status(testCaller())).header;
-    cluster.crash(follower);
-    await cluster.leader().memberRemove(memberId, testCaller());
-    await restart(cluster, follower, filesOf(otherCluster, follower));
-    // A leader takes a new member to be active, and offers it a snapshot as soon as the log is compacted.
-    await cluster
-      .leader()
-      .memberAdd({ peerUrls: [`https://${follower}:2380`], isLearner: true }, testCaller());
-    await compactLogs(cluster);
-    await cluster.wait(2_000);
-    t.equal(roleOf(cluster, follower), 'diverged');
-    t.match(await storedText(cluster, follower), 'precious');
+    const world = cluster.simulation.world('other');
+    const context = { world, telemetry: silentTelemetry(world, 'etcd-raft', 'other'), links: createLinks() };
+    const transport = createRaftTransport(context, { id: '1', tls: tlsOf('other', 'kubelab:etcd-members') });
+    transport.setPeers(new Map([['2', { name: follower, address: { host: follower, port: 2380 } }]]));
+    const transfer = { from: '1', term: 9, index: 99, bytes: 0, checksum: 0 };
+    await t.rejects(
+      transport.sendSnapshot('2', transfer, async function* () {}),
+      /this member is \w+, not 2/,
+    );
+    await transport.close();
   });
 });
 

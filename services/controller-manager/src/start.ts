@@ -114,7 +114,8 @@ export async function startControllerManager(
     name: leaseName,
     identity: name,
     watchable,
-    lead: (signal) => runControllers(enabledControllers, controllerContext, signal),
+    lead: (signal, termClient) =>
+      runControllers(enabledControllers, { ...controllerContext, client: termClient }, signal),
     onLeaseObserved: () => {
       hasObservedLease = true;
     },

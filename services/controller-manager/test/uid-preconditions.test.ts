@@ -1,6 +1,6 @@
 // Tests the client's guards against the real apiserver.
 
-import { configMapKind, crdKind, type KubeObject, type Pod, podKind } from '@kubelab/api';
+import { configMapKind, crdKind, type KubeObject, knownKind, type Pod, podKind } from '@kubelab/api';
 import { confirmUnchanged, readLive } from '@kubelab/client';
 import t from 'tap';
 import { kindOfCrd } from '../src/custom-kinds.js';
@@ -96,4 +96,17 @@ t.test('live reads tell an object from its successor and from its later versions
   await t.resolves(confirm(successor));
   await cluster.patch(configMapKind, 'web', labelPatch);
   await t.rejects(confirm(successor), /Operation cannot be fulfilled/);
+});
+
+t.test("a status patch never changes a ResourceClaim's successor", async (t) => {
+  const cluster = await TestCluster.start(t, { controllers: [] });
+  const kind = knownKind('resource.k8s.io', 'v1', 'ResourceClaim');
+  const claim = { apiVersion: 'resource.k8s.io/v1', kind: 'ResourceClaim', metadata, spec: {} };
+  const { predecessor, successor } = await recreate(cluster, kind, claim);
+  const patch = { status: { allocation: { devices: {} } } };
+  const allocate = (target: KubeObject) =>
+    cluster.runUntilDone(() => cluster.client.for(kind).patchStatus(target, 'merge', patch));
+  await t.rejects(allocate(predecessor), /not found/);
+  t.strictSame(await cluster.get(kind, 'web'), successor);
+  await t.resolves(allocate(successor));
 });

@@ -57,6 +57,9 @@ export const statusMergeRule: MergeRule = {
     const { managedFields } = sentObject.metadata;
     const isStatusOnly = kind.custom !== undefined || statusOnlyKinds.has(kind.kind);
     const metadata = isStatusOnly ? { ...old.metadata, managedFields } : { ...sentObject.metadata };
+    // Validation rejects another uid, which makes it a precondition. Kubernetes ignores it for these kinds.
+    const ignoresUid = kind.custom !== undefined || kind.group === 'flowcontrol.apiserver.k8s.io';
+    if (!ignoresUid) metadata.uid = sentObject.metadata.uid ?? old.metadata.uid;
     if (kind === deploymentKind) metadata.labels = old.metadata.labels;
     // Kubelets must not change the owners of their pods.
     if (kind.kind === 'Pod') metadata.ownerReferences = old.metadata.ownerReferences;

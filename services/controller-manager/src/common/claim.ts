@@ -3,8 +3,6 @@ import { type CallContext, ignoringNotFound, readLive } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
 import { controllerOf, controllerReference } from '../owners.js';
 
-export { ignoringNotFound };
-
 /** Describes which objects a controller wants to own, such as the pods of a ReplicaSet. */
 export interface OwnershipClaim<T extends KubeObject> {
   readonly owner: KubeObject;

@@ -14,8 +14,7 @@ import {
   type ResourceQuota,
   type Resources,
 } from '@kubelab/api';
-import { type CallContext, isConflict, keyOf } from '@kubelab/client';
-import { ignoringNotFound } from '../common/claim.js';
+import { type CallContext, ignoringNotFound, isConflict, keyOf } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../controller.js';
 import { watchCustomKinds } from '../custom-kinds.js';
 

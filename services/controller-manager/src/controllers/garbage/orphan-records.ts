@@ -5,8 +5,7 @@
 // and Leases are the one kind that a leading controller-manager can certainly access.
 
 import { type KubeObject, type Lease, leaseKind } from '@kubelab/api';
-import type { CallContext } from '@kubelab/client';
-import { ignoringNotFound } from '../../common/claim.js';
+import { type CallContext, ignoringNotFound } from '@kubelab/client';
 import type { ControllerContext } from '../../controller.js';
 import { deleteIfUnchanged, unlessMissing } from './objects.js';
 

@@ -11,9 +11,8 @@ import {
   qualifiedResource,
   statusErrors,
 } from '@kubelab/api';
-import { type CallContext, isKindServed, type KindClient } from '@kubelab/client';
+import { type CallContext, ignoringNotFound, isKindServed, type KindClient } from '@kubelab/client';
 import { timingsOf } from '@kubelab/world';
-import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { discoverKinds, isFromCrd } from '../../custom-kinds.js';
 import {

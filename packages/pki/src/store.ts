@@ -104,8 +104,17 @@ async function ensureAuthority(
 ): Promise<CertificateKeyPair> {
   const previous = await readPair(world, directory, baseName);
   const isIntact = isAuthorityIntact(previous);
-  if (isIntact && !needsRenewal(validityOf(previous.certPem), world.clock.nowMs())) return previous;
   const path = `${directory}/${baseName}`;
+  // Node.js' TLS servers accept no client whose chain ends at an intermediate certificate.
+  if (
+    isIntact &&
+    isIntermediate(previous.certPem) &&
+    previous.certPem.split('BEGIN CERTIFICATE').length === 2
+  )
+    onRepair(
+      `${path}.crt was issued by another CA, and TLS connections fail without that CA's certificate. Append the chain up to the root to this file, or delete it to get a self-signed certificate`,
+    );
+  if (isIntact && !needsRenewal(validityOf(previous.certPem), world.clock.nowMs())) return previous;
   if (isIntact && isIntermediate(previous.certPem)) {
     const { fromMs, untilMs } = validityOf(previous.certPem);
     const period = `from ${new Date(fromMs).toISOString()} to ${new Date(untilMs).toISOString()}`;

@@ -173,12 +173,13 @@ t.test('a CA that another CA has issued is never replaced, and its expiry is ann
       const caPem = signCertificate(fields, createPrivateKey(root.keyPem)) + (isChain ? root.certPem : '');
       await world.disk.writeFileAtomic(`${directory}/ca.crt`, caPem);
       await world.disk.writeFileAtomic(`${directory}/ca.key`, own.keyPem);
-      await ensurePki(world, directory, [request], (note) => t.fail(note));
-      t.ok(await isTrusted(world, caPem));
-      skewClock(80 * dayMs);
       const notes: string[] = [];
       await ensurePki(world, directory, [request], (note) => notes.push(note));
-      t.match(notes, { length: 1, 0: /ca\.crt is valid only from .* issued by another CA/ });
+      t.match(notes.splice(0).join(), isChain ? /^$/ : /Append the chain up to the root/);
+      t.ok(await isTrusted(world, caPem));
+      skewClock(80 * dayMs);
+      await ensurePki(world, directory, [request], (note) => notes.push(note));
+      t.match(notes.at(-1), /ca\.crt is valid only from .* issued by another CA/);
       t.equal(await readPkiFile(world, 'ca.crt'), caPem);
     });
 });

@@ -14,6 +14,7 @@ const globalFilePattern =
 const stepEntries = {
   'sim-store': /^sim\/src\/(?!kubernetes\/|main\.ts|index\.ts)[\w-]+\.ts$/,
   'sim-cluster': /^sim\/src\/main\.ts$/,
+  'sim-search': /^sim\/src\/search\/command\.ts$/,
   compare: /^testing\/compare\/src\/main\.ts$/,
   namespaces: /^\.ci\/test-namespaces$|\/runtime-suite\/namespace|^testing\/e2e\/test\/images\.test\.ts$/,
   systems: /^testing\/e2e\/systems\//,

@@ -76,6 +76,7 @@ export async function withSession<T>(
     const probes = Promise.all([
       probeApi(host.world, queries, specs),
       readActiveFaults(queries, knownCluster, missingDataNotes),
+      readStalls(queries, specs, missingDataNotes),
     ]);
     return withOptionalHistory(host, dataDirectory, async (history, historyError) => {
       const tryQuery: OptionalQuery = (method, request) =>
@@ -85,17 +86,16 @@ export async function withSession<T>(
             missingDataNotes.push(`Some evidence (${method}) cannot be read: ${error.message}`);
           return undefined;
         });
-      const [[api, faults], reachability = { components: [] }] = await Promise.all([
+      const [[api, faults, stalls], reachability = { components: [] }] = await Promise.all([
         probes,
         tryQuery<Reachability>('reachability', {}),
       ]);
       if (api.apiserver === undefined && historyError !== undefined)
         await requireRunning(host.world, knownCluster);
-      const [{ transport, lastKnown }, stalls] = await Promise.all([
-        openObjectSource({ context, queries, history, missingDataNotes }, api),
-        // Without the API, its outage is the explanation.
-        api.apiserver === undefined ? [] : readStalls(queries, specs, reachability),
-      ]);
+      const { transport, lastKnown } = await openObjectSource(
+        { context, queries, history, missingDataNotes },
+        api,
+      );
       const client = new Client(transport);
       // Secrets are read in order to redact log lines. Do not rely on stale Secrets, because their current
       // values would go unredacted.

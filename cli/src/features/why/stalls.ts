@@ -8,7 +8,6 @@ import {
   createFinding,
   type Finding,
   prependSymptom,
-  type Reachability,
   type Target,
 } from '@kubelab/history-service/diagnosis';
 import type { ComponentSpec } from '@kubelab/supervisor/cluster';
@@ -17,6 +16,9 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { ComponentQueries } from '../../cluster/component-queries.js';
 
 export type Stall = HostCondition & Required<Pick<HostCondition, 'stall'>> & { readonly isStandby: boolean };
+
+/** Shorter than usual, because later queries may wait for the same paused component again. */
+const connectTimeoutMs = 350;
 
 const kindsWithInformers = [
   'controller-manager',
@@ -43,28 +45,30 @@ const controllersByKind: Readonly<Record<string, readonly string[]>> = {
   Node: ['node-lifecycle'],
 };
 
-/** Asks the components that are not known to be down. */
 export async function readStalls(
   queries: ComponentQueries,
   specs: readonly ComponentSpec[],
-  { components }: Reachability,
+  missingDataNotes: string[],
 ): Promise<Stall[]> {
-  const isDown = (spec: ComponentSpec) =>
-    components.some(({ name, state }) => name === spec.name && state !== 'up');
+  const unansweredNames: string[] = [];
   const read = async (spec: ComponentSpec) => {
-    const result = await queries.query(spec, (client, callOptions) =>
-      client.request('debug.status', { head: {}, payload: noBytes }, callOptions),
+    const result = await queries.query(
+      spec,
+      (client, callOptions) => client.request('debug.status', { head: {}, payload: noBytes }, callOptions),
+      { timeoutMs: connectTimeoutMs },
     );
+    if (!('value' in result) && result.reason !== 'down') unansweredNames.push(spec.name);
     const { conditions, role } = propertiesOf('value' in result ? result.value.head : {});
     return parseConditions(conditions).flatMap(({ stall, ...condition }) =>
       stall === undefined ? [] : { ...condition, stall, isStandby: role === 'standby' },
     );
   };
-  return (
-    await Promise.all(
-      specs.filter((spec) => kindsWithInformers.includes(spec.kind) && !isDown(spec)).map(read),
-    )
-  ).flat();
+  const stalls = await Promise.all(specs.filter(({ kind }) => kindsWithInformers.includes(kind)).map(read));
+  if (unansweredNames.length > 0)
+    missingDataNotes.push(
+      `Stalls are unknown for ${unansweredNames.sort().join(', ')}, which did not respond`,
+    );
+  return stalls.flat();
 }
 
 /** Whether the stalled component has work to do for the finding's objects. */

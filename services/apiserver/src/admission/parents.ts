@@ -5,7 +5,7 @@
 import type { KindInfo, KubeObject } from '@kubelab/api';
 import type { RequestScope } from '../request/scope.js';
 import type { CachedObjectReader } from '../storage/cached-object-reader.js';
-import { objectKey } from '../storage/keys.js';
+import { objectKeyText } from '../storage/keys.js';
 import { revisionOf, type TxnAdditions } from '../storage/storage.js';
 
 /** The cache may admit an object, because the transaction checks again. Only the store may reject it. */
@@ -21,7 +21,7 @@ export async function findParent(
 }
 
 export function whileUnchanged(kind: KindInfo, parent: KubeObject): TxnAdditions {
-  const key = objectKey(kind, '', parent.metadata.name);
+  const key = Buffer.from(objectKeyText(kind, '', parent.metadata.name));
   return {
     compare: [{ key, target: 'modRevision', result: 'equal', number: revisionOf(parent) }],
     operations: [],

@@ -1,7 +1,7 @@
 import type { KindInfo, KubeObject } from '@kubelab/api';
-import { type Compare, prefixEnd } from '@kubelab/store';
+import type { Compare } from '@kubelab/store';
 import type { RequestScope } from '../request/scope.js';
-import { collectionPrefix, objectKeyText } from './keys.js';
+import { collectionPrefixText, objectKeyText } from './keys.js';
 import type { Storage } from './storage.js';
 
 /**
@@ -40,9 +40,12 @@ export class CachedObjectReader {
 
   /** Returns a condition that holds if the namespace has no object of the kind that the cache lacks now. */
   noneMissing(kind: KindInfo, namespace: string): Compare {
-    const key = collectionPrefix(kind, namespace);
+    // This runs for every create, and Buffer.from is several times faster than TextEncoder.
+    const prefix = collectionPrefixText(kind, namespace);
+    // The prefix ends with a slash, which is followed by '0' in ASCII.
+    const [key, rangeEnd] = [Buffer.from(prefix), Buffer.from(`${prefix.slice(0, -1)}0`)];
     const number = this.#storage.cache(kind).revision + 1;
-    return { key, rangeEnd: prefixEnd(key), target: 'createRevision', result: 'less', number };
+    return { key, rangeEnd, target: 'createRevision', result: 'less', number };
   }
 
   /**

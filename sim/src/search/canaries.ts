@@ -2,7 +2,7 @@ import type { KubeObject } from '@kubelab/api';
 import type { EtcdMirror } from '../kubernetes/etcd-mirror.js';
 import { clusterObject, deployment } from './operations/manifests.js';
 
-/** A small task for one controller, which must be done while a resource that it does not need cannot be listed. */
+/** A small task that one controller must do while an unrelated resource cannot be listed. */
 interface Canary {
   readonly controller: string;
   /** The resources that Kubernetes' controller watches. */

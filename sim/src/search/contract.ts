@@ -57,7 +57,7 @@ export type Plan = { readonly stage: number } & (
     }
   | { readonly kind: HostFaultKind; readonly host: string }
   | { readonly kind: 'lag' | 'miss' | 'unlistable'; readonly host: string; readonly resource: string }
-  /** `object` is a key such as `pods/default/web`. This plan has no fault, and is the next two's reference. */
+  /** `object` is a key such as `pods/default/web`. This plan is the reference for the next two. */
   | { readonly kind: 'recreate'; readonly object: string }
   | { readonly kind: 'recreate-before'; readonly object: string; readonly write: Write }
   | { readonly kind: 'recreate-lag' | 'recreate-miss'; readonly object: string; readonly host: string }

@@ -207,7 +207,8 @@ class OperationRun {
         return [blockedRecreation];
       }
       const isRecreationReference = this.#options.findDifferences === undefined && this.#injector?.hasFired;
-      if (!this.#isQuiet(quietMs)) return ['the objects keep changing'];
+      // No goal says when a recreation is complete, so wait for controllers that work in intervals.
+      if (!this.#isQuiet(isRecreationReference ? lingerMs : quietMs)) return ['the objects keep changing'];
       if (judged.changedAtMs !== this.#changedAtMs)
         judged = {
           changedAtMs: this.#changedAtMs,

@@ -69,6 +69,19 @@ t.test('the provisioner gives up a selected node that was deleted, even if it is
   t.strictSame(cluster.errors, []);
 });
 
+t.test('a selected node stays selected if its volume exists, but is not cached yet', async (t) => {
+  const cluster = await start(t);
+  const resumeVolumes = cluster.faults.stallWatch('persistentvolumes');
+  await cluster.create(persistentVolumeClaimKind, claimOnNode('node-2'));
+  await cluster.advance(1_000);
+  await cluster.delete(nodeKind, 'node-2');
+  await cluster.advance(20_000);
+  resumeVolumes();
+  await cluster.advance(1_000);
+  const { metadata, status } = await getClaim(cluster);
+  t.strictSame([metadata.annotations?.[selectedNodeAnnotation], status?.phase], ['node-2', 'Bound']);
+});
+
 const makeVolume = (spec: object = { hostPath: { path: '/data' } }): PersistentVolume => ({
   apiVersion: 'v1',
   kind: 'PersistentVolume',

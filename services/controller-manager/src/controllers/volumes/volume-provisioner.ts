@@ -67,6 +67,9 @@ async function findSelectedNode(
   // A volume on a deleted node could never be used, so the informer's answer is not enough.
   const node = await readLive<Node>(context, nodeKind, { name }, callContext);
   if (node !== undefined && isInAllowedTopology(storageClass, node)) return node;
+  // If the volume exists already, the choice is final. The PVC is bound when the informer reports the volume.
+  const volume = await readLive(context, persistentVolumeKind, { name: volumeNameOf(claim) }, callContext);
+  if (volume !== undefined) return undefined;
   const { resourceVersion } = claim.metadata;
   const patch = { metadata: { resourceVersion, annotations: { [selectedNodeAnnotation]: null } } };
   await context.client.for(persistentVolumeClaimKind).patch(claim, 'merge', patch, callContext);
@@ -80,6 +83,8 @@ async function findSelectedNode(
   });
   return undefined;
 }
+
+const volumeNameOf = ({ metadata }: PersistentVolumeClaim): string => `pvc-${metadata.uid}`;
 
 const hostnameOf = ({ metadata }: Node): string => metadata.labels?.[hostnameLabel] ?? metadata.name;
 
@@ -133,7 +138,7 @@ export async function provisionLocalVolume(
     );
     return;
   }
-  const name = `pvc-${claim.metadata.uid}`;
+  const name = volumeNameOf(claim);
   // The parameter `path` overrides the parent directory. With `shared`, the PV is tied to no node.
   const { path, shared, powerLoss } = storageClass.parameters ?? {};
   const isShared = shared === 'true' && !hasSeparateFileSystem(node);

@@ -247,12 +247,13 @@ function checkNamespaces(etcdMirror: EtcdMirror): string[] {
     ]);
 }
 
+/** Finds the objects that the garbage collector has not deleted yet. */
 export function findMissingOwners(etcdMirror: EtcdMirror): string[] {
   const allObjects = etcdMirror.all();
   const uids = new Set(allObjects.map(({ metadata }) => metadata.uid));
   return allObjects.flatMap(({ metadata, kind }) =>
     (metadata.ownerReferences ?? [])
-      .filter(({ uid }) => !uids.has(uid))
+      .filter(({ uid }) => !uids.has(uid) && metadata.deletionTimestamp === undefined)
       .map((owner) => `${kind} ${metadata.name} is an orphan of ${owner.kind} ${owner.name}`),
   );
 }

@@ -15,8 +15,8 @@ export interface Stage {
   /** Must become true in a fault-free run. Afterwards the objects must not change any more. */
   isDone(objects: EtcdMirror): boolean;
   /**
-   * The same actions in another order, for a stage in which the user races with a component. A fault may
-   * lead to the result of either order. Only the last stage can have one.
+   * Other actions whose result a fault may also lead to, as when the user races with a component.
+   * Only the last stage can have one.
    */
   readonly otherOrder?: Pick<Stage, 'act' | 'isDone'>;
 }

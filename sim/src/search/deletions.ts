@@ -18,8 +18,8 @@ const derivedKinds = new Set([
 export class DeletionReasons {
   readonly #objects: EtcdMirror;
   readonly #requestedUids: ReadonlySet<string>;
-  /** The owners that were deleted with the policy Orphan. */
-  readonly #orphaningUids = new Set<string>();
+  /** The objects whose owner was deleted with the policy Orphan, as `UID/OWNER UID`. */
+  readonly #orphanedReferences = new Set<string>();
   /** The pods whose Node did not exist at some time. */
   readonly #nodelessPodUids = new Set<string>();
 
@@ -30,7 +30,10 @@ export class DeletionReasons {
 
   /** Must be called for every change, before isJustified(). */
   observe({ object, old }: Change): void {
-    if (object?.metadata.finalizers?.includes('orphan')) this.#orphaningUids.add(object.metadata.uid ?? '');
+    if (object?.metadata.finalizers?.includes('orphan'))
+      for (const { metadata } of this.#objects.all())
+        if (metadata.ownerReferences?.some(({ uid }) => uid === object.metadata.uid))
+          this.#orphanedReferences.add(`${metadata.uid}/${object.metadata.uid}`);
     if (object !== undefined || old?.kind !== 'Node') return;
     for (const { metadata, spec } of this.#objects.list<Pod>('Pod'))
       if (spec?.nodeName === old.metadata.name) this.#nodelessPodUids.add(metadata.uid ?? '');
@@ -55,9 +58,9 @@ export class DeletionReasons {
   }
 
   /** A built-in controller may delete its own objects. Other objects go only with their last owner. */
-  #ownersAllow({ metadata: { ownerReferences = [] } }: KubeObject): boolean {
-    if (ownerReferences.length === 0 || ownerReferences.some(({ uid }) => this.#orphaningUids.has(uid)))
-      return false;
+  #ownersAllow({ metadata: { uid: ownUid, ownerReferences = [] } }: KubeObject): boolean {
+    const isOrphaned = ownerReferences.some(({ uid }) => this.#orphanedReferences.has(`${ownUid}/${uid}`));
+    if (ownerReferences.length === 0 || isOrphaned) return false;
     return ownerReferences.every(({ kind, uid, controller }) => {
       const owner = this.#objects.list(kind).find(({ metadata }) => metadata.uid === uid);
       return (

@@ -61,9 +61,13 @@ export class Reference {
     const actual = this.#checkpointOf(entries, stage);
     const killsContainers = /^(lose-disk|reboot)/.test(plan.kind);
     const recreatesDeployment = 'object' in plan && plan.object.startsWith('deployments.apps/');
+    // As in Kubernetes, such a scheduler binds pods to a lost Node, and their ReplicaSet replaces them.
+    const missesNodes = 'resource' in plan && plan.resource === 'nodes' && plan.host.startsWith('scheduler');
     return compareCheckpoints(references, actual).filter((difference) => {
       if (killsContainers && followsFromDeadContainers(difference)) return false;
       if (recreatesDeployment && followsFromNameCollision(difference)) return false;
+      if (missesNodes && difference.in !== 'field' && difference.object.includes(' of replicasets'))
+        return false;
       if (difference.in !== 'creations' && difference.in !== 'deletions') return true;
       if (plan.kind.startsWith('recreate')) return false;
       // A late component may skip an object that it would have deleted again, but must not create more.

@@ -6,7 +6,7 @@ import { createSimulation, type Simulation } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import { findMissingOwners } from '../kubernetes/convergence.js';
 import { EtcdMirror } from '../kubernetes/etcd-mirror.js';
-import { ClusterInvariants, controllerUidOf, isTerminal } from '../kubernetes/invariants.js';
+import { ClusterInvariants, isTerminal } from '../kubernetes/invariants.js';
 import type { SimulatedCluster } from '../kubernetes/simulated-cluster.js';
 import { createSearchCluster, etcdFolder, type SigningKeys, startMs } from './cluster.js';
 import type { Operation, Plan, Problem, Run, Stage } from './contract.js';
@@ -242,25 +242,31 @@ class OperationRun {
           .filter(({ uid }) => !pods.some((pod) => uidOf(pod) === uid))
           .map(({ name }) => `a container of ${name} runs without its pod`),
         ...pods
-          .filter((pod) => pod.status?.phase === 'Running' && !running.some(({ uid }) => uid === uidOf(pod)))
-          .map(({ metadata }) => `the pod ${metadata.name} is Running without a container`),
+          .filter(
+            (pod) =>
+              pod.status?.containerStatuses?.some(({ state }) => state?.running) &&
+              !running.some(({ uid }) => uid === uidOf(pod)),
+          )
+          .map(({ metadata }) => `the pod ${metadata.name} reports a container that does not run`),
       ];
     });
   }
 
   /** The user's objects, and the pods of StatefulSets. */
   #recreatableObjects(): string[] {
-    const controlledKeys = new Set(
+    const ownedKeys = new Set(
       this.#recorder.entries.flatMap((entry) =>
-        entry.is === 'change' && controllerUidOf(entry.object) !== undefined ? [keyOf(entry.target)] : [],
+        entry.is === 'change' && entry.object.metadata.ownerReferences !== undefined
+          ? [keyOf(entry.target)]
+          : [],
       ),
     );
     return this.#objects.all().flatMap((object) => {
       const key = objectKeyOf(object);
       const isStatefulPod =
         object.kind === 'Pod' && object.metadata.ownerReferences?.[0]?.kind === 'StatefulSet';
-      // An adopted object would compete with the replacement that its controller creates.
-      const isUsers = this.#user.manifests.has(key) && !controlledKeys.has(key);
+      // The fate of a recreated dependent would depend on a race with its owner.
+      const isUsers = this.#user.manifests.has(key) && !ownedKeys.has(key);
       return isUsers || isStatefulPod ? [key] : [];
     });
   }

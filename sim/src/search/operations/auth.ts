@@ -1,6 +1,6 @@
 import { timestamp } from '@kubelab/api';
 import type { Operation } from '../contract.js';
-import { all, count, has, isGone, isSet } from './goals.js';
+import { all, count, exists, has, isGone, isSet } from './goals.js';
 import { clusterObject, configMap, object } from './manifests.js';
 
 const hourMs = 3_600_000;
@@ -81,12 +81,17 @@ export const authOperations: readonly Operation[] = [
       'kube-apiserver-serving-clustertrustbundle-publisher',
     ],
     minor: 37,
+    setUp: {
+      act: async (user) => {
+        await user.createAged(forgottenRequest, 24 * hourMs - 8_000);
+        await user.createAged(podRequest, hourMs / 4 - 8_000);
+      },
+      isDone: all(exists(forgottenRequest), exists(podRequest)),
+    },
     stages: [
       {
-        text: 'request a certificate, delete the trust bundle, and leave old requests',
+        text: 'request a certificate, delete the trust bundle, and let old requests expire',
         act: async (user) => {
-          await user.createAged(forgottenRequest, 25 * hourMs);
-          await user.createAged(podRequest, hourMs);
           await user.create(kubeletRequest);
           await user.delete(await user.waitFor((objects) => objects.list('ClusterTrustBundle')[0]));
         },

@@ -18,7 +18,7 @@ const pinned = pod('pinned', { spec: { nodeName: 'node-2' } });
 const patient = pod('patient', {
   spec: {
     nodeName: 'node-2',
-    tolerations: [{ key: 'maintenance', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 20 }],
+    tolerations: [{ key: 'maintenance', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 70 }],
   },
 });
 const joinSettings = configMap('kubelab-join', {
@@ -89,6 +89,8 @@ export const nodeOperations: readonly Operation[] = [
   },
   {
     name: 'node-failover',
+    // If the ReplicaSet is recreated early, its pod is collected before it is evicted.
+    ignores: ['pods:.status.conditions[DisruptionTarget]'],
     controllers: ['node-lifecycle', 'taint-eviction'],
     setUp: { act: (user) => user.create(movable), isDone: readyPods(1, isOn('node-2')) },
     stages: [
@@ -119,7 +121,7 @@ export const nodeOperations: readonly Operation[] = [
             (objects) => isGone(pinned)(objects) || has(pinned, 'metadata.deletionTimestamp', isSet)(objects),
           );
           await user.patch(node('node-2'), { spec: { taints: null } });
-          await user.sleep(25_000);
+          await user.sleep(75_000);
         },
         isDone: all(readyPods(1), isGone(pinned)),
       },

@@ -80,9 +80,15 @@ export const ownershipOperations: readonly Operation[] = [
         isDone: all(has(secondOwner, 'metadata.ownerReferences.0.kind', 'Widget')),
       },
       {
-        text: 'delete the definition of the other owner',
-        act: (user) => user.delete(widgetDefinition),
-        isDone: isGone(secondOwner, widgetDefinition),
+        text: 'delete the other owner, and then its definition with a remaining object',
+        act: async (user) => {
+          await user.create(widget('remaining'));
+          await user.delete(widget('owner'));
+          // As in Kubernetes, an object stays if the kind of its owner is no longer served.
+          await user.waitFor(isGone(secondOwner));
+          await user.delete(widgetDefinition);
+        },
+        isDone: isGone(widget('remaining'), widgetDefinition),
       },
     ],
   },
@@ -175,7 +181,11 @@ export const ownershipOperations: readonly Operation[] = [
     name: 'migration',
     controllers: ['storage-version-migrator'],
     minor: 37,
-    ignores: ['storageversionmigrations:.status.resourceVersion'],
+    // A migration starts over on a recreated CRD.
+    ignores: [
+      'storageversionmigrations:.status.resourceVersion',
+      'customresourcedefinitions:.status.conditions[StorageMigrating]',
+    ],
     setUp: {
       act: (user) => user.create(widgetDefinition, widget('stored')),
       isDone: exists(widget('stored')),

@@ -125,6 +125,15 @@ export const podOperations: readonly Operation[] = [
           has(crashing, 'status.phase', 'Succeeded'),
           has(crashing, 'status.containerStatuses.0.restartCount', 1),
         ),
+        // As in Kubernetes, a restarted kubelet must set up the volumes before it starts a container.
+        otherOrder: {
+          act: async (user) => {
+            await user.stopNode('node-1', { wholeNode: false });
+            await user.delete(settings);
+            user.startNode('node-1');
+          },
+          isDone: has(crashing, 'status.containerStatuses.0.state.terminated.exitCode', 1),
+        },
       },
     ],
   },

@@ -310,9 +310,12 @@ export class KindClient<T extends KubeObject> {
 /** Creates clients for kinds, over one transport. */
 export class Client {
   readonly transport: ApiTransport;
+  /** The component's client, if this client only restricts its writes. Otherwise this client. */
+  readonly base: Client;
 
-  constructor(transport: ApiTransport) {
+  constructor(transport: ApiTransport, base?: Client) {
     this.transport = transport;
+    this.base = base?.base ?? this;
   }
 
   for<T extends KubeObject>(kind: KindInfo): KindClient<T> {

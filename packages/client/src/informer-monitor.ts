@@ -48,14 +48,14 @@ interface MonitorOptions {
 
 const monitorsByClient = new WeakMap<Client, InformerMonitor>();
 
-/** Monitors all informers that are started with this client from now on. A client has one monitor. */
+/** Monitors the informers that this client starts from now on. Clients with one base share it. */
 export function monitorInformers(client: Client, options: MonitorOptions): InformerMonitor {
-  const monitor = monitorsByClient.get(client) ?? new InformerMonitor(client, options);
-  monitorsByClient.set(client, monitor);
+  const monitor = monitorOf(client) ?? new InformerMonitor(client.base, options);
+  monitorsByClient.set(client.base, monitor);
   return monitor;
 }
 
-export const monitorOf = (client: Client): InformerMonitor | undefined => monitorsByClient.get(client);
+export const monitorOf = (client: Client): InformerMonitor | undefined => monitorsByClient.get(client.base);
 
 /**
  * Finds stalled informers: those whose lists or watches keep failing or hanging while the apiserver's /readyz

@@ -165,7 +165,7 @@ export class LeaderElector {
         this.#hasLed = true;
         this.#termController = new AbortController();
         fence = new TermFence(this.#options.client.transport, () => this.#untilRenewDeadlineMs() > 0);
-        leaderWork = this.#options.lead(this.#termController.signal, new Client(fence));
+        leaderWork = this.#options.lead(this.#termController.signal, new Client(fence, this.#options.client));
       } else if (
         this.#termController !== undefined &&
         !holdsLease &&

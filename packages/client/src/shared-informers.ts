@@ -88,16 +88,19 @@ export class InformerGate {
     this.#world = world;
     this.#signal = signal;
     const { transport } = client;
-    this.client = new Client({
-      request: (request) =>
-        request.method !== 'GET' && [...this.#reconciliations].some(({ isInvalid }) => isInvalid)
-          ? Promise.reject(
-              statusErrors.serviceUnavailable('the controller is waiting for its caches to sync'),
-            )
-          : transport.request(request),
-      stream: (request) => transport.stream(request),
-      close: () => transport.close(),
-    });
+    this.client = new Client(
+      {
+        request: (request) =>
+          request.method !== 'GET' && [...this.#reconciliations].some(({ isInvalid }) => isInvalid)
+            ? Promise.reject(
+                statusErrors.serviceUnavailable('the controller is waiting for its caches to sync'),
+              )
+            : transport.request(request),
+        stream: (request) => transport.stream(request),
+        close: () => transport.close(),
+      },
+      client,
+    );
   }
 
   require<T extends KubeObject>(kind: KindInfo): Informer<T> {

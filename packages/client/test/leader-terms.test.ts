@@ -5,6 +5,7 @@ import { serveWire } from '@kubelab/wire';
 import { waitForAbort } from '@kubelab/world';
 import t from 'tap';
 import { Client } from '../src/client.js';
+import { monitorInformers, monitorOf } from '../src/informer-monitor.js';
 import { type ElectionOptions, LeaderElector } from '../src/leader-election.js';
 import { createWatchableProcess } from '../src/process-watch.js';
 import type { ApiRequest } from '../src/transport.js';
@@ -37,13 +38,14 @@ class Election {
       return this.disconnectedElectors.has(identity) ? jsonResponse('down', 503) : this.#respond(request);
     };
     await host.runUntilSettled(serveWire(host, { address: { host: identity, port: 1 }, tls, services: [] }));
+    const client = new Client(transport);
     const elector = new LeaderElector({
       world,
       log,
       identity,
       name: 'lock',
       tracer: telemetry.tracer,
-      client: new Client(transport),
+      client,
       watchable: createWatchableProcess(host, { name: identity, address: { host: '0.0.0.0', port: 1 }, tls }),
       lead: async (signal) => {
         this.termChanges.push(`+${identity} ${Math.floor(simulation.nowMs / 1000)}`);
@@ -60,7 +62,7 @@ class Election {
       transport.requests
         .map(({ method, query }) => (query?.resourceVersion === '0' ? 'cached' : method))
         .join(' ');
-    return { elector, steps: incidentSteps, requestMethods, requests: transport.requests };
+    return { elector, client, steps: incidentSteps, requestMethods, requests: transport.requests };
   }
 
   storeLease(lease: Lease): void {
@@ -263,4 +265,17 @@ t.test("a term's client cannot write once the renew deadline has passed", async 
   t.ok(a.elector.isLeader);
   await t.rejects(write(), /has not renewed/, 'also in a later term');
   t.equal(sentWrites().length, 1);
+});
+
+t.test("a term's client reports stalled informers to the component's monitor", async (t) => {
+  const election = new Election();
+  const termClients: Client[] = [];
+  const { client } = await election.startElector('a', {
+    lead: async (_signal, termClient) => void termClients.push(termClient),
+  });
+  const monitor = monitorInformers(client, election.host);
+  t.strictSame(
+    termClients.map((termClient) => monitorOf(termClient) === monitor),
+    [true],
+  );
 });

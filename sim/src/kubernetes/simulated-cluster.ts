@@ -181,6 +181,11 @@ export class SimulatedCluster {
     return unready.map(([name]) => name).join(', ');
   }
 
+  /** The conditions that `kubelab status` would show for the host. */
+  conditionsOf(name: string): readonly object[] {
+    return this.#hosts.get(name)?.runningComponent?.hostConditions?.() ?? [];
+  }
+
   roleOf(name: string): string {
     return this.#hosts.get(name)?.runningComponent?.role() ?? '';
   }

@@ -159,9 +159,9 @@ export class Injector {
     this.#endAfter(faultMs, text, this.#addApiFault(host, { resource, ...fault }));
   }
 
-  /** Restarts the host, so that it has to list. Controllers that do not need the resource must work. */
+  /** Restarts the host, so that it has to list. It must report that, and its other controllers must work. */
   #failLists(host: string, resource: string): void {
-    const { user, fail } = this.#dependencies;
+    const { cluster, user, fail } = this.#dependencies;
     const heal = this.#addApiFault(host, { effect: 'fail', code: 500, verbs: ['list', 'watch'], resource });
     this.#stopFor(host, restartDelayMs);
     const unaffected = canaries.filter(({ needs }) => host === controllerHost && !needs.includes(resource));
@@ -169,6 +169,9 @@ export class Injector {
     this.#endAfter(faultMs, `${host} cannot list ${resource}`, () => {
       for (const { controller, isServed } of unaffected)
         if (!isServed(user.objects)) fail('isolation', `the ${controller} controller waits for ${resource}`);
+      // Simulated kubelets report no conditions.
+      if (!host.startsWith('node-') && !JSON.stringify(cluster.conditionsOf(host)).includes(resource))
+        fail('visibility', `${host} does not report that it cannot list ${resource}`);
       heal();
     });
   }

@@ -1,4 +1,5 @@
 import {
+  type Deployment,
   type Job,
   type KubeObject,
   type Node,
@@ -11,7 +12,7 @@ import {
 import type { ContainerStatus } from '@kubelab/kubelet/machine';
 import { valueAt } from '@kubelab/world/helpers';
 import type { Change, EtcdMirror } from '../kubernetes/etcd-mirror.js';
-import { isKind, isTerminal } from '../kubernetes/invariants.js';
+import { controllerUidOf, isKind, isTerminal } from '../kubernetes/invariants.js';
 import { DeletionReasons, isJobFinished } from './deletions.js';
 
 export interface SafetyDependencies {
@@ -133,6 +134,8 @@ export class SafetyInvariants {
     if (old !== undefined && isTerminal(old) && pod.status?.phase !== old.status?.phase)
       yield ['status', `${nameOf(pod)} changes from ${old.status?.phase} to ${pod.status?.phase}`];
     const { objects } = this.#dependencies;
+    if (old === undefined && this.#overlapsOldPods(pod))
+      yield ['order', `${nameOf(pod)} is created while a pod of another template exists`];
     const node = objects.find<Node>('Node', pod.spec?.nodeName ?? '');
     const allocatedCpu = objects
       .list<Pod>('Pod')
@@ -144,6 +147,20 @@ export class SafetyInvariants {
       );
     if (node !== undefined && allocatedCpu > quantityValue(node.status?.allocatable?.cpu))
       yield ['capacity', `${node.metadata.name} has allocated ${allocatedCpu} CPUs, more than it has`];
+  }
+
+  /** A Deployment with the strategy Recreate must wait until its old pods have stopped. */
+  #overlapsOldPods(pod: Pod): boolean {
+    const { objects } = this.#dependencies;
+    const deploymentUidOf = (each: Pod) => {
+      const set = objects.list('ReplicaSet').find(({ metadata }) => metadata.uid === controllerUidOf(each));
+      return set && controllerUidOf(set);
+    };
+    const uid = deploymentUidOf(pod);
+    const deployment = objects.list<Deployment>('Deployment').find(({ metadata }) => metadata.uid === uid);
+    const isOld = (other: Pod) =>
+      deploymentUidOf(other) === uid && controllerUidOf(other) !== controllerUidOf(pod) && !isTerminal(other);
+    return deployment?.spec?.strategy?.type === 'Recreate' && objects.list<Pod>('Pod').some(isOld);
   }
 
   *#checkJob(job: Job, old: Job | undefined): Problems {

@@ -62,6 +62,26 @@ export const jobOperations: readonly Operation[] = [
     ],
   },
   {
+    name: 'job-suspension',
+    controllers: ['job'],
+    setUp: {
+      act: (user) => user.create(job(jobSpec('work', { backoffLimit: 0 }, { 'stop-delay': '1h' }))),
+      isDone: readyPods(1),
+    },
+    stages: [
+      {
+        text: 'suspend a Job, whose deleted pod must not count as a failure',
+        act: (user) => user.patch(work, { spec: { suspend: true } }),
+        isDone: all(
+          count('Pod', 0),
+          hasCondition(work, 'Suspended'),
+          has(work, 'status.failed', undefined),
+          has(work, 'status.terminating', 0),
+        ),
+      },
+    ],
+  },
+  {
     name: 'cronjob',
     controllers: ['cronjob'],
     setUp: {

@@ -35,6 +35,8 @@ const initializing = pod('initializing', {
     ],
   },
 });
+const flaky = pod('flaky', { behavior: { failures: '2' }, spec: onFirstNode });
+const limited = pod('limited', { spec: { ...onFirstNode, activeDeadlineSeconds: 10 } });
 const victim = pod('victim', { container: requesting('6'), spec: onNode('node-1') });
 const urgent = pod('urgent', {
   container: requesting('6'),
@@ -77,6 +79,37 @@ export const podOperations: readonly Operation[] = [
         isDone: readyPods(1),
       },
       { text: 'delete the pod', act: (user) => user.delete(initializing), isDone: count('Pod', 0) },
+    ],
+  },
+  {
+    name: 'restarts',
+    controllers: [],
+    stages: [
+      {
+        text: 'run a container that crashes twice',
+        act: (user) => user.create(flaky),
+        isDone: all(readyPods(1), has(flaky, 'status.containerStatuses.0.restartCount', 2)),
+      },
+      {
+        text: 'change its image',
+        act: (user) => user.patch(flaky, { spec: { containers: [{ name: 'main', image: 'app:2' }] } }),
+        isDone: all(readyPods(1), has(flaky, 'status.containerStatuses.0.restartCount', 3)),
+      },
+    ],
+  },
+  {
+    name: 'deadline',
+    controllers: [],
+    setUp: { act: (user) => user.create(limited), isDone: readyPods(1) },
+    stages: [
+      {
+        text: 'let a pod exceed its deadline',
+        act: (user) => user.sleep(10_000),
+        isDone: all(
+          has(limited, 'status.phase', 'Failed'),
+          has(limited, 'status.reason', 'DeadlineExceeded'),
+        ),
+      },
     ],
   },
   {

@@ -14,6 +14,11 @@ import {
 } from './manifests.js';
 
 const web = deployment('web');
+const exclusive = deployment(
+  'exclusive',
+  { strategy: { type: 'Recreate' } },
+  { behavior: { 'stop-delay': '5s' } },
+);
 const replicaSet = workload('ReplicaSet', 'web');
 const controller = object('v1', 'ReplicationController', 'web', {
   spec: { replicas: 1, template: template('web') },
@@ -62,6 +67,18 @@ export const workloadOperations: readonly Operation[] = [
         text: 'change the image of a Deployment',
         act: (user) => user.patch(web, newImage),
         isDone: all(readyPods(1, hasNewImage), has(web, 'status.updatedReplicas', 1)),
+      },
+    ],
+  },
+  {
+    name: 'recreate-strategy',
+    controllers: ['deployment'],
+    setUp: { act: (user) => user.create(exclusive), isDone: readyPods(1) },
+    stages: [
+      {
+        text: 'change the image of a Deployment whose pods must not overlap',
+        act: (user) => user.patch(exclusive, newImage),
+        isDone: readyPods(1, hasNewImage),
       },
     ],
   },

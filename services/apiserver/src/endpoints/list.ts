@@ -120,7 +120,7 @@ export function encodingContext(storage: Storage): EventLoop & Versioned & { rea
  * | --------------- | ------------------------------ | -------------------------------------------------- |
  * | any             | continue                       | the store, at the revision of the first page       |
  * | any             | continue of an expired list    | the cache, once it is as new as the store          |
- * | unset           |                                | the cache, once it is as new as the store          |
+ * | unset           |                                | the same; the store if that takes more than 3 s    |
  * | 0               | any limit (it is ignored)      | the cache in its current state                     |
  * | n               | NotOlderThan, or no limit      | the cache, once it has reached n                   |
  * | n               | Exact, or a limit and no match | the store, at revision n                           |
@@ -146,15 +146,30 @@ async function readListing(
   }
   // Read from the store, so that unconvertible objects in other namespaces do not block this namespace's
   // deletion.
-  if (resourceVersion === undefined && namespace !== '' && cache.failsToConvert())
+  const avoidsCache = resourceVersion === undefined && namespace !== '' && cache.failsToConvert();
+  if (avoidsCache || (resourceVersion === undefined && !(await catchesUp(request))))
     return readStorePage(request, { after: '', revision: await storage.currentRevision(), limit }, selects);
-  if (resourceVersion === undefined) await storage.consistentCache(kind, call.signal);
-  else if (!allowsStale(options, 'list')) return readPageAtRevision(request, resourceVersion, limit, selects);
-  else await cache.waitForRevision(resourceVersion, call.signal);
+  if (resourceVersion !== undefined) {
+    if (!allowsStale(options, 'list')) return readPageAtRevision(request, resourceVersion, limit, selects);
+    await cache.waitForRevision(resourceVersion, call.signal);
+  }
   const page = { after: '', limit: resourceVersion === 0 ? 0 : limit };
   const revision = request.staleReads?.staleRevision(cache);
   if (revision !== undefined) return readStorePage(request, { ...page, revision }, selects);
   return readCachePage(request, page, selects);
+}
+
+/** Waits until the cache is as new as the store. Returns false if it lags for too long. */
+async function catchesUp({ storage, kind, call }: ListRequest): Promise<boolean> {
+  try {
+    await storage.consistentCache(kind, call.signal);
+    return true;
+  } catch (error) {
+    const isLag =
+      error instanceof ApiError && error.status.details?.causes?.[0]?.reason === 'ResourceVersionTooLarge';
+    if (isLag && !call.signal.aborted) return false;
+    throw error;
+  }
 }
 
 async function readCachePage(

@@ -28,12 +28,15 @@ export class CachedObjectReader {
   }
 
   /** Lists the objects of a namespace: from the store if the request bypasses the caches. */
-  async listFor<T extends KubeObject>(
+  listFor<T extends KubeObject>(
     { bypassesCaches }: RequestScope,
     kind: KindInfo,
     namespace: string,
   ): Promise<readonly T[]> {
-    if (!bypassesCaches || namespace === '') return this.list(kind, namespace);
+    return bypassesCaches && namespace !== '' ? this.listStored(kind, namespace) : this.list(kind, namespace);
+  }
+
+  async listStored<T extends KubeObject>(kind: KindInfo, namespace: string): Promise<readonly T[]> {
     const page = { namespace, after: '', revision: await this.#storage.currentRevision(), limit: 0 };
     return (await this.#storage.pageAt(kind, page)).objects.map(({ object }) => object as T);
   }

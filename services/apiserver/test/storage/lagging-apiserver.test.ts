@@ -125,3 +125,20 @@ t.test("a late cleanup of a deleted CRD spares its successor's objects", async (
   await current.world.timers.sleep(700);
   t.ok(await exists(`${cronTabsPath}/new`));
 });
+
+t.test('an eviction and a list see a budget that has not reached the cache', async (t) => {
+  const path = `${namespacesPath}/default/pods`;
+  const budgetsPath = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';
+  const body = { metadata: { name: 'guarded' }, spec: { containers: [{ name: 'a', image: 'a' }] } };
+  await current.call('POST', path, { body });
+  const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+  await current.call('PATCH', `${path}/guarded/status`, { headers: mergePatchHeaders, body: { status } });
+  await lagging.call('GET', budgetsPath);
+  await startLag(t);
+  await current.call('POST', budgetsPath, {
+    body: { metadata: { name: 'all' }, spec: { selector: {}, maxUnavailable: 0 } },
+  });
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'guarded' } };
+  t.equal((await lagging.call('POST', `${path}/guarded/eviction`, { body: eviction })).code, 429);
+  t.equal((await lagging.call('GET', budgetsPath)).at('items.0.metadata.name'), 'all');
+});

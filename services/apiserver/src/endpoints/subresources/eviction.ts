@@ -142,10 +142,10 @@ async function chargeBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptio
   const phase = pod.status?.phase;
   const isNotRunning = phase !== 'Running' && phase !== 'Unknown';
   if (isNotRunning || pod.metadata.deletionTimestamp !== undefined) return undefined;
-  const namespaceBudgets = await new CachedObjectReader(request.apiObjects.storage).list<PodDisruptionBudget>(
-    disruptionBudgetKind,
-    pod.metadata.namespace ?? '',
-  );
+  // The cache may lack a new budget.
+  const namespaceBudgets = await new CachedObjectReader(
+    request.apiObjects.storage,
+  ).listStored<PodDisruptionBudget>(disruptionBudgetKind, pod.metadata.namespace ?? '');
   // An empty selector matches all pods of the namespace, and a missing selector matches no pods (policy/v1).
   const budgets = namespaceBudgets.filter(({ spec }) => matchesSelector(spec?.selector, pod.metadata.labels));
   const [budget] = budgets;

@@ -343,3 +343,17 @@ t.test('a status and its conditions report observedGeneration', async (t) => {
     new Set([3]),
   );
 });
+
+t.test('a pod is Pending while its init containers run again in a new sandbox', async (t) => {
+  const sidecar = { name: 's', image: 'busybox', restartPolicy: 'Always' };
+  const pod = makePod({ init: [{ name: 'i', image: 'busybox' }, sidecar] });
+  const c = { runs: [makeContainerRun('c', 0, 255)] };
+  const annotations = { 'kubelab.dev/sandbox-attempt': '1' };
+  const i = { runs: [{ ...makeContainerRun('i', 1), annotations }], ...startedAndReady };
+  const status = computeStatus(pod, { c, i, s: { runs: [makeContainerRun('s', 0, 255)] } });
+  t.strictSame([status.phase, status.initContainerStatuses?.[0]?.ready], ['Pending', false]);
+  const phaseWithSidecar = (run: ContainerStatus) =>
+    computeStatus(pod, { c, i: { runs: [makeContainerRun('i', 1, 0)] }, s: { runs: [run] } }).phase;
+  t.equal(phaseWithSidecar({ ...makeContainerRun('s', 1), annotations }), 'Pending');
+  t.equal(phaseWithSidecar(makeContainerRun('s', 1)), 'Running', 'a restart in the same sandbox differs');
+});

@@ -9,7 +9,7 @@ import {
   type ResourceRequirements,
   timestamp,
 } from '@kubelab/api';
-import type { ContainerStatus as RuntimeStatus } from '../../runtime/cri.js';
+import { type ContainerStatus as RuntimeStatus, sandboxAttemptAnnotation } from '../../runtime/cri.js';
 import { imageOfRun, isSidecar, shouldRestart } from '../containers/restart-policy.js';
 import { unknownExit } from './lost-runs.js';
 
@@ -77,7 +77,7 @@ export function computePodStatus(pod: Pod, view: PodView): PodStatus {
       : computeContainerStatus(container, view.containers.get(container.name), reason);
   const appStatuses = appContainers.map((container) => statusOf(container, waitingReason, isPodInitialized));
   const initStatuses = initContainers.map((container) =>
-    statusOf(container, 'PodInitializing', container === nextInitContainer),
+    withInitReadiness(container, statusOf(container, 'PodInitializing', container === nextInitContainer)),
   );
   // The pod's readiness does not depend on ephemeral containers, so they always count as not ready.
   const ephemeralStatuses = (pod.spec?.ephemeralContainers ?? []).map((container) => ({
@@ -143,6 +143,11 @@ export function computePodStatus(pod: Pod, view: PodView): PodStatus {
     containerStatuses: appStatuses,
     ...(ephemeralStatuses.length === 0 ? {} : { ephemeralContainerStatuses: ephemeralStatuses }),
   };
+}
+
+/** An init container is ready only when it has completed. */
+function withInitReadiness<T extends { readonly state: ContainerState }>(container: Container, status: T): T {
+  return isSidecar(container) || status.state.terminated !== undefined ? status : { ...status, ready: false };
 }
 
 function disruptionConditionsOf(failure: PodView['failure']): PodCondition[] {
@@ -285,6 +290,7 @@ function computePodPhase(pod: Pod, view: PodView, isPodInitialized: boolean): st
   if (hasFailedInitContainer) return 'Failed';
   if (!isPodInitialized) return 'Pending';
   if (pod.spec?.containers.some(isOutdated)) return 'Running';
+  if (isInitializingAgain(pod, view)) return 'Pending';
   const runs = (pod.spec?.containers ?? []).map(latestRunOf);
   if (runs.some((run) => run === undefined || run.state === 'CONTAINER_CREATED')) return 'Pending';
   const exitedRuns = runs.filter((run) => run?.state === 'CONTAINER_EXITED');
@@ -298,6 +304,21 @@ function computePodPhase(pod: Pod, view: PodView, isPodInitialized: boolean): st
   };
   if (pod.spec?.containers.some(willRestart)) return 'Running';
   return exitedRuns.every((run) => run?.exitCode === 0) ? 'Succeeded' : 'Failed';
+}
+
+/**
+ * Whether the init containers run again in a new sandbox, as after a reboot. Kubernetes then reports the
+ * phase Pending, but keeps the condition Initialized.
+ */
+function isInitializingAgain({ spec }: Pod, { containers: views }: PodView): boolean {
+  const sandboxAttemptOf = ({ name }: Container) =>
+    Number(views.get(name)?.runs[0]?.annotations?.[sandboxAttemptAnnotation] ?? 0);
+  return (spec?.initContainers ?? []).some((container) => {
+    const view = views.get(container.name);
+    if (view?.runs[0]?.state !== 'CONTAINER_RUNNING') return false;
+    const precedesApp = spec?.containers.every((app) => sandboxAttemptOf(app) < sandboxAttemptOf(container));
+    return !isSidecar(container) || (!view.started && precedesApp);
+  });
 }
 
 /**

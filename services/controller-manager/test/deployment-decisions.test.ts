@@ -314,3 +314,16 @@ t.test('an annotation rolls a Deployment back', async (t) => {
     t.match(fixture.events, [event]);
   }
 });
+
+t.test("a new ReplicaSet ends the previous rollout's completion, also after a restart", async (t) => {
+  const set = makeReplicaSet('new', 1, 1);
+  const currentSet = { ...set, metadata: { ...set.metadata, generation: 1 } };
+  const reasonAfter = (completedSet: string) => {
+    const message = `ReplicaSet "${completedSet}" has successfully progressed.`;
+    const conditions = [{ type: 'Progressing', status: 'True', reason: 'NewReplicaSetAvailable', message }];
+    const { status } = withInitialProgress(makeDeployment({}, { conditions }), currentSet, testStartMs);
+    return status?.conditions?.[0]?.reason;
+  };
+  t.equal(reasonAfter('old'), 'FoundNewReplicaSet');
+  t.equal(reasonAfter(set.metadata.name), 'NewReplicaSetAvailable');
+});

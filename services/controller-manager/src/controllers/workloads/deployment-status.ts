@@ -99,7 +99,14 @@ export function withInitialProgress(
   if (existingCondition?.reason === timedOutReason) return deployment;
   if (deployment.spec?.paused === true) return withProgress(deployment, pausedState, nowMs);
   if (existingCondition?.reason === pausedState.reason) return withProgress(deployment, resumedState, nowMs);
-  if (existingCondition !== undefined || currentSet === undefined) return deployment;
+  if (currentSet === undefined) return deployment;
+  // The controller may have exited after it created the set. The previous rollout's completion would then
+  // hide this rollout from the progress deadline.
+  const isUnannounced =
+    existingCondition?.reason === completedReason &&
+    currentSet.metadata.generation === 1 &&
+    /^ReplicaSet "(.*)"/.exec(existingCondition.message ?? '')?.[1] !== currentSet.metadata.name;
+  if (existingCondition !== undefined && !isUnannounced) return deployment;
   const message = `Found new replica set "${currentSet.metadata.name}"`;
   return withProgress(deployment, { status: 'True', reason: 'FoundNewReplicaSet', message }, nowMs);
 }

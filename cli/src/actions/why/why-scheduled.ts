@@ -92,6 +92,13 @@ async function loadDecisions(
     if (!options.all || decisions.length === 0) throw new UsageError(text);
     terminal.progress(text);
   }
+  if (decisions.length === 0 && pod === null && !session.evidence.lastKnown) {
+    // The scheduler's cache may be behind the API.
+    const evidence = await readBindingEvidence(session, name);
+    if (evidence?.pod.spec?.nodeName) throw new UsageError(describeBinding(evidence));
+    if (evidence)
+      throw new UsageError(`pod ${name} has no scheduling decision: the scheduler has not seen it yet`);
+  }
   if (decisions.length === 0) throw new UsageError(noDecisionMessage(name, pod));
   return options.all ? [...decisions] : decisions.slice(0, 1);
 }

@@ -52,8 +52,11 @@ function formatUndoAdvice(change: ObjectChange): string {
   const { kind, type, fields } = change;
   const [{ field, old } = { field: '', old: undefined }] = fields;
   const kubectlArgs = kubectlArgsOf(change);
-  if (type === 'deleted' || field.endsWith('deletionTimestamp'))
-    return `Create ${formatRef(change)} again; 'kubelab trace ${kubectlArgs}' shows its history.`;
+  const historyHint = `'kubelab trace ${kubectlArgs}' shows its history.`;
+  if (type === 'deleted')
+    return `Create ${formatRef(change)} again, unless a controller does; ${historyHint}`;
+  if (field.endsWith('deletionTimestamp'))
+    return `A deletion cannot be undone. Create ${formatRef(change)} again once it is gone, unless a controller does; ${historyHint}`;
   const isImmutable =
     /^(Pod|Job|PersistentVolumeClaim)$/.test(kind) || field.startsWith('spec.volumeClaimTemplates');
   if (isImmutable && type === 'created')

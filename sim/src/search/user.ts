@@ -1,4 +1,4 @@
-import { ApiError, type KindInfo, type KubeObject, knownKind } from '@kubelab/api';
+import { ApiError, type KindInfo, type KubeObject, knownKind, podKind } from '@kubelab/api';
 import { keyOf, resourceOf } from '@kubelab/checker/objects';
 import type { Client, KindClient } from '@kubelab/client';
 import type { Simulation, World } from '@kubelab/world';
@@ -23,6 +23,20 @@ function kindOf({ apiVersion, kind }: Reference): KindInfo {
 export function objectKeyOf(object: Reference): string {
   const { namespace = '', name } = object.metadata;
   return keyOf({ resource: resourceOf(kindOf(object)), namespace, name });
+}
+
+function evict(
+  client: Client,
+  { name, namespace }: Reference['metadata'],
+  deleteOptions: object,
+): Promise<unknown> {
+  const eviction = {
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: { name, namespace },
+    deleteOptions,
+  };
+  return client.for(podKind).post({ namespace, name }, 'eviction', eviction, requestOptions);
 }
 
 /**
@@ -86,15 +100,14 @@ export class OperationUser {
     }
   }
 
-  /** Sends one create request to one apiserver, and accepts any response. */
-  async tryCreate(manifest: KubeObject, apiserver: 0 | 1): Promise<void> {
-    const { client } = this.#cluster.adminClient('person', apiservers.slice(apiserver, apiserver + 1));
-    try {
-      await client.for(kindOf(manifest)).create(manifest, requestOptions);
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-    }
-    await client.transport.close();
+  tryCreate(manifest: KubeObject, apiserver: 0 | 1): Promise<void> {
+    return this.#sendOnce(apiserver, (client) =>
+      client.for(kindOf(manifest)).create(manifest, requestOptions),
+    );
+  }
+
+  tryEvict(pod: Reference, apiserver: 0 | 1): Promise<void> {
+    return this.#sendOnce(apiserver, (client) => evict(client, pod.metadata, {}));
   }
 
   /** Creates an object whose creationTimestamp is `ageMs` in the past. */
@@ -134,16 +147,8 @@ export class OperationUser {
 
   /** Repeats the eviction while a PodDisruptionBudget forbids it. */
   async evict(pod: Reference): Promise<void> {
-    const { name, namespace } = pod.metadata;
     const deleteOptions = { preconditions: await this.#announceDeletion(pod) };
-    const eviction = {
-      apiVersion: 'policy/v1',
-      kind: 'Eviction',
-      metadata: { name, namespace },
-      deleteOptions,
-    };
-    const evict = () => this.#clientFor(pod).post({ namespace, name }, 'eviction', eviction, requestOptions);
-    await this.#retry(evict, { accepted: ['NotFound'] });
+    await this.#retry(() => evict(this.#client, pod.metadata, deleteOptions), { accepted: ['NotFound'] });
   }
 
   /**
@@ -197,6 +202,17 @@ export class OperationUser {
         [`${manifestDirectory}/${pod.metadata.name}.json`, encoder.encode(JSON.stringify(pod))] as const,
     );
     this.#simulation.files(node).replaceFolder(manifestDirectory, new Map(files));
+  }
+
+  /** Sends one request to one apiserver, and accepts any response. */
+  async #sendOnce(apiserver: 0 | 1, send: (client: Client) => Promise<unknown>): Promise<void> {
+    const { client } = this.#cluster.adminClient('person', apiservers.slice(apiserver, apiserver + 1));
+    try {
+      await send(client);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+    }
+    await client.transport.close();
   }
 
   #clientFor(object: Reference): KindClient<KubeObject> {

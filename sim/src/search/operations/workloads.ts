@@ -160,6 +160,21 @@ export const workloadOperations: readonly Operation[] = [
     ],
   },
   {
+    name: 'new-budget',
+    controllers: ['disruption'],
+    setUp: { act: (user) => user.create(pod('guarded')), isDone: readyPods(1) },
+    stages: [
+      {
+        text: 'create a PodDisruptionBudget, and try to evict its only pod through each apiserver',
+        act: async (user) => {
+          await user.create(budget);
+          for (const apiserver of [0, 1] as const) await user.tryEvict(pod('guarded'), apiserver);
+        },
+        isDone: all(readyPods(1), has(budget, 'status.currentHealthy', 1)),
+      },
+    ],
+  },
+  {
     name: 'eviction',
     controllers: ['disruption'],
     setUp: {

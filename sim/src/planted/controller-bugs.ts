@@ -43,9 +43,9 @@ export const controllerBugs = {
     edits: [
       // A 'solid' owner exists, and a 'waiting' owner is being deleted in the foreground.
       {
-        file: 'controllers/garbage-collector.js',
-        find: "if (has('solid')) {",
-        replace: "if (has('solid') && !has('waiting')) {",
+        file: 'controllers/garbage/collect.js',
+        find: "if (uidsIn('solid', 'orphaning').length > 0) {",
+        replace: "if (uidsIn('solid', 'orphaning').length > 0 && uidsIn('waiting').length === 0) {",
       },
     ],
   },

@@ -21,6 +21,8 @@ const pollIntervalMs = 500;
 const quietMs = 3_000;
 /** The cluster is observed for this long after a fault at rest, and before a run ends. */
 const lingerMs = 20_000;
+/** A recreation has no goal, so its run waits for periodic controllers and a pod's grace period. */
+const recreationQuietMs = 35_000;
 /** The time limit of a stage, which allows for the longest back-off after a fault. */
 const stageMsMax = 240_000;
 /** The message for an object that a finalizer protects from being recreated. */
@@ -207,8 +209,8 @@ class OperationRun {
         return [blockedRecreation];
       }
       const isRecreationReference = this.#options.findDifferences === undefined && this.#injector?.hasFired;
-      // No goal says when a recreation is complete, so wait for controllers that work in intervals.
-      if (!this.#isQuiet(isRecreationReference ? lingerMs : quietMs)) return ['the objects keep changing'];
+      if (!this.#isQuiet(isRecreationReference ? recreationQuietMs : quietMs))
+        return ['the objects keep changing'];
       if (judged.changedAtMs !== this.#changedAtMs)
         judged = {
           changedAtMs: this.#changedAtMs,

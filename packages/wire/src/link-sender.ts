@@ -7,6 +7,9 @@ const reorderDelayMs = 30;
 /** Datagrams that would wait longer for a slow link are lost, as in a router with a full queue. */
 const bandwidthWaitMsMax = 2_000;
 
+/** A healed link delivers its waiting frames within about this time. */
+const healCheckMs = 1_000;
+
 /** Delay until lost data is sent again: TCP's minimum (Linux: TCP_RTO_MIN), doubled for each further loss. */
 const retransmitTimeoutMs = 200;
 const retransmitsMax = 6;
@@ -50,6 +53,7 @@ export class LinkSender {
   #linkFreeAtMs = 0;
   #timer: Timer | undefined;
   #isDroppingAll = false;
+  #peer = '';
 
   constructor(world: World, links: Links, connection: Connection) {
     this.#world = world;
@@ -72,6 +76,7 @@ export class LinkSender {
 
   send(parts: readonly Uint8Array[], info: FrameInfo): void {
     const fault = this.#links.faultFor(info.to, info.kind);
+    this.#peer = info.to;
     if (this.#isDroppingAll) return;
     if (fault?.blocked === true) this.#block(fault, info);
     else if (info.delivery === 'datagram') this.#sendDatagram(parts, fault);
@@ -131,14 +136,17 @@ export class LinkSender {
   #scheduleRelease(atMs: number): void {
     this.#timer?.cancel();
     const delayMs = Math.max(0, atMs - this.#world.clock.monotonicMs());
-    this.#timer = this.#world.timers.setTimeout(() => this.#sendDueFrames(), delayMs);
+    this.#timer = this.#world.timers.setTimeout(() => this.#sendDueFrames(), Math.min(delayMs, healCheckMs));
   }
 
   #sendDueFrames(): void {
     const nowMs = this.#world.clock.monotonicMs();
+    const isLongDelay = (this.#delayedFrames.at(-1)?.releaseAtMs ?? 0) - nowMs > healCheckMs;
+    const releasesAll = isLongDelay && !this.#links.isFaulty(this.#peer);
+    if (releasesAll) this.#linkFreeAtMs = 0;
     let dueCount = 0;
     for (const { parts, bytes, releaseAtMs } of this.#delayedFrames) {
-      if (releaseAtMs > nowMs) break;
+      if (releaseAtMs > nowMs && !releasesAll) break;
       dueCount += 1;
       this.#delayedBytes -= bytes;
       this.#connection.send(parts);

@@ -124,3 +124,18 @@ t.test('two faults of one message kind do not hold back other kinds', async (t) 
   links.set('b', [fault, fault]);
   t.match(links.faultFor('b', 'watch pods'), { delayMs: 20, kinds: ['watch pods'] });
 });
+
+t.test('a long delay ends with its fault, also for the messages that wait', async (t) => {
+  const hosts = new SimulatedHosts();
+  const [serverHost, clientHost] = [hosts.createHost('a'), hosts.createHost('b')];
+  await hosts.run(async () => {
+    await hosts.serve(serverHost, [echoService]);
+    const client = hosts.dial(clientHost, ['a']);
+    await client.request('quick', buildMessage(0));
+    clientHost.links.set('a', { delayMs: 25_000, kinds: ['slow'] });
+    const startedAtMs = hosts.simulation.nowMs;
+    hosts.simulation.schedule(2_500, () => clientHost.links.clear());
+    await client.request('slow', buildMessage(1), { deadlineMs: 30_000 });
+    t.equal(Math.round((hosts.simulation.nowMs - startedAtMs) / 1_000), 3);
+  });
+});

@@ -51,3 +51,23 @@ t.test(
     t.equal((await explain({}, 'failed: no node is ready to hold it')).remedy, undefined);
   },
 );
+
+t.test('a PVC that has a matching volume only waits for the binding', async (t) => {
+  const metadata = { namespace: 'default', name: 'data', uid: '1' };
+  const spec = { resources: { requests: { storage: '2Gi' } } };
+  const claim: PersistentVolumeClaim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec };
+  const explainWith = async (storage: string, claimRef?: object) => {
+    const volume = {
+      apiVersion: 'v1',
+      kind: 'PersistentVolume',
+      metadata: { name: 'disk' },
+      spec: { capacity: { storage }, claimRef },
+    };
+    const evidence = createFakeEvidence([claim, volume], { edits: createEditQuery(editsOf([0, claim])) });
+    return (await diagnoseClaim(evidence, claim)).links[0]?.text;
+  };
+  t.match(await explainWith('2Gi'), 'to bind it to disk');
+  t.match(await explainWith('2Gi', metadata), 'to bind it to disk');
+  t.match(await explainWith('1Gi'), 'no available PersistentVolume matches');
+  t.match(await explainWith('2Gi', { ...metadata, uid: '0' }), 'no available PersistentVolume matches');
+});

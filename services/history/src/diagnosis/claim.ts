@@ -1,4 +1,11 @@
-import type { Event, PersistentVolumeClaim, Pod } from '@kubelab/api';
+import {
+  type Event,
+  matchesSelector,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type Pod,
+  quantityValue,
+} from '@kubelab/api';
 import { claimChainsOf, claimNamesOf, describeClaimAttachment } from '@kubelab/api/pod-claims';
 import { deletionOf, findSuspectedChanges } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
@@ -41,6 +48,24 @@ export async function diagnoseClaim(evidence: Evidence, claim: PersistentVolumeC
   return changes.length === 0 ? diagnosis : { ...diagnosis, changes, remedy };
 }
 
+/** Whether a PVC without a StorageClass can use the volume. */
+function canBind({ metadata, spec }: PersistentVolumeClaim, volume: PersistentVolume): boolean {
+  const { claimRef, capacity, accessModes = [], storageClassName = '', volumeMode } = volume.spec ?? {};
+  const isEligible =
+    claimRef === undefined
+      ? storageClassName === '' && matchesSelector(spec?.selector ?? {}, volume.metadata.labels)
+      : claimRef.name === metadata.name &&
+        claimRef.namespace === metadata.namespace &&
+        (claimRef.uid ?? metadata.uid) === metadata.uid;
+  return (
+    isEligible &&
+    volume.metadata.deletionTimestamp === undefined &&
+    volumeMode === spec?.volumeMode &&
+    quantityValue(capacity?.storage) >= quantityValue(spec?.resources?.requests?.storage) &&
+    (spec?.accessModes ?? []).every((mode) => accessModes.includes(mode))
+  );
+}
+
 async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim): Promise<Finding> {
   const ref = refOf(claim);
   const { storageClassName = '', volumeName = '' } = claim.spec ?? {};
@@ -77,6 +102,14 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
   const isCurrent = ({ message = '' }: Event) =>
     !message.startsWith('failed to get target node') || message.includes(`"${selectedNode}"`);
   const warning = await latestWarning(evidence, claim, /Failed|Mismatch/, isCurrent);
+  const volumes = classOrVolume === undefined ? await evidence.list('PersistentVolume') : [];
+  const match = volumes.find((volume) => canBind(claim, volume));
+  if (warning === undefined && match !== undefined)
+    return createFinding(
+      'waiting',
+      ref,
+      `is waiting for the controller-manager to bind it to ${match.metadata.name}`,
+    );
   if (warning !== undefined || classOrVolume === undefined) {
     const reason = warning?.message ?? 'it has no StorageClass, and no available PersistentVolume matches';
     // The PVC's spec is not the cause if the cluster lacks a ready node.

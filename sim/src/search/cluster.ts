@@ -1,11 +1,12 @@
 import type { RunningApiserver } from '@kubelab/apiserver';
 import { startControllerManager } from '@kubelab/controller-manager';
-import { type CertificateKeyPair, createAuthority } from '@kubelab/pki';
+import { type CertificateKeyPair, createAuthority, csrProblem } from '@kubelab/pki';
 import { generateSigningKeyPem, parseServiceAccountKeys, type SigningKey } from '@kubelab/pki/tokens';
 import { createLinks, type Links } from '@kubelab/wire';
 import { createSimulation, type Simulation } from '@kubelab/world';
 import { SimulatedCluster } from '../kubernetes/simulated-cluster.js';
 import { etcdHost } from './injector.js';
+import { trackWebCrypto } from './web-crypto.adapter.js';
 
 export const etcdFolder = '/data/0';
 const bootstrapMs = 2_000;
@@ -19,6 +20,9 @@ export interface SigningKeys {
 }
 
 export async function createSigningKeys(): Promise<SigningKeys> {
+  trackWebCrypto();
+  // Loads the X.509 library, which would take real time during a run.
+  await csrProblem('');
   const { clock, random } = createSimulation({ seed: 1 }).world('authority');
   return {
     signer: await createAuthority('search-ca', {

@@ -169,8 +169,14 @@ export class Injector {
     this.#endAfter(faultMs, `${host} cannot list ${resource}`, () => {
       for (const { controller, isServed } of unaffected)
         if (!isServed(user.objects)) fail('isolation', `the ${controller} controller waits for ${resource}`);
+      const isRemoved =
+        resource.endsWith('.example.com') && !user.objects.find('CustomResourceDefinition', resource);
       // Simulated kubelets report no conditions.
-      if (!host.startsWith('node-') && !JSON.stringify(cluster.conditionsOf(host)).includes(resource))
+      if (
+        !host.startsWith('node-') &&
+        !isRemoved &&
+        !JSON.stringify(cluster.conditionsOf(host)).includes(resource)
+      )
         fail('visibility', `${host} does not report that it cannot list ${resource}`);
       heal();
     });

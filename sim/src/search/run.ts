@@ -15,6 +15,7 @@ import { ComponentObserver } from './observer.js';
 import { ignoresOf } from './reference.js';
 import { SafetyInvariants } from './safety.js';
 import { OperationUser, objectKeyOf } from './user.js';
+import { isWebCryptoBusy, whenWebCryptoResponds } from './web-crypto.adapter.js';
 
 const pollIntervalMs = 500;
 /** A stage can end when no object has changed for this long. */
@@ -285,10 +286,9 @@ class OperationRun {
       for (const machine of this.#cluster.machines.values())
         machine.onContainerStart ??= (container) => this.#safety.checkContainerStart(container);
       const eventLimit = simulation.eventCount + eventsPerPollMax;
-      await simulation.run({
-        untilMs: simulation.nowMs + pollIntervalMs,
-        until: () => simulation.eventCount > eventLimit,
-      });
+      const untilMs = simulation.nowMs + pollIntervalMs;
+      const until = () => simulation.eventCount > eventLimit || isWebCryptoBusy();
+      while ((await simulation.run({ untilMs, until })) && isWebCryptoBusy()) await whenWebCryptoResponds();
       if (simulation.eventCount > eventLimit)
         return this.#fail('livelock', 'the components are in a busy loop');
       const problems = findProblems();

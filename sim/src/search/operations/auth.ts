@@ -93,6 +93,8 @@ export const authOperations: readonly Operation[] = [
         text: 'request a certificate, delete the trust bundle, and let old requests expire',
         act: async (user) => {
           await user.create(kubeletRequest);
+          // Signing uses real threads, so no other write may race with it.
+          await user.waitFor(has(kubeletRequest, 'status.certificate', isSet));
           await user.delete(await user.waitFor((objects) => objects.list('ClusterTrustBundle')[0]));
         },
         isDone: all(

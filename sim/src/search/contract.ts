@@ -27,6 +27,8 @@ export interface Operation {
   readonly controllers: readonly string[];
   /** The minor version of Kubernetes. Default: the oldest supported one. */
   readonly minor?: number;
+  /** Set if components load modules on first use, which takes real time. The first run is discarded. */
+  readonly loadsModules?: boolean;
   /** Stage 0, which gets no faults. */
   readonly setUp?: Omit<Stage, 'text'>;
   /** The stages 1, 2 and so on. */

@@ -51,6 +51,7 @@ export async function searchOperation(
     }
     return runs;
   };
+  if (operation.loadsModules) await runOperation({ ...common, seed: referenceSeeds[0] });
   const runs = await runWithoutFaults(operation.name, {});
   const hasOtherOrder = operation.stages.some(({ otherOrder }) => otherOrder !== undefined);
   const otherRuns = hasOtherOrder ? await runWithoutFaults(operation.name, { usesOtherOrder: true }) : [];

@@ -81,6 +81,7 @@ export const authOperations: readonly Operation[] = [
       'kube-apiserver-serving-clustertrustbundle-publisher',
     ],
     minor: 37,
+    loadsModules: true,
     setUp: {
       act: async (user) => {
         await user.createAged(forgottenRequest, 24 * hourMs - 8_000);

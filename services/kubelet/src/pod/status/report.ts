@@ -49,7 +49,7 @@ export interface StatusReporterDependencies {
   readonly pendingResizeOf: (uid: string) => PodView['resizePending'];
 }
 
-/** What the runtime knows about a pod at one moment. */
+/** The runtime's state of a pod at one moment. */
 interface Observation {
   readonly podState: PodSyncState;
   readonly sandbox: PodSandbox | undefined;

@@ -1,6 +1,7 @@
 import type { World } from '@kubelab/world';
 import type { ContainerRuntime } from '../runtime/cri.js';
 import type { ContainerManager, PreparedPod } from './containers/containers.js';
+import { isAwaitingImage } from './containers/image-puller.js';
 import { currentRoundOf } from './containers/restart-all.js';
 import type { PodStopper, PodStopperDependencies } from './containers/stop.js';
 import { planPod } from './plan.js';
@@ -24,14 +25,28 @@ export class PlanRunner {
     this.#dependencies = dependencies;
   }
 
-  /** Performs all actions. Returns the delay until the next check. */
+  /**
+   * Performs the actions in order. While a container waits for its image, the later ones are only probed:
+   * they start after it has started, or after its pull has failed. Returns the delay until the next check.
+   */
   async sync(preparedPod: PreparedPod): Promise<number> {
+    const { containerManager, stopper } = this.#dependencies;
     const { pod, podState, sandbox } = preparedPod;
     const runs = await this.#applyRestartAll(preparedPod);
     let waitMs = Number.POSITIVE_INFINITY;
-    for (const action of planPod(pod, buildContainerViews(pod, podState, runs), sandbox.attempt))
-      if (action.do === 'complete') await this.#dependencies.stopper.stopAll(pod, sandbox);
-      else waitMs = Math.min(waitMs, await this.#dependencies.containerManager.perform(preparedPod, action));
+    let isPulling = false;
+    for (const action of planPod(pod, buildContainerViews(pod, podState, runs), sandbox.attempt)) {
+      if (action.do === 'complete') {
+        await stopper.stopAll(pod, sandbox);
+        continue;
+      }
+      if (isPulling && action.do === 'start') continue;
+      const delayMs: number = await (isPulling && action.do === 'check'
+        ? containerManager.probe(preparedPod, action.container, action.run)
+        : containerManager.perform(preparedPod, action));
+      isPulling ||= isAwaitingImage(podState.containers.get(action.container.name), delayMs);
+      waitMs = Math.min(waitMs, delayMs);
+    }
     return waitMs;
   }
 

@@ -48,7 +48,7 @@ export function planPod(
         ? planContainer(pod, container, runsOf(container))
         : planFreshStart(container, runsOf(container)),
     );
-  // Ephemeral containers may be added at any time, and no other container waits for them (KEP-277).
+  // Ephemeral containers may be added at any time, and no other container waits for their exit (KEP-277).
   const ephemeralActions = planGroup(ephemeralContainers);
   const isComplete = containers.every((container) =>
     isFinished(pod, container, currentViews.get(container.name)?.runs[0]),

@@ -1,4 +1,5 @@
 import t, { type Test } from 'tap';
+import { RuntimeError } from '../../src/runtime/cri.js';
 import { virtualKubelet } from '../virtual-kubelet.js';
 
 async function startPod(t: Test, spec: object, annotations: Record<string, string> = {}) {
@@ -78,3 +79,30 @@ t.test('a new image does not wait for the pull back-off', async (t) => {
   await setImage('web');
   t.equal(summary(), 'Running running web 0');
 });
+
+const postStart = { sleep: { seconds: 5 } };
+for (const [cause, first, expectedStarts] of [
+  ['a pull', { image: 'slow' }, ['21 s first_0', '21 s second_0']],
+  ['a pull that fails', { image: 'missing' }, ['21 s second_0']],
+  ['a postStart hook', { image: 'web', lifecycle: { postStart } }, ['0 s first_0', '5 s second_0']],
+] as const)
+  t.test(`containers start in the order of the spec, also during ${cause}`, async (t) => {
+    const kubelet = virtualKubelet();
+    t.teardown(() => kubelet.stop());
+    const { runtime, world } = kubelet;
+    const image = await runtime.PullImage('web');
+    runtime.ImageStatus = async (name) => (name === 'web' ? image : undefined);
+    runtime.PullImage = async (name) => {
+      await world.timers.sleep(21_000);
+      if (name === 'missing') throw new RuntimeError('not found');
+      return image;
+    };
+    const second = { name: 'second', image: 'web' };
+    kubelet.addPod('web', { containers: [{ name: 'first', ...first }, second] });
+    await kubelet.advanceTime(25_000);
+    const starts = runtime.calls.map((call) => call.split(' '));
+    t.strictSame(
+      starts.map(([timeMs, , id]) => `${Math.floor(Number(timeMs) / 1000)} s ${id}`),
+      expectedStarts,
+    );
+  });

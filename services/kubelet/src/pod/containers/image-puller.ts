@@ -33,6 +33,8 @@ const pullWaitMs = 2_000;
  */
 const unpackWaitMs = 2_000;
 const unpackWaitsBeforeEvent = 2;
+/** The retry delay while an image is being pulled or unpacked. The sync has already waited for it. */
+const inProgressRetryMs = 1;
 /** The times after the start of a pull at which events report its progress. */
 const progressDelaysMs = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_200_000];
 
@@ -65,8 +67,7 @@ export async function ensureImage(
   const reference = parseImageName(dependencies, image, containerState);
   if (reference === undefined) return neverPullRetryMs;
   const presence = await checkImagePresence(dependencies, image, containerState, policy);
-  // The check has already waited for `unpackWaitMs`, so retry immediately (in 1 ms).
-  if (presence === 'unpacking') return 1;
+  if (presence === 'unpacking') return inProgressRetryMs;
   if (presence === 'damaged') return dependencyRetryMs * 5;
   if (presence === 'present' && policy !== 'Always') {
     recordEvent('Normal', 'Pulled', `Container image "${image}" already present on machine`);
@@ -119,6 +120,11 @@ export async function ensureImages(
   const retryMs = await ensureImage(dependencies, container, containerState, backoffKey);
   if (retryMs === undefined) containerState.pulledVolumes = undefined;
   return retryMs;
+}
+
+/** Whether a start that has returned `retryMs` waits for an image that is being pulled or unpacked. */
+export function isAwaitingImage(containerState: ContainerSyncState | undefined, retryMs: number): boolean {
+  return retryMs === inProgressRetryMs && (containerState?.pull ?? containerState?.inspection) !== undefined;
 }
 
 /** Returns undefined if the text is not a valid image name. */
@@ -321,7 +327,7 @@ async function waitForPull(
   stopWaiting.abort();
   if (pull.outcome === undefined) {
     await reportProgress(dependencies, pull, containerState);
-    return 1;
+    return inProgressRetryMs;
   }
   delete containerState.pull;
   if (!('error' in pull.outcome)) {

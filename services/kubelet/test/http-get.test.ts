@@ -8,7 +8,9 @@ import { ensurePki } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { runHook } from '../src/pod/containers/hooks.js';
+import { socketProbeClient } from '../src/probes/client.js';
 import { httpGetOnce } from '../src/probes/http-get.js';
+import { virtualKubelet } from './virtual-kubelet.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-probe-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
@@ -57,7 +59,7 @@ t.test('redirects are followed on the same host; the timeout covers headers and 
   };
   const server = createServer(({ url = '', socket }, response) => {
     const location = redirects[url];
-    if (location !== undefined) response.writeHead(302, { location }).end();
+    if (location !== undefined) response.writeHead(302, { location }).end('Found');
     else if (url === '/slow-head') socket.write('HTTP/1.1 200 OK\r\nX-Never: ends');
     else if (url === '/slow-body') response.writeHead(200).write('begins');
     else response.writeHead(url === '/broken' ? 500 : 200).end('x'.repeat(100_000));
@@ -71,9 +73,10 @@ t.test('redirects are followed on the same host; the timeout covers headers and 
   const port = typeof address === 'object' && address !== null ? address.port : 0;
   const target = { container: { name: 'web' }, podIp: '127.0.0.1', userAgent: 'kube-probe/1.34' };
   const probePath = (path: string, timeoutMs = 10_000) => httpGetOnce({ port, path }, target, timeoutMs);
-  t.match(await probePath('/to-fine'), { ok: true });
+  t.strictSame(await probePath('/to-fine'), { ok: true, hasResponse: true, output: '' });
   t.match(await probePath('/to-broken'), { ok: false, hasResponse: true, output: /statuscode: 500/ });
-  t.match(await probePath('/away'), { ok: true }, 'a redirect to another host is not followed');
+  const warning = 'Probe terminated redirects, Response body: Found';
+  t.match(await probePath('/away'), { ok: true, warning }, 'a redirect to another host is not followed');
   t.match(await probePath('/round'), { ok: false, output: /stopped after 10 redirects/ });
   for (const path of ['/slow-head', '/slow-body'])
     t.match(await probePath(path, 300), { ok: false, output: /context deadline exceeded/ }, path);
@@ -85,4 +88,16 @@ t.test('redirects are followed on the same host; the timeout covers headers and 
       10_000,
     );
   t.equal(await runHttpHook('/broken'), undefined, 'any HTTP response counts as success');
+});
+
+t.test('a probe with a warning succeeds, and records a ProbeWarning Event', async (t) => {
+  const kubelet = virtualKubelet();
+  t.teardown(() => kubelet.stop());
+  const http = async () => ({ ok: true, output: '', warning: 'redirected' });
+  kubelet.restart({ probeClient: { ...socketProbeClient, http } });
+  const readinessProbe = { httpGet: { port: 80 } };
+  kubelet.addPod('web', { containers: [{ name: 'main', image: 'web', readinessProbe }] });
+  await kubelet.advanceTime(2_000);
+  t.ok(kubelet.events().includes('ProbeWarning: Readiness probe warning: redirected'));
+  t.equal(kubelet.pod('web')?.status?.containerStatuses?.[0]?.ready, true);
 });

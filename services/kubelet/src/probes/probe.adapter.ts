@@ -19,6 +19,8 @@ export function startProbeTimeout(timeoutMs: number, onTimeout: () => void): () 
 export interface ProbeResult {
   readonly ok: boolean;
   readonly output: string;
+  /** Set if the probe succeeded with a redirect that was not followed. */
+  readonly warning?: string;
   /** The server sent an HTTP response, whatever its status code. */
   readonly hasResponse?: boolean;
   /** The connection was refused. */
@@ -38,12 +40,13 @@ export interface HttpTarget {
 /** The limits of Go's HTTP client and of kube-probe. */
 const redirectsMax = 10;
 const bodyBytesMax = 10 * 1024;
+const followedStatusCodes = [301, 302, 303, 307, 308];
 
 /**
  * Runs an HTTP probe. Status codes from 200 to 399 are healthy, as in Kubernetes. Redirects are followed
- * while they stay on the same host; a redirect to another host is evaluated by its status code. The timeout
- * covers everything, including the first 10 KiB of the body. A header that cannot be sent (for example with a
- * line break) is a failure.
+ * while they stay on the same host; a redirect to another host succeeds with a warning. The timeout covers
+ * everything, including the first 10 KiB of the body. A header that cannot be sent (for example with a line
+ * break) is a failure.
  */
 export async function httpProbe(target: HttpTarget, timeoutMs: number): Promise<ProbeResult> {
   const timeout = new AbortController();
@@ -70,19 +73,17 @@ async function getWithRedirects(target: HttpTarget, signal: AbortSignal): Promis
     const port = Number(url.port) || (url.protocol === 'https:' ? 443 : 80);
     const requestUrl = `${url.protocol}//${url.hostname}:${port}${path}`;
     try {
-      const { code, location } = await getOnce(url, {
+      const { code, location, body } = await getOnce(url, {
         path,
         headers: target.headers,
         localAddress: target.localAddress,
         signal,
       });
-      const isRedirect = code >= 300 && code < 400 && location !== undefined;
+      const isRedirect = followedStatusCodes.includes(code) && location !== undefined;
       const redirectUrl =
         isRedirect && URL.canParse(location, requestUrl) ? new URL(location, requestUrl) : undefined;
-      if (redirectUrl?.hostname !== initialUrl.hostname || !/^https?:$/.test(redirectUrl.protocol)) {
-        const ok = code >= 200 && code < 400;
-        return { ok, hasResponse: true, output: ok ? '' : `HTTP probe failed with statuscode: ${code}` };
-      }
+      if (redirectUrl?.hostname !== initialUrl.hostname || !/^https?:$/.test(redirectUrl.protocol))
+        return evaluateResponse(code, body);
       if (redirectCount + 1 === redirectsMax)
         return failureResult(requestUrl, `stopped after ${redirectsMax} redirects`);
       [url, path] = [redirectUrl, `${redirectUrl.pathname}${redirectUrl.search}`];
@@ -96,6 +97,13 @@ async function getWithRedirects(target: HttpTarget, signal: AbortSignal): Promis
   }
 }
 
+function evaluateResponse(code: number, body: string): ProbeResult {
+  if (code < 200 || code >= 400)
+    return { ok: false, hasResponse: true, output: `HTTP probe failed with statuscode: ${code}` };
+  const success = { ok: true, hasResponse: true, output: '' };
+  return code < 300 ? success : { ...success, warning: `Probe terminated redirects, Response body: ${body}` };
+}
+
 const formatUrlHost = (host: string) => (host.includes(':') ? `[${host}]` : host);
 
 function getOnce(
@@ -106,16 +114,21 @@ function getOnce(
     readonly localAddress: string | undefined;
     readonly signal: AbortSignal;
   },
-): Promise<{ readonly code: number; readonly location: string | undefined }> {
+): Promise<{ readonly code: number; readonly location: string | undefined; readonly body: string }> {
   const headers = Object.fromEntries(
     Object.entries(options.headers).map(([name, value]) => [name, encodeHeaderValue(value)]),
   );
   return new Promise((resolve, reject) => {
     const onResponse = (response: IncomingMessage) => {
-      const finish = () => resolve({ code: response.statusCode ?? 0, location: response.headers.location });
+      const chunks: Buffer[] = [];
+      const finish = () => {
+        const body = Buffer.concat(chunks).toString('utf8', 0, bodyBytesMax);
+        resolve({ code: response.statusCode ?? 0, location: response.headers.location, body });
+      };
       let receivedBytes = 0;
       response.on('error', reject).on('end', finish);
       response.on('data', (chunk: Buffer) => {
+        chunks.push(chunk);
         receivedBytes += chunk.length;
         if (receivedBytes < bodyBytesMax) return;
         finish();

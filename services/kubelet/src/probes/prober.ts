@@ -58,7 +58,7 @@ export interface ProberDependencies {
   readonly probeClient?: ProbeClient;
   /** The monotonic time of each probe's last attempt, in any run of the container. */
   readonly lastAttemptTimesMs: Map<ProbeKind, number>;
-  readonly onFailure: (message: string) => void;
+  readonly recordWarning: (reason: 'Unhealthy' | 'ProbeWarning', message: string) => void;
   /**
    * Starts a span for an attempt of a probe that is not passing. The span ends only if the probe's verdict
    * (passing or failing) changes.
@@ -186,7 +186,10 @@ async function runProbeAttempt(
   const previousVerdict = state.counter.isPassing;
   state.counter.record(result.ok);
   const capitalizedKind = `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`;
-  if (!result.ok) dependencies.onFailure(`${capitalizedKind} probe failed: ${result.output}`);
+  if (!result.ok)
+    dependencies.recordWarning('Unhealthy', `${capitalizedKind} probe failed: ${result.output}`);
+  if (result.warning !== undefined)
+    dependencies.recordWarning('ProbeWarning', `${capitalizedKind} probe warning: ${result.warning}`);
   if (state.counter.isPassing === previousVerdict) return;
   span?.rename(`probe ${kind}`);
   span?.set('k8s.container.ready', result.ok);

@@ -472,7 +472,7 @@ export class ContainerManager {
     const dependencies = {
       ...this.#dependencies,
       lastAttemptTimesMs: containerState.lastProbeTimesMs,
-      onFailure: (message: string) => this.#recordEvent(context, 'Warning', 'Unhealthy', message),
+      recordWarning: (reason: string, text: string) => this.#recordEvent(context, 'Warning', reason, text),
       span: () => this.#startSpan('probe', context),
       onVerdictChange: (trace?: Traceparent) => {
         enqueue(trace);

@@ -442,7 +442,8 @@ t.test('streams', async (t) => {
       text: /error trying to reach service: connection refused/,
     });
     t.equal((await get(`${podsPath}/box/proxy`)).code, 301);
-    t.match(await get('/api/v1/nodes/node-1/proxy/healthz'), { code: 200, text: 'ok' });
+    for (const node of ['node-1', 'node-1:10250'])
+      t.match(await get(`/api/v1/nodes/${node}/proxy/healthz`), { code: 200, text: 'ok' }, node);
     t.match(await get('/api/v1/namespaces/default/services/none/proxy/'), { code: 404 });
     t.strictSame(parseProxyReference('https:box:web'), { scheme: 'https', name: 'box', port: 'web' });
     t.throws(() => parseProxyReference('ftp:box:1'), /invalid proxy request/);

@@ -1,6 +1,7 @@
 import {
   type EndpointSlice,
   endpointSliceKind,
+  hasForeignKubelet,
   type Node,
   nodeKind,
   type ObjectReference,
@@ -171,6 +172,9 @@ function isPodIn(namespace: string, reference: ObjectReference | undefined): boo
   return kind === 'Pod' && name !== '' && podNamespace === namespace;
 }
 
+/** Clients name this port without reading the Node. kubelab's kubelets share a machine, so they use others. */
+const standardKubeletPort = 10_250;
+
 /**
  * Proxies to the kubelet's HTTP endpoints. If the request names another port, forwards to that port on the
  * node.
@@ -185,7 +189,8 @@ async function proxyToNode(
   const { call, apiObjects } = request;
   const node = (await apiObjects.get({ kind: nodeKind, namespace: '', name })) as Node;
   const address = requireKubeletAddress(node);
-  if (port !== '' && Number(port) !== address.port) {
+  const kubeletPorts = hasForeignKubelet(node) ? [address.port] : [address.port, standardKubeletPort];
+  if (port !== '' && !kubeletPorts.includes(Number(port))) {
     if (!/^\d+$/.test(port)) throw statusErrors.badRequest(`invalid proxy request: port "${port}"`);
     return { host: address.host, port: Number(port), done: () => {} };
   }

@@ -117,6 +117,11 @@ export interface PodSandboxConfig {
 export interface LinuxPodSandboxConfig {
   /** The kernel's host name. With `setHostnameAsFQDN` it ends with the domain. */
   readonly hostname: string;
+  /**
+   * True with `hostNetwork`: `hostname` is the node's name. Stored sandboxes with `hostNetwork` may lack this
+   * field. They have the machine's host name.
+   */
+  readonly hasNodeHostname?: boolean;
   /** Set if the pod has a subdomain, for example `web.default.svc.cluster.local`. */
   readonly domain?: string | undefined;
   /** If undefined, the pod uses the machine's resolver configuration. */

@@ -89,7 +89,13 @@ t.test('a container joins the Linux namespaces of its pod', async (t) => {
     namespacesFor({ shareProcessNamespace: true }),
     `mount cgroup /proc/7/ns/pid_for_children ${podNamespaces}`,
   );
-  t.equal(namespacesFor({ hostNetwork: true, hostPID: true, hostIPC: true }), 'mount cgroup');
+  t.equal(namespacesFor({ hostNetwork: true, hostPID: true, hostIPC: true }), 'mount cgroup /proc/7/ns/uts');
+  const storedSandbox = { ...makeSandbox({}), hostNetwork: true };
+  t.equal(
+    namespacesFor({}, { sandbox: storedSandbox }),
+    'mount cgroup pid /proc/7/ns/ipc',
+    'a sandbox with hostNetwork and without hasNodeHostname has no UTS namespace',
+  );
   // The pause process holds the pod's user namespace open as file descriptor 10.
   t.equal(namespacesFor({ hostUsers: false }), `mount cgroup pid ${podNamespaces} /proc/7/fd/10`);
 });

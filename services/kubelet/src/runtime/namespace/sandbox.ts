@@ -6,7 +6,7 @@ import { readText, writeScratch } from '../process/files.js';
 import { readRecordedProcess } from '../recorded-process.js';
 import type { MonitorDependencies } from './monitor.js';
 import { attachPod, type PodNetwork } from './network/pod-network.js';
-import { buildPodFiles } from './pod-files.js';
+import { buildPodFiles, hostnameOf } from './pod-files.js';
 import { StartupNotices } from './startup-notices.js';
 import { sysctlsOf } from './sysctls.js';
 import { firstHostIdOf, idsPerPod } from './user-namespace.js';
@@ -72,7 +72,8 @@ export async function startPauseProcess(
 }
 
 function buildPausePlan(sandbox: PodSandbox, architecture: Architecture): Uint8Array {
-  const { hostNetwork, linux, name } = sandbox;
+  const { hostNetwork, linux } = sandbox;
+  const hostname = hostnameOf(sandbox);
   const { pid: pidMode = 'CONTAINER', ipc: ipcMode = 'POD' } = linux?.namespaceOptions ?? {};
   const firstId = firstHostIdOf(sandbox);
   return pausePlan({
@@ -80,9 +81,14 @@ function buildPausePlan(sandbox: PodSandbox, architecture: Architecture): Uint8A
     planFile: pausePlanFile,
     recordFile: 'pause',
     shm: { path: shmPathOf(sandbox), sizeBytes: shmBytes },
-    namespaces: { network: !hostNetwork, uts: !hostNetwork, ipc: ipcMode === 'POD', pid: pidMode === 'POD' },
+    namespaces: {
+      network: !hostNetwork,
+      uts: hostname !== undefined,
+      ipc: ipcMode === 'POD',
+      pid: pidMode === 'POD',
+    },
     users: firstId === undefined ? undefined : { firstId, count: idsPerPod },
-    hostname: linux?.hostname ?? name.slice(0, 63),
+    hostname: hostname ?? '',
     sysctls: sysctlsOf(sandbox, groupIdCount()),
   });
 }

@@ -3,6 +3,7 @@ import type { Mount, Namespace, Process, SeccompProfile, Spec } from '@kubelab/l
 import { capabilityNames, userNamespaceDescriptor } from '@kubelab/launcher';
 import { type ContainerConfig, type LinuxContainerConfig, type PodSandbox, RuntimeError } from '../cri.js';
 import { commandOf, type Image } from '../process/images.js';
+import { hostnameOf } from './pod-files.js';
 import { rootfsName } from './rootfs.js';
 import { systemPath } from './shell.js';
 import type { Identity } from './user.js';
@@ -172,11 +173,12 @@ function buildProcessSpec({
   const { fromImage, fromSpec } = commandOf(image, config);
   const args = [...fromImage, ...fromSpec];
   if (args.length === 0) throw new RuntimeError('no command specified');
+  const hostname = hostnameOf(sandbox);
   const env = {
     PATH: systemPath,
     HOME: identity.home,
     ...(config.tty ? { TERM: 'xterm' } : {}),
-    ...(sandbox.hostNetwork ? {} : { HOSTNAME: sandbox.linux?.hostname ?? sandbox.name.slice(0, 63) }),
+    ...(hostname === undefined ? {} : { HOSTNAME: hostname }),
     ...image.env,
     POD_IP: sandbox.ip,
     ...config.envs,
@@ -211,7 +213,8 @@ function namespacesOf({ sandbox, pausePid, targetPid }: SpecInput): Namespace[] 
     { type: 'mount' },
     { type: 'cgroup' },
     ...pidNamespacesByMode[pidMode],
-    ...(sandbox.hostNetwork ? [] : [podNamespace('network', 'net'), podNamespace('uts', 'uts')]),
+    ...(sandbox.hostNetwork ? [] : [podNamespace('network', 'net')]),
+    ...(hostnameOf(sandbox) === undefined ? [] : [podNamespace('uts', 'uts')]),
     ...(ipcMode === 'NODE' ? [] : [podNamespace('ipc', 'ipc')]),
   ];
 }

@@ -131,6 +131,10 @@ export const isolationBehaviours: readonly Behaviour[] = [
       assert.equal(pod.apiObject?.status?.podIP, node.nodeIp);
       // The namespace runtime names the host interface of a node `kl-<hash>`.
       if (node.runtimeName === 'namespace') assert.match(await pod.untilLogged('.'), /kl-[0-9a-f]{8}/);
+      if (node.runtimeName !== 'namespace') return;
+      const script = 'hostname; echo $HOSTNAME; cat /etc/hostname; tail -n 1 /etc/hosts';
+      const output = await pod.exec('sh', '-c', script);
+      assert.equal(output, `node-1\nnode-1\nnode-1\n${node.nodeIp}\tnode-1\n`);
     },
   },
   {

@@ -1,6 +1,7 @@
 export { type EndpointConfig, type Forward, parseForward, startEndpoint } from './endpoint.js';
 export { PodFaults } from './faults/pod-faults.js';
 export { publishedAddress } from './load-balancer/published-annotation.js';
+export { ExternalServices } from './nftables/external-services.js';
 export { featureRules, type KernelFeature } from './nftables/features.js';
 export { NodeServices, type NodeServicesOptions } from './nftables/node-services.js';
 export { sampleServiceRules } from './nftables/sample-rules.js';

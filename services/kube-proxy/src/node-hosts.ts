@@ -1,4 +1,4 @@
-import { type Cidr, parseCidr, type Service } from '@kubelab/api';
+import { type Cidr, parseCidr, type Service, standardIp } from '@kubelab/api';
 
 export interface NodeAddresses {
   /** With `loopback`, all nodes share one machine's network. With `interface`, each node has its own. */
@@ -53,4 +53,14 @@ export function ipv6AddressesOf(services: readonly Service[]): string[] {
     const loadBalancerIps = (status?.loadBalancer?.ingress ?? []).map(({ ip = '' }) => ip);
     return [...(spec?.clusterIPs ?? []), ...loadBalancerIps].filter((address) => address.includes(':'));
   });
+}
+
+/** Returns the external IPs and load balancer IPs that may not be local on the loopback network. */
+export function externalAddressesOf(services: readonly Service[]): Set<string> {
+  const addresses = services.flatMap(({ spec, status }) => {
+    const loadBalancerIps = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip || []);
+    // kube-proxy assigns the IPv6 addresses of load balancers: see ipv6AddressesOf().
+    return [...(spec?.externalIPs ?? []), ...loadBalancerIps.filter((address) => !address.includes(':'))];
+  });
+  return new Set(addresses.map(standardIp).filter((address) => !address.startsWith('127.')));
 }

@@ -10,7 +10,8 @@ import { ClientNames } from './client-names.js';
 import { ClusterNodes } from './cluster-nodes.js';
 import { DeniedPorts } from './denied-ports.js';
 import { PodFaults } from './faults/pod-faults.js';
-import { NodeServices, type NodeServicesOptions, removeServiceTable } from './nftables/node-services.js';
+import { ExternalServices } from './nftables/external-services.js';
+import { NodeServices, type NodeServicesOptions } from './nftables/node-services.js';
 import { translationService } from './nftables/translations.js';
 import { hostCidrs, ipv6AddressesOf, nodeHosts } from './node-hosts.js';
 import { NodePods } from './node-pods.js';
@@ -103,7 +104,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     dataPlane,
     watch,
   });
-  const { scheduleSync, allNodes, nftablesServices, pods } = syncLoop;
+  const { scheduleSync, allNodes, nftablesServices, externalServices, pods } = syncLoop;
   const rpcServices = [
     config.debug,
     faults.service(),
@@ -128,7 +129,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
       resyncTimer.cancel();
       const parts = [feed, nodes, pods, policies, allNodes, events, dataPlane, clientIdentifier, watch];
       for (const part of parts) part.stop();
-      await Promise.all([faults.stop(), nftablesServices?.stop()]);
+      await Promise.all([faults.stop(), nftablesServices?.stop(), externalServices?.stop()]);
       await server.close();
       await transport.close();
     },
@@ -144,14 +145,19 @@ interface SyncLoopDependencies {
   readonly watch: NftablesWatch;
 }
 
-interface SyncLoop {
+/** The manager of the node's nftables table. At most one field is set. */
+interface KernelRules {
+  readonly nftablesServices?: NodeServices;
+  readonly externalServices?: ExternalServices;
+}
+
+interface SyncLoop extends KernelRules {
   readonly allNodes: ClusterNodes;
-  readonly nftablesServices: NodeServices | undefined;
   readonly pods: NodePods;
   readonly scheduleSync: () => void;
   /** Whether the data plane has received its first rules. */
   readonly hasSynced: () => boolean;
-  /** Stops syncing. The caller stops `allNodes`, `nftablesServices` and `pods`. */
+  /** Stops syncing. The caller stops `allNodes`, the kernel rules and `pods`. */
   readonly stop: () => void;
 }
 
@@ -202,6 +208,7 @@ function createSyncLoop(world: World, config: KubeProxyConfig, dependencies: Syn
       healthChecks(serviceState),
       applyKernelRules,
     );
+    void externalServices?.apply(serviceState, node);
     hasSynced = true;
     // The retry has its own timer, so that it does not delay other changes.
     retryTimer?.cancel();
@@ -212,19 +219,20 @@ function createSyncLoop(world: World, config: KubeProxyConfig, dependencies: Syn
   };
   const watchOptions = { world, log, client, nodeName: config.nodeName, onChange: scheduleSync };
   const allNodes = new ClusterNodes(watchOptions);
-  const nftablesServices = createKernelRules(config, {
+  const kernelRules = createKernelRules(config, {
     world,
     telemetry,
     watch,
     listNodes: () => allNodes.list(),
   });
+  const { nftablesServices, externalServices } = kernelRules;
   const pods: NodePods = new NodePods({ ...watchOptions, hosts: hosts.udp });
   const stop = () => {
     isStopped = true;
     syncTimer?.cancel();
     retryTimer?.cancel();
   };
-  return { allNodes, nftablesServices, pods, scheduleSync, hasSynced: () => hasSynced, stop };
+  return { ...kernelRules, allNodes, pods, scheduleSync, hasSynced: () => hasSynced, stop };
 }
 
 function createClientNames(
@@ -300,18 +308,15 @@ function onTopologyChange(nodes: Informer<Node>, onChange: () => void): void {
   });
 }
 
-/** Returns the manager of the nftables rules for Services, or undefined in userspace mode. */
 function createKernelRules(
   { proxyMode, nodeName, nodeIp, nodeIpv6, network, createSimulatedDataPlane }: KubeProxyConfig,
   dependencies: Pick<NodeServicesOptions, 'world' | 'telemetry' | 'listNodes' | 'watch'>,
-): NodeServices | undefined {
-  if (createSimulatedDataPlane !== undefined) return undefined;
+): KernelRules {
+  if (createSimulatedDataPlane !== undefined) return {};
   const options = { ...dependencies, nodeName, nodeIp, nodeIpv6, network };
-  if (proxyMode === 'nftables') return new NodeServices(options);
-  // Remove rules left by the nftables mode. A node with a loopback address has none: that mode refuses to run
-  // there.
-  if (!nodeIp.startsWith('127.')) void removeServiceTable(options);
-  return undefined;
+  if (proxyMode === 'nftables') return { nftablesServices: new NodeServices(options) };
+  // The kernel translates nothing for pods with loopback addresses.
+  return nodeIp.startsWith('127.') ? {} : { externalServices: new ExternalServices(options) };
 }
 
 /** Returns the addresses of Services that this node has to set on an interface. */

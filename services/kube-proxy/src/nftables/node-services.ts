@@ -3,7 +3,7 @@ import type { NftablesWatch } from '@kubelab/component';
 import { packetFilterCondition, serviceTableName } from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { hostCidrs } from '../node-hosts.js';
+import { externalAddressesOf, hostCidrs } from '../node-hosts.js';
 import { type DesiredListener, desiredListeners, type RulesInput } from '../rules/rules.js';
 import { topologyOf } from '../rules/topology.js';
 import { KernelServices } from './kernel-services.js';
@@ -25,6 +25,8 @@ export interface NodeServicesOptions {
   readonly watch?: NftablesWatch | undefined;
   /** All nodes of the cluster; undefined until they are known. Only called on the network `loopback`. */
   readonly listNodes: () => readonly Node[] | undefined;
+  /** Serves only the addresses of `externalAddressesOf()` that the machine does not have. */
+  readonly isExternalOnly?: boolean;
 }
 
 export type KnownServices = Pick<RulesInput, 'services' | 'slices' | 'servesExternalIp'>;
@@ -59,7 +61,7 @@ export class NodeServices {
     serviceState: KnownServices,
     { node, hostPorts }: { readonly node: Node | undefined; readonly hostPorts: readonly DesiredListener[] },
   ): Promise<void> {
-    const { nodeName, network, listNodes } = this.#options;
+    const { nodeName, network, listNodes, isExternalOnly } = this.#options;
     const nodeIps = [...this.#tablesByNodeIp.keys()];
     const allNodes = network === 'loopback' ? listNodes() : [];
     if (allNodes === undefined) return;
@@ -74,6 +76,8 @@ export class NodeServices {
         ...(node === undefined ? [] : cidrsOf(node)).flatMap((text) => parseCidr(text) ?? []),
       ],
     });
+    const externalAddresses = isExternalOnly ? externalAddressesOf(serviceState.services) : undefined;
+    const isServed = (address: string) => externalAddresses?.has(address) ?? true;
     if (node !== undefined) this.#warnIfUnfiltered(node);
     const otherNodes = allNodes.filter(({ metadata }) => metadata.name !== nodeName);
     for (const [nodeIp, kernelServices] of this.#tablesByNodeIp) {
@@ -83,8 +87,11 @@ export class NodeServices {
         nodeName,
         nodeIp,
         pinsSynRetransmits: this.#options.world.isStrict,
-        listeners: [...hostPorts, ...listeners].filter(({ host }) => isOfFamily(host)),
-        clusterIps: serviceState.services.flatMap(({ spec = {} }) => clusterIpsOf(spec)).filter(isOfFamily),
+        skipsLocalAddresses: isExternalOnly,
+        listeners: [...hostPorts, ...listeners].filter(({ host }) => isOfFamily(host) && isServed(host)),
+        clusterIps: serviceState.services
+          .flatMap(({ spec = {} }) => clusterIpsOf(spec))
+          .filter((address) => isOfFamily(address) && isServed(address)),
         userspaceListeners: this.userspaceListeners(listeners),
         localPodCidrs: node === undefined ? [] : podCidrsOf(node),
         colocatedNodes: new Map(otherNodes.map((other) => [other.metadata.name, podCidrsOf(other)])),

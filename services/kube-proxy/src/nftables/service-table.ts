@@ -28,6 +28,8 @@ export interface ServiceTableInput {
   readonly colocatedNodes: ReadonlyMap<string, readonly string[]>;
   /** Whether a retransmitted SYN goes to the same endpoint as the first SYN. See withPinnedHandshakes(). */
   readonly pinsSynRetransmits?: boolean | undefined;
+  /** Leaves packets to the machine's own addresses to the userspace proxy. */
+  readonly skipsLocalAddresses?: boolean | undefined;
 }
 
 /** Below the kernel's limit of 255 characters for names. */
@@ -69,17 +71,27 @@ const hooks = new Map([
   ['filter-output', 'type filter hook output priority 0; policy accept;'],
 ]);
 
-const baseChains = (nodeIp: string): [string, readonly string[]][] => {
+const baseChains = ({ nodeIp, skipsLocalAddresses }: ServiceTableInput): [string, readonly string[]][] => {
+  const skipLocal = skipsLocalAddresses === true ? ['fib daddr type local return'] : [];
   const { ip, loopback } = familyOf(nodeIp);
   const skipForeignTraffic = `${ip} saddr @other-pods ${ip} daddr != ${nodeIp} return`;
   const address = `${ip} daddr . meta l4proto . th dport`;
   const nodePort = `fib daddr type local ${ip} daddr != ${loopback} meta l4proto . th dport`;
   return [
-    ['services', [skipForeignTraffic, `${address} vmap @service-ips`, `${nodePort} vmap @service-nodeports`]],
-    ['firewall', [`${address} vmap @firewall-ips`]],
+    [
+      'services',
+      [
+        ...skipLocal,
+        skipForeignTraffic,
+        `${address} vmap @service-ips`,
+        `${nodePort} vmap @service-nodeports`,
+      ],
+    ],
+    ['firewall', [...skipLocal, `${address} vmap @firewall-ips`]],
     [
       'no-endpoints',
       [
+        ...skipLocal,
         skipForeignTraffic,
         `${address} vmap @no-endpoint-services`,
         `${nodePort} vmap @no-endpoint-nodeports`,
@@ -142,7 +154,7 @@ const isRoutable = (host: string) => {
  */
 export function buildServiceTable(input: ServiceTableInput): NftTable {
   const family = familyOf(input.nodeIp);
-  const parts: TableParts = { input, family, chains: new Map(baseChains(input.nodeIp)), sets: new Map() };
+  const parts: TableParts = { input, family, chains: new Map(baseChains(input)), sets: new Map() };
   const maps = {
     services: new Map<string, string>(),
     nodePorts: new Map<string, string>(),

@@ -3,8 +3,8 @@
 
 import type { NetworkPolicy, Pod, Service } from '@kubelab/api';
 import { NftablesWatch } from '@kubelab/component';
-import { buildFilterTable, diffTables, NodeServices } from '@kubelab/kube-proxy';
-import { filterTableName, PolicyIndex } from '@kubelab/network-policy';
+import { buildFilterTable, diffTables, ExternalServices, NodeServices } from '@kubelab/kube-proxy';
+import { filterTableName, PolicyIndex, packetFilterCondition } from '@kubelab/network-policy';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { missingPrograms } from '@kubelab/world/needs';
 import t, { type Test } from 'tap';
@@ -170,12 +170,51 @@ async function testSharedMachine(t: Test): Promise<void> {
     t.equal(await requestService(), expected);
   });
 
+  await stopProxies();
+  await t.test('userspace mode: external addresses', (inner) => testExternalAddresses(inner, sharedMachine));
+
   await t.test('the tables are removed with their nodes', async (t) => {
     t.match(await runScript(machine.world, 'nft list tables'), 'kube-proxy_10.94.2.1');
-    await stopProxies();
     for (const network of networks) await removePodNetwork(machine.world, network);
     t.notMatch(await runScript(machine.world, 'nft list tables'), /10\.94/);
   });
+}
+
+/** No userspace proxy runs here, so the addresses that are left to it refuse connections. */
+async function testExternalAddresses(t: Test, { machine, b, c }: SharedMachine): Promise<void> {
+  const status = { conditions: [{ type: packetFilterCondition, status: 'True' }] };
+  const nodes = [makeNode(1), makeNode(2)].map((node) => ({ ...node, status }));
+  const machineIp = '203.0.113.1';
+  const service = makeService(
+    'web',
+    {
+      type: 'LoadBalancer',
+      clusterIP: ipv4.clusterIp,
+      clusterIPs: [ipv4.clusterIp, ipv6.clusterIp],
+      externalIPs: [ipv4.externalIp, ipv6.externalIp, machineIp],
+    },
+    { loadBalancer: { ingress: [{ ip: ipv4.loadBalancerIp }] } },
+  );
+  const slices = [makeEndpointSlice('web', [ipA]), makeEndpointSlice('web', [ipA], 'IPv6')];
+  for (const [index, node] of nodes.entries()) {
+    const rules = new ExternalServices({
+      world: machine.world,
+      telemetry,
+      network: 'loopback',
+      listNodes: () => nodes,
+      nodeName: node.metadata.name,
+      nodeIp: `10.94.${index + 1}.1`,
+      nodeIpv6: `fd00:0:0:${index + 1}::1`,
+    });
+    await rules.apply({ services: [service], slices }, node);
+    await rules.stop();
+  }
+  t.equal(await b.request(`${ipv4.externalIp}:80`), `${ipA} ${ipB}`);
+  t.equal(await c.request(`${ipv4.externalIp}:80`, udp), `${ipA} ${ipC}`);
+  t.equal(await c.request(`${ipv4.loadBalancerIp}:80`), `${ipA} ${ipC}`);
+  t.equal(await b.request(joinHostPort(ipv6.externalIp, 80)), `${ipA} ${ipv6Of(ipB)}`);
+  for (const address of [machineIp, ipv4.clusterIp])
+    t.equal(await b.request(`${address}:80`), 'ECONNREFUSED', `${address} is left to the proxy`);
 }
 
 async function testFamily(t: Test, sharedMachine: SharedMachine, addresses: FamilyAddresses): Promise<void> {
@@ -297,6 +336,7 @@ async function testFamily(t: Test, sharedMachine: SharedMachine, addresses: Fami
       await outside.request(joinHostPort(addresses.externalIp, 80)),
       `${ipA} ${addresses.outsideClientIp}`,
     );
+    t.equal(await b.request(joinHostPort(addresses.externalIp, 80)), `${ipA} ${fromIpv4(ipB)}`);
     t.equal(await outside.request(joinHostPort(addresses.loadBalancerIp, 80), shortTimeout), 'no answer');
     t.equal(await b.request(joinHostPort(addresses.loadBalancerIp, 80)), `${ipA} ${fromIpv4(ipB)}`);
   });

@@ -135,7 +135,7 @@ export function startKubelet(world: World, config: KubeletConfig): Promise<Runni
 }
 
 async function startNode(world: World, config: KubeletConfig): Promise<RunningComponent> {
-  const { telemetry, links, tls, nodeName, nodeIp, podCidr, ipv6 } = config;
+  const { telemetry, links, tls, nodeName, nodeIp, podCidr, ipv6, nodeOverrides } = config;
   const { log } = telemetry;
   const context = { world, telemetry, links };
   const machine = readMachine();
@@ -166,11 +166,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     thresholds,
     runtimeInfo,
   };
-  const heartbeat = new Heartbeat({
-    ...nodeOptions,
-    capacity: allocatable,
-    nodeOverrides: config.nodeOverrides,
-  });
+  const heartbeat = new Heartbeat({ ...nodeOptions, events, capacity: allocatable, nodeOverrides });
   const networkReconcilers = createNetworkReconcilers(commonOptions, config, podNetwork);
   const shutdownPeriods = config.shutdown ?? noGracefulShutdown;
   const shutdown = createNodeShutdown({ world, log, runtime, pods: podSyncLoop, heartbeat, shutdownPeriods });

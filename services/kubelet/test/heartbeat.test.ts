@@ -9,7 +9,9 @@ import { eventually, log, PodApi, world } from './cluster.js';
 function setUp(t: Test) {
   const api = new PodApi();
   const client = new Client(api);
+  const messages: string[] = [];
   const heartbeat = new Heartbeat({
+    events: { record: (_node, { message }) => void messages.push(message) },
     world,
     log,
     client,
@@ -28,7 +30,7 @@ function setUp(t: Test) {
     const { status } = await client.for<Node>(nodeKind).get(undefined, 'node-1');
     return status?.conditions?.find(({ type }) => type === 'Ready')?.status;
   };
-  return { api, heartbeat, getReadyStatus };
+  return { api, client, heartbeat, messages, getReadyStatus };
 }
 
 t.test('registration is retried until the API accepts it', async (t) => {
@@ -63,4 +65,25 @@ t.test('a deleted Node is registered again, even if the watch does not report th
   api.injectError = undefined;
   await eventually('registered', () => heartbeat.isRegistered);
   t.equal(await getReadyStatus(), 'True');
+});
+
+t.test('Events report that the node is ready, cordoned, uncordoned and not ready', async (t) => {
+  const { api, client, heartbeat, messages } = setUp(t);
+  const untilEvent = (reason: string) =>
+    eventually(reason, () => messages.at(-1) === `Node node-1 status is now: ${reason}`);
+  const setUnschedulable = (unschedulable: boolean) =>
+    client.for<Node>(nodeKind).patch({ name: 'node-1' }, 'strategic', { spec: { unschedulable } });
+  api.injectError = (method) => (method === 'PATCH' ? 500 : undefined);
+  heartbeat.start();
+  await eventually('the cache has the Node', () => heartbeat.nodeInformer.get('node-1') !== undefined);
+  api.injectError = undefined;
+  await untilEvent('NodeReady');
+  t.ok(messages.splice(0).includes('Node node-1 status is now: NodeHasSufficientMemory'));
+  await setUnschedulable(true);
+  await untilEvent('NodeNotSchedulable');
+  await setUnschedulable(false);
+  await untilEvent('NodeSchedulable');
+  await heartbeat.reportShutdown();
+  await untilEvent('NodeNotReady');
+  t.equal(messages.length, 3);
 });

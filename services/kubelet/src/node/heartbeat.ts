@@ -1,6 +1,13 @@
 import { ApiError, declaredFeaturesOf, gitVersionOf, type Node, nodeKind, timestamp } from '@kubelab/api';
 import { controllerAttachesAnnotation } from '@kubelab/api/csi-volumes';
-import { type CallContext, type Client, Informer, isNotFound, renewNodeLease } from '@kubelab/client';
+import {
+  type CallContext,
+  type Client,
+  type EventRecorder,
+  Informer,
+  isNotFound,
+  renewNodeLease,
+} from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { type Machine, readDiskSize, readMachineUsage } from '../machine/machine.adapter.js';
@@ -8,6 +15,7 @@ import { shutdownMessages } from '../pod/status/shutdown-messages.js';
 import type { OpenedRuntime } from '../runtime/open.js';
 import type { Threshold } from './eviction.js';
 import { nodeLabels } from './labels.js';
+import { recordNodeChanges } from './node-events.js';
 import type { NodeOverrides } from './node-flags.js';
 import { measurePressure } from './pressure.js';
 
@@ -26,6 +34,7 @@ export interface HeartbeatOptions {
   readonly world: World;
   readonly log: Logger;
   readonly client: Client;
+  readonly events: Pick<EventRecorder, 'record'>;
   readonly nodeName: string;
   readonly nodeIp: string;
   /** The node's second InternalIP, if the cluster has both IP families. */
@@ -69,7 +78,8 @@ export class Heartbeat {
     const fieldSelector = `metadata.name=${nodeName}`;
     this.nodeInformer = new Informer<Node>(client, nodeKind, { world, log, fieldSelector });
     this.nodeInformer.addHandlers({
-      changed: (node) => {
+      changed: (node, oldNode) => {
+        if (oldNode !== undefined) recordNodeChanges(options.events, node, oldNode);
         if (!this.#hasExpectedReadiness(node)) this.#wakeUp.abort();
       },
       deleted: () => this.#wakeUp.abort(),

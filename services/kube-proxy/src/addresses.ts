@@ -5,6 +5,8 @@ const commandTimeoutMs = 5_000;
 const outputBytesMax = 4 * 2 ** 20;
 /** Marks the IPv4 addresses on `lo` that belong to kube-proxy, so that its next process can remove them. */
 const label = 'lo:service';
+/** Marks the IPv6 addresses, which cannot have a label. The value is arbitrary. */
+const ipv6Metric = '6443';
 
 export interface LocalAddressesOptions {
   readonly world: World;
@@ -50,11 +52,10 @@ export class LocalAddresses {
     desiredAddresses: ReadonlySet<string>,
     retainedAddresses: ReadonlySet<string>,
   ): Promise<void> {
-    if (desiredAddresses.size === 0 && this.#assignedAddresses.size === 0) return;
     this.#deviceName ??= await this.#findDevice();
     const device = this.#deviceName;
     if (device === undefined) return;
-    if (this.#usesLabel && !this.#hasListedAddresses) await this.#adoptAddresses();
+    if (!this.#hasListedAddresses) await this.#adoptAddresses(device);
     for (const address of desiredAddresses)
       if (!this.#assignedAddresses.has(address) && (await this.#changeAddress('replace', address, device)))
         this.#assignedAddresses.add(address);
@@ -64,11 +65,14 @@ export class LocalAddresses {
   }
 
   /** Takes over the addresses of an earlier process, whose Services may have been deleted since. */
-  async #adoptAddresses(): Promise<void> {
-    const listing = await this.#runIp(['-o', '-4', 'addr', 'show', 'dev', 'lo', 'label', label]);
+  async #adoptAddresses(device: string): Promise<void> {
+    const listing = await this.#runIp(['-o', 'addr', 'show', 'dev', device]);
     this.#hasListedAddresses = listing !== undefined;
-    for (const [, address = ''] of listing?.matchAll(/ inet ([\d.]+)\/32 /g) ?? [])
-      this.#assignedAddresses.add(address);
+    for (const line of listing?.split('\n') ?? []) {
+      const address = / inet6? (\S+)\/(?:32|128) /.exec(line)?.[1];
+      const isMarked = line.includes(line.includes(' inet6 ') ? ` metric ${ipv6Metric} ` : ` ${label}`);
+      if (address !== undefined && isMarked) this.#assignedAddresses.add(address);
+    }
   }
 
   /**
@@ -86,7 +90,7 @@ export class LocalAddresses {
   async #changeAddress(action: 'replace' | 'del', address: string, device: string): Promise<boolean> {
     // Skip duplicate address detection, during which a new IPv6 address would be unusable.
     const addressArgs = address.includes(':')
-      ? [`${address}/128`, 'dev', device, 'nodad']
+      ? [`${address}/128`, 'dev', device, 'nodad', 'metric', ipv6Metric]
       : [
           `${address}/32`,
           'dev',

@@ -164,11 +164,10 @@ interface SyncLoop extends KernelRules {
 /** Creates the loop that keeps the data plane up to date with Services, nodes and hostPorts. */
 function createSyncLoop(world: World, config: KubeProxyConfig, dependencies: SyncLoopDependencies): SyncLoop {
   const { client, feed, nodes, policies, dataPlane, watch } = dependencies;
-  const { telemetry, network } = config;
+  const { telemetry } = config;
   const { log } = telemetry;
   const hosts = nodeHosts(config);
-  const device = network === 'interface' ? { name: 'lo' } : { address: config.nodeIpv6 ?? '' };
-  const addresses = new LocalAddresses({ world, log, device });
+  const addresses = createLocalAddresses(world, config);
   let syncTimer: Timer | undefined;
   let retryTimer: Timer | undefined;
   let isStopped = false;
@@ -190,7 +189,7 @@ function createSyncLoop(world: World, config: KubeProxyConfig, dependencies: Syn
       nodePortHosts: hosts.tcp,
       udpNodePortHosts: hosts.udp,
     });
-    const unassignedAddresses = await addresses.sync(
+    const unassignedAddresses = await addresses?.sync(
       addressesToAssign(serviceListeners, serviceState, config),
       dataPlane.hostsInUse?.(),
     );
@@ -198,7 +197,7 @@ function createSyncLoop(world: World, config: KubeProxyConfig, dependencies: Syn
     const hostPorts = pods.listeners();
     const listeners = [
       ...hostPorts,
-      ...serviceListeners.filter(({ host }) => !unassignedAddresses.has(host)),
+      ...serviceListeners.filter(({ host }) => !unassignedAddresses?.has(host)),
     ];
     const applyKernelRules =
       nftablesServices &&
@@ -212,7 +211,7 @@ function createSyncLoop(world: World, config: KubeProxyConfig, dependencies: Syn
     hasSynced = true;
     // The retry has its own timer, so that it does not delay other changes.
     retryTimer?.cancel();
-    if (unassignedAddresses.size > 0) retryTimer = world.timers.setTimeout(scheduleSync, addressRetryMs);
+    if (unassignedAddresses?.size) retryTimer = world.timers.setTimeout(scheduleSync, addressRetryMs);
   };
   const scheduleSync = () => {
     syncTimer ??= world.timers.setTimeout(() => void sync(), syncDelayMs);
@@ -319,15 +318,27 @@ function createKernelRules(
   return nodeIp.startsWith('127.') ? {} : { externalServices: new ExternalServices(options) };
 }
 
+/** Returns undefined if the node sets no addresses on an interface. */
+function createLocalAddresses(world: World, config: KubeProxyConfig): LocalAddresses | undefined {
+  const {
+    network,
+    nodeIpv6,
+    telemetry: { log },
+  } = config;
+  if (config.createSimulatedDataPlane !== undefined) return undefined;
+  if (network === 'interface') return new LocalAddresses({ world, log, device: { name: 'lo' } });
+  return nodeIpv6 === undefined
+    ? undefined
+    : new LocalAddresses({ world, log, device: { address: nodeIpv6 } });
+}
+
 /** Returns the addresses of Services that this node has to set on an interface. */
 function addressesToAssign(
   serviceListeners: readonly DesiredListener[],
   { services }: Pick<RulesInput, 'services'>,
   config: KubeProxyConfig,
 ): ReadonlySet<string> {
-  if (config.createSimulatedDataPlane !== undefined) return new Set();
-  if (config.network === 'loopback')
-    return new Set(config.nodeIpv6 === undefined ? [] : ipv6AddressesOf(services));
+  if (config.network === 'loopback') return new Set(ipv6AddressesOf(services));
   const { tcp, udp } = nodeHosts(config);
   return new Set(serviceListeners.map(({ host }) => host).filter((host) => ![...tcp, ...udp].includes(host)));
 }

@@ -6,9 +6,11 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, noBytes, serveWire, type WireService } from '@kubelab/wire';
 import { createRealWorld, createSimulation, type World, waitForAbort } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
+import { missingPrograms } from '@kubelab/world/needs';
 import t, { type Test } from 'tap';
 import { LocalAddresses } from '../src/addresses.js';
 import { runNetworkCommand } from '../src/nftables/command.js';
+import { KernelServices } from '../src/nftables/kernel-services.js';
 import { buildServiceTable } from '../src/nftables/service-table.js';
 import { TableWriter } from '../src/nftables/table-writer.js';
 import { startKubeProxy } from '../src/start.js';
@@ -84,6 +86,53 @@ t.test('the address of a Service that was deleted meanwhile is removed', async (
   t.equal((await new LocalAddresses(options).sync(new Set(['10.96.0.7']))).size, 0);
   const listing = await runNetworkCommand(world, 'ip', ['-o', '-4', 'addr']);
   t.strictSame(listing.match(/[\d.]+(?=\/32)/g), ['192.0.2.1', '10.96.0.7']);
+});
+
+t.test('the IPv6 address of a Service that was deleted meanwhile is removed', async (t) => {
+  if (skip) return void t.pass(t.name, { skip });
+  const world = await isolatedWorld(t);
+  const options = { world, log: silentTelemetry(world, 'test', 'test').log, device: { address: 'fd00::1' } };
+  const listAddresses = async () =>
+    (await runNetworkCommand(world, 'ip', ['-o', '-6', 'addr'])).match(/fd00\S+(?=\/128)/g)?.sort();
+  await runNetworkCommand(world, 'ip', ['addr', 'add', 'fd00::1/128', 'dev', 'lo', 'nodad']);
+  await new LocalAddresses(options).sync(new Set(['fd00::7', 'fd00::8']));
+  await new LocalAddresses(options).sync(new Set(['fd00::7']));
+  t.strictSame(await listAddresses(), ['fd00::1', 'fd00::7']);
+  await new LocalAddresses(options).sync(new Set());
+  t.strictSame(await listAddresses(), ['fd00::1']);
+});
+
+t.test('the UDP flows of a Service that was deleted meanwhile are removed', async (t) => {
+  const skipReason = skip || missingPrograms('conntrack');
+  if (skipReason) return void t.pass(t.name, { skip: skipReason });
+  const world = await isolatedWorld(t);
+  const { log } = silentTelemetry(world, 'test', 'test');
+  const backends = [{ name: 'dns', host: '10.244.1.5', port: 5353 }];
+  const runProcess = (hosts: readonly string[]) =>
+    new KernelServices({ world, log, table: 'ip proxy', onRulesChanged: () => {} }).apply({
+      nodeName: 'node-1',
+      nodeIp: '192.0.2.1',
+      localPodCidrs: [],
+      colocatedNodes: new Map(),
+      listeners: hosts.map((host) => ({
+        key: `${host}:53/UDP`,
+        protocol: 'UDP',
+        host,
+        port: 53,
+        service: 'default/dns',
+        backends,
+        affinityMs: undefined,
+      })),
+    });
+  await runProcess(['10.96.0.7', '10.96.0.17', '0.0.0.0']);
+  for (const [index, host] of ['10.96.0.7', '10.96.0.17', '192.0.2.1'].entries()) {
+    const original = `-s 10.244.1.9 -d ${host} --sport ${4000 + index} --dport 53`;
+    const reply = `-r 10.244.1.5 -q 10.244.1.9 --reply-port-src 5353 --reply-port-dst ${4000 + index}`;
+    await runNetworkCommand(world, 'conntrack', `-I -p udp -t 100 ${original} ${reply}`.split(' '));
+  }
+  await runProcess(['10.96.0.7']);
+  const entries = await runNetworkCommand(world, 'conntrack', ['-L', '-p', 'udp']);
+  t.strictSame(entries.match(/\S+(?= sport=\d+ dport=53 )/g), ['dst=10.96.0.7']);
 });
 
 /** An apiserver without objects, which delays the list of one resource. */

@@ -2,10 +2,10 @@ import type { NftablesWatch } from '@kubelab/component';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { DesiredListener } from '../rules/rules.js';
-import { runConntrack } from './command.js';
+import { runConntrack, runNetworkCommand } from './command.js';
 import { buildServiceTable, isInKernel, type ServiceTableInput } from './service-table.js';
 import { TableWriter } from './table-writer.js';
-import { findStaleFlows } from './udp-flows.js';
+import { findStaleFlows, parseUdpAddresses, type UdpAddress } from './udp-flows.js';
 
 const retryDelayMs = 1_000;
 const commandTimeoutMs = 20_000;
@@ -48,6 +48,8 @@ export class KernelServices {
   #endpoints: ReadonlyMap<string, string> = new Map();
   /** The UDP listeners for which stale conntrack entries were last removed. */
   #clearedListeners: readonly DesiredListener[] = [];
+  /** The UDP addresses in an earlier process's table: undefined until read, and empty once they are checked. */
+  #inheritedAddresses: readonly UdpAddress[] | undefined;
 
   constructor(options: KernelServicesOptions) {
     this.#options = options;
@@ -80,6 +82,7 @@ export class KernelServices {
   }
 
   async #writeAll(): Promise<void> {
+    this.#inheritedAddresses ??= await this.#readUdpAddresses();
     for (
       let nextInput = this.#pendingInput;
       nextInput !== undefined && !this.#isStopped;
@@ -95,6 +98,19 @@ export class KernelServices {
       if (this.#pendingInput === nextInput) this.#pendingInput = undefined;
       this.#reportChanges(nextInput);
       await this.#clearStaleFlows(nextInput);
+    }
+  }
+
+  async #readUdpAddresses(): Promise<UdpAddress[]> {
+    const { world, log, table } = this.#options;
+    const listings = ['service-ips', 'service-nodeports'].map((map) =>
+      runNetworkCommand(world, 'nft', [`list map ${table} ${map}`]),
+    );
+    try {
+      return parseUdpAddresses((await Promise.all(listings)).join('\n'));
+    } catch (error) {
+      log.debug({ error }, 'found no rules of an earlier process');
+      return [];
     }
   }
 
@@ -129,11 +145,17 @@ export class KernelServices {
   /** Removes the conntrack entries for UDP endpoints that no longer serve, and for deleted Services. */
   async #clearStaleFlows({ listeners }: ServiceTableInput): Promise<void> {
     const udpListeners = listeners.filter(({ protocol }) => protocol === 'UDP');
-    if (endpointsTextOf(udpListeners) === endpointsTextOf(this.#clearedListeners)) return;
+    const inheritedAddresses = this.#inheritedAddresses ?? [];
+    this.#inheritedAddresses = [];
+    const isUnchanged = endpointsTextOf(udpListeners) === endpointsTextOf(this.#clearedListeners);
+    if (isUnchanged && inheritedAddresses.length === 0) return;
     try {
       const family = this.#options.table.startsWith('ip6 ') ? 'ipv6' : 'ipv4';
       const entries = await this.#runConntrack(['-L', '-f', family, '-p', 'udp']);
-      const staleFlows = findStaleFlows(entries, udpListeners, this.#clearedListeners);
+      const staleFlows = findStaleFlows(entries, udpListeners, [
+        ...inheritedAddresses,
+        ...this.#clearedListeners,
+      ]);
       for (const { host, port, endpoint, endpointPort } of staleFlows) {
         const destinationArgs = ['--orig-dst', host, '--orig-port-dst', String(port)];
         const endpointArgs = ['--reply-src', endpoint, '--reply-port-src', String(endpointPort)];

@@ -11,22 +11,32 @@ export interface UdpFlows {
   readonly endpointPort: number;
 }
 
+/** An address at which a Service received UDP datagrams. A wildcard host stands for a NodePort. */
+export type UdpAddress = Pick<DesiredListener, 'host' | 'port'>;
+
+/** Returns the UDP addresses in `nft`'s listing of the maps `service-ips` and `service-nodeports`. Pure. */
+export function parseUdpAddresses(listing: string): UdpAddress[] {
+  const elements = listing.matchAll(/(?:([\da-f.:]+) \. )?\b(?:udp|17) \. (\d+) :/g);
+  return [...elements].map(([, host = '0.0.0.0', port]) => ({ host, port: Number(port) }));
+}
+
 /**
  * Returns the flows whose endpoint no longer serves its Service, and flows that began before the Service had
  * endpoints. The kernel would keep both for as long as their clients send datagrams. `conntrackOutput` is the
- * output of `conntrack -L`. The addresses of `formerListeners` that are gone have no endpoints. Pure.
+ * output of `conntrack -L`. The `formerAddresses` that are gone have no endpoints. Pure.
  */
 export function findStaleFlows(
   conntrackOutput: string,
   listeners: readonly DesiredListener[],
-  formerListeners: readonly DesiredListener[] = [],
+  formerAddresses: readonly UdpAddress[] = [],
 ): UdpFlows[] {
   const endpointsByAddress = new Map<string, ReadonlySet<string>>();
-  const emptiedListeners = formerListeners.map((listener) => ({ ...listener, backends: [], serving: [] }));
-  for (const { protocol, host, port, backends, serving = backends } of [...emptiedListeners, ...listeners])
+  const keyOf = ({ host, port }: UdpAddress) => `${isAnyAddress(host) ? '' : host}:${port}`;
+  for (const address of formerAddresses) endpointsByAddress.set(keyOf(address), new Set());
+  for (const { protocol, host, port, backends, serving = backends } of listeners)
     if (protocol === 'UDP')
       endpointsByAddress.set(
-        `${isAnyAddress(host) ? '' : host}:${port}`,
+        keyOf({ host, port }),
         new Set(serving.map((backend) => `${backend.host}:${backend.port}`)),
       );
   const staleByKey = new Map<string, UdpFlows>();

@@ -48,7 +48,7 @@ export class KernelServices {
   #endpoints: ReadonlyMap<string, string> = new Map();
   /** The UDP listeners for which stale conntrack entries were last removed. */
   #clearedListeners: readonly DesiredListener[] = [];
-  /** The UDP addresses in an earlier process's table: undefined until read, and empty once they are checked. */
+  /** The UDP addresses in an earlier process's table: undefined until read, and empty once checked. */
   #inheritedAddresses: readonly UdpAddress[] | undefined;
 
   constructor(options: KernelServicesOptions) {

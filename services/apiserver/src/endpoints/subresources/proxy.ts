@@ -172,7 +172,7 @@ function isPodIn(namespace: string, reference: ObjectReference | undefined): boo
   return kind === 'Pod' && name !== '' && podNamespace === namespace;
 }
 
-/** Clients name this port without reading the Node. kubelab's kubelets share a machine, so they use others. */
+/** Clients name this port without reading the Node. kubelab's kubelets listen on other ports. */
 const standardKubeletPort = 10_250;
 
 /**

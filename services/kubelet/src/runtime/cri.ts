@@ -247,6 +247,11 @@ export interface ContainerConfig {
   readonly args: readonly string[];
   readonly workingDir: string | undefined;
   readonly envs: Readonly<Record<string, string>>;
+  /**
+   * Variables that Kubernetes does not set. `envs` overrides them, and container runtimes omit them in a
+   * strict cluster. Records of earlier versions have them in `envs`.
+   */
+  readonly extraEnvs?: Readonly<Record<string, string>>;
   readonly mounts: readonly Mount[];
   /** The kubelet's own annotations, such as `io.kubernetes.container.terminationMessagePath`. */
   readonly annotations: Readonly<Record<string, string>>;

@@ -1,6 +1,7 @@
 // Tests the OCI runtime spec (config.json) that the namespace runtime generates for a container.
 
 import { mkdirSync, rmSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import type { Container } from '@kubelab/api';
 import { capabilityNames } from '@kubelab/launcher';
 import t from 'tap';
@@ -16,6 +17,7 @@ import {
 import { findSysctlProblem, sysctlsOf } from '../../src/runtime/namespace/sysctls.js';
 import { assertIdsExist } from '../../src/runtime/namespace/user.js';
 import { planVolumeMounts, type VolumeMountsOptions } from '../../src/runtime/namespace/volume-mounts.js';
+import { ImageCatalogue } from '../../src/runtime/process/images.js';
 import { freshDirectory, shellPod, world } from '../cluster.js';
 
 const makeSandbox = (spec: object = {}) => ({
@@ -33,7 +35,7 @@ const makeSandbox = (spec: object = {}) => ({
 const makeLinuxConfig = (securityContext: Container['securityContext'] = {}) =>
   toLinuxContainerConfig(shellPod('p', 'true'), { name: 'main', securityContext });
 
-function makeOciSpec(overrides: Partial<SpecInput> = {}) {
+function makeOciSpec(overrides: Partial<SpecInput> = {}, config: Partial<SpecInput['config']> = {}) {
   const streams = { stdin: false, stdinOnce: false, tty: false };
   const commandConfig = { command: [], args: [], workingDir: undefined, envs: { A: 'pod' } };
   return buildOciSpec({
@@ -46,6 +48,7 @@ function makeOciSpec(overrides: Partial<SpecInput> = {}) {
       linux: makeLinuxConfig(),
       ...streams,
       ...commandConfig,
+      ...config,
     },
     image: { entrypoint: ['run'], cmd: ['x'], env: { A: 'image', B: 'image' }, workingDir: 'srv' },
     sandbox: makeSandbox(),
@@ -62,6 +65,7 @@ function makeOciSpec(overrides: Partial<SpecInput> = {}) {
     writableSysfs: false,
     needsNodev: false,
     hasSingleId: false,
+    isStrict: false,
     ...overrides,
   });
 }
@@ -171,6 +175,22 @@ t.test('volumes are mounted in order of depth, following symlinks in the image',
     '/c/stage/1:/more',
     '/volume:/dev/shm',
   ]);
+});
+
+t.test('in a strict cluster, only the server of kubelab/echo gets extra variables', async (t) => {
+  const directory = fileURLToPath(new URL('../../../../../images', import.meta.url));
+  const catalogue = new ImageCatalogue(world, { directory, node: 'node' });
+  const variablesOf = async (name: string, isStrict: boolean, command: string[] = []) => {
+    const image = await catalogue.find(name);
+    const config = { command, envs: { NODE_NAME: 'own' }, extraEnvs: { POD_NAME: 'p', NODE_NAME: 'node-1' } };
+    const { env } = makeOciSpec({ isStrict, ...(image && { image }) }, config).process;
+    return env.filter((entry) => !/^(PATH|HOME|HOSTNAME)=/.test(entry));
+  };
+  const allVariables = ['POD_IP=10.64.1.2', 'POD_NAME=p', 'NODE_NAME=own'];
+  t.strictSame(await variablesOf('kubelab/node', false), allVariables);
+  t.strictSame(await variablesOf('kubelab/node', true), ['NODE_NAME=own']);
+  t.strictSame(await variablesOf('kubelab/echo', true), allVariables);
+  t.strictSame(await variablesOf('kubelab/echo', true, ['env']), ['NODE_NAME=own']);
 });
 
 t.test('sysctls that affect the host are rejected, and pod sysctls override the defaults', async (t) => {

@@ -9,7 +9,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { toLinuxContainerConfig, toLinuxSandboxConfig } from '../../src/pod/containers/linux-config.js';
 import { writeRecord } from '../../src/runtime/process/files.js';
-import { toSandboxConfig } from '../../src/runtime/remote/convert.js';
+import { toContainerConfig, toSandboxConfig } from '../../src/runtime/remote/convert.js';
 import { rotateLog } from '../../src/runtime/remote/logs.js';
 import { endRemoteNode } from '../../src/runtime/remote/node.js';
 import { RemoteRuntime } from '../../src/runtime/remote/runtime.js';
@@ -281,6 +281,15 @@ t.test('names of sysctls are sent with dots', async (t) => {
     sentSysctls?.map(({ key }) => key),
     ['kernel.shm_rmid_forced', 'net.ipv4.conf.eth0/7.rp_filter', 'net.ipv4.conf.eth0/8.rp_filter'],
   );
+});
+
+t.test('a strict cluster sends no extra variables', async (t) => {
+  const config = { ...container, envs: { A: 'a' }, extraEnvs: { POD_NAME: 'p' } };
+  const sandbox = { ...pod, id: 'u', ip: '', directory: '', createdAtMs: 0 };
+  const placement = { node: '', logPath: '', mounts: [], imageUser: {} };
+  const namesOf = (isStrict: boolean) =>
+    toContainerConfig(sandbox, config, placement, { isStrict }).envs?.map(({ key }) => key);
+  t.strictSame([namesOf(false), namesOf(true)], [['POD_NAME', 'A'], ['A']]);
 });
 
 t.test('timeouts use the gRPC format, even with a long grace period', async (t) => {

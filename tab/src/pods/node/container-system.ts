@@ -78,7 +78,6 @@ export function containerEnv({ sandbox, config, image }: ContainerDependencies):
     HOSTNAME: hostnameOf(sandbox),
     POD_IP: sandbox.ip,
   };
-  return new Map(
-    Object.entries({ ...defaults, ...image.env, ...config.envs, PWD: config.workingDir || image.workingDir }),
-  );
+  const env = { ...defaults, ...image.env, ...config.extraEnvs, ...config.envs };
+  return new Map(Object.entries({ ...env, PWD: config.workingDir || image.workingDir }));
 }

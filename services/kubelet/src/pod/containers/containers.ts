@@ -355,7 +355,8 @@ export class ContainerManager {
       command: expand(container.command),
       args: expand(container.args),
       workingDir: container.workingDir,
-      envs: { POD_NAME: pod.metadata.name, NODE_NAME: pod.spec?.nodeName ?? '', ...envs },
+      envs,
+      extraEnvs: { POD_NAME: pod.metadata.name, NODE_NAME: pod.spec?.nodeName ?? '' },
       mounts: await this.#prepareMounts(context, envs, attempt),
       annotations: {
         [terminationPathAnnotation]: container.terminationMessagePath ?? terminationPathDefault,

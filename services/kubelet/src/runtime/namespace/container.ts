@@ -247,6 +247,7 @@ async function buildBundle(
     cgroupsPath: runcManagesCgroups && runtime.name === 'runc' ? cgroups.path(...cgroupKey) : undefined,
     needsNodev,
     hasSingleId: hasSingleUserId(),
+    isStrict: world.isStrict === true,
     ...filesystem,
   });
   return { directory, spec, runtime, cgroups: cgroups?.directories(...cgroupKey) ?? [] };

@@ -69,6 +69,8 @@ export interface SpecInput {
   readonly needsNodev: boolean;
   /** The kubelet's user namespace has a single user id (machine/user-ids.adapter.ts). */
   readonly hasSingleId: boolean;
+  /** In a strict cluster, a container gets only the variables that Kubernetes would set. */
+  readonly isStrict: boolean;
 }
 
 /** Pure. Throws RuntimeError if the container has no command. */
@@ -169,18 +171,20 @@ function buildProcessSpec({
   identity,
   capabilities,
   hasSingleId,
+  isStrict,
 }: SpecInput): Process {
   const { fromImage, fromSpec } = commandOf(image, config);
   const args = [...fromImage, ...fromSpec];
   if (args.length === 0) throw new RuntimeError('no command specified');
   const hostname = hostnameOf(sandbox);
+  const getsExtraEnvs = !isStrict || (image.needsExtraEnvs === true && config.command.length === 0);
   const env = {
     PATH: systemPath,
     HOME: identity.home,
     ...(config.tty ? { TERM: 'xterm' } : {}),
     ...(hostname === undefined ? {} : { HOSTNAME: hostname }),
     ...image.env,
-    POD_IP: sandbox.ip,
+    ...(getsExtraEnvs ? { POD_IP: sandbox.ip, ...config.extraEnvs } : {}),
     ...config.envs,
   };
   const { noNewPrivs = false, apparmorLocalhost, privileged } = config.linux?.securityContext ?? {};

@@ -17,6 +17,8 @@ export interface Image {
    * argument starts with `-`.
    */
   readonly optionsTo?: readonly string[];
+  /** Only for images of the catalogue: the entrypoint reads POD_IP, POD_NAME or NODE_NAME. */
+  readonly needsExtraEnvs?: boolean;
   /** Only for OCI images: the user as `USER[:GROUP]`. */
   readonly user?: string;
   /** Only for OCI images: the path of the unpacked root filesystem. */
@@ -131,6 +133,7 @@ function parseImage(value: unknown, path: string, expandPlaceholders: (text: str
     entrypoint: readStringList('entrypoint'),
     cmd: readStringList('cmd'),
     optionsTo: readStringList('optionsTo'),
+    ...(readField('needsExtraEnvs') === true ? { needsExtraEnvs: true } : {}),
     env: Object.fromEntries(
       Object.entries(env).map(([key, text]) => [key, expandPlaceholders(String(text))]),
     ),

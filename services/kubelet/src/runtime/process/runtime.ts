@@ -241,6 +241,7 @@ export class ProcessRuntime implements ContainerRuntime {
       HOME: sandbox.directory,
       ...(config.tty === true ? { TERM: 'xterm' } : {}),
       ...image.env,
+      ...config.extraEnvs,
       ...config.envs,
       HOSTNAME: sandbox.linux?.hostname ?? sandbox.name.slice(0, 63),
       POD_IP: sandbox.ip,

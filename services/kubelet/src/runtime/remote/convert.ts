@@ -1,5 +1,6 @@
 // Converts the kubelet's sandbox and container configs to CRI messages for containerd and CRI-O.
 
+import type { World } from '@kubelab/world';
 import type {
   ContainerConfig,
   LinuxContainerConfig,
@@ -111,6 +112,7 @@ export function toContainerConfig(
     /** The runtime's own id of the container's `pidTarget`. */
     readonly targetId?: string | undefined;
   },
+  { isStrict }: Pick<World, 'isStrict'>,
 ): RemoteContainerConfig {
   const { name, attempt, image, command, args, workingDir = '', envs, stdin, stdinOnce, tty } = config;
   return {
@@ -123,7 +125,7 @@ export function toContainerConfig(
     stdinOnce,
     tty,
     logPath: placement.logPath,
-    envs: toPairs(envs),
+    envs: toPairs(isStrict ? envs : { ...config.extraEnvs, ...envs }),
     mounts: placement.mounts.map(({ subPath: _subPath, image, ...mount }) =>
       image === undefined
         ? mount

@@ -129,6 +129,7 @@ t.test('pods from before a kubelet restart stay admitted, and keep their host po
     spec: withHostPort({}),
   });
   const admission = new Admission({
+    world: kubelet.world,
     client: new Client(kubelet.api),
     runtime: kubelet.runtime,
     pods: { get: (key) => createPod(key.replace('default/', '')) },

@@ -67,3 +67,25 @@ t.test('each node has a separate directory for a new hostPath', async (t) => {
   t.equal(await redirectHostPath(`${root}/existing`, '', `${root}/node-1`), `${root}/existing`);
   t.equal(await redirectHostPath(`${root}/data`, 'Directory', `${root}/node-1`), `${root}/data`);
 });
+
+t.test('a pod with a forbidden sysctl fails', async (t) => {
+  const outcomeOf = async (name: string, spec: object = {}, { minor = 34, isStrict = true } = {}) => {
+    const kubelet = virtualKubelet(undefined, { minor, isStrict: true }, isStrict);
+    kubelet.addPod('web', { securityContext: { sysctls: [{ name, value: '1' }] }, ...spec });
+    await kubelet.advanceTime(2_000);
+    const { phase, reason, message } = kubelet.pod('web')?.status ?? {};
+    kubelet.stop();
+    return phase === 'Failed' ? `${reason}: ${message}` : phase;
+  };
+  const prefix = 'SysctlForbidden: Pod was rejected: forbidden sysctl:';
+  t.equal(await outcomeOf('kernel/msgmax'), `${prefix} "kernel.msgmax" not allowlisted`);
+  t.equal(await outcomeOf('kernel.msgmax', {}, { isStrict: false }), 'Running', 'the runtime decides');
+  t.equal(await outcomeOf('kernel/shm_rmid_forced', { hostNetwork: true }), 'Running');
+  t.equal(
+    await outcomeOf('kernel.shm_rmid_forced', { hostIPC: true }),
+    `${prefix} "kernel.shm_rmid_forced" not allowed with host ipc enabled`,
+  );
+  t.match(await outcomeOf('net.ipv4.tcp_rmem', { hostNetwork: true }), 'not allowed with host net enabled');
+  t.match(await outcomeOf('net.ipv4.tcp_notsent_lowat'), 'not allowlisted');
+  t.equal(await outcomeOf('net.ipv4.tcp_notsent_lowat', {}, { minor: 37 }), 'Running');
+});

@@ -7,7 +7,9 @@ import {
   type Pod,
 } from '@kubelab/api';
 import type { Client, EventRecorder } from '@kubelab/client';
+import type { World } from '@kubelab/world';
 import type { ContainerRuntime } from '../../runtime/cri.js';
+import { findForbiddenSysctl } from '../../runtime/safe-sysctls.js';
 import type { Allocatable } from '../sources/env.js';
 import { isStaticPod } from '../spec.js';
 import { shutdownMessages } from '../status/shutdown-messages.js';
@@ -16,6 +18,7 @@ import { isCritical } from './priority.js';
 import { type Allocations, allocatableAmount, type PodRequests, podRequestsOf } from './resize.js';
 
 export interface AdmissionDependencies {
+  readonly world: Pick<World, 'isStrict' | 'kubernetesVersion'>;
   readonly client: Client;
   readonly runtime: Pick<ContainerRuntime, 'ListPodSandbox'>;
   /** `list` may be omitted if every pod that a previous kubelet admitted has a sandbox. */
@@ -93,6 +96,7 @@ export class Admission {
     const matchesNode = await this.#matchesNode(pod);
     // No other pod can be admitted between the check and the allocation, because both are synchronous.
     const rejection =
+      this.#checkSysctls(pod) ??
       (isCritical(pod) ? undefined : this.#checkResources(pod)) ??
       (matchesNode ? undefined : predicateRejection('NodeAffinity')) ??
       (this.#areHostPortsFree(pod) ? undefined : predicateRejection('NodePorts'));
@@ -106,6 +110,15 @@ export class Admission {
     const matchesAffinity = compileRequiredAffinity(pod);
     if (matchesAffinity === undefined || nodeName === undefined || isStaticPod(pod)) return true;
     return matchesAffinity(await client.for<Node>(nodeKind).get(undefined, nodeName));
+  }
+
+  /** Other clusters leave the decision to the runtime. */
+  #checkSysctls({ spec }: Pod): Rejection | undefined {
+    const { world } = this.#dependencies;
+    if (!world.isStrict || spec === undefined) return undefined;
+    const names = (spec.securityContext?.sysctls ?? []).map(({ name }) => name);
+    const message = findForbiddenSysctl(names, spec, world);
+    return message === undefined ? undefined : { reason: 'SysctlForbidden', message };
   }
 
   #checkResources(pod: Pod): Rejection | undefined {

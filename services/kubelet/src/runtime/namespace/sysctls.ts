@@ -1,15 +1,6 @@
-import { hasFeature, type Versioned } from '@kubelab/api';
+import type { Versioned } from '@kubelab/api';
 import type { PodSandboxConfig } from '../cri.js';
-
-/** Kubernetes' safe sysctls ("Using sysctls in a Kubernetes Cluster"), as paths below /proc/sys. */
-const safeSysctls = [
-  'kernel/shm_rmid_forced',
-  ...`ip_local_port_range tcp_syncookies ping_group_range ip_unprivileged_port_start ip_local_reserved_ports
-tcp_keepalive_time tcp_fin_timeout tcp_keepalive_intvl tcp_keepalive_probes tcp_rmem tcp_wmem`
-    .split(/\s/)
-    .map((name) => `net/ipv4/${name}`),
-];
-const tcpTuningSysctls = ['net/ipv4/tcp_slow_start_after_idle', 'net/ipv4/tcp_notsent_lowat'];
+import { findForbiddenSysctl } from '../safe-sysctls.js';
 
 /** A sysctl's name uses dots or slashes as separators. No safe name has both. */
 const toSysctlPath = (name: string) => (name.includes('/') ? name : name.replaceAll('.', '/'));
@@ -19,17 +10,8 @@ export function findSysctlProblem(
   { linux, hostNetwork }: PodSandboxConfig,
   cluster: Versioned = {},
 ): string | undefined {
-  const allowedSysctls = hasFeature(cluster, 'SafeTcpTuningSysctls')
-    ? [...safeSysctls, ...tcpTuningSysctls]
-    : safeSysctls;
-  const affectsHost = (path: string) =>
-    path.startsWith('net/') ? hostNetwork : linux?.namespaceOptions.ipc === 'NODE';
-  const forbiddenName = Object.keys(linux?.sysctls ?? {}).find(
-    (name) => !allowedSysctls.includes(toSysctlPath(name)) || affectsHost(toSysctlPath(name)),
-  );
-  return forbiddenName === undefined
-    ? undefined
-    : `forbidden sysctl: "${forbiddenName}" is not namespaced, or not on the list of safe sysctls`;
+  const hostIPC = linux?.namespaceOptions.ipc === 'NODE';
+  return findForbiddenSysctl(Object.keys(linux?.sysctls ?? {}), { hostNetwork, hostIPC }, cluster);
 }
 
 /**

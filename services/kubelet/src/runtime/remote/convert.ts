@@ -8,6 +8,7 @@ import type {
   Mount,
   PodSandboxConfig,
 } from '../cri.js';
+import { toDottedName } from '../safe-sysctls.js';
 import { type RemoteContainerConfig, type SandboxConfig, toPairs } from './messages.js';
 
 /**
@@ -83,10 +84,6 @@ export function toSandboxConfig(
     },
   };
 }
-
-/** Runtimes only take dots between the parts of a sysctl's name. Dots within a part become slashes. */
-const toDottedName = (name: string) =>
-  /^[^.]*\//.test(name) ? name.replace(/[./]/g, (separator) => (separator === '/' ? '.' : '/')) : name;
 
 function toNamespaceOptions({ hostNetwork, linux }: PodSandboxConfig) {
   const { pid = 'CONTAINER', ipc = 'POD' } = linux?.namespaceOptions ?? {};

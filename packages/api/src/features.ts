@@ -1,5 +1,5 @@
 import type { Field } from './schema.js';
-import { minorOf, type Versioned } from './version.js';
+import { isExact, minorOf, type Versioned } from './version.js';
 
 /** A behaviour that depends on the Kubernetes version that the cluster emulates, like a feature gate. */
 export interface Feature {
@@ -9,7 +9,7 @@ export interface Feature {
   readonly until?: number;
   /**
    * kubelab also enables the feature in the versions before `since`, because kubelab already had the feature
-   * before users could select a Kubernetes version.
+   * before users could select a Kubernetes version. A `--strict` cluster still drops the feature's fields.
    */
   readonly isEarly?: true;
   /**
@@ -161,10 +161,11 @@ export const features: Readonly<Record<FeatureName, Feature>> = featureTable;
 
 export function isFeatureEnabled(
   cluster: Versioned,
-  { since = 0, until = neverVersion, isEarly }: Feature,
+  { since = 0, until = neverVersion, isEarly, fields }: Feature,
 ): boolean {
   const minor = minorOf(cluster);
-  return (isEarly === true || minor >= since) && minor <= until;
+  const isEnabledEarly = isEarly === true && !(fields !== undefined && isExact(cluster));
+  return (isEnabledEarly || minor >= since) && minor <= until;
 }
 
 export function hasFeature(cluster: Versioned, name: FeatureName): boolean {
@@ -220,4 +221,10 @@ export function featureWarning(
   if (isInert) return `${name} is stored, but has no effect in kubelab`;
   if (cluster.kubernetesVersion?.isStrict !== true || minorOf(cluster) >= since) return undefined;
   return `${name} works in kubelab, but Kubernetes has it only from 1.${since} on`;
+}
+
+/** Returns a message if kubelab serves a kind that the cluster's Kubernetes version lacks. */
+export function earlyKindMessage(cluster: Versioned, kind: string): string | undefined {
+  const feature = featureOf(kind);
+  return feature?.isEarly && featureWarning(cluster, feature, `the kind ${kind}`);
 }

@@ -4,7 +4,14 @@ export { fromStored, toStored } from './convert.js';
 export { type Decoded, decodeAs, decodeObject } from './decode.js';
 export { applyDefaults, qosClass } from './defaults.js';
 export { fieldDescription, typeDescription } from './descriptions/index.js';
-export { type FeatureName, hasFeature, isAlphaField, isEnforced, versionHasField } from './features.js';
+export {
+  earlyKindMessage,
+  type FeatureName,
+  hasFeature,
+  isAlphaField,
+  isEnforced,
+  versionHasField,
+} from './features.js';
 export type * from './generated/types.js';
 export { base64ErrorMessage, goKindOf, jsonTypeOf } from './go/decode-errors.js';
 export { jsonSyntaxErrorMessage } from './go/json-syntax.js';

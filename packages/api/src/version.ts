@@ -14,6 +14,7 @@ export const newestVersion: KubernetesVersion = { minor: newestMinor, isStrict: 
 export const versionRange = `1.${oldestMinor} to 1.${newestMinor}`;
 
 export const minorOf = ({ kubernetesVersion }: Versioned): number => kubernetesVersion?.minor ?? oldestMinor;
+export const isExact = ({ kubernetesVersion }: Versioned): boolean => kubernetesVersion?.isExact === true;
 export const releaseOf = (cluster: Versioned): string => `v1.${minorOf(cluster)}.0`;
 /** The suffix distinguishes kubelab's components from Kubernetes' own. */
 export const gitVersionOf = (cluster: Versioned): string => `${releaseOf(cluster)}+kubelab`;

@@ -1,4 +1,4 @@
-import { timingsNames, type World } from '@kubelab/world';
+import { type KubernetesVersion, timingsNames, type World } from '@kubelab/world';
 import { parsePeriodMs } from '@kubelab/world/duration';
 import { FlagError, type Flags } from './flags.js';
 
@@ -13,7 +13,8 @@ export const behaviourFlags = {
   // conditionally.
   strict: {
     kind: 'string',
-    description: "with true, use Kubernetes' timeouts regardless of --timings, and its proxy behaviour",
+    description:
+      "with true, use Kubernetes' timeouts regardless of --timings, its proxy behaviour and checks",
     default: 'false',
   },
   'endpoint-delay': {
@@ -35,4 +36,14 @@ export function readBehaviour(
   const endpointDelayMs = parsePeriodMs(flags['endpoint-delay']);
   if (endpointDelayMs === undefined) throw invalidFlagError('endpoint-delay', 'a duration such as 2s');
   return { timings: isStrict ? 'kubernetes' : timings, isStrict, endpointDelayMs };
+}
+
+/** A strict cluster validates like its Kubernetes version, even if that version is stored as lenient. */
+export function readWorldSettings(
+  flags: Flags<typeof behaviourFlags>,
+  version: KubernetesVersion,
+): ReturnType<typeof readBehaviour> & Pick<World, 'kubernetesVersion'> {
+  const behaviour = readBehaviour(flags);
+  const exactVersion = { minor: version.minor, isStrict: true, isExact: true } as const;
+  return { ...behaviour, kubernetesVersion: behaviour.isStrict ? exactVersion : version };
 }

@@ -24,7 +24,7 @@ import {
 } from '@kubelab/world';
 import { collectGarbage } from '@kubelab/world/garbage-collector';
 import { addressAttemptTimeoutMs, messageOf } from '@kubelab/world/helpers';
-import { behaviourFlags, readBehaviour } from './behaviour-flags.js';
+import { behaviourFlags, readBehaviour, readWorldSettings } from './behaviour-flags.js';
 import { createBriefLog } from './brief-log.js';
 import { watchCertificate } from './certificate-watch.js';
 import { withKubeconfigDefaults } from './client-flags.js';
@@ -241,7 +241,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   const links = createLinks();
   // Logs, spans and messages ignore injected clock skew, so that all timestamps are comparable.
   const faultInjection = faultyWorld(world);
-  const componentWorld = { kubernetesVersion, ...readBehaviour(commonValues), ...faultInjection.world };
+  const componentWorld = { ...readWorldSettings(commonValues, kubernetesVersion), ...faultInjection.world };
   let healthFiles: HealthFiles | undefined;
   let waitForDisk: (() => Promise<void>) | undefined;
   try {

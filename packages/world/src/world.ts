@@ -16,7 +16,7 @@ export interface World {
   readonly processes: Processes;
   /** Selects the components' time-outs (timings.ts). Default: `kubelab`. */
   readonly timings?: TimingsName | undefined;
-  /** Proxies hide no failure that Kubernetes would expose (docs/reference/strict-clusters.md). */
+  /** Components hide no failure that Kubernetes would expose (docs/reference/strict-clusters.md). */
   readonly isStrict?: boolean | undefined;
   /** Proxies apply endpoint changes this much later. */
   readonly endpointDelayMs?: number | undefined;
@@ -35,6 +35,11 @@ export interface KubernetesVersion {
    * also stays valid.
    */
   readonly isStrict: boolean;
+  /**
+   * Set in a `--strict` cluster, and implies `isStrict`. Input that only kubelab supports is then dropped or
+   * rejected, as in this version of Kubernetes.
+   */
+  readonly isExact?: true;
 }
 
 export const timingsNames = ['kubelab', 'kubernetes'] as const;

@@ -36,7 +36,7 @@ export async function printWelcome(
   const lines = [
     '',
     `kubelab is ready at ${bold(apiUrl(knownCluster.cluster))} after ${(startupMs / 1000).toFixed(1)} s`,
-    `Kubernetes 1.${minor}, with ${isStrict ? 'strict' : 'lenient'} validation`,
+    `Kubernetes 1.${minor}, with ${isStrict || knownCluster.cluster.strict ? 'strict' : 'lenient'} validation`,
     '',
     `  ${bold(kubeconfigCommand)}`,
     ...(hasDashboard(knownCluster.cluster) ? [`  ${await linkOrErrorText(knownCluster)}`] : []),

@@ -10,10 +10,10 @@ import {
   hasFeature,
   isFeatureEnabled,
 } from '../features.js';
-import type { ImageVolumeSource, PersistentVolumeClaim, PodSpec } from '../generated/types.js';
+import type { Container, ImageVolumeSource, PersistentVolumeClaim, PodSpec } from '../generated/types.js';
 import { isObject, type JsonObject } from '../json/json.js';
 import { shortType } from '../rules/index.js';
-import { oldestVersion, type Versioned, versionText } from '../version.js';
+import { isExact, oldestVersion, type Versioned, versionText } from '../version.js';
 import { goType } from './go-type.js';
 
 /**
@@ -50,6 +50,16 @@ function dropImageVolumes(spec: Partial<PodSpec>): void {
     container.volumeMounts = (container.volumeMounts ?? []).filter(({ name }) => !imageVolumeNames.has(name));
 }
 
+/** The containers whose restartPolicy needs ContainerRestartRules: all that have one, except sidecars. */
+function containersWithRestartPolicy({
+  containers = [],
+  initContainers = [],
+}: Partial<PodSpec>): Container[] {
+  return [...containers, ...initContainers.filter(({ restartPolicy }) => restartPolicy !== 'Always')].filter(
+    ({ restartPolicy }) => restartPolicy !== undefined,
+  );
+}
+
 const typeRules: readonly TypeRule[] = [
   defaultRule('core.v1.ObjectFieldSelector', 'apiVersion', () => 'v1'),
   defaultRule('core.v1.FileKeySelector', 'optional', () => false),
@@ -65,6 +75,14 @@ const typeRules: readonly TypeRule[] = [
     type: 'core.v1.PodSpec',
     applies: ({ volumes }: Partial<PodSpec>) => volumes?.some(({ image }) => image) === true,
     apply: dropImageVolumes,
+  },
+  {
+    ifDisabled: 'ContainerRestartRules',
+    type: 'core.v1.PodSpec',
+    applies: (spec) => containersWithRestartPolicy(spec).length > 0,
+    apply: (spec) => {
+      for (const container of containersWithRestartPolicy(spec)) delete container.restartPolicy;
+    },
   },
   {
     type: 'core.v1.PersistentVolumeClaim',
@@ -139,7 +157,8 @@ interface TraversalPlan {
 const plans = new Map<string, Map<string, TraversalPlan>>();
 
 function planOf(cluster: Versioned, typeName: string): TraversalPlan {
-  const version = versionText(cluster.kubernetesVersion ?? oldestVersion);
+  const version =
+    versionText(cluster.kubernetesVersion ?? oldestVersion) + (isExact(cluster) ? '-exact' : '');
   const byType = plans.get(version) ?? new Map<string, TraversalPlan>();
   const cachedPlan = byType.get(typeName);
   if (cachedPlan !== undefined) return cachedPlan;

@@ -1,6 +1,9 @@
 import {
   applyDefaults,
   applyLateRules,
+  earlyKindMessage,
+  fieldErrors,
+  isExact,
   type KindInfo,
   type KubeObject,
   managedFieldsErrorMessage,
@@ -30,6 +33,7 @@ import {
 } from './identity.js';
 import { withOptionalConversions } from './managed-fields-conversion.js';
 import type { MergeRule } from './merge-rules.js';
+import { unportableInputHandler } from './portability.js';
 import type { ObjectRef } from './preconditions.js';
 import type { Strategy } from './strategy.js';
 import { annotateTrace } from './trace-annotation.js';
@@ -182,10 +186,14 @@ export class ObjectPreparer {
   }
 
   /** Returns the errors of an object that is not valid. */
-  #validationErrors({ scope, kind, object, old, subresource }: Attributes) {
+  #validationErrors(attributes: Attributes) {
+    const { scope, kind, object, old, subresource } = attributes;
+    const kindProblem = !old && isExact(scope.world) && earlyKindMessage(scope.world, kind.kind);
+    if (kindProblem) return [fieldErrors.forbidden('kind', kindProblem)];
     const errors = validate(kind, object, old, subresource, scope.warn, scope.world);
     // Further checks may be expensive, so they run only on objects that are valid so far.
-    return errors.length > 0 ? errors : (this.#strategyOf(kind).validate?.(object, old, scope.warn) ?? []);
+    if (errors.length > 0) return errors;
+    return this.#strategyOf(kind).validate?.(object, old, unportableInputHandler(attributes)) ?? [];
   }
 }
 

@@ -25,7 +25,10 @@ export interface Strategy {
   applyStatusDefaults?(object: KubeObject): void;
   /** Sets fields that clients cannot set, in place. */
   prepareCreate?(object: KubeObject, user: UserInfo): void;
-  /** Checks rules that the validation in packages/api does not cover. `old` is undefined for a creation. */
+  /**
+   * Checks rules that the validation in packages/api does not cover. `old` is undefined for a creation.
+   * `warn` takes input that only Kubernetes rejects (portability.ts).
+   */
   validate?(
     object: KubeObject,
     old: KubeObject | undefined,

@@ -1,5 +1,6 @@
 // `npm run compare -- api-cel fields-` checks the same behaviour against Kubernetes.
 
+import { faultCrd } from '@kubelab/chaos';
 import t from 'tap';
 import { cronTabNames, makeCrd } from '../extensions/cron-tabs.js';
 import { startReadyServer } from '../harness.js';
@@ -61,6 +62,60 @@ t.test('policies and device selectors get the same warning', async (t) => {
     }),
     'spec.selectors[0].cel.expression: Kubernetes rejects this expression',
   );
+});
+
+t.test('a strict cluster rejects or drops what only kubelab supports', async (t) => {
+  const kubernetesVersion = { minor: 34, isStrict: true, isExact: true } as const;
+  const strictServer = await startReadyServer(undefined, undefined, undefined, { kubernetesVersion });
+  t.teardown(() => strictServer.stop());
+  const create = (path: string, body: object) =>
+    strictServer.call('POST', path, { body: { metadata: { name: 'a' }, ...body } });
+  const errorOf = async (path: string, body: object) => (await create(`/apis/${path}`, body)).at('message');
+  const expression = 'math.abs(1) == 1';
+  const problem = 'Forbidden: Kubernetes rejects this expression, because it uses the math library';
+  const openAPIV3Schema = { type: 'object', 'x-kubernetes-validations': [{ rule: expression }] };
+  const crd = makeCrd(cronTabNames, [
+    { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } },
+  ]);
+  const crdsPath = 'apiextensions.k8s.io/v1/customresourcedefinitions';
+  t.match(await errorOf(crdsPath, crd), `x-kubernetes-validations[0].rule: ${problem}`);
+  t.equal(await errorOf(crdsPath, faultCrd), undefined, "kubelab's own CRD is portable");
+  const resourceRules = [
+    { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] },
+  ];
+  const policy = { spec: { matchConstraints: { resourceRules }, validations: [{ expression }] } };
+  t.match(await errorOf('admissionregistration.k8s.io/v1/validatingadmissionpolicies', policy), problem);
+  const deviceClass = { spec: { selectors: [{ cel: { expression } }] } };
+  t.match(await errorOf('resource.k8s.io/v1/deviceclasses', deviceClass), problem);
+  t.match(
+    await errorOf('admissionregistration.k8s.io/v1/mutatingadmissionpolicybindings', {
+      spec: { policyName: 'a' },
+    }),
+    'Kubernetes has it only from 1.36 on',
+  );
+
+  const restartPolicyRules = [{ action: 'Restart', exitCodes: { operator: 'In', values: [1] } }];
+  const container = (name: string, restartPolicy: string) => ({
+    name,
+    image: 'i',
+    restartPolicy,
+    restartPolicyRules,
+  });
+  const initContainers = [container('sidecar', 'Always'), container('init', 'Never')];
+  const spec = { hostnameOverride: 'b', initContainers, containers: [container('main', 'Always')] };
+  const pod = await create('/api/v1/namespaces/default/pods', { spec });
+  t.equal(pod.at('spec.initContainers.0.restartPolicy'), 'Always');
+  t.notMatch(pod.text.replace(/"f:\w+"/g, ''), /hostnameOverride|restartPolicyRules|Never/);
+  t.equal(pod.at('spec.containers.0.restartPolicy'), undefined);
+
+  const podPath = '/api/v1/namespaces/default/pods/a';
+  await create(`${podPath}/binding`, { target: { name: 'node-1' } });
+  const headers = { 'content-type': 'application/merge-patch+json' };
+  await strictServer.call('PATCH', `${podPath}/status`, {
+    body: { status: { podIP: '127.64.1.2' } },
+    headers,
+  });
+  t.match((await strictServer.call('GET', `${podPath}:web/proxy/`)).text, 'needs a port number');
 });
 
 t.test('a validation error tells an empty list or map from an absent one', async (t) => {

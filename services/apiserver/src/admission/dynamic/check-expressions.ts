@@ -14,6 +14,7 @@ import {
   type Variable,
 } from '@kubelab/api';
 import { types } from '@kubelab/api/cel';
+import { unportableInputHandler } from '../../objects/portability.js';
 import type { Attributes } from '../contract.js';
 import {
   admissionPolicyKind,
@@ -52,15 +53,17 @@ const checksByKind: ReadonlyMap<KindInfo, (object: KubeObject) => Finding[]> = n
 
 /**
  * Rejects invalid policies, and webhook configurations with expressions that do not compile.
- * Warns about expressions that only Kubernetes rejects. Unchanged content is accepted.
+ * Reports expressions that only Kubernetes rejects. Unchanged content is accepted.
  */
-export function checkExpressions({ scope, kind, object, old }: Attributes): void {
+export function checkExpressions(attributes: Attributes): void {
+  const { kind, object, old } = attributes;
   const contentOf = ({ spec, webhooks }: KubeObject) => ({ spec, webhooks });
   if (old !== undefined && deepEqual(contentOf(object), contentOf(old))) return;
   const findings = checksByKind.get(kind)?.(object) ?? [];
   const errors = findings.filter((finding) => typeof finding !== 'string');
   if (errors.length > 0) throw statusErrors.invalid(kind, object.metadata.name, errors);
-  for (const finding of findings) if (typeof finding === 'string') scope.warn(finding);
+  const report = unportableInputHandler(attributes);
+  for (const finding of findings) if (typeof finding === 'string') report(finding);
 }
 
 const requestDeclarations: CelDeclarations = {

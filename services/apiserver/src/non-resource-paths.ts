@@ -59,7 +59,7 @@ export async function serveNonResource(
       combineDocuments(world, apiServices.mergeDocuments(customResources.documents())),
     ));
   if (response !== undefined) return response;
-  const keysReply = tokenKeysReply(dependencies, path);
+  const keysReply = tokenKeysReply(dependencies, call, path);
   if (keysReply !== undefined) return keysReply;
   // These handlers serve /version, /statusz and /flagz.
   const handler = dependencies.infoEndpoints.get(path.replace(/\/$/, ''));
@@ -102,14 +102,23 @@ function rootPaths({
 }
 
 /** Serves the keys with which other programs verify tokens of service accounts (KEP-1393). */
-function tokenKeysReply({ tokens, externalHost }: HandlerDependencies, path: string): ApiReply | undefined {
+function tokenKeysReply(
+  { tokens, externalHost }: HandlerDependencies,
+  call: ApiCall,
+  path: string,
+): ApiReply | undefined {
   const toResponse = (body: object, type: string): ApiReply => ({
     code: 200,
     headers: { 'content-type': type, 'cache-control': 'public, max-age=3600' },
     body: new TextEncoder().encode(JSON.stringify(body)),
   });
-  if (path === '/.well-known/openid-configuration')
-    return toResponse(tokens.openIdConfiguration(externalHost), 'application/json');
+  if (path === '/.well-known/openid-configuration') {
+    // Pods cannot reach an advertised loopback address, and the host may not reach a container's address.
+    // Every client can reach the address that it used for this request.
+    const { host = '' } = call.headers;
+    const keysHost = /^[\w.:[\]-]+$/.test(host) ? host : externalHost;
+    return toResponse(tokens.openIdConfiguration(keysHost), 'application/json');
+  }
   if (path === '/openid/v1/jwks') return toResponse(tokens.jsonWebKeySet(), 'application/jwk-set+json');
   return undefined;
 }

@@ -319,7 +319,12 @@ t.test('tokens of service accounts', async (t) => {
     const configuration = await sendRequest(server, '/.well-known/openid-configuration', { token });
     t.equal(configuration.code, 200);
     t.equal(configuration.at('issuer'), 'https://kubernetes.default.svc.cluster.local');
-    t.equal(configuration.at('jwks_uri'), 'https://127.0.0.1:6443/openid/v1/jwks');
+    const { port } = server.apiserver.secureAddress;
+    t.equal(configuration.at('jwks_uri'), `https://127.0.0.1:${port}/openid/v1/jwks`);
+    const keysUriFor = async (host: string) =>
+      (await server.call('GET', '/.well-known/openid-configuration', { headers: { host } })).at('jwks_uri');
+    t.equal(await keysUriFor('kubernetes.default.svc'), 'https://kubernetes.default.svc/openid/v1/jwks');
+    t.equal(await keysUriFor('a/b'), 'https://127.0.0.1:6443/openid/v1/jwks');
     t.strictSame(configuration.at('id_token_signing_alg_values_supported'), ['ES256']);
     const keys = await sendRequest(server, '/openid/v1/jwks', { token });
     const { kid } = JSON.parse(Buffer.from(token.split('.')[0] ?? '', 'base64url').toString());

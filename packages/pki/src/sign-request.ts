@@ -1,7 +1,10 @@
 // Parses, validates and signs the PKCS #10 requests in CertificateSigningRequest objects.
 
+import { createPublicKey, verify } from 'node:crypto';
+import { propertiesOf } from '@kubelab/world/helpers';
 import type { Pkcs10CertificateRequest } from '@peculiar/x509';
 import { type CertificateKeyPair, serialText } from './authority.js';
+import { decodeElements, encode, tags } from './der.js';
 import { parseSubjectNames, type SubjectNames } from './subject.js';
 
 /** The contents of a PKCS #10 certificate request. */
@@ -33,26 +36,37 @@ export async function parseCsr(pem: string): Promise<RequestedCertificate | unde
   };
 }
 
+/** The object identifier id-ecPublicKey, which is a key's algorithm if its curve has no name in WebCrypto. */
+const unknownCurveOid = '1.2.840.10045.2.1';
+
 /** Go's error messages for an invalid signature, by the key's algorithm. RSA is the default. */
 const signatureErrors = new Map([
   ['ECDSA', 'x509: ECDSA verification failure'],
+  [unknownCurveOid, 'x509: ECDSA verification failure'],
   ['Ed25519', 'x509: Ed25519 verification failure'],
 ]);
 
-/** The object identifier id-ecPublicKey, which is a key's algorithm if its curve has no name in WebCrypto. */
-const unknownCurveOid = '1.2.840.10045.2.1';
+/** WebCrypto lacks P-224, which Kubernetes accepts. Throws for the curves that Kubernetes lacks. */
+async function hasValidSignature(request: Pkcs10CertificateRequest): Promise<boolean> {
+  const { publicKey, rawData, signature, signatureAlgorithm } = request;
+  if (publicKey.algorithm.name !== unknownCurveOid) return request.verify();
+  const key = createPublicKey(publicKey.toString('pem'));
+  if (key.asymmetricKeyDetails?.namedCurve !== 'secp224r1')
+    throw new Error('x509: unsupported elliptic curve');
+  const [outerSequence] = decodeElements(new Uint8Array(rawData));
+  const [signedPart] = decodeElements(outerSequence?.body ?? new Uint8Array());
+  if (signedPart === undefined || propertiesOf(signatureAlgorithm).name !== 'ECDSA') return false;
+  const signedBytes = encode(tags.sequence, signedPart.body);
+  return verify(signatureAlgorithm.hash.name, signedBytes, key, new Uint8Array(signature));
+}
 
 /** Returns why a certificate request is malformed or wrongly signed, or undefined if it is valid. */
 export async function csrProblem(pem: string): Promise<string | undefined> {
   const { x509 } = await import('./x509-library.js');
   try {
     const request = new x509.Pkcs10CertificateRequest(pem);
-    const { algorithm } = request.publicKey;
-    // WebCrypto lacks some curves, such as P-224, so their signatures stay unchecked here. kubelab's signers
-    // refuse these requests.
-    if (algorithm.name === unknownCurveOid) return undefined;
-    if (await request.verify()) return undefined;
-    return signatureErrors.get(algorithm.name) ?? 'crypto/rsa: verification error';
+    if (await hasValidSignature(request)) return undefined;
+    return signatureErrors.get(request.publicKey.algorithm.name) ?? 'crypto/rsa: verification error';
   } catch (error) {
     return `cannot read the certificate request: ${error instanceof Error ? error.message : error}`;
   }
@@ -74,7 +88,7 @@ async function parseVerifiedRequest(pem: string): Promise<Pkcs10CertificateReque
   try {
     const request = new x509.Pkcs10CertificateRequest(pem);
     parseSubjectNames(new Uint8Array(request.subjectName.toArrayBuffer()));
-    return (await request.verify()) ? request : undefined;
+    return (await hasValidSignature(request)) ? request : undefined;
   } catch {
     return undefined; // Not PEM or not a request. The caller reports it.
   }

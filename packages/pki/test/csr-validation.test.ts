@@ -1,5 +1,7 @@
+import { X509Certificate } from 'node:crypto';
 import t from 'tap';
-import { csrProblem, parseCsr } from '../src/sign-request.js';
+import { createAuthority } from '../src/authority.js';
+import { csrProblem, parseCsr, signCsr } from '../src/sign-request.js';
 
 // Made by `openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:CURVE -subj /CN=a`.
 const p224Csr = `-----BEGIN CERTIFICATE REQUEST-----
@@ -16,10 +18,18 @@ g8VYJptXAZg5lb0ToZ0dnD93lUSPlgIhAJ0sazemoH+lvu+/Us6gNtNjw5udEPCl
 s6AnwakkOCpy
 -----END CERTIFICATE REQUEST-----`;
 
-t.test('a CSR with a curve that WebCrypto lacks passes validation, but cannot be signed', async (t) => {
+t.test('a CSR with a P-224 key is verified and signed', async (t) => {
   t.equal(await csrProblem(p224Csr), undefined);
-  // The signer refuses a CSR for which `parseCsr` returns undefined.
-  t.equal(await parseCsr(p224Csr), undefined);
+  t.match(await parseCsr(p224Csr), { commonName: 'a' });
+  const options = { nowMs: Date.now(), days: 1, serialNumber: Uint8Array.of(1) };
+  const authority = await createAuthority('ca', options);
+  const pem = await signCsr(authority, p224Csr, { ...options, usages: ['client auth'], durationMs: 600_000 });
+  t.equal(new X509Certificate(pem).publicKey.asymmetricKeyDetails?.namedCurve, 'secp224r1');
+
+  // Changes the common name from `a` to `b`.
+  const alteredCsr = p224Csr.replace('AwwBYTBO', 'AwwBYjBO');
+  t.equal(await csrProblem(alteredCsr), 'x509: ECDSA verification failure');
+  t.equal(await parseCsr(alteredCsr), undefined);
 });
 
 t.test('a CSR whose signature is not DER is invalid', async (t) => {

@@ -180,7 +180,8 @@ function buildOperation(context: PathContext, action: string): object {
     Object.fromEntries(types.map((type) => [type, { schema: refTo(name) }]));
   return {
     ...commonFields,
-    parameters,
+    // Go omits an empty list when it encodes a document, so the document would change in a round trip.
+    ...(parameters.length === 0 ? {} : { parameters }),
     ...(body === undefined
       ? {}
       : { requestBody: { content: buildContent(body.types, body.schema), required: body.required } }),

@@ -41,18 +41,19 @@ export function collectSchemas(
     .filter((field) => field.requiredIn?.includes(minorOf(cluster)) ?? field.required)
     .map((field) => field.name);
   const enums = { ...publishedEnums(name), ...rulesOf(name).enums };
+  const properties = Object.fromEntries(
+    fields.map((field) => [
+      field.name,
+      {
+        ...descriptionField(fieldDescription(name, field.name)),
+        ...propertySchema(dialect, field, enums[field.name], anyJsonSchemaOf(name, field.name)),
+      },
+    ]),
+  );
   schemas[name] = {
     ...descriptionField(typeDescription(name)),
     type: 'object',
-    properties: Object.fromEntries(
-      fields.map((field) => [
-        field.name,
-        {
-          ...descriptionField(fieldDescription(name, field.name)),
-          ...propertySchema(dialect, field, enums[field.name], anyJsonSchemaOf(name, field.name)),
-        },
-      ]),
-    ),
+    ...(fields.length === 0 ? {} : { properties }),
     ...(required.length === 0 ? {} : { required }),
     ...(kinds.length === 0 ? {} : { 'x-kubernetes-group-version-kind': kinds }),
   };

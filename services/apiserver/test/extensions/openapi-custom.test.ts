@@ -44,6 +44,10 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
   const spec = { group: 'stable.example.com', scope: 'Namespaced', names, versions };
   const created = await call('POST', crdsPath, { body: { metadata: { name }, spec } });
   t.equal(created.code, 201, String(created.at('message')));
+  for (const path of ['/openapi/v3/apis/apiextensions.k8s.io/v1', '/openapi/v3/apis/stable.example.com/v1']) {
+    await eventually(`${path} is served`, async () => (await call('GET', path)).code === 200);
+    t.notMatch((await call('GET', path)).text, /"parameters":\[]|"properties":{}/, 'Go drops empty values');
+  }
   const schemaName = 'com.example.stable.v1.CronTab';
   const fetchDefinition = async (schemaKey: string): Promise<unknown> => {
     const allDefinitions = pick(await getJsonDocument(), 'definitions');

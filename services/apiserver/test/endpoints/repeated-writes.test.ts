@@ -53,6 +53,18 @@ t.test('repeated and concurrent writes', async (t) => {
     t.strictSame(generations, [1, 1, 2, 3]);
   });
 
+  await t.test('a cluster IP with a leading zero is read as decimal, and can be applied again', async (t) => {
+    const service = { kind: 'Service', spec: { clusterIP: '127.96.0.011', ports: [{ port: 80 }] } };
+    for (const code of [201, 200]) {
+      const response = await apply('a', `${namespacePath}/services`, service);
+      t.match(response, { code, json: { spec: { clusterIP: '127.96.0.11', clusterIPs: ['127.96.0.11'] } } });
+    }
+    const body = { ...service, metadata: { name: 'b' } };
+    const second = await call('POST', `${namespacePath}/services`, { body });
+    t.match(second.at('message'), 'provided IP is already allocated');
+    t.match(second.headers.warning, 'non-standard IP address');
+  });
+
   await t.test('simultaneous applies of a new object all succeed', async (t) => {
     const managerNames = [...'abcdefghijklmnop'];
     await Promise.all(

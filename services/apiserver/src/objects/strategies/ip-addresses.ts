@@ -1,4 +1,12 @@
-import { formatIp, type IPAddress, ipFamilyOf, parseIp, type Service, serviceKind } from '@kubelab/api';
+import {
+  formatIp,
+  type IPAddress,
+  ipFamilyOf,
+  parseIp,
+  type Service,
+  serviceKind,
+  standardIp,
+} from '@kubelab/api';
 import type { Compare, Operation } from '@kubelab/store';
 import type { World } from '@kubelab/world';
 import { ipAddressKind } from '../../admission/kinds.js';
@@ -11,9 +19,17 @@ import { CacheController, type CacheControllerDependencies } from '../cache-cont
 import { assignIdentity } from '../identity.js';
 import { trackCreate } from '../track-create.js';
 
+/**
+ * Reads `10.96.0.010` as `10.96.0.10`, like Kubernetes. A Service is stored with that form, because resolvers
+ * and packet filters would read the number as octal (CVE-2021-29923).
+ */
+export function withoutLeadingZeros(address: string): string {
+  return parseIp(address) === undefined ? standardIp(address) : address;
+}
+
 /** Normalizes an IP address, so that different spellings of one IPv6 address compare equal. */
 export function canonicalAddress(address: string): string {
-  const parsed = parseIp(address);
+  const parsed = parseIp(withoutLeadingZeros(address));
   return parsed === undefined ? address : formatIp(parsed);
 }
 

@@ -20,7 +20,12 @@ import { ipAddressKind, serviceCidrKind } from '../../admission/kinds.js';
 import { bytesOf, collectionPrefix, internalPrefix, textOf } from '../../storage/keys.js';
 import type { Storage, TxnAdditions } from '../../storage/storage.js';
 import { withStatusErrors } from '../../storage/store-errors.js';
-import { canonicalAddress, clusterIpsOf, ipAddressTxnAdditions } from './ip-addresses.js';
+import {
+  canonicalAddress,
+  clusterIpsOf,
+  ipAddressTxnAdditions,
+  withoutLeadingZeros,
+} from './ip-addresses.js';
 import { completeFamilies } from './ip-families.js';
 import { type NodePortPolicy, nodePortRangeDefault } from './node-ports.js';
 import { parseServiceRanges, ServiceRange } from './service-range.js';
@@ -82,6 +87,7 @@ export class ServiceAllocator {
 
   prepareUpdate(service: Service, old: Service, subresource: string): void {
     if (subresource !== '') return;
+    keepStoredAddresses(service, old);
     prepareServiceUpdate(service, old);
     if (old.spec?.type === 'LoadBalancer' && service.spec?.type !== 'LoadBalancer')
       service.status = { ...service.status, loadBalancer: {} };
@@ -172,8 +178,8 @@ export class ServiceAllocator {
       // address.
       else if (range !== undefined) addresses[index] = await this.#findFreeAddress(range);
     }
-    spec.clusterIPs = addresses;
-    spec.clusterIP = addresses[0];
+    spec.clusterIPs = addresses.map(withoutLeadingZeros);
+    spec.clusterIP = spec.clusterIPs[0];
     return errors;
   }
 
@@ -250,7 +256,7 @@ export class ServiceAllocator {
   }
 
   async #isInAnyRange(address: string): Promise<boolean> {
-    const containsAddress = (range: ServiceRange) => range.isAssignable(address);
+    const containsAddress = (range: ServiceRange) => range.isAssignable(withoutLeadingZeros(address));
     return this.#ranges.some(containsAddress) || (await this.#readExtraRanges()).some(containsAddress);
   }
 
@@ -366,6 +372,14 @@ export class ServiceAllocator {
  */
 function mayUsePreferredPort(ports: readonly ServicePort[], portNumber: number): boolean {
   return ports.some(({ port, protocol = 'TCP' }) => port === portNumber && protocol === 'TCP');
+}
+
+/** An update may repeat the leading zeros with which the Service was created. */
+function keepStoredAddresses({ spec }: Service, old: Service): void {
+  const toStored = (address: string) =>
+    old.spec?.clusterIPs?.find((stored) => stored === withoutLeadingZeros(address)) ?? address;
+  if (spec?.clusterIP !== undefined) spec.clusterIP = toStored(spec.clusterIP);
+  if (spec?.clusterIPs !== undefined) spec.clusterIPs = spec.clusterIPs.map(toStored);
 }
 
 const addressKey = (address: string) => `${ipPrefix}${canonicalAddress(address)}`;

@@ -95,12 +95,15 @@ export function isDeeperThan(value: unknown, levels: number): boolean {
   return false;
 }
 
-/**
- * Returns the paths of repeated keys, which JSON.parse accepts. `text` must be valid JSON. The text is read
- * only once, and strings are skipped as a whole.
- */
+/** Returns the paths of repeated keys, which JSON.parse accepts. `text` must be valid JSON. */
 export function duplicateFields(text: string): string[] {
-  const duplicatePaths: string[] = [];
+  const paths = new Set<string>();
+  for (const { path, isRepeated } of keysInText(text)) if (isRepeated) paths.add(path);
+  return [...paths];
+}
+
+/** Yields the keys of valid JSON in their order. The text is read only once. */
+export function* keysInText(text: string): Generator<{ path: string; depth: number; isRepeated: boolean }> {
   const scopes: {
     readonly seenKeys: Set<string> | undefined;
     readonly path: string;
@@ -139,14 +142,13 @@ export function duplicateFields(text: string): string[] {
         if (scope?.seenKeys === undefined || !colonPattern.test(text)) break;
         const key: unknown = JSON.parse(stringLiteral);
         scope.key = String(key);
-        if (scope.seenKeys.has(scope.key)) duplicatePaths.push(joinPath(scope.path, scope.key));
+        yield { path: childPath(), depth: scopes.length, isRepeated: scope.seenKeys.has(scope.key) };
         scope.seenKeys.add(scope.key);
         break;
       }
       default:
     }
   }
-  return duplicatePaths;
 }
 
 function joinPath(path: string, key: string): string {

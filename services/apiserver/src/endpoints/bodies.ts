@@ -23,7 +23,9 @@ import type { ApiCall } from '../request/contract.js';
 import { readBoolean } from '../request/request-info.js';
 import type { RequestScope } from '../request/scope.js';
 import {
+  findingsInTextOrder,
   invalidPatchError,
+  sortedFindings,
   strategicPatchErrorText,
   validateApplyFields,
   validateObjectFields,
@@ -32,6 +34,7 @@ import {
 import {
   assertBodyType,
   contentTypeOf,
+  jsonForm,
   type ParsedBody,
   parseBody,
   patchTypes,
@@ -91,12 +94,12 @@ export function decodeBody(request: BodyRequest): KubeObject {
   // silently, like the fields of disabled features.
   const cluster = contentTypeOf(call) === protobufType ? undefined : scope.world;
   const { object, unknownFields } = decodeObject(kind, value, cluster);
-  validateObjectFields(
-    call,
-    kind,
-    [...duplicates, ...unknownFields.map((field) => `unknown field "${field}"`)],
-    scope,
-  );
+  if (duplicates.length + unknownFields.length === 0) return object;
+  const findings =
+    kind.custom === undefined && contentTypeOf(call) === jsonForm.type
+      ? findingsInTextOrder(call.body, unknownFields)
+      : [...duplicates, ...sortedFindings(kind, unknownFields)];
+  validateObjectFields(call, kind, findings, scope);
   return object;
 }
 
@@ -129,9 +132,9 @@ export function readPatch(request: BodyRequest, parentKind = request.kind): Patc
     };
   }
   checkPatchShape(type, value);
-  const bodyProblems = Array.isArray(value) ? jsonPatchFieldProblems(value, duplicates) : duplicates;
+  const bodyProblems = Array.isArray(value) ? jsonPatchFieldProblems(value, call.body) : duplicates;
   const onUnknownFields = (fields: readonly string[], patchedObject: unknown) => {
-    const problems = [...bodyProblems, ...fields.map((field) => `unknown field "${field}"`)];
+    const problems = [...bodyProblems, ...sortedFindings(kind, fields)];
     validatePatchFields(call, problems, scope, () =>
       type === 'strategic' ? value : jsonText(patchedObject),
     );
@@ -175,19 +178,19 @@ function jsonKindOf(value: unknown): string {
 }
 
 /** Returns the repeated and unknown fields in a JSON patch. Throws 400 for a field of a wrong type. */
-function jsonPatchFieldProblems(operations: readonly unknown[], duplicates: readonly string[]): string[] {
+function jsonPatchFieldProblems(operations: readonly unknown[], body: Uint8Array): string[] {
   const wrongTypeError = (value: unknown, target: string) =>
     statusErrors.badRequest(
       `error decoding patch: json: cannot unmarshal ${jsonKindOf(value)} into Go ${target}`,
     );
-  const unknownFieldProblems = operations.flatMap((operation, index) => {
+  const unknownFields = operations.flatMap((operation, index) => {
     if (operation === null) return [];
     if (!isObject(operation)) throw wrongTypeError(operation, 'value of type handlers.jsonPatchOp');
     return Object.entries(operation).flatMap(([name, value]) => {
-      if (!['op', 'path', 'from', 'value'].includes(name)) return [`unknown field "[${index}].${name}"`];
+      if (!['op', 'path', 'from', 'value'].includes(name)) return [`[${index}].${name}`];
       if (name === 'value' || value === null || typeof value === 'string') return [];
       throw wrongTypeError(value, `struct field jsonPatchOp.${name} of type string`);
     });
   });
-  return [...duplicates, ...unknownFieldProblems].map((problem) => `json patch ${problem}`);
+  return findingsInTextOrder(body, unknownFields).map((problem) => `json patch ${problem}`);
 }

@@ -6,8 +6,10 @@ import {
   goText,
   isObject,
   type KindInfo,
+  keysInText,
   statusErrors,
 } from '@kubelab/api';
+import { decodeText } from '@kubelab/world/user-file';
 import type { ApiCall } from '../request/contract.js';
 import type { RequestScope } from '../request/scope.js';
 
@@ -24,10 +26,45 @@ export function validateObjectFields(
   scope: RequestScope,
 ): void {
   const label = `${kind.kind} in version "${kind.version}"`;
-  if (applyValidationMode(call, findings, scope))
-    throw statusErrors.badRequest(
-      `${label} cannot be handled as a ${kind.kind}: strict decoding error: ${findings.join(', ')}`,
-    );
+  if (!applyValidationMode(call, findings, scope)) return;
+  const yamlPrefix = findings[0]?.startsWith('line ') ? 'yaml: unmarshal errors:\n  ' : '';
+  throw statusErrors.badRequest(
+    `${label} cannot be handled as a ${kind.kind}: strict decoding error: ${yamlPrefix}${findings.join(', ')}`,
+  );
+}
+
+const unknownFinding = (path: string) => `unknown field "${path}"`;
+
+/**
+ * Returns the unknown and duplicate fields of JSON that Kubernetes decodes directly into a Go struct. They
+ * are in the order of the text, and the content of an unknown field is not examined.
+ */
+export function findingsInTextOrder(body: Uint8Array, unknownFields: readonly string[]): string[] {
+  const unknownPaths = new Set(unknownFields);
+  const findings = new Set<string>();
+  let unknownDepth = Number.POSITIVE_INFINITY;
+  const text = decodeText(body, statusErrors.badRequest);
+  for (const { path, depth, isRepeated } of keysInText(text)) {
+    if (depth > unknownDepth) continue;
+    unknownDepth = unknownPaths.has(path) ? depth : Number.POSITIVE_INFINITY;
+    if (unknownPaths.has(path)) findings.add(unknownFinding(path));
+    else if (isRepeated) findings.add(`duplicate field "${path}"`);
+  }
+  return [...findings];
+}
+
+/**
+ * Returns the findings for YAML or a patched object. Kubernetes converts those to JSON with sorted keys
+ * before it decodes a built-in kind.
+ */
+export function sortedFindings(kind: KindInfo, unknownFields: readonly string[]): string[] {
+  if (kind.custom !== undefined) return unknownFields.map(unknownFinding);
+  const sortKeyOf = (path: string) =>
+    path.replace(/\[(\d+)\]/g, (_, index: string) => `.${index.padStart(8, '0')}`).replaceAll('.', '\0');
+  return unknownFields
+    .map((path) => ({ path, sortKey: sortKeyOf(path) }))
+    .sort((a, b) => (a.sortKey < b.sortKey ? -1 : 1))
+    .map(({ path }) => unknownFinding(path));
 }
 
 /** The error of a patch whose result is not a valid object of its kind. The message quotes `badValue`. */

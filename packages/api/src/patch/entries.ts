@@ -5,6 +5,7 @@ import { isObject } from '../json/json.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
 import { emptySet, type FieldSet, isEmpty, isLeaf, union } from './field-set.js';
 import { isKnownVersion } from './field-versions.js';
+import { sortFieldSet } from './sort-field-set.js';
 
 /**
  * The maximum number of Update entries. Beyond it, the oldest entries are merged into one entry per API
@@ -67,7 +68,7 @@ function withoutAtomicParts(type: FieldType, field: Field | undefined, set: Fiel
 }
 
 /** Entries are sorted by operation (Apply first), time, name, version and subresource. */
-export function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
+export function writeEntries(kind: KindInfo, object: KubeObject, entries: readonly Entry[]): void {
   const sortKey = (entry: Entry) =>
     `${entry.operation} ${entry.time} ${entry.manager} ${entry.apiVersion} ${entry.subresource}`;
   const sortedEntries = mergeOldUpdates(entries.filter((entry) => !isEmpty(entry.ownedFields))).sort(
@@ -81,7 +82,7 @@ export function writeEntries(object: KubeObject, entries: readonly Entry[]): voi
       // Kubernetes drops the timestamp when it copies a Scale's managedFields back to the object.
       ...(time === '' || subresource === 'scale' ? {} : { time }),
       fieldsType: 'FieldsV1',
-      fieldsV1: ownedFields,
+      fieldsV1: sortFieldSet(ownedFields, kind.custom === undefined),
       ...(subresource === '' ? {} : { subresource }),
     }),
   );

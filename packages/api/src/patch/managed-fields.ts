@@ -82,7 +82,7 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
     withNulls(kind, after),
   );
   if (isEmpty(changed) && isEmpty(removed)) {
-    writeEntries(after, entries);
+    writeEntries(kind, after, entries);
     return;
   }
   const touchedFields = union(changed, removed);
@@ -103,7 +103,7 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
   const writerEntry = entries.find((entry) => isWritersEntry(entry, context, 'Update'));
   const ownedFields = union(difference(writerEntry?.ownedFields ?? emptySet, removed), changed);
   const time = writerEntry !== undefined && isEmpty(changed) ? writerEntry.time : timestamp(context.nowMs);
-  writeEntries(after, [...otherEntries, { time, ownedFields, ...entryIdentity(context, 'Update') }]);
+  writeEntries(kind, after, [...otherEntries, { time, ownedFields, ...entryIdentity(context, 'Update') }]);
 }
 
 const emptyObjects = new WeakMap<KindInfo, KubeObject>();
@@ -214,7 +214,10 @@ export function applyIntent(
       ? (writerEntry?.time ?? '')
       : timestamp(context.nowMs);
   const ownedFields = sent === undefined ? intentFields : fieldsOf(kind.schema, sent, 'applied');
-  writeEntries(result, [...remainingEntries, { time, ownedFields, ...entryIdentity(context, 'Apply') }]);
+  writeEntries(kind, result, [
+    ...remainingEntries,
+    { time, ownedFields, ...entryIdentity(context, 'Apply') },
+  ]);
   return result;
 }
 

@@ -6,6 +6,7 @@ import {
   quantityErrorMessage,
   timeErrorMessage,
 } from './go/decode-errors.js';
+import { withSortedKeys } from './json/go-json.js';
 import { deepClone, isObject, type JsonObject, setField } from './json/json.js';
 import { findKind, groupVersionOf } from './kinds.js';
 import { type Field, type FieldType, hasType, objectType, type ScalarType } from './schema.js';
@@ -147,8 +148,11 @@ class Decoder {
 
   #decodeField(typeName: string, field: Field, value: unknown, path: string): unknown {
     try {
-      const isUnion = typeName === jsonSchemaPropsType && unionTypedFields.has(field.name);
-      return isUnion ? this.#decodeUnion(field, value, path) : this.#decodeValue(field.type, value, path);
+      if (typeName !== jsonSchemaPropsType) return this.#decodeValue(field.type, value, path);
+      if (unionTypedFields.has(field.name)) return this.#decodeUnion(field, value, path);
+      // Kubernetes stores these values as Go maps, and Go clients see them as bytes.
+      const isJson = field.name === 'default' || field.name === 'enum' || field.name === 'example';
+      return this.#decodeValue(field.type, isJson ? withSortedKeys(value) : value, path);
     } catch (error) {
       if (error instanceof MismatchError) error.addField(typeName, field);
       throw error;

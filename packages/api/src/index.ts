@@ -16,7 +16,7 @@ export type * from './generated/types.js';
 export { base64ErrorMessage, goKindOf, jsonTypeOf } from './go/decode-errors.js';
 export { jsonSyntaxErrorMessage } from './go/json-syntax.js';
 export { jsonText, parseExact } from './json/exact-json.js';
-export { goJson } from './json/go-json.js';
+export { escapeLikeGo, goJson, withSortedKeys } from './json/go-json.js';
 export { internString } from './json/intern-string.js';
 export * from './json/json.js';
 export { type JsonPath, jsonPathText, parseJsonPath, parseJsonPathTemplate } from './json/json-path.js';

@@ -1,5 +1,5 @@
 /** Prints JSON values as Go programs do. */
-import { isObject } from './json.js';
+import { isObject, type JsonObject, setField } from './json.js';
 
 /** Like `json.Marshal`: keys are sorted, and `<`, `>` and `&` are escaped. */
 export function goJson(value: unknown, indent = ''): string {
@@ -14,10 +14,24 @@ export function goJson(value: unknown, indent = ''): string {
       `${JSON.stringify(key)}:${indent && ' '}${serialize(item[key], innerMargin)}`;
     return `{${joinMembers(keys.sort().map(formatEntry))}}`;
   };
-  return serialize(value, indent && '\n').replace(
+  return escapeLikeGo(serialize(value, indent && '\n'));
+}
+
+/** Escapes the characters of a JSON text that Go escapes and JSON.stringify does not. */
+export function escapeLikeGo(json: string): string {
+  return json.replace(
     /[<>&\u2028\u2029]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
+}
+
+/** Returns a copy with sorted keys, except that JavaScript always puts integer keys first. */
+export function withSortedKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withSortedKeys);
+  if (!isObject(value)) return value;
+  const copy: JsonObject = {};
+  for (const key of Object.keys(value).sort()) setField(copy, key, withSortedKeys(value[key]));
+  return copy;
 }
 
 /** Like `fmt.Sprint`, which gives very large and very small fractions an exponent: `1e-05`. */

@@ -19,6 +19,7 @@ import { decodeProtobuf } from '../protobuf/decode.js';
 import { encodeProtobuf } from '../protobuf/encode.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { readBoolean } from '../request/request-info.js';
+import { objectText } from '../storage/raw-json.js';
 import type { LazyObject } from '../storage/stored-json.js';
 import { servedForm } from '../storage/stored-object.js';
 
@@ -221,8 +222,8 @@ export function kindReply(
 ): ApiReply {
   if (form.type === protobufType) return reply(call, code, read.object(), form);
   const value = () => servedForm(kind, read.object());
-  const body = form.type === yamlType || wantsPretty(call) ? undefined : read.line();
-  if (body === undefined) return reply(call, code, value(), form);
+  if (form.type === yamlType || wantsPretty(call)) return reply(call, code, value(), form);
+  const body = read.line() ?? encoder.encode(`${objectText(kind, value())}\n`);
   return { code, headers: { 'content-type': form.type }, body, value };
 }
 

@@ -11,6 +11,7 @@ import {
 } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { RequestScope } from '../request/scope.js';
+import { dropIgnoredMetadata } from '../storage/ignored-metadata.js';
 
 /**
  * An update may leave out the uid and the deletion fields, but it cannot give an object another uid or delete
@@ -58,6 +59,7 @@ export function restoreIdentity(kind: KindInfo, next: KubeObject, old: KubeObjec
   } = old.metadata;
   Object.assign(metadata, { name, uid, creationTimestamp, resourceVersion });
   if (kind.namespaced) metadata.namespace = namespace ?? '';
+  dropIgnoredMetadata(kind, metadata);
   const optionalFields = { generation, deletionTimestamp, deletionGracePeriodSeconds };
   for (const [key, value] of Object.entries(optionalFields)) {
     if (value === undefined) Reflect.deleteProperty(metadata, key);
@@ -68,9 +70,8 @@ export function restoreIdentity(kind: KindInfo, next: KubeObject, old: KubeObjec
 /** Removes the metadata of a new object that only the server may set. */
 export function clearIdentity(kind: KindInfo, namespace: string, { metadata }: KubeObject): void {
   if (kind.namespaced) metadata.namespace = namespace;
-  else delete metadata.namespace;
+  dropIgnoredMetadata(kind, metadata);
   delete metadata.uid;
-  Reflect.deleteProperty(metadata, 'selfLink');
   delete metadata.creationTimestamp;
   delete metadata.resourceVersion;
   delete metadata.deletionTimestamp;
@@ -85,6 +86,7 @@ export function assignIdentity(
 ): void {
   if (metadata.name === '' && metadata.generateName !== undefined)
     metadata.name = generateName(metadata.generateName, random);
+  dropIgnoredMetadata(kind, metadata);
   metadata.uid = random.uuid();
   metadata.creationTimestamp = timestamp(clock.nowMs());
   if (kind.hasGeneration) metadata.generation = 1;

@@ -9,10 +9,12 @@ import {
   managedFieldsErrorMessage,
   normalizeObject,
   roundResources,
+  setField,
   statusErrors,
   trackUpdate,
   validate,
   warningsFor,
+  withSortedKeys,
 } from '@kubelab/api';
 import type { Admission } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
@@ -95,6 +97,7 @@ export class ObjectPreparer {
     this.#admission.authorizeWrite(attributes);
     throwIfInvalid(kind, object, await this.#validationErrors(attributes));
     kind.custom?.pruneNulls?.(object);
+    sortCustomContent(kind, object);
     if (isUpsert === true) scope.authorizeCreate?.();
     this.#addWarnings(attributes);
     await this.#admission.validate(attributes);
@@ -159,6 +162,7 @@ export class ObjectPreparer {
     kind.custom?.pruneNulls?.(next);
     if (options.attempt === 1) this.#addWarnings(attributes);
     reuseUnchangedFields(next, old);
+    sortCustomContent(kind, next, old);
     if (hasEmptyCollection || isNewGeneration(kind, subresource, { next, old }))
       next.metadata.generation = (old.metadata.generation ?? 0) + 1;
     if (isUnchanged(next, old)) next.metadata = { ...old.metadata };
@@ -199,6 +203,16 @@ export class ObjectPreparer {
 
 export function creationAttributes(scope: RequestScope, kind: KindInfo, object: KubeObject): Attributes {
   return { scope, operation: 'CREATE', kind, subresource: '', object, old: undefined };
+}
+
+/**
+ * Kubernetes stores a custom resource with sorted keys. Unchanged fields keep the order in which an earlier
+ * release stored them, because an operator that hashes the spec would otherwise start a rollout.
+ */
+function sortCustomContent(kind: KindInfo, object: KubeObject, old?: KubeObject): void {
+  if (kind.custom === undefined) return;
+  for (const [name, value] of Object.entries(object))
+    if (name !== 'metadata' && value !== old?.[name]) setField(object, name, withSortedKeys(value));
 }
 
 function throwIfInvalid(kind: KindInfo, object: KubeObject, errors: ReturnType<typeof validate>): void {

@@ -1,6 +1,6 @@
-import { internString, isObject, jsonText } from '@kubelab/api';
+import { goJson, internString, isObject, jsonText } from '@kubelab/api';
 import { ProtobufError, ProtobufWriter } from '@kubelab/wire/protobuf';
-import { goJsonText } from './go-json.js';
+import { rawExtensionText } from '../storage/raw-json.js';
 import { type FieldSpec, findMessage, type MessageSpec } from './tables.js';
 
 const depthMax = 64;
@@ -158,10 +158,10 @@ const integerEncoding: Encoding = {
 };
 
 /** A message { 1 raw } that contains JSON. */
-const embeddedJson: Encoding = {
+const embeddedJson = (toText: (value: unknown) => string): Encoding => ({
   wireType: 2,
-  write: (value) => value === undefined || writeText(1, jsonText(value)),
-};
+  write: (value) => value === undefined || writeText(1, toText(value)),
+});
 
 const stringListEncoding: Encoding = {
   wireType: 2,
@@ -212,9 +212,9 @@ const scalarEncodings: Readonly<Record<string, Encoding>> = {
       writeNumber(1, typeof value === 'number' ? 0 : 1);
     },
   },
-  JSON: embeddedJson,
-  FieldsV1: embeddedJson,
-  RawExtension: { wireType: 2, write: (value) => value === undefined || writeText(1, goJsonText(value)) },
+  JSON: embeddedJson(goJson),
+  FieldsV1: embeddedJson(jsonText),
+  RawExtension: embeddedJson(rawExtensionText),
   ExtraValue: stringListEncoding,
   Verbs: stringListEncoding,
 };

@@ -276,7 +276,7 @@ export class Storage {
     const decoded = isCached ? undefined : decodeStored(kind, kv);
     return {
       object: () => decoded ?? decodeStored(kind, kv),
-      line: () => (isStoredAsServed(kind) ? jsonLineOfValue(kv.value, kv.modRevision) : undefined),
+      line: () => (isStoredAsServed(kind) ? jsonLineOfValue(kind, kv.value, kv.modRevision) : undefined),
     };
   }
 

@@ -3,6 +3,8 @@
 
 import type { KindInfo, KubeObject } from '@kubelab/api';
 import type { KeyValue } from '@kubelab/store';
+import { mayHaveIgnoredMetadata } from './ignored-metadata.js';
+import { isControllerRevision } from './raw-json.js';
 
 /**
  * The beginning of objects that this server stored. Objects from other programs may have another
@@ -30,17 +32,18 @@ export function isStoredAsServed({ custom, storedAs }: KindInfo): boolean {
  * Copying the value takes a fraction of the time that JSON.stringify needs. Returns undefined if the
  * value has another form than expected.
  */
-export function jsonOfValue(value: Uint8Array, revision: number): Uint8Array | undefined {
+export function jsonOfValue(kind: KindInfo, value: Uint8Array, revision: number): Uint8Array | undefined {
   // Do not use Buffer's pool: watches and lists keep the result for long.
-  return withRevision(value, revision, (size) => Buffer.allocUnsafeSlow(size))?.subarray(0, -1);
+  return withRevision(kind, value, revision, (size) => Buffer.allocUnsafeSlow(size))?.subarray(0, -1);
 }
 
 /** Like jsonOfValue, with a line feed at the end: the body of a response. */
-export function jsonLineOfValue(value: Uint8Array, revision: number): Uint8Array | undefined {
-  return withRevision(value, revision, (size) => Buffer.allocUnsafe(size));
+export function jsonLineOfValue(kind: KindInfo, value: Uint8Array, revision: number): Uint8Array | undefined {
+  return withRevision(kind, value, revision, (size) => Buffer.allocUnsafe(size));
 }
 
 function withRevision(
+  kind: KindInfo,
   value: Uint8Array,
   revision: number,
   allocate: (size: number) => Buffer,
@@ -49,6 +52,8 @@ function withRevision(
   const insertOffset = prefixPattern.exec(bytes.toString('latin1', 0, prefixBytesMax))?.[0].length;
   const isOneLine = bytes.indexOf(lineFeed) === bytes.byteLength - 1;
   if (insertOffset === undefined || !isOneLine || bytes.includes('"resourceVersion"')) return undefined;
+  // Up to kubelab 0.19, the data of a ControllerRevision was stored with unsorted keys.
+  if (isControllerRevision(kind) || mayHaveIgnoredMetadata(kind, bytes)) return undefined;
   return insertResourceVersion(bytes, insertOffset, revision, allocate);
 }
 

@@ -17,8 +17,10 @@ import {
 } from '@kubelab/api';
 import { PackedBytes } from '@kubelab/component';
 import { messageOf } from '@kubelab/world/helpers';
+import { dropIgnoredMetadata } from './ignored-metadata.js';
 import { bytesOf, textOf } from './keys.js';
 import { isUnprunedValue, prunedMark, upgradeObject } from './legacy-values.js';
+import { objectText } from './raw-json.js';
 import { hasCurrentFormat, jsonOfValue } from './stored-json.js';
 import type { TimeSlice } from './time-slice.js';
 import type { ConvertedValue } from './version-conversion.js';
@@ -125,8 +127,8 @@ export class StoredObject {
     const packed = this.#compressedRange;
     if (packed !== undefined) return packed.block.unpack().subarray(packed.start, packed.end);
     this.#json ??=
-      (this.#rawValue && jsonOfValue(this.#rawValue, this.revision)) ??
-      bytesOf(jsonText(servedForm(this.#kind, this.object)));
+      (this.#rawValue && jsonOfValue(this.#kind, this.#rawValue, this.revision)) ??
+      bytesOf(objectText(this.#kind, servedForm(this.#kind, this.object)));
     return this.#json;
   }
 
@@ -191,9 +193,13 @@ export class StoredObject {
  */
 export function decodeStored(kind: KindInfo, kv: ConvertedValue): KubeObject {
   const { converted, modRevision } = kv;
-  if (converted !== undefined)
-    return { ...converted, metadata: { ...converted.metadata, resourceVersion: String(modRevision) } };
+  if (converted !== undefined) {
+    const metadata = { ...converted.metadata, resourceVersion: String(modRevision) };
+    dropIgnoredMetadata(kind, metadata);
+    return { ...converted, metadata };
+  }
   const value = parseStoredObject(kind, kv.key, kv.value);
+  dropIgnoredMetadata(kind, value.metadata);
   value.metadata.resourceVersion = String(kv.modRevision);
   if (isUnprunedValue(kind, kv.value)) value.apiVersion = groupVersionOf(kind);
   const object = fromStored(kind, withoutNulls(storedKind(kind), value));
@@ -273,5 +279,7 @@ export function storedText(kind: KindInfo, object: KubeObject, isPruned = true):
   const value: JsonObject = servedForm(storedKind(kind), stored);
   const { metadata } = stored;
   if (metadata.resourceVersion !== undefined) value.metadata = { ...metadata, resourceVersion: undefined };
-  return `${jsonText(value)}${kind.custom !== undefined && isPruned ? prunedMark : ''}\n`;
+  // Only the values of built-in kinds are served without being encoded again.
+  if (kind.custom === undefined) return `${objectText(kind, value)}\n`;
+  return `${jsonText(value)}${isPruned ? prunedMark : ''}\n`;
 }

@@ -1,3 +1,4 @@
+import { podKind } from '@kubelab/api';
 import t from 'tap';
 import { jsonOfValue } from '../../src/storage/stored-json.js';
 import { startReadyServer } from '../harness.js';
@@ -20,9 +21,9 @@ t.test('jsonOfValue inserts the etcd revision into stored JSON as its resourceVe
     ['{ "kind": "A", "metadata": {"name": "a"}}', undefined],
   ];
   for (const [value, json] of cases) {
-    const actualJson = jsonOfValue(toBytes(`${value}\n`), 7);
+    const actualJson = jsonOfValue(podKind, toBytes(`${value}\n`), 7);
     t.equal(
-      jsonOfValue(toBytes(value), 7),
+      jsonOfValue(podKind, toBytes(value), 7),
       undefined,
       'a value without the trailing line feed (the old format) needs full decoding',
     );

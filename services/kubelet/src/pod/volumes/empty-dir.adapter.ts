@@ -53,7 +53,7 @@ export async function mountMemoryVolume(world: World, directory: string, bytes: 
       `cannot mount the memory volume: ${dirname(directory)} belongs to another user; remove that folder`,
     );
   if (directoryStat.dev !== parentStat.dev || (await readdir(directory)).length > 0) return false;
-  const options = `nodev,mode=0777${bytes > 0 ? `,size=${bytes}` : ''}`;
+  const options = `nodev,mode=1777${bytes > 0 ? `,size=${bytes}` : ''}`;
   try {
     await runMountTool(world, 'mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', directory]);
     return true;

@@ -82,8 +82,8 @@ export async function makeFolder(path: string, mode = 0o755, hasParent = false):
  * Creates the directory, which all users of the pod may write to, as in Kubernetes. With fsGroup, the
  * directory and new files in it belong to that group. Idempotent.
  */
-export async function makeEmptyDir(directory: string, { gid }: VolumeOwner): Promise<void> {
-  if (!(await makeFolder(directory, 0o777)) || gid === undefined) return;
+export async function makeEmptyDir(directory: string, { gid }: VolumeOwner, mode = 0o777): Promise<void> {
+  if (!(await makeFolder(directory, mode)) || gid === undefined) return;
   try {
     await applyFsGroup(directory, gid, 'Always');
   } catch (error) {

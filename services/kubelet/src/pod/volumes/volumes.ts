@@ -149,7 +149,8 @@ async function setUpEmptyDir(volume: Volume, context: VolumeContext): Promise<st
   // All users of the pod may write to the emptyDir, so its parent directory is made private, to keep out
   // other users of the machine.
   await world.disk.makeDirectory(path.slice(0, path.lastIndexOf('/')), { private: true });
-  await makeEmptyDir(path, owner);
+  // A tmpfs has the sticky bit, so users cannot delete each other's files.
+  await makeEmptyDir(path, owner, medium === 'Memory' ? 0o1777 : 0o777);
   if (medium !== 'Memory' || (await isInUse?.(path))) return path;
   const isNewMount = await mountMemoryVolume(
     world,

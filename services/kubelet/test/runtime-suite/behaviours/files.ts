@@ -123,19 +123,19 @@ export const fileBehaviours: readonly Behaviour[] = [
     },
   },
   {
-    name: 'emptyDir of medium Memory: a tmpfs, deleted when the pod has ended',
+    name: 'emptyDir of medium Memory: a tmpfs with the sticky bit, deleted when the pod has ended',
     run: async (node) => {
       const pod = createPod(node, uniqueName('in-memory'), {
         ...neverRestart,
         volumes: [{ name: 'data', emptyDir: { medium: 'Memory' } }],
         containers: [
-          scriptContainer('echo kept >file && cat file && stat -f -c %T .', {
+          scriptContainer('echo kept >file && cat file && stat -f -c %T . && stat -c %a .', {
             volumeMounts: [{ name: 'data', mountPath: '/data' }],
             workingDir: '/data',
           }),
         ],
       });
-      assert.equal(await pod.output(), 'kept\ntmpfs\n');
+      assert.equal(await pod.output(), 'kept\ntmpfs\n1777\n');
       const volumeExists = async () =>
         (await world.disk.list('/dev/shm')).includes(`kubelab-uid-${pod.name}`);
       for (let attempt = 0; attempt < 100 && (await volumeExists()); attempt += 1)

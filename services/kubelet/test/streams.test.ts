@@ -337,6 +337,19 @@ t.test('attach streams only new output, and forwards input', async (t) => {
   );
 });
 
+t.test('without stdinOnce, the end of the input ends the attach session, not the container', async (t) => {
+  const kubelet = await startWithPod(t, 'open', 'cat', { restartPolicy: 'Never' }, { stdin: true });
+  const options = { uid: 'uid-open', container: 'main', stdin: true, stdout: true };
+  for (const line of ['first\n', 'second\n']) {
+    const { caller, handlerDone } = openStream(kubelet, 'kubelet.attach', options);
+    caller.sendText(channels.stdin, line);
+    await eventually('it answers', () => caller.receivedText(channels.stdout) === line);
+    caller.sendText(channels.stdin, '', true);
+    await handlerDone;
+    t.match(caller.receivedText(channels.error), /Success/);
+  }
+});
+
 t.test('attach to a container with a terminal uses the terminal', async (t) => {
   const kubelet = await startWithPod(
     t,

@@ -174,8 +174,8 @@ export class RuntimeByHandler implements LocalRuntime {
     return this.#runtimeOfContainer(containerId).Exec(containerId, command, options);
   }
 
-  Attach(containerId: string): Promise<CommandStreams> {
-    return this.#runtimeOfContainer(containerId).Attach(containerId);
+  Attach(containerId: string, options: { readonly stdin: boolean }): Promise<CommandStreams> {
+    return this.#runtimeOfContainer(containerId).Attach(containerId, options);
   }
 
   PortForward(podSandboxId: string, port: number): Promise<TcpStreams> {

@@ -61,8 +61,11 @@ export interface ContainerRuntime {
     command: readonly string[],
     options: { readonly tty: boolean },
   ): Promise<CommandStreams>;
-  /** Connects to the input and output of a running container, from this moment on. */
-  Attach(containerId: string): Promise<CommandStreams>;
+  /**
+   * Connects to the output of a running container from this moment on, and with `stdin` also to its input.
+   * The end of that input closes the input of a container with `stdinOnce`, and otherwise ends the session.
+   */
+  Attach(containerId: string, options: { readonly stdin: boolean }): Promise<CommandStreams>;
   /** Opens a TCP connection to a port of the sandbox. */
   PortForward(podSandboxId: string, port: number): Promise<TcpStreams>;
   /**

@@ -34,7 +34,7 @@ export function createStreamingHandlers(
   const attach: StreamHandler = async (stream, { head }) => {
     const request = parseSessionRequest(head);
     const { id } = await requireRunningContainer(runtime, request);
-    await serveSession(world, stream, () => runtime.Attach(id), request, 'attachment');
+    await serveSession(world, stream, () => runtime.Attach(id, request), request, 'attachment');
   };
   const withSessionLimit = limitConcurrency('command', sessionsMax.command);
   return {

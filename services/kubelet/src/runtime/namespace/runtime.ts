@@ -422,9 +422,10 @@ export class NamespaceRuntime implements ContainerRuntime {
     });
   }
 
-  Attach(containerId: string): Promise<CommandStreams> {
+  Attach(containerId: string, { stdin }: { readonly stdin: boolean }): Promise<CommandStreams> {
     const directory = this.#inventory.containerDirectory(containerId);
     return attachToContainer(this.#options.world, {
+      sendsInput: stdin,
       file: this.#inventory.requireContainer(containerId),
       directory,
       readStatus: () => this.ContainerStatus(containerId),

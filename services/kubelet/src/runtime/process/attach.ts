@@ -6,6 +6,8 @@ import type { CommandStreams, ContainerStatus } from '../cri.js';
 import { readText } from './files.js';
 
 const pollMs = 20;
+/** How long a session still forwards output after its input has ended. */
+const lastOutputWaitMs = 200;
 const toolTimeoutMs = 10_000;
 /** How long to wait until a new command has its terminal. */
 const terminalWaitMs = 5_000;
@@ -16,6 +18,8 @@ const systemPath = '/usr/local/bin:/usr/bin:/bin';
 export interface AttachOptions {
   readonly file: ContainerFile;
   readonly directory: string;
+  /** Whether the client has requested the container's input. */
+  readonly sendsInput: boolean;
   readonly readStatus: () => Promise<ContainerStatus | undefined>;
   /** Changes the size of the container's terminal. Default: resizes the terminal that script(1) created. */
   readonly resize?: CommandStreams['resize'];
@@ -31,7 +35,7 @@ export async function attachToContainer(world: World, options: AttachOptions): P
   const { file: container, directory } = options;
   const { stdin, stdinOnce, tty } = container.config;
   const stdinWriter =
-    !stdin && !tty
+    !options.sendsInput || (!stdin && !tty)
       ? undefined
       : await world.processes.spawnInteractive({
           command: '/bin/sh',
@@ -40,10 +44,14 @@ export async function attachToContainer(world: World, options: AttachOptions): P
           workingDirectory: directory,
         });
   const shim = container.process;
-  // SIGUSR1 tells the shim to close the pipe, so the container reads the end of its input.
-  if (stdinOnce && shim !== undefined)
-    void stdinWriter?.exited.then(() => world.processes.signal(shim, 'SIGUSR1'));
   const detachController = new AbortController();
+  void stdinWriter?.exited.then(() => {
+    // SIGUSR1 tells the shim to close the pipe, so the container reads the end of its input.
+    if (stdinOnce) return shim === undefined ? undefined : world.processes.signal(shim, 'SIGUSR1');
+    // The container waits for further clients, so its output would never end.
+    world.timers.setTimeout(() => detachController.abort(), lastOutputWaitMs);
+    return undefined;
+  });
   const { openStream, exited } = followOutput(world, options, detachController.signal);
   return {
     stdout: await openStream('stdout'),

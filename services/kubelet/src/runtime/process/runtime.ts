@@ -462,8 +462,9 @@ export class ProcessRuntime implements ContainerRuntime {
     });
   }
 
-  Attach(containerId: string): Promise<CommandStreams> {
+  Attach(containerId: string, { stdin }: { readonly stdin: boolean }): Promise<CommandStreams> {
     return attachToContainer(this.#options.world, {
+      sendsInput: stdin,
       file: this.#inventory.requireContainer(containerId),
       directory: this.#inventory.containerDirectory(containerId),
       readStatus: () => this.ContainerStatus(containerId),

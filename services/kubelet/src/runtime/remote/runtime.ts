@@ -391,10 +391,10 @@ export class RemoteRuntime implements ContainerRuntime {
     return openCommand(url, streamOptions);
   }
 
-  async Attach(containerId: string): Promise<CommandStreams> {
+  async Attach(containerId: string, { stdin }: { readonly stdin: boolean }): Promise<CommandStreams> {
     const inputs = this.#containers.get(containerId)?.inputs ?? '';
     const tty = inputs.includes('tty');
-    const streamOptions = { stdin: inputs.includes('stdin'), stdout: true, stderr: !tty, tty };
+    const streamOptions = { stdin: stdin && inputs.includes('stdin'), stdout: true, stderr: !tty, tty };
     const { url } = await this.#call(criMethods.attach, {
       containerId: this.#requireRemoteId(containerId),
       ...streamOptions,

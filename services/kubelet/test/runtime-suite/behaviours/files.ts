@@ -377,11 +377,17 @@ export const fileBehaviours: readonly Behaviour[] = [
         ],
       });
       await pod.untilReady();
-      const streams = await node.kubelet.runtime.Attach(await pod.containerId());
+      const containerId = await pod.containerId();
+      const observer = await node.kubelet.runtime.Attach(containerId, { stdin: false });
+      observer.endInput();
+      const observedOutput = readText(observer.stdout);
+      await world.timers.sleep(100);
+      const streams = await node.kubelet.runtime.Attach(containerId, { stdin: true });
       const output = readText(streams.stdout);
       await streams.write(new TextEncoder().encode('one\ntwo\n'));
       streams.endInput();
       assert.equal(await output, '<one>\n<two>\nend\n');
+      assert.equal(await observedOutput, await output, 'a client without stdin does not close the input');
       assert.equal((await pod.untilTerminated()).exitCode, 0);
     },
   },

@@ -172,12 +172,14 @@ export function hasFeature(cluster: Versioned, name: FeatureName): boolean {
   return isFeatureEnabled(cluster, features[name]);
 }
 
+const isLenient = (cluster: Versioned): boolean => !(cluster.kubernetesVersion?.isStrict || isExact(cluster));
+
 /**
- * Whether the feature's stricter validation rejects requests, which needs a cluster with `isStrict`. On other
+ * Whether the feature's stricter validation rejects requests, which needs `isStrict` or `isExact`. On other
  * clusters with the feature, the caller only warns.
  */
 export function isEnforced(cluster: Versioned, name: FeatureName): boolean {
-  return cluster.kubernetesVersion?.isStrict === true && hasFeature(cluster, name);
+  return !isLenient(cluster) && hasFeature(cluster, name);
 }
 
 let featureByName: ReadonlyMap<string, Feature> | undefined;
@@ -219,7 +221,7 @@ export function featureWarning(
   name: string,
 ): string | undefined {
   if (isInert) return `${name} is stored, but has no effect in kubelab`;
-  if (cluster.kubernetesVersion?.isStrict !== true || minorOf(cluster) >= since) return undefined;
+  if (isLenient(cluster) || minorOf(cluster) >= since) return undefined;
   return `${name} works in kubelab, but Kubernetes has it only from 1.${since} on`;
 }
 

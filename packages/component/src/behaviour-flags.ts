@@ -44,6 +44,5 @@ export function readWorldSettings(
   version: KubernetesVersion,
 ): ReturnType<typeof readBehaviour> & Pick<World, 'kubernetesVersion'> {
   const behaviour = readBehaviour(flags);
-  const exactVersion = { minor: version.minor, isStrict: true, isExact: true } as const;
-  return { ...behaviour, kubernetesVersion: behaviour.isStrict ? exactVersion : version };
+  return { ...behaviour, kubernetesVersion: behaviour.isStrict ? { ...version, isExact: true } : version };
 }

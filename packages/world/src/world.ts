@@ -36,8 +36,8 @@ export interface KubernetesVersion {
    */
   readonly isStrict: boolean;
   /**
-   * Set in a `--strict` cluster, and implies `isStrict`. Input that only kubelab supports is then dropped or
-   * rejected, as in this version of Kubernetes.
+   * Set in a `--strict` cluster. The API then drops or rejects input that only kubelab supports, as in this
+   * version of Kubernetes, even without `isStrict`.
    */
   readonly isExact?: true;
 }

@@ -65,7 +65,7 @@ t.test('policies and device selectors get the same warning', async (t) => {
 });
 
 t.test('a strict cluster rejects or drops what only kubelab supports', async (t) => {
-  const kubernetesVersion = { minor: 34, isStrict: true, isExact: true } as const;
+  const kubernetesVersion = { minor: 34, isStrict: false, isExact: true } as const;
   const strictServer = await startReadyServer(undefined, undefined, undefined, { kubernetesVersion });
   t.teardown(() => strictServer.stop());
   const create = (path: string, body: object) =>

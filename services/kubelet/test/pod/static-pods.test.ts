@@ -280,5 +280,10 @@ t.test(
       t.strictSame([(await pendingRead).size, warnings.length], [pods, warningCount]);
     }
     t.match(warnings[1], 'static pods may not reference secrets');
+    const kubernetesVersion = { minor: 37, isStrict: false, isExact: true } as const;
+    const folder = new StaticPodFolder({ ...options, world: { ...options.world, kubernetesVersion } });
+    const pendingRead = folder.read('/manifests');
+    await advanceTime(1_000);
+    t.equal((await pendingRead).size, 1, '--strict does not stop the pod');
   },
 );

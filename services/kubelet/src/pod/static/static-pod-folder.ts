@@ -13,6 +13,7 @@ import {
   parseYamlNodes,
   podKind,
   timestamp,
+  type Versioned,
   validate,
 } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
@@ -95,7 +96,10 @@ export class StaticPodFolder {
     if (cachedFile?.hash === hash) return cachedFile;
     const warn = (warning: string) =>
       log.warn({ path, warning }, 'the manifest of a static pod has a warning; the pod still runs');
-    const context = { world, warn, nodeName, hash, nowIso: timestamp(world.clock.nowMs()) };
+    // Ignores `--strict`, which can be set later, because rejecting a manifest would stop its running pod.
+    const version = world.kubernetesVersion;
+    const cluster = { kubernetesVersion: version && { minor: version.minor, isStrict: version.isStrict } };
+    const context = { cluster, warn, nodeName, hash, nowIso: timestamp(world.clock.nowMs()) };
     try {
       return { hash, pod: parseUserFile(path, bytes, (text) => parseStaticPod(text, context)) };
     } catch (error) {
@@ -121,7 +125,7 @@ async function listManifestNames({ disk }: World, directory: string): Promise<st
 }
 
 interface ParseContext {
-  readonly world: World;
+  readonly cluster: Versioned;
   readonly warn: (warning: string) => void;
   readonly nodeName: string;
   readonly hash: string;
@@ -130,7 +134,7 @@ interface ParseContext {
 
 /** Checks the pod as the API would, because nothing else validates the file before it reaches the runtime. */
 function parseStaticPod(text: string, context: ParseContext): Pod {
-  const { world, warn } = context;
+  const { cluster, warn } = context;
   const fileError = (field: string, reason: string) => {
     const [rootNode] = parseYamlNodes(text);
     return new UserFileError({ line: rootNode && lineOfField(rootNode, field) }, reason);
@@ -140,7 +144,7 @@ function parseStaticPod(text: string, context: ParseContext): Pod {
     throw fileError('', 'the file must hold exactly one Pod');
   let decodedPod: KubeObject;
   try {
-    decodedPod = decodeObject(podKind, object, world).object;
+    decodedPod = decodeObject(podKind, object, cluster).object;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     throw fileError(/\b(?:metadata|spec)\.[^\s:]+/.exec(error.message)?.[0] ?? 'kind', error.message);
@@ -149,14 +153,14 @@ function parseStaticPod(text: string, context: ParseContext): Pod {
   const pod = bindToNode(decodedPod as Pod, context);
   // Apply the API's version-dependent rules, which can drop fields, only to pods with image volumes. Other
   // static pods keep all their fields, as in earlier kubelab releases.
-  if (pod.spec?.volumes?.some(({ image }) => image)) applyLateRules(podKind, pod, undefined, world);
-  const [firstError] = validate(podKind, pod, undefined, '', warn, world);
+  if (pod.spec?.volumes?.some(({ image }) => image)) applyLateRules(podKind, pod, undefined, cluster);
+  const [firstError] = validate(podKind, pod, undefined, '', warn, cluster);
   if (firstError !== undefined)
     throw fileError(firstError.field, `${firstError.field}: ${firstError.message}`);
   const referencedResource = firstReferencedResource(pod);
   if (referencedResource === undefined) return pod;
   const violation = `static pods may not reference ${referencedResource}`;
-  if (isEnforced(world, 'PreventStaticPodAPIReferences')) throw fileError('spec', violation);
+  if (isEnforced(cluster, 'PreventStaticPodAPIReferences')) throw fileError('spec', violation);
   warn(violation);
   return pod;
 }

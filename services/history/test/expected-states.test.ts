@@ -80,7 +80,8 @@ t.test('a state that the spec asks for is explained, but is not a problem', asyn
 
 t.test('a starting workload is not a problem until a pod restarts or stays unready too long', async (t) => {
   const container = { startupProbe: {} };
-  const [startup, readiness] = [
+  const [errored, startup, readiness] = [
+    createProbeEvent('Startup probe errored and resulted in unknown state'),
     createProbeEvent('Startup probe failed'),
     createProbeEvent('Readiness probe failed'),
   ];
@@ -89,6 +90,7 @@ t.test('a starting workload is not a problem until a pod restarts or stays unrea
     ['a failing readiness probe at first', [createUnreadyPod('a', 20), readiness], false],
     ['a failing readiness probe later', [createUnreadyPod('a', 50), readiness], true],
     ['a long startup probe', [createUnreadyPod('a', 200, { container }), startup], false],
+    ['a startup probe that cannot run', [createUnreadyPod('a', 200, { container }), errored], true],
     ['a restart', [createUnreadyPod('a', 5, { container, status: { restartCount: 1 } }), startup], true],
     [
       'one new pod, and one that has been unready for too long',

@@ -124,6 +124,7 @@ const messageCases = [
   ],
   ['Unhealthy', `Liveness probe failed: ${longSecretValue.slice(-15, -2)}`, 'Liveness probe failed: '],
   ['Unhealthy', 'Startup probe failed: HTTP probe failed with statuscode: 500', 'statuscode: 500'],
+  ['Unhealthy', `Startup probe errored and resulted in unknown state: ${secretValue}`, 'unknown state: '],
   ['FailedMount', `cannot mount smb://u:${secretValue}@files/a`, '@files/a'],
 ] as const;
 

@@ -16,7 +16,7 @@ const credentialsLengthMax = 262_144;
  * diagnosis uses it to recognize Events.
  */
 const kubeletPrefix =
-  /^(\(combined from similar events\): )?((Readiness|Liveness|Startup) probe (failed|errored|warning): |Error: )?/;
+  /^(\(combined from similar events\): )?((Readiness|Liveness|Startup) probe (failed|errored( and resulted in unknown state)?|warning): |Error: )?/;
 /** Phrases of the kernel, runtimes and probes. They explain most failures and contain no user data. */
 const systemPhrases = new RegExp(
   `(${[

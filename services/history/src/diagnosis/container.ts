@@ -166,7 +166,7 @@ async function diagnoseTermination(context: ContainerDiagnosisInput): Promise<Fi
       changes: markCircumstantial(oomFinding.changes, ({ field }) => !field.includes('.env')),
     };
   }
-  const warning = await findProbeWarning(context, /^(Liveness|Startup)/);
+  const warning = await findProbeWarning(context, /^(Liveness|Startup)(?! probe errored)/);
   if (warning !== undefined && parseTimestampMs(warning.lastTimestamp) >= sinceMs) {
     const graceMs = (pod.spec?.terminationGracePeriodSeconds ?? 30) * 1_000;
     const suspect = inferredSuspect(
@@ -230,8 +230,9 @@ async function diagnoseProbe(context: ContainerDiagnosisInput, startedAtMs: numb
     `${isStarting ? 'startup' : 'readiness'}Probe|ports|${programFieldsPattern}`,
   );
   // A startup probe is expected to fail at first. Only a restart shows that the probe has exceeded its
-  // failure threshold.
-  const isWithinBudget = isStarting && status.restartCount === 0;
+  // failure threshold, unless its command cannot be run, which causes no restart.
+  const causesRestarts = isStarting && !warning.message?.startsWith('Startup probe errored');
+  const isWithinBudget = causesRestarts && status.restartCount === 0;
   const suspects = isWithinBudget ? [] : [{ ...suspect, isInferred: true }, ...recentConfigSuspects(context)];
   const changes = await findSuspectedChanges(evidence, ...suspects);
   const isNewProbe = changes.some(
@@ -239,7 +240,7 @@ async function diagnoseProbe(context: ContainerDiagnosisInput, startedAtMs: numb
   );
   const waitTimeoutMs = firstPeriodMs + (isNewProbe ? startupGraceMs / 3 : startupGraceMs);
   const wasReady = readinessChangedAtMs > startedAtMs + stableReadyMs;
-  const isLate = isStarting
+  const isLate = causesRestarts
     ? status.restartCount > 1
     : wasReady || evidence.nowMs - startedAtMs > waitTimeoutMs;
   const state = isLate ? 'broken' : 'waiting';

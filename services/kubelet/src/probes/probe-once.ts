@@ -31,13 +31,24 @@ export async function probeOnce(
       const port = resolveContainerPort(container, tcpSocket.port);
       return await client.tcp({ host: tcpSocket.host || podIp, port }, timeoutMs);
     }
-    const { exitCode, output, timedOut } = await runtime.ExecSync(
-      containerId,
-      exec?.command ?? [],
-      timeoutMs,
-    );
-    return { ok: exitCode === 0, output: timedOut ? `command timed out after ${timeoutMs} ms` : output };
+    return await execProbe(runtime, containerId, exec?.command ?? [], timeoutMs);
   } catch (error) {
     return { ok: false, output: messageOf(error) };
+  }
+}
+
+async function execProbe(
+  runtime: ContainerRuntime,
+  containerId: string,
+  command: readonly string[],
+  timeoutMs: number,
+): Promise<ProbeResult> {
+  try {
+    const { exitCode, output, timedOut } = await runtime.ExecSync(containerId, command, timeoutMs);
+    return { ok: exitCode === 0, output: timedOut ? `command timed out after ${timeoutMs} ms` : output };
+  } catch (error) {
+    const output = messageOf(error);
+    // A frozen container stands for a program that hangs, so its probe fails.
+    return { ok: false, output, isUnknown: !output.includes('in a paused container') };
   }
 }

@@ -21,6 +21,8 @@ export interface ProbeResult {
   readonly output: string;
   /** Set if the probe succeeded with a redirect that was not followed. */
   readonly warning?: string;
+  /** The command could not be run. As in Kubernetes, the attempt counts towards no threshold. */
+  readonly isUnknown?: boolean;
   /** The server sent an HTTP response, whatever its status code. */
   readonly hasResponse?: boolean;
   /** The connection was refused. */

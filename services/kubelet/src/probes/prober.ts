@@ -184,10 +184,11 @@ async function runProbeAttempt(
   if (result.ok) state.lastPassedAtMs = startedAtMs;
   state.isRunning = false;
   const previousVerdict = state.counter.isPassing;
-  state.counter.record(result.ok);
+  if (result.isUnknown !== true) state.counter.record(result.ok);
   const capitalizedKind = `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`;
+  const outcome = result.isUnknown === true ? 'errored and resulted in unknown state' : 'failed';
   if (!result.ok)
-    dependencies.recordWarning('Unhealthy', `${capitalizedKind} probe failed: ${result.output}`);
+    dependencies.recordWarning('Unhealthy', `${capitalizedKind} probe ${outcome}: ${result.output}`);
   if (result.warning !== undefined)
     dependencies.recordWarning('ProbeWarning', `${capitalizedKind} probe warning: ${result.warning}`);
   if (state.counter.isPassing === previousVerdict) return;

@@ -2,6 +2,7 @@ import { newestVersion, oldestVersion, type Pod } from '@kubelab/api';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
+import { RuntimeError } from '../../src/runtime/cri.js';
 import { virtualKubelet } from '../virtual-kubelet.js';
 
 /**
@@ -465,3 +466,17 @@ t.test('a pod reports that its image is being unpacked', async (t) => {
   t.equal(kubelet.pod('web')?.status?.phase, 'Running');
   t.equal(kubelet.events().filter((line) => line.includes('Unpacking image')).length, 1);
 });
+
+for (const [message, outcome, restartCount] of [
+  ['executable file not found', 'errored and resulted in unknown state', 0],
+  ['cannot exec in a paused container', 'failed', 1],
+] as const)
+  t.test(`a liveness probe whose command is not run: ${message}`, async (t) => {
+    const kubelet = virtualKubelet();
+    t.teardown(() => kubelet.stop());
+    kubelet.runtime.ExecSync = () => Promise.reject(new RuntimeError(message));
+    kubelet.addPod('web', { containers: [createContainer({ livenessProbe: execAction('live') })] });
+    await kubelet.advanceTime(35_000);
+    t.equal(mainStatus(kubelet.pod('web'))?.restartCount, restartCount);
+    t.ok(kubelet.events().includes(`Unhealthy: Liveness probe ${outcome}: ${message}`));
+  });

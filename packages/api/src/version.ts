@@ -15,6 +15,10 @@ export const versionRange = `1.${oldestMinor} to 1.${newestMinor}`;
 
 export const minorOf = ({ kubernetesVersion }: Versioned): number => kubernetesVersion?.minor ?? oldestMinor;
 export const isExact = ({ kubernetesVersion }: Versioned): boolean => kubernetesVersion?.isExact === true;
+/** Returns the version with the rules that it has without `--strict`. */
+export const withoutExactRules = ({ kubernetesVersion: version }: Versioned): Versioned => ({
+  kubernetesVersion: version && { minor: version.minor, isStrict: version.isStrict },
+});
 export const releaseOf = (cluster: Versioned): string => `v1.${minorOf(cluster)}.0`;
 /** The suffix distinguishes kubelab's components from Kubernetes' own. */
 export const gitVersionOf = (cluster: Versioned): string => `${releaseOf(cluster)}+kubelab`;

@@ -35,7 +35,7 @@ import {
 } from './identity.js';
 import { withOptionalConversions } from './managed-fields-conversion.js';
 import type { MergeRule } from './merge-rules.js';
-import { unportableInputHandler } from './portability.js';
+import { unportableInputHandler, versionFor } from './portability.js';
 import type { ObjectRef } from './preconditions.js';
 import type { Strategy } from './strategy.js';
 import { annotateTrace } from './trace-annotation.js';
@@ -91,7 +91,7 @@ export class ObjectPreparer {
     roundResources(kind, object);
     // Drops disabled fields and adds the defaults that apply after admission. The call returns warnings for
     // the client.
-    for (const text of applyLateRules(kind, object, undefined, scope.world)) scope.warn(text);
+    for (const text of applyLateRules(kind, object, undefined, versionFor(attributes))) scope.warn(text);
     this.#strategyOf(kind).prepareCreate?.(object, scope.user);
     normalizeObject(kind, object);
     this.#admission.authorizeWrite(attributes);
@@ -194,7 +194,7 @@ export class ObjectPreparer {
     const { scope, kind, object, old, subresource } = attributes;
     const kindProblem = !old && isExact(scope.world) && earlyKindMessage(scope.world, kind.kind);
     if (kindProblem) return [fieldErrors.forbidden('kind', kindProblem)];
-    const errors = validate(kind, object, old, subresource, scope.warn, scope.world);
+    const errors = validate(kind, object, old, subresource, scope.warn, versionFor(attributes));
     // Further checks may be expensive, so they run only on objects that are valid so far.
     if (errors.length > 0) return errors;
     return this.#strategyOf(kind).validate?.(object, old, unportableInputHandler(attributes)) ?? [];

@@ -108,6 +108,11 @@ t.test('a strict cluster rejects or drops what only kubelab supports', async (t)
   t.notMatch(pod.text.replace(/"f:\w+"/g, ''), /hostnameOverride|restartPolicyRules|Never/);
   t.equal(pod.at('spec.containers.0.restartPolicy'), undefined);
 
+  const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'a', uid: 'a', controller: true };
+  const metadata = { name: 'owned', ownerReferences: [owner] };
+  const ownedPod = await create('/api/v1/namespaces/default/pods', { metadata, spec });
+  t.equal(ownedPod.at('spec.hostnameOverride'), 'b', 'a stored template still creates the same pods');
+
   const podPath = '/api/v1/namespaces/default/pods/a';
   await create(`${podPath}/binding`, { target: { name: 'node-1' } });
   const headers = { 'content-type': 'application/merge-patch+json' };
@@ -116,6 +121,20 @@ t.test('a strict cluster rejects or drops what only kubelab supports', async (t)
     headers,
   });
   t.match((await strictServer.call('GET', `${podPath}:web/proxy/`)).text, 'needs a port number');
+});
+
+t.test('a template from before a cluster became strict still creates pods', async (t) => {
+  const kubernetesVersion = { minor: 37, isStrict: false, isExact: true } as const;
+  const strictServer = await startReadyServer(undefined, undefined, undefined, { kubernetesVersion });
+  t.teardown(() => strictServer.stop());
+  const spec = { hostAliases: [{ ip: '10.0.0.01' }], containers: [{ name: 'a', image: 'i' }] };
+  const errorOf = async (apiVersion: string) => {
+    const ownerReferences = [{ apiVersion, kind: 'StatefulSet', name: 'a', uid: 'a', controller: true }];
+    const body = { metadata: { name: 'a', ownerReferences }, spec };
+    return (await strictServer.call('POST', '/api/v1/namespaces/default/pods', { body })).at('message');
+  };
+  t.match(await errorOf('example.com/v1'), 'leading 0s');
+  t.equal(await errorOf('apps/v1'), undefined);
 });
 
 t.test('a validation error tells an empty list or map from an absent one', async (t) => {

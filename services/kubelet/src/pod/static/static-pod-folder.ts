@@ -15,6 +15,7 @@ import {
   timestamp,
   type Versioned,
   validate,
+  withoutExactRules,
 } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
@@ -97,8 +98,7 @@ export class StaticPodFolder {
     const warn = (warning: string) =>
       log.warn({ path, warning }, 'the manifest of a static pod has a warning; the pod still runs');
     // Ignores `--strict`, which can be set later, because rejecting a manifest would stop its running pod.
-    const version = world.kubernetesVersion;
-    const cluster = { kubernetesVersion: version && { minor: version.minor, isStrict: version.isStrict } };
+    const cluster = withoutExactRules(world);
     const context = { cluster, warn, nodeName, hash, nowIso: timestamp(world.clock.nowMs()) };
     try {
       return { hash, pod: parseUserFile(path, bytes, (text) => parseStaticPod(text, context)) };

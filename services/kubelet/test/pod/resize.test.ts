@@ -20,6 +20,14 @@ const conditionOf = (pod: Pod | undefined, type: string) =>
   pod?.status?.conditions?.find((condition) => condition.type === type);
 const nodeResources = { cpu: '2', memory: '1Gi' };
 
+t.test('a container without resources reports empty ones, which Go clients dereference', async (t) => {
+  const kubelet = virtualKubelet(nodeResources);
+  kubelet.addPod('web', specWithRequests('0', '0', { resources: {} }));
+  await kubelet.advanceTime(1_000);
+  t.strictSame(mainStatus(kubelet.pod('web'))?.resources, {});
+  kubelet.stop();
+});
+
 t.test('a resize that fits on the node is applied without a restart, and the status shows it', async (t) => {
   const kubelet = virtualKubelet(nodeResources);
   kubelet.addPod('web', specWithRequests('500m'));

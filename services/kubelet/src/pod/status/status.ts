@@ -390,13 +390,10 @@ function computeContainerStatus(
   };
 }
 
-/**
- * Returns the allocated resources and those that the container runs with, or nothing for
- * a container without resources.
- */
+/** Returns the allocated resources and those that the container runs with. */
 function containerResourceStatus({ resources }: Container, view: ContainerView | undefined): object {
   const { requests = {}, limits = {} } = resources ?? {};
-  if (Object.keys(requests).length + Object.keys(limits).length === 0) return {};
+  if (Object.keys(requests).length + Object.keys(limits).length === 0) return { resources: {} };
   return { allocatedResources: requests, resources: view?.actuated ?? { requests, limits } };
 }
 

@@ -29,9 +29,18 @@ export class DialingAgent extends Agent {
   ): undefined {
     if (callback === undefined) return;
     this.#dial().then(
-      (socket) => callback(null, socket),
+      (socket) => {
+        socket.once('end', () => this.#destroyIfIdle(socket));
+        callback(null, socket);
+      },
       // On failure, the callback takes only the error, although its type requires a stream too.
       (error: unknown) => Reflect.apply(callback, undefined, [error]),
     );
+  }
+
+  /** A connection through a kubelet stays half-open after the server closes it, and would be used again. */
+  #destroyIfIdle(socket: Duplex): void {
+    const idleSockets: readonly unknown[] = Object.values(this.freeSockets).flat();
+    if (idleSockets.includes(socket)) socket.destroy();
   }
 }

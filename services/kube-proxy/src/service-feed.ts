@@ -8,6 +8,9 @@ import { type RulesInput, serviceNameLabel } from './rules/rules.js';
 /** The maximum number of traced changes per sync period. Further changes are applied without tracing. */
 const tracedChangesMax = 256;
 
+/** As in Kubernetes, either label leaves a Service to another proxy. */
+const servedServices = '!service.kubernetes.io/service-proxy-name,!service.kubernetes.io/headless';
+
 type Snapshot = Pick<RulesInput, 'services' | 'slices'>;
 
 interface FeedOptions {
@@ -35,7 +38,7 @@ export class ServiceFeed {
   constructor(options: FeedOptions) {
     const { world, log, client } = options;
     this.#options = options;
-    this.services = new Informer<Service>(client, serviceKind, { world, log });
+    this.services = new Informer<Service>(client, serviceKind, { world, log, labelSelector: servedServices });
     this.slices = new Informer<EndpointSlice>(client, endpointSliceKind, { world, log });
     this.#syncLimiter = EndpointSyncLimiter.createIfNeeded(world, () => {
       const snapshot = this.#takeSnapshot();

@@ -136,11 +136,12 @@ t.test('the UDP flows of a Service that was deleted meanwhile are removed', asyn
 });
 
 /** An apiserver without objects, which delays the list of one resource. */
-function emptyApi({ timers }: World, slowResource: string): WireService {
+function emptyApi({ timers }: World, slowResource: string, requests: unknown[]): WireService {
   const list = JSON.stringify({ metadata: { resourceVersion: '1' }, items: [] });
   return {
     unary: {
       'api.request': async ({ head }) => {
+        requests.push(head);
         if (String(propertiesOf(head).path).endsWith(`/${slowResource}`)) await timers.sleep(5_000);
         return { head: { code: 200 }, payload: Buffer.from(list) };
       },
@@ -165,7 +166,8 @@ for (const resource of ['services', 'endpointslices', 'networkpolicies', 'nodes'
     });
     const [apiWorld, nodeWorld] = [simulation.world('apiserver-0'), simulation.world('node-1')];
     const address = { host: 'apiserver-0', port: 1 };
-    void serveWire(contextOf(apiWorld), { address, tls, services: [emptyApi(apiWorld, resource)] });
+    const requests: unknown[] = [];
+    void serveWire(contextOf(apiWorld), { address, tls, services: [emptyApi(apiWorld, resource, requests)] });
     let writeCount = 0;
     const run: World['processes']['run'] = async ({ stdin }) => {
       if (Buffer.from(stdin ?? []).includes('service-ips')) writeCount += 1;
@@ -192,4 +194,9 @@ for (const resource of ['services', 'endpointslices', 'networkpolicies', 'nodes'
     t.strictSame([writeCount, proxy.ready()], [0, false]);
     await simulation.run({ untilMs: 5_500 });
     t.strictSame([writeCount, proxy.ready()], [1, true]);
+    t.match(
+      JSON.stringify(requests.find((head) => propertiesOf(head).path === '/api/v1/services')),
+      '!service.kubernetes.io/service-proxy-name,!service.kubernetes.io/headless',
+      'Services of other proxies are not listed',
+    );
   });

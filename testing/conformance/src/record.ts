@@ -23,24 +23,14 @@ const reportHeading = "## kubelab's own checks";
 
 /** Returns docs/design/conformance.md with new results. The text above their heading is written by hand. */
 export function renderReport(page: string, outcomes: readonly Outcome[], version: string): string {
+  const passedCount = outcomes.filter(({ state }) => state === 'passes').length;
   return [
     `${page.split(reportHeading)[0]}${reportHeading}`,
     '',
-    "These checks are modelled on Kubernetes' conformance suite.",
-    'The same checks also [run on Kubernetes](conformance-kubernetes.md), to verify the checks themselves.',
+    '`npm run conformance` runs [checks that are modelled on the official suite](../../testing/conformance/README.md).',
+    `They also [run on Kubernetes](conformance-kubernetes.md). On ${version}, ${passedCount} of ${outcomes.length} pass at the first try.`,
     '',
-    `### Results for ${version}`,
-    '',
-    ...renderResults(outcomes),
-    '### Running the checks',
-    '',
-    '`npm run conformance` runs the checks on the default version of `kubelab up` and writes this section.',
-    'It exits with code 1 if a check fails that is [recorded as passing](../../testing/conformance/record.json).',
-    'To check another cluster, set KUBECONFIG or use `--kubeconfig FILE`.',
-    '',
-    'Checks that need isolation, and storage and network checks that start pods, run in containers if the machine supports them.',
-    'The other checks run on an embedded cluster whose pods are processes.',
-    "There, the host's programs replace the busybox image, so the DNS checks need `nslookup`.",
+    ...renderNotPassing(outcomes),
     '',
   ].join('\n');
 }

@@ -1,7 +1,14 @@
 import t from 'tap';
 import type { Outcome } from '../src/contract.js';
 import { absent, findMismatch, including } from '../src/match.js';
-import { countsByArea, findRegressions, parseRecord, renderReport, serializeRecord } from '../src/record.js';
+import {
+  countsByArea,
+  findRegressions,
+  parseRecord,
+  renderKubernetesReport,
+  renderReport,
+  serializeRecord,
+} from '../src/record.js';
 import { mergeAttempts } from '../src/run.js';
 
 const makeOutcome = (title: string, state: Outcome['state'], note = ''): Outcome => ({
@@ -27,8 +34,9 @@ t.test('conformance results round-trip through record.json, and are rendered as 
   t.strictSame(parseRecord(serializeRecord(outcomes).replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
   t.notMatch(markdown, 'pods \\| run', 'the Markdown report has no row for a check that passes');
   t.match(markdown, '| pods end | fails | status is "a\\|b" &lt;none> |');
+  t.match(markdown, 'On v1.33.0, 1 of 4 pass');
   // The columns count the states: passes, second try, fails, not run, not applicable.
-  t.match(markdown, /\| apps \| 1 \| 0 \| 1 \| 0 \| 1 \|/);
+  t.match(renderKubernetesReport(outcomes, 'v1.33.0'), /\| apps \| 1 \| 0 \| 1 \| 0 \| 1 \|/);
   t.strictSame([...countsByArea(outcomes).keys()], ['apps', 'network']);
 });
 

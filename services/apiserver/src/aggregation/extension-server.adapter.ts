@@ -6,7 +6,7 @@ import type { TlsMaterial, World } from '@kubelab/world';
 import type { Upgrade } from '../request/contract.js';
 import type { Method } from '../request/request-info.js';
 import { formatUpgradeHead } from '../streaming/http-proxy.adapter.js';
-import { pipeBody } from '../streaming/pipe-body.js';
+import { pipeBody } from '../streaming/pipe-body.adapter.js';
 import { WireDuplex } from '../streaming/wire-duplex.adapter.js';
 import { DialingAgent } from '../webhook/dialing-agent.adapter.js';
 import { certificateErrorText, networkErrorText } from '../webhook/go-errors.adapter.js';

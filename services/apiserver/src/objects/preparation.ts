@@ -18,6 +18,7 @@ import {
 } from '@kubelab/api';
 import type { Admission } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
+import { unportableInputHandler, versionFor } from '../admission/portability.js';
 import type { RequestScope } from '../request/scope.js';
 import {
   hasSignificantEmptyField,
@@ -35,7 +36,6 @@ import {
 } from './identity.js';
 import { withOptionalConversions } from './managed-fields-conversion.js';
 import type { MergeRule } from './merge-rules.js';
-import { unportableInputHandler, versionFor } from './portability.js';
 import type { ObjectRef } from './preconditions.js';
 import type { Strategy } from './strategy.js';
 import { annotateTrace } from './trace-annotation.js';

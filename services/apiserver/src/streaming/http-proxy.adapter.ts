@@ -9,7 +9,7 @@ import type { World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import type { ApiCall, ApiReply, StreamChunk } from '../request/contract.js';
 import { hopByHopHeaders, isIdentityHeader } from '../request/headers.js';
-import { pipeBody } from './pipe-body.js';
+import { pipeBody } from './pipe-body.adapter.js';
 import { HtmlLinkRewriter, type LinkContext, rewriteProxiedLink } from './proxied-links.js';
 import { WireDuplex } from './wire-duplex.adapter.js';
 

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import { Duplex, Readable, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import t, { type Test } from 'tap';
-import { pipeBody } from '../../src/streaming/pipe-body.js';
+import { pipeBody } from '../../src/streaming/pipe-body.adapter.js';
 import { DialingAgent } from '../../src/webhook/dialing-agent.adapter.js';
 
 t.test('piping a body under backpressure does not leak event listeners', async (t) => {

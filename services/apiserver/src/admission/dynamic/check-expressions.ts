@@ -14,7 +14,6 @@ import {
   type Variable,
 } from '@kubelab/api';
 import { types } from '@kubelab/api/cel';
-import { unportableInputHandler } from '../../objects/portability.js';
 import type { Attributes } from '../contract.js';
 import {
   admissionPolicyKind,
@@ -23,6 +22,7 @@ import {
   mutatingWebhookKind,
   validatingWebhookKind,
 } from '../kinds.js';
+import { unportableInputHandler } from '../portability.js';
 import {
   authorizerTypes,
   type CelDeclarations,

@@ -1,6 +1,5 @@
 import { fieldErrors, isExact, statusErrors, type Versioned, withoutExactRules } from '@kubelab/api';
-import type { Attributes } from '../admission/contract.js';
-import type { Warn } from './strategy.js';
+import type { Attributes } from './contract.js';
 
 const builtInOwnerVersions = ['v1', 'apps/v1', 'batch/v1'];
 
@@ -21,7 +20,7 @@ export function versionFor({ scope, object }: Attributes): Versioned {
  * Returns the handler for input that Kubernetes rejects and kubelab supports. The handler takes a text of the
  * form `FIELD: PROBLEM`. It throws in a `--strict` cluster, and adds a warning in other clusters.
  */
-export function unportableInputHandler(attributes: Attributes): Warn {
+export function unportableInputHandler(attributes: Attributes): (text: string) => void {
   const { scope, kind, object } = attributes;
   if (!isExact(versionFor(attributes))) return scope.warn;
   return (text) => {

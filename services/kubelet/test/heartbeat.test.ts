@@ -67,6 +67,22 @@ t.test('a deleted Node is registered again, even if the watch does not report th
   t.equal(await getReadyStatus(), 'True');
 });
 
+t.test('an extended resource is allocatable while it is in the capacity', async (t) => {
+  const { client, heartbeat } = setUp(t);
+  heartbeat.start();
+  await eventually('registered', () => heartbeat.isRegistered);
+  const nodes = client.for<Node>(nodeKind);
+  for (const amount of ['4', '2', null]) {
+    const patch = { status: { capacity: { 'example.com/dongle': amount } } };
+    await nodes.patch({ name: 'node-1', subresource: 'status' }, 'strategic', patch);
+    await eventually(`${amount} are allocatable`, async () => {
+      const { status } = await nodes.get(undefined, 'node-1');
+      return (status?.allocatable?.['example.com/dongle'] ?? null) === amount;
+    });
+    t.pass(`${amount} are allocatable`);
+  }
+});
+
 t.test('Events report that the node is ready, cordoned, uncordoned and not ready', async (t) => {
   const { api, client, heartbeat, messages } = setUp(t);
   const untilEvent = (reason: string) =>

@@ -14,6 +14,7 @@ import { type Machine, readDiskSize, readMachineUsage } from '../machine/machine
 import { shutdownMessages } from '../pod/status/shutdown-messages.js';
 import type { OpenedRuntime } from '../runtime/open.js';
 import type { Threshold } from './eviction.js';
+import { extendedResourceChanges } from './extended-resources.js';
 import { nodeLabels } from './labels.js';
 import { recordNodeChanges } from './node-events.js';
 import type { NodeOverrides } from './node-flags.js';
@@ -62,7 +63,7 @@ const shutdownDeadlineMs = 5_000;
 
 /**
  * Registers the Node, then renews its Lease every 10 s and its status every 60 s. It also watches the Node,
- * and reports immediately if another client marked it as not Ready or deleted it.
+ * and reports immediately if another client marked it as not Ready, changed its capacity or deleted it.
  */
 export class Heartbeat {
   readonly #options: HeartbeatOptions;
@@ -80,7 +81,7 @@ export class Heartbeat {
     this.nodeInformer.addHandlers({
       changed: (node, oldNode) => {
         if (oldNode !== undefined) recordNodeChanges(options.events, node, oldNode);
-        if (!this.#hasExpectedReadiness(node)) this.#wakeUp.abort();
+        if (!this.#hasExpectedStatus(node)) this.#wakeUp.abort();
       },
       deleted: () => this.#wakeUp.abort(),
     });
@@ -109,9 +110,9 @@ export class Heartbeat {
     this.#wakeUp.abort();
   }
 
-  #hasExpectedReadiness(node: Node): boolean {
+  #hasExpectedStatus(node: Node): boolean {
     const isReady = node.status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
-    return isReady !== this.#shuttingDown;
+    return isReady !== this.#shuttingDown && Object.keys(extendedResourceChanges(node)).length === 0;
   }
 
   async #run(): Promise<void> {
@@ -126,7 +127,7 @@ export class Heartbeat {
         const node: Node = (isCacheOutdated ? undefined : cachedNode) ?? (await this.#getOrCreateNode());
         isCacheOutdated = node.metadata.uid !== cachedNode?.metadata.uid;
         const nowMs = world.clock.monotonicMs();
-        if (!this.#hasExpectedReadiness(node) || nowMs - statusReportedAtMs >= statusIntervalMs) {
+        if (!this.#hasExpectedStatus(node) || nowMs - statusReportedAtMs >= statusIntervalMs) {
           await this.#reportStatus(node);
           statusReportedAtMs = nowMs;
         }
@@ -187,7 +188,7 @@ export class Heartbeat {
         { type: 'Hostname', address: nodeName },
       ],
       capacity,
-      allocatable: capacity,
+      allocatable: { ...extendedResourceChanges(node), ...capacity },
       runtimeHandlers: runtimeInfo.handlers,
       ...declaredFeaturesOf(world),
       daemonEndpoints: { kubeletEndpoint: { Port: kubeletPort } },

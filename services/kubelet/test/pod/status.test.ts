@@ -160,6 +160,7 @@ t.test('the status of a running pod', async (t) => {
         ready: true,
         started: true,
         restartCount: 0,
+        resources: {},
         state: { running: { startedAt: timestampAt(1) } },
         lastState: {},
       },

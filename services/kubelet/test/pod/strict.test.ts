@@ -73,8 +73,9 @@ t.test('a pod with a forbidden sysctl fails', async (t) => {
     const kubelet = virtualKubelet(undefined, { minor, isStrict: true }, isStrict);
     kubelet.addPod('web', { securityContext: { sysctls: [{ name, value: '1' }] }, ...spec });
     await kubelet.advanceTime(2_000);
-    const { phase, reason, message } = kubelet.pod('web')?.status ?? {};
+    const { phase, reason, message, containerStatuses } = kubelet.pod('web')?.status ?? {};
     kubelet.stop();
+    t.equal(containerStatuses === undefined, phase === 'Failed', 'a rejected pod reports no containers');
     return phase === 'Failed' ? `${reason}: ${message}` : phase;
   };
   const prefix = 'SysctlForbidden: Pod was rejected: forbidden sysctl:';

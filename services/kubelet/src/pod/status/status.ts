@@ -139,10 +139,19 @@ export function computePodStatus(pod: Pod, view: PodView): PodStatus {
       ? {}
       : { podIP: view.podIp, podIPs: addressList(view.podIp, view.additionalPodIps) }),
     startTime: previousStatus.startTime ?? timestamp(view.nowMs),
-    ...(initContainers.length === 0 ? {} : { initContainerStatuses: initStatuses }),
-    containerStatuses: appStatuses,
+    ...(initContainers.length === 0 || isRejected(pod, view) ? {} : { initContainerStatuses: initStatuses }),
+    ...(isRejected(pod, view) ? {} : { containerStatuses: appStatuses }),
     ...(ephemeralStatuses.length === 0 ? {} : { ephemeralContainerStatuses: ephemeralStatuses }),
   };
+}
+
+/**
+ * Whether the node has failed the pod before it started anything. As in Kubernetes, such a pod reports no
+ * containers, because kubectl would show their waiting reason instead of the pod's reason.
+ */
+function isRejected({ status }: Pod, { failure, podIp, containers }: PodView): boolean {
+  if (failure === undefined || podIp !== undefined || status?.containerStatuses !== undefined) return false;
+  return [...containers.values()].every(({ runs }) => runs.length === 0);
 }
 
 /** An init container is ready only when it has completed. */

@@ -2,7 +2,8 @@
 
 import { findResourceByName, type KubeObject } from '@kubelab/api';
 import type { CaseResult, TestCase } from '../contract.js';
-import { describeFinalState, diagnose, mergeCauses } from '../diagnosis/diagnose.js';
+import { describeFinalState } from '../diagnosis/diagnose.js';
+import { diagnoseObservers } from '../diagnosis/observers.js';
 import type { EvidenceArchive } from '../evidence/archive.js';
 import type { Release } from '../extended/release.js';
 import { withApplicableChanges } from '../fixes/patches.js';
@@ -75,20 +76,16 @@ export async function runTestCase(
   const savedEvidence = evidence.entries.get(name);
   if (savedEvidence === undefined) return { run, result: baseResult };
   const result = await withIncidents(session, baseResult, { isTemporary });
-  const scope = { ...readScope(), ...survey.reach };
-  const directCauses = [...run.direct]
-    .filter(([, { problems }]) => problems.length > 0)
-    .map(([tier, observation]) =>
-      diagnose({ ...result, ...observation }, run.directLog(tier), savedEvidence, { scope, tier }),
-    );
-  const clientRow = directCauses.length === 0 ? result : { ...result, ...run.clientObservation };
-  const clientCauses =
-    clientRow.problems.length === 0 ? [] : diagnose(clientRow, run.log, savedEvidence, { scope });
+  const diagnosis = diagnoseObservers({
+    result,
+    client: { ...run.clientObservation, lines: run.log },
+    direct: new Map([...run.direct].map(([tier, item]) => [tier, { ...item, lines: run.directLog(tier) }])),
+    evidence: savedEvidence,
+    scope: { ...readScope(), ...survey.reach },
+  });
   const liveObjects = await readLiveObjects(session);
-  const causes = mergeCauses([clientCauses, ...directCauses]).map((cause) =>
-    withApplicableChanges(cause, session.test, liveObjects),
-  );
-  const tiers = run.tierResults(result.verdict, clientCauses);
+  const causes = diagnosis.causes.map((cause) => withApplicableChanges(cause, session.test, liveObjects));
+  const tiers = run.tierResults(result.verdict, diagnosis.clientCauses);
   const finalState = describeFinalState(result, savedEvidence);
   return { run, result: { ...result, tiers, causes, finalState, evidence: `evidence/${name}` } };
 }

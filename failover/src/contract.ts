@@ -195,6 +195,8 @@ export interface FailoverTest {
   readonly client: ClientSpec | undefined;
   /** Limits each wait: for the application, the client and the recovery. */
   readonly timeoutMs: number;
+  /** The scenario has no `timeout`, so the waits grow with the application's startup time. */
+  readonly hasDefaultTimeout?: boolean;
   /** How long the first client may take to become healthy. Default: `timeoutMs`. */
   readonly firstHealthMs?: number | undefined;
   /** Replaces `timeoutMs` and the shorter waits of a strict test during the installation. */

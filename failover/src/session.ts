@@ -22,6 +22,8 @@ export interface Session {
   readonly hasLocalImages?: boolean;
   /** All jobs share this object. The first check of a built-in probe sets `timing`. */
   readonly probe: { timing?: ProbeTiming };
+  /** All jobs share this object. Each installation sets the time until all of its pods were ready. */
+  readonly startup?: { durationMs?: number };
   readonly load: LoadMonitor;
   /** Aborted by Ctrl-C. Pending waits reject when that happens. */
   readonly signal: AbortSignal;
@@ -32,6 +34,11 @@ export interface Session {
 
 export function isSetupError(error: unknown): error is Error {
   return error instanceof UsageError || error instanceof ApiError || error instanceof WireError;
+}
+
+/** The longest wait for the application. A busy machine can make a start several times slower. */
+export function waitLimitMs({ test, startup }: Session): number {
+  return Math.max(test.timeoutMs, test.hasDefaultTimeout ? 3 * (startup?.durationMs ?? 0) : 0);
 }
 
 /** Returns a copy of the session that ignores Ctrl-C, for cleanup that must always run. */
@@ -46,7 +53,7 @@ export function withoutInterrupts(session: Session): Session {
 export async function pollUntilClear(
   session: Session,
   findObstacle: () => Promise<string | undefined>,
-  timeoutMs = session.test.timeoutMs,
+  timeoutMs = waitLimitMs(session),
   intervalMsAfter: (waitedMs: number) => number = () => pollMs,
 ): Promise<string | undefined> {
   const { clock, timers } = session.host.world;

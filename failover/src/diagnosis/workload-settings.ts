@@ -1,7 +1,7 @@
 /**
  * Helpers with which the failover diagnosis rules inspect a workload's spec. `row` is the failed test case.
  */
-import { type Container, matchesSelector, type Probe } from '@kubelab/api';
+import { type Container, matchesSelector, type Pod, type Probe } from '@kubelab/api';
 import type { BudgetRecord, Evidence, WorkloadRecord } from '../evidence/contract.js';
 import type { Row } from './row.js';
 import { podsOf, servicesOf } from './timeline.js';
@@ -55,6 +55,19 @@ export function isDataStore(evidence: Evidence, workload: WorkloadRecord): boole
   return (
     !companionPattern.test(program) &&
     (dataStoreProductPattern.test(program) || dataStorePorts.includes(port))
+  );
+}
+
+/** Like `isDataStore`, but a hint in a name is enough. */
+export function mayBeDataStore({ metadata, spec }: Pod): boolean {
+  const { containers = [] } = spec ?? {};
+  return (
+    [metadata.name, ...containers.map(({ image = '' }) => image)].some((text) =>
+      dataStoreProductPattern.test(text),
+    ) ||
+    containers.some(({ ports = [] }) =>
+      ports.some(({ containerPort }) => dataStorePorts.includes(containerPort)),
+    )
   );
 }
 

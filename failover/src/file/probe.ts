@@ -66,11 +66,22 @@ export function readProbe(
 }
 
 /** The query of each entry point of a built-in probe, which `entries` omits. */
-export function probeQueries({ template }: ClientSpec): string[] {
-  const settings: unknown = JSON.parse(template.spec?.containers[0]?.args?.[0] ?? '');
-  return [settings, ...listOf(valueAt(settings, 'also'))].map(
-    (entry) => new URL(String(valueAt(entry, 'url'))).search,
+export function probeQueries(client: ClientSpec): string[] {
+  return entrySettingsOf(client).map((entry) => new URL(String(valueAt(entry, 'url'))).search);
+}
+
+/** False only for a built-in probe that sends nothing but safe HTTP requests and handshakes. */
+export function mayWrite(client: ClientSpec): boolean {
+  return (
+    client.entries === undefined ||
+    client.entries.some(({ method = 'GET' }) => !['GET', 'HEAD', 'OPTIONS'].includes(method)) ||
+    entrySettingsOf(client).some((entry) => valueAt(entry, 'send'))
   );
+}
+
+function entrySettingsOf({ template }: ClientSpec): unknown[] {
+  const settings: unknown = JSON.parse(template.spec?.containers[0]?.args?.[0] ?? '');
+  return [settings, ...listOf(valueAt(settings, 'also'))];
 }
 
 function requireEntryMap(item: YamlNode): YamlMap {

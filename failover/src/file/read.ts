@@ -140,6 +140,7 @@ async function readSetup(folder: TestFolder, root: YamlMap, file: string, option
     storage: readStorage(root),
     images: await readImages(folder, root),
     timeoutMs: testFormat.read(root, 'timeout'),
+    hasDefaultTimeout: !root.fields.has('timeout'),
     firstHealthMs:
       testFormat.read(root, 'setupTimeout') ?? (root.fields.has('timeout') ? undefined : firstHealthMs),
     setupTimeoutMs: testFormat.read(root, 'setupTimeout'),

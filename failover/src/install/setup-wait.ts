@@ -1,7 +1,7 @@
 import { type ContainerStateWaiting, type Pod, podKind } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import { hooksOf } from '../file/manifests.js';
-import { pollMs, pollUntilClear, type Session } from '../session.js';
+import { pollMs, pollUntilClear, type Session, waitLimitMs } from '../session.js';
 import { type Blocker, findBlockers } from './blockers.js';
 import { findDiskBlockers } from './cloud-disks.js';
 import type { TestImages } from './images.js';
@@ -26,7 +26,7 @@ export async function awaitSetup(
   findObstacle: () => Promise<string | undefined>,
 ): Promise<void> {
   const { clock } = session.host.world;
-  const timeoutMs = session.test.setupTimeoutMs ?? session.test.timeoutMs;
+  const timeoutMs = session.test.setupTimeoutMs ?? waitLimitMs(session);
   let remainingMs = timeoutMs;
   let checkedAtMs = clock.monotonicMs();
   let blockers: readonly Blocker[] = [];

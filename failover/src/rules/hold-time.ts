@@ -45,13 +45,17 @@ export function livenessFailureMs(pods: readonly Pod[]): number {
 }
 
 /** The time until all liveness probes of the running containers are past their `initialDelaySeconds`. */
-export function livenessDelayMs(pods: readonly Pod[], nowMs: number): number {
+export function livenessDelayMs(
+  pods: readonly Pod[],
+  nowMs: number,
+  counts: (probe: Probe) => boolean = () => true,
+): number {
   const delaysMs = pods.flatMap((pod) => {
     const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
     return containersOf(pod).map(({ name, livenessProbe }) => {
       const startedAt = statuses.find((status) => status.name === name)?.state?.running?.startedAt;
-      return startedAt
-        ? Date.parse(startedAt) + (livenessProbe?.initialDelaySeconds ?? 0) * 1_000 - nowMs
+      return startedAt && livenessProbe && counts(livenessProbe)
+        ? Date.parse(startedAt) + (livenessProbe.initialDelaySeconds ?? 0) * 1_000 - nowMs
         : 0;
     });
   });

@@ -29,6 +29,8 @@ import {
 import { pollUntilClear, type Session } from '../session.js';
 import { listOperatedPods, operatedObstacle } from './operated-pods.js';
 
+/** With 0, a pod would disappear from the API while its containers still run. */
+export const quickDeletion = { gracePeriodSeconds: 1 };
 const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job'];
 
 /** StatefulSets and DaemonSets have their selector in the same place as Deployments. */
@@ -174,6 +176,12 @@ export async function refetchPod({ api }: Session, { metadata }: Pod): Promise<P
 
 export function restartCountOf({ status }: Pod): number {
   return (status?.containerStatuses ?? []).reduce((sum, { restartCount }) => sum + restartCount, 0);
+}
+
+/** A pod that is not among the earlier pods is compared with its first start. */
+export function hasRestartedSince(earlierPods: readonly Pod[], pod: Pod): boolean {
+  const earlierPod = earlierPods.find(({ metadata }) => metadata.uid === pod.metadata.uid);
+  return restartCountOf(pod) > (earlierPod === undefined ? 0 : restartCountOf(earlierPod));
 }
 
 /**

@@ -55,10 +55,14 @@ import {
   unexpectedValueNotes,
   unnoticedMisses,
 } from './findings.js';
+import { awaitLivenessProbes } from './hold.js';
+import type { Installation } from './installation.js';
 import { describePodless } from './operated-pods.js';
-import { type Installer, restoreApplication } from './restore.js';
+import { type Installer, restoreApplication, reuseApplication } from './restore.js';
 import { runSteps } from './steps.js';
 import { Targets } from './targets.js';
+
+type RowResult = Omit<CaseResult, 'incidents' | 'rerun'>;
 
 /**
  * Runs one case of a failover test: starts the client, waits until it is healthy, injects faults, waits for
@@ -87,6 +91,7 @@ export class CaseRun {
   /** Sends the client's successes and failures to the history service, for incident reports. */
   #observationFeed: ObservationFeed | undefined;
   #gapsBetweenSuccesses: readonly Gap[] = [];
+  #result: RowResult | undefined;
   /** Set once the client is healthy. */
   #faultPhase: FaultPhase | undefined;
 
@@ -101,7 +106,7 @@ export class CaseRun {
   }
 
   /** Rejects if the setup fails, and after Ctrl-C. Without `changes`, no downtime is observed or excused. */
-  async run(changes?: ExtendedTools['changes']): Promise<Omit<CaseResult, 'incidents' | 'rerun'>> {
+  async run(changes?: ExtendedTools['changes']): Promise<RowResult> {
     const { client, probesTiers, isStrict } = this.#session.test;
     const fromMs = this.#nowMs();
     const { allowedDowntime = [] } = this.#case;
@@ -129,7 +134,7 @@ export class CaseRun {
     const verdict = verdictOf(problems);
     const downtimes = this.#allowance?.downtimes;
     const isAccepted = verdict === 'passed' && this.#needsAllowance;
-    return {
+    this.#result = {
       name: this.#case.name,
       id: this.#case.id,
       replicas: this.#findings.replicas,
@@ -148,6 +153,7 @@ export class CaseRun {
       ...this.#measurements,
       output: excerptOf(this.log),
     };
+    return this.#result;
   }
 
   /** Includes the failures that concern the application as a whole, such as a pod that never became ready. */
@@ -198,6 +204,17 @@ export class CaseRun {
     return this.#faultPhase !== undefined || this.#findings.notApplicable !== undefined;
   }
 
+  /** Returns whether the next case can use this case's installation, whose affected pods were replaced. */
+  async prepareReuse(
+    { installedPods }: Pick<Installation, 'installedPods'>,
+    next: TestCase,
+  ): Promise<boolean> {
+    const row = this.#result;
+    if (!row?.faults.length || !this.#faultPhase?.hasRecovered || !this.#survey?.isComplete) return false;
+    const { reach } = this.#survey;
+    return reuseApplication(this.#session, { installedPods, next, row, reach, changes: this.#changes });
+  }
+
   /** Undoes the effects of this case on the application. Returns whether another case can run. */
   async prepareNextCase(installation: Installer): Promise<boolean> {
     if (this.#faultPhase === undefined) return this.hasStarted;
@@ -233,6 +250,7 @@ export class CaseRun {
       testCase.name === 'steps'
         ? testCase.scenario.steps.some((step) => step.do === 'fault' && step.text.includes(node))
         : node === victim?.spec?.nodeName;
+    await awaitLivenessProbes(this.#session, testCase);
     await this.#survey?.measureWithoutClient();
     const client = new RunningClient(this.#session, spec, await chooseClientNode(this.#session, isAtRisk));
     const {

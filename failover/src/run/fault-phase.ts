@@ -20,7 +20,7 @@ import {
 import { judgeCallers } from '../rules/survival.js';
 import { TestFailure } from '../rules/test-failure.js';
 import { clientName } from '../scope/contract.js';
-import { pollUntilClear, type Session } from '../session.js';
+import { pollUntilClear, type Session, waitLimitMs } from '../session.js';
 import { failure } from '../verdict.js';
 import type { Allowance } from './allowance.js';
 import {
@@ -217,8 +217,11 @@ export class FaultPhase {
     let readySinceMs: number | undefined;
     const shouldGiveUp = async (): Promise<boolean> => {
       baselinePods ??= await listApplicationPods(session);
-      if (this.#nowMs() - startedAtMs < recoveryWindowMs) return false;
-      return this.#hasFailed() || isCrashLooping(session, baselinePods);
+      const waitedMs = this.#nowMs() - startedAtMs;
+      if (waitedMs < recoveryWindowMs) return false;
+      // Giving up adds a failure, which must not blame a pod that is only as slow as at its installation.
+      const mayBeStarting = waitedMs < 2 * (session.startup?.durationMs ?? 0);
+      return (this.#hasFailed() && !mayBeStarting) || isCrashLooping(session, baselinePods);
     };
     const findObstacle = async (): Promise<string | undefined> => {
       const healthyNodes = this.#faultedNodes.length === 0 ? [] : await listReadyNodes(session);
@@ -245,7 +248,7 @@ export class FaultPhase {
     const obstacle = await pollUntilClear(
       session,
       findObstacle,
-      Math.max(session.test.timeoutMs, recoveryAllowanceMs),
+      Math.max(waitLimitMs(session), recoveryAllowanceMs),
     );
     if (obstacle !== undefined) throw this.#recoveryFailure(obstacle, startedAtMs);
     this.hasRecovered = true;

@@ -4,12 +4,16 @@
  */
 import { type Lease, leaseKind, type Pod, podKind } from '@kubelab/api';
 import { humanDuration } from '@kubelab/chaos';
+import { healthyAfterMs } from '../client/metrics.js';
+import type { TestCase } from '../contract.js';
 import { isReady } from '../readiness.js';
+import { rowTypeOf } from '../row-table.js';
 import type { Freeze } from '../rules/accept-queue.js';
 import { applyExcuses } from '../rules/excuses.js';
 import {
   delayedEffectsMs,
   holdAfterDetectionMs,
+  livenessDelayMs,
   livenessRestartMs,
   recoveryProofMs,
   recoveryState,
@@ -62,6 +66,23 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
     const defect = findFaultDefect({ ...record, error }, pods, test);
     if (defect !== undefined) throw new TestFailure(undecided(defect));
   });
+}
+
+/**
+ * Waits until the liveness probes that a lasting fault could trigger are past their initial delay, as they are
+ * in production. The verdict would otherwise depend on the age of the pods. A TCP probe notices neither a hang
+ * nor a missing dependency.
+ */
+export async function awaitLivenessProbes(session: Session, { name }: TestCase): Promise<void> {
+  const type = rowTypeOf(name);
+  if (!session.test.isStrict || type?.group !== 'standard' || ['planned', 'crash'].includes(type.kind))
+    return;
+  const pods = await listApplicationPods(session);
+  const delayMs = livenessDelayMs(pods, session.host.world.clock.nowMs(), ({ tcpSocket }) => !tcpSocket);
+  // The client has to be healthy for this long before the fault.
+  if (delayMs <= healthyAfterMs) return;
+  const obstacle = 'a liveness probe is still in its initial delay';
+  await pollUntilClear(session, async () => obstacle, delayMs - healthyAfterMs);
 }
 
 export async function strictDurationMsMin({ session, period }: Round): Promise<number> {

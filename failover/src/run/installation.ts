@@ -1,4 +1,4 @@
-import { findResourceByName, type KindInfo, type KubeObject, podKind } from '@kubelab/api';
+import { findResourceByName, type KindInfo, type KubeObject, type Pod, podKind } from '@kubelab/api';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { listOf, valueAt } from '@kubelab/world/helpers';
@@ -22,9 +22,11 @@ import {
   applicationObstacle,
   listApplicationPods,
   listWorkloadPods,
+  quickDeletion,
   replacePods,
   restartCountOf,
 } from './application.js';
+import { createBackOffSkipper } from './back-offs.js';
 import { hookPodObstacle, SetupJobs } from './jobs.js';
 
 /** More pods than the largest cluster can run. */
@@ -32,8 +34,6 @@ const replicasMax = 2_200;
 const jobDeferralMsMax = 60_000;
 const garbageCollectionMsMax = 10_000;
 const garbageCollectionPollMs = 200;
-/** With 0, a pod would disappear from the API while its containers still run. */
-const quickDeletion = { gracePeriodSeconds: 1 };
 
 interface ObjectRef {
   readonly kind: KindInfo;
@@ -55,6 +55,8 @@ export interface HelmPart {
  */
 export class Installation {
   readonly images: TestImages;
+  /** The pods at the end of the latest installation, if it `isPerRow`. */
+  installedPods: readonly Pod[] = [];
   readonly #session: Session;
   readonly #createdObjects: ObjectRef[] = [];
   /** The original manifests of the ResourceQuotas that were raised to make room for the probe pod. */
@@ -75,7 +77,7 @@ export class Installation {
   }
 
   /**
-   * Whether each row gets a new installation. This needs a removal that leaves no state behind: an operator
+   * Whether a row can get a new installation. This needs a removal that leaves no state behind: an operator
    * may keep volumes, and a Job may fail if it finds the data of its earlier run.
    */
   get isPerRow(): boolean {
@@ -126,7 +128,9 @@ export class Installation {
     const { test, progress, warn } = session;
     const phases = groupIntoPhases(test.objects, test.namespace, 'install', helm?.has);
     const jobs = new SetupJobs(session);
+    const { clock } = session.host.world;
     await this.images.load();
+    const startedAtMs = clock.monotonicMs();
     try {
       for (const object of phases.first) await this.apply(object);
       await this.runHooks(phases.preHooks, async () => true);
@@ -149,7 +153,9 @@ export class Installation {
       // Like `helm install` without `--wait`, run post-install hooks before the workloads are ready, because
       // such a hook may be what makes the workloads ready.
       await this.runHooks(phases.postHooks, async () => (await this.describeUnreadyWorkload()) === undefined);
+      const skipBackOffs = this.isPerRow ? createBackOffSkipper(session) : undefined;
       await awaitSetup(session, this.images, async () => {
+        await skipBackOffs?.();
         const workloadProblem = await this.describeUnreadyWorkload();
         const jobProblem = await jobs.findObstacle({ areWorkloadsReady: workloadProblem === undefined });
         this.#defersJobs ||= workloadProblem === undefined && jobs.haveAllFailedEarly;
@@ -158,12 +164,14 @@ export class Installation {
     } finally {
       await jobs.restoreTtls();
     }
+    if (session.startup) session.startup.durationMs = Math.round(clock.monotonicMs() - startedAtMs);
     if (!this.isPerRow) return;
     // A pod that exited while its dependencies were starting would begin the row with a random back-off.
     const restartedPods = (await listApplicationPods(session)).filter(
       (pod) => restartCountOf(pod) > 0 && ownerOf(pod)?.kind !== 'StatefulSet',
     );
     await replacePods(session, restartedPods, quickDeletion);
+    this.installedPods = await listApplicationPods(session);
   }
 
   /** A chart may need the other manifests' Secrets, and provide the CRDs of their custom resources. */

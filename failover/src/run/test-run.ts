@@ -65,6 +65,7 @@ export class TestRun {
   readonly #output: Output;
   readonly #load: LoadMonitor;
   readonly #probe: Session['probe'] = {};
+  readonly #startup: NonNullable<Session['startup']> = {};
   #fixes: Fixes | undefined;
   #survey: Survey | undefined;
   #onSurveyed: (() => void) | undefined;
@@ -77,7 +78,11 @@ export class TestRun {
     this.#load = new LoadMonitor(host.world);
     this.#test = selection?.test ?? test;
     this.#shard = selection?.shard;
-    this.#queue = new RowQueue(this.#test, { failsFast, nowMs: () => host.world.clock.monotonicMs() });
+    this.#queue = new RowQueue(this.#test, {
+      failsFast,
+      nowMs: () => host.world.clock.monotonicMs(),
+      startup: this.#startup,
+    });
     signal.addEventListener('abort', () => {
       this.#queue.close();
       this.#failure.abort(signal.reason);
@@ -141,6 +146,7 @@ export class TestRun {
         test: this.#test,
         load: this.#load,
         probe: this.#probe,
+        startup: this.#startup,
         createContext,
         note,
       },
@@ -215,7 +221,7 @@ export class TestRun {
           this.#queue.update(firstAttempt);
           session.progress(`${row.id}: second attempt, alone`);
         }
-        const attempt = await testbed.run(row);
+        const attempt = await testbed.run(row, { mayReuse: firstAttempt === undefined });
         if (attempt === undefined) return undefined;
         // The user's own steps may need the application's initial state.
         const isRepeatable =
@@ -246,6 +252,7 @@ export class TestRun {
       fixes: this.#fixes,
       reinstalls: this.#reinstalls,
       timing: this.#probe.timing,
+      startupMs: this.#startup.durationMs,
     });
     const otherRows = test.cases.filter((row) => !this.#test.cases.includes(row)).map(({ id }) => id);
     if (otherRows.length === 0) return scope;

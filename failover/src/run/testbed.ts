@@ -42,14 +42,29 @@ export class Testbed {
   }
 
   /** Undoes the previous row first. Returns undefined if that is impossible. */
-  async run(row: TestCase, name = row.id): Promise<{ result: CaseResult; hasStarted: boolean } | undefined> {
+  async run(
+    row: TestCase,
+    { name = row.id, mayReuse = true } = {},
+  ): Promise<{ result: CaseResult; hasStarted: boolean } | undefined> {
     if (isVersionFault(row.name)) return this.#runVersionRow(row, name);
-    if (this.#release || (this.#previousRun?.hasStarted === false && this.installation.isPerRow)) {
+    const { context, installation } = this;
+    const previous = this.#previousRun;
+    const isReused =
+      mayReuse &&
+      !this.#release &&
+      installation.isPerRow &&
+      (await previous?.prepareReuse(installation, row));
+    if (this.#release || (previous?.hasStarted === false && installation.isPerRow)) {
       await this.uninstall();
-      await this.installation.install();
-    } else if ((await this.#previousRun?.prepareNextCase(this.installation)) === false) return undefined;
-    const { run, result } = await runTestCase(this.context, row, name);
+      await installation.install();
+    } else if (!isReused && (await previous?.prepareNextCase(installation)) === false) return undefined;
+    const { run, result } = await runTestCase(context, row, name);
     this.#previousRun = run;
+    // An earlier row may have done damage that shows only now.
+    if (isReused && !run.hasStarted) {
+      context.evidence.entries.delete(name);
+      return this.run(row, { name, mayReuse: false });
+    }
     return { result, hasStarted: run.hasStarted };
   }
 
@@ -114,7 +129,7 @@ export function createTrialCluster(original: Testbed): TrialCluster {
     runCase: async (id) => {
       const row = [...test.cases, ...(test.omittedCases ?? [])].find((known) => known.id === id);
       if (row === undefined) throw new Error(`expected the test to have a row ${id}`);
-      const attempt = await testbed.run(row, `patched-${installCount}-${id}`);
+      const attempt = await testbed.run(row, { name: `patched-${installCount}-${id}` });
       if (attempt === undefined) throw new UsageError('the patched application does not work');
       progress(`${id}: ${attempt.result.verdict}`);
       return attempt.result;

@@ -1,6 +1,6 @@
 /**
- * Estimates the durations of rows, and balances them. The estimates depend only on the test, because shards
- * on different machines have to compute the same split.
+ * Estimates the durations of rows, and balances them. Shards on different machines have to compute the same
+ * split, so they pass no measurement.
  */
 import { valueAt } from '@kubelab/world/helpers';
 import type { FailoverTest, TestCase } from '../contract.js';
@@ -11,12 +11,15 @@ type Application = Pick<FailoverTest, 'objects'>;
 
 const installationMs = 10_000;
 
-export function expectedDurationMs({ objects }: Application, row: TestCase): number {
-  const fixedMs = installationMs + row.observationMs;
+/** `startupMs` is the measured duration of an installation. */
+export function expectedDurationMs({ objects }: Application, row: TestCase, startupMs = 0): number {
+  // The row table assumes a quick start. One tier is assumed to start in half the time of all.
+  const restartMs = Math.max(0, startupMs - installationMs) / 2;
+  const fixedMs = installationMs + restartMs + row.observationMs;
   if (row.name === 'steps') return fixedMs;
   const type = rowTypeOf(row.name);
   const isHeld = !['planned', 'crash'].includes(type.kind);
-  const roundMs = Math.max(type.roundSeconds * 1_000, isHeld ? row.durationMs : 0);
+  const roundMs = Math.max(type.roundSeconds * 1_000, isHeld ? row.durationMs : 0) + restartMs;
   if (isExtendedCase(row) || type.hits === 'everything') return fixedMs + roundMs;
   // A held fault usually hits only one of several equal replicas. Those of a StatefulSet may differ.
   const rounds = row.workloads.map(({ kind, name }) => {

@@ -7,6 +7,8 @@ import { expectedDurationMs, orderRows } from './durations.js';
 
 interface QueueOptions {
   readonly nowMs: () => number;
+  /** Has the application's startup time, once that is known. */
+  readonly startup?: { readonly durationMs?: number } | undefined;
   readonly failsFast?: boolean | undefined;
 }
 
@@ -37,7 +39,7 @@ export class RowQueue {
   }
 
   reorder(jobs: number): void {
-    this.#waiting = orderRows(this.#waiting, jobs, (row) => expectedDurationMs(this.#test, row));
+    this.#waiting = orderRows(this.#waiting, jobs, (row) => this.#expectedMs(row));
   }
 
   take(): TestCase | undefined {
@@ -62,7 +64,7 @@ export class RowQueue {
   finish(row: TestCase, result: CaseResult, { isProvisional = false } = {}): void {
     const nowMs = this.#options.nowMs();
     this.#finished.actualMs += nowMs - (this.#startTimesMs.get(row) ?? nowMs);
-    this.#finished.expectedMs += expectedDurationMs(this.#test, row);
+    this.#finished.expectedMs += this.#expectedMs(row);
     this.#startTimesMs.delete(row);
     this.update(result);
     if (isProvisional) this.#repeats.push(row);
@@ -80,9 +82,13 @@ export class RowQueue {
     return minutes === 0 || this.#isClosed ? position : `${position}, about ${minutes} min left`;
   }
 
+  #expectedMs(row: TestCase): number {
+    return expectedDurationMs(this.#test, row, this.#options.startup?.durationMs);
+  }
+
   #remainingMs(): number {
     const pace = this.#finished.actualMs / this.#finished.expectedMs;
-    const estimate = (row: TestCase): number => pace * expectedDurationMs(this.#test, row);
+    const estimate = (row: TestCase): number => pace * this.#expectedMs(row);
     const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
     const open = [
       ...this.#waiting.map(estimate),

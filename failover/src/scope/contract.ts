@@ -61,6 +61,8 @@ export interface Scope {
   readonly probed: readonly string[];
   /** Set for a built-in probe, once it has been checked. */
   readonly timing?: ProbeTiming | undefined;
+  /** How long the latest installation took until all pods were ready. */
+  readonly startupMs?: number | undefined;
   /** Every workload of the application. Empty if the test ended before the measurement. */
   readonly tiers: readonly Tier[];
   readonly calls: readonly Call[];

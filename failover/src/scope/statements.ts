@@ -18,7 +18,8 @@ interface RunFacts extends Pick<Scope, 'timing'> {
   readonly results: readonly CaseResult[];
   readonly fixes?: Fixes | undefined;
   readonly isTemporary: boolean;
-  /** Whether each row gets a new installation. */
+  readonly startupMs?: number | undefined;
+  /** Whether a row can get a new installation. */
   readonly reinstalls: boolean;
 }
 
@@ -26,6 +27,7 @@ export function describeScope(test: FailoverTest, facts: RunFacts): Scope {
   return {
     probed: describeClient(test),
     timing: facts.timing,
+    startupMs: facts.startupMs,
     ...facts.reach,
     allowedDowntime: test.cases[0]?.allowedDowntime,
     assumed: listAssumptions(test, facts),

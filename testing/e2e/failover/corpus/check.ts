@@ -47,7 +47,7 @@ interface ReportedRow {
   readonly id: string;
   readonly verdict: string;
   readonly violations: readonly { readonly rule: string }[];
-  readonly causes?: readonly { readonly id: string }[];
+  readonly causes?: readonly { readonly id: string; readonly workload?: { readonly name: string } }[];
 }
 
 const idOf = ({ name, row }: Trial) => `${name}-${row.replace('.', '-')}`;
@@ -172,9 +172,10 @@ async function checkTrial(
     `${name} breaks ${mistake.rule}`,
     { output },
   );
-  t.ok(
-    reportedRow?.causes?.some(({ id }) => id === mistake.cause),
-    `${name} has the cause ${mistake.cause}`,
+  t.strictSame(
+    reportedRow?.causes?.map(({ id, workload }) => (workload ? `${id}@${workload.name}` : id)).sort(),
+    mistake.causes.toSorted(),
+    `${name} has only the causes ${mistake.causes.join(', ')}`,
     { output },
   );
 }

@@ -23,8 +23,8 @@ interface Variant {
 interface FailedRow {
   /** The strict-mode rule that the report must show as violated. */
   readonly rule: string;
-  /** The cause that the report must give. */
-  readonly cause: string;
+  /** All causes that the report must give, each as `ID@WORKLOAD`, or as `ID` for the client. */
+  readonly causes: readonly string[];
 }
 
 interface FailedSetup {

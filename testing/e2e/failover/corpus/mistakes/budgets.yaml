@@ -4,7 +4,7 @@ budget-blocks-drain:
   twin: hardened
   row: drain
   rule: completes
-  cause: budget-blocks-drain
+  causes: [budget-blocks-drain@web]
   patch:
     PodDisruptionBudget/web: { spec: { maxUnavailable: null, minAvailable: 2 } }
 
@@ -13,6 +13,6 @@ budget-selects-nothing:
   twin: packed
   row: drain
   rule: no-errors
-  cause: no-disruption-budget
+  causes: [no-disruption-budget@web, replicas-on-one-node@web]
   patch:
     PodDisruptionBudget/web: { spec: { selector: { matchLabels: { app: website } } } }

@@ -4,7 +4,7 @@ no-client-timeout:
   twin: custom-client
   row: freeze
   rule: recovers
-  cause: no-timeout
+  causes: [no-timeout]
   patch:
     scenario: { client: { env: { TIMEOUT_MS: "0" } } }
 
@@ -14,6 +14,6 @@ never-reconnects:
   twin: custom-client
   row: crash
   rule: recovers
-  cause: no-reconnect
+  causes: [no-reconnect@web]
   patch:
     scenario: { client: { env: { CONNECT: once } } }

@@ -4,7 +4,7 @@ asynchronous-replication:
   twin: replicated-store
   row: crash
   rule: keeps-data
-  cause: acknowledged-too-early
+  causes: [acknowledged-too-early@store]
   patch:
     container/store: { env: [{ name: REPLICATION_DELAY_MS, value: "3000" }] }
 
@@ -13,7 +13,7 @@ one-copy:
   twin: replicated-store
   row: crash
   rule: keeps-data
-  cause: data-not-replicated
+  causes: [data-not-replicated@store]
   patch:
     container/store: { env: [{ name: ONLY_COPY, value: member-1 }] }
 
@@ -23,7 +23,7 @@ data-in-emptydir:
   twin: persistent-store
   row: pod-deletion
   rule: keeps-data
-  cause: data-not-persistent
+  causes: [data-not-persistent@store]
   patch:
     StatefulSet/store: { spec: { volumeClaimTemplates: null } }
     pod/store: { volumes: [{ name: data, emptyDir: {} }] }
@@ -34,7 +34,7 @@ no-fsync:
   twin: durable-store
   row: blackout
   rule: keeps-data
-  cause: unsynced-writes
+  causes: [unsynced-writes@store]
   patch:
     container/store: { env: [{ name: SYNC, value: never }] }
 

@@ -3,7 +3,7 @@ single-backend:
   twin: with-backend
   row: freeze.backend
   rule: recovers
-  cause: single-replica
+  causes: [single-replica@backend]
   patch:
     Deployment/backend: { spec: { replicas: 1 } }
 
@@ -13,7 +13,7 @@ readiness-checks-cache:
   twin: with-cache
   row: freeze.cache
   rule: recovers
-  cause: readiness-checks-dependency
+  causes: [readiness-checks-dependency@web]
   patch:
     container/web: { readinessProbe: { httpGet: { path: /healthz/cache } } }
 
@@ -23,7 +23,7 @@ liveness-checks-cache:
   twin: with-cache
   row: freeze.cache
   rule: recovers
-  cause: liveness-checks-dependency
+  causes: [liveness-checks-dependency@web]
   patch:
     container/web:
       livenessProbe:

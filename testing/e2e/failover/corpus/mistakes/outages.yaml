@@ -4,7 +4,7 @@ liveness-needs-dns:
   twin: resilient-caller
   row: dns-outage
   rule: survives
-  cause: liveness-needs-dependency
+  causes: [liveness-needs-dependency@web]
   patch:
     container/web: { livenessProbe: { httpGet: { path: /healthz/dns } } }
 
@@ -14,7 +14,7 @@ caches-dns-failure:
   twin: resilient-caller
   row: dns-outage
   rule: recovers
-  cause: no-recovery-after-dependency
+  causes: [no-recovery-after-dependency@web]
   patch:
     container/web: { env: [{ name: FLAW, value: caches-dns-failure }] }
 
@@ -24,7 +24,7 @@ liveness-waits-for-backend:
   twin: resilient-caller
   row: slow.backend
   rule: survives
-  cause: liveness-needs-dependency
+  causes: [liveness-needs-dependency@web]
   patch:
     container/web: { livenessProbe: { httpGet: { path: /healthz/details } } }
 
@@ -34,7 +34,7 @@ leaks-connections:
   twin: resilient-caller
   row: slow.backend
   rule: recovers
-  cause: no-recovery-after-dependency
+  causes: [no-recovery-after-dependency@web]
   patch:
     container/web: { env: [{ name: FLAW, value: leaks-connections }] }
 
@@ -44,7 +44,7 @@ liveness-needs-backend:
   twin: resilient-caller
   row: unreachable.backend
   rule: survives
-  cause: liveness-needs-dependency
+  causes: [liveness-needs-dependency@web]
   patch:
     container/web: { livenessProbe: { httpGet: { path: /healthz/backend } } }
 
@@ -54,7 +54,7 @@ stops-reconnecting:
   twin: resilient-caller
   row: unreachable.backend
   rule: recovers
-  cause: no-recovery-after-dependency
+  causes: [no-recovery-after-dependency@web]
   patch:
     container/web: { env: [{ name: FLAW, value: stops-reconnecting }] }
 
@@ -64,6 +64,6 @@ gives-up-at-startup:
   twin: resilient-caller
   row: blackout
   rule: recovers
-  cause: startup-order
+  causes: [startup-order@web]
   patch:
     container/web: { env: [{ name: FLAW, value: gives-up-at-startup }] }

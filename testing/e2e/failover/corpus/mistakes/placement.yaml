@@ -3,7 +3,7 @@ single-replica:
   twin: hardened
   row: freeze
   rule: recovers
-  cause: single-replica
+  causes: [single-replica@web]
   patch:
     Deployment/web: { spec: { replicas: 1 } }
 
@@ -13,7 +13,7 @@ same-node:
   twin: hardened
   row: power-off
   rule: recovers
-  cause: replicas-on-one-node
+  causes: [replicas-on-one-node@web]
   patch:
     pod/web:
       topologySpreadConstraints: null

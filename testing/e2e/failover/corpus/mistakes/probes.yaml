@@ -3,7 +3,7 @@ no-readiness-probe:
   twin: hardened
   row: rolling-restart
   rule: no-errors
-  cause: no-readiness-probe
+  causes: [no-readiness-probe@web]
   patch:
     container/web: { readinessProbe: null }
 
@@ -13,7 +13,7 @@ ready-too-early:
   twin: slow-start
   row: rolling-restart
   rule: no-errors
-  cause: ready-too-early
+  causes: [ready-too-early@web]
   patch:
     container/web: { readinessProbe: { httpGet: { path: /healthz } } }
 
@@ -22,7 +22,7 @@ tcp-probe:
   twin: hardened
   row: freeze
   rule: recovers
-  cause: probe-misses-hang
+  causes: [probe-misses-hang@web]
   patch:
     container/web: { readinessProbe: { httpGet: null, tcpSocket: { port: 8080 } } }
 
@@ -31,7 +31,7 @@ full-accept-queue:
   twin: hardened
   row: freeze
   rule: recovers
-  cause: probe-misses-hang
+  causes: [probe-misses-hang@web]
   patch:
     container/web: { readinessProbe: { httpGet: null, tcpSocket: { port: 8080 } } }
     scenario: { client: { rate: 40 } }
@@ -42,6 +42,6 @@ liveness-checks-api:
   twin: hardened
   row: api-outage
   rule: no-errors
-  cause: liveness-checks-dependency
+  causes: [liveness-checks-dependency@web]
   patch:
     container/web: { livenessProbe: { httpGet: { path: /healthz/api, port: 8080 }, timeoutSeconds: 2 } }

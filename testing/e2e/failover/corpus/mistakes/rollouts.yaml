@@ -4,7 +4,7 @@ recreate:
   twin: hardened
   row: rolling-restart
   rule: no-errors
-  cause: rollout-stops-all
+  causes: [rollout-stops-all@web]
   patch:
     Deployment/web: { spec: { strategy: { type: Recreate } } }
 
@@ -13,7 +13,7 @@ all-unavailable:
   twin: slow-start
   row: rolling-restart
   rule: no-errors
-  cause: rollout-stops-all
+  causes: [rollout-stops-all@web]
   patch:
     Deployment/web: { spec: { strategy: { rollingUpdate: { maxUnavailable: 100% } } } }
 
@@ -23,7 +23,7 @@ no-room-to-surge:
   twin: one-per-node
   row: rolling-restart
   rule: completes
-  cause: no-room-to-surge
+  causes: [no-room-to-surge@web]
   patch:
     Deployment/web: { spec: { strategy: null } }
 
@@ -32,6 +32,6 @@ no-local-endpoint:
   twin: with-node-agent
   row: rolling-restart.agent
   rule: no-errors
-  cause: no-local-endpoint
+  causes: [no-local-endpoint@agent]
   patch:
     DaemonSet/agent: { spec: { updateStrategy: null } }

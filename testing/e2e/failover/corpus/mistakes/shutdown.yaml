@@ -4,7 +4,7 @@ no-prestop:
   twin: hardened
   row: rolling-restart
   rule: no-errors
-  cause: no-shutdown-delay
+  causes: [no-shutdown-delay@web]
   patch:
     container/web: { lifecycle: null }
 
@@ -14,7 +14,7 @@ drops-requests:
   twin: slow-requests
   row: pod-deletion
   rule: no-errors
-  cause: requests-dropped
+  causes: [requests-dropped@web]
   patch:
     container/web: { env: [{ name: ON_SIGTERM, value: exit }] }
 
@@ -23,7 +23,7 @@ short-grace-period:
   twin: slow-requests
   row: pod-deletion
   rule: no-errors
-  cause: grace-period-too-short
+  causes: [grace-period-too-short@web]
   patch:
     pod/web: { terminationGracePeriodSeconds: 3 }
     container/web: { lifecycle: { preStop: { sleep: { seconds: 3 } } } }
@@ -33,7 +33,7 @@ stale-lock-file:
   twin: hardened
   row: crash
   rule: stays-up
-  cause: crash-loop
+  causes: [crash-loop@web]
   patch:
     pod/web: { volumes: [{ name: lock, emptyDir: {} }] }
     container/web:
@@ -45,6 +45,6 @@ sidecar-exits-first:
   twin: with-sidecar
   row: rolling-restart
   rule: no-errors
-  cause: sidecar-exits-first
+  causes: [sidecar-exits-first@web]
   patch:
     pod/web: { containers: [{ name: sidecar, lifecycle: null }] }

@@ -4,7 +4,7 @@ drops-used-column:
   twin: compatible-versions
   row: upgrade
   rule: no-errors
-  cause: incompatible-migration
+  causes: [incompatible-migration]
   patch:
     container/migrate: { env: [{ name: MIGRATIONS, value: add-name add-title drop-name }] }
 
@@ -14,7 +14,7 @@ version-in-selector:
   twin: compatible-versions
   row: upgrade
   rule: completes
-  cause: immutable-field
+  causes: [immutable-field]
   patch:
     Deployment/web: { spec: { selector: { matchLabels: { version: "2" } } } }
   previous:
@@ -26,7 +26,7 @@ rejects-newer-schema:
   twin: compatible-versions
   row: rollback
   rule: completes
-  cause: irreversible-upgrade
+  causes: [irreversible-upgrade@web]
   patch:
     container/web: { env: [{ name: KNOWN_MIGRATIONS, value: "2" }] }
   previous:
@@ -38,6 +38,6 @@ new-session-format:
   twin: compatible-versions
   row: rollback
   rule: no-errors
-  cause: irreversible-upgrade
+  causes: [irreversible-upgrade@web]
   patch:
     container/web: { env: [{ name: SESSION_FORMAT, value: "2" }] }

@@ -7,6 +7,7 @@ import type { ObjectChange, VersionFault, Versions } from '../contract.js';
 import { idOf } from '../evidence/records.js';
 import { builtInKind, hooksOf } from '../file/manifests.js';
 import type { VersionSources } from '../install/contract.js';
+import { WrongClusterError } from '../install/helm-target.js';
 import type { TestImages } from '../install/images.js';
 import {
   allObjectsOf,
@@ -90,7 +91,8 @@ export class Release {
       );
       await checkProbe(session);
     } catch (error) {
-      throw error instanceof UsageError ? new UsageError(`in the previous version, ${error.message}`) : error;
+      if (!(error instanceof UsageError) || error instanceof WrongClusterError) throw error;
+      throw new UsageError(`in the previous version, ${error.message}`);
     }
   }
 

@@ -12,7 +12,8 @@ import { readUserFile } from '@kubelab/world/user-file';
 import type { VersionFault } from '../contract.js';
 import type { Session } from '../session.js';
 import type { Chart } from './contract.js';
-import { chartParameters, runTool, ToolError } from './user-tools.js';
+import { requireNewRevision, requireTestCluster } from './helm-target.js';
+import { chartParameters, runTool, type ToolCall, ToolError } from './user-tools.js';
 
 const pollIntervalMs = 50;
 const postRendererScript = `cd "\${0%/*}" && cat >input && mv input rendered || exit
@@ -37,28 +38,36 @@ export interface HelmCall {
   readonly adapt: (rendered: string) => Promise<string>;
 }
 
-/** Rejects with UsageError if Helm fails. The session's signal kills Helm. */
+/**
+ * Rejects with UsageError if Helm fails, and with WrongClusterError unless it acts on the test's cluster. The
+ * session's signal kills Helm.
+ */
 export async function runHelm(session: Session, { operation, chart, adapt }: HelmCall): Promise<void> {
-  const { host, signal } = session;
+  const { host } = session;
   const { disk, timers } = host.world;
   const { dataDirectory } = (await session.access.read()).cluster;
+  const { kubeconfig } = clusterPaths(dataDirectory);
   const folder = join(dataDirectory, 'helm');
   const script = join(folder, 'post-renderer');
   await disk.makeDirectory(join(folder, 'plugins/sh'));
   await disk.writeFileAtomic(join(folder, 'plugins/sh/plugin.yaml'), pluginYaml);
   await disk.writeFileAtomic(script, postRendererScript);
-  // Variables such as HELM_KUBEAPISERVER override the kubeconfig, and would select another cluster.
   const env = {
-    ...Object.fromEntries(Object.entries(host.env).filter(([name]) => !/^HELM_(KUBE|DEBUG)/.test(name))),
-    KUBECONFIG: clusterPaths(dataDirectory).kubeconfig,
+    ...Object.fromEntries(Object.entries(host.env).filter(([name]) => name !== 'HELM_DEBUG')),
+    KUBECONFIG: kubeconfig,
     KUBECACHEDIR: join(dataDirectory, 'helm-cache'),
     HELM_DRIVER: 'secret',
     HELM_PLUGINS: join(folder, 'plugins'),
   };
   const stop = new AbortController();
-  const helmSignal = AbortSignal.any([signal, stop.signal]);
-  const parameters = [...chartParameters(chart), script];
-  const helm = runTool({ ...host, env }, { tool: `release-${operation}`, parameters, signal: helmSignal });
+  const signal = AbortSignal.any([session.signal, stop.signal]);
+  const run = (tool: ToolCall['tool'], release: string): Promise<Uint8Array> => {
+    const parameters = [...chartParameters({ ...chart, release }), script, kubeconfig];
+    return runTool({ ...host, env }, { tool, parameters, signal });
+  };
+  const helm = requireTestCluster(session, chart.namespace, (release) => run('release-get', release)).then(
+    () => requireNewRevision(session, chart, () => run(`release-${operation}`, chart.release)),
+  );
   const exited = Promise.allSettled([helm]).then(() => stop.abort());
   try {
     for (; !stop.signal.aborted; await timers.sleep(pollIntervalMs)) {

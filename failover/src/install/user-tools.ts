@@ -25,15 +25,21 @@ export const toolCommands = {
   'podman-save': 'podman save -- $1',
 } as const;
 
-/** The wrappers lack these commands, which change a temporary cluster (helm.ts). */
+/** The wrappers lack these commands, which act on the temporary cluster of the kubeconfig $7 (helm.ts). */
 const releaseCommands = {
+  'release-get': 'helm get manifest --kubeconfig=$7 --namespace=$3 -- $1',
   'release-install':
-    'helm install --timeout=1h --namespace=$3 --values=$4 --set=$5 --post-renderer=sh --post-renderer-args=$6 -- $1 $2',
+    'helm install --kubeconfig=$7 --timeout=1h --namespace=$3 --values=$4 --set=$5 --post-renderer=sh --post-renderer-args=$6 -- $1 $2',
   'release-upgrade':
-    'helm upgrade --timeout=1h --reset-values --namespace=$3 --values=$4 --set=$5 --post-renderer=sh --post-renderer-args=$6 -- $1 $2',
-  'release-rollback': 'helm rollback --timeout=1h --namespace=$3 -- $1 1',
+    'helm upgrade --kubeconfig=$7 --timeout=1h --reset-values --namespace=$3 --values=$4 --set=$5 --post-renderer=sh --post-renderer-args=$6 -- $1 $2',
+  'release-rollback': 'helm rollback --kubeconfig=$7 --timeout=1h --namespace=$3 -- $1 1',
 } as const;
 const commands = { ...toolCommands, ...releaseCommands };
+
+/** These variables override a kubeconfig, or select the cluster in which a CI job runs. */
+const clusterVariablePattern = /^(HELM_KUBE|KUBERNETES_(SERVICE_|MASTER$))/;
+/** The commands that only render get this kubeconfig, because they need no cluster. */
+const missingKubeconfig = '/nonexistent/kubeconfig';
 
 const notInstalledCode = 127;
 const errorLengthMax = 2_000;
@@ -108,7 +114,7 @@ async function* runDirectly(host: TestHost, toolCall: ToolCall): AsyncGenerator<
   const command = await findProgramIn(host.world.disk, (host.env.PATH ?? '').split(':'), program);
   if (command === undefined) throw new ToolError(toolCall, notInstalledCode, '');
   toolCall.signal?.throwIfAborted();
-  const env = Object.fromEntries(Object.entries(host.env).map(([name, value = '']) => [name, value]));
+  const env = environmentOf(host, toolCall);
   const workingDirectory = host.resolvePath('.');
   const child = await host.world.processes.spawnInteractive({ command, args, env, workingDirectory });
   const kill = (): void => child.kill('SIGKILL');
@@ -127,6 +133,14 @@ async function* runDirectly(host: TestHost, toolCall: ToolCall): AsyncGenerator<
     child.release();
     await stderr;
   }
+}
+
+function environmentOf({ env }: TestHost, { tool }: ToolCall): Record<string, string> {
+  const variables = Object.entries(env).map(([name, value = '']) => [name, value] as const);
+  return {
+    ...Object.fromEntries(variables.filter(([name]) => !clusterVariablePattern.test(name))),
+    ...(!(tool in releaseCommands) && { KUBECONFIG: missingKubeconfig }),
+  };
 }
 
 async function readTail(stream: AsyncIterable<Uint8Array>): Promise<string> {

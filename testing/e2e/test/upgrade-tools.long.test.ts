@@ -48,7 +48,7 @@ async function startTarget() {
     toConnectionError: ({ message }) => statusErrors.internal(message),
   });
   t.teardown(() => transport.close().then(() => cluster.stop()));
-  return { api: new Client(transport), kubeconfig: cluster.kubeconfig.path };
+  return { api: new Client(transport), url: cluster.url, kubeconfig: cluster.kubeconfig.path };
 }
 type Target = Awaited<ReturnType<typeof startTarget>>;
 const [real, withHelm, imitated] = await Promise.all([startTarget(), startTarget(), startTarget()]);
@@ -233,4 +233,43 @@ t.test('a failed hook is reported with its log', async (t) => {
   await t.rejects(release.change('upgrade', []), {
     message: /^Job migrate failed: .*code 7\n +no such table/,
   });
+});
+
+t.test('a wrapper around Helm never changes the cluster that it selects', async (t) => {
+  const other = `--kubeconfig=${real.kubeconfig}`;
+  const wrappers = {
+    'flag-first': [`${helm} ${other} "$@"`, true],
+    variable: [`env KUBECONFIG=${real.kubeconfig} ${helm} "$@"`, true],
+    'flag-last': [`${helm} "$@" ${other}`, false],
+    context: [`${helm} --kube-context=production "$@"`, false],
+    server: [`${helm} --kube-apiserver=${real.url} "$@"`, false],
+    'flag-replaced': [`${helm} $(echo "$@" | sed 's|--kubeconfig=[^ ]*|${other}|')`, false],
+    'hidden-file': [`${helm} $(echo "$@" | sed 's|--kubeconfig=|&/hidden|')`, false],
+    'no-variables': [
+      `env -i KUBECONFIG=${real.kubeconfig} HELM_PLUGINS="$HELM_PLUGINS" PATH="$PATH" ${helm} "$@"`,
+      true,
+    ],
+  } as const;
+  for (const [name, [command, isUsable]] of Object.entries(wrappers)) {
+    const namespace = `wrapper-${name}`;
+    await real.api
+      .for(knownKind('', 'v1', 'Namespace'))
+      .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
+    const version = { objects: [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' } }] };
+    const host = createFolder(t, withHelm, { previous: version, current: version });
+    const script = `#!/bin/sh\n[ $1 = template ] && exec ${helm} "$@"\nexec ${command}\n`;
+    writeFileSync(host.resolvePath('helm'), script, { mode: 0o755 });
+    const release = await createRelease({
+      host: { ...host, env: { ...host.env, PATH: `${host.resolvePath('.')}:/usr/bin:/bin` } },
+      api: withHelm.api,
+      dataDirectory: host.resolvePath('.'),
+      isTemporary: true,
+      scenario: { namespace, manifests: ['current'], upgradeFrom: ['previous'] },
+    });
+    const outcome = await release.installPrevious().then(() => 'installed', messageOf);
+    t.match(outcome, isUsable ? /^installed$/ : /could not read a release in the test's cluster/, name);
+    t.equal((await listObjects(withHelm, namespace)).has('ConfigMap/settings'), isUsable);
+    t.notOk((await listObjects(real, namespace)).has('ConfigMap/settings'));
+    t.strictSame((await real.api.for(knownKind('', 'v1', 'Secret')).list({ namespace })).items, []);
+  }
 });

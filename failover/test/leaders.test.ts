@@ -1,5 +1,6 @@
 // Tests the rows of `--split-brain`, and the rows that the verification of a patch must run.
 import type { Pod } from '@kubelab/api';
+import { KubectlError } from '@kubelab/kubectl';
 import t from 'tap';
 import type { LeaderClaim } from '../src/contract.js';
 import { carriesRequests } from '../src/extended/call-order.js';
@@ -135,6 +136,14 @@ t.test('the former leader must step down, and a pod that does not respond decide
   t.strictSame([times[0], times[1]?.[0]], [[0, 20_000], 6_000]);
   t.match((await watch(() => 'leads')).problem, { verdict: 'failed', text: /a and b all claim to lead/ });
   t.match((await watch((seconds) => (seconds < 5 ? 'leads' : 'unknown'))).problem, { verdict: 'undecided' });
+  const throwsUntil =
+    (endSeconds: number) =>
+    (seconds: number): LeaderCheck['state'] => {
+      if (seconds > 1 && seconds < endSeconds) throw new KubectlError('unable to upgrade connection');
+      return 'follows';
+    };
+  t.equal((await watch(throwsUntil(20))).problem, undefined, 'a failed exec is only an unknown sample');
+  t.match((await watch(throwsUntil(Infinity))).problem, { verdict: 'undecided', text: /may also lead/ });
 });
 
 t.test('a single replica has no peers to be cut off from', async (t) => {

@@ -6,10 +6,10 @@ import { matchesSelector, type Pod, type Service, serviceKind } from '@kubelab/a
 import { checkerAndScenarioMethods, observationsPerCallMax } from '@kubelab/chaos';
 import { callChaos } from '@kubelab/chaos-engine/caller';
 import type { Observation } from '@kubelab/telemetry/connections';
-import { WireError } from '@kubelab/wire';
 import type { Timer } from '@kubelab/world';
 import { createSerialQueue } from '@kubelab/world/helpers';
 import type { Period } from '../contract.js';
+import { createObserve, describeFailure } from '../evidence/observe.js';
 import type { Session } from '../session.js';
 import type { Operation } from './log.js';
 import { findGaps } from './metrics.js';
@@ -23,16 +23,17 @@ type ServicePort = Pick<Observation, 'service' | 'port'>;
  * headless Service is used only if there is no other.
  */
 export async function findService(
-  { api, test }: Session,
+  { api, test, signal, warn }: Session,
   pod: Pod | undefined,
 ): Promise<ServicePort | undefined> {
   const [host, port] = test.client?.service?.split(':') ?? [];
   const [name, namespace = test.namespace] = host?.split('.') ?? [];
-  const { items } = await api.for<Service>(serviceKind).list({ namespace });
+  const observe = createObserve(signal, warn);
+  const list = await observe("The client's Service", () => api.for<Service>(serviceKind).list({ namespace }));
   const selectsPod = ({ spec }: Service) =>
     spec?.selector !== undefined &&
     matchesSelector({ matchLabels: spec.selector }, pod?.metadata.labels ?? {});
-  const candidates = items.filter((item) =>
+  const candidates = (list?.items ?? []).filter((item) =>
     name === undefined ? selectsPod(item) : item.metadata.name === name,
   );
   const clusterIpServices = candidates.filter(({ spec }) => spec?.clusterIP !== 'None');
@@ -130,8 +131,7 @@ export class ObservationFeed {
       }
       return undefined;
     } catch (error) {
-      if (!(error instanceof WireError)) throw error;
-      return error.message;
+      return describeFailure(error);
     } finally {
       this.#isSending = false;
     }

@@ -1,6 +1,7 @@
 import { isSetupError, type Session } from '../session.js';
 import { collectEvidence } from './collect.js';
 import type { Evidence } from './contract.js';
+import { describeFailure } from './observe.js';
 import { Recorder } from './recorder.js';
 
 /**
@@ -48,7 +49,8 @@ export class EvidenceArchive {
       this.entries.set(folderName, await collectEvidence(session, recorder));
     } catch (error) {
       // After Ctrl-C, the finished test case is still reported, without its evidence.
-      if (!session.signal.aborted) throw error;
+      if (!session.signal.aborted)
+        session.warn(`The evidence of ${folderName} could not be collected: ${describeFailure(error)}`);
     }
   }
 }

@@ -17,7 +17,7 @@ import { redactText } from '@kubelab/telemetry/redaction';
 import { clientLabelKey } from '../contract.js';
 import type { WhyAccess } from '../host.js';
 import { kindInfo, rolloutObstacle } from '../readiness.js';
-import { isSetupError, type Session } from '../session.js';
+import type { Session } from '../session.js';
 import type {
   BudgetRecord,
   ClaimRecord,
@@ -28,6 +28,7 @@ import type {
   WorkloadRecord,
 } from './contract.js';
 import { readLogs } from './logs.js';
+import { createObserve } from './observe.js';
 import type { RecordedPod, Recorder } from './recorder.js';
 import { idOf, ownerOf, toOperatedRecords, toWorkloadRecord } from './records.js';
 
@@ -42,22 +43,18 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
   const { namespaces, endpoints, nodes, events } = recorder;
   const pods = [...recorder.pods.values()];
   const gaps = [...recorder.gaps];
-  const readOrRecordGap = <T>(subject: string, pendingRead: Promise<T[]>): Promise<T[]> =>
-    pendingRead.catch((error: unknown) => {
-      if (!isSetupError(error)) throw error;
-      // Drops the advice after the semicolon, because the cluster may be gone when the report is read.
-      gaps.push(`${subject} could not be read: ${redactText(error.message).split(';')[0]}`);
-      return [];
-    });
+  const observe = createObserve(signal, (sentence) => gaps.push(sentence));
   const readInNamespaces = async <T>(
     subject: string,
     read: (namespace: string) => Promise<T[]>,
   ): Promise<T[]> =>
-    (await Promise.all(namespaces.map((name) => readOrRecordGap(subject, read(name))))).flat();
+    (await Promise.all(namespaces.map((name) => observe(subject, () => read(name))))).flatMap(
+      (items) => items ?? [],
+    );
   const logs = new Map<RecordedPod, PodLogs>();
   // Opens a session of `kubelab why`. Its `evidence` is a reader of the live cluster, not the record that
   // this function builds.
-  const logsAndServicesRead = access.withWhy(async (why) => {
+  const readLiveEvidence = async (why: WhyAccess): Promise<Pick<Evidence, 'services' | 'why'>> => {
     const { evidence, history } = why;
     const applicationPods = pods
       .filter((pod) => !isClient(pod))
@@ -66,19 +63,17 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
       gaps.push(`Only the logs of the ${podsWithLogsMax} pods that changed most were saved.`);
     for (const pod of applicationPods.slice(0, podsWithLogsMax)) {
       signal.throwIfAborted();
-      const logsRead = readLogs(session, history, pod).then((podLogs) => [podLogs]);
-      for (const podLogs of await readOrRecordGap(`The logs of ${keyOf(pod.pod)}`, logsRead))
-        logs.set(pod, podLogs);
+      const podLogs = await observe(`The logs of ${keyOf(pod.pod)}`, () =>
+        readLogs(session, { history, observe }, pod),
+      );
+      if (podLogs !== undefined) logs.set(pod, podLogs);
     }
     const services = await readInNamespaces('Services', (name) =>
       readServices(session, evidence, pods, name),
     );
-    return [{ services, why: await readInNamespaces('Findings', (name) => readFindings(why, name)) }];
-  });
-  const [liveEvidence = { services: [], why: [] }] = await readOrRecordGap(
-    'Logs and Services',
-    logsAndServicesRead,
-  );
+    return { services, why: await readInNamespaces('Findings', (name) => readFindings(why, name)) };
+  };
+  const liveEvidence = await observe('Logs and Services', () => access.withWhy(readLiveEvidence));
   return {
     entries: entriesOf(session.test),
     workloads: [
@@ -87,7 +82,7 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
     ],
     budgets: await readInNamespaces('PodDisruptionBudgets', (name) => readBudgets(session, name)),
     claims: await readInNamespaces('PersistentVolumeClaims', (name) => readClaims(session, name)),
-    ...liveEvidence,
+    ...(liveEvidence ?? { services: [], why: [] }),
     pods: pods.map((pod) => toPodRecord(pod, logs.get(pod) ?? { logs: [] })),
     endpoints,
     nodes,

@@ -2,9 +2,10 @@ import { objectPath, type Pod, podKind } from '@kubelab/api';
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import { createRedactor, redactLines, truncateLine } from '../client/output.js';
 import type { HistoryClient } from '../host.js';
-import { isSetupError, type Session } from '../session.js';
+import type { Session } from '../session.js';
 import type { ContainerLog, PodRecord } from './contract.js';
 import { distinctErrors, excerptLog } from './log-excerpt.js';
+import { describeFailure, type Observe } from './observe.js';
 import type { RecordedPod } from './recorder.js';
 
 const linesMax = 4_000;
@@ -21,7 +22,7 @@ type LogSource = Pick<ContainerLog, 'container' | 'run'>;
  */
 export async function readLogs(
   session: Session,
-  history: HistoryClient,
+  { history, observe }: { readonly history: HistoryClient; readonly observe: Observe },
   recordedPod: RecordedPod,
 ): Promise<Pick<PodRecord, 'logs' | 'earlyErrors'>> {
   const redact = await createRedactor(session.api, recordedPod.pod);
@@ -36,17 +37,27 @@ export async function readLogs(
   const lifetime = { sinceMs: Date.parse(pod.metadata.creationTimestamp ?? ''), untilMs };
   const logs: ContainerLog[] = [];
   for (const source of sources) {
-    let lines = source.run === 'deleted' ? undefined : await readFromNode(session, recordedPod, source);
+    const subject = `The log of ${pod.metadata.name}/${source.container}`;
+    let lines =
+      source.run === 'deleted'
+        ? undefined
+        : await observe(`${subject} on its node`, () => readFromNode(session, recordedPod, source));
     // The previous run needs no fallback, because the history query for the current run also returns its
     // lines.
     lines ??=
-      source.run === 'previous' ? [] : await readFromHistory(history, pod, source.container, lifetime);
-    if (lines.length > 0)
+      source.run === 'previous'
+        ? []
+        : await observe(`${subject} in history-0`, () =>
+            readFromHistory(history, pod, source.container, lifetime),
+          );
+    if (lines !== undefined && lines.length > 0)
       logs.push({ ...source, lines: redactLines(excerptLog(lines), redact).map(truncateLine) });
   }
   const earlyErrors = await readEarlyErrors(history, recordedPod).catch((error: unknown) => {
-    if (!isSetupError(error)) throw error;
-    session.warn('history-0 did not respond, so a cause may quote an error that healthy pods also log.');
+    session.signal.throwIfAborted();
+    session.warn(
+      `Earlier logs could not be read, so a cause may quote an error that healthy pods also log: ${describeFailure(error)}`,
+    );
     return [];
   });
   return { logs, earlyErrors: redactLines(earlyErrors, redact).map(truncateLine) };

@@ -12,12 +12,12 @@ import {
 } from '@kubelab/api';
 import { Informer } from '@kubelab/client';
 import { type SocketsResponse, socketSampleIntervalMs } from '@kubelab/history/sockets';
-import { UsageError } from '@kubelab/terminal';
 import { clientLabelKey } from '../contract.js';
 import type { HistoryClient } from '../host.js';
 import { isReady } from '../readiness.js';
 import type { Session } from '../session.js';
 import type { EndpointChange, EventRecord, NodeChange, PodChange, SocketChange, Timed } from './contract.js';
+import { describeFailure } from './observe.js';
 import { toEventRecord, toPodChange, toSocketChange } from './records.js';
 
 /** Beyond these limits, later pods and changes are dropped, and `gaps` says so. */
@@ -158,10 +158,9 @@ export class Recorder {
       await access.withHistory(pollSockets);
     } catch (error) {
       if (signal.aborted) return;
-      if (!(error instanceof UsageError)) throw error;
       // Discards all samples, so that the diagnosis does not mistake the last sample for the final state.
       for (const { sockets } of this.pods.values()) sockets.length = 0;
-      this.gaps.add("The pods' sockets were not observed, because history-0 did not respond.");
+      this.gaps.add(`The pods' sockets were not observed: ${describeFailure(error)}`);
     }
   }
 

@@ -6,9 +6,9 @@ import type { Availability } from '@kubelab/history/availability';
 import { redactIncident } from '@kubelab/history/incident-file';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import type { StepKind } from '@kubelab/telemetry';
-import { UsageError } from '@kubelab/terminal';
 import type { CaseResult } from '../contract.js';
 import { historyDelayMs } from '../evidence/archive.js';
+import { describeFailure } from '../evidence/observe.js';
 import type { HistoryClient } from '../host.js';
 import type { Session } from '../session.js';
 
@@ -39,14 +39,8 @@ export async function withIncidents(
   try {
     return await access.withHistory(addHistory);
   } catch (error) {
-    if (!(error instanceof UsageError)) throw error;
-    return {
-      ...result,
-      notes: [
-        ...result.notes,
-        `Incidents and kube-proxy retries could not be read: ${error.message.split(';')[0]}`,
-      ],
-    };
+    const note = `Incidents and kube-proxy retries could not be read: ${describeFailure(error)}`;
+    return { ...result, notes: [...result.notes, note] };
   }
 }
 

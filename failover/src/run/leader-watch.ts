@@ -1,10 +1,11 @@
 import type { Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/chaos';
 import type { LeaderClaim } from '../contract.js';
+import { describeFailure, isUnexpected } from '../evidence/observe.js';
 import { recoveryWindowMs } from '../rules/judge.js';
 import { podNameOf } from '../rules/leadership.js';
 import { TestFailure } from '../rules/test-failure.js';
-import { isSetupError, pollUntilClear, type Session } from '../session.js';
+import { pollUntilClear, type Session } from '../session.js';
 import { failure, undecided } from '../verdict.js';
 import { podKey } from './findings.js';
 import type { LeaderCheck } from './leader.adapter.js';
@@ -25,8 +26,12 @@ export class LeaderWatch {
   readonly #end = new AbortController();
   readonly #claims: { -readonly [Field in keyof LeaderClaim]: LeaderClaim[Field] }[] = [];
   readonly #pendingChecks = new Map<string, Promise<void>>();
+  /** The pods in which the command has finished at least once. Other pods may lack the program. */
+  readonly #responsivePods = new Set<string>();
+  #pods: readonly Pod[] = [];
+  /** Why the latest sample could not list the pods. */
+  #listFailure: string | undefined;
   #sampling: Promise<void> | undefined;
-  #error: unknown;
   #initialCount = 0;
 
   constructor(session: Session, source: LeaderSource) {
@@ -43,14 +48,14 @@ export class LeaderWatch {
   async start(): Promise<void> {
     await this.#sample();
     await Promise.all(this.#pendingChecks.values());
+    this.#signal.throwIfAborted();
     this.#initialCount = this.currentPods('leads').length;
-    this.#sampling = this.#keepSampling().catch((error: unknown) => this.#fail(error));
+    this.#sampling = this.#keepSampling();
   }
 
   async stop(): Promise<readonly LeaderClaim[]> {
     this.#end.abort();
     await Promise.all([this.#sampling, ...this.#pendingChecks.values()]);
-    if (this.#error !== undefined) throw this.#error;
     return this.#claims;
   }
 
@@ -66,10 +71,9 @@ export class LeaderWatch {
     const hasRivals = (): boolean => this.currentPods('leads').length > Math.max(1, this.#initialCount);
     const findObstacle = async (): Promise<string | undefined> => {
       if (hasRivals()) return `${this.currentPods('leads').map(podNameOf).join(' and ')} all claim to lead`;
-      const silentPod = this.currentPods('unknown').find((pod) =>
-        this.#claims.some((claim) => claim.pod === pod && claim.state === 'leads'),
-      );
-      return silentPod && `suite.leader does not finish in the former leader ${podNameOf(silentPod)}`;
+      if (this.#listFailure !== undefined) return `the pods could not be listed: ${this.#listFailure}`;
+      const silentPod = this.currentPods('unknown').find((pod) => this.#responsivePods.has(pod));
+      return silentPod && `suite.leader does not finish in ${podNameOf(silentPod)}, which may also lead`;
     };
     const obstacle = await pollUntilClear(this.#session, findObstacle, recoveryWindowMs);
     if (obstacle === undefined) return;
@@ -79,31 +83,40 @@ export class LeaderWatch {
 
   async #keepSampling(): Promise<void> {
     for (;;) {
-      await this.#session.host.world.timers.sleep(sampleIntervalMs, this.#signal);
-      // The next sample follows soon, and a claim does not grow without one.
-      await this.#sample().catch((error: unknown) => {
-        if (!isSetupError(error)) throw error;
-      });
+      // The sleep rejects only on an abort, which also ends the loop.
+      await this.#session.host.world.timers.sleep(sampleIntervalMs, this.#signal).catch(() => {});
+      if (this.#signal.aborted) return;
+      await this.#sample();
     }
   }
 
+  /** If the pods cannot be listed, samples those of the previous list. */
   async #sample(): Promise<void> {
-    const pods = new Map((await this.#source.listPods()).map((pod) => [podKey(pod.metadata), pod]));
-    this.#signal.throwIfAborted();
+    try {
+      this.#pods = await this.#source.listPods();
+      this.#listFailure = undefined;
+    } catch (error) {
+      this.#listFailure = describeFailure(error);
+      this.#warnIfUnexpected(this.#listFailure);
+    }
+    if (this.#signal.aborted) return;
+    const pods = new Map(this.#pods.map((pod) => [podKey(pod.metadata), pod]));
     for (const claim of this.#claims) claim.isOpen &&= pods.has(claim.pod);
     for (const [key, pod] of pods) {
       if (this.#pendingChecks.has(key)) continue;
       const check = this.#source
         .check(pod, this.#signal)
-        .then(({ state }) => this.#record(key, state))
-        .catch((error: unknown) => this.#fail(error))
+        .catch((error: unknown): LeaderCheck => ({ state: 'unknown', reason: describeFailure(error) }))
+        .then((result) => this.#record(key, result))
         .finally(() => this.#pendingChecks.delete(key));
       this.#pendingChecks.set(key, check);
     }
   }
 
-  #record(pod: string, state: LeaderCheck['state']): void {
+  #record(pod: string, { state, reason = '' }: LeaderCheck): void {
     if (this.#signal.aborted) return;
+    if (state === 'unknown') this.#warnIfUnexpected(reason);
+    else this.#responsivePods.add(pod);
     const nowMs = this.#session.host.world.clock.nowMs();
     const last = this.#claims.find((claim) => claim.pod === pod && claim.isOpen);
     if (last?.state === state) {
@@ -116,8 +129,10 @@ export class LeaderWatch {
     if (this.#claims.length > claimsMax && oldestIndex >= 0) this.#claims.splice(oldestIndex, 1);
   }
 
-  #fail(error: unknown): void {
-    if (!this.#signal.aborted) this.#error ??= error;
+  /** Other failures are normal during a fault, and appear as `unknown` claims. */
+  #warnIfUnexpected(reason: string): void {
+    if (isUnexpected(reason) && !this.#signal.aborted)
+      this.#session.warn(`A sample of suite.leader is unknown: ${reason}`);
   }
 
   get #signal(): AbortSignal {

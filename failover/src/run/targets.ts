@@ -2,6 +2,7 @@ import { type Lease, leaseKind, type Pod, podKind } from '@kubelab/api';
 import type { ObjectName } from '@kubelab/chaos-engine/scenario';
 import { UsageError } from '@kubelab/terminal';
 import { type CaseResult, clientLabelKey, isOperated, type SuiteCase } from '../contract.js';
+import { describeFailure } from '../evidence/observe.js';
 import { TestFailure } from '../rules/test-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
 import { undecided } from '../verdict.js';
@@ -123,8 +124,17 @@ export class Targets {
    */
   async #leaseHolders(): Promise<string[]> {
     const { api, test } = this.#session;
-    const { items } = await api.for<Lease>(leaseKind).list({ namespace: test.namespace });
-    return items.flatMap(({ spec }) => spec?.holderIdentity?.split('_')[0] ?? []);
+    let leases: readonly Lease[] = [];
+    const problem = await pollUntilClear(this.#session, async () => {
+      try {
+        leases = (await api.for<Lease>(leaseKind).list({ namespace: test.namespace })).items;
+        return undefined;
+      } catch (error) {
+        return `the Leases could not be read: ${describeFailure(error)}`;
+      }
+    });
+    if (problem !== undefined) throw new TestFailure(undecided(problem));
+    return leases.flatMap(({ spec }) => spec?.holderIdentity?.split('_')[0] ?? []);
   }
 
   /**

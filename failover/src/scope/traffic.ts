@@ -1,6 +1,7 @@
 /** Lets the kubelets measure the traffic of the application's pods, and names the workloads at both ends. */
-import { ApiError, type Node, nodeKind, objectPath, type Pod } from '@kubelab/api';
+import { type Node, nodeKind, objectPath, type Pod } from '@kubelab/api';
 import { type PodTraffic, type TrafficFlow, trafficPath } from '@kubelab/history/sockets';
+import { createObserve, describeFailure } from '../evidence/observe.js';
 import { loadPortLookup } from '../run/recovery.js';
 import type { Session } from '../session.js';
 import type { Link, Traffic } from './call-graph.js';
@@ -15,7 +16,9 @@ export async function measureTraffic(session: Session, inventory: Inventory, cli
   const flowsByUid = new Map<string | undefined, readonly TrafficFlow[]>(
     reports.map(({ uid, flows }) => [uid, flows]),
   );
-  const network = await readNetwork(session, inventory);
+  const observe = createObserve(session.signal, session.warn);
+  const network = await observe("The nodes' addresses and ports", () => readNetwork(session, inventory));
+  if (network === undefined) return { links: [], unobserved: callers.map(({ workload }) => workload) };
   const links = callers.flatMap(({ pod, workload: from }) =>
     (flowsByUid.get(pod.metadata.uid) ?? []).flatMap(({ peerAddress, port, segments }): Link[] =>
       findDestinations(network, peerAddress, port).map(({ workload: to, node }, _, all) => ({
@@ -52,8 +55,8 @@ async function measureNode({ api, signal, warn }: Session, node: string): Promis
     if (code === 200) return JSON.parse(new TextDecoder().decode(body));
     warn(`The traffic on ${node} could not be measured: its kubelet responded with status ${code}.`);
   } catch (error) {
-    if (!(error instanceof ApiError)) throw error;
-    warn(`The traffic on ${node} could not be measured: ${error.message}`);
+    signal.throwIfAborted();
+    warn(`The traffic on ${node} could not be measured: ${describeFailure(error)}`);
   }
   return [];
 }

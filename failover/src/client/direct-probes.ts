@@ -76,8 +76,9 @@ export class DirectProbes {
     return readResults();
   }
 
-  /** Names a target that has not become healthy since `fromMs`. */
+  /** Names a target that has not become healthy since `fromMs`. Throws TestFailure if the probe is lost. */
   whyUnhealthy(fromMs: number): string | undefined {
+    if (this.#targets.length > 0) this.#client?.requireObservable();
     const toMs = this.#session.host.world.clock.nowMs();
     const [name, log] =
       [...this.logs].find(([, { operations }]) => !isHealthy(operations, { fromMs, toMs })) ?? [];

@@ -14,6 +14,8 @@ import { pollUntilClear, type Session } from '../session.js';
 
 /** Stops the client if the kubelab command is killed before it can delete the pod. */
 const lifetimeSecondsMax = 4 * 3_600;
+/** Replaces the image's STOPSIGNAL. No supported Kubernetes version enables `lifecycle.stopSignal`. */
+const stopSignalAnnotation = 'kubelab.dev/stop-signal';
 const filesVolume = 'kubelab-client';
 /**
  * How long to retry after a quota error. A ResourceQuota still counts the previous client pod until the quota
@@ -52,7 +54,7 @@ export function buildClientPod(
       namespace,
       name,
       labels: { ...metadata?.labels, [clientLabelKey]: 'true' },
-      annotations: metadata?.annotations,
+      annotations: { ...metadata?.annotations, [stopSignalAnnotation]: 'SIGTERM' },
     },
     spec: {
       ...spec,

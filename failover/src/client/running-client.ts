@@ -1,8 +1,9 @@
-import { ApiError, configMapKind, objectPath, type Pod, podKind } from '@kubelab/api';
+import { configMapKind, objectPath, type Pod, podKind } from '@kubelab/api';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { redactOutput } from '@kubelab/telemetry/redaction';
 import { UsageError } from '@kubelab/terminal';
 import type { ClientSpec } from '../contract.js';
+import { describeFailure } from '../evidence/observe.js';
 import { describePodState, hasFinished, isReady } from '../readiness.js';
 import { TestFailure } from '../rules/test-failure.js';
 import {
@@ -13,14 +14,14 @@ import {
   withoutInterrupts,
 } from '../session.js';
 import { failure, undecided } from '../verdict.js';
+import { describeLoss, judgeExitCode, sigkillExitCode } from './exit.js';
 import { describeDisturbances } from './health.js';
 import { ClientLog } from './log.js';
 import { healthyAfterMs, isHealthy } from './metrics.js';
 import { buildClientPod, createClientPod } from './pod.js';
 
-/** The exit codes after SIGKILL, and after a SIGTERM without a handler. */
-const sigkillExitCode = 137;
-const sigtermExitCode = 143;
+/** How long the log may be unreadable while the test waits for the client to become healthy. */
+const logOutageMsMax = 8_000;
 
 /**
  * Runs the client pod that generates traffic during one failover test case, and follows its log. Always call
@@ -32,12 +33,17 @@ export class RunningClient {
   readonly node: string;
   /** The pod as it was last read from the API. */
   pod: Pod;
-  /** When the client got SIGTERM, or was found to have exited. */
+  /** When the client got SIGTERM, or was found to have exited. For a lost client: its last operation. */
   endedAtMs: number | undefined;
+  /** Why the client or its log was lost. What happened after its last operation is then unknown. */
+  loss: string | undefined;
   readonly #session: Session;
   readonly #spec: ClientSpec;
   readonly #followAbort = new AbortController();
   #logFollower: Promise<void> | undefined;
+  /** Why the latest request for the log failed, and when that first delayed the test. */
+  #logOutage: { readonly reason: string; readonly noticedAtMs?: number | undefined } | undefined;
+  #isStopping = false;
 
   constructor(session: Session, spec: ClientSpec, node: string) {
     // Direct probes, and the clients of other jobs, can start in the same millisecond.
@@ -78,8 +84,11 @@ export class RunningClient {
       (this.#containerState?.running ?? this.#containerState?.terminated) !== undefined;
     await pollUntilClear(this.#session, async () => {
       await this.#refreshPod();
-      return hasStarted() || hasFinished(this.pod) ? undefined : `the client: ${describePodState(this.pod)}`;
+      return hasStarted() || hasFinished(this.pod) || this.loss
+        ? undefined
+        : `the client: ${describePodState(this.pod)}`;
     });
+    if (!hasStarted() && this.loss !== undefined) throw new TestFailure(undecided(this.loss));
     if (!hasStarted()) throw new UsageError(`the client did not start: ${describePodState(this.pod)}`);
     const termination = this.#containerState?.terminated;
     if (termination?.reason === 'StartError')
@@ -89,12 +98,24 @@ export class RunningClient {
     this.#logFollower = this.#followLog();
   }
 
+  /** Throws TestFailure if the client or its log is lost, so that its silence is not taken for an outage. */
+  requireObservable(): void {
+    const nowMs = this.#session.host.world.clock.nowMs();
+    if (this.#logOutage !== undefined) {
+      const { reason, noticedAtMs = nowMs } = this.#logOutage;
+      this.#logOutage = { reason, noticedAtMs };
+      if (nowMs - noticedAtMs >= logOutageMsMax) throw new TestFailure(undecided(unreadableLog(reason)));
+    }
+    if (this.loss !== undefined) throw new TestFailure(undecided(this.loss));
+  }
+
   /**
    * Returns why the client has not become healthy since `sinceMs`. Returns undefined if it is healthy.
    * Rejects with TestFailure if the client has exited or its log is invalid.
    */
   async whyUnhealthy(sinceMs: number): Promise<string | undefined> {
     await this.#refreshPod();
+    this.requireObservable();
     const nowMs = this.#session.host.world.clock.nowMs();
     const { defect, operations } = this.log;
     const termination = this.#containerState?.terminated;
@@ -121,11 +142,29 @@ export class RunningClient {
    * successfully.
    */
   async stop(): Promise<void> {
+    try {
+      await this.#stop();
+    } catch (error) {
+      if (error instanceof TestFailure && this.loss === undefined) throw error;
+      this.#session.signal.throwIfAborted();
+      this.loss ??= `the client could not be stopped: ${describeFailure(error)}`;
+    }
+    if (this.loss === undefined) return;
+    this.#followAbort.abort();
+    await this.#logFollower;
+    this.endedAtMs = this.log.operations.at(-1)?.timeMs ?? this.endedAtMs;
+    // The read may be incomplete, and the unread values would count as lost.
+    this.log.readBack = undefined;
+    throw new TestFailure(undecided(this.loss));
+  }
+
+  async #stop(): Promise<void> {
     const { clock } = this.#session.host.world;
     const { runsForMs } = this.#spec;
     this.endedAtMs = clock.nowMs();
-    const wasRunning = this.#containerState?.terminated === undefined;
-    const isOverdue = runsForMs !== undefined && (await this.#awaitExit(runsForMs)) !== undefined;
+    const wasRunning = this.loss === undefined && this.#containerState?.terminated === undefined;
+    const isOverdue =
+      wasRunning && runsForMs !== undefined && (await this.#awaitExit(runsForMs)) !== undefined;
     const sendsSigterm = wasRunning && (runsForMs === undefined || isOverdue);
     if (sendsSigterm) await this.#terminate();
     await this.#finishLog();
@@ -138,14 +177,7 @@ export class RunningClient {
     // The client may have been killed during its read, and the unread values would count as lost.
     if (exitCode === sigkillExitCode) this.log.readBack = undefined;
     if (isOverdue) throw new TestFailure(failure('the client hung: it did not exit after runsFor'));
-    if (sendsSigterm && exitCode === sigkillExitCode)
-      throw new TestFailure(failure('the client hung or ignored SIGTERM, and was killed'));
-    if (sendsSigterm && exitCode === sigtermExitCode)
-      throw new TestFailure(
-        undecided('the client exited with code 143; it must handle SIGTERM and exit with 0'),
-      );
-    if (wasRunning && exitCode !== 0)
-      throw new TestFailure(failure(`the client exited with code ${exitCode}`));
+    if (wasRunning && exitCode) throw new TestFailure(judgeExitCode(exitCode, sendsSigterm));
     if (this.log.defect !== undefined) throw new TestFailure(undecided(this.log.defect));
     if (this.log.lines.length === 0) throw new TestFailure(undecided('the client printed nothing'));
   }
@@ -164,40 +196,50 @@ export class RunningClient {
    * log.
    */
   async #terminate(): Promise<void> {
+    this.#isStopping = true;
     const deadlinePatch = { spec: { activeDeadlineSeconds: 1 } };
     await retryWhileUnavailable(this.#session, () =>
       this.#pods.patch(this.pod.metadata, 'merge', deadlinePatch).catch(ignoreNotFound),
     );
     const problem = await this.#awaitExit((this.pod.spec?.terminationGracePeriodSeconds ?? 0) * 1_000);
-    if (problem !== undefined) throw new TestFailure(failure(problem));
+    if (problem !== undefined) this.loss ??= `the client could not be stopped: ${problem}`;
   }
 
   /** Resolves with undefined once the client has exited, or with a message on timeout. */
   #awaitExit(expectedMs: number): Promise<string | undefined> {
     const checkExited = async () => {
       await this.#refreshPod();
-      return this.#containerState?.terminated === undefined ? 'the client has not exited' : undefined;
+      return (this.loss ?? this.#containerState?.terminated) === undefined
+        ? 'the client has not exited'
+        : undefined;
     };
     return pollUntilClear(this.#session, checkExited, expectedMs + this.#session.test.timeoutMs);
   }
 
   async #refreshPod(): Promise<void> {
-    const pod = await this.#pods
-      .get(this.pod.metadata.namespace, this.pod.metadata.name)
-      .catch(ignoreNotFound);
-    if (pod === undefined) throw new TestFailure(undecided("the client's pod was deleted"));
-    this.pod = pod;
+    this.pod = (await this.#readPod()) ?? this.pod;
+  }
+
+  /** Sets `loss` if the pod shows one. */
+  async #readPod(): Promise<Pod | undefined> {
+    const { namespace, name } = this.pod.metadata;
+    const pod = await this.#pods.get(namespace, name).catch(ignoreNotFound);
+    this.loss ??= describeLoss(pod, {
+      isBuiltIn: this.#spec.probe !== undefined,
+      isStopping: this.#isStopping,
+    });
+    return pod;
   }
 
   async #followLog(): Promise<void> {
     const { signal } = this.#followAbort;
     while (!signal.aborted && !this.log.isFull) {
-      try {
-        await this.#readLog({ follow: true, signal });
-      } catch (error) {
-        // The stream breaks in an API outage. The node retains the lines, and #finishLog() reads them later.
-        if (!signal.aborted && !(error instanceof ApiError)) throw error;
-      }
+      // The stream breaks in an API outage. The node retains the lines, and a later request reads them.
+      const reason = await this.#readLog({ follow: true, signal }).catch(describeFailure);
+      if (signal.aborted) return;
+      // The stream also ends with the container.
+      const podReason = await this.#readPod().then(() => undefined, describeFailure);
+      if (reason !== undefined) this.#logOutage = { ...this.#logOutage, reason: podReason ?? reason };
       // The sleep rejects only on an abort, which also ends the loop.
       await this.#session.host.world.timers.sleep(pollMs, signal).catch(() => {});
     }
@@ -206,12 +248,13 @@ export class RunningClient {
   async #finishLog(): Promise<void> {
     this.#followAbort.abort();
     await this.#logFollower;
-    const problem = await pollUntilClear(this.#session, () =>
-      this.#readLog({ follow: false, signal: this.#session.signal }),
+    const problem = await pollUntilClear(
+      this.#session,
+      () => this.#readLog({ follow: false, signal: this.#session.signal }).catch(describeFailure),
+      this.loss === undefined ? this.#session.test.timeoutMs : 0,
     );
-    if (problem !== undefined)
-      throw new TestFailure(undecided(`the client's output could not be read: ${problem}`));
-    this.log.end();
+    if (problem === undefined) this.log.end();
+    else this.loss ??= unreadableLog(problem);
   }
 
   /** Reads from the start and skips the known bytes, so that no line is missed or counted twice. */
@@ -225,10 +268,12 @@ export class RunningClient {
     });
     try {
       if (stream.code !== 200) return `the request for the log got status ${stream.code}`;
+      if (this.log.receivedBytes === 0) this.#logOutage = undefined;
       let position = 0;
       for await (const { bytes } of stream) {
         this.log.append(bytes.subarray(this.log.receivedBytes - position));
         position += bytes.length;
+        if (position >= this.log.receivedBytes) this.#logOutage = undefined;
         if (this.log.isFull) break;
       }
       return undefined;
@@ -236,4 +281,8 @@ export class RunningClient {
       stream.cancel();
     }
   }
+}
+
+function unreadableLog(reason: string): string {
+  return `the client's output could not be read: ${reason}`;
 }

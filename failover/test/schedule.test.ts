@@ -6,6 +6,7 @@ import t from 'tap';
 import { classifyError } from '../src/client/errors.js';
 import type { CaseResult, FailoverTest, Patch, SuiteCase } from '../src/contract.js';
 import type { Cause } from '../src/diagnosis/contract.js';
+import { WrongClusterError } from '../src/install/helm-target.js';
 import { type Admission, admitAll } from '../src/schedule/admission.js';
 import { expectedDurationMs, orderRows } from '../src/schedule/durations.js';
 import { type Attempt, type Job, runJobs } from '../src/schedule/jobs.js';
@@ -42,25 +43,27 @@ const test: FailoverTest = {
   ),
 };
 
-type Outcome = Partial<Attempt> & { fails?: boolean };
+/** With `isStuck`, the job could not restore the application. */
+type Outcome = Partial<Attempt> & { fails?: boolean; isStuck?: boolean };
 
 /** `runs` lists each attempt with the number of clusters that existed. */
 async function simulate(
-  outcomeOf: (id: string, isRepeat: boolean) => Outcome,
-  { jobs = 3, failsFast = false, canStart = true, admission = admitAll } = {},
+  outcomeOf: (id: string, isRepeat: boolean, isFirstJob: boolean) => Outcome,
+  { jobs = 3, failsFast = false, canStart = true, surveyed = Promise.resolve(), admission = admitAll } = {},
 ) {
   const queue = new RowQueue(test, { failsFast, nowMs: () => 0 });
   const state = { clusters: 1, running: 0, runningMax: 0, isAborted: false };
   const runs: string[] = [];
   const warnings: string[] = [];
-  const createJob = (): Job => ({
+  const createJob = (isFirst = false): Job => ({
     settle: async (result) => result,
     run: async ({ id }, firstAttempt) => {
       state.runningMax = Math.max(state.runningMax, ++state.running);
       await tick();
       state.running -= 1;
       runs.push(`${id}@${state.clusters}`);
-      const { fails = false, ...outcome } = outcomeOf(id, firstAttempt !== undefined);
+      const { fails = false, isStuck, ...outcome } = outcomeOf(id, firstAttempt !== undefined, isFirst);
+      if (isStuck) return undefined;
       return {
         result: makeRow(id, fails, { firstAttempt }),
         hasStarted: true,
@@ -72,17 +75,20 @@ async function simulate(
   const withJob = async (work: (job: Job) => Promise<void>) => {
     if (!canStart) throw new UsageError('no memory');
     state.clusters += 1;
-    await work(createJob());
-    await tick();
-    state.clusters -= 1;
+    try {
+      await work(createJob());
+    } finally {
+      await tick();
+      state.clusters -= 1;
+    }
   };
   const error = await runJobs({
     queue,
     isStrict: true,
-    first: createJob(),
+    first: createJob(true),
     admission,
     others: Array(jobs - 1).fill(withJob),
-    surveyed: Promise.resolve(),
+    surveyed,
     abort: () => Object.assign(state, { isAborted: true }),
     warn: (text) => warnings.push(text),
     onResult: async () => {},
@@ -156,12 +162,50 @@ t.test("a broken job's row runs in another job", async (t) => {
   t.strictSame([results.length, warnings.length], [6, 1]);
 });
 
-t.test('an error in the first job stops the test and removes the other clusters', async (t) => {
-  const outcome = await simulate((id) => {
+t.test('the other jobs take over the rows and second attempts of a broken first job', async (t) => {
+  const neverAdmitsClusters: Admission['admit'] = async (work, isWanted) => {
+    while (work === 'cluster' && isWanted(0)) await tick();
+    return admitAll.admit(work, isWanted);
+  };
+  for (const admission of [admitAll, { admit: neverAdmitsClusters }]) {
+    for (const breaks of ['at once', 'with an error', 'in the second attempt']) {
+      const { results, error, clusters } = await simulate(
+        (id, isRepeat, isFirstJob) => {
+          if (isFirstJob && breaks === 'with an error') throw new UsageError('not ready after 3 min');
+          if (isFirstJob && (breaks === 'at once' || isRepeat)) return { isStuck: true };
+          return id === 'drain' && !isRepeat ? { fails: true, mayBeOverload: true } : {};
+        },
+        { admission },
+      );
+      const verdicts = results.map(({ verdict }) => verdict);
+      t.strictSame([verdicts, error, clusters], [ids.map(() => 'passed'), undefined, 1], breaks);
+    }
+  }
+});
+
+t.test('a row that breaks every job runs last, and the warning names it', async (t) => {
+  const { results, warnings, error } = await simulate((id) => {
     if (id === 'crash.a') throw new UsageError('chaos-0 is gone');
     return {};
   });
-  t.match(outcome, { error: { message: 'chaos-0 is gone' }, clusters: 1, isAborted: true });
+  t.match([results.length, error], [5, { message: 'chaos-0 is gone' }]);
+  t.equal(warnings.at(-1), 'No job could continue, so these rows were skipped: crash.a');
+});
+
+t.test('no job replaces the first before the call graph is measured', async (t) => {
+  const { runs, warnings } = await simulate(() => ({ isStuck: true }), { surveyed: new Promise(() => {}) });
+  t.strictSame(
+    [runs.length, warnings],
+    [1, [`No job could continue, so these rows were skipped: ${ids.join(', ')}`]],
+  );
+});
+
+t.test('a Helm for another cluster, or a broken application, stops all jobs', async (t) => {
+  const outcome = await simulate((id) => {
+    if (id === 'crash.b') throw new WrongClusterError('another cluster');
+    return {};
+  });
+  t.match(outcome, { error: { message: 'another cluster' }, clusters: 1, isAborted: true });
   t.type((await simulate(() => ({ fails: true, hasStarted: false }))).error, UsageError);
 });
 

@@ -1,6 +1,7 @@
 /** Runs the rows of a queue in jobs. A job is a cluster that takes rows until none is left. */
 import { UsageError } from '@kubelab/terminal';
 import type { CaseResult, TestCase } from '../contract.js';
+import { WrongClusterError } from '../install/helm-target.js';
 import { isSetupError } from '../session.js';
 import { describeProblem } from '../verdict.js';
 import type { Admission } from './admission.js';
@@ -38,57 +39,15 @@ export interface Schedule {
   onResult(result: CaseResult, state: { isProvisional: boolean }): Promise<void>;
 }
 
+/** Thrown if the application does not work even before the first fault. */
+class UnhealthyError extends UsageError {}
+
 /**
- * Settles only after the other jobs' clusters are gone. A setup error in the first job ends the test. Any
- * other job with such an error leaves its rows to the rest.
+ * Settles only after the other jobs' clusters are gone. A job that cannot continue leaves its rows to the
+ * others. If no job can run a row, a warning names it, and a setup error of the first job is rethrown.
  */
-export async function runJobs(schedule: Schedule): Promise<void> {
-  const { queue, first, others, admission } = schedule;
-  const errors: unknown[] = [];
-  const fail = (error: unknown): void => {
-    errors.push(error);
-    queue.close();
-    schedule.abort(error);
-  };
-  const firstRun = drain(schedule, first, () => takeAdmitted(schedule)).catch(fail);
-  let isFirstRunning = true;
-  const startingJobs = new Set<AbortController>();
-  /** Returns whether the job ended only because it had no room or no rows. */
-  const runOther = async (withJob: Schedule['others'][number], number: number): Promise<boolean> => {
-    let release = await admission.admit('cluster', () => queue.hasWaitingRows && isFirstRunning);
-    if (release === undefined) return false;
-    const start = new AbortController();
-    const endStart = (): void => {
-      startingJobs.delete(start);
-      release?.();
-      release = undefined;
-    };
-    startingJobs.add(start);
-    let isIntact = false;
-    try {
-      await withJob(async (job) => {
-        endStart();
-        await Promise.race([schedule.surveyed, firstRun]);
-        isIntact = await drain(schedule, job, () => takeAdmitted(schedule, idleMsMax));
-      }, start.signal);
-    } catch (error) {
-      if (start.signal.aborted || errors.length > 0) return false;
-      if (isSetupError(error)) schedule.warn(`The test continued without job ${number}: ${error.message}`);
-      else fail(error);
-    } finally {
-      endStart();
-    }
-    return isIntact;
-  };
-  const otherRuns = others.map(async (withJob, index) => {
-    for (let isIntact = true; isIntact; ) isIntact = await runOther(withJob, index + 2);
-  });
-  await firstRun;
-  isFirstRunning = false;
-  for (const start of startingJobs) start.abort();
-  await Promise.all(otherRuns);
-  if (errors.length > 0) throw errors[0];
-  await drain(schedule, first, async () => ({ row: queue.take() ?? queue.takeRepeat() }));
+export function runJobs(schedule: Schedule): Promise<void> {
+  return new JobRunner(schedule).run();
 }
 
 /** A job's next row, if any, and the function to call when that row has ended. */
@@ -97,44 +56,211 @@ interface Turn {
   readonly release?: (() => void) | undefined;
 }
 
-async function takeAdmitted({ queue, admission }: Schedule, waitMsMax = Infinity): Promise<Turn> {
-  const release = await admission.admit('row', (waitedMs) => queue.hasWaitingRows && waitedMs < waitMsMax);
-  const row = release && queue.take();
-  if (row === undefined) release?.();
-  return { row, release };
+class JobRunner {
+  readonly #schedule: Schedule;
+  /** The errors that end the test. */
+  readonly #errors: unknown[] = [];
+  readonly #startingJobs = new Set<AbortController>();
+  /** The jobs that have a cluster, and are still taking rows. */
+  readonly #activeJobs = new Set<Job>();
+  /** These rows have ended a job with a setup error. They run last, because they may end another job. */
+  readonly #suspectRows = new Set<TestCase>();
+  /** The numbers of the further jobs that have failed. */
+  readonly #brokenJobs = new Set<number>();
+  #isSurveyed = false;
+  #firstState: 'running' | 'finished' | 'broken' = 'running';
+  #firstError: unknown;
+  /** Settles when the first job has taken its last row. */
+  #firstRun: Promise<void> = Promise.resolve();
+
+  constructor(schedule: Schedule) {
+    this.#schedule = schedule;
+    void schedule.surveyed.then(() => {
+      this.#isSurveyed = true;
+    });
+  }
+
+  async run(): Promise<void> {
+    const { first, others } = this.#schedule;
+    this.#firstRun = this.#runFirst(() => this.#work(first, Infinity));
+    await Promise.all([
+      this.#firstRun,
+      ...others.map(async (withJob, index) => {
+        for (let isIntact = true; isIntact; ) isIntact = await this.#runOther(withJob, index + 2);
+      }),
+    ]);
+    if (this.#errors.length === 0 && this.#firstState === 'finished')
+      await this.#runFirst(() => this.#drainAlone(first));
+    for (const [index, withJob] of others.entries()) {
+      if (!this.#brokenJobs.has(index + 2) && this.#requeueRemainingRow())
+        await this.#runOther(withJob, index + 2);
+    }
+    if (this.#errors.length > 0) throw this.#errors[0];
+    this.#reportSkippedRows();
+  }
+
+  async #runFirst(work: () => Promise<boolean>): Promise<void> {
+    try {
+      this.#firstState = (await work()) ? 'finished' : 'broken';
+    } catch (error) {
+      this.#firstState = 'broken';
+      if (endsOnlyJob(error)) this.#firstError = error;
+      else this.#fail(error);
+    }
+    if (!this.#needsClusters) for (const start of this.#startingJobs) start.abort();
+  }
+
+  /** Returns whether a row remains. A second attempt becomes a waiting row, so that a cluster starts for it. */
+  #requeueRemainingRow(): boolean {
+    const row = this.#takeAny();
+    if (row !== undefined) this.#schedule.queue.putBack(row);
+    return row !== undefined;
+  }
+
+  /** Only the first job can measure the call graph. */
+  get #canReplaceFirst(): boolean {
+    return this.#firstState === 'broken' && this.#isSurveyed;
+  }
+
+  get #needsClusters(): boolean {
+    return this.#schedule.queue.hasWaitingRows && (this.#firstState === 'running' || this.#canReplaceFirst);
+  }
+
+  /** Returns whether the job ended only because it had no room or no rows. */
+  async #runOther(withJob: Schedule['others'][number], number: number): Promise<boolean> {
+    const { admission, surveyed, warn } = this.#schedule;
+    let release = await admission.admit('cluster', () => this.#needsClusters && !this.#lacksJob);
+    // If no job is left, a cluster replaces the broken one whatever the load is.
+    if (release === undefined && !(this.#needsClusters && this.#lacksJob)) return this.#needsClusters;
+    const start = new AbortController();
+    const endStart = (): void => {
+      this.#startingJobs.delete(start);
+      release?.();
+      release = undefined;
+    };
+    this.#startingJobs.add(start);
+    let isIntact = false;
+    try {
+      await withJob(async (job) => {
+        endStart();
+        await Promise.race([surveyed, this.#firstRun]);
+        if (this.#firstState === 'broken' && !this.#canReplaceFirst) return;
+        isIntact = await this.#work(job, idleMsMax);
+      }, start.signal);
+    } catch (error) {
+      if (start.signal.aborted || this.#errors.length > 0) return false;
+      if (endsOnlyJob(error)) warn(`The test continued without job ${number}: ${error.message}`);
+      else this.#fail(error);
+    } finally {
+      endStart();
+    }
+    if (!isIntact) this.#brokenJobs.add(number);
+    return isIntact;
+  }
+
+  get #lacksJob(): boolean {
+    return this.#firstState === 'broken' && this.#activeJobs.size + this.#startingJobs.size === 0;
+  }
+
+  /** If the first job is broken, the last of the other jobs takes over its second attempts. */
+  async #work(job: Job, waitMsMax: number): Promise<boolean> {
+    this.#activeJobs.add(job);
+    const isSuccessor = (): boolean => this.#firstState === 'broken' && this.#activeJobs.size === 1;
+    try {
+      if (!(await this.#drain(job, () => this.#takeAdmitted(waitMsMax, isSuccessor)))) return false;
+      return isSuccessor() ? await this.#drainAlone(job) : true;
+    } finally {
+      this.#activeJobs.delete(job);
+    }
+  }
+
+  #drainAlone(job: Job): Promise<boolean> {
+    return this.#drain(job, async () => ({ row: this.#takeAny() }));
+  }
+
+  async #takeAdmitted(waitMsMax: number, isAlone: () => boolean): Promise<Turn> {
+    const { queue, admission } = this.#schedule;
+    const release = await admission.admit(
+      'row',
+      (waitedMs) => queue.hasWaitingRows && waitedMs < waitMsMax && !isAlone(),
+    );
+    const row = release && this.#take();
+    if (row === undefined) release?.();
+    return { row, release };
+  }
+
+  #takeAny(): TestCase | undefined {
+    return this.#take() ?? this.#schedule.queue.takeRepeat();
+  }
+
+  #take(): TestCase | undefined {
+    const { queue } = this.#schedule;
+    const deferred: TestCase[] = [];
+    let row = queue.take();
+    for (; row !== undefined && this.#suspectRows.has(row); row = queue.take()) deferred.unshift(row);
+    row ??= deferred.pop();
+    for (const other of deferred) queue.putBack(other);
+    return row;
+  }
+
+  /** Returns false if the job cannot run further rows. */
+  async #drain(job: Job, take: () => Promise<Turn>): Promise<boolean> {
+    const { queue, first, isStrict, onResult } = this.#schedule;
+    const passed: CaseResult[] = [];
+    let isIntact = true;
+    for (;;) {
+      const { row, release } = await take();
+      if (row === undefined) break;
+      const isFirstRow = job === first && queue.results.length === 0;
+      const firstAttempt = queue.results.find(({ id }) => id === row.id);
+      let attempt: Attempt | undefined;
+      try {
+        attempt = await job.run(row, firstAttempt);
+      } catch (error) {
+        this.#suspectRows.add(row);
+        throw error;
+      } finally {
+        release?.();
+        if (attempt === undefined) queue.putBack(row);
+      }
+      if (attempt === undefined) {
+        isIntact = false;
+        break;
+      }
+      const { result } = attempt;
+      const isProvisional = attempt.mayBeOverload && firstAttempt === undefined;
+      queue.finish(row, result, { isProvisional });
+      if (isStrict && isFirstRow && !attempt.hasStarted)
+        throw new UnhealthyError(result.problems.map(describeProblem).join('; '));
+      if (result.verdict === 'passed') passed.push(result);
+      await onResult(result, { isProvisional });
+    }
+    for (const result of await Promise.all(passed.map((item) => job.settle(item)))) queue.update(result);
+    return isIntact;
+  }
+
+  #reportSkippedRows(): void {
+    const { queue, warn } = this.#schedule;
+    const finishedIds = queue.results.map(({ id }) => id);
+    const skipped: string[] = [];
+    const unrepeated: string[] = [];
+    for (let row = this.#takeAny(); row !== undefined; row = this.#takeAny())
+      (finishedIds.includes(row.id) ? unrepeated : skipped).push(row.id);
+    if (skipped.length > 0) warn(`No job could continue, so these rows were skipped: ${skipped.join(', ')}`);
+    if (unrepeated.length > 0)
+      warn(`No job could continue, so these rows had no second attempt: ${unrepeated.join(', ')}`);
+    if (!isSetupError(this.#firstError)) return;
+    if (skipped.length > 0) throw this.#firstError;
+    warn(`The test continued without job 1: ${this.#firstError.message}`);
+  }
+
+  #fail(error: unknown): void {
+    this.#errors.push(error);
+    this.#schedule.queue.close();
+    this.#schedule.abort(error);
+  }
 }
 
-/** Returns false if the job cannot run further rows. */
-async function drain(schedule: Schedule, job: Job, take: () => Promise<Turn>): Promise<boolean> {
-  const { queue } = schedule;
-  const passed: CaseResult[] = [];
-  let isIntact = true;
-  for (;;) {
-    const { row, release } = await take();
-    if (row === undefined) break;
-    const { id } = row;
-    const isFirstRow = job === schedule.first && queue.results.length === 0;
-    const firstAttempt = queue.results.find((result) => result.id === id);
-    let attempt: Attempt | undefined;
-    try {
-      attempt = await job.run(row, firstAttempt);
-    } finally {
-      release?.();
-      if (attempt === undefined && job === schedule.first) queue.close();
-      else if (attempt === undefined) queue.putBack(row);
-    }
-    if (attempt === undefined) {
-      isIntact = false;
-      break;
-    }
-    const { result } = attempt;
-    const isProvisional = attempt.mayBeOverload && firstAttempt === undefined;
-    queue.finish(row, result, { isProvisional });
-    if (schedule.isStrict && isFirstRow && !attempt.hasStarted)
-      throw new UsageError(result.problems.map(describeProblem).join('; '));
-    if (result.verdict === 'passed') passed.push(result);
-    await schedule.onResult(result, { isProvisional });
-  }
-  for (const result of await Promise.all(passed.map((item) => job.settle(item)))) queue.update(result);
-  return isIntact;
+function endsOnlyJob(error: unknown): error is Error {
+  return isSetupError(error) && !(error instanceof UnhealthyError || error instanceof WrongClusterError);
 }

@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
+import { listen, startProbe } from './probe-process.js';
 
 const probePath = fileURLToPath(new URL('../../../images/kubelab/probe/probe.mjs', import.meta.url));
 const requestCount = 10;
@@ -69,3 +70,15 @@ for (const [protocol, server, options, expectedLine] of cases) {
     server.close();
   });
 }
+
+t.test('each operation uses one address of a name, and the operations use all of them', async (t) => {
+  const port = await listen(t, webServer(200));
+  const fakeDns = `import dns from 'node:dns/promises';
+    dns.lookup = async () => ['127.0.0.2', '127.0.0.1'].map((address) => ({ address, family: 4 }));`;
+  for (const protocol of ['http', 'tcp']) {
+    const probe = startProbe(t, { url: `${protocol}://headless.invalid:${port}`, rate: 100 }, fakeDns);
+    t.equal(await probe.next('kubelab fail '), 'ECONNREFUSED');
+    await probe.next('kubelab ok');
+    await probe.stop();
+  }
+});

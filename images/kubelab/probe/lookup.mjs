@@ -24,10 +24,20 @@ function latestLookup(host) {
   return lookups.latest;
 }
 
-/** @type {import('node:net').LookupFunction} */
+/**
+ * Returns one address at random, so that connections spread over the pods of a headless Service. Given
+ * several, Node.js would try the next one after a failure, and hide it. IPv4 is preferred, because many
+ * servers with addresses of both families listen only there.
+ * @type {import('node:net').LookupFunction}
+ */
 export function lookup(host, { all }, callback) {
   latestLookup(host).then(
-    (found) => setImmediate(callback, null, ...(all ? [found] : [found[0].address, found[0].family])),
+    (found) => {
+      const ipv4 = found.filter(({ family }) => family === 4);
+      const candidates = ipv4.length > 0 ? ipv4 : found;
+      const chosen = candidates[Math.floor(Math.random() * candidates.length)];
+      setImmediate(callback, null, ...(all ? [[chosen]] : [chosen.address, chosen.family]));
+    },
     (error) => setImmediate(callback, error),
   );
 }

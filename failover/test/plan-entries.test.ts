@@ -150,3 +150,18 @@ t.test('fields that do not fit together are rejected', async (t) => {
   ] as const;
   for (const [text, error] of cases) await t.rejects(readFailoverTest(disk, { path: 'a.yaml', text }), error);
 });
+
+t.test("an operator's metrics Service is not taken for the entry point", async (t) => {
+  const objects = [
+    ...makeTier('controller-manager-metrics-service', { port: 8443 }),
+    makeManifest('apiextensions.k8s.io/v1/CustomResourceDefinition/databases.example.com', {
+      group: 'example.com',
+      scope: 'Namespaced',
+      names: { kind: 'Database', plural: 'databases' },
+      versions: [{ name: 'v1', served: true, storage: true }],
+    }),
+    { ...makeManifest('v1/Database/pg', {}), apiVersion: 'example.com/v1' },
+  ];
+  await t.rejects(derive(t, objects), /operator creates for Database pg: --entry SERVICE:PORT/);
+  await t.resolves(derive(t, objects, ['pg:5432']));
+});

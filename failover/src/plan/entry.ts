@@ -8,6 +8,7 @@ import { listOf, valueAt } from '@kubelab/world/helpers';
 import { exitCodes } from '../contract.js';
 import { entriesMax, probeProtocols } from '../file/format.js';
 import { titleOf } from '../install/objects.js';
+import { possiblePodOwners } from './custom-workloads.js';
 import {
   dialedPortOf,
   hasPort,
@@ -53,7 +54,17 @@ export function chooseEntries(
   const preferences = entryPointPreferences(objects, backends);
   if (flags.length > 0) return [...new Set(flags)].map((flag) => chooseEntry(entries, preferences, flag));
   const routedEntries = chooseRoutedEntries(entries);
-  return routedEntries.length > 0 ? routedEntries : [chooseEntry(entries, preferences, '')];
+  if (routedEntries.length > 0) return routedEntries;
+  const [owner] = possiblePodOwners(objects);
+  const webhookServices = webhookServicesOf(objects);
+  const isOperatorsOwn = (entry: EntryPoint): boolean =>
+    roleOf(entry) === 'metrics' || webhookServices.includes(entry.service.metadata.name);
+  if (owner !== undefined && entries.every(isOperatorsOwn))
+    throw new UsageError(
+      `the manifests have Services only for metrics and webhooks; name the Service that the operator creates for ${titleOf(owner)}: --entry SERVICE:PORT`,
+      exitCodes.invalid,
+    );
+  return [chooseEntry(entries, preferences, '')];
 }
 
 /** Shorter paths come first, and every Service gets one entry point before any Service gets a second. */
@@ -133,14 +144,18 @@ export function listEntryPoints(objects: readonly KubeObject[], backends: readon
   });
 }
 
+function webhookServicesOf(objects: readonly KubeObject[]): unknown[] {
+  return objects
+    .flatMap((object) => listOf(object.webhooks))
+    .map((webhook) => valueAt(webhook, 'clientConfig', 'service', 'name'));
+}
+
 /** Returns predicates that suggest that a Service is the application's entry point, strongest first. */
 function entryPointPreferences(
   objects: readonly KubeObject[],
   backends: readonly Backend[],
 ): Preference<EntryPoint>[] {
-  const webhookServices = objects
-    .flatMap((object) => listOf(object.webhooks))
-    .map((webhook) => valueAt(webhook, 'clientConfig', 'service', 'name'));
+  const webhookServices = webhookServicesOf(objects);
   const isForClients = (served: ServedPort): boolean => roleOf(served) === 'client';
   const servesUsers = (backend: Backend): boolean =>
     !webhookServices.includes(backend.service.metadata.name) && servedPortsOf(backend).some(isForClients);

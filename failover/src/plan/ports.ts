@@ -67,7 +67,7 @@ export function hasPort({ name, port }: ServicePort, text: string): boolean {
 /** The port role. Its number counts only if the Service has other ports, since any server may use it. */
 export function roleOf(served: ServedPort): 'client' | (typeof roles)[number][0] {
   const { service, port } = served;
-  if (/-(metrics|exporter)$/.test(service.metadata.name)) return 'metrics';
+  if (/-(metrics|exporter)(-service|-svc)?$/.test(service.metadata.name)) return 'metrics';
   const name = port.name || containerPortOf(served)?.name || '';
   const role =
     roles.find(([, pattern]) => pattern.test(name)) ??

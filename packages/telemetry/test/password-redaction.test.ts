@@ -113,3 +113,19 @@ t.test(
     t.equal(createRedactor(ambiguousSecret)(`login ${ambiguousSecret.slice(-200)}`), hiddenValue);
   },
 );
+
+t.test('the ports and plain settings of a configuration file stay readable', async (t) => {
+  const redact = createRedactor(
+    [
+      '[database]\nDB_TYPE = postgres\nHOST = db:5432\nPASSWD = 4711\nPIN = 9876',
+      '[server]\nHTTP_PORT = 3000\nAPP_DATA_PATH = /data/forge\nOFFLINE = true',
+      '[cache]\nADAPTER = memory\nHOST = redis://:hunter22@cache:6379/0\nSECRET_TYPE = walrus',
+      '[users]\nhost = swordfish',
+    ].join('\n'),
+  );
+  const line = 'postgres 10.0.0.1:5432, 10.0.0.2:6379 and :3000 in /data/forge, memory true';
+  t.equal(redact(line), line);
+  for (const secret of ['4711', '9876', 'hunter22', 'walrus', 'swordfish'])
+    t.equal(redact(`got «${secret}»`), `got «${hiddenValue}»`);
+  t.equal(createRedactor('5432')('got 5432'), `got ${hiddenValue}`, 'a whole value may be a PIN');
+});

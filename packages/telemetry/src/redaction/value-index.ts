@@ -1,3 +1,4 @@
+import { withoutPublicSettings } from './config-files.js';
 import { decodeLayers, unknownCharacter } from './escapes.js';
 
 /**
@@ -52,7 +53,7 @@ export class SecretIndex {
 
   constructor(values: readonly string[]) {
     const pieces = new Set<string>();
-    for (const variant of new Set(values.flatMap(variantsOf))) {
+    for (const variant of new Set(values.map(withoutPublicSettings).flatMap(variantsOf))) {
       if (variant.length < pieceLength) this.shortValues.add(variant);
       for (let offset = 0; offset < variant.length; offset += 1)
         pieces.add(variant.slice(offset, offset + pieceLength));

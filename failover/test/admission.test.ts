@@ -105,6 +105,21 @@ t.test("pressure comes from the kernel's totals, or else from the waits of this 
   );
 });
 
+t.test('under a CPU quota, the pressure is that of the cgroup with the quota', async (t) => {
+  const pressureWith = async (quota: string) => {
+    const load = await monitor((seconds) => ({
+      'pressure/cpu': `some total=${seconds * 0.9e6}\n`,
+      'self/cgroup': '0::/runner/job\n',
+      '/sys/fs/cgroup/runner/job/cpu.max': 'max 100000\n',
+      '/sys/fs/cgroup/runner/job/cpu.pressure': 'some total=0\n',
+      '/sys/fs/cgroup/runner/cpu.max': `${quota} 100000\n`,
+      '/sys/fs/cgroup/runner/cpu.pressure': `some total=${seconds * 0.2e6}\n`,
+    }));
+    return load.pressure({ fromMs: 0, toMs: 10_000 });
+  };
+  t.strictSame([await pressureWith('200000'), await pressureWith('max')], [0.2, 0.9]);
+});
+
 t.test('usage counts only the CPUs on which the test may run', async (t) => {
   const usageWith = async (allowed: string) => {
     const load = await monitor((seconds) => {

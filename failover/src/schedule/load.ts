@@ -2,6 +2,7 @@
  * Measures CPU pressure: the share of time in which runnable processes waited for a CPU. Unlike the load
  * average, it reacts within a second, and does not count processes that wait for a disk.
  */
+import { dirname, join } from 'node:path';
 import { DiskError, type World } from '@kubelab/world';
 import type { Period } from '../contract.js';
 import { type CpuTicks, type CpuUsage, parseCpuTicks, usageBetween } from './cpu-ticks.js';
@@ -31,6 +32,7 @@ export class LoadMonitor {
   readonly #world: MonitorWorld;
   readonly #samples: Sample[] = [];
   #status: string | undefined;
+  #pressurePath: string | undefined;
 
   constructor(world: MonitorWorld) {
     this.#world = world;
@@ -50,7 +52,8 @@ export class LoadMonitor {
     const { clock } = this.#world;
     this.#status ??= await this.#read('/proc/self/status');
     const ticks = parseCpuTicks({ stat: await this.#read('/proc/stat'), status: this.#status });
-    const [, stalledUs] = /^some .*total=(\d+)/.exec(await this.#read('/proc/pressure/cpu')) ?? [];
+    this.#pressurePath ??= await this.#findPressurePath();
+    const [, stalledUs] = /^some .*total=(\d+)/.exec(await this.#read(this.#pressurePath)) ?? [];
     const timeMs = clock.nowMs();
     if (stalledUs !== undefined)
       this.#samples.push({ timeMs, ticks, waited: Number(stalledUs) / 1_000, total: clock.monotonicMs() });
@@ -59,6 +62,24 @@ export class LoadMonitor {
       if (ranNs > 0) this.#samples.push({ timeMs, ticks, waited: waitedNs, total: ranNs + waitedNs });
     }
     if (this.#samples.length > samplesMax) this.#samples.shift();
+  }
+
+  /**
+   * Under a CPU quota, the machine's pressure is mostly that of other tenants. The cgroup with the tightest
+   * quota has its own pressure in cgroup v2, which includes the time in which it was throttled.
+   */
+  async #findPressurePath(): Promise<string> {
+    let tightest = { cpus: Infinity, path: '/proc/pressure/cpu' };
+    const [, ownGroup = '/'] = /^0::(\/.*)/m.exec(await this.#read('/proc/self/cgroup')) ?? [];
+    for (let group = ownGroup; ; group = dirname(group)) {
+      const folder = join('/sys/fs/cgroup', group);
+      const [quotaUs = NaN, periodUs = NaN] = (await this.#read(join(folder, 'cpu.max')))
+        .split(' ')
+        .map(Number);
+      const candidate = { cpus: quotaUs / periodUs, path: join(folder, 'cpu.pressure') };
+      if (candidate.cpus < tightest.cpus && (await this.#read(candidate.path)) !== '') tightest = candidate;
+      if (group === '/') return tightest.path;
+    }
   }
 
   /** From 0 to 1. Undefined if nothing was measured in the period. */

@@ -6,7 +6,7 @@ import t, { type Test } from 'tap';
 import { runHelm } from '../src/install/helm.js';
 import { WrongClusterError } from '../src/install/helm-target.js';
 import { runTool } from '../src/install/user-tools.js';
-import { createHost } from './applications.js';
+import { createHost, makeManifest } from './applications.js';
 import { withFakeSession } from './session.js';
 
 /** The file `manifest` stands for the release that the test stores, and `revision` for the one of Helm. */
@@ -21,11 +21,11 @@ async function install(t: Test, script: string) {
         const { data } = JSON.parse(Buffer.from(body ?? []).toString());
         writeFileSync(host.resolvePath('manifest'), JSON.parse(atob(atob(data.release))).manifest);
       }
-      const items = read('revision') === '' ? [] : [{ metadata: { name: 'app', uid: '1' } }];
+      const items = read('revision') === '' ? [] : [makeManifest('v1/Secret/app', undefined, { uid: '1' })];
       return {
         code: 200,
         headers: {},
-        body: Buffer.from(JSON.stringify({ metadata: { name: 'any' }, items })),
+        body: body ?? Buffer.from(JSON.stringify({ metadata: { name: 'any' }, items })),
       };
     },
     stream: () => Promise.reject(new Error('expected no stream')),

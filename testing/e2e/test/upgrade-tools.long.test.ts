@@ -1,6 +1,6 @@
 // Compares the upgrades of a failover test with Helm and `kubectl apply`. Each case runs in three clusters:
 // with the real tool, with kubelab running Helm, and with kubelab's imitation. $HELM selects another Helm.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type KubeObject, knownKind, statusErrors, yamlText } from '@kubelab/api';
 import { Client } from '@kubelab/client';
@@ -258,9 +258,10 @@ t.test('a wrapper around Helm never changes the cluster that it selects', async 
     const version = { objects: [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' } }] };
     const host = createFolder(t, withHelm, { previous: version, current: version });
     const script = `#!/bin/sh\n[ $1 = template ] && exec ${helm} "$@"\nexec ${command}\n`;
-    writeFileSync(host.resolvePath('helm'), script, { mode: 0o755 });
+    mkdirSync(host.resolvePath('bin'));
+    writeFileSync(host.resolvePath('bin/helm'), script, { mode: 0o755 });
     const release = await createRelease({
-      host: { ...host, env: { ...host.env, PATH: `${host.resolvePath('.')}:/usr/bin:/bin` } },
+      host: { ...host, env: { ...host.env, PATH: `${host.resolvePath('bin')}:/usr/bin:/bin` } },
       api: withHelm.api,
       dataDirectory: host.resolvePath('.'),
       isTemporary: true,

@@ -88,8 +88,10 @@ export class RunningClient {
         ? undefined
         : `the client: ${describePodState(this.pod)}`;
     });
-    if (!hasStarted() && this.loss !== undefined) throw new TestFailure(undecided(this.loss));
-    if (!hasStarted()) throw new UsageError(`the client did not start: ${describePodState(this.pod)}`);
+    if (!hasStarted()) {
+      const reason = (hasFinished(this.pod) ? undefined : this.loss) ?? describePodState(this.pod);
+      throw new UsageError(`the client did not start: ${reason}`);
+    }
     const termination = this.#containerState?.terminated;
     if (termination?.reason === 'StartError')
       throw new UsageError(

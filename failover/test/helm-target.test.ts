@@ -1,4 +1,4 @@
-// Tests that a `helm` that acts on another cluster is detected. upgrade-tools.long.test.ts uses the real Helm.
+// Tests the detection of a `helm` that acts on another cluster. A long test does so with the real Helm.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Client } from '@kubelab/client';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';

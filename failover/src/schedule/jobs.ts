@@ -110,7 +110,7 @@ class JobRunner {
     if (!this.#needsClusters) for (const start of this.#startingJobs) start.abort();
   }
 
-  /** Returns whether a row remains. A second attempt becomes a waiting row, so that a cluster starts for it. */
+  /** Returns whether a row remains. A second attempt becomes a waiting row, which a new cluster can take. */
   #requeueRemainingRow(): boolean {
     const row = this.#takeAny();
     if (row !== undefined) this.#schedule.queue.putBack(row);

@@ -6,6 +6,7 @@ import {
   podKind,
   type ResourceQuota,
 } from '@kubelab/api';
+import { stopSignalAnnotation } from '@kubelab/chaos';
 import { UsageError } from '@kubelab/terminal';
 import { type ClientSpec, clientLabelKey } from '../contract.js';
 import { probeResources } from '../install/quota.js';
@@ -14,8 +15,6 @@ import { pollUntilClear, type Session } from '../session.js';
 
 /** Stops the client if the kubelab command is killed before it can delete the pod. */
 const lifetimeSecondsMax = 4 * 3_600;
-/** Replaces the image's STOPSIGNAL. No supported Kubernetes version enables `lifecycle.stopSignal`. */
-const stopSignalAnnotation = 'kubelab.dev/stop-signal';
 const filesVolume = 'kubelab-client';
 /**
  * How long to retry after a quota error. A ResourceQuota still counts the previous client pod until the quota

@@ -1,6 +1,7 @@
 /** The rows `upgrade` and `rollback`. */
 import { UsageError } from '@kubelab/terminal';
 import type { ObjectChange, VersionFault } from '../contract.js';
+import { WrongClusterError } from '../install/helm-target.js';
 import { isWorkload, titleOf } from '../install/objects.js';
 import { updatesAllPods } from '../readiness.js';
 import { TestFailure } from '../rules/test-failure.js';
@@ -67,7 +68,7 @@ async function changeVersion(
   try {
     await release.change(operation, changes);
   } catch (error) {
-    throw error instanceof UsageError
+    throw error instanceof UsageError && !(error instanceof WrongClusterError)
       ? new TestFailure(failure(`the ${operation} did not complete: ${error.message}`, 'completes'))
       : error;
   }

@@ -383,7 +383,7 @@ export class CaseRun {
       );
   }
 
-  #measure({ log, endedAtMs = this.#nowMs() }: RunningClient, redact: Redact): void {
+  #measure({ log, loss, endedAtMs = this.#nowMs() }: RunningClient, redact: Redact): void {
     const { faults, notes, strictProblems } = this.#findings;
     const neverRecovered = this.#faultPhase?.neverRecovered;
     let metrics =
@@ -408,7 +408,10 @@ export class CaseRun {
       notes.push(...healingNotes(this.#gapsBetweenSuccesses, this.#findings));
     if (metrics === null) return;
     const recording = { ...this.#case, ...this.#findings, operations: log.operations, endMs: endedAtMs };
-    const limits = effectiveLimits(metrics, this.#case.limits);
+    // A lost client cannot show when the application recovered.
+    const { recovery: _, ...otherLimits } = this.#case.limits;
+    const isRecoveryUnknown = loss !== undefined && metrics.recoveryMs === null;
+    const limits = effectiveLimits(metrics, isRecoveryUnknown ? otherLimits : this.#case.limits);
     this.#unmetLimits = judgeExcusedLimits(metrics, { ...recording, excuses }, limits);
     if (excuses?.length && [...judgeOperations(recording), ...judgeLimits(metrics, limits)].length > 0)
       this.#needsAllowance = true;

@@ -3,7 +3,7 @@ import type { Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/chaos';
 import type { ObjectName } from '@kubelab/chaos-engine/scenario';
 import type { SocketsResponse } from '@kubelab/history/sockets';
-import { UsageError } from '@kubelab/terminal';
+import { describeFailure, isUnexpected } from '../evidence/observe.js';
 import { describePodState, isReady } from '../readiness.js';
 import { recoveryWindowMs } from '../rules/judge.js';
 import { TestFailure } from '../rules/test-failure.js';
@@ -74,7 +74,7 @@ export async function requireListening(session: Session, portsByWorkload: Served
  * Returns a function that looks up a pod's listening TCP ports, or undefined if history-0 has no socket data
  * for the pod.
  */
-export async function loadPortLookup({ access }: Session): Promise<(pod: Pod) => number[] | undefined> {
+export async function loadPortLookup({ access, warn }: Session): Promise<(pod: Pod) => number[] | undefined> {
   try {
     const { pods } = await access.withHistory((history) => history.query<SocketsResponse>('sockets'));
     return ({ metadata }) =>
@@ -84,7 +84,8 @@ export async function loadPortLookup({ access }: Session): Promise<(pod: Pod) =>
           protocol === 'TCP' && port < ephemeralPortMin ? port : [],
         );
   } catch (error) {
-    if (!(error instanceof UsageError)) throw error;
+    const reason = describeFailure(error);
+    if (isUnexpected(reason)) warn(`The pods' sockets could not be read: ${reason}`);
     return () => undefined;
   }
 }

@@ -5,6 +5,7 @@ import type { CaseResult, TestCase } from '../contract.js';
 import { describeFinalState } from '../diagnosis/diagnose.js';
 import { diagnoseObservers } from '../diagnosis/observers.js';
 import type { EvidenceArchive } from '../evidence/archive.js';
+import { createObserve } from '../evidence/observe.js';
 import type { Release } from '../extended/release.js';
 import { withApplicableChanges } from '../fixes/patches.js';
 import type { Scope } from '../scope/contract.js';
@@ -91,7 +92,13 @@ export async function runTestCase(
 }
 
 /** Reads the objects that decide whether a patch is safe. */
-export async function readLiveObjects(session: Session): Promise<KubeObject[]> {
+export async function readLiveObjects(session: Session): Promise<KubeObject[] | undefined> {
+  return createObserve(session.signal, session.warn)('The objects that patches need', () =>
+    listLiveObjects(session),
+  );
+}
+
+async function listLiveObjects(session: Session): Promise<KubeObject[]> {
   const objects: KubeObject[] = [];
   for (const namespace of namespacesOf(session.test)) {
     for (const kind of patchContextKinds)

@@ -89,3 +89,9 @@ export const nodeFaultMethods = {
  * blackout test uses it to bring back the pods of one node in a chosen order.
  */
 export const startAfterAnnotation = 'kubelab.dev/start-after';
+
+/**
+ * A pod annotation that replaces the STOPSIGNAL of its images, for the client of a failover test. No
+ * supported Kubernetes version enables `lifecycle.stopSignal`.
+ */
+export const stopSignalAnnotation = 'kubelab.dev/stop-signal';

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { stopSignalAnnotation } from '@kubelab/chaos';
 import { monitorFiles, type Spec } from '@kubelab/launcher';
 import type { ProcessReference, World } from '@kubelab/world';
 import { findLockedOptions, isWithin, readMountTable } from '../../machine/mount-table.adapter.js';
@@ -112,7 +113,8 @@ export async function prepareContainer(
     overlayFolders: rootfs.overlayFolders,
   });
   const { spec, runtime, cgroups } = bundle;
-  const runtimeFile: RuntimeFile = { runtime, cgroups, stopSignal: image.stopSignal ?? '' };
+  const stopSignal = sandbox.annotations?.[stopSignalAnnotation] ?? image.stopSignal ?? '';
+  const runtimeFile: RuntimeFile = { runtime, cgroups, stopSignal };
   const deviceSteps = spec.linux.cgroupsPath === undefined ? planDeviceBlocking(forbiddenDevices) : [];
   // The stage describes the mounts that are made before the OCI runtime starts the container.
   const stage = {

@@ -128,6 +128,19 @@ export const imageSettings: readonly Behaviour[] = [
     },
   },
   {
+    name: 'the annotation kubelab.dev/stop-signal replaces an image’s STOPSIGNAL',
+    unsupportedBy: { ...unsupportedBy, cri: 'the annotation is kubelab’s own' },
+    run: async (node) => {
+      const scriptText = 'trap "exit 3" QUIT; trap "exit 15" TERM; echo up; while :; do sleep 0.05; done';
+      const spec = { restartPolicy: 'Never', containers: [{ image: 'app', ...scriptContainer(scriptText) }] };
+      const annotations = { 'kubelab.dev/stop-signal': 'SIGTERM' };
+      const pod = TestPod.create(node, 'own-stop-signal', spec, { annotations });
+      await pod.untilLogged('up');
+      await pod.untilReady();
+      assert.equal((await pod.delete(30))[0]?.state?.terminated?.exitCode, 15);
+    },
+  },
+  {
     name: 'a mountPath can pass through dangling symlinks in the image',
     unsupportedBy,
     run: async (node) => {

@@ -51,6 +51,8 @@ export class Recorder {
   readonly events: EventRecord[] = [];
   /** Sentences for the report about what could not be recorded. */
   readonly gaps = new Set<string>();
+  /** Some pods, or some of their changes or Events, exceeded a limit. */
+  isTruncated?: true;
   readonly #session: Session;
   readonly #informers: { stop(): void }[] = [];
   readonly #abortController = new AbortController();
@@ -105,6 +107,7 @@ export class Recorder {
     const recordedPod = this.pods.get(pod.metadata.uid);
     if (recordedPod === undefined && this.pods.size >= podsMax) {
       this.gaps.add(`Only the first ${podsMax} pods were recorded.`);
+      this.isTruncated = true;
       return;
     }
     const { changes = [], sockets = [], initialPod = pod, addresses: known = [] } = recordedPod ?? {};
@@ -171,8 +174,13 @@ export class Recorder {
     limit = changesMax,
   ): void {
     if (JSON.stringify({ ...previousChange, timeMs: 0 }) === JSON.stringify({ ...change, timeMs: 0 })) return;
-    if (list.length < limit) list.push(change);
-    else this.gaps.add('There were too many changes, so the last ones were not recorded.');
+    if (list.length < limit) {
+      list.push(change);
+      return;
+    }
+    this.gaps.add('There were too many changes, so the last ones were not recorded.');
+    // A client with short connections changes its sockets all the time, and no verdict depends on them.
+    if (!('listening' in change)) this.isTruncated = true;
   }
 
   #nowMs(): number {

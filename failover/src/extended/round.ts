@@ -5,7 +5,7 @@ import type { Call } from '../scope/contract.js';
 import type { Release } from './release.js';
 
 export interface ExtendedTools {
-  readonly changes: Pick<Recorder, 'pods' | 'endpoints' | 'events'>;
+  readonly changes: Pick<Recorder, 'pods' | 'endpoints' | 'events' | 'isTruncated'>;
   readonly calls: readonly Call[];
   /** Set in an upgrade or rollback row. */
   readonly release: Release | undefined;

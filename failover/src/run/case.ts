@@ -1,4 +1,4 @@
-import type { Pod } from '@kubelab/api';
+import { ApiError, type Pod } from '@kubelab/api';
 import { formatDuration } from '@kubelab/chaos';
 import { redactText } from '@kubelab/telemetry/redaction';
 import { DirectProbes } from '../client/direct-probes.js';
@@ -316,7 +316,12 @@ export class CaseRun {
       },
       this.#findings,
     );
-    await this.#faultPhase.run();
+    try {
+      await this.#faultPhase.run();
+    } catch (error) {
+      if (!(error instanceof ApiError && error.code >= 500)) throw error;
+      throw new TestFailure(undecided(`the test could not use the API: ${error.message}`));
+    }
   }
 
   async #startProbes(client: RunningClient): Promise<DirectProbes> {

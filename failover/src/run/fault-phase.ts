@@ -21,7 +21,7 @@ import { judgeCallers } from '../rules/survival.js';
 import { TestFailure } from '../rules/test-failure.js';
 import { clientName } from '../scope/contract.js';
 import { pollUntilClear, type Session, waitLimitMs } from '../session.js';
-import { failure } from '../verdict.js';
+import { failure, undecided } from '../verdict.js';
 import type { Allowance } from './allowance.js';
 import {
   applicationObstacle,
@@ -144,6 +144,10 @@ export class FaultPhase {
       }
     } finally {
       findings.strictProblems.push(...findKills());
+      if (this.#tools.changes.isTruncated && findings.faults.some(({ callers }) => callers?.length))
+        findings.strictProblems.push(
+          undecided('there were too many changes to see whether a caller was killed'),
+        );
     }
   }
 

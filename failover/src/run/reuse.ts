@@ -33,7 +33,7 @@ export interface ReuseFacts {
   readonly services: readonly Service[];
   /** The row that has just ended, after the application has recovered from it. */
   readonly row: Pick<CaseResult, 'name' | 'verdict' | 'faults' | 'figures' | 'accepted'>;
-  readonly changes: Pick<Recorder, 'pods' | 'endpoints'>;
+  readonly changes: Pick<Recorder, 'pods' | 'endpoints' | 'isTruncated'>;
   readonly next: TestCase;
 }
 
@@ -55,8 +55,9 @@ export function planReuse(facts: ReuseFacts): ReusePlan {
   return { reuses: true, stalePods: state.groupByCalls(stalePods) };
 }
 
-function findDoubt({ test, row, next }: ReuseFacts): string | undefined {
+function findDoubt({ test, row, next, changes }: ReuseFacts): string | undefined {
   if (row.verdict === 'undecided') return 'the last row was undecided';
+  if (changes.isTruncated) return 'the last row had too many changes to record';
   if ([row, next].some(({ name }) => rowTypeOf(name)?.group !== 'standard'))
     return 'only the standard rows share an installation';
   if (test.client === undefined || mayWrite(test.client)) return 'the client may have left data';

@@ -1,6 +1,7 @@
 /** Says what a failover test probes, what it assumes, and what it leaves out. */
 
 import { humanDuration } from '@kubelab/chaos';
+import { valueAt } from '@kubelab/world/helpers';
 import { describeNeededNodes, podGroupsOf, topologyKeysOf } from '../cluster/placement.js';
 import { describeAssumedDisks } from '../cluster/storage-plan.js';
 import type { CaseResult, FailoverTest, Fixes } from '../contract.js';
@@ -74,10 +75,23 @@ function listAssumptions(test: FailoverTest, { isTemporary, reinstalls }: RunFac
       'Endpoint changes take effect within 1 s. ingress-nginx can take over 4 s; set cluster.endpointDelay to test that.',
     ],
     [
+      probesHeadlessService(test),
+      'On a headless Service, the probe tries one address for each connection. Some clients try the next one too.',
+    ],
+    [
       !reinstalls && cases.length > 1,
       'The rows share one installation, so data and pod placement carry over.',
     ],
   ]);
+}
+
+function probesHeadlessService({ client, objects }: FailoverTest): boolean {
+  const names = (client?.entries ?? []).flatMap(({ service, usesIngress }) =>
+    usesIngress ? [] : service?.split(/[.:]/)[0],
+  );
+  return objects.some(
+    (object) => names.includes(object.metadata.name) && valueAt(object, 'spec', 'clusterIP') === 'None',
+  );
 }
 
 function listOmissions(test: FailoverTest, { reach, results, fixes, timing }: RunFacts): string[] {

@@ -8,7 +8,7 @@ const monitorStartupMs = 1_000;
 /** `nft monitor` is started again at most once in this time. */
 const restartDelayMs = 10_000;
 const commandTimeoutMs = 20_000;
-const outputBytesMax = 2 ** 20;
+const outputBytesMax = 64 * 2 ** 20;
 const env = { PATH: '/usr/sbin:/sbin:/usr/bin:/bin' };
 /**
  * This script exits when `nft` exits, or when its stdin closes because this process has exited. It reports
@@ -115,10 +115,11 @@ export class NftablesWatch {
     }, waitMs);
   }
 
+  /** `nft list tables` would load every rule and set element of the machine, up to nft 1.0. */
   async #listTables(): Promise<ReadonlySet<string>> {
     const { exitCode, stdout, stderr } = await this.#options.world.processes.run({
       command: 'nft',
-      args: ['list', 'tables'],
+      args: ['list', 'chains'],
       env,
       workingDirectory: '/',
       timeoutMs: commandTimeoutMs,
@@ -139,7 +140,7 @@ export class NftablesWatch {
     if (existingTables === undefined) return;
     for (const table of watchedTables) {
       const onLost = this.#tables.get(table);
-      if (onLost === undefined || existingTables.has(`table ${table}`)) continue;
+      if (onLost === undefined || existingTables.has(`table ${table} {`)) continue;
       log.warn({ table }, 'another program removed this nftables table; recreating it');
       this.#tables.delete(table);
       onLost();

@@ -13,10 +13,10 @@ t.test('an nftables table created while nft lists the tables is not reported as 
       ...realWorld.processes,
       spawn: async () => ({ pid: 0, exited: new Promise(() => undefined), kill: () => undefined }),
       run: async () => {
-        // This fake `nft list tables` reports only "ip kept". The table "ip new" is added while the command
+        // This fake `nft list chains` reports only "ip kept". The table "ip new" is added while the command
         // runs.
         watchTable('ip new');
-        const stdout = new TextEncoder().encode('table ip kept\n');
+        const stdout = new TextEncoder().encode('table ip kept {\n\tchain a {\n\t}\n}\n');
         return { exitCode: 0, signal: null, stdout, stderr: new Uint8Array(), timedOut: false };
       },
     },

@@ -14,6 +14,7 @@ import { readOutcomes, writeOutcomes } from '../src/features/machine/self-test-c
 
 interface MachineProblems {
   readonly networkProblem?: string;
+  readonly prefersOwnNetwork?: boolean;
   /** The placements for which the privileges are missing. */
   readonly missingPrivileges?: Partial<Record<Placement, string>>;
   /** The error message of each runtime that fails. */
@@ -22,7 +23,7 @@ interface MachineProblems {
 
 /** Returns the result of the search on a machine with these problems, and the attempts that it made. */
 async function runSearch(
-  { networkProblem, missingPrivileges = {}, runtimeErrors = {} }: MachineProblems,
+  { networkProblem, missingPrivileges = {}, runtimeErrors = {}, prefersOwnNetwork }: MachineProblems,
   fixedPlacement?: Placement,
 ) {
   const attempts: string[] = [];
@@ -30,6 +31,7 @@ async function runSearch(
   const machine: MachineChecks = {
     ociRuntimes: ['crun', 'runc', 'built-in'],
     advice: 'try this',
+    prefersOwnNetwork,
     missingForNetwork: () => listOf(networkProblem),
     missingPrivileges: (placement) => listOf(missingPrivileges[placement]),
     selfTest: async ({ placement, ociRuntime }) => {
@@ -74,6 +76,15 @@ t.test('root gets containers wherever an ordinary user would', async (t) => {
       missing: ['SYS_ADMIN', 'or else user namespaces'],
     },
   );
+});
+
+t.test('a new cluster of root gets its own network on request, if that works', async (t) => {
+  const prefersOwnNetwork = true;
+  t.hasStrict(await runSearch({ prefersOwnNetwork }), { placement: 'namespaces', missingForMachine: [] });
+  t.match(await runSearch({ prefersOwnNetwork, missingPrivileges: { namespaces: 'a mount of /proc' } }), {
+    placement: 'machine',
+  });
+  t.strictSame((await runSearch({ prefersOwnNetwork }, 'user-namespace')).attempts, ['user-namespace crun']);
 });
 
 t.test('an existing cluster keeps its placement', async (t) => {

@@ -99,6 +99,17 @@ export async function chooseProxyMode(
 }
 
 /**
+ * Whether root's temporary clusters should each have a network namespace, as those of other users do. In a
+ * shared one, every packet passes the rules of all clusters. Pods must keep their access to other networks,
+ * which then needs a TAP device and a program.
+ */
+export async function prefersOwnNetwork({ world, uid }: Host): Promise<boolean> {
+  if (uid !== 0 || !(await world.disk.exists('/dev/net/tun'))) return false;
+  const paths = await Promise.all(['slirp4netns', 'pasta'].map((program) => findProgram(world, program)));
+  return paths.some((path) => path !== undefined);
+}
+
+/**
  * The userspace proxy can delay a row's connections itself, and the row notices a caller that bypasses the
  * proxy. Steps have no such check.
  */

@@ -16,7 +16,7 @@ import { requireSupportedOs } from '../machine/system.js';
 import { startProcessTree } from '../test-run/process-tree.adapter.js';
 import { ClusterCache } from './cluster-cache.js';
 import { ImagePreparation } from './image-preparation.adapter.js';
-import { checkMachineRequirements, chooseProxyMode } from './requirements.js';
+import { checkMachineRequirements, chooseProxyMode, prefersOwnNetwork } from './requirements.js';
 
 /** One block of ports for each of the 31 subnets, below the NodePorts and the kernel's ephemeral ports. */
 const portBlocks = { first: 11_600, count: 31, size: portSpan + 1 };
@@ -84,6 +84,7 @@ export class TemporaryCluster {
         configPath,
         '--until-exit-of',
         String(this.#host.pid),
+        ...((await prefersOwnNetwork(this.#host)) ? ['--placement', 'namespaces'] : []),
       ],
       warn,
     );

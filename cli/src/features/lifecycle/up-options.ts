@@ -32,7 +32,10 @@ export interface UpFlags extends TuningFlags, TopologyFlags {
    * Set in the child process of `up --detach`. The parent has checked the machine, and passes on its choices.
    */
   readonly prepared?: boolean;
-  /** Selects whether the cluster runs directly on the machine or in an isolated network. */
+  /**
+   * Selects whether the cluster runs directly on the machine or in an isolated network. Without `prepared`,
+   * it is only a preference.
+   */
   readonly placement?: Placement;
   readonly kubernetesVersion?: string;
   readonly config?: string;
@@ -107,6 +110,7 @@ export async function clusterOf(
       previousOptions,
       ociRuntime,
       ipv6: requestedOptions.ipFamilies === 'ipv4,ipv6',
+      prefersOwnNetwork: placement === 'namespaces',
     };
     if (containerRuntimeEndpoint === undefined)
       return chooseContainerSetup(host, requirements, onUnavailable);

@@ -23,6 +23,7 @@ export interface ContainerRequirements {
   /** The OCI runtime that the user requested, if any. */
   readonly ociRuntime: OciRuntimeName | undefined;
   readonly ipv6: boolean;
+  readonly prefersOwnNetwork?: MachineChecks['prefersOwnNetwork'];
 }
 
 /**
@@ -31,7 +32,7 @@ export interface ContainerRequirements {
  */
 export async function detectContainerSupport(
   host: CommandHost,
-  { previousOptions, ociRuntime, ipv6 }: ContainerRequirements,
+  { previousOptions, ociRuntime, ipv6, prefersOwnNetwork }: ContainerRequirements,
   selfTest: MachineChecks['selfTest'],
 ): Promise<WorkingRuntime | UnmetRequirements> {
   const { world } = host;
@@ -48,6 +49,7 @@ export async function detectContainerSupport(
     missingPrivileges: (placement) =>
       unmetRequirements(world, [placement === 'user-namespace' ? placement : 'rights']),
     selfTest,
+    prefersOwnNetwork,
   };
   const mayChoosePlacement = host.uid === 0 && previousOptions === undefined;
   return findWorkingRuntime(

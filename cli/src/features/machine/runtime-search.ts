@@ -23,6 +23,8 @@ export interface MachineChecks {
   readonly ociRuntimes: readonly OciRuntimeName[];
   /** Appended to the error message if all runtimes fail. */
   readonly advice: string;
+  /** A new cluster of root gets its own network, even if it could use that of the machine. */
+  readonly prefersOwnNetwork?: boolean | undefined;
   missingForNetwork(): Promise<readonly string[]>;
   /** Only called after a failure, to explain it. */
   missingPrivileges(placement: Placement): Promise<readonly string[]>;
@@ -49,6 +51,10 @@ export async function findWorkingRuntime(
   checks: MachineChecks,
   fixedPlacement: Placement | undefined,
 ): Promise<WorkingRuntime | UnmetRequirements> {
+  if (fixedPlacement === undefined && checks.prefersOwnNetwork) {
+    const result = await searchRuntimes(checks, 'namespaces', []);
+    if (!('missing' in result)) return result;
+  }
   const missingForNetwork =
     (fixedPlacement ?? 'machine') === 'machine' ? await checks.missingForNetwork() : [];
   if (fixedPlacement !== undefined)

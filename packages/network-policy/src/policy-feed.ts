@@ -81,12 +81,16 @@ export class PolicyFeed {
   /** Resolves when the policies, and the objects that they need, have been listed. */
   async whenSynced(): Promise<void> {
     await this.#policies.whenSynced();
-    if (this.#hasPolicies) await Promise.all(this.#lazyCaches.map((cache) => cache.whenSynced()));
+    if (this.hasPolicies) await Promise.all(this.#lazyCaches.map((cache) => cache.whenSynced()));
   }
 
   /** False until the policies, and the objects that they need, have been listed. */
   get synced(): boolean {
-    return this.#policies.synced && (!this.#hasPolicies || this.#lazyCaches.every(({ synced }) => synced));
+    return this.#policies.synced && (!this.hasPolicies || this.#lazyCaches.every(({ synced }) => synced));
+  }
+
+  get hasPolicies(): boolean {
+    return this.#policies.size > 0;
   }
 
   /**
@@ -104,7 +108,7 @@ export class PolicyFeed {
 
   /** Returns the policies with their pods. Undefined if there is no policy, or while `synced` is false. */
   currentIndex(): PolicyIndex | undefined {
-    if (!this.#hasPolicies || !this.synced) return undefined;
+    if (!this.hasPolicies || !this.synced) return undefined;
     this.#index ??= new PolicyIndex({
       policies: this.#policies.list(),
       pods: this.#pods.list(),
@@ -118,10 +122,6 @@ export class PolicyFeed {
   get #lazyCaches() {
     const nodes = this.#nodes === undefined ? [] : [this.#nodes];
     return [this.#pods, this.#namespaces, ...nodes];
-  }
-
-  get #hasPolicies(): boolean {
-    return this.#policies.size > 0;
   }
 
   #invalidate(): void {

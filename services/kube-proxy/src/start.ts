@@ -223,6 +223,7 @@ function createSyncLoop(world: World, config: KubeProxyConfig, dependencies: Syn
     telemetry,
     watch,
     listNodes: () => allNodes.list(),
+    hasPolicies: () => policies.hasPolicies,
   });
   const { nftablesServices, externalServices } = kernelRules;
   const pods: NodePods = new NodePods({ ...watchOptions, hosts: hosts.udp });
@@ -309,7 +310,7 @@ function onTopologyChange(nodes: Informer<Node>, onChange: () => void): void {
 
 function createKernelRules(
   { proxyMode, nodeName, nodeIp, nodeIpv6, network, createSimulatedDataPlane }: KubeProxyConfig,
-  dependencies: Pick<NodeServicesOptions, 'world' | 'telemetry' | 'listNodes' | 'watch'>,
+  dependencies: Pick<NodeServicesOptions, 'world' | 'telemetry' | 'listNodes' | 'watch' | 'hasPolicies'>,
 ): KernelRules {
   if (createSimulatedDataPlane !== undefined) return {};
   const options = { ...dependencies, nodeName, nodeIp, nodeIpv6, network };

@@ -58,6 +58,12 @@ function bridgedAddresses(port: number) {
   };
 }
 
+/** Returns the addresses of routable DNS servers: the part of the pods' range that no node has. */
+export function routableDnsAddresses(port: number) {
+  const prefix = `10.${64 + subnetOf(port)}.0`;
+  return { range: `${prefix}.0/24`, host: (index: number) => `${prefix}.${230 + index}` };
+}
+
 /** Returns the node, pod and Service addresses of a cluster. */
 export function networkOf({ port, runtime }: Pick<ClusterOptions, 'port' | 'runtime'>) {
   return runtime === 'namespace' ? bridgedAddresses(port) : loopbackAddresses(port);

@@ -190,7 +190,13 @@ export function readClusterIfIntact(
 
 export async function writeCluster(world: World, cluster: ClusterOptions): Promise<void> {
   // These three options are determined at each start, so they are not stored.
-  const { dataDirectory, egressSocket: _socket, cgroupRoot: _group, ...storedOptions } = cluster;
+  const {
+    dataDirectory,
+    egressSocket: _socket,
+    cgroupRoot: _group,
+    hasRoutableDns: _dns,
+    ...storedOptions
+  } = cluster;
   const topologyFormat = storedOptions.numbers === undefined && storedOptions.own === undefined ? 1 : 2;
   const requiredFormat = minorOf(cluster) > oldestVersion.minor ? latestFormat : topologyFormat;
   const kubernetesVersion = cluster.kubernetesVersion && versionText(cluster.kubernetesVersion);

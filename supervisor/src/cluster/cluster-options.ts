@@ -86,6 +86,8 @@ export interface ClusterOptions {
    * (rootless/contract.ts). Not stored.
    */
   readonly egressSocket?: string | undefined;
+  /** The DNS servers have addresses in the pods' range (rootless/dns-route.ts). Not stored. */
+  readonly hasRoutableDns?: boolean | undefined;
   /** The cgroup that contains the pods' cgroups (rootless/cgroups.adapter.ts). Not stored. */
   readonly cgroupRoot?: string | undefined;
   /** Whether this is the cluster of docker-compose.yml. */

@@ -6,7 +6,15 @@ import {
   type Network,
   type Settings,
 } from '@kubelab/topology';
-import { addressText, local, networkOf, ports, subnetOf, withIpv6IfDualStack } from './addresses.js';
+import {
+  addressText,
+  local,
+  networkOf,
+  ports,
+  routableDnsAddresses,
+  subnetOf,
+  withIpv6IfDualStack,
+} from './addresses.js';
 import { type ClusterOptions, imageStorePath, registryConfigPath, topologyOf } from './cluster-options.js';
 
 /**
@@ -45,6 +53,8 @@ function networkLayoutOf(options: ClusterOptions): Network {
     dnsService: ipv4.dnsService,
     dnsListen: (index) => {
       const { host, port } = dnsAddress(subnetOf(options.port), index);
+      if (options.hasRoutableDns)
+        return addressText({ host: routableDnsAddresses(options.port).host(index), port });
       const advertisedHost = options.advertiseAddress;
       return addressText(
         advertisedHost === undefined ? { host, port } : { host: advertisedHost, port: port + index },

@@ -11,6 +11,7 @@ import { podsCgroupRoot } from './cgroups.adapter.js';
 import { channelToParent } from './channel.adapter.js';
 import { ComponentPorts } from './component-ports.js';
 import { egressSocketOf, type PublishedAddress } from './contract.js';
+import { addDnsRoute } from './dns-route.js';
 import { forwardHostSocket } from './gateway.adapter.js';
 import { readPidNamespace } from './pids.adapter.js';
 import { ServicePublisher } from './publisher.js';
@@ -35,7 +36,10 @@ export async function runInnerSupervisor(
     ...storedCluster,
     egressSocket: egressSocketOf(dataDirectory),
     cgroupRoot: await podsCgroupRoot(),
+    // Other clusters keep the proxy, whose records of DNS queries appear in traces.
+    hasRoutableDns: storedCluster.proxyMode === 'nftables' && host.childEnv.KUBELAB_SHORT_LIVED !== undefined,
   };
+  if (cluster.hasRoutableDns) await addDnsRoute(world, cluster);
   const paths = clusterPaths(dataDirectory);
   const context = host.createWireContext('supervisor', paths.supervisorLog);
   const { log } = context.telemetry;

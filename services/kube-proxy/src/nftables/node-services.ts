@@ -2,6 +2,7 @@ import { clusterIpsOf, isIP, type Node, parseCidr } from '@kubelab/api';
 import type { NftablesWatch } from '@kubelab/component';
 import { packetFilterCondition, serviceTableName } from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
+import { systemServices } from '@kubelab/telemetry/connections';
 import type { World } from '@kubelab/world';
 import { externalAddressesOf, hostCidrs } from '../node-hosts.js';
 import { type DesiredListener, desiredListeners, type RulesInput } from '../rules/rules.js';
@@ -27,6 +28,8 @@ export interface NodeServicesOptions {
   readonly listNodes: () => readonly Node[] | undefined;
   /** Serves only the addresses of `externalAddressesOf()` that the machine does not have. */
   readonly isExternalOnly?: boolean;
+  /** Whether the cluster has any NetworkPolicy. */
+  readonly hasPolicies?: () => boolean;
 }
 
 export type KnownServices = Pick<RulesInput, 'services' | 'slices' | 'servesExternalIp'>;
@@ -50,10 +53,34 @@ export class NodeServices {
     );
   }
 
-  /** Returns the listeners that the kernel cannot serve, and that are left to the userspace proxy. */
+  /** Returns the listeners that the kernel cannot serve for all clients, and that the userspace proxy opens. */
   userspaceListeners(listeners: readonly DesiredListener[]): DesiredListener[] {
     const ipVersions = [...this.#tablesByNodeIp.keys()].map(isIP);
-    return listeners.filter((listener) => !isInKernel(listener) || !ipVersions.includes(isIP(listener.host)));
+    return listeners.filter(
+      (listener) =>
+        !isInKernel(listener) || !ipVersions.includes(isIP(listener.host)) || this.#isLocalDns(listener),
+    );
+  }
+
+  /** Whether the listener leads to DNS servers that are processes of this machine. */
+  #isLocalDns({ service, serving = [], backends }: DesiredListener): boolean {
+    return (
+      this.#options.network === 'loopback' &&
+      service.startsWith(`${systemServices.dns}:`) &&
+      [...backends, ...serving].every(({ nodeName }) => nodeName === undefined)
+    );
+  }
+
+  /**
+   * The packet filter does not see a pod's packets to its own machine. While there are NetworkPolicies, local
+   * DNS servers are therefore reached through the userspace proxy, which checks and records the queries.
+   */
+  #kernelListeners(listeners: readonly DesiredListener[]): DesiredListener[] {
+    const hasPolicies = this.#options.hasPolicies?.() ?? false;
+    return listeners.flatMap((listener): DesiredListener | [] => {
+      if (!this.#isLocalDns(listener)) return listener;
+      return hasPolicies ? [] : { ...listener, isForPodsOnly: true };
+    });
   }
 
   /** Resolves after the first attempt to write the rules, even if it fails. */
@@ -88,7 +115,9 @@ export class NodeServices {
         nodeIp,
         pinsSynRetransmits: this.#options.world.isStrict,
         skipsLocalAddresses: isExternalOnly,
-        listeners: [...hostPorts, ...listeners].filter(({ host }) => isOfFamily(host) && isServed(host)),
+        listeners: [...hostPorts, ...this.#kernelListeners(listeners)].filter(
+          ({ host }) => isOfFamily(host) && isServed(host),
+        ),
         clusterIps: serviceState.services
           .flatMap(({ spec = {} }) => clusterIpsOf(spec))
           .filter((address) => isOfFamily(address) && isServed(address)),

@@ -254,6 +254,10 @@ interface TableParts {
 /** Returns the chain that chooses an endpoint. Undefined if there is no endpoint for any client. */
 function addServiceChain(parts: TableParts, listener: DesiredListener): string | undefined {
   const { backends, bySource = [] } = listener;
+  if (listener.isForPodsOnly && backends.length > 0)
+    return addChain(parts, 'pods', chainSuffixOf(listener), [
+      `${parts.family.ip} saddr @own-pods goto ${addLoadBalancingChain(parts, listener, backends)}`,
+    ]);
   const internalRules = bySource.flatMap((group) => {
     if (group.backends.length === 0) return [];
     const chain = addLoadBalancingChain(parts, listener, group.backends);

@@ -62,13 +62,23 @@ export class NodePolicies {
     };
   }
 
-  /** Starts the informers, and calls `onSynced` once they have synced. */
-  start(onSynced: () => void): void {
+  get hasPolicies(): boolean {
+    return this.#policyFeed.hasPolicies;
+  }
+
+  /** Starts the informers. Calls `onChange` once they have synced, and whenever `hasPolicies` changes. */
+  start(onChange: () => void): void {
+    let hadPolicies = false;
+    this.#policyFeed.onChange(() => {
+      if (hadPolicies === this.hasPolicies) return;
+      hadPolicies = this.hasPolicies;
+      onChange();
+    });
     this.#policyFeed.start();
     void this.#policyFeed.whenSynced().then(() => {
       this.isSynced = true;
       this.#packetFilter.scheduleSync();
-      onSynced();
+      onChange();
     });
   }
 

@@ -37,6 +37,8 @@ export interface DesiredListener {
   readonly service: string;
   /** Set for a hostPort, in which case `service` names a pod. */
   readonly isHostPort?: true;
+  /** In nftables mode: the kernel serves only the node's pods, and leaves other clients to the proxy. */
+  readonly isForPodsOnly?: true;
   /** Without backends, nothing listens at the address, so the system refuses connections. */
   readonly backends: readonly Backend[];
   /**

@@ -154,6 +154,37 @@ const nodePorts = [
   { name: 'udp', port: 80, nodePort: 30_080, protocol: 'UDP' as const },
 ];
 
+async function testLocalDns(t: Test, { machine, a }: SharedMachine): Promise<void> {
+  const [node, nodeIp, clusterIP] = [makeNode(1), '10.94.1.1', '10.95.0.10'];
+  const metadata = { name: 'kube-dns', namespace: 'kube-system' };
+  const service = { ...makeService('kube-dns', { clusterIP }), metadata };
+  const slice = makeEndpointSlice('kube-dns', []);
+  const slices = [
+    { ...slice, metadata: { ...slice.metadata, ...metadata }, endpoints: [{ addresses: [nodeIp] }] },
+  ];
+  let hasPolicies = false;
+  const proxy = new NodeServices({
+    world: machine.world,
+    telemetry,
+    network: 'loopback',
+    listNodes: () => [node],
+    nodeName: node.metadata.name,
+    nodeIp,
+    hasPolicies: () => hasPolicies,
+  });
+  t.teardown(() => proxy.stop());
+  const apply = () => proxy.apply({ services: [service], slices }, { node, hostPorts: [] });
+  const address = `${clusterIP}:80`;
+  await apply();
+  t.equal(await a.request(address), `machine ${ipA}`);
+  t.equal(await a.request(address, udp), `machine ${ipA}`);
+  // No userspace proxy runs here, so the requests that are left to it are refused.
+  t.equal(await machine.request(address), 'ECONNREFUSED', "the node's processes use the proxy");
+  hasPolicies = true;
+  await apply();
+  t.equal(await a.request(address), 'ECONNREFUSED', 'only the proxy can apply a NetworkPolicy');
+}
+
 async function testSharedMachine(t: Test): Promise<void> {
   const sharedMachine = await startSharedMachine(t);
   for (const addresses of [ipv4, ipv6])
@@ -171,6 +202,7 @@ async function testSharedMachine(t: Test): Promise<void> {
   });
 
   await stopProxies();
+  await t.test('DNS servers on the same machine', (inner) => testLocalDns(inner, sharedMachine));
   await t.test('userspace mode: external addresses', (inner) => testExternalAddresses(inner, sharedMachine));
 
   await t.test('the tables are removed with their nodes', async (t) => {

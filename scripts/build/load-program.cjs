@@ -9,6 +9,8 @@
 const findExecFlag = (name) => process.execArgv.find((flag) => flag.startsWith(`--${name}=`));
 const setFlag = (flag) => require('node:v8').setFlagsFromString(flag);
 if (findExecFlag('max-semi-space-size') !== undefined) setFlag('--max-semi-space-size=0');
+// V8 has also decided whether to create its memory reducer.
+if (process.execArgv.includes('--no-memory-reducer')) setFlag('--memory-reducer');
 
 /**
  * Flags that V8 reads while it runs. They are set only after startup, when Node.js' own modules have been

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { allocatorSettings, environmentOf } from '../src/processes/process-settings.js';
+import { allocatorSettings, environmentOf, shortLivedFlags } from '../src/processes/process-settings.js';
 
 t.test(
   'only components that connect to servers outside the cluster read the system CA certificates',
@@ -16,6 +16,11 @@ t.test(
     t.strictSame(environmentOf('scheduler', tracingEnv), { ...allocatorSettings, ...tracingEnv });
   },
 );
+
+t.test("only a temporary cluster runs without V8's memory reducer", async (t) => {
+  t.strictSame(shortLivedFlags({ KUBELAB_SHORT_LIVED: '1' }), ['--no-memory-reducer']);
+  t.strictSame(shortLivedFlags({}), []);
+});
 
 t.test("a temporary cluster keeps malloc's defaults, and the user's own settings", async (t) => {
   const baseEnv = { KUBELAB_SHORT_LIVED: '1', MALLOC_TOP_PAD_: '16384' };

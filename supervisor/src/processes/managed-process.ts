@@ -4,7 +4,7 @@ import type { ChildProcess, ExitStatus, Timer, World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import type { ComponentSpec } from '../cluster/topology.js';
 import type { ProcessState } from '../control/contract.js';
-import { benchmarkFlags, environmentOf, memoryFlags } from './process-settings.js';
+import { benchmarkFlags, environmentOf, memoryFlags, shortLivedFlags } from './process-settings.js';
 import { backoffResetMs, recordDataLoss, recordExit, recordRestart, restartDelayMs } from './restarts.js';
 
 /** Limit of the error output that is kept to explain why the process exited. */
@@ -147,6 +147,7 @@ export class ManagedProcess {
           ? []
           : ['--import', `${root}/sim/dist/src/planted/member-main.js`]),
         ...memoryFlags(this.spec.kind),
+        ...shortLivedFlags(env),
         this.spec.entry,
         ...this.spec.args,
         '--notification-fd',

@@ -26,6 +26,14 @@ export function memoryFlags(kind: ComponentKind): readonly string[] {
 }
 
 /**
+ * The arguments for Node.js in a short-lived cluster. V8's memory reducer runs up to three full garbage
+ * collections whenever a process becomes quiet, which it does after each burst of pod changes.
+ */
+export function shortLivedFlags(env: Readonly<Record<string, string>>): readonly string[] {
+  return env.KUBELAB_SHORT_LIVED ? ['--no-memory-reducer'] : [];
+}
+
+/**
  * A component's environment. OpenSSL reads all certificate authorities of `SSL_CERT_FILE` before the first
  * connection, which takes 35 ms. The variable is therefore removed for components that only connect within
  * the cluster.
@@ -53,5 +61,5 @@ export function benchmarkFlags(env: Readonly<Record<string, string>>): readonly 
  * cluster's namespaces.
  */
 export function supervisorFlags(env: Readonly<Record<string, string>>): readonly string[] {
-  return ['--max-semi-space-size=1', ...benchmarkFlags(env)];
+  return ['--max-semi-space-size=1', ...shortLivedFlags(env), ...benchmarkFlags(env)];
 }

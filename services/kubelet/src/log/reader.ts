@@ -11,6 +11,8 @@ export class LogReader {
   #part = -1;
   #file: DiskFile | undefined;
   #offset = 0;
+  /** Whether the latest read reached the end of its file. */
+  isAtEndOfPart = false;
 
   constructor(world: Pick<World, 'disk'>, logPath: string) {
     this.#world = world;
@@ -60,6 +62,7 @@ export class LogReader {
     const data = await this.#file.read(this.#offset, chunkBytes);
     const { entries, bytes } = parseEntries(data);
     this.#offset += bytes;
+    this.isAtEndOfPart = data.length < chunkBytes;
     return entries;
   }
 

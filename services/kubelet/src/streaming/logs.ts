@@ -120,6 +120,7 @@ export function createLogHandler(dependencies: LogDependencies): StreamHandler {
       const formatter = new LogFormatter(options);
       let bytesLeft = options.limitBytes;
       let hasExited = false;
+      let hasWaited = false;
       while (!signal.aborted && bytesLeft > 0) {
         const entries = await reader.next();
         if (entries.length > 0) {
@@ -127,11 +128,14 @@ export function createLogHandler(dependencies: LogDependencies): StreamHandler {
           bytesLeft -= payload.length;
           if (payload.length > 0 && !stream.send({ head: {}, payload })) return;
           await stream.waitUntilWritable();
+          // The container ran a moment ago, and another read would most likely find nothing.
+          if (hasWaited && !hasExited && reader.isAtEndOfPart) await world.timers.sleep(followPollMs);
           continue;
         }
         if (!options.follow || hasExited) return;
         // Read the state first, so that the last read of the log includes everything written before the exit.
         hasExited = (await runtime.ContainerStatus(run.id))?.state !== 'CONTAINER_RUNNING';
+        hasWaited = true;
         if (!hasExited) await world.timers.sleep(followPollMs);
       }
     } finally {

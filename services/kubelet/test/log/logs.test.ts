@@ -52,6 +52,36 @@ t.test('--previous finds the exited container even if its back-off ends during t
   t.strictSame(previousLog, { text: 'first\n', error: undefined });
 });
 
+t.test('a followed log is complete, and its container is checked only while it is quiet', async (t) => {
+  const logPath = `${freshDirectory()}-log`;
+  t.teardown(() => world.disk.remove(logPath));
+  await world.disk.makeDirectory(logPath);
+  const file = await world.disk.open(`${logPath}/0`, { create: true });
+  t.teardown(() => file.close());
+  let [lineCount, checkCount] = [0, 0];
+  // The container writes a line during each wait, and exits after the third line.
+  const sleep = async () => {
+    if (lineCount === 3) return;
+    lineCount += 1;
+    const entries = encodeEntries('stdout', formatLogTime(0), Buffer.from(`${lineCount}\n`));
+    await file.write(await file.size(), entries);
+  };
+  const runtime = {
+    ListContainers: async () => [{ ...baseStatus, logPath }],
+    ContainerStatus: async () => {
+      checkCount += 1;
+      return { ...baseStatus, logPath, ...(lineCount === 3 && { state: 'CONTAINER_EXITED' as const }) };
+    },
+  };
+  const dependencies = {
+    world: { ...world, timers: { ...world.timers, sleep } },
+    runtime,
+    waitingReasonOf: () => undefined,
+  };
+  t.equal((await queryLogs(dependencies, 'talks', { follow: 'true' })).text, '1\n2\n3\n');
+  t.equal(checkCount, 2);
+});
+
 interface Reply {
   readonly text: string;
   readonly error: string | undefined;

@@ -13,7 +13,7 @@ import { readText } from '../process/files.js';
 import type { Cgroups } from './cgroups/cgroup.adapter.js';
 import { cgroupNameOf, readBundle, readInitProcess } from './container.js';
 import { killRecordedProcesses } from './container-start.js';
-import { sendStopSignal } from './host/host.adapter.js';
+import { isFilePresent, sendStopSignal } from './host/host.adapter.js';
 import { killContainerProcesses } from './host/leftover-processes.adapter.js';
 import type { SandboxFile } from './records.js';
 import { killTimeoutMs } from './sandbox.js';
@@ -79,6 +79,7 @@ export async function observeExit(
   const { config, podSandboxId, process: shim } = file;
   const directory = inventory.containerDirectory(id);
   const isShimAlive = shim !== undefined && (await world.processes.isAlive(shim));
+  if (isShimAlive && !isFilePresent(`${directory}/exit`)) return file;
   const exitText = await readText(world, `${directory}/exit`);
   if (exitText === undefined && isShimAlive) return file;
   // Kill the container's first process, which survives if only its parent (the monitor) was killed. Without

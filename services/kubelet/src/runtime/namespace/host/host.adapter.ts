@@ -1,4 +1,4 @@
-import { constants } from 'node:fs';
+import { constants, existsSync } from 'node:fs';
 import { open, readdir, readFile, readlink, stat } from 'node:fs/promises';
 import { constants as system } from 'node:os';
 import { kill } from 'node:process';
@@ -7,6 +7,9 @@ import type { TerminalSize } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
 
 /** Host operations that containers need and that World does not provide. */
+
+/** For files of the node that are polled. It needs neither the thread pool nor an exception if one is absent. */
+export const isFilePresent = (path: string): boolean => existsSync(path);
 
 /** Returns the capabilities that this process can pass on. */
 export async function readBoundingCapabilities(): Promise<string[]> {

@@ -56,9 +56,18 @@ function unchangedParts({
   random,
   network,
   processes,
+  isShortLived,
   kubernetesVersion,
 }: World): Omit<World, 'clock' | 'disk'> {
-  return { host, timers, random, network, processes, ...(kubernetesVersion && { kubernetesVersion }) };
+  return {
+    host,
+    timers,
+    random,
+    network,
+    processes,
+    isShortLived,
+    ...(kubernetesVersion && { kubernetesVersion }),
+  };
 }
 
 function faultyDisk(baseWorld: World, faults: WorldFaults): Disk {

@@ -29,10 +29,17 @@ export interface JournalHead {
 /** Incident steps are sent almost immediately, because they would be lost if this component were killed. */
 const stepDelayMs = 5;
 const defaultDelayMs = 200;
+/** In a short-lived cluster, these lanes wait longer. Neither incidents nor verdicts depend on them. */
+const unhurriedLanes: ReadonlySet<string> = new Set<Lane>(['logs', 'spans', 'usage']);
+const unhurriedDelayMs = 1_000;
 const batchBytesMax = 256 * 1024;
 const encoder = new TextEncoder();
 
-export function journalStream({ timers }: World, journal: Journal): StreamHandler {
+export function journalStream({ timers, isShortLived }: World, journal: Journal): StreamHandler {
+  const delayMsOf = (lane: Lane | 'flush') => {
+    if (lane === 'steps') return stepDelayMs;
+    return isShortLived && unhurriedLanes.has(lane) ? unhurriedDelayMs : defaultDelayMs;
+  };
   return async (stream, { head }) => {
     const lastSentByLane = new Map(lanes.map((lane) => [lane, lastStoredLine(head, lane, journal.run)]));
     const timersByDelay = new Map<number, Timer>();
@@ -48,7 +55,7 @@ export function journalStream({ timers }: World, journal: Journal): StreamHandle
       });
     };
     const unsubscribe = journal.follow((event) => {
-      const delayMs = event === 'steps' ? stepDelayMs : defaultDelayMs;
+      const delayMs = delayMsOf(event);
       if (event === 'flush') sendPending();
       else if (!isBlocked && !timersByDelay.has(delayMs))
         timersByDelay.set(delayMs, timers.setTimeout(sendPending, delayMs));

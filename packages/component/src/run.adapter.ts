@@ -234,7 +234,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
     return updateFlags(flags, readFlags());
   });
   registerProcessMetrics(telemetry.metrics);
-  if (process.env.KUBELAB_SHORT_LIVED === undefined) collectGarbageWhenIdle(world, telemetry);
+  if (!world.isShortLived) collectGarbageWhenIdle(world, telemetry);
   telemetry.messages.follow(createGcTrigger(() => collectGarbage('minor')));
   const exporter = startSpanExporter(telemetry);
   // `links` holds the network faults that are injected on this component's connections.
@@ -323,7 +323,7 @@ function serveUntilStopped(
 }
 
 function createComponentWorld(host: string): World {
-  const world = createRealWorld({ host });
+  const world = { ...createRealWorld({ host }), isShortLived: process.env.KUBELAB_SHORT_LIVED !== undefined };
   const machinesDirectory = process.env.KUBELAB_MACHINES_DIRECTORY ?? '';
   return machinesDirectory === ''
     ? world

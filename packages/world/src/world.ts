@@ -18,6 +18,8 @@ export interface World {
   readonly timings?: TimingsName | undefined;
   /** Components hide no failure that Kubernetes would expose (docs/reference/strict-clusters.md). */
   readonly isStrict?: boolean | undefined;
+  /** The cluster of a failover test. Components send logs and spans to history-0 in fewer messages. */
+  readonly isShortLived?: boolean | undefined;
   /** Proxies apply endpoint changes this much later. */
   readonly endpointDelayMs?: number | undefined;
   /**

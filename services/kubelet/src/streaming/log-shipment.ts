@@ -25,6 +25,8 @@ const roundIntervalMs = 200;
 const chunksPerRoundMax = 8;
 /** How long to wait for a newline before a running container's partial line is sent. */
 const partialLineWaitMs = 5_000;
+/** In a short-lived cluster, a running container's log rests this long after its lines were sent. */
+const restMs = 800;
 const retryDelayMs = 5_000;
 
 export interface ShipmentDependencies {
@@ -167,6 +169,9 @@ class LogShipper {
     if (state === 'removed') {
       tail.joiner = undefined;
       this.#send({ type: 'end', id });
+    } else if (state === 'running' && lines !== undefined && world.isShortLived) {
+      stopWatching(tail);
+      this.#markDueIn(tail, restMs);
     } else if (state === 'running' && tail.unwatch === undefined) this.#markDue(tail);
     else if (joiner.unfinishedSinceMs !== undefined)
       this.#markDueIn(

@@ -156,6 +156,23 @@ t.test('a long line is split into marked parts of whole characters, wherever rea
   t.ok(parts.map((part) => Buffer.from(part.slice(2), 'latin1').toString()).join('') === text);
 });
 
+t.test('a short-lived cluster sends a busy log once a second, and its end at once', async (t) => {
+  const node = createSimulatedNode();
+  const collector = new LogCollector();
+  const shortLivedWorld = { ...node.dependencies.world, isShortLived: true };
+  const disconnect = collector.connect({ ...node.dependencies, world: shortLivedWorld });
+  for (let line = 0; line < 110; line++) {
+    await node.write('web', `${line}\n`);
+    await node.advanceTime(50);
+  }
+  t.ok(collector.messages.length <= 7, `${collector.messages.length} messages`);
+  t.ok(collector.lines('web').length >= 88);
+  node.setState('web', 'removed');
+  await node.advanceTime(300);
+  t.equal(collector.lines('web').length, 110);
+  await node.runToCompletion(disconnect());
+});
+
 t.test('lines arrive within 300 ms, and quiet logs are not read', async (t) => {
   const node = createSimulatedNode();
   const collector = new LogCollector();

@@ -53,7 +53,7 @@ export class NodeServices {
     );
   }
 
-  /** Returns the listeners that the kernel cannot serve for all clients, and that the userspace proxy opens. */
+  /** Returns the listeners of the userspace proxy: those that the kernel cannot serve for all clients. */
   userspaceListeners(listeners: readonly DesiredListener[]): DesiredListener[] {
     const ipVersions = [...this.#tablesByNodeIp.keys()].map(isIP);
     return listeners.filter(

@@ -1,4 +1,4 @@
-import type { ProcessReference, World } from '@kubelab/world';
+import type { Disk, ProcessReference, World } from '@kubelab/world';
 import {
   type ContainerFile,
   containerDirectory,
@@ -182,13 +182,15 @@ export class Inventory<Sandbox extends StoredSandbox> {
   }
 
   /** Whether the records of the sandbox and of its running containers are still on disk. */
-  async hasRecords({ id, directory }: Sandbox): Promise<boolean> {
-    const { world } = this.#options;
+  async hasRecords(
+    { id, directory }: Sandbox,
+    disk: Pick<Disk, 'exists'> = this.#options.world.disk,
+  ): Promise<boolean> {
     for (const [containerId, { podSandboxId }] of this.runningContainers()) {
       if (podSandboxId !== id) continue;
-      if (!(await world.disk.exists(`${this.containerDirectory(containerId)}/container.json`))) return false;
+      if (!(await disk.exists(`${this.containerDirectory(containerId)}/container.json`))) return false;
     }
-    return hasSandboxRecord(world, directory);
+    return hasSandboxRecord(disk, directory);
   }
 
   /** Creates the sandbox's folders, and writes the records of its containers again if they were deleted. */

@@ -53,12 +53,12 @@ async function isUnrecorded(world: World, dataDirectory: string, { pid }: Proces
   if (script.endsWith('/shim.sh') && exitFile.startsWith(`${dataDirectory}/pods/`)) {
     const directory = dirname(exitFile);
     const hasRecord = await world.disk.exists(`${directory}/container.json`);
-    return !hasRecord || !(await hasSandboxRecord(world, dirname(dirname(directory))));
+    return !hasRecord || !(await hasSandboxRecord(world.disk, dirname(dirname(directory))));
   }
   if (program !== '/pause' && !program.startsWith(`${dataDirectory}/tools/`)) return false;
   const errorFile = await readlink(`/proc/${pid}/fd/2`).catch(() => '');
   const [, podDirectory] = /^(.*)\/pause\.log(?: \(deleted\))?$/.exec(errorFile) ?? [];
   const podsDirectory = `${await realpath(dataDirectory).catch(() => dataDirectory)}/pods`;
   if (podDirectory === undefined || dirname(podDirectory) !== podsDirectory) return false;
-  return !(await hasSandboxRecord(world, podDirectory));
+  return !(await hasSandboxRecord(world.disk, podDirectory));
 }

@@ -1,6 +1,6 @@
 // Reads and writes the file that stores a pod sandbox across kubelet restarts.
 
-import type { World } from '@kubelab/world';
+import type { Disk, World } from '@kubelab/world';
 import type { PodSandbox } from './cri.js';
 import { readRecord, writeRecord } from './process/files.js';
 
@@ -26,7 +26,7 @@ export async function readSandbox<Sandbox extends PodSandbox>(
   return storedSandbox && { ...storedSandbox, directory };
 }
 
-export async function hasSandboxRecord({ disk }: World, directory: string): Promise<boolean> {
+export async function hasSandboxRecord(disk: Pick<Disk, 'exists'>, directory: string): Promise<boolean> {
   return (
     (await disk.exists(`${directory}/${defaultFile}`)) || disk.exists(`${directory}/${userNamespaceFile}`)
   );

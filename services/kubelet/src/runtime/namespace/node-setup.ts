@@ -6,7 +6,7 @@ import type { SharedNodeState } from '../inventory.js';
 import { writeRecord } from '../process/files.js';
 import { Cgroups } from './cgroups/cgroup.adapter.js';
 import type { NodeContext } from './container.js';
-import { readBoundingCapabilities } from './host/host.adapter.js';
+import { isFilePresent, readBoundingCapabilities } from './host/host.adapter.js';
 import { inspectHostLayout } from './host/host-layout.js';
 import { Launcher } from './host/launcher.js';
 import { chooseOciRuntime } from './host/oci-runtimes.js';
@@ -105,7 +105,7 @@ export async function setUpNode(options: NamespaceRuntimeOptions): Promise<NodeR
   let pendingRestore: Promise<unknown> | undefined;
   const restoreFiles = async (): Promise<void> => {
     const paths = [nodeFile, launcher.path, toolsDirectory];
-    if ((await Promise.all(paths.map((path) => world.disk.exists(path)))).includes(false))
+    if (!paths.every(isFilePresent))
       pendingRestore ??= installFiles()
         .then(() => copyTools(world, `${dataDirectory}/tools`))
         .finally(() => {

@@ -46,7 +46,7 @@ import {
 import { type ExitDependencies, observeExit, stopContainer } from './container-exit.js';
 import { killRecordedProcesses, waitUntilStarted } from './container-start.js';
 import { commandsFolder, execInContainer, execSyncInContainer } from './exec.js';
-import { resizeTerminal } from './host/host.adapter.js';
+import { isFilePresent, resizeTerminal } from './host/host.adapter.js';
 import { claimHostIds } from './host/host-ids.adapter.js';
 import type { NamespaceImages } from './image/images.js';
 import { hasStarted } from './monitor.js';
@@ -171,7 +171,8 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   async #hasFiles(sandbox: SandboxFile): Promise<boolean> {
-    return (await this.#inventory.hasRecords(sandbox)) && this.#options.world.disk.exists(shmPathOf(sandbox));
+    const disk = { exists: async (path: string) => isFilePresent(path) };
+    return (await this.#inventory.hasRecords(sandbox, disk)) && isFilePresent(shmPathOf(sandbox));
   }
 
   #additionalIps({ hostNetwork, ip }: Pick<PodSandbox, 'hostNetwork' | 'ip'>): readonly string[] {

@@ -8,7 +8,7 @@ import { codeOf } from '@kubelab/world/helpers';
 
 /** Host operations that containers need and that World does not provide. */
 
-/** For files of the node that are polled. It needs neither the thread pool nor an exception if one is absent. */
+/** For files of the node that are polled. It avoids the thread pool, and the exception for a missing file. */
 export const isFilePresent = (path: string): boolean => existsSync(path);
 
 /** Returns the capabilities that this process can pass on. */

@@ -80,7 +80,10 @@ t.test('root gets containers wherever an ordinary user would', async (t) => {
 
 t.test('a new cluster of root gets its own network on request, if that works', async (t) => {
   const prefersOwnNetwork = true;
-  t.hasStrict(await runSearch({ prefersOwnNetwork }), { placement: 'namespaces', missingForMachine: [] });
+  t.match(await runSearch({ prefersOwnNetwork }), {
+    placement: 'namespaces',
+    missingForMachine: { length: 0 },
+  });
   t.match(await runSearch({ prefersOwnNetwork, missingPrivileges: { namespaces: 'a mount of /proc' } }), {
     placement: 'machine',
   });

@@ -12,6 +12,7 @@ import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/p
 import { findPacketFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
 import { removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/network/pod-network.js';
 import { world } from '../cluster.js';
+import { testLocalDns } from './local-dns.js';
 import type { ProbeRequest } from './network-host.js';
 import {
   connectHosts,
@@ -153,37 +154,6 @@ const nodePorts = [
   { name: 'tcp', port: 80, nodePort: 30_080 },
   { name: 'udp', port: 80, nodePort: 30_080, protocol: 'UDP' as const },
 ];
-
-async function testLocalDns(t: Test, { machine, a }: SharedMachine): Promise<void> {
-  const [node, nodeIp, clusterIP] = [makeNode(1), '10.94.1.1', '10.95.0.10'];
-  const metadata = { name: 'kube-dns', namespace: 'kube-system' };
-  const service = { ...makeService('kube-dns', { clusterIP }), metadata };
-  const slice = makeEndpointSlice('kube-dns', []);
-  const slices = [
-    { ...slice, metadata: { ...slice.metadata, ...metadata }, endpoints: [{ addresses: [nodeIp] }] },
-  ];
-  let hasPolicies = false;
-  const proxy = new NodeServices({
-    world: machine.world,
-    telemetry,
-    network: 'loopback',
-    listNodes: () => [node],
-    nodeName: node.metadata.name,
-    nodeIp,
-    hasPolicies: () => hasPolicies,
-  });
-  t.teardown(() => proxy.stop());
-  const apply = () => proxy.apply({ services: [service], slices }, { node, hostPorts: [] });
-  const address = `${clusterIP}:80`;
-  await apply();
-  t.equal(await a.request(address), `machine ${ipA}`);
-  t.equal(await a.request(address, udp), `machine ${ipA}`);
-  // No userspace proxy runs here, so the requests that are left to it are refused.
-  t.equal(await machine.request(address), 'ECONNREFUSED', "the node's processes use the proxy");
-  hasPolicies = true;
-  await apply();
-  t.equal(await a.request(address), 'ECONNREFUSED', 'only the proxy can apply a NetworkPolicy');
-}
 
 async function testSharedMachine(t: Test): Promise<void> {
   const sharedMachine = await startSharedMachine(t);

@@ -197,6 +197,27 @@ const cases: Record<string, readonly [causes: string, fixture: FailureFixture]> 
     'no-leader-handover?@web',
     drain(['web'], failsBetween(10, 13, '503 no leader elected')),
   ],
+  'a path in an error is no election': [
+    'no-shutdown-delay?@web+',
+    drain(['web'], failsBetween(10, 11, 'status 500 at http://web/leaderboard')),
+  ],
+  'a new pod is not blamed for the errors of a shutdown': [
+    'no-shutdown-delay?@web+',
+    {
+      ...rollout,
+      workloads: [makeWorkload('web', hookless)],
+      pods: [makePod('web-a', evicted), makePod('web-b'), makePod('web-c', '10.01 ready')],
+      client: failsBetween(10, 11, 'status 503'),
+    },
+  ],
+  'timeouts begin and end with the outage of a tier that gets only background traffic': [
+    'single-replica?@db',
+    { ...drain(['db'], failsBetween(10.1, 15, 'timeout', 2)), view: cachedPage, busyPeriods: alwaysBusy },
+  ],
+  'timeouts that outlast such an outage do not belong to it': [
+    'overload?@',
+    { ...drain(['db'], failsBetween(10.1, 40, 'timeout', 2)), view: cachedPage, busyPeriods: alwaysBusy },
+  ],
   'a pod stays with its local data': [
     'cannot-reschedule@web single-replica@web',
     {
@@ -256,6 +277,31 @@ t.test('a cause needs a path', async (t) => {
     );
     t.equal(causes?.join(' '), expected, name);
   }
+});
+
+t.test('errors that no cause explains are reported, however few', async (t) => {
+  const client = (seconds: number) =>
+    failsBetween(10, 12)?.(seconds) ?? failsBetween(60, 60.2, 'status 500')?.(seconds);
+  t.match(diagnoseFixture(drain(['web'], client)).causes, [
+    { id: 'no-shutdown-delay', symptom: /^20 operations/ },
+    { id: 'unknown', symptom: /^2 operations/, evidence: '2 operations between 50.0 s and 50.2 s after' },
+  ]);
+});
+
+t.test('a pod that is still starting is not stuck', async (t) => {
+  const isStuck = (history: string, fields = {}, fixture: Partial<FailureFixture> = {}) =>
+    diagnoseFixture({
+      fault: 'pod-deletion',
+      rule: 'recovers',
+      pods: [makePod('web-a', evicted), makePod('web-b'), makePod('web-c', history, fields)],
+      ...fixture,
+    }).causes?.some(({ id }) => id === 'stuck-after-restart');
+  t.ok(isStuck('80'));
+  t.notOk(isStuck('80', {}, { view: { scope: { ...staticPage.scope, startupMs: 40_000 } } }), 'installation');
+  t.notOk(isStuck('80', {}, { busyPeriods: alwaysBusy }), 'a busy machine');
+  t.notOk(isStuck('20 exit=0, 80'), 'slow init containers');
+  t.notOk(isStuck('20', logs('web', 'loading templates', 95)), 'progress');
+  t.ok(isStuck('20', logs('web', 'waiting for a lock', 21, 95)), 'a repeated line is no progress');
 });
 
 t.test('a cause that two observers saw is listed once', async (t) => {

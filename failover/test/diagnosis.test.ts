@@ -306,7 +306,7 @@ const cases: readonly (readonly [causes: string, scene: FailureFixture])[] = [
     },
   ],
   [
-    'single-replica? overload?',
+    'single-replica overload?',
     { ...frozenBackend, busyPeriods: alwaysBusy, client: failsBetween(10, 100, 'timeout') },
   ],
   // Risky settings are not blamed if the timing of the errors does not match them.

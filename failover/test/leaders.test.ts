@@ -90,13 +90,14 @@ t.test('the record says who led, and the leaders of other shards are no rivals',
 });
 
 t.test('writes that a cut-off leader acknowledged are a split brain, and earlier ones are not', async (t) => {
-  const diagnoseLoss = (from: number, to: number, leaders?: LeaderClaim[]) => {
+  const diagnoseLoss = (from: number, to: number, leaders?: LeaderClaim[], workload = 'deployment/web') => {
     const kept = Array.from({ length: 990 }, (_, tick) => tick).filter((n) => n < from * 10 || n > to * 10);
     const { causes = [] } = diagnoseFixture({
       fault: 'leader-partition',
       rule: 'keeps-data',
       pods: [makePod('web-a'), makePod('web-b')],
-      result: { leaders, replicas: [{ workload: 'deployment/web', tested: ['web-a'], total: 2 }] },
+      result: { leaders, replicas: [{ workload, tested: ['web-a'], total: 2 }] },
+      ...(workload !== 'deployment/web' && { workloads: [] }),
       client: (seconds) => {
         if (seconds < 99) return `ok write=${Math.round(seconds * 10)}`;
         return seconds === 99 ? `read ${kept.join(' ')}` : '';
@@ -106,6 +107,7 @@ t.test('writes that a cut-off leader acknowledged are a split brain, and earlier
   };
   t.equal(diagnoseLoss(10, 78, [claim('web-a', 8, 78), claim('web-b', 16, 100)]), 'split-brain observed web');
   t.equal(diagnoseLoss(10, 78), 'split-brain likely web');
+  t.equal(diagnoseLoss(10, 78, [], 'kubegres/pg'), 'split-brain likely pg', 'the StatefulSet is gone');
   t.match(diagnoseLoss(9, 10), /^acknowledged-too-early/);
 });
 

@@ -2,157 +2,18 @@ import { humanDuration } from '@kubelab/chaos';
 import { pluralize } from '@kubelab/history-service/diagnosis';
 import { truncateLine } from '../client/output.js';
 import type { CaseResult } from '../contract.js';
-import type { Evidence, ObjectId, WorkloadRecord } from '../evidence/contract.js';
-import { rowTypeOf } from '../row-table.js';
+import type { Evidence, ObjectId } from '../evidence/contract.js';
 import { isUnplannedFailure } from '../rules/judge.js';
 import { describeProblem, verdictOf } from '../verdict.js';
-import { resolveConflicts } from './conflicts.js';
-import type { Cause } from './contract.js';
+import { type Cause, causeTitles } from './contract.js';
+import { detectorsFor } from './detectors.js';
 import { loggedErrors, mainError, quote, withUsualErrors } from './logged-errors.js';
-import { suspectOf, withSuspects } from './paths.js';
-import { type Attempt, buildRow, type Finding, type Row, type View, violates } from './row.js';
-import {
-  detectBlockedDrain,
-  detectBlockedReplacement,
-  detectBlockedRollout,
-  detectBlockingWebhook,
-} from './rules/blocked.js';
-import { detectFailedBootstrap } from './rules/bootstrap.js';
-import { detectApiDependency, detectHungClient, detectPersistentErrors } from './rules/callers.js';
-import { detectExitingContainer, detectProbeKill, detectStuckContainer } from './rules/containers.js';
-import { detectAppliedFailedWrites, detectLostWrites } from './rules/data.js';
-import { detectBrokenCaller, detectDamagedData, detectKilledCallers } from './rules/dependencies.js';
-import { detectHangingCallers } from './rules/hangs.js';
-import { detectPartialOutage, detectTotalOutage, detectUnreadyBystanders } from './rules/outages.js';
-import {
-  detectOverload,
-  detectSaturation,
-  downgradeTimeoutFindings,
-  preferringOverload,
-  unlessOverloaded,
-} from './rules/overload.js';
-import { detectFrozenEndpoint, detectPrematureEndpoint, detectUnreadyEndpoint } from './rules/readiness.js';
-import { detectClosedEndpoint, detectMissingLocalEndpoint } from './rules/services.js';
-import {
-  detectAbruptShutdown,
-  detectEarlySidecar,
-  detectLeaderShutdown,
-  detectLingeringConnections,
-  detectReplacedStore,
-} from './rules/shutdown.js';
-import { detectSplitBrain } from './rules/split-brain.js';
-import {
-  detectBrokenVersion,
-  detectEarlyRemoval,
-  detectFailedOperation,
-  detectIncompatibleMigration,
-  detectVersionSkew,
-} from './rules/versions.js';
-import { allowedDowntimesOf, describeMissingReplicas, podsOf } from './timeline.js';
-import { isSingleStore } from './workload-settings.js';
+import { withSuspects } from './paths.js';
+import { type Attempt, buildRow, durationOf, type Hypothesis, type Row, type View, violates } from './row.js';
+import { causeKey, explainedBy, select } from './select.js';
+import { describeMissingReplicas, podsOf } from './timeline.js';
 
-type Rule = (row: Row) => Finding[];
-type WorkloadRule = (row: Row, workload: WorkloadRecord) => Finding[];
-
-/** Runs rules for each workload, with only the symptoms that the workload could have caused (paths.ts). */
-function perWorkload(...rules: WorkloadRule[]): Rule {
-  return (row) =>
-    row.workloads.flatMap((workload) => {
-      const symptoms = row.symptoms.filter((symptom) => suspectOf(symptom, workload));
-      return rules.flatMap((rule) => rule({ ...row, symptoms }, workload));
-    });
-}
-
-function unlessSingleStore(...rules: WorkloadRule[]): WorkloadRule {
-  return (row, workload) =>
-    isSingleStore(row, workload) ? [] : rules.flatMap((rule) => rule(row, workload));
-}
-
-/** For rules whose findings are alternative explanations of the same errors. */
-function competing(rule: Rule): Rule {
-  return (row) => resolveConflicts(applyRule(rule, row));
-}
-
-function applyRule(rule: Rule, row: Row): Finding[] {
-  return mergeRepeated(
-    rule(row)
-      .filter(({ explainedSymptoms }) => explainedSymptoms?.length !== 0)
-      .filter(
-        ({ id, workload }) =>
-          !(id === 'single-replica' && workload && allowedDowntimesOf(row, workload).length > 0),
-      )
-      .sort((a, b) => (b.explainedSymptoms?.length ?? 0) - (a.explainedSymptoms?.length ?? 0)),
-  );
-}
-
-const containerRules = perWorkload(detectProbeKill, detectExitingContainer, detectStuckContainer);
-const shutdownAndStartupRules = unlessSingleStore(detectAbruptShutdown, detectPrematureEndpoint);
-
-/**
- * The rules, ordered from the most direct evidence to the weakest. Each rule gets the failed test case
- * (`row`), with only those errors (symptoms) that earlier rules have not explained.
- */
-const causeRules: readonly Rule[] = [
-  detectLostWrites,
-  detectAppliedFailedWrites,
-  perWorkload(detectClosedEndpoint),
-  perWorkload(detectBlockedDrain, detectBlockedRollout, detectBlockedReplacement, detectBlockingWebhook),
-  perWorkload(detectFailedBootstrap),
-  containerRules,
-  perWorkload(detectUnreadyBystanders),
-  perWorkload(detectHangingCallers),
-  competing(perWorkload(detectTotalOutage)),
-  competing(perWorkload(unlessSingleStore(detectUnreadyEndpoint, detectMissingLocalEndpoint))),
-  detectHungClient,
-  perWorkload(detectFrozenEndpoint),
-  competing(unlessOverloaded(perWorkload(unlessSingleStore(detectEarlySidecar, detectLeaderShutdown)))),
-  competing(unlessOverloaded(perWorkload(shutdownAndStartupRules, detectPartialOutage, detectReplacedStore))),
-  detectSaturation,
-  detectOverload,
-  preferringOverload(competing(perWorkload(detectPersistentErrors))),
-  competing(perWorkload(unlessSingleStore(detectLingeringConnections))),
-  detectApiDependency,
-];
-const rulesWithoutFault: readonly Rule[] = [
-  perWorkload(detectClosedEndpoint),
-  detectSaturation,
-  detectOverload,
-];
-
-/** The other rules explain why a dependency was unavailable, which in these rows is the fault itself. */
-const outageRules: readonly Rule[] = [
-  detectDamagedData,
-  detectAppliedFailedWrites,
-  perWorkload(detectFailedBootstrap),
-  detectKilledCallers,
-  detectHungClient,
-  detectBrokenCaller,
-  detectOverload,
-];
-
-const versionRules: readonly Rule[] = [
-  detectFailedOperation,
-  detectBrokenVersion,
-  detectIncompatibleMigration,
-  detectEarlyRemoval,
-  detectVersionSkew,
-  perWorkload(detectProbeKill),
-  ...causeRules.filter((rule) => rule !== containerRules),
-];
-
-const leaderRules: readonly Rule[] = [
-  detectSplitBrain,
-  detectAppliedFailedWrites,
-  containerRules,
-  detectHungClient,
-  detectOverload,
-];
-
-function rulesFor({ name, faults }: CaseResult): readonly Rule[] {
-  if (faults.length === 0) return rulesWithoutFault;
-  const lists = { replicas: causeRules, callers: outageRules, versions: versionRules, leaders: leaderRules };
-  return lists[rowTypeOf(name)?.diagnosis ?? 'replicas'];
-}
+export { causeKey };
 
 /**
  * Returns at least one cause for what one observer saw in a failed test case (a "row" of the report). `lines`
@@ -164,34 +25,36 @@ export function diagnose(
   evidence: Evidence,
   view?: View,
 ): Cause[] {
-  const fullRow = withSuspects(withUsualErrors(buildRow(result, lines, evidence, view)));
-  const findings: Finding[] = [];
-  let row = fullRow;
-  for (const rule of rulesFor(result)) {
-    const ruleFindings = applyRule(rule, row);
-    const resolvedSymptoms = new Set(ruleFindings.flatMap(({ explainedSymptoms = [] }) => explainedSymptoms));
-    findings.push(...ruleFindings);
-    row = { ...row, symptoms: row.symptoms.filter((symptom) => !resolvedSymptoms.has(symptom)) };
-  }
-  if (findings.every(({ isSideEffect }) => isSideEffect) || row.symptoms.length > fullRow.symptoms.length / 2)
-    findings.push(fallbackFinding(row));
-  const observer = view?.tier === undefined ? '' : `Direct probe of ${view.tier}: `;
-  return downgradeTimeoutFindings(mergeRepeated(findings))
+  const row = withSuspects(withUsualErrors(buildRow(result, lines, evidence, view)));
+  const hypotheses = detectorsFor(result).flatMap((detect) => detect(row));
+  const { causes, tied, unexplained } = select(row.episodes, hypotheses);
+  const reasons = [...mergeRepeated(causes), ...(tied.length > 0 ? [describeTie(mergeRepeated(tied))] : [])];
+  if (unexplained.length > 0 || reasons.every(({ isSideEffect }) => isSideEffect))
+    reasons.push(describeUnexplained(row, unexplained));
+  return reasons
     .toSorted((a, b) => Number(a.isSideEffect ?? false) - Number(b.isSideEffect ?? false))
-    .map(({ explainedSymptoms = [], workload, symptom, changes = [], isSideEffect: _, ...finding }) => ({
-      ...finding,
-      workload: workload && identify(workload),
-      ...(finding.dependency && { dependency: identify(finding.dependency) }),
-      ...(finding.candidates && {
-        candidates: finding.candidates.map((item) => ({
-          ...item,
-          workload: item.workload && identify(item.workload),
-        })),
-      }),
-      symptom: symptom ?? `${observer}${describeSymptom(fullRow, explainedSymptoms)}`,
-      // After a rollback, the evidence has the previous version's specs, which a patch must not copy.
-      changes: result.name === 'rollback' ? [] : changes,
-    }));
+    .map((reason) => toCause(row, reason));
+}
+
+function toCause(row: Row, hypothesis: Hypothesis): Cause {
+  const { id, workload, dependency, candidates, symptom, evidence, advice, explains = [] } = hypothesis;
+  const observer = row.tier === undefined ? '' : `Direct probe of ${row.tier}: `;
+  return {
+    id,
+    certainty: certaintyOf(hypothesis),
+    workload: workload && identify(workload),
+    ...(dependency && { dependency: identify(dependency) }),
+    ...(candidates && { candidates }),
+    symptom: symptom ?? `${observer}${describeSymptom(row, explains)}`,
+    evidence,
+    advice,
+    // After a rollback, the evidence has the previous version's specs, which a patch must not copy.
+    changes: row.result.name === 'rollback' ? [] : (hypothesis.changes ?? []),
+  };
+}
+
+function certaintyOf({ certainty, support }: Hypothesis): Cause['certainty'] {
+  return certainty ?? (support === 'timing' || support === 'log' ? 'likely' : 'observed');
 }
 
 function identify({ kind, namespace, name }: ObjectId): ObjectId {
@@ -207,61 +70,77 @@ export function describeFinalState(result: CaseResult, evidence: Evidence): stri
 
 /** Lists each cause of several observers once, with the text of the first observer that was most certain. */
 export function mergeCauses(lists: readonly (readonly Cause[])[]): Cause[] {
-  const causes = new Map<string, Cause>();
-  for (const cause of lists.flat())
-    causes.set(causeKey(cause), moreCertain(causes.get(causeKey(cause)) ?? cause, cause));
-  return [...causes.values()];
+  return groupByCause(lists.flat()).map(
+    (group) => group.find(({ certainty }) => certainty === 'observed') ?? group[0],
+  );
 }
 
-function moreCertain<T extends Finding>(first: T, second: T): T {
-  return first.certainty !== 'observed' && second.certainty === 'observed' ? second : first;
-}
-
-export function causeKey({ id, workload }: Pick<Cause, 'id' | 'workload'>): string {
-  return [id, workload?.kind, workload?.namespace, workload?.name].join('/');
+function groupByCause<T extends Cause | Hypothesis>(items: readonly T[]): [T, ...T[]][] {
+  const groups = new Map<string, [T, ...T[]]>();
+  for (const item of items) {
+    const group = groups.get(causeKey(item));
+    groups.set(causeKey(item), group ? [...group, item] : [item]);
+  }
+  return [...groups.values()];
 }
 
 /**
- * Merges findings that report the same cause for several pods or rounds, keeping the text of the most certain
- * finding.
+ * Merges the hypotheses of one cause, with the text of the most certain one that explains the most. Causes
+ * without errors come first, and the others in the order of their errors.
  */
-function mergeRepeated(findings: readonly Finding[]): Finding[] {
-  const findingsByCause = new Map<string, Finding>();
-  for (const finding of findings) {
-    const earlierFinding = findingsByCause.get(causeKey(finding)) ?? finding;
-    const bestFinding = moreCertain(earlierFinding, finding);
-    const explainedSymptoms = [
-      ...new Set([...(earlierFinding.explainedSymptoms ?? []), ...(finding.explainedSymptoms ?? [])]),
-    ];
-    findingsByCause.set(
-      causeKey(finding),
-      explainedSymptoms.length === 0 ? bestFinding : { ...bestFinding, explainedSymptoms },
-    );
-  }
-  return [...findingsByCause.values()];
+function mergeRepeated(hypotheses: readonly Hypothesis[]): Hypothesis[] {
+  const size = ({ explains = [] }: Hypothesis): number => explains.length;
+  return groupByCause(hypotheses.toSorted((a, b) => size(b) - size(a)))
+    .map((group) => ({
+      ...(group.find((item) => certaintyOf(item) === 'observed') ?? group[0]),
+      explains: explainedBy(group),
+    }))
+    .sort((a, b) => (a.explains[0]?.fromMs ?? 0) - (b.explains[0]?.fromMs ?? 0));
 }
 
-/** Says where the unexplained operations could have failed, and what was logged there. */
-function describePath(row: Row): string[] {
-  const { symptoms } = row;
+function describeTie(tied: readonly Hypothesis[]): Hypothesis {
+  const names = [...new Set(tied.map(({ id, workload }) => workload?.name ?? causeTitles[id]))].join(', ');
+  return {
+    id: 'unknown',
+    support: 'timing',
+    certainty: 'unknown',
+    candidates: tied.map((item) => ({
+      id: item.id,
+      certainty: certaintyOf(item),
+      workload: item.workload && identify(item.workload),
+    })),
+    explains: explainedBy(tied),
+    evidence: `The errors fit several workloads: ${names}. ${tied.map(({ evidence }) => evidence).join(' ')}`,
+    advice: 'See the rows that disrupt only one of these workloads.',
+  };
+}
+
+/** Says when the unexplained operations failed, where they could have failed, and what was logged there. */
+function describeErrors(row: Row, symptoms: readonly Attempt[]): string[] {
+  if (symptoms.length === 0) return [];
+  const period = { fromMs: symptoms[0]?.fromMs ?? 0, toMs: symptoms.at(-1)?.toMs ?? 0 };
+  const [fault] = row.result.faults;
+  const offset = (timeMs: number): string =>
+    humanDuration(Math.max(0, timeMs - (fault ?? row.result).fromMs));
+  const timing = `Nothing explains ${pluralize(symptoms.length, 'operation')} between ${offset(period.fromMs)} and ${offset(period.toMs)} after the ${fault ? 'first fault' : 'row'} began.`;
   const path = [
     ...new Set(symptoms.flatMap(({ suspects = [] }) => suspects.map(({ workload }) => workload))),
   ];
-  if (path.length === 0) return [];
-  const period = { fromMs: symptoms[0]?.fromMs ?? 0, toMs: symptoms.at(-1)?.toMs ?? 0 };
+  if (path.length === 0) return [timing];
   const pods = path.flatMap((workload) => podsOf(row, workload));
   const names = path.map(({ name }) => name).join(', ');
   return [
+    timing,
     `The failed operations could have reached ${names}.${quote(mainError(loggedErrors(pods, period)))}`,
   ];
 }
 
-function fallbackFinding(row: Row): Finding {
-  const { result, symptoms, services, why: whyResults, gaps: missingEvidenceNotes } = row;
+function describeUnexplained(row: Row, symptoms: readonly Attempt[]): Hypothesis {
+  const { result, services, why: whyResults, gaps: missingEvidenceNotes } = row;
   const isUndecided = verdictOf(result.problems) !== 'failed';
   const impact = result.incidents.flatMap(({ effect }) => effect?.impact ?? []);
   const contextSentences = [
-    ...describePath(row),
+    ...describeErrors(row, symptoms),
     ...(whyResults[0]?.sentences ??
       impact
         .filter((line) => services.some(({ key }) => line.includes(` ${key.replace(/^default\//, '')} `)))
@@ -273,9 +152,10 @@ function fallbackFinding(row: Row): Finding {
     : 'The evidence matches none of the causes that kubelab can detect.';
   return {
     id: isUndecided ? 'undecided' : 'unknown',
+    support: 'timing',
     certainty: 'unknown',
     workload: row.scope?.tiers.find(({ workload }) => workload === row.tier)?.id,
-    explainedSymptoms: isUndecided ? undefined : symptoms,
+    explains: isUndecided ? undefined : symptoms,
     evidence: [openingSentence, ...contextSentences].join(' '),
     advice: isUndecided
       ? 'Fix the problem that the symptom describes, and rerun the row.'
@@ -283,22 +163,22 @@ function fallbackFinding(row: Row): Finding {
   };
 }
 
-function describeSymptom(row: Row, explainedSymptoms: readonly Attempt[]): string {
+function describeSymptom(row: Row, explains: readonly Attempt[]): string {
   const { result, attempts } = row;
-  if (explainedSymptoms.length === 0) return toSentence(result.problems.map(describeProblem)[0] ?? '');
-  const errors = explainedSymptoms.filter((attempt) => attempt.result !== 'stall');
+  if (explains.length === 0) return toSentence(result.problems.map(describeProblem)[0] ?? '');
+  const errors = explains.filter((attempt) => attempt.result !== 'stall');
   if (errors.length === 0) {
-    const longestMs = Math.max(...explainedSymptoms.map(({ fromMs, toMs }) => toMs - fromMs));
+    const longestMs = Math.max(...explains.map(durationOf));
     return `No operation finished for ${humanDuration(longestMs)}.`;
   }
   const fault = result.faults.at(-1);
-  // For an unplanned failure, `explainedSymptoms` holds only the final errors. The text reports all errors
+  // For an unplanned failure, `explains` holds only the final errors. The text reports all errors
   // that the client saw.
   const isPersistent =
     !result.excuses?.length &&
     fault !== undefined &&
     isUnplannedFailure(fault) &&
-    explainedSymptoms.length > row.symptoms.length / 2;
+    explains.length > row.symptoms.length / 2;
   const reportedErrors = isPersistent
     ? attempts.filter((item) => item.toMs >= row.startMs && item.result !== 'ok' && item.result !== 'stall')
     : errors;

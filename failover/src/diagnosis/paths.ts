@@ -1,6 +1,6 @@
 /**
  * Decides which workloads each failed operation could have reached, and whether its kind of error fits them.
- * These are the operation's suspects. A rule sees an operation only when it examines one of its suspects.
+ * These are the operation's suspects. A detector sees an operation only when it examines one of its suspects.
  *
  * For client -> nginx -> api -> db, with a worker that also calls db:
  *
@@ -15,12 +15,24 @@ import type { WorkloadRecord } from '../evidence/contract.js';
 import { includesTime } from '../rules/periods.js';
 import { clientName } from '../scope/contract.js';
 import { linesNaming, loggedErrors } from './logged-errors.js';
-import { type Attempt, faultAt, type LogLine, type Row, type Suspect } from './row.js';
+import {
+  type Attempt,
+  connectionErrorKinds,
+  faultAt,
+  groupEpisodes,
+  isSlow,
+  type LogLine,
+  overlaps,
+  type Row,
+  type Suspect,
+} from './row.js';
 import {
   allowedDowntimesOf,
   canServe,
   dependenciesOf,
   endpointPropagationMs,
+  findOutages,
+  hasOutageIn,
   isHit,
   peerKeysOf,
   podsOf,
@@ -47,13 +59,14 @@ interface Link {
 
 export function withSuspects(row: Row): Row {
   const links = row.workloads.flatMap((caller) => findLinks(row, caller));
+  const blockers = links.flatMap((link) => findBlockedPeriods(row, link));
   const symptoms = row.symptoms.map((symptom) => ({
     ...symptom,
-    suspects: findSuspects(row, links, symptom).filter(
+    suspects: withBlockers(row, symptom, findSuspects(row, links, symptom), blockers).filter(
       ({ workload }) => !includesTime(allowedDowntimesOf(row, workload), symptom.toMs),
     ),
   }));
-  return { ...row, symptoms };
+  return { ...row, symptoms, episodes: groupEpisodes(symptoms) };
 }
 
 export function suspectOf({ suspects }: Attempt, workload: object | undefined): Suspect | undefined {
@@ -77,7 +90,7 @@ export function isConnectionFailure(symptom: Attempt, workload: WorkloadRecord):
   const suspect = suspectOf(symptom, workload);
   return (
     [symptom.result, classifyError(suspect?.callerError?.text ?? '').kind].some((kind) =>
-      ['refused', 'unreachable', 'closed'].includes(kind),
+      connectionErrorKinds.includes(kind),
     ) ||
     (isBadGateway(symptom) && !suspect?.isFirstHop)
   );
@@ -131,6 +144,34 @@ function findActiveConnections(row: Row, caller: WorkloadRecord, peerKeys: reado
         : [],
     ),
   );
+}
+
+/**
+ * The outages of a callee with which timeouts began and ended. Requests then waited for it, although the
+ * call graph may show only background traffic.
+ */
+function findBlockedPeriods(row: Row, link: Link): (Link & Period)[] {
+  const hasTimeouts = (fromMs: number, toMs: number): boolean =>
+    row.attempts.some((attempt) => isSlow(attempt) && attempt.fromMs >= fromMs && attempt.fromMs < toMs);
+  return (link.isDependency ? findOutages(row, link.callee) : [])
+    .filter(
+      ({ fromMs, toMs }) =>
+        !hasTimeouts(fromMs - callerTimeoutMs, fromMs - endpointPropagationMs) &&
+        hasTimeouts(fromMs - endpointPropagationMs, fromMs + endpointPropagationMs) &&
+        hasTimeouts((fromMs + toMs) / 2, toMs) &&
+        !hasTimeouts(toMs + callerTimeoutMs, toMs + 2 * callerTimeoutMs),
+    )
+    .map((outage) => ({ ...link, ...outage }));
+}
+
+/** Extends the path of a timeout on which every tier was available. */
+function withBlockers(row: Row, symptom: Attempt, path: Suspect[], blockers: (Link & Period)[]): Suspect[] {
+  const callees = blockers
+    .filter((link) => overlaps(link, symptom) && path.some(({ workload }) => workload === link.caller))
+    .map(({ callee }) => callee);
+  if (!isSlow(symptom) || callees.length === 0) return path;
+  if (path.some(({ workload }) => hasOutageIn(row, workload, symptom))) return path;
+  return [...path, ...[...new Set(callees)].map((workload) => ({ workload, isFirstHop: false }))];
 }
 
 function findSuspects(row: Row, links: readonly Link[], symptom: Attempt): Suspect[] {

@@ -1,6 +1,6 @@
-/** The input (`Row`) and output (`Finding`) of the rules that diagnose why a failover test case failed. */
+/** The input (`Row`) and the output (`Hypothesis`) of the detectors. */
 
-import type { ClientError, ErrorKind } from '../client/errors.js';
+import { type ClientError, type ErrorKind, isTimeout } from '../client/errors.js';
 import { ClientLog, type Operation } from '../client/log.js';
 import { findGaps, healthyAfterMs } from '../client/metrics.js';
 import type { CaseResult, FaultPeriod, Period } from '../contract.js';
@@ -11,8 +11,14 @@ import type { Scope } from '../scope/contract.js';
 import type { RuleName } from '../verdict.js';
 import type { Cause } from './contract.js';
 
-/** If the client did not recover, only errors from this long before the end of the fault are diagnosed. */
-const finalWindowMs = 15_000;
+/** What still goes wrong this close to the end of a fault or of a row has not recovered. */
+export const finalWindowMs = 15_000;
+/** Errors of one kind that are further apart than this belong to different episodes. */
+const episodeGapMs = 2_500;
+/** The tolerance when the times of pod statuses are compared with those in the client's log. */
+export const timestampToleranceMs = 300;
+/** A share of operations that counts as all of them, because the limits of periods are inexact. */
+export const nearlyAll = 0.8;
 
 /**
  * One operation of the test's client pod, from its start to its result, or a time in which the client
@@ -53,19 +59,35 @@ export interface Row extends Evidence, Partial<View> {
   /** The start of the first fault, or the end of a row without faults. */
   readonly startMs: number;
   readonly attempts: readonly Attempt[];
-  /** The errors and stalls that made the row fail, without those that earlier rules have explained. */
+  /** The errors and stalls that made the row fail. */
+  readonly symptoms: readonly Attempt[];
+  readonly episodes: readonly Episode[];
+}
+
+/** Symptoms of one kind, without a pause that is longer than `episodeGapMs`. */
+export interface Episode extends Period {
   readonly symptoms: readonly Attempt[];
 }
 
-export interface Finding
-  extends Omit<Cause, 'symptom' | 'changes'>,
+/** What ties a hypothesis to the failure, from the weakest to the strongest (README.md). */
+export const supportLevels = ['timing', 'log', 'mechanism', 'logged-mechanism'] as const;
+export type Support = (typeof supportLevels)[number];
+
+/**
+ * A possible cause. It is reported if it wins some of its symptoms or its damage (select.ts). Without
+ * `explains` and `damage`, it is a defect that has no rival.
+ */
+export interface Hypothesis
+  extends Omit<Cause, 'symptom' | 'changes' | 'certainty'>,
     Partial<Pick<Cause, 'symptom' | 'changes'>> {
-  /**
-   * The symptoms that the cause explains. Absent if the cause fails the row even without client errors. If
-   * the list is empty, the finding is dropped.
-   */
-  readonly explainedSymptoms?: readonly Attempt[] | undefined;
-  /** The finding is damage that the fault did, but it is not the reason why the row failed. */
+  readonly support: Support;
+  /** Default: `observed` if the support includes the mechanism, and otherwise `likely`. */
+  readonly certainty?: Cause['certainty'] | undefined;
+  /** The symptoms whose time, kind and path fit. */
+  readonly explains?: readonly Attempt[] | undefined;
+  /** What else it explains: lost writes, a change that did not complete, or failed replicas of `workload`. */
+  readonly damage?: 'writes' | 'change' | 'replicas' | undefined;
+  /** The fault did this, but it is not the reason why the row failed. */
   readonly isSideEffect?: boolean;
 }
 
@@ -82,15 +104,34 @@ export function buildRow(result: CaseResult, lines: readonly string[], evidence:
   const symptoms = judgedAttempts
     .filter((attempt) => attempt.result !== 'ok' && (countsStalls || attempt.result !== 'stall'))
     .filter((attempt) => periods.some((period) => overlaps(attempt, period)));
-  return {
-    ...evidence,
-    ...view,
-    result,
-    log,
-    startMs: result.faults[0]?.fromMs ?? result.toMs,
-    attempts,
-    symptoms,
-  };
+  const startMs = result.faults[0]?.fromMs ?? result.toMs;
+  return { ...evidence, ...view, result, log, startMs, attempts, symptoms, episodes: [] };
+}
+
+/** The kinds are timeouts, failed connections, and all other errors. */
+export function groupEpisodes(symptoms: readonly Attempt[]): Episode[] {
+  const episodes: { kind: string; fromMs: number; toMs: number; symptoms: Attempt[] }[] = [];
+  for (const symptom of symptoms) {
+    const { fromMs, toMs, result } = symptom;
+    const kind = isSlow(symptom) ? 'timeout' : String(connectionErrorKinds.includes(result));
+    const episode = episodes.findLast((item) => item.kind === kind);
+    if (episode === undefined || fromMs > episode.toMs + episodeGapMs) {
+      episodes.push({ kind, fromMs, toMs, symptoms: [symptom] });
+    } else {
+      episode.symptoms.push(symptom);
+      episode.toMs = Math.max(episode.toMs, toMs);
+    }
+  }
+  return episodes;
+}
+
+/** Whether the symptoms are nearly all of their episodes, so that the errors began and ended with them. */
+export function fillsEpisodes({ episodes }: Row, symptoms: readonly Attempt[]): boolean {
+  const own = new Set(symptoms);
+  const all = episodes.flatMap((item) =>
+    item.symptoms.some((other) => own.has(other)) ? item.symptoms : [],
+  );
+  return own.size > 0 && own.size >= nearlyAll * all.length;
 }
 
 export function parseLog(lines: readonly string[], stallMs?: number): ClientLog {
@@ -112,6 +153,12 @@ export function attemptsOf(operations: readonly Operation[], endMs: number): Att
   return [...finishedAttempts, ...stalls].sort((a, b) => a.fromMs - b.fromMs);
 }
 
+export const connectionErrorKinds: readonly string[] = ['refused', 'unreachable', 'closed'];
+
+export function isSlow({ result, error }: Attempt): boolean {
+  return result === 'stall' || isTimeout(error ?? {});
+}
+
 /** The operation failed, but neither with a refusal nor with a timeout. */
 export function isBrokenOff({ error }: Attempt): boolean {
   return error !== undefined && error.kind !== 'refused' && error.kind !== 'timeout';
@@ -122,7 +169,7 @@ export function isBrokenOff({ error }: Attempt): boolean {
  * because a strict test tolerates them.
  */
 function failedPeriods(result: CaseResult, endMs: number): Period[] {
-  const { faults, problems, name } = result;
+  const { faults, problems, name, figures } = result;
   if (faults.length === 0) return [result];
   const hasOtherFailure = problems.some(({ verdict, rule }) => verdict === 'failed' && rule === undefined);
   return faults.flatMap((fault, index): Period[] => {
@@ -137,16 +184,13 @@ function failedPeriods(result: CaseResult, endMs: number): Period[] {
     // A built-in test case stops at its first failed round, so only its last fault matters.
     if (name !== 'steps' && index < faults.length - 1) return [];
     const toMs = fault.healedMs ?? Math.min(wholePeriod.toMs, endMs);
-    // A full accept queue ends the errors early, by failing a TCP readiness probe.
-    const hasFilledQueue = problems.some(({ text }) => text.includes('accept queue'));
-    const finalPeriod = {
-      fromMs: hasFilledQueue ? fault.fromMs : Math.max(fault.fromMs, toMs - finalWindowMs),
-      toMs,
-    };
+    // A recovery during the fault can be too late, or depend on a full accept queue. Its errors end early.
+    const hasRecovered = fault.kind !== 'node' && fault.fromMs + (figures?.recoveryMs ?? Infinity) < toMs;
+    const finalPeriod = { fromMs: Math.max(fault.fromMs, hasRecovered ? 0 : toMs - finalWindowMs), toMs };
     const laterPeriod = { ...wholePeriod, fromMs: fault.toMs + healthyAfterMs };
     // The rule 'recovers' requires the client to work again after a fault, and 'stays-up' forbids a relapse
     // afterwards.
-    const failsLater = violates(result, 'stays-up') || result.figures?.recoveryMs === null;
+    const failsLater = violates(result, 'stays-up') || figures?.recoveryMs === null;
     return [...(violates(result, 'recovers') ? [finalPeriod] : []), ...(failsLater ? [laterPeriod] : [])];
   });
 }
@@ -159,7 +203,15 @@ export function overlaps(a: Period, b: Period): boolean {
   return a.toMs >= b.fromMs && a.fromMs <= b.toMs;
 }
 
-export function symptomsIn({ symptoms }: Row, period: Period): Attempt[] {
+export function widen({ fromMs, toMs }: Period, marginMs: number): Period {
+  return { fromMs: fromMs - marginMs, toMs: toMs + marginMs };
+}
+
+export function durationOf({ fromMs, toMs }: Period): number {
+  return toMs - fromMs;
+}
+
+export function symptomsIn({ symptoms }: Pick<Row, 'symptoms'>, period: Period): Attempt[] {
   return symptoms.filter((symptom) => overlaps(symptom, period));
 }
 

@@ -1,7 +1,4 @@
-/**
- * Diagnosis rules for failover tests: they detect drains, rollouts and pod replacements that cannot proceed.
- * `row` is the failed test case.
- */
+/** Detects drains, rollouts and pod replacements that cannot proceed. */
 import type { BudgetRecord, WorkloadRecord } from '../../evidence/contract.js';
 import {
   hostnameKey,
@@ -11,7 +8,7 @@ import {
   suggestSecondReplica,
   topologySpreadChanges,
 } from '../remedies.js';
-import { type Finding, type Row, symptomsIn, violates } from '../row.js';
+import { type Hypothesis, type Row, symptomsIn, violates } from '../row.js';
 import {
   eventsOf,
   findOutages,
@@ -28,7 +25,7 @@ import { budgetsOf, hasPersistentVolume, keepsData, resolveIntOrPercent } from '
 /** A pod must stay unschedulable for this long to be reported. */
 const pendingMsMin = 10_000;
 
-export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const fault = row.result.faults.at(-1);
   // A test case violates 'completes' if its drain or rollout did not finish.
   if (row.result.name !== 'drain' || !violates(row.result, 'completes')) return [];
@@ -38,17 +35,17 @@ export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Finding[
   );
   const budgets = budgetsOf(row, workload);
   if (pod === undefined || workload.kind === 'DaemonSet') return [];
-  const baseFinding = { id: 'budget-blocks-drain', certainty: 'observed', workload } as const;
+  const base = { id: 'budget-blocks-drain', support: 'mechanism', workload } as const;
   const notEvictedText = `${nameOf(pod)} was not evicted from ${pod.node}.`;
   if (budgets.length > 1) {
     const budgetNames = budgets.map(({ name }) => name).join(', ');
     const evidence = `${notEvictedText} Several PodDisruptionBudgets select it: ${budgetNames}.`;
-    return [{ ...baseFinding, evidence, advice: 'Select each pod with only one budget.' }];
+    return [{ ...base, evidence, advice: 'Select each pod with only one budget.' }];
   }
   return budgets
     .filter((budget) => budget.disruptionsAllowed === 0 && allowedDisruptions(budget, workload) <= 0)
     .map((budget) => ({
-      ...baseFinding,
+      ...base,
       evidence: `${notEvictedText} PodDisruptionBudget ${budget.name} has ${budgetText(budget)}, and replicas is ${workload.replicas}.`,
       ...suggestEviction(row, workload, budget),
     }));
@@ -87,7 +84,7 @@ export function budgetText({ spec: { minAvailable = 0, maxUnavailable } }: Budge
   return maxUnavailable === undefined ? `minAvailable: ${minAvailable}` : `maxUnavailable: ${maxUnavailable}`;
 }
 
-export function detectBlockedRollout(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectBlockedRollout(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const fault = row.result.faults.at(-1);
   const pods = podsOf(row, workload);
   const maxUnavailable = workload.strategy?.rollingUpdate?.maxUnavailable ?? 1;
@@ -110,7 +107,7 @@ export function detectBlockedRollout(row: Row, workload: WorkloadRecord): Findin
   return [
     {
       id: 'no-room-to-surge',
-      certainty: 'observed',
+      support: 'mechanism',
       workload,
       evidence: `With maxUnavailable: ${maxUnavailable}, no old pod stops before a new one is ready. The new pod could not start: "${stripPreemptionText(blockingMessage)}"`,
       advice: `Set maxSurge: 0 and maxUnavailable: 1, or ${alternative}.`,
@@ -123,7 +120,7 @@ export function detectBlockedRollout(row: Row, workload: WorkloadRecord): Findin
   ];
 }
 
-export function detectBlockedReplacement(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectBlockedReplacement(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const isDrainBlocked = row.result.name === 'drain' && violates(row.result, 'completes');
   const mayBlockDrain =
     isDrainBlocked &&
@@ -135,7 +132,7 @@ export function detectBlockedReplacement(row: Row, workload: WorkloadRecord): Fi
   return podsOf(row, workload).flatMap((pod) =>
     periodsWhere(row, [pod], (timeMs) => stateAt(pod.changes, timeMs)?.unschedulable !== undefined)
       .filter(({ fromMs, toMs }) => toMs - fromMs >= pendingMsMin)
-      .map(({ fromMs }): Finding => {
+      .map(({ fromMs }): Hypothesis => {
         const message = stripPreemptionText(stateAt(pod.changes, fromMs)?.unschedulable ?? '');
         const isVolumeProblem = /volume/i.test(message) || mayHaveLocalData(workload);
         const isPinned =
@@ -143,7 +140,7 @@ export function detectBlockedReplacement(row: Row, workload: WorkloadRecord): Fi
           (/pod affinity/.test(message) || workload.spec.nodeSelector?.[hostnameKey] !== undefined);
         return {
           id: 'cannot-reschedule',
-          certainty: 'observed',
+          support: 'mechanism',
           workload,
           evidence: `${nameOf(pod)} stayed Pending: "${message}"`,
           advice: isVolumeProblem
@@ -155,7 +152,7 @@ export function detectBlockedReplacement(row: Row, workload: WorkloadRecord): Fi
   );
 }
 
-export function detectBlockingWebhook(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectBlockingWebhook(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const { kind, name, namespace, replicas } = workload;
   const pattern = /failed calling webhook "([^"]+)"/;
   const event = row.events.findLast(
@@ -171,7 +168,7 @@ export function detectBlockingWebhook(row: Row, workload: WorkloadRecord): Findi
   return [
     {
       id: 'webhook-blocks-pods',
-      certainty: 'observed',
+      support: 'mechanism',
       workload,
       evidence: `New pods of ${name} need the webhook ${pattern.exec(event.message)?.[1]}${servesWebhook ? `, which ${name} itself serves` : ''}: "${event.message}"`,
       advice:

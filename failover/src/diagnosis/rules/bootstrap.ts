@@ -1,7 +1,7 @@
-/** Diagnosis rule for a store whose replicas do not form a cluster again after all were down. */
+/** Detector for a store whose replicas do not form a cluster again after all were down. */
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { hostPattern, loggedErrors, mainError, quote } from '../logged-errors.js';
-import type { Finding, Row } from '../row.js';
+import type { Hypothesis, Row } from '../row.js';
 import { dependenciesOf, isAvailable, isTargeted, podsOf } from '../timeline.js';
 import { keepsData } from '../workload-settings.js';
 
@@ -10,7 +10,7 @@ const membershipPattern =
 /** Damaged files keep a replica down whatever its peers do. */
 const damagePattern = /corrupt|checksum|\bcrc\b|truncated|unexpected (EOF|end)|invalid (magic|record|page)/i;
 
-export function detectFailedBootstrap(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectFailedBootstrap(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const { faults, toMs } = row.result;
   const fault = faults.at(-1);
   const isUp = (item: WorkloadRecord): boolean =>
@@ -28,7 +28,7 @@ export function detectFailedBootstrap(row: Row, workload: WorkloadRecord): Findi
   );
   const error = mainError(errors.filter(({ text }) => membershipPattern.test(text))) ?? oldAddressError;
   const hasUnsyncedData = pods.some(({ key }) => fault.droppedBytes?.[key]);
-  // Without such a line, another error or the dropped data is the better explanation.
+  // Without such a line, only replicas that have their data and log no error can be waiting for each other.
   if (error === undefined && (errors.length > 0 || hasUnsyncedData)) return [];
   const addressAdvice = oldAddressError
     ? ' The replicas still call their old addresses, which changed when the nodes booted; use DNS names.'
@@ -36,9 +36,11 @@ export function detectFailedBootstrap(row: Row, workload: WorkloadRecord): Findi
   return [
     {
       id: 'no-bootstrap',
+      support: 'mechanism',
       certainty: error === undefined ? 'likely' : 'observed',
       workload,
-      explainedSymptoms: row.symptoms.length > 0 ? row.symptoms : undefined,
+      explains: row.symptoms,
+      damage: 'replicas',
       evidence: `All ${workload.replicas} replicas went down together, and none was ready afterwards.${quote(error)}`,
       advice: `Check how the replicas regain a quorum after all of them were down: they must find each other before they are ready, and one must be allowed to bootstrap the cluster from its saved state.${addressAdvice}`,
     },

@@ -1,14 +1,18 @@
-/**
- * Diagnosis rules for failover tests: they detect errors caused by application logic, such as a missing
- * timeout or reconnect, that persist although ready pods are available. `row` is the failed test case, and
- * its symptoms are the client errors and stalls that are still unexplained.
- */
+/** Detects errors that persist although pods are ready, such as those of a missing timeout or reconnect. */
 import { humanDuration } from '@kubelab/chaos';
 import type { Period } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { hostPattern, loggedErrors, mainError, quote, quoteLoggedError } from '../logged-errors.js';
 import { callerErrorAbout, suspectOf } from '../paths.js';
-import { type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
+import {
+  type Attempt,
+  durationOf,
+  faultAt,
+  type Hypothesis,
+  type Row,
+  successRate,
+  symptomsIn,
+} from '../row.js';
 import {
   callersOf,
   isAvailable,
@@ -28,49 +32,49 @@ const persistentMsMin = 8_000;
 const staleConnectionPattern =
   /\bclosed\b|broken pipe|EPIPE|gone away|not connected|not queryable|(bad|invalid|lost) connection|connection (lost|terminated)/i;
 
-export function detectHungClient(row: Row): Finding[] {
+/** Whatever made the operation wait, only a missing timeout lets it wait this long. */
+export function isHang(attempt: Attempt): boolean {
+  return durationOf(attempt) >= hangMsMin;
+}
+
+export function detectHungClient(row: Row): Hypothesis[] {
   if (row.tier !== undefined) return [];
   // The built-in probe has one timeout for all operations. If that one is short, the probe itself was paused.
   const isBuiltIn = row.scope?.probed.some((request) => request.includes('://'));
-  if (
-    isBuiltIn &&
-    row.attempts.some(({ result, fromMs, toMs }) => result === 'timeout' && toMs - fromMs < hangMsMin)
-  )
+  if (isBuiltIn && row.attempts.some((attempt) => attempt.result === 'timeout' && !isHang(attempt)))
     return [];
-  return row.symptoms
-    .filter(({ fromMs, toMs }) => toMs - fromMs >= hangMsMin)
-    .map((hang) => ({
-      id: 'no-timeout',
-      // Not certain, because the client may have been retrying without logging it.
-      certainty: 'likely',
-      explainedSymptoms: [hang],
-      evidence: `One operation was pending for ${humanDuration(hang.toMs - hang.fromMs)} without a result.`,
-      advice: 'Give each request a timeout of a few seconds, and retry on a new connection.',
-    }));
+  return row.symptoms.filter(isHang).map((hang) => ({
+    id: 'no-timeout',
+    // The client may have been retrying without logging it.
+    support: 'log',
+    explains: [hang],
+    evidence: `One operation was pending for ${humanDuration(durationOf(hang))} without a result.`,
+    advice: 'Give each request a timeout of a few seconds, and retry on a new connection.',
+  }));
 }
 
-export function detectPersistentErrors(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectPersistentErrors(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const pods = podsOf(row, workload);
   const isRoutable = (timeMs: number): boolean =>
     pods.some((pod) => isAvailable(row, pod, timeMs)) &&
     !pods.some((pod) => isUnresponsive(row, pod, timeMs) && stateAt(pod.changes, timeMs)?.isReady);
-  return periodsWhere(row, pods, isRoutable).flatMap((routablePeriod): Finding[] => {
-    const explainedSymptoms = symptomsIn(row, routablePeriod);
+  return periodsWhere(row, pods, isRoutable).flatMap((routablePeriod): Hypothesis[] => {
+    const explains = symptomsIn(row, routablePeriod);
     const errorPeriod = {
-      fromMs: Math.max(routablePeriod.fromMs, explainedSymptoms[0]?.fromMs ?? 0),
-      toMs: explainedSymptoms.at(-1)?.toMs ?? 0,
+      fromMs: Math.max(routablePeriod.fromMs, explains[0]?.fromMs ?? 0),
+      toMs: explains.at(-1)?.toMs ?? 0,
     };
     const fault = faultAt(row, errorPeriod.fromMs);
     if (
       !isHit(row, workload, errorPeriod.fromMs) ||
-      errorPeriod.toMs - errorPeriod.fromMs < persistentMsMin ||
+      durationOf(errorPeriod) < persistentMsMin ||
       (successRate(row, errorPeriod) ?? 0) > 0.85
     )
       return [];
     const evidence = `Operations still failed ${humanDuration(errorPeriod.toMs - (fault?.fromMs ?? row.startMs))} after the fault began, although ${workload.name} had a ready pod.`;
-    const baseFinding = { certainty: 'likely', workload, explainedSymptoms } as const;
+    const base = { support: 'timing', workload, explains } as const;
     const logExcerpt = quote(
-      callerErrorAbout(explainedSymptoms, workload) ?? mainError(loggedErrors(pods, errorPeriod)),
+      callerErrorAbout(explains, workload) ?? mainError(loggedErrors(pods, errorPeriod)),
     );
     const availableCount = pods.filter((pod) =>
       isAvailable(row, pod, (errorPeriod.fromMs + errorPeriod.toMs) / 2),
@@ -79,16 +83,14 @@ export function detectPersistentErrors(row: Row, workload: WorkloadRecord): Find
       const quorumNote =
         availableCount * 2 <= workload.replicas ? ' The remaining replicas did not form a majority.' : '';
       const advice = 'Check that another replica is promoted automatically, and that callers switch to it.';
-      return [
-        { ...baseFinding, id: 'no-failover', evidence: `${evidence}${quorumNote}${logExcerpt}`, advice },
-      ];
+      return [{ ...base, id: 'no-failover', evidence: `${evidence}${quorumNote}${logExcerpt}`, advice }];
     }
     // Every caller sees broken connections at first, so only the second half of the period counts.
     const latePeriod = { ...errorPeriod, fromMs: (errorPeriod.fromMs + errorPeriod.toMs) / 2 };
     const staleConnection = describeStaleConnection(row, workload, latePeriod);
     if (staleConnection === undefined) return [];
     const advice = `After an error or a timeout, the callers of ${workload.name} must close the connection, resolve the name again and reconnect.`;
-    return [{ ...baseFinding, id: 'no-reconnect', evidence: `${evidence}${staleConnection}`, advice }];
+    return [{ ...base, id: 'no-reconnect', evidence: `${evidence}${staleConnection}`, advice }];
   });
 }
 
@@ -128,13 +130,13 @@ function describeStaleConnection(row: Row, workload: WorkloadRecord, period: Per
   return caller && ` ${nameOf(caller)} held a connection to ${workload.name} while requests got no response.`;
 }
 
-export function detectApiDependency(row: Row): Finding[] {
+export function detectApiDependency(row: Row): Hypothesis[] {
   return row.result.faults
     .filter((fault) => fault.kind === 'api' && (successRate(row, fault) ?? 0) < 0.9)
     .map((fault) => ({
       id: 'needs-api',
-      certainty: 'likely',
-      explainedSymptoms: symptomsIn(row, { ...fault, toMs: row.result.toMs }),
+      support: 'timing',
+      explains: symptomsIn(row, { ...fault, toMs: row.result.toMs }),
       evidence: `Operations failed while only the apiservers were stopped.${row.pods.map((pod) => quoteLoggedError(pod, fault)).find(Boolean) ?? ''}`,
       advice: 'Keep serving from cached data while the API is unavailable.',
     }));

@@ -1,21 +1,29 @@
-/**
- * Diagnosis rules for failover tests: they detect containers that exit, are killed by a probe, or hang after
- * a restart. `row` is the failed test case. A pod's `changes` are its recorded states, oldest first. A
- * "bystander" is a pod that the fault did not target.
- */
+/** Detects containers that exit, are killed by a probe, or hang. A bystander is a pod that no fault hit. */
+
 import type { Container } from '@kubelab/api';
 import { humanDuration } from '@kubelab/chaos';
+import type { Period } from '../../contract.js';
 import type { PodRecord, Timed, WorkloadRecord } from '../../evidence/contract.js';
-import { errorsBeforeExit, linesNaming, mainError, quote, quoteLoggedError } from '../logged-errors.js';
+import { fingerprintOf, isErrorText } from '../../evidence/log-excerpt.js';
+import {
+  errorsBeforeExit,
+  linesNaming,
+  loggedLines,
+  mainError,
+  quote,
+  quoteLoggedError,
+} from '../logged-errors.js';
 import { suspectOf } from '../paths.js';
 import { containerChange, suggestReadinessProbe } from '../remedies.js';
 import {
   type Attempt,
-  type Finding,
+  durationOf,
   faultAt,
+  type Hypothesis,
   type LogLine,
   overlaps,
   type Row,
+  type Support,
   successRate,
   symptomsIn,
 } from '../row.js';
@@ -32,8 +40,7 @@ import {
   podsOf,
   stateAt,
 } from '../timeline.js';
-import { describeProbe, findServingContainer } from '../workload-settings.js';
-import { detectFailedBootstrap } from './bootstrap.js';
+import { describeProbe, findServingContainer, keepsData } from '../workload-settings.js';
 import { wasMachineBusy } from './overload.js';
 
 const probeKillPattern = /^Killing: Container (\S+) failed (liveness|startup) probe/;
@@ -46,13 +53,20 @@ const stuckMsMin = 15_000;
 const restartDelayMsMax = 15_000;
 const startupSecondsMin = 300;
 
-/**
- * Returns the client errors since `fromMs`, or undefined if there are none. An empty list would discard the
- * finding, but a crashing container fails the test even without client errors.
- */
-function symptomsSince(row: Row, fromMs: number): Attempt[] | undefined {
-  const symptoms = symptomsIn(row, { fromMs: fromMs - endpointPropagationMs, toMs: row.result.toMs });
-  return symptoms.length === 0 ? undefined : symptoms;
+function symptomsSince(row: Row, fromMs: number): Attempt[] {
+  return symptomsIn(row, { fromMs: fromMs - endpointPropagationMs, toMs: row.result.toMs });
+}
+
+export function droppedBytesOf(row: Row, workload: WorkloadRecord): number {
+  const { droppedBytes = {} } = row.result.faults[0] ?? {};
+  return podsOf(row, workload).reduce((sum, { key }) => sum + (droppedBytes[key] ?? 0), 0);
+}
+
+/** A failing container shows a defect of its own only if it had its data, and a replica had its peers. */
+function supportOf(row: Row, workload: WorkloadRecord): Support {
+  const hasNoPod = !podsOf(row, workload).some((pod) => canServe(row, pod, row.result.toMs));
+  const lacksPeers = hasNoPod && workload.replicas > 1 && keepsData(row, workload);
+  return lacksPeers || droppedBytesOf(row, workload) > 0 ? 'timing' : 'mechanism';
 }
 
 /** Returns the container's latest start before `timeMs`. */
@@ -64,11 +78,15 @@ function containerStartTime({ changes }: PodRecord, name: string, timeMs: number
   return startChange?.timeMs ?? timeMs;
 }
 
-export function detectExitingContainer(row: Row, workload: WorkloadRecord): Finding[] {
-  if (detectFailedBootstrap(row, workload).length > 0) return [];
-  return podsOf(row, workload).flatMap((pod): Finding[] => {
+export function detectExitingContainer(row: Row, workload: WorkloadRecord): Hypothesis[] {
+  return podsOf(row, workload).flatMap((pod): Hypothesis[] => {
+    // A container that the kubelet killed did not exit by itself.
     if (findProbeKill(row, workload, pod) !== undefined) return [];
     const initialContainers = stateAt(pod.changes, row.startMs)?.containers ?? [];
+    const isDown = !pod.changes.at(-1)?.isReady && pod.removedMs === undefined;
+    const isServer = (name: string): boolean => workload.spec.containers.some((item) => item.name === name);
+    const hasCompleted = (name: string): boolean =>
+      !isDown && pod.changes.at(-1)?.containers.find((item) => item.name === name)?.state !== 'Running';
     const exits = pod.changes
       .filter(({ timeMs, isTerminating }) => timeMs > row.startMs && !isTerminating)
       .flatMap(({ timeMs, containers }) =>
@@ -78,11 +96,10 @@ export function detectExitingContainer(row: Row, workload: WorkloadRecord): Find
         }),
       )
       .filter(({ code, reason }) => reason === 'OOMKilled' || !faultExitCodes.includes(code))
-      // An init container that exits with 0 has done its job.
-      .filter(({ code, name }) => code !== 0 || workload.spec.containers.some((item) => item.name === name));
+      // An init container may fail until it has done its job.
+      .filter(({ code, name }) => isServer(name) || (code !== 0 && !hasCompleted(name)));
     const [firstExit, lastExitEvent] = [exits[0], exits.at(-1)];
     if (firstExit === undefined || lastExitEvent === undefined) return [];
-    const isDown = !pod.changes.at(-1)?.isReady && pod.removedMs === undefined;
     const hasFailedTest = isDown || row.result.problems.some(({ text }) => text.includes(nameOf(pod)));
     const fault = faultAt(row, firstExit.timeMs);
     const isOom = lastExitEvent.reason === 'OOMKilled';
@@ -98,7 +115,7 @@ export function detectExitingContainer(row: Row, workload: WorkloadRecord): Find
       fromMs: firstExit.timeMs - endpointPropagationMs,
       toMs: (readyAtMs ?? lastExitEvent.timeMs) + endpointPropagationMs,
     };
-    // While another workload is down, that outage is the better explanation of the client's errors.
+    // A bystander's exit shows nothing about errors if a whole workload was down too.
     const isOnlyOutage = row.workloads.every(
       (other) => other === workload || findOutages(row, other).length === 0,
     );
@@ -109,9 +126,11 @@ export function detectExitingContainer(row: Row, workload: WorkloadRecord): Find
     return [
       dependencyFinding ?? {
         id: isOom ? 'out-of-memory' : 'crash-loop',
+        support: supportOf(row, workload),
+        damage: hasFailedTest ? 'replicas' : undefined,
         certainty: hasFailedTest || (fault?.kind === 'api' && isOnlyOutage) ? 'observed' : 'likely',
         workload,
-        explainedSymptoms: isOnlyOutage || isTargeted(fault, pod) ? symptoms : undefined,
+        explains: isOnlyOutage || isTargeted(fault, pod) ? symptoms : undefined,
         evidence: `${exitText}${quote(error)}`,
         advice: isOom ? 'Raise its memory limit, or reduce its memory use.' : advice,
       },
@@ -123,12 +142,12 @@ interface Exit extends Timed {
   readonly pod: PodRecord;
   readonly text: string;
   readonly errors: readonly LogLine[];
-  readonly symptoms: readonly Attempt[] | undefined;
+  readonly symptoms: readonly Attempt[];
   readonly hasFailedTest: boolean;
 }
 
-function explainByDependency(row: Row, workload: WorkloadRecord, exit: Exit): Finding | undefined {
-  const { pod, timeMs, symptoms = [] } = exit;
+function explainByDependency(row: Row, workload: WorkloadRecord, exit: Exit): Hypothesis | undefined {
+  const { pod, timeMs, symptoms } = exit;
   const fault = faultAt(row, timeMs);
   if (fault === undefined) return undefined;
   const period = { fromMs: timeMs - restartDelayMsMax, toMs: timeMs };
@@ -144,7 +163,7 @@ function explainByDependency(row: Row, workload: WorkloadRecord, exit: Exit): Fi
   if (dependencies.length === 0) return undefined;
   const names = dependencies.map(({ name }) => name).join(' or ');
   const line = mainError(named.flatMap((other) => linesNaming(row, other, errors))) ?? mainError(errors);
-  // The errors during the dependency's outage are left to the rules for that outage.
+  // An operation that needs the dependency would have failed during its outage anyway.
   const outages = dependencies.flatMap((other) => findOutages(row, other));
   const ownSymptoms = symptoms.filter(
     (symptom) =>
@@ -153,10 +172,11 @@ function explainByDependency(row: Row, workload: WorkloadRecord, exit: Exit): Fi
   );
   return {
     id: 'exits-without-dependency',
+    support: 'mechanism',
     certainty: named.length > 0 ? 'observed' : 'likely',
     workload,
     ...(ownSymptoms.length > 0
-      ? { explainedSymptoms: ownSymptoms }
+      ? { explains: ownSymptoms }
       : { symptom: `${workload.name} went down together with ${names}.`, isSideEffect: !exit.hasFailedTest }),
     evidence: `${exit.text} At that time, a pod of ${names} was down.${quote(line)}`,
     advice: `Reconnect to ${names} and retry instead of exiting. Each exit doubles the delay before the next restart, up to five minutes.`,
@@ -205,10 +225,8 @@ function findProbeKill(row: Row, { spec }: WorkloadRecord, pod: PodRecord): Prob
   return undefined;
 }
 
-export function detectProbeKill(row: Row, workload: WorkloadRecord): Finding[] {
-  // Replicas that wait for each other are not slow to start.
-  if (detectFailedBootstrap(row, workload).length > 0) return [];
-  return podsOf(row, workload).flatMap((pod): Finding[] => {
+export function detectProbeKill(row: Row, workload: WorkloadRecord): Hypothesis[] {
+  return podsOf(row, workload).flatMap((pod): Hypothesis[] => {
     const kill = findProbeKill(row, workload, pod);
     if (kill === undefined) return [];
     const { container, event } = kill;
@@ -232,7 +250,7 @@ function reportStartupKill(
   workload: WorkloadRecord,
   { pod, container, event }: ProbeKill,
   startedAtMs: number,
-): Finding {
+): Hypothesis {
   const { startupProbe, livenessProbe } = container;
   const { httpGet, tcpSocket, grpc, exec, timeoutSeconds } = livenessProbe ?? {};
   const {
@@ -256,8 +274,10 @@ function reportStartupKill(
     id: 'probe-kills-startup',
     // Not certain, because the container might not have started even with more time.
     certainty: 'likely',
+    support: supportOf(row, workload),
+    damage: 'replicas',
     workload,
-    explainedSymptoms: symptomsSince(row, startedAtMs),
+    explains: symptomsSince(row, startedAtMs),
     evidence: `${nameOf(pod)} was restarted ${humanDuration(event.timeMs - startedAtMs)} after its start. It has a ${startupProbe ? 'startup probe' : 'liveness probe, but no startup probe'}.`,
     advice: 'Use a startup probe that allows for the slowest start.',
     changes: [containerChange(workload, container, { startupProbe: probe })],
@@ -268,10 +288,10 @@ function reportStartupKill(
  * Reports a probe kill during an API outage. It uses the fault's start time, because Events and statuses are
  * delayed until the outage ends.
  */
-function reportApiOutageKill(row: Row, workload: WorkloadRecord, kill: ProbeKill): Finding[] {
+function reportApiOutageKill(row: Row, workload: WorkloadRecord, kill: ProbeKill): Hypothesis[] {
   return reportBystanderKill(row, workload, kill).map((finding) => ({
     ...finding,
-    explainedSymptoms: symptomsSince(row, faultAt(row, kill.event.timeMs)?.fromMs ?? row.startMs),
+    explains: symptomsSince(row, faultAt(row, kill.event.timeMs)?.fromMs ?? row.startMs),
     evidence: `While only the apiservers were stopped, ${nameOf(kill.pod)} was restarted. Its liveness probe is ${describeProbe(kill.container.livenessProbe)}.`,
   }));
 }
@@ -280,7 +300,7 @@ function reportBystanderKill(
   row: Row,
   workload: WorkloadRecord,
   { pod, container, event }: ProbeKill,
-): Finding[] {
+): Hypothesis[] {
   const fault = faultAt(row, event.timeMs);
   const { livenessProbe } = container;
   // A TCP handshake cannot depend on another service.
@@ -303,11 +323,13 @@ function reportBystanderKill(
   return [
     {
       id: 'liveness-checks-dependency',
+      support: 'mechanism',
+      damage: 'replicas',
       // If a peer failed, the probe may also have failed under the additional load.
       certainty:
         isConfirmed && hasErrorStatus && killedPods.length >= workload.replicas ? 'observed' : 'likely',
       workload,
-      explainedSymptoms: wasServing ? symptomsSince(row, firstKillAtMs) : undefined,
+      explains: wasServing ? symptomsSince(row, firstKillAtMs) : undefined,
       evidence: `The fault (${fault.text}) did not hit ${nameOf(pod)}, but it was restarted after ${humanDuration(event.timeMs - fault.fromMs)}. Its liveness probe is ${describeProbe(livenessProbe)}.${wasServing ? ' Requests had succeeded until the first restart.' : ''}`,
       // There is no patch, because no such endpoint is known, and a TCP probe would not detect a hang.
       advice:
@@ -316,12 +338,27 @@ function reportBystanderKill(
   ];
 }
 
-export function detectStuckContainer(row: Row, workload: WorkloadRecord): Finding[] {
-  if (detectFailedBootstrap(row, workload).length > 0) return [];
+/**
+ * A start may take as long as the whole installation did, or as the pod's init containers, and longer on a
+ * busy machine. A program that has just logged something new is making progress.
+ */
+function mayBeStarting(row: Row, pod: PodRecord, run: Period): boolean {
+  const initMs = run.fromMs - (pod.changes.find(({ containers }) => containers.length > 0)?.timeMs ?? 0);
+  const isFirstRun = pod.changes.at(-1)?.containers.every(({ restarts }) => restarts === 0);
+  const usualMs = Math.max(stuckMsMin, isFirstRun ? initMs : 0) * (wasMachineBusy(row, run) ? 2 : 1);
+  const lines = loggedLines([pod], run).filter(({ text }) => !isErrorText(text));
+  const firstTimesMs = new Map(lines.toReversed().map(({ text, timeMs }) => [fingerprintOf(text), timeMs]));
+  return (
+    durationOf(run) < Math.max(usualMs, row.scope?.startupMs ?? 0) ||
+    [...firstTimesMs.values()].some((timeMs) => timeMs > run.toMs - stuckMsMin)
+  );
+}
+
+export function detectStuckContainer(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const { container, port } = findServingContainer(row, workload);
   const pods = podsOf(row, workload);
   const usesPort = pods.some(({ sockets }) => sockets.some(({ listening }) => listening.includes(port ?? 0)));
-  return pods.flatMap((pod): Finding[] => {
+  return pods.flatMap((pod): Hypothesis[] => {
     const lastChange = pod.changes.at(-1);
     const period = {
       fromMs: containerStartTime(pod, container.name, row.result.toMs),
@@ -335,7 +372,7 @@ export function detectStuckContainer(row: Row, workload: WorkloadRecord): Findin
       lacksDependency(row, workload, period.toMs) ||
       lastChange?.isTerminating ||
       period.fromMs < row.startMs ||
-      period.toMs - period.fromMs < stuckMsMin
+      mayBeStarting(row, pod, period)
     )
       return [];
     const isPortClosed = usesPort && pod.sockets.at(-1)?.listening.includes(port ?? 0) === false;
@@ -344,11 +381,13 @@ export function detectStuckContainer(row: Row, workload: WorkloadRecord): Findin
     return [
       {
         id: 'stuck-after-restart',
+        support: supportOf(row, workload),
+        damage: 'replicas',
         certainty: isPortClosed ? 'observed' : 'likely',
         workload,
-        explainedSymptoms:
+        explains:
           lastChange?.isReady || workload.replicas === 1 ? symptomsSince(row, period.fromMs) : undefined,
-        evidence: `${humanDuration(period.toMs - period.fromMs)} after its start, ${nameOf(pod)} ${isPortClosed ? `did not listen on port ${port}` : 'was not ready'}.${quoteLoggedError(pod, period, container.name)}`,
+        evidence: `${humanDuration(durationOf(period))} after its start, ${nameOf(pod)} ${isPortClosed ? `did not listen on port ${port}` : 'was not ready'}.${quoteLoggedError(pod, period, container.name)}`,
         advice: `Check in its log what the program waits for. ${probeRemedy?.advice ?? ''}`.trim(),
         changes: probeRemedy?.changes,
       },

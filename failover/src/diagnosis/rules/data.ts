@@ -1,12 +1,9 @@
-/**
- * Diagnosis rules for a failed failover test case (`row`). They distinguish the causes of data loss by the
- * times at which the lost writes were acknowledged.
- */
+/** Distinguishes the causes of data loss by the times at which the lost writes were acknowledged. */
 import { humanDuration } from '@kubelab/chaos';
-import type { FaultPeriod } from '../../contract.js';
-import type { WorkloadRecord } from '../../evidence/contract.js';
-import { type Finding, type Row, violates } from '../row.js';
-import { dependenciesOf, endpointPropagationMs, isTargeted, podsOf } from '../timeline.js';
+import { type FaultPeriod, workloadKinds } from '../../contract.js';
+import type { ObjectId, WorkloadRecord } from '../../evidence/contract.js';
+import { type Hypothesis, type Row, violates } from '../row.js';
+import { dependenciesOf, endpointPropagationMs, isTargeted, nameOf, podsOf } from '../timeline.js';
 import { hasPersistentVolume, statefulReason } from '../workload-settings.js';
 
 /** Replication and flushing normally lag by less than this. */
@@ -49,31 +46,31 @@ interface Write {
   readonly isLost: boolean;
 }
 
-export function parseWrites({ log }: Row): Write[] {
-  return log.lines.flatMap((line) => {
+/** Returns no lost writes if the loss is within the limit, or if values in the saved log were redacted. */
+export function parseWrites({ log, result }: Row): { writes: Write[]; lostWrites: Write[]; symptom: string } {
+  const writes = log.lines.flatMap((line) => {
     const [, time = '', value] = /^(\S+)\s+kubelab\s+ok\s.*?write=(\S+)/.exec(line) ?? [];
     return value === undefined ? [] : { timeMs: Date.parse(time), isLost: !log.readBack?.values.has(value) };
   });
+  const lost = writes.filter(({ isLost }) => isLost);
+  const counts = lost.length > (result.limits.lostWrites ?? 0) && lost.length === result.figures?.lostWrites;
+  const symptom = `${lost.length} of ${writes.length} acknowledged writes were lost.`;
+  return { writes, lostWrites: counts ? lost : [], symptom };
 }
 
-export function detectLostWrites(row: Row): Finding[] {
-  const { figures: clientMetrics, limits, faults } = row.result;
-  const writes = parseWrites(row);
-  const missingWrites = writes.filter(({ isLost }) => isLost);
-  // There is no finding if the loss is within the limit, or if the count differs from the report's. The
-  // counts differ when values in the saved log were redacted.
-  if (missingWrites.length <= (limits.lostWrites ?? 0) || missingWrites.length !== clientMetrics?.lostWrites)
-    return [];
+export function detectLostWrites(row: Row): Hypothesis[] {
+  const { faults } = row.result;
+  const { writes, lostWrites, symptom } = parseWrites(row);
   const nearestFault = ({ timeMs }: Write): FaultPeriod | undefined =>
     faults.find(({ toMs }) => toMs + endpointPropagationMs >= timeMs) ?? faults.at(-1);
-  const lastLostWrite = missingWrites.at(-1);
+  const lastLostWrite = lostWrites.at(-1);
   const fault = lastLostWrite && nearestFault(lastLostWrite);
   if (fault === undefined) return [];
   const writesBeforeFault = writes.filter(({ timeMs }) => timeMs < fault.fromMs);
   const isTotalLoss = writesBeforeFault.every(({ isLost }) => isLost);
   // An age is how long before the fault a lost write was acknowledged. It is negative for a write during the
   // fault.
-  const agesMs = missingWrites
+  const agesMs = lostWrites
     .map((write) => ((isTotalLoss ? fault : nearestFault(write))?.fromMs ?? 0) - write.timeMs)
     .sort((a, b) => b - a);
   const [oldestAgeMs = 0, newestAgeMs = 0] = [agesMs[0], agesMs.at(-1)];
@@ -82,27 +79,39 @@ export function detectLostWrites(row: Row): Finding[] {
   const formatOffset = (ms: number): string =>
     `${humanDuration(Math.abs(ms))} ${ms >= 0 ? 'before' : 'after'}`;
   const timingText = `The lost writes were acknowledged between ${formatOffset(oldestAgeMs)} and ${formatOffset(newestAgeMs)} the start of ${isTotalLoss || faults.length === 1 ? `the fault (${fault.text})` : 'a fault'}.`;
-  const baseFinding = {
-    certainty: 'likely',
-    workload,
-    symptom: `${missingWrites.length} of ${writes.length} acknowledged writes were lost.`,
+  const base = {
+    support: 'timing',
+    workload: workload ?? findCustomResource(row, fault),
+    damage: 'writes',
+    symptom,
     evidence: `${timingText} ${isTotalLoss ? 'No write from before it' : 'Other writes from before it'} survived.`,
   } as const;
   // Replication lag cannot explain the loss of old writes, so the data itself was lost.
   if (isTotalLoss || oldestAgeMs > lagMsMax)
-    return [{ ...baseFinding, ...explainLostData(baseFinding.evidence, workload, fault, isTotalLoss) }];
+    return [{ ...base, ...explainLostData(base.evidence, workload, fault, isTotalLoss) }];
   // Writes that were acknowledged well into a temporary fault point to a replica that kept accepting writes
   // while it was cut off.
   if (fault.healedMs !== undefined && newestAgeMs < -endpointPropagationMs && workload?.replicas !== 1)
     return [
       {
-        ...baseFinding,
+        ...base,
         id: 'split-brain',
         advice: 'Acknowledge a write only after a majority has stored it.',
       },
     ];
   const advice = durabilityAdvice(statefulWorkloads);
-  return [{ ...baseFinding, id: 'acknowledged-too-early', advice }];
+  return [{ ...base, id: 'acknowledged-too-early', advice }];
+}
+
+/** The custom resource whose pod the fault hit. Its operator may have deleted the pod's direct owner. */
+export function findCustomResource({ result }: Row, { pods = [] }: FaultPeriod): ObjectId | undefined {
+  for (const { workload, tested } of result.replicas) {
+    const [, kind, name] = /^([\w.-]+)\/(?:[\w-]+\/)?([\w.-]+)$/.exec(workload) ?? [];
+    const [namespace] = pods.find((key) => tested.includes(nameOf({ key })))?.split('/') ?? [];
+    const isBuiltIn = workloadKinds.some((item) => item.toLowerCase() === kind);
+    if (kind && name && namespace && !isBuiltIn) return { kind, namespace, name };
+  }
+  return undefined;
 }
 
 /** The workloads that the fault hit, and that may have held the client's writes. */
@@ -124,17 +133,16 @@ function explainLostData(
   workload: WorkloadRecord | undefined,
   fault: FaultPeriod,
   isTotalLoss: boolean,
-): Pick<Finding, 'id' | 'advice' | 'evidence' | 'certainty'> {
-  const baseFinding = { certainty: 'likely', evidence } as const;
+): Pick<Hypothesis, 'id' | 'advice' | 'evidence' | 'certainty'> {
   const targetedPodCount = fault.pods?.filter((key) => key.includes(`/${workload?.name}-`)).length ?? 1;
   if (workload !== undefined && workload.replicas > targetedPodCount) {
     const advice =
       'Raise the replication factor of the data, and wait for the copies before acknowledging a write.';
-    return { ...baseFinding, id: 'data-not-replicated', advice };
+    return { evidence, id: 'data-not-replicated', advice };
   }
   if (workload === undefined || hasPersistentVolume(workload)) {
     const advice = `Check that the server keeps its data on a persistent volume. ${durabilityAdvice(workload ? [workload] : [])}`;
-    return { ...baseFinding, id: 'data-not-persistent', advice };
+    return { evidence, id: 'data-not-persistent', advice };
   }
   const [mount] = workload.mounts;
   return {
@@ -145,14 +153,14 @@ function explainLostData(
   };
 }
 
-export function detectAppliedFailedWrites({ result }: Row): Finding[] {
+export function detectAppliedFailedWrites({ result }: Row): Hypothesis[] {
   // `refusedValues` counts the values that were read back although their writes had failed.
   const count = result.figures?.refusedValues;
   if (!count || !violates(result, 'keeps-data')) return [];
   return [
     {
       id: 'failed-write-applied',
-      certainty: 'observed',
+      support: 'mechanism',
       symptom: `Values that were read although their write had failed: ${count}.`,
       evidence: "The client printed 'kubelab fail' for these writes, which promises that they had no effect.",
       advice: "After a timeout or a broken connection, print 'kubelab unknown', and make retries idempotent.",

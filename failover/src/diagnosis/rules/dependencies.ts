@@ -1,18 +1,22 @@
-/** Diagnosis rules for the rows in which a dependency fails: DNS, another workload, or the power. */
+/** Detectors for the rows in which a dependency fails: DNS, another workload, or the power. */
+
 import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { isSameObject } from '../../evidence/records.js';
 import { findKill } from '../../rules/survival.js';
 import { loggedErrors, mainError, quote, quoteLoggedError } from '../logged-errors.js';
 import { suspectOf } from '../paths.js';
-import { type Finding, type Row, violates } from '../row.js';
+import { type Attempt, finalWindowMs, type Hypothesis, type Row, violates } from '../row.js';
 import { dependenciesOf, isAvailable, isHit, nameOf, podsOf } from '../timeline.js';
 import { describeProbe } from '../workload-settings.js';
-import { detectFailedBootstrap } from './bootstrap.js';
-import { detectExitingContainer, detectProbeKill, detectStuckContainer } from './containers.js';
+import { isHang } from './callers.js';
+import {
+  detectExitingContainer,
+  detectProbeKill,
+  detectStuckContainer,
+  droppedBytesOf,
+} from './containers.js';
 import { detectLostWrites, durabilityAdvice } from './data.js';
-
-const finalWindowMs = 20_000;
 
 function isCaller({ result }: Row, workload: WorkloadRecord): boolean {
   return result.faults[0]?.callers?.some((id) => isSameObject(id, workload)) ?? false;
@@ -21,13 +25,6 @@ function isCaller({ result }: Row, workload: WorkloadRecord): boolean {
 function findPodThatIsDown(row: Row, workload: WorkloadRecord): PodRecord | undefined {
   return podsOf(row, workload).find(
     (pod) => pod.removedMs === undefined && !isAvailable(row, pod, row.result.toMs),
-  );
-}
-
-function droppedBytesOf(row: Row, workload: WorkloadRecord): number {
-  return podsOf(row, workload).reduce(
-    (sum, { key }) => sum + (row.result.faults[0]?.droppedBytes?.[key] ?? 0),
-    0,
   );
 }
 
@@ -49,55 +46,50 @@ function findBroken(row: Row): WorkloadRecord[] {
   );
 }
 
-export function detectDamagedData(row: Row): Finding[] {
+export function detectDamagedData(row: Row): Hypothesis[] {
   const stores = row.workloads.filter((workload) => droppedBytesOf(row, workload) > 0);
   const describeLoss = (workload: WorkloadRecord): string =>
     `The power loss dropped ${droppedBytesOf(row, workload)} bytes that ${workload.name} had not synced.`;
-  const base = { id: 'unsynced-writes', certainty: 'likely' } as const;
-  const lostWrites = detectLostWrites(row).map((finding) =>
-    stores.length === 0
-      ? finding
-      : {
-          ...finding,
-          ...base,
-          workload: stores.length === 1 ? stores[0] : undefined,
-          advice: durabilityAdvice(stores),
-          evidence: [finding.evidence, ...stores.map(describeLoss)].join(' '),
-        },
-  );
-  const brokenStores = findBroken(row).filter(
-    (workload) =>
-      stores.includes(workload) &&
-      !isCaller(row, workload) &&
-      detectFailedBootstrap(row, workload).length === 0,
-  );
+  // The volumes have measured the loss.
+  const base = { id: 'unsynced-writes', support: 'log', certainty: 'likely' } as const;
+  const lostWrites = (stores.length === 0 ? [] : detectLostWrites(row)).map((loss) => ({
+    ...loss,
+    ...base,
+    workload: stores.length === 1 ? stores[0] : undefined,
+    advice: durabilityAdvice(stores),
+    evidence: [loss.evidence, ...stores.map(describeLoss)].join(' '),
+  }));
+  const brokenStores = findBroken(row).filter((item) => stores.includes(item) && !isCaller(row, item));
   return [
     ...lostWrites,
-    ...brokenStores.map((workload) => ({
-      ...base,
-      workload,
-      advice: `${durabilityAdvice([workload])} A program must sync a new file before renaming it.`,
-      explainedSymptoms: row.symptoms.length > 0 ? row.symptoms : undefined,
-      evidence: `${describeLoss(workload)} It did not work afterwards.${
-        podsOf(row, workload)
-          .map((pod) => quoteLoggedError(pod, { fromMs: row.startMs, toMs: row.result.toMs }))
-          .find(Boolean) ?? ''
-      }`,
-    })),
+    ...brokenStores.map(
+      (workload): Hypothesis => ({
+        ...base,
+        workload,
+        advice: `${durabilityAdvice([workload])} A program must sync a new file before renaming it.`,
+        explains: row.symptoms,
+        damage: 'replicas',
+        evidence: `${describeLoss(workload)} It did not work afterwards.${
+          podsOf(row, workload)
+            .map((pod) => quoteLoggedError(pod, { fromMs: row.startMs, toMs: row.result.toMs }))
+            .find(Boolean) ?? ''
+        }`,
+      }),
+    ),
   ];
 }
 
-export function detectKilledCallers(row: Row): Finding[] {
+export function detectKilledCallers(row: Row): Hypothesis[] {
   if (!violates(row.result, 'survives')) return [];
   return row.workloads
     .filter((workload) => isCaller(row, workload))
     .flatMap((workload) =>
-      podsOf(row, workload).flatMap((pod): Finding[] => {
+      podsOf(row, workload).flatMap((pod): Hypothesis[] => {
         const kill = findKill(pod, row.events, row.startMs);
         if (kill === undefined) return [];
         const probe = workload.spec.containers.find(({ name }) => name === kill.container)?.livenessProbe;
         const base = {
-          certainty: 'observed',
+          support: 'mechanism',
           workload,
           symptom: `${workload.name} was killed while its dependency was failing.`,
         } as const;
@@ -128,11 +120,10 @@ export function detectKilledCallers(row: Row): Finding[] {
     );
 }
 
-export function detectBrokenCaller(row: Row): Finding[] {
+export function detectBrokenCaller(row: Row): Hypothesis[] {
   const broken = findBroken(row);
   if (broken.length > 0)
     return broken.flatMap((workload) => {
-      if (!isCaller(row, workload) && droppedBytesOf(row, workload) > 0) return [];
       const isRunning =
         findPodThatIsDown(row, workload)
           ?.changes.at(-1)
@@ -144,7 +135,7 @@ export function detectBrokenCaller(row: Row): Finding[] {
     });
   // Nothing was logged, so a caller is named only if it is the only one on the path of the failed requests.
   const suspects = row.workloads.filter(
-    (workload) => isCaller(row, workload) && row.symptoms.some((symptom) => suspectOf(symptom, workload)),
+    (workload) => isCaller(row, workload) && failuresThrough(row, workload).length > 0,
   );
   const direct = suspects.filter((workload) =>
     dependenciesOf(row, workload).some((other) => isHit(row, other, row.startMs)),
@@ -153,10 +144,13 @@ export function detectBrokenCaller(row: Row): Finding[] {
   return first === undefined || others.length > 0 ? [] : [reportBrokenCaller(row, first)];
 }
 
-function reportBrokenCaller(row: Row, workload: WorkloadRecord): Finding {
+function failuresThrough({ symptoms }: Row, workload: WorkloadRecord): Attempt[] {
+  return symptoms.filter((symptom) => suspectOf(symptom, workload) && !isHang(symptom));
+}
+
+function reportBrokenCaller(row: Row, workload: WorkloadRecord): Hypothesis {
   const { name, faults, toMs } = row.result;
   const isBlackout = name === 'blackout';
-  const symptoms = row.symptoms.filter((symptom) => suspectOf(symptom, workload));
   const state = findPodThatIsDown(row, workload)
     ? `${workload.name} was still not ready`
     : `requests through ${workload.name} still failed`;
@@ -166,9 +160,11 @@ function reportBrokenCaller(row: Row, workload: WorkloadRecord): Finding {
       : 'After an error or a timeout, close the connection, return its place in the pool, and reconnect without a limit on the attempts.';
   return {
     id: isBlackout ? 'startup-order' : 'no-recovery-after-dependency',
+    support: 'mechanism',
     certainty: 'likely',
+    damage: 'replicas',
     workload,
-    explainedSymptoms: symptoms.length > 0 ? symptoms : undefined,
+    explains: failuresThrough(row, workload),
     evidence: `${humanDuration(toMs - (faults[0]?.toMs ?? toMs))} after the outage ended, ${state}, although its dependencies were ready.${quote(mainError(loggedErrors(podsOf(row, workload), { fromMs: row.startMs, toMs })))}`,
     advice: isBlackout
       ? 'Retry the first connection until it succeeds, or exit, so that Kubernetes restarts the container.'

@@ -1,25 +1,31 @@
-/** Diagnosis rule for callers that hang together with a dependency, because their calls have no timeout. */
+/** Detector for callers that hang together with a dependency, because their calls have no timeout. */
 import { humanDuration } from '@kubelab/chaos';
-import { isTimeout } from '../../client/errors.js';
 import type { FaultPeriod } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { suspectOf } from '../paths.js';
 import { timeoutAdvice } from '../remedies.js';
-import { type Attempt, type Finding, type Row, successRate } from '../row.js';
+import {
+  type Attempt,
+  durationOf,
+  type Hypothesis,
+  isSlow,
+  nearlyAll,
+  type Row,
+  successRate,
+} from '../row.js';
 import { dependenciesOf, eventsOf, findOutages, isAvailable, isTargeted, podsOf } from '../timeline.js';
 import { describeProbe, findServingContainer } from '../workload-settings.js';
 import { wasMachineBusy } from './overload.js';
 
 const timeoutsMin = 3;
-const timeoutShareMin = 0.8;
 /** The endpoints of a caller may be removed this long before the test sees that it is not ready. */
 const readinessToleranceMs = 1_000;
 
 /**
- * The findings claim no symptoms, because one row cannot show whether the callers could work without the
+ * The hypotheses explain no symptoms, because one row cannot show whether the callers could work without the
  * dependency. The outage is reported too, and contrast.ts decides between the two.
  */
-export function detectHangingCallers(row: Row, dependency: WorkloadRecord): Finding[] {
+export function detectHangingCallers(row: Row, dependency: WorkloadRecord): Hypothesis[] {
   const fault = row.result.faults.at(-1);
   if (fault?.kind !== 'unresponsive' || fault.healedMs === undefined) return [];
   const pods = podsOf(row, dependency);
@@ -43,7 +49,7 @@ export function detectHangingCallers(row: Row, dependency: WorkloadRecord): Find
   return [
     {
       id: 'no-timeout',
-      certainty: 'likely',
+      support: 'timing',
       workload: callers.length === 1 ? callers[0] : undefined,
       dependency,
       symptom: `Requests through ${names} got no response for up to ${humanDuration(waitedMs)}.`,
@@ -56,18 +62,17 @@ export function detectHangingCallers(row: Row, dependency: WorkloadRecord): Find
 
 /** Returns the timeouts until `toMs`, if they lasted until then, and few operations failed otherwise. */
 function findLastingTimeouts(row: Row, fault: FaultPeriod, toMs: number): Attempt[] {
-  const isHang = ({ result, error }: Attempt): boolean => result === 'stall' || isTimeout(error ?? {});
   const failures = row.attempts.filter(
     ({ result, fromMs }) => result !== 'ok' && fromMs >= fault.fromMs - readinessToleranceMs && fromMs < toMs,
   );
   const lateFailures = failures.filter((attempt) => attempt.toMs > (fault.fromMs + toMs) / 2);
-  const lateHangs = lateFailures.filter(isHang);
+  const lateHangs = lateFailures.filter(isSlow);
   const hasRecovered = (successRate(row, { fromMs: fault.toMs, toMs: row.result.toMs }) ?? 0) > 0;
   const isEnough = lateHangs.length >= timeoutsMin || lateHangs.some(({ result }) => result === 'stall');
   return isEnough &&
-    lateHangs.length >= timeoutShareMin * lateFailures.length &&
+    lateHangs.length >= nearlyAll * lateFailures.length &&
     (hasRecovered || !wasMachineBusy(row, fault))
-    ? failures.filter(isHang)
+    ? failures.filter(isSlow)
     : [];
 }
 
@@ -75,7 +80,7 @@ function detectHangingProbe(
   row: Row,
   fault: FaultPeriod,
   { caller, dependency }: Record<'caller' | 'dependency', WorkloadRecord>,
-): Finding[] {
+): Hypothesis[] {
   const probe = findServingContainer(row, caller).container.readinessProbe;
   const outage = findOutages(row, caller).find(({ fromMs }) => fromMs > fault.fromMs && fromMs < fault.toMs);
   const hasProbeFailed = podsOf(row, caller).some((pod) =>
@@ -87,10 +92,10 @@ function detectHangingProbe(
   return [
     {
       id: 'readiness-checks-dependency',
-      certainty: 'likely',
+      support: 'timing',
       workload: caller,
       dependency,
-      symptom: `${caller.name} had no ready pod for ${humanDuration(outage.toMs - outage.fromMs)}.`,
+      symptom: `${caller.name} had no ready pod for ${humanDuration(durationOf(outage))}.`,
       evidence: `The fault hit only ${dependency.name}, but the readiness probe (${describeProbe(probe)}) failed in all pods of ${caller.name}.`,
       advice: `Use a readiness probe that neither calls ${dependency.name} nor waits behind requests that do.`,
     },

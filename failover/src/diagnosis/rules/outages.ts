@@ -1,15 +1,25 @@
-/**
- * Diagnosis rules for a failed failover test case (`row`). They explain why a workload had no available pod.
- * A symptom is a client error or stall, and a pod's `changes` are its recorded states.
- */
+/** Explains why a workload had no available pod. */
 import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod, Period } from '../../contract.js';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { quote } from '../logged-errors.js';
 import { callerErrorAbout, isSoleSuspect } from '../paths.js';
 import { findKnownRequest, readinessProbeChanges, specChange, suggestSecondReplica } from '../remedies.js';
-import { type Attempt, type Finding, faultAt, overlaps, type Row, successRate, symptomsIn } from '../row.js';
 import {
+  type Attempt,
+  durationOf,
+  faultAt,
+  fillsEpisodes,
+  type Hypothesis,
+  isSlow,
+  overlaps,
+  type Row,
+  successRate,
+  symptomsIn,
+  timestampToleranceMs,
+} from '../row.js';
+import {
+  allowedDowntimesOf,
   canServe,
   endpointPropagationMs,
   eventsOf,
@@ -35,8 +45,6 @@ import { explainPlacement } from './placement.js';
 
 /** After an outage, the callers may need this long to become ready again. */
 const callerRecoveryMsMax = 15_000;
-/** The tolerance when timestamps of pod statuses are compared with those in the client's log. */
-const timestampToleranceMs = 300;
 
 interface Outage extends Period {
   readonly workload: WorkloadRecord;
@@ -46,15 +54,14 @@ interface Outage extends Period {
   readonly summary: string;
 }
 
-type OutageReason = Pick<Finding, 'id' | 'evidence' | 'advice' | 'changes'> &
-  Partial<Pick<Finding, 'certainty'>>;
+type OutageReason = Pick<Hypothesis, 'id' | 'evidence' | 'advice' | 'changes' | 'certainty'>;
 
 function describeOutages(row: Row, workload: WorkloadRecord): Outage[] {
   return findOutages(row, workload).flatMap((period) => {
     const fault = faultAt(row, period.fromMs);
     if (fault === undefined) return [];
     const pods = podsOf(row, workload).filter((pod) => isAvailable(row, pod, fault.fromMs - 1));
-    const summary = `${workload.name} had no available pod for ${humanDuration(period.toMs - period.fromMs)}.`;
+    const summary = `${workload.name} had no available pod for ${humanDuration(durationOf(period))}.`;
     return { ...period, workload, fault, pods, summary };
   });
 }
@@ -66,10 +73,10 @@ function symptomsUntilRecovery(row: Row, { fromMs, toMs }: Period): Attempt[] {
 }
 
 /** Finds pods that became unready although no fault hit them, and although they handled requests. */
-export function detectUnreadyBystanders(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectUnreadyBystanders(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const probe = findServingContainer(row, workload).container.readinessProbe;
   if (probe === undefined || probe.tcpSocket) return [];
-  return describeOutages(row, workload).flatMap((outage): Finding[] => {
+  return describeOutages(row, workload).flatMap((outage): Hypothesis[] => {
     const { fault, pods, fromMs } = outage;
     const bystanders = pods.filter((pod) => !isTargeted(fault, pod));
     const probeFailures = bystanders.map((pod) =>
@@ -92,9 +99,10 @@ export function detectUnreadyBystanders(row: Row, workload: WorkloadRecord): Fin
     return [
       {
         id: 'readiness-checks-dependency',
+        support: 'mechanism',
         certainty: hasErrorStatus && (probe.failureThreshold ?? 3) > 1 ? 'observed' : 'likely',
         workload,
-        explainedSymptoms: symptomsUntilRecovery(row, outage),
+        explains: symptomsUntilRecovery(row, outage),
         evidence: `${outage.summary} The readiness probe (${describeProbe(probe)}) failed in pods that the fault (${fault.text}) did not hit, while requests still succeeded.`,
         advice: 'Let the readiness probe check only what the pod needs to handle requests.',
         changes: readinessProbeChanges(row, workload, findKnownRequest(row, workload, 'probe')),
@@ -103,26 +111,40 @@ export function detectUnreadyBystanders(row: Row, workload: WorkloadRecord): Fin
   });
 }
 
-/** Explains the outages during which nearly all operations failed. */
-export function detectTotalOutage(row: Row, workload: WorkloadRecord): Finding[] {
-  return describeOutages(row, workload)
-    .filter((outage) => successRateWithoutPods(row, outage) <= 0.2)
-    .flatMap((outage) => explainOutage(row, outage, 'observed'));
+export function detectOutage(row: Row, workload: WorkloadRecord): Hypothesis[] {
+  return describeOutages(row, workload).flatMap((outage) => {
+    const explains = symptomsUntilRecovery(row, outage);
+    const isTotal = successRateWithoutPods(row, outage) <= 0.2;
+    if (!isTotal && !fitsPartialOutage(row, outage, explains)) return [];
+    // The rules allow an outage after a crash. It is a defect only if the client recovered when it ended.
+    const isAllowed = outage.fault.kind === 'crash' && row.result.figures?.recoveryMs === null;
+    if (isAllowed && outage.toMs + callerRecoveryMsMax < row.result.toMs) return [];
+    // Packets to a missing pod get no response, so requests time out however idle the machine is.
+    const hasLostRequests = fillsEpisodes(row, explains.filter(isSlow));
+    return findOutageReasons(row, outage).map(
+      (reason): Hypothesis => ({
+        ...reason,
+        support: (isTotal || hasLostRequests) && !isAllowed ? 'mechanism' : 'timing',
+        certainty: reason.certainty ?? (isTotal ? 'observed' : 'likely'),
+        evidence: `${reason.evidence}${quote(callerErrorAbout(explains, workload))}`,
+        workload,
+        explains,
+      }),
+    );
+  });
 }
 
-/** Explains the other outages: some operations do not need the workload, or the outage was very short. */
-export function detectPartialOutage(row: Row, workload: WorkloadRecord): Finding[] {
-  return describeOutages(row, workload)
-    .filter((outage) => {
-      const symptoms = symptomsUntilRecovery(row, outage);
-      const isSole = symptoms.every((symptom) => isSoleSuspect(row, symptom, workload));
-      if (isSole && isSingleStore(row, workload)) return true;
-      // Errors that stopped long before the workload returned may come from another tier.
-      const fromMs = isSole ? outage.fromMs : (outage.fromMs + outage.toMs) / 2;
-      const period = { fromMs, toMs: outage.toMs };
-      return symptomsIn(row, period).length > 0 && (successRate(row, period) ?? 0) < 0.95;
-    })
-    .flatMap((outage) => explainOutage(row, outage, 'likely'));
+/** Some operations do not need the workload, or the outage was very short. */
+function fitsPartialOutage(
+  row: Row,
+  { workload, fromMs, toMs }: Outage,
+  errors: readonly Attempt[],
+): boolean {
+  const isSole = errors.every((symptom) => isSoleSuspect(row, symptom, workload));
+  if (isSole && isSingleStore(row, workload)) return true;
+  // Errors that stopped long before the workload returned may come from another tier.
+  const period = { fromMs: isSole ? fromMs : (fromMs + toMs) / 2, toMs };
+  return symptomsIn(row, period).length > 0 && (successRate(row, period) ?? 0) < 0.95;
 }
 
 /** The success rate while not even a terminating pod could respond, or 1 if there was no such time. */
@@ -144,29 +166,6 @@ function successRateWithoutPods(row: Row, outage: Outage): number {
   return Math.min(1, ...rates);
 }
 
-/** A crash may cause a short outage. If requests still fail long after it, the row has another cause. */
-function isOutlasted({ attempts }: Row, { fault, toMs }: Outage): boolean {
-  const laterAttempts = attempts.filter(({ fromMs }) => fromMs > toMs);
-  return (
-    fault.kind === 'crash' &&
-    laterAttempts.some((attempt) => attempt.toMs > toMs + callerRecoveryMsMax) &&
-    laterAttempts.every(({ result }) => result !== 'ok')
-  );
-}
-
-function explainOutage(row: Row, outage: Outage, certainty: Finding['certainty']): Finding[] {
-  if (isOutlasted(row, outage)) return [];
-  const { workload } = outage;
-  const explainedSymptoms = symptomsUntilRecovery(row, outage);
-  return findOutageReasons(row, outage).map((reason) => ({
-    ...reason,
-    evidence: `${reason.evidence}${quote(callerErrorAbout(explainedSymptoms, workload))}`,
-    certainty: reason.certainty ?? certainty,
-    workload,
-    explainedSymptoms,
-  }));
-}
-
 function findOutageReasons(row: Row, outage: Outage): OutageReason[] {
   const { workload, fault, pods, summary } = outage;
   const [pod] = pods;
@@ -184,6 +183,7 @@ function findOutageReasons(row: Row, outage: Outage): OutageReason[] {
   )
     return rolloutReasons(row, outage);
   if (workload.replicas === 1) {
+    if (allowedDowntimesOf(row, workload).length > 0) return [];
     const evidence = `${summary} The fault hit its only replica, ${nameOf(pod)}.`;
     return [{ id: 'single-replica', evidence, ...suggestSecondReplica(row, workload) }];
   }

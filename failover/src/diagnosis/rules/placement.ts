@@ -2,21 +2,21 @@
 import { matchesSelector } from '@kubelab/api';
 import type { ClaimRecord, PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { hostnameKey, topologySpreadChanges } from '../remedies.js';
-import type { Finding, Row } from '../row.js';
+import type { Hypothesis, Row } from '../row.js';
 import { nameOf } from '../timeline.js';
 
 const zoneKey = 'topology.kubernetes.io/zone';
 const spreadAdvice = 'Add a topology spread constraint with whenUnsatisfiable: DoNotSchedule';
 
-type Reason = Pick<Finding, 'evidence' | 'advice'>;
-type PlacementFinding = Reason & Pick<Finding, 'id' | 'changes'> & Partial<Pick<Finding, 'certainty'>>;
+type Reason = Pick<Hypothesis, 'evidence' | 'advice'>;
+type Placement = Reason & Pick<Hypothesis, 'id' | 'changes' | 'certainty'>;
 
 /** `pods` were available before the fault. Returns nothing if they shared neither a node nor a zone. */
 export function explainPlacement(
   row: Row,
   workload: WorkloadRecord,
   pods: readonly PodRecord[],
-): PlacementFinding[] {
+): Placement[] {
   const zoneOf = (pod: PodRecord): string | undefined =>
     row.nodes.find(({ node }) => node === pod.node)?.zone;
   const [node, ...otherNodes] = new Set(pods.map((pod) => pod.node));

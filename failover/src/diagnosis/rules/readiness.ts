@@ -1,7 +1,5 @@
-/**
- * Diagnosis rules for a failed failover test case (`row`). They detect pods that received requests while they
- * could not handle them. A symptom is a client error or stall, and a pod's `changes` are its recorded states.
- */
+/** Detects pods that received requests while they could not handle them. */
+
 import { humanDuration } from '@kubelab/chaos';
 import { socketSampleIntervalMs } from '@kubelab/history/sockets';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
@@ -15,7 +13,16 @@ import {
   suggestReadinessProbe,
   suggestRequestProbe,
 } from '../remedies.js';
-import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
+import {
+  type Attempt,
+  durationOf,
+  faultAt,
+  type Hypothesis,
+  type Row,
+  successRate,
+  symptomsIn,
+  widen,
+} from '../row.js';
 import {
   endpointPropagationMs,
   eventsOf,
@@ -28,14 +35,14 @@ import {
   servicesOf,
   stateAt,
 } from '../timeline.js';
-import { describeProbe, findServingContainer } from '../workload-settings.js';
-import { coincidesWithShutdown } from './shutdown.js';
+import { describeProbe, findServingContainer, isSingleStore } from '../workload-settings.js';
+import { isHang } from './callers.js';
 
 /** A readiness probe that detects a failure within this time is not reported as too slow. */
 const fastProbeSeconds = 10;
 
-export function detectUnreadyEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
-  // `isEntry` marks a Service that the test's client calls, or that an Ingress routes to.
+export function detectUnreadyEndpoint(row: Row, workload: WorkloadRecord): Hypothesis[] {
+  if (isSingleStore(row, workload)) return [];
   const services = servicesOf(row, workload).filter(
     ({ publishesNotReady, isHeadless, isEntry, callers }) =>
       publishesNotReady && (isEntry || (!isHeadless && callers.length > 0)),
@@ -47,14 +54,12 @@ export function detectUnreadyEndpoint(row: Row, workload: WorkloadRecord): Findi
         [pod],
         (ms) => isEndpoint(row, service, pod, ms) && !stateAt(pod.changes, ms)?.isReady,
       ).map(
-        ({ fromMs, toMs }): Finding => ({
+        ({ fromMs, toMs }): Hypothesis => ({
           id: 'publishes-not-ready',
+          support: 'mechanism',
           certainty: service.isHeadless ? 'likely' : 'observed',
           workload,
-          explainedSymptoms: symptomsIn(row, {
-            fromMs: fromMs - endpointPropagationMs,
-            toMs: toMs + endpointPropagationMs,
-          }),
+          explains: symptomsIn(row, widen({ fromMs, toMs }, endpointPropagationMs)),
           evidence: `Service ${nameOf(service)} has publishNotReadyAddresses, and kept ${nameOf(pod)} as an endpoint for ${humanDuration(toMs - fromMs)} while it was not ready.`,
           advice: 'Use publishNotReadyAddresses only in a separate Service for peer discovery.',
           changes: service.isHeadless
@@ -71,7 +76,7 @@ export function detectUnreadyEndpoint(row: Row, workload: WorkloadRecord): Findi
   );
 }
 
-export function detectFrozenEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectFrozenEndpoint(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const services = servicesOf(row, workload);
   return podsOf(row, workload).flatMap((pod) => {
     const getsRequests = (timeMs: number): boolean =>
@@ -79,21 +84,23 @@ export function detectFrozenEndpoint(row: Row, workload: WorkloadRecord): Findin
       isUnresponsive(row, pod, timeMs) &&
       stateAt(pod.changes, timeMs)?.isReady === true &&
       services.some((service) => isEndpoint(row, service, pod, timeMs));
-    return periodsWhere(row, [pod], getsRequests).flatMap((period): Finding[] => {
-      const defect = findProbeDefect(row, workload, pod, period.toMs - period.fromMs);
+    return periodsWhere(row, [pod], getsRequests).flatMap((period): Hypothesis[] => {
+      const defect = findProbeDefect(row, workload, pod, durationOf(period));
       const hasOtherReplica = podsOf(row, workload).some((other) => isAvailable(row, other, period.fromMs));
       if (defect === undefined || !hasOtherReplica) return [];
       // The cause is certain only if some requests succeeded. Otherwise the other replicas also failed, and a
       // better probe would not be enough.
       const doOthersServe =
         services.some(({ isHeadless }) => !isHeadless) && (successRate(row, period) ?? 0) > 0.1;
+      const errors = symptomsIn(row, { ...period, toMs: period.toMs + endpointPropagationMs });
       return [
         {
           ...defect,
+          support: 'mechanism',
           certainty: doOthersServe ? 'observed' : 'likely',
           workload,
-          explainedSymptoms: symptomsIn(row, { ...period, toMs: period.toMs + endpointPropagationMs }),
-          evidence: `${nameOf(pod)} stayed a ready endpoint for ${humanDuration(period.toMs - period.fromMs)} while it was frozen. ${defect.evidence}`,
+          explains: errors.filter((error) => !isHang(error)),
+          evidence: `${nameOf(pod)} stayed a ready endpoint for ${humanDuration(durationOf(period))} while it was frozen. ${defect.evidence}`,
         },
       ];
     });
@@ -105,7 +112,7 @@ function findProbeDefect(
   workload: WorkloadRecord,
   pod: PodRecord,
   frozenMs: number,
-): Omit<Finding, 'certainty'> | undefined {
+): Omit<Hypothesis, 'support'> | undefined {
   const { container } = findServingContainer(row, workload);
   const probe = container.readinessProbe;
   if (probe === undefined) {
@@ -135,12 +142,17 @@ function findProbeDefect(
   };
 }
 
-export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
-  if (servicesOf(row, workload).length === 0) return [];
+export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Hypothesis[] {
+  if (servicesOf(row, workload).length === 0 || isSingleStore(row, workload)) return [];
   const { container, port } = findServingContainer(row, workload);
   const probe = container.readinessProbe;
+  const fitsStartup = (error: Attempt): boolean => {
+    if (probe === undefined && isConnectionFailure(error, workload)) return true;
+    // A probe that connected has shown that the port is open.
+    return !(probe && !probe.exec && isOwnConnectionError(error)) && isSoleSuspect(row, error, workload);
+  };
   return podsOf(row, workload).flatMap((pod) =>
-    firstReadyTimes(row, pod).flatMap((readyAtMs): Finding[] => {
+    firstReadyTimes(row, pod).flatMap((readyAtMs): Hypothesis[] => {
       const errorBurst = findErrorBurst(row, readyAtMs);
       const firstOpenSample = pod.sockets.find(
         ({ timeMs, listening }) => timeMs > readyAtMs && listening.includes(port ?? 0),
@@ -168,21 +180,23 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Fin
       // Requires a longer delay if the pod has a probe, because a passing probe suggests that the port was
       // already open.
       const isPortLate = closedMs > (probe ? socketSampleIntervalMs : 500);
-      if (!isPortLate && !fitsStartup(row, workload, errorBurst, logExcerpt !== '')) return [];
+      if (!isPortLate && !errorBurst.some(fitsStartup)) return [];
       const observation = isPortLate
         ? `${nameOf(pod)} became ready at least ${humanDuration(closedMs)} before it listened on port ${port}.`
         : `The errors came in the ${humanDuration(period.toMs - readyAtMs)} after ${nameOf(pod)} became ready.${logExcerpt}`;
-      const certainty = isPortLate ? 'observed' : 'likely';
-      const baseFinding = { certainty, workload, explainedSymptoms: errorBurst } as const;
+      const weakSupport = logExcerpt === '' ? 'timing' : 'log';
+      const base = {
+        support: isPortLate ? 'mechanism' : weakSupport,
+        workload,
+        explains: errorBurst,
+      } as const;
       if (probe === undefined) {
         const evidence = `${observation} Container ${container.name} has no readiness probe.`;
-        return [
-          { ...baseFinding, id: 'no-readiness-probe', evidence, ...suggestReadinessProbe(row, workload) },
-        ];
+        return [{ ...base, id: 'no-readiness-probe', evidence, ...suggestReadinessProbe(row, workload) }];
       }
       return [
         {
-          ...baseFinding,
+          ...base,
           id: 'ready-too-early',
           evidence: `${observation} Its readiness probe (${describeProbe(probe)}) had already succeeded.`,
           ...suggestRequestProbe(row, workload),
@@ -190,24 +204,6 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Fin
       ];
     }),
   );
-}
-
-/** In a rollout or a drain, other pods stop just when a new pod becomes ready, so timing is not enough. */
-function fitsStartup(
-  row: Row,
-  workload: WorkloadRecord,
-  errors: readonly Attempt[],
-  hasLoggedError: boolean,
-): boolean {
-  const probe = findServingContainer(row, workload).container.readinessProbe;
-  return errors.some((error) => {
-    if (probe === undefined && isConnectionFailure(error, workload)) return true;
-    // A probe that connected has shown that the port is open.
-    if (probe && !probe.exec && isOwnConnectionError(error)) return false;
-    return (
-      isSoleSuspect(row, error, workload) && (hasLoggedError || !coincidesWithShutdown(row, workload, error))
-    );
-  });
 }
 
 /** When the pod first became ready after its creation, and after each restart. */

@@ -1,11 +1,11 @@
-/** Diagnosis rules for Services that route requests to the wrong pods, or to none. */
+/** Detectors for Services that route requests to the wrong pods, or to none. */
 import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, ServiceRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { isSameObject } from '../../evidence/records.js';
 import { clientName } from '../../scope/contract.js';
 import { isConnectionFailure, suspectOf } from '../paths.js';
 import { specChange } from '../remedies.js';
-import { type Finding, type Row, symptomsIn } from '../row.js';
+import { type Hypothesis, type Row, symptomsIn } from '../row.js';
 import {
   callersOf,
   canServe,
@@ -17,7 +17,7 @@ import {
   servicesOf,
   tierOf,
 } from '../timeline.js';
-import { hasPersistentVolume, nodePortsOf } from '../workload-settings.js';
+import { hasPersistentVolume, isSingleStore, nodePortsOf } from '../workload-settings.js';
 import { findErrorBurst } from './readiness.js';
 
 /** Undefined without socket samples, and for a named port: only pods that declare it get traffic. */
@@ -32,36 +32,36 @@ function hasListened({ sockets }: PodRecord, { targetPorts }: ServiceRecord): bo
 }
 
 /** Finds an endpoint from before the first fault that never listened on the Service's port. */
-export function detectClosedEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
-  const explainedSymptoms = row.symptoms.filter((symptom) => isConnectionFailure(symptom, workload));
+export function detectClosedEndpoint(row: Row, workload: WorkloadRecord): Hypothesis[] {
+  const explains = row.symptoms.filter((symptom) => isConnectionFailure(symptom, workload));
   const usedServices = servicesOf(row, workload).filter(
     ({ isEntry, callers }) => isEntry || callers.length > 0,
   );
-  return usedServices.flatMap((service): Finding[] => {
+  return usedServices.flatMap((service): Hypothesis[] => {
     const endpoints = row.pods.filter((pod) => isEndpoint(row, service, pod, row.startMs));
     const closedPod = endpoints.find((pod) => hasListened(pod, service) === false);
     if (closedPod === undefined) return [];
     const selector = Object.entries(service.selector ?? {}).map(([key, value]) => `${key}=${value}`);
     const evidence = `The selector of Service ${nameOf(service)} (${selector.join(',')}) makes ${nameOf(closedPod)} a ready endpoint, but that pod does not listen on port ${service.targetPorts.join(' or ')}.`;
-    const baseFinding = { certainty: 'observed', workload, explainedSymptoms, evidence } as const;
+    const base = { support: 'mechanism', workload, explains, evidence } as const;
     const servers = endpoints.filter((pod) => hasListened(pod, service));
     if (isSameObject(closedPod.owner, workload)) {
       const advice = "Set the Service's targetPort to the port on which the server listens.";
       const hasNeverServed = servers.length === 0 && row.result.faults.length === 0;
-      return hasNeverServed ? [{ ...baseFinding, id: 'wrong-target-port', advice }] : [];
+      return hasNeverServed ? [{ ...base, id: 'wrong-target-port', advice }] : [];
     }
     if (!servers.some(({ owner }) => isSameObject(owner, workload))) return [];
     const advice = `Add a label to the selector that only the pods of ${workload.name} have.`;
-    return [{ ...baseFinding, id: 'selector-too-broad', advice }];
+    return [{ ...base, id: 'selector-too-broad', advice }];
   });
 }
 
-export function detectMissingLocalEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectMissingLocalEndpoint(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const service = servicesOf(row, workload).find(({ isNodeLocal }) => isNodeLocal);
   const hostCalls = (row.scope?.calls ?? []).filter(
     ({ to, isNodeLocal }) => isNodeLocal && to === tierOf(row, workload)?.workload,
   );
-  if (service === undefined && hostCalls.length === 0) return [];
+  if ((service === undefined && hostCalls.length === 0) || isSingleStore(row, workload)) return [];
   const pods = podsOf(row, workload);
   const { kind, name, spec } = workload;
   const usesHostPort = spec.hostNetwork || nodePortsOf(workload).length > 0;
@@ -84,11 +84,11 @@ export function detectMissingLocalEndpoint(row: Row, workload: WorkloadRecord): 
       canServe(row, caller, timeMs) &&
       !pods.some((pod) => pod.node === caller.node && canServe(row, pod, timeMs));
     return periodsWhere(row, [caller, ...pods], isCutOff).map(
-      ({ fromMs, toMs }): Finding => ({
+      ({ fromMs, toMs }): Hypothesis => ({
         id: 'no-local-endpoint',
-        certainty: 'observed',
+        support: 'mechanism',
         workload,
-        explainedSymptoms: symptomsIn(row, {
+        explains: symptomsIn(row, {
           fromMs: fromMs - endpointPropagationMs,
           // A node's port ignores readiness, so the errors last until the new pod listens.
           toMs: (service ? toMs : (findErrorBurst(row, toMs).at(-1)?.toMs ?? toMs)) + endpointPropagationMs,

@@ -1,7 +1,4 @@
-/**
- * Diagnosis rules for a failed failover test case (`row`). They detect client errors caused by pods that do
- * not shut down gracefully.
- */
+/** Detects errors from pods that do not shut down gracefully. Every export is a detector. */
 import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { loggedErrors, loggedLines, quote } from '../logged-errors.js';
@@ -13,8 +10,25 @@ import {
   suspectOf,
 } from '../paths.js';
 import { sidecarDelayChanges, suggestSecondReplica, suggestShutdownDelay } from '../remedies.js';
-import { type Attempt, type Finding, isBrokenOff, overlaps, type Row, symptomsIn } from '../row.js';
-import { canServe, endpointPropagationMs, eventsOf, nameOf, podsOf, servicesOf } from '../timeline.js';
+import {
+  type Attempt,
+  fillsEpisodes,
+  type Hypothesis,
+  isBrokenOff,
+  type Row,
+  symptomsIn,
+  timestampToleranceMs,
+  widen,
+} from '../row.js';
+import {
+  allowedDowntimesOf,
+  canServe,
+  endpointPropagationMs,
+  eventsOf,
+  nameOf,
+  podsOf,
+  servicesOf,
+} from '../timeline.js';
 import {
   findServingContainer,
   graceSeconds,
@@ -25,9 +39,10 @@ import {
 
 /** The client may notice an exit this long before the pod's status shows it. */
 const statusDelayMs = 1_500;
-const timestampToleranceMs = 300;
 const electionMsMax = 15_000;
 const electionPattern = /leader|\belect(ion|ed)|(no|not|new) (writable ?)?(primary|master)|read-?only/i;
+/** A path such as /leaderboard says nothing about the error. */
+const urlPattern = /\S*\/\S*/g;
 const loopbackPattern = /(localhost|127\.0\.0\.1|::1\]?)(:|\W+port\W)\d+|unix:/;
 
 interface Shutdown {
@@ -75,17 +90,9 @@ function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
   });
 }
 
-/** A pod keeps serving during its preStop sleep, unless it has a sidecar, which may stop earlier. */
-export function coincidesWithShutdown(row: Row, workload: WorkloadRecord, symptom: Attempt): boolean {
-  const hasSidecar = workload.spec.containers.length > 1;
-  return findShutdowns(row, workload)
-    .flatMap(({ deletedAtMs, sigtermDelayMs, exitedAtMs }) => [
-      deletedAtMs + (hasSidecar ? 0 : sigtermDelayMs),
-      exitedAtMs,
-    ])
-    .some((timeMs) =>
-      overlaps(symptom, { fromMs: timeMs - statusDelayMs, toMs: timeMs + endpointPropagationMs }),
-    );
+/** The shutdowns after which another pod should have served the requests. */
+function findHandovers(row: Row, workload: WorkloadRecord): Shutdown[] {
+  return isSingleStore(row, workload) ? [] : findShutdowns(row, workload);
 }
 
 /**
@@ -100,35 +107,40 @@ function shutdownSymptoms(row: Row, workload: WorkloadRecord): Attempt[] {
   );
 }
 
-export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const symptoms = shutdownSymptoms(row, workload);
   const { container } = findServingContainer(row, workload);
-  return findShutdowns(row, workload).map((shutdown): Finding => {
-    const { pod, deletedAtMs, exitedAtMs, sigtermDelayMs, wasKilled, hasHookFailed } = shutdown;
-    // Selects errors that began before the endpoint removal had propagated. Later requests reach the pod only
-    // over existing connections.
-    const routedErrors = symptoms.filter(
+  const shutdowns = findHandovers(row, workload);
+  // Selects errors that began before the endpoint removal had propagated. Later requests reach the pod only
+  // over existing connections.
+  const findRoutedErrors = ({ deletedAtMs, sigtermDelayMs }: Shutdown): Attempt[] =>
+    symptoms.filter(
       ({ fromMs, toMs }) =>
         fromMs <= deletedAtMs + endpointPropagationMs &&
         toMs >= deletedAtMs + sigtermDelayMs - timestampToleranceMs,
     );
+  const areConfined = fillsEpisodes(row, shutdowns.flatMap(findRoutedErrors));
+  return shutdowns.map((shutdown): Hypothesis => {
+    const { pod, deletedAtMs, exitedAtMs, sigtermDelayMs, wasKilled, hasHookFailed } = shutdown;
+    const routedErrors = findRoutedErrors(shutdown);
     const errorsAtExit = routedErrors.filter(({ toMs }) => toMs >= exitedAtMs - statusDelayMs);
     const isRejected = ({ fromMs, result }: Attempt): boolean =>
       fromMs >= deletedAtMs || result === 'refused';
     const shutdownDuration = humanDuration(exitedAtMs - deletedAtMs);
-    const certainty = routedErrors.some((error) => isConnectionFailure(error, workload))
-      ? 'observed'
-      : 'likely';
-    const baseFinding = {
+    const isQuickExit = exitedAtMs - deletedAtMs <= endpointPropagationMs;
+    const hasBrokenConnections = routedErrors.some((error) => isConnectionFailure(error, workload));
+    const certainty = hasBrokenConnections ? 'observed' : 'likely';
+    const support = hasBrokenConnections || (isQuickExit && areConfined) ? 'mechanism' : 'timing';
+    const base = {
+      support,
       certainty,
       workload,
       ...suggestShutdownDelay(row, workload, hasHookFailed),
     } as const;
     if (wasKilled && errorsAtExit.length > 0) {
       const evidence = `${nameOf(pod)} was stopped with requests in progress when its grace period of ${graceSeconds(workload)} s ended.`;
-      return { ...baseFinding, id: 'grace-period-too-short', explainedSymptoms: errorsAtExit, evidence };
+      return { ...base, id: 'grace-period-too-short', explains: errorsAtExit, evidence };
     }
-    const isQuickExit = exitedAtMs - deletedAtMs <= endpointPropagationMs;
     if (
       sigtermDelayMs < endpointPropagationMs &&
       routedErrors.some(isRejected) &&
@@ -139,21 +151,21 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
         ? 'Its preStop hook failed.'
         : 'Its preStop hook did not keep it serving.';
       return {
-        ...baseFinding,
+        ...base,
         id: 'no-shutdown-delay',
         certainty: exitedAtMs - deletedAtMs <= statusDelayMs || isRefused ? certainty : 'likely',
-        explainedSymptoms: routedErrors,
+        explains: routedErrors,
         evidence: `Requests failed right after ${nameOf(pod)} was deleted, while its endpoint was still being removed. It exited after ${shutdownDuration}. ${container.lifecycle?.preStop ? hookText : 'It has no preStop hook.'}${quote(callerErrorAbout(routedErrors, workload))}`,
       };
     }
-    const explainedSymptoms = errorsAtExit.filter(
+    const explains = errorsAtExit.filter(
       (symptom) => isBrokenOff(symptom) && symptom.toMs <= exitedAtMs + statusDelayMs,
     );
     return {
-      ...baseFinding,
+      ...base,
       id: 'requests-dropped',
-      certainty: explainedSymptoms.some(({ fromMs }) => fromMs < deletedAtMs) ? certainty : 'likely',
-      explainedSymptoms,
+      certainty: explains.some(({ fromMs }) => fromMs < deletedAtMs) ? certainty : 'likely',
+      explains,
       evidence: `Requests in progress failed when ${nameOf(pod)} exited, ${shutdownDuration} after its deletion.`,
     };
   });
@@ -163,7 +175,7 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
  * Detects sidecars that stop while the main container is still serving. All containers of a pod get SIGTERM
  * independently, each after its own preStop hook.
  */
-export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const { container } = findServingContainer(row, workload);
   const sidecars = workload.spec.containers.filter(
     (item) =>
@@ -171,8 +183,8 @@ export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Finding[
       (preStopSeconds(item) ?? Number.POSITIVE_INFINITY) <= (preStopSeconds(container) ?? 0),
   );
   if (sidecars.length === 0) return [];
-  return findShutdowns(row, workload).flatMap(
-    ({ pod, deletedAtMs, exitedAtMs, sigtermDelayMs }): Finding[] => {
+  return findHandovers(row, workload).flatMap(
+    ({ pod, deletedAtMs, exitedAtMs, sigtermDelayMs }): Hypothesis[] => {
       const period = { fromMs: deletedAtMs - timestampToleranceMs, toMs: exitedAtMs };
       const server = { ...pod, logs: pod.logs.filter((log) => log.container === container.name) };
       const line = loggedErrors([server], period).find(({ text }) => loopbackPattern.test(text));
@@ -191,9 +203,10 @@ export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Finding[
       return [
         {
           id: 'sidecar-exits-first',
+          support: line === undefined ? 'mechanism' : 'logged-mechanism',
           certainty: line === undefined ? 'likely' : 'observed',
           workload,
-          explainedSymptoms: symptoms,
+          explains: symptoms,
           evidence: `In ${nameOf(pod)}, ${stopped.map(({ name }) => name).join(' and ')} got SIGTERM while container ${container.name} still handled requests.${quote(line)}`,
           advice:
             'Use a native sidecar (an init container with restartPolicy: Always), or delay its shutdown with a preStop sleep.',
@@ -204,24 +217,28 @@ export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Finding[
   );
 }
 
-export function detectLeaderShutdown(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectLeaderShutdown(row: Row, workload: WorkloadRecord): Hypothesis[] {
   if (workload.replicas === 1) return [];
-  return findShutdowns(row, workload).flatMap(({ pod, deletedAtMs, exitedAtMs }): Finding[] => {
+  return findHandovers(row, workload).flatMap(({ pod, deletedAtMs, exitedAtMs }): Hypothesis[] => {
     const period = { fromMs: deletedAtMs, toMs: exitedAtMs + electionMsMax };
     const symptoms = symptomsIn(row, period).filter((symptom) => !isConnectionFailure(symptom, workload));
     const peers = keepsData(row, workload) ? podsOf(row, workload).filter(({ key }) => key !== pod.key) : [];
-    const line = loggedLines(peers, period).find(({ text }) => electionPattern.test(text));
+    const line = loggedLines(peers, period).find(({ text }) =>
+      electionPattern.test(text.replace(urlPattern, '')),
+    );
     const isReported = symptoms.some(
       (symptom) =>
-        electionPattern.test(symptom.message) && (peers.length > 0 || isSoleSuspect(row, symptom, workload)),
+        electionPattern.test(symptom.message.replace(urlPattern, '')) &&
+        (peers.length > 0 || isSoleSuspect(row, symptom, workload)),
     );
     if (line === undefined && !isReported) return [];
     return [
       {
         id: 'no-leader-handover',
+        support: isReported ? 'logged-mechanism' : 'log',
         certainty: 'likely',
         workload,
-        explainedSymptoms: symptoms,
+        explains: symptoms,
         evidence: `After ${nameOf(pod)} was deleted, requests failed during a change of leader.${quote(line)}`,
         advice:
           'Hand over leadership before the leader exits, for example in a preStop hook, and let callers retry. A preStop sleep only postpones the election.',
@@ -231,41 +248,49 @@ export function detectLeaderShutdown(row: Row, workload: WorkloadRecord): Findin
 }
 
 /** A rollout with a surge always has a ready pod, but still replaces the only instance of a data store. */
-export function detectReplacedStore(row: Row, workload: WorkloadRecord): Finding[] {
-  if (!isSingleStore(row, workload)) return [];
+export function detectReplacedStore(row: Row, workload: WorkloadRecord): Hypothesis[] {
+  if (!isSingleStore(row, workload) || allowedDowntimesOf(row, workload).length > 0) return [];
   return findShutdowns(row, workload).map(({ pod, deletedAtMs, exitedAtMs }) => {
     const period = { fromMs: deletedAtMs - timestampToleranceMs, toMs: exitedAtMs + endpointPropagationMs };
     const symptoms = symptomsIn(row, period).filter((symptom) => isSoleSuspect(row, symptom, workload));
     return {
       id: 'single-replica',
+      support: fillsEpisodes(row, symptoms) ? 'mechanism' : 'timing',
       certainty: 'likely',
       workload,
-      explainedSymptoms: symptoms,
+      explains: symptoms,
       evidence: `Requests failed when the only replica, ${nameOf(pod)}, was replaced.${quote(callerErrorAbout(symptoms, workload))}`,
       ...suggestSecondReplica(row, workload),
     };
   });
 }
 
-export function detectLingeringConnections(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectLingeringConnections(row: Row, workload: WorkloadRecord): Hypothesis[] {
   // A direct probe opens a new connection for each operation.
   const symptoms = shutdownSymptoms(row, workload).filter(
     (symptom) => row.tier === undefined || !suspectOf(symptom, workload)?.isFirstHop,
   );
-  return findShutdowns(row, workload)
-    .filter(({ deletedAtMs, exitedAtMs }) => exitedAtMs - deletedAtMs > endpointPropagationMs)
-    .map(({ pod, deletedAtMs, exitedAtMs, wasKilled }) => ({
+  const shutdowns = findHandovers(row, workload).filter(
+    ({ deletedAtMs, exitedAtMs }) => exitedAtMs - deletedAtMs > endpointPropagationMs,
+  );
+  // These operations began when the pod was no longer an endpoint.
+  const findLateErrors = ({ deletedAtMs, exitedAtMs }: Shutdown): Attempt[] =>
+    symptomsIn({ symptoms }, widen({ fromMs: exitedAtMs, toMs: exitedAtMs }, statusDelayMs)).filter(
+      ({ fromMs }) => fromMs > deletedAtMs + endpointPropagationMs,
+    );
+  const brokenConnections = shutdowns
+    .flatMap(findLateErrors)
+    .filter((error) => isConnectionFailure(error, workload));
+  return shutdowns.map((shutdown) => {
+    const { pod, deletedAtMs, exitedAtMs, wasKilled } = shutdown;
+    return {
       id: 'connections-not-drained',
+      support: fillsEpisodes(row, brokenConnections) ? 'mechanism' : 'timing',
       certainty: 'likely',
       workload,
-      explainedSymptoms: symptomsIn(
-        { ...row, symptoms },
-        {
-          fromMs: exitedAtMs - statusDelayMs,
-          toMs: exitedAtMs + statusDelayMs,
-        },
-      ),
+      explains: findLateErrors(shutdown),
       evidence: `Requests failed when ${nameOf(pod)} ${wasKilled ? 'was killed' : 'exited'}, although it had been terminating for ${humanDuration(exitedAtMs - deletedAtMs)}.`,
       advice: `${wasKilled ? 'Make sure that the server gets SIGTERM and handles it. ' : ''}Close keep-alive connections between requests before exiting. Let callers resolve the name again and retry.`,
-    }));
+    };
+  });
 }

@@ -1,11 +1,11 @@
-/** Diagnosis rules for the rows `upgrade` and `rollback`. The rules for rollouts follow them. */
+/** Detects what fails in an upgrade or a rollback, but not in a rollout. Every export is a detector. */
 import { humanDuration } from '@kubelab/chaos';
 import type { ObjectChange, Period } from '../../contract.js';
 import type { PodRecord } from '../../evidence/contract.js';
 import { isSameObject } from '../../evidence/records.js';
 import { hostPattern, loggedErrors, mainError, quote, quoteLoggedError } from '../logged-errors.js';
 import { isConnectionFailure, suspectOf } from '../paths.js';
-import { type Attempt, type Finding, isBrokenOff, type Row, violates } from '../row.js';
+import { type Attempt, finalWindowMs, type Hypothesis, isBrokenOff, type Row, violates } from '../row.js';
 import {
   canServe,
   endpointPropagationMs,
@@ -17,7 +17,6 @@ import {
 } from '../timeline.js';
 
 const schemaErrorPattern = /column|relation|table|schema|constraint/i;
-const finalWindowMs = 5_000;
 
 function isIncoming(row: Row, { changes }: PodRecord): boolean {
   return (changes[0]?.timeMs ?? 0) > row.startMs;
@@ -36,14 +35,21 @@ function applicationErrors(row: Row): Attempt[] {
   );
 }
 
+/** Whether the errors outlasted the change, so that they need neither the outgoing version nor its pods. */
+function keepsFailing(row: Row): boolean {
+  const lastErrorMs = applicationErrors(row).at(-1)?.toMs ?? 0;
+  return violates(row.result, 'recovers') && lastErrorMs > (row.attempts.at(-1)?.toMs ?? 0) - finalWindowMs;
+}
+
 function periodOf(symptoms: readonly Attempt[]): Period {
   return { fromMs: symptoms[0]?.fromMs ?? 0, toMs: (symptoms.at(-1)?.toMs ?? 0) + endpointPropagationMs };
 }
 
-export function detectFailedOperation({ result }: Row): Finding[] {
+export function detectFailedOperation({ result }: Row): Hypothesis[] {
   const text = result.problems.find(({ rule }) => rule === 'completes')?.text.replace(/^.*?: /, '') ?? '';
   const base = {
-    certainty: 'observed',
+    support: 'logged-mechanism',
+    damage: 'change',
     symptom: `The ${result.name} did not complete.`,
     evidence: text,
   } as const;
@@ -72,9 +78,8 @@ export function detectFailedOperation({ result }: Row): Finding[] {
 }
 
 /** The incoming version works in a new installation, which the test has checked, but not in this one. */
-export function detectBrokenVersion(row: Row): Finding[] {
+export function detectBrokenVersion(row: Row): Hypothesis[] {
   const { name, toMs } = row.result;
-  if (detectFailedOperation(row).length > 0) return [];
   const period = { fromMs: row.startMs, toMs };
   const incoming = row.workloads
     .flatMap((workload) => podsOf(row, workload))
@@ -85,19 +90,18 @@ export function detectBrokenVersion(row: Row): Finding[] {
       pod.logs.length > 0 &&
       eventsOf(row, pod, /failed (liveness|startup) probe/).length === 0,
   );
-  const errors = applicationErrors(row);
-  const keepsFailing =
-    violates(row.result, 'recovers') &&
-    (errors.at(-1)?.toMs ?? 0) > (row.attempts.at(-1)?.toMs ?? 0) - finalWindowMs;
-  if (!keepsFailing && !(downPod && violates(row.result, 'completes', 'stays-up'))) return [];
+  const isFailing = keepsFailing(row);
+  if (!isFailing && !(downPod && violates(row.result, 'completes', 'stays-up'))) return [];
   const line = mainError(loggedErrors(incoming, period));
   const owner = (downPod ?? line?.pod)?.owner;
   return [
     {
       id: name === 'rollback' ? 'irreversible-upgrade' : 'broken-after-upgrade',
+      support: 'mechanism',
       certainty: 'likely',
+      damage: 'change',
       workload: owner,
-      explainedSymptoms: keepsFailing ? errors : undefined,
+      explains: isFailing ? applicationErrors(row) : [],
       evidence: `This version works in a new installation. After the ${name}, ${downPod ? `${nameOf(downPod)} did not become ready.${quoteLoggedError(downPod, period)}` : `requests kept failing.${quote(line)}`}`,
       advice:
         name === 'rollback'
@@ -115,7 +119,7 @@ function timing(change: ObjectChange, symptoms: readonly Attempt[]): string {
   return `The errors began ${humanDuration((symptoms[0]?.toMs ?? 0) - change.timeMs)} after ${change.kind} ${change.name} was ${change.action}.`;
 }
 
-export function detectEarlyRemoval(row: Row): Finding[] {
+export function detectEarlyRemoval(row: Row): Hypothesis[] {
   const runningPods = listRunningPods(row);
   const removals = ['Service', 'Deployment', 'StatefulSet', 'DaemonSet'].flatMap((kind) =>
     (row.result.faults[0]?.changes ?? []).filter(
@@ -138,12 +142,13 @@ export function detectEarlyRemoval(row: Row): Finding[] {
     const isHook = row.result.faults[0]?.changes?.some(
       (other) => other.action === 'applied' && isSameObject(other, change),
     );
-    if (symptoms.length > 0)
+    if (symptoms.length > 0 && !keepsFailing(row))
       return [
         {
           id: 'removed-too-early',
+          support: 'logged-mechanism',
           certainty: 'likely',
-          explainedSymptoms: symptoms,
+          explains: symptoms,
           evidence: `${timing(change, symptoms)}${tier?.isReached ? " It had served the client's requests." : ''}${quote(line)}`,
           advice: isHook
             ? `Helm deletes a hook before it creates the hook again. Remove the hook annotations of ${change.kind} ${change.name}.`
@@ -154,7 +159,7 @@ export function detectEarlyRemoval(row: Row): Finding[] {
   return [];
 }
 
-export function detectIncompatibleMigration(row: Row): Finding[] {
+export function detectIncompatibleMigration(row: Row): Hypothesis[] {
   const changes = row.result.faults[0]?.changes ?? [];
   const runningPods = listRunningPods(row);
   const errors = applicationErrors(row);
@@ -166,14 +171,16 @@ export function detectIncompatibleMigration(row: Row): Finding[] {
   const isOnlyChange = !changes.some(({ kind, timeMs }) => kind !== 'Job' && timeMs < firstErrorMs);
   if (
     job === undefined ||
+    keepsFailing(row) ||
     !(line || isOnlyChange || errors.some(({ message }) => schemaErrorPattern.test(message)))
   )
     return [];
   return [
     {
       id: 'incompatible-migration',
+      support: 'logged-mechanism',
       certainty: 'likely',
-      explainedSymptoms: errors,
+      explains: errors,
       evidence: `${timing(job, errors)} The pods of the outgoing version were still serving.${quote(line)}`,
       advice:
         'Change the schema in two releases: first stop using the old column or format, and remove it only in the next release.',
@@ -182,7 +189,8 @@ export function detectIncompatibleMigration(row: Row): Finding[] {
 }
 
 /** Both versions served at once, and the errors were no effect of a single pod's start or stop. */
-export function detectVersionSkew(row: Row): Finding[] {
+export function detectVersionSkew(row: Row): Hypothesis[] {
+  if (keepsFailing(row)) return [];
   const replaced = row.workloads.filter((workload) =>
     podsOf(row, workload).some((pod) => isIncoming(row, pod)),
   );
@@ -204,9 +212,10 @@ export function detectVersionSkew(row: Row): Finding[] {
   return [
     {
       id: 'version-skew',
+      support: 'mechanism',
       certainty: 'likely',
       workload: replaced.length === 1 ? replaced[0] : undefined,
-      explainedSymptoms: errors,
+      explains: errors,
       evidence: `Servers responded with errors while both versions of ${replaced.map(({ name }) => name).join(' and ')} were ready.${quote(line)}`,
       advice:
         "If rolling-restart passes, make each version accept the other's requests and data: release support for a new format first, and use it one release later.",

@@ -52,7 +52,11 @@ const ofLostPods = [
 const detectorsByType = {
   replicas: [...ofLostPods, ...ofContainers, detectApiDependency],
   // Here, the fault itself makes a dependency unavailable, so that needs no explanation.
-  callers: [detectDamagedData, perWorkload(detectFailedBootstrap), detectKilledCallers, detectBrokenCaller],
+  callers: [
+    detectDamagedData,
+    detectBrokenCaller,
+    ...[detectFailedBootstrap, detectKilledCallers].map(perWorkload),
+  ],
   versions: [...ofLostPods, perWorkload(detectProbeKill), ...Object.values(versions)],
   leaders: [...ofContainers, detectWritesWhileCutOff, detectRemainingRivals],
 };

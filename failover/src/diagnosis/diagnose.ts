@@ -11,7 +11,7 @@ import { loggedErrors, mainError, quote, withUsualErrors } from './logged-errors
 import { withSuspects } from './paths.js';
 import { type Attempt, buildRow, durationOf, type Hypothesis, type Row, type View, violates } from './row.js';
 import { causeKey, explainedBy, select } from './select.js';
-import { describeMissingReplicas, podsOf } from './timeline.js';
+import { describeMissingReplicas, pathOf, podsOf } from './timeline.js';
 
 export { causeKey };
 
@@ -123,9 +123,7 @@ function describeErrors(row: Row, symptoms: readonly Attempt[]): string[] {
   const offset = (timeMs: number): string =>
     humanDuration(Math.max(0, timeMs - (fault ?? row.result).fromMs));
   const timing = `Nothing explains ${pluralize(symptoms.length, 'operation')} between ${offset(period.fromMs)} and ${offset(period.toMs)} after the ${fault ? 'first fault' : 'row'} began.`;
-  const path = [
-    ...new Set(symptoms.flatMap(({ suspects = [] }) => suspects.map(({ workload }) => workload))),
-  ];
+  const path = pathOf(symptoms);
   if (path.length === 0) return [timing];
   const pods = path.flatMap((workload) => podsOf(row, workload));
   const names = path.map(({ name }) => name).join(', ');

@@ -32,7 +32,6 @@ import {
   dependenciesOf,
   endpointPropagationMs,
   findOutages,
-  hasOutageIn,
   isHit,
   peerKeysOf,
   podsOf,
@@ -55,14 +54,15 @@ interface Link {
   readonly errors: readonly LogLine[];
   /** When the caller had a stalled connection, or one that it had not needed before the fault. */
   readonly connections: readonly Period[];
+  /** The callee's outages with which timeouts began and ended, so that requests must have waited for it. */
+  readonly blockages: readonly Period[];
 }
 
 export function withSuspects(row: Row): Row {
   const links = row.workloads.flatMap((caller) => findLinks(row, caller));
-  const blockers = links.flatMap((link) => findBlockedPeriods(row, link));
   const symptoms = row.symptoms.map((symptom) => ({
     ...symptom,
-    suspects: withBlockers(row, symptom, findSuspects(row, links, symptom), blockers).filter(
+    suspects: findSuspects(row, links, symptom).filter(
       ({ workload }) => !includesTime(allowedDowntimesOf(row, workload), symptom.toMs),
     ),
   }));
@@ -130,6 +130,7 @@ function findLinks(row: Row, caller: WorkloadRecord): Link[] {
           : dependencies.includes(callee),
       errors: linesNaming(row, callee, errors),
       connections: findActiveConnections(row, caller, peerKeysOf(row, callee)),
+      blockages: dependencies.includes(callee) ? findBlockages(row, callee) : [],
     }));
 }
 
@@ -146,32 +147,16 @@ function findActiveConnections(row: Row, caller: WorkloadRecord, peerKeys: reado
   );
 }
 
-/**
- * The outages of a callee with which timeouts began and ended. Requests then waited for it, although the
- * call graph may show only background traffic.
- */
-function findBlockedPeriods(row: Row, link: Link): (Link & Period)[] {
+function findBlockages(row: Row, callee: WorkloadRecord): Period[] {
   const hasTimeouts = (fromMs: number, toMs: number): boolean =>
     row.attempts.some((attempt) => isSlow(attempt) && attempt.fromMs >= fromMs && attempt.fromMs < toMs);
-  return (link.isDependency ? findOutages(row, link.callee) : [])
-    .filter(
-      ({ fromMs, toMs }) =>
-        !hasTimeouts(fromMs - callerTimeoutMs, fromMs - endpointPropagationMs) &&
-        hasTimeouts(fromMs - endpointPropagationMs, fromMs + endpointPropagationMs) &&
-        hasTimeouts((fromMs + toMs) / 2, toMs) &&
-        !hasTimeouts(toMs + callerTimeoutMs, toMs + 2 * callerTimeoutMs),
-    )
-    .map((outage) => ({ ...link, ...outage }));
-}
-
-/** Extends the path of a timeout on which every tier was available. */
-function withBlockers(row: Row, symptom: Attempt, path: Suspect[], blockers: (Link & Period)[]): Suspect[] {
-  const callees = blockers
-    .filter((link) => overlaps(link, symptom) && path.some(({ workload }) => workload === link.caller))
-    .map(({ callee }) => callee);
-  if (!isSlow(symptom) || callees.length === 0) return path;
-  if (path.some(({ workload }) => hasOutageIn(row, workload, symptom))) return path;
-  return [...path, ...[...new Set(callees)].map((workload) => ({ workload, isFirstHop: false }))];
+  return findOutages(row, callee).filter(
+    ({ fromMs, toMs }) =>
+      !hasTimeouts(fromMs - callerTimeoutMs, fromMs - endpointPropagationMs) &&
+      hasTimeouts(fromMs - endpointPropagationMs, fromMs + endpointPropagationMs) &&
+      hasTimeouts((fromMs + toMs) / 2, toMs) &&
+      !hasTimeouts(toMs + callerTimeoutMs, toMs + 2 * callerTimeoutMs),
+  );
 }
 
 function findSuspects(row: Row, links: readonly Link[], symptom: Attempt): Suspect[] {
@@ -231,19 +216,23 @@ function followLinks(row: Row, caller: WorkloadRecord, links: readonly Link[], s
     !wasHit && [fromMs - endpointPropagationMs, toMs].some(isDownAt) && !isDownAt(row.startMs);
   if (isOwnConnectionError(symptom) && !hasFollowed) return [];
   const loggedByMs = toMs + (result === 'timeout' ? callerTimeoutMs : logToleranceMs);
-  return links
-    .filter((link) => link.caller === caller)
-    .flatMap(({ callee, carriesRequests, isDependency, errors, connections }) => {
-      const callerError = errors.find(
-        ({ timeMs }) => timeMs >= fromMs - logToleranceMs && timeMs <= loggedByMs,
-      );
-      const isConnected = connections.some((period) => period.fromMs <= toMs && period.toMs >= fromMs);
-      // The caller's logs and connections also cover other users' requests, so they show a path only if the
-      // caller's own fault cannot explain the error.
-      return carriesRequests || (!wasHit && (callerError || isConnected)) || (hasFollowed && isDependency)
-        ? { workload: callee, isFirstHop: false, callerError }
-        : [];
-    });
+  const ownLinks = links.filter((link) => link.caller === caller);
+  const isBlocked = ({ blockages }: Link): boolean =>
+    isSlow(symptom) && blockages.some((item) => overlaps(item, symptom));
+  const waitsForKnownTier = ownLinks.some((link) => link.carriesRequests && isBlocked(link));
+  return ownLinks.flatMap((link) => {
+    const { callee, carriesRequests, isDependency, errors, connections } = link;
+    const callerError = errors.find(
+      ({ timeMs }) => timeMs >= fromMs - logToleranceMs && timeMs <= loggedByMs,
+    );
+    const isConnected = connections.some((period) => period.fromMs <= toMs && period.toMs >= fromMs);
+    // The caller's logs and connections also cover other users' requests, so they show a path only if the
+    // caller's own fault cannot explain the error.
+    const isUsed = (!wasHit && (callerError || isConnected)) || (isBlocked(link) && !waitsForKnownTier);
+    return carriesRequests || isUsed || (hasFollowed && isDependency)
+      ? { workload: callee, isFirstHop: false, callerError }
+      : [];
+  });
 }
 
 /**

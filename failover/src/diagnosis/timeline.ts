@@ -16,7 +16,7 @@ import type {
 import { isSameObject } from '../evidence/records.js';
 import { partsWhere } from '../rules/periods.js';
 import type { Tier } from '../scope/contract.js';
-import { faultAt, overlaps, type Row } from './row.js';
+import { type Attempt, faultAt, overlaps, type Row } from './row.js';
 
 /** The time in which a change of a pod normally reaches the API and every kube-proxy. */
 export const endpointPropagationMs = 2_500;
@@ -82,6 +82,10 @@ export function isAvailable(row: Row, pod: PodRecord, timeMs: number): boolean {
   return canServe(row, pod, timeMs) && !stateAt(pod.changes, timeMs)?.isTerminating;
 }
 
+export function availablePods(row: Row, workload: WorkloadRecord, timeMs: number): PodRecord[] {
+  return podsOf(row, workload).filter((pod) => isAvailable(row, pod, timeMs));
+}
+
 export function isEndpoint(
   { endpoints }: Evidence,
   { key }: ServiceRecord,
@@ -111,8 +115,7 @@ export function periodsWhere(
 /** Says how many replicas were available at the end, if the row left the workload with too few. */
 export function describeMissingReplicas(row: Row, workload: WorkloadRecord): string | undefined {
   const { name, replicas } = workload;
-  const countAt = (timeMs: number): number =>
-    podsOf(row, workload).filter((pod) => isAvailable(row, pod, timeMs)).length;
+  const countAt = (timeMs: number): number => availablePods(row, workload, timeMs).length;
   const count = countAt(row.result.toMs);
   return count < Math.min(replicas, countAt(row.startMs - 1))
     ? `${count} of ${replicas} replicas of ${name} ${count === 0 ? 'came back' : `${count === 1 ? 'was' : 'were'} ready at the end`}`
@@ -174,10 +177,13 @@ export function dependenciesOf(row: Row, workload: WorkloadRecord): WorkloadReco
   );
 }
 
+export function pathOf(symptoms: readonly Attempt[]): WorkloadRecord[] {
+  return [...new Set(symptoms.flatMap(({ suspects = [] }) => suspects.map(({ workload }) => workload)))];
+}
+
 /** The pods that call the workload, and that are on the path of one of the row's symptoms. */
 export function callersOf(row: Row, workload: WorkloadRecord): PodRecord[] {
-  const path = new Set(row.symptoms.flatMap(({ suspects = [] }) => suspects.map((item) => item.workload)));
-  return [...path]
+  return pathOf(row.symptoms)
     .filter((other) => dependenciesOf(row, other).includes(workload))
     .flatMap((other) => podsOf(row, other));
 }

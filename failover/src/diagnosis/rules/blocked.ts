@@ -1,5 +1,5 @@
 /** Detects drains, rollouts and pod replacements that cannot proceed. */
-import type { BudgetRecord, WorkloadRecord } from '../../evidence/contract.js';
+import type { BudgetRecord, PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import {
   hostnameKey,
   mayHaveLocalData,
@@ -10,9 +10,9 @@ import {
 } from '../remedies.js';
 import { type Hypothesis, type Row, symptomsIn, violates } from '../row.js';
 import {
+  availablePods,
   eventsOf,
   findOutages,
-  isAvailable,
   isTargeted,
   nameOf,
   periodsWhere,
@@ -25,14 +25,15 @@ import { budgetsOf, hasPersistentVolume, keepsData, resolveIntOrPercent } from '
 /** A pod must stay unschedulable for this long to be reported. */
 const pendingMsMin = 10_000;
 
-export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Hypothesis[] {
+/** Returns a pod of the workload that a drain has failed to evict. */
+function findRemainingPod(row: Row, workload: WorkloadRecord): PodRecord | undefined {
+  if (row.result.name !== 'drain' || !violates(row.result, 'completes')) return undefined;
   const fault = row.result.faults.at(-1);
-  // A test case violates 'completes' if its drain or rollout did not finish.
-  if (row.result.name !== 'drain' || !violates(row.result, 'completes')) return [];
-  // `changes` lists a pod's recorded states, oldest first.
-  const pod = podsOf(row, workload).find(
-    (item) => isTargeted(fault, item) && !item.changes.at(-1)?.isTerminating,
-  );
+  return podsOf(row, workload).find((pod) => isTargeted(fault, pod) && !pod.changes.at(-1)?.isTerminating);
+}
+
+export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Hypothesis[] {
+  const pod = findRemainingPod(row, workload);
   const budgets = budgetsOf(row, workload);
   if (pod === undefined || workload.kind === 'DaemonSet') return [];
   const base = { id: 'budget-blocks-drain', support: 'mechanism', workload } as const;
@@ -121,14 +122,8 @@ export function detectBlockedRollout(row: Row, workload: WorkloadRecord): Hypoth
 }
 
 export function detectBlockedReplacement(row: Row, workload: WorkloadRecord): Hypothesis[] {
-  const isDrainBlocked = row.result.name === 'drain' && violates(row.result, 'completes');
-  const mayBlockDrain =
-    isDrainBlocked &&
-    podsOf(row, workload).some(
-      (pod) => isTargeted(row.result.faults.at(-1), pod) && !pod.changes.at(-1)?.isTerminating,
-    );
   const hasOutage = findOutages(row, workload).some((outage) => symptomsIn(row, outage).length > 0);
-  if (!mayBlockDrain && !hasOutage) return [];
+  if (!findRemainingPod(row, workload) && !hasOutage) return [];
   return podsOf(row, workload).flatMap((pod) =>
     periodsWhere(row, [pod], (timeMs) => stateAt(pod.changes, timeMs)?.unschedulable !== undefined)
       .filter(({ fromMs, toMs }) => toMs - fromMs >= pendingMsMin)
@@ -159,9 +154,8 @@ export function detectBlockingWebhook(row: Row, workload: WorkloadRecord): Hypot
     ({ object, message }) =>
       object.replace(/^ReplicaSet(.*)-\w+$/, 'Deployment$1') === `${kind}/${name}` && pattern.test(message),
   );
-  const availablePods = podsOf(row, workload).filter((pod) => isAvailable(row, pod, row.result.toMs));
-  if (event === undefined || (availablePods.length >= replicas && !violates(row.result, 'completes')))
-    return [];
+  const isComplete = availablePods(row, workload, row.result.toMs).length >= replicas;
+  if (event === undefined || (isComplete && !violates(row.result, 'completes'))) return [];
   const servesWebhook = servicesOf(row, workload)
     .flatMap((service) => [`//${nameOf(service)}.${namespace}.svc`, `service "${nameOf(service)}"`])
     .some((text) => event.message.includes(text));

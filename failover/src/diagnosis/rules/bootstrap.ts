@@ -2,7 +2,7 @@
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { hostPattern, loggedErrors, mainError, quote } from '../logged-errors.js';
 import type { Hypothesis, Row } from '../row.js';
-import { dependenciesOf, isAvailable, isTargeted, podsOf } from '../timeline.js';
+import { availablePods, dependenciesOf, isTargeted, podsOf } from '../timeline.js';
 import { keepsData } from '../workload-settings.js';
 
 const membershipPattern =
@@ -13,8 +13,7 @@ const damagePattern = /corrupt|checksum|\bcrc\b|truncated|unexpected (EOF|end)|i
 export function detectFailedBootstrap(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const { faults, toMs } = row.result;
   const fault = faults.at(-1);
-  const isUp = (item: WorkloadRecord): boolean =>
-    podsOf(row, item).some((pod) => isAvailable(row, pod, toMs));
+  const isUp = (item: WorkloadRecord): boolean => availablePods(row, item, toMs).length > 0;
   if (fault === undefined || workload.replicas < 2 || !keepsData(row, workload) || isUp(workload)) return [];
   const pods = podsOf(row, workload);
   const wereAllHit = pods.filter((pod) => isTargeted(fault, pod)).length >= workload.replicas;

@@ -14,6 +14,7 @@ import {
   symptomsIn,
 } from '../row.js';
 import {
+  availablePods,
   callersOf,
   isAvailable,
   isHit,
@@ -65,20 +66,15 @@ export function detectPersistentErrors(row: Row, workload: WorkloadRecord): Hypo
       toMs: explains.at(-1)?.toMs ?? 0,
     };
     const fault = faultAt(row, errorPeriod.fromMs);
-    if (
-      !isHit(row, workload, errorPeriod.fromMs) ||
-      durationOf(errorPeriod) < persistentMsMin ||
-      (successRate(row, errorPeriod) ?? 0) > 0.85
-    )
-      return [];
+    if (!isHit(row, workload, errorPeriod.fromMs) || durationOf(errorPeriod) < persistentMsMin) return [];
+    if ((successRate(row, errorPeriod) ?? 0) > 0.85) return [];
     const evidence = `Operations still failed ${humanDuration(errorPeriod.toMs - (fault?.fromMs ?? row.startMs))} after the fault began, although ${workload.name} had a ready pod.`;
     const base = { support: 'timing', workload, explains } as const;
     const logExcerpt = quote(
       callerErrorAbout(explains, workload) ?? mainError(loggedErrors(pods, errorPeriod)),
     );
-    const availableCount = pods.filter((pod) =>
-      isAvailable(row, pod, (errorPeriod.fromMs + errorPeriod.toMs) / 2),
-    ).length;
+    const middleMs = (errorPeriod.fromMs + errorPeriod.toMs) / 2;
+    const availableCount = availablePods(row, workload, middleMs).length;
     if (availableCount < workload.replicas && keepsData(row, workload)) {
       const quorumNote =
         availableCount * 2 <= workload.replicas ? ' The remaining replicas did not form a majority.' : '';
@@ -86,8 +82,7 @@ export function detectPersistentErrors(row: Row, workload: WorkloadRecord): Hypo
       return [{ ...base, id: 'no-failover', evidence: `${evidence}${quorumNote}${logExcerpt}`, advice }];
     }
     // Every caller sees broken connections at first, so only the second half of the period counts.
-    const latePeriod = { ...errorPeriod, fromMs: (errorPeriod.fromMs + errorPeriod.toMs) / 2 };
-    const staleConnection = describeStaleConnection(row, workload, latePeriod);
+    const staleConnection = describeStaleConnection(row, workload, { ...errorPeriod, fromMs: middleMs });
     if (staleConnection === undefined) return [];
     const advice = `After an error or a timeout, the callers of ${workload.name} must close the connection, resolve the name again and reconnect.`;
     return [{ ...base, id: 'no-reconnect', evidence: `${evidence}${staleConnection}`, advice }];

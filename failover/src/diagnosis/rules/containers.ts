@@ -26,6 +26,7 @@ import {
   type Support,
   successRate,
   symptomsIn,
+  widen,
 } from '../row.js';
 import {
   canServe,
@@ -78,23 +79,26 @@ function containerStartTime({ changes }: PodRecord, name: string, timeMs: number
   return startChange?.timeMs ?? timeMs;
 }
 
+/** The recorded states in which a container had been restarted since the first fault. */
+function findRestarts(row: Row, { changes }: PodRecord) {
+  const initial = stateAt(changes, row.startMs)?.containers ?? [];
+  return changes.flatMap(({ timeMs, isTerminating, containers }) =>
+    containers.flatMap(({ name, restarts, lastExit }) => {
+      const count = restarts - (initial.find((item) => item.name === name)?.restarts ?? 0);
+      return count > 0 && lastExit && !isTerminating ? { timeMs, name, count, ...lastExit } : [];
+    }),
+  );
+}
+
 export function detectExitingContainer(row: Row, workload: WorkloadRecord): Hypothesis[] {
   return podsOf(row, workload).flatMap((pod): Hypothesis[] => {
     // A container that the kubelet killed did not exit by itself.
     if (findProbeKill(row, workload, pod) !== undefined) return [];
-    const initialContainers = stateAt(pod.changes, row.startMs)?.containers ?? [];
     const isDown = !pod.changes.at(-1)?.isReady && pod.removedMs === undefined;
     const isServer = (name: string): boolean => workload.spec.containers.some((item) => item.name === name);
     const hasCompleted = (name: string): boolean =>
       !isDown && pod.changes.at(-1)?.containers.find((item) => item.name === name)?.state !== 'Running';
-    const exits = pod.changes
-      .filter(({ timeMs, isTerminating }) => timeMs > row.startMs && !isTerminating)
-      .flatMap(({ timeMs, containers }) =>
-        containers.flatMap(({ name, restarts, lastExit }) => {
-          const count = restarts - (initialContainers.find((item) => item.name === name)?.restarts ?? 0);
-          return count > 0 && lastExit ? { timeMs, name, count, ...lastExit } : [];
-        }),
-      )
+    const exits = findRestarts(row, pod)
       .filter(({ code, reason }) => reason === 'OOMKilled' || !faultExitCodes.includes(code))
       // An init container may fail until it has done its job.
       .filter(({ code, name }) => isServer(name) || (code !== 0 && !hasCompleted(name)));
@@ -108,13 +112,11 @@ export function detectExitingContainer(row: Row, workload: WorkloadRecord): Hypo
     const advice = isTargeted(fault, pod)
       ? `Make the program start after an unclean shutdown${/lock|pid|already|exists/i.test(error?.text ?? '') ? ', for example by discarding stale lock files' : ''}.`
       : 'Fix the error in its log. If a dependency is unavailable, retry instead of exiting.';
-    const readyAtMs = pod.changes.find(
-      ({ timeMs, isReady }) => isReady && timeMs >= lastExitEvent.timeMs,
-    )?.timeMs;
-    const period = {
-      fromMs: firstExit.timeMs - endpointPropagationMs,
-      toMs: (readyAtMs ?? lastExitEvent.timeMs) + endpointPropagationMs,
-    };
+    const readyChange = pod.changes.find(({ timeMs, isReady }) => isReady && timeMs >= lastExitEvent.timeMs);
+    const period = widen(
+      { fromMs: firstExit.timeMs, toMs: (readyChange ?? lastExitEvent).timeMs },
+      endpointPropagationMs,
+    );
     // A bystander's exit shows nothing about errors if a whole workload was down too.
     const isOnlyOutage = row.workloads.every(
       (other) => other === workload || findOutages(row, other).length === 0,
@@ -185,9 +187,8 @@ function explainByDependency(row: Row, workload: WorkloadRecord, exit: Exit): Hy
 
 /** A container that waits for a dependency is neither slow nor stuck. */
 function lacksDependency(row: Row, workload: WorkloadRecord, timeMs: number): boolean {
-  return dependenciesOf(row, workload).some((other) =>
-    hasOutageIn(row, other, { fromMs: timeMs, toMs: timeMs }),
-  );
+  const moment = { fromMs: timeMs, toMs: timeMs };
+  return dependenciesOf(row, workload).some((other) => hasOutageIn(row, other, moment));
 }
 
 interface ProbeKill {
@@ -208,17 +209,9 @@ function findProbeKill(row: Row, { spec }: WorkloadRecord, pod: PodRecord): Prob
   if (event !== undefined && killedContainer !== undefined) return { pod, container: killedContainer, event };
   if (row.result.faults.some((fault) => isTargeted(fault, pod))) return undefined;
   for (const container of spec.containers.filter(({ livenessProbe: probe }) => probe && !probe.tcpSocket)) {
-    const initialStatus = stateAt(pod.changes, row.startMs)?.containers.find(
-      ({ name }) => name === container.name,
-    );
-    const restart = pod.changes.find(({ containers }) =>
-      containers.some(
-        ({ name, restarts, lastExit }) =>
-          name === container.name &&
-          restarts > (initialStatus?.restarts ?? 0) &&
-          lastExit?.reason !== 'OOMKilled' &&
-          signalExitCodes.includes(lastExit?.code ?? 1),
-      ),
+    const restart = findRestarts(row, pod).find(
+      ({ name, reason, code }) =>
+        name === container.name && reason !== 'OOMKilled' && signalExitCodes.includes(code),
     );
     if (restart !== undefined) return { pod, container, event: restart, isInferred: true };
   }
@@ -236,7 +229,7 @@ export function detectProbeKill(row: Row, workload: WorkloadRecord): Hypothesis[
       ({ timeMs, isReady }) => isReady && timeMs >= startedAtMs && timeMs < event.timeMs,
     );
     const fault = faultAt(row, event.timeMs);
-    if (fault?.kind === 'api') return reportApiOutageKill(row, workload, kill);
+    if (fault?.kind === 'api') return reportBystanderKill(row, workload, kill);
     const isStarting = startedAtMs > (fault?.fromMs ?? 0) && !(wasReady && container.readinessProbe);
     if (isStarting && !lacksDependency(row, workload, event.timeMs))
       return [reportStartupKill(row, workload, kill, startedAtMs)];
@@ -253,23 +246,13 @@ function reportStartupKill(
 ): Hypothesis {
   const { startupProbe, livenessProbe } = container;
   const { httpGet, tcpSocket, grpc, exec, timeoutSeconds } = livenessProbe ?? {};
-  const {
-    initialDelaySeconds = 0,
-    periodSeconds = 10,
-    failureThreshold = 3,
-  } = startupProbe ?? livenessProbe ?? {};
-  const budgetSeconds = Math.max(
-    startupSecondsMin,
-    2 * (initialDelaySeconds + periodSeconds * failureThreshold),
-  );
-  const timing = {
-    timeoutSeconds,
-    periodSeconds,
-    failureThreshold: Math.ceil(budgetSeconds / periodSeconds),
-  };
+  const oldProbe = startupProbe ?? livenessProbe ?? {};
+  const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold: oldThreshold = 3 } = oldProbe;
+  const oldSeconds = initialDelaySeconds + periodSeconds * oldThreshold;
+  const failureThreshold = Math.ceil(Math.max(startupSecondsMin, 2 * oldSeconds) / periodSeconds);
   const probe = startupProbe
-    ? { failureThreshold: timing.failureThreshold }
-    : { httpGet, tcpSocket, grpc, exec, ...timing };
+    ? { failureThreshold }
+    : { httpGet, tcpSocket, grpc, exec, timeoutSeconds, periodSeconds, failureThreshold };
   return {
     id: 'probe-kills-startup',
     // Not certain, because the container might not have started even with more time.
@@ -282,18 +265,6 @@ function reportStartupKill(
     advice: 'Use a startup probe that allows for the slowest start.',
     changes: [containerChange(workload, container, { startupProbe: probe })],
   };
-}
-
-/**
- * Reports a probe kill during an API outage. It uses the fault's start time, because Events and statuses are
- * delayed until the outage ends.
- */
-function reportApiOutageKill(row: Row, workload: WorkloadRecord, kill: ProbeKill): Hypothesis[] {
-  return reportBystanderKill(row, workload, kill).map((finding) => ({
-    ...finding,
-    explains: symptomsSince(row, faultAt(row, kill.event.timeMs)?.fromMs ?? row.startMs),
-    evidence: `While only the apiservers were stopped, ${nameOf(kill.pod)} was restarted. Its liveness probe is ${describeProbe(kill.container.livenessProbe)}.`,
-  }));
 }
 
 function reportBystanderKill(
@@ -320,6 +291,10 @@ function reportBystanderKill(
   // Checks whether at least 90% of the requests succeeded shortly before the first kill.
   const wasServing =
     (successRate(row, { fromMs: firstKillAtMs - 3_000, toMs: firstKillAtMs - 500 }) ?? 0) >= 0.9;
+  // In an API outage, Events and statuses are delayed until its end.
+  const isApiOutage = fault.kind === 'api';
+  const probeText = `Its liveness probe is ${describeProbe(livenessProbe)}.`;
+  const errors = symptomsSince(row, isApiOutage ? fault.fromMs : firstKillAtMs);
   return [
     {
       id: 'liveness-checks-dependency',
@@ -329,8 +304,10 @@ function reportBystanderKill(
       certainty:
         isConfirmed && hasErrorStatus && killedPods.length >= workload.replicas ? 'observed' : 'likely',
       workload,
-      explains: wasServing ? symptomsSince(row, firstKillAtMs) : undefined,
-      evidence: `The fault (${fault.text}) did not hit ${nameOf(pod)}, but it was restarted after ${humanDuration(event.timeMs - fault.fromMs)}. Its liveness probe is ${describeProbe(livenessProbe)}.${wasServing ? ' Requests had succeeded until the first restart.' : ''}`,
+      explains: wasServing || isApiOutage ? errors : [],
+      evidence: isApiOutage
+        ? `While only the apiservers were stopped, ${nameOf(pod)} was restarted. ${probeText}`
+        : `The fault (${fault.text}) did not hit ${nameOf(pod)}, but it was restarted after ${humanDuration(event.timeMs - fault.fromMs)}. ${probeText}${wasServing ? ' Requests had succeeded until the first restart.' : ''}`,
       // There is no patch, because no such endpoint is known, and a TCP probe would not detect a hang.
       advice:
         'Point the liveness probe at an endpoint that checks only the process itself. A restart cannot repair a dependency.',
@@ -357,24 +334,14 @@ function mayBeStarting(row: Row, pod: PodRecord, run: Period): boolean {
 export function detectStuckContainer(row: Row, workload: WorkloadRecord): Hypothesis[] {
   const { container, port } = findServingContainer(row, workload);
   const pods = podsOf(row, workload);
+  const { toMs } = row.result;
   const usesPort = pods.some(({ sockets }) => sockets.some(({ listening }) => listening.includes(port ?? 0)));
   return pods.flatMap((pod): Hypothesis[] => {
     const lastChange = pod.changes.at(-1);
-    const period = {
-      fromMs: containerStartTime(pod, container.name, row.result.toMs),
-      toMs: row.result.toMs,
-    };
-    const isRunning = lastChange?.containers.some(
-      ({ name, state }) => name === container.name && state === 'Running',
-    );
-    if (
-      !isRunning ||
-      lacksDependency(row, workload, period.toMs) ||
-      lastChange?.isTerminating ||
-      period.fromMs < row.startMs ||
-      mayBeStarting(row, pod, period)
-    )
-      return [];
+    const period = { fromMs: containerStartTime(pod, container.name, toMs), toMs };
+    const isRunning = lastChange?.containers.find(({ name }) => name === container.name)?.state === 'Running';
+    if (!isRunning || lastChange?.isTerminating || period.fromMs < row.startMs) return [];
+    if (lacksDependency(row, workload, toMs) || mayBeStarting(row, pod, period)) return [];
     const isPortClosed = usesPort && pod.sockets.at(-1)?.listening.includes(port ?? 0) === false;
     if (!isPortClosed && lastChange?.isReady) return [];
     const probeRemedy = container.readinessProbe ? undefined : suggestReadinessProbe(row, workload);

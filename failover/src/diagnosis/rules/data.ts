@@ -93,11 +93,7 @@ export function detectLostWrites(row: Row): Hypothesis[] {
   // while it was cut off.
   if (fault.healedMs !== undefined && newestAgeMs < -endpointPropagationMs && workload?.replicas !== 1)
     return [
-      {
-        ...base,
-        id: 'split-brain',
-        advice: 'Acknowledge a write only after a majority has stored it.',
-      },
+      { ...base, id: 'split-brain', advice: 'Acknowledge a write only after a majority has stored it.' },
     ];
   const advice = durabilityAdvice(statefulWorkloads);
   return [{ ...base, id: 'acknowledged-too-early', advice }];

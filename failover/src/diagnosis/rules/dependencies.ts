@@ -4,7 +4,7 @@ import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { isSameObject } from '../../evidence/records.js';
 import { findKill } from '../../rules/survival.js';
-import { loggedErrors, mainError, quote, quoteLoggedError } from '../logged-errors.js';
+import { loggedErrors, mainError, quote } from '../logged-errors.js';
 import { suspectOf } from '../paths.js';
 import { type Attempt, finalWindowMs, type Hypothesis, type Row, violates } from '../row.js';
 import { dependenciesOf, isAvailable, isHit, nameOf, podsOf } from '../timeline.js';
@@ -60,64 +60,37 @@ export function detectDamagedData(row: Row): Hypothesis[] {
     evidence: [loss.evidence, ...stores.map(describeLoss)].join(' '),
   }));
   const brokenStores = findBroken(row).filter((item) => stores.includes(item) && !isCaller(row, item));
-  return [
-    ...lostWrites,
-    ...brokenStores.map(
-      (workload): Hypothesis => ({
-        ...base,
-        workload,
-        advice: `${durabilityAdvice([workload])} A program must sync a new file before renaming it.`,
-        explains: row.symptoms,
-        damage: 'replicas',
-        evidence: `${describeLoss(workload)} It did not work afterwards.${
-          podsOf(row, workload)
-            .map((pod) => quoteLoggedError(pod, { fromMs: row.startMs, toMs: row.result.toMs }))
-            .find(Boolean) ?? ''
-        }`,
-      }),
-    ),
-  ];
+  const failures = brokenStores.map((workload): Hypothesis => {
+    const errors = loggedErrors(podsOf(row, workload), { fromMs: row.startMs, toMs: row.result.toMs });
+    const advice = `${durabilityAdvice([workload])} A program must sync a new file before renaming it.`;
+    const evidence = `${describeLoss(workload)} It did not work afterwards.${quote(mainError(errors))}`;
+    return { ...base, workload, explains: row.symptoms, damage: 'replicas', evidence, advice };
+  });
+  return [...lostWrites, ...failures];
 }
 
-export function detectKilledCallers(row: Row): Hypothesis[] {
-  if (!violates(row.result, 'survives')) return [];
-  return row.workloads
-    .filter((workload) => isCaller(row, workload))
-    .flatMap((workload) =>
-      podsOf(row, workload).flatMap((pod): Hypothesis[] => {
-        const kill = findKill(pod, row.events, row.startMs);
-        if (kill === undefined) return [];
-        const probe = workload.spec.containers.find(({ name }) => name === kill.container)?.livenessProbe;
-        const base = {
-          support: 'mechanism',
-          workload,
-          symptom: `${workload.name} was killed while its dependency was failing.`,
-        } as const;
-        const evidence = `${humanDuration(kill.timeMs - row.startMs)} after the outage began, the ${kill.by} killed container ${kill.container} of ${nameOf(pod)}.`;
-        if (kill.by === 'memory limit')
-          return [
-            {
-              ...base,
-              id: 'out-of-memory',
-              evidence,
-              advice:
-                'Give calls a timeout, and limit how many requests may wait. Without that, any memory limit is reached eventually.',
-            },
-          ];
-        const startupAdvice =
-          row.result.name === 'blackout'
-            ? ' If the program waits for a dependency before it listens, add a startup probe.'
-            : '';
-        return [
-          {
-            ...base,
-            id: 'liveness-needs-dependency',
-            evidence: `${evidence} The probe is ${describeProbe(probe)}.`,
-            advice: `Let the liveness probe check only the process itself, and keep blocked requests from using up the workers that serve it. A restart cannot repair a dependency.${startupAdvice}`,
-          },
-        ];
-      }),
-    );
+export function detectKilledCallers(row: Row, workload: WorkloadRecord): Hypothesis[] {
+  if (!violates(row.result, 'survives') || !isCaller(row, workload)) return [];
+  const startupAdvice =
+    row.result.name === 'blackout'
+      ? ' If the program waits for a dependency before it listens, add a startup probe.'
+      : '';
+  return podsOf(row, workload).flatMap((pod) => {
+    const kill = findKill(pod, row.events, row.startMs);
+    if (kill === undefined) return [];
+    const probe = workload.spec.containers.find(({ name }) => name === kill.container)?.livenessProbe;
+    const isOom = kill.by === 'memory limit';
+    return {
+      id: isOom ? 'out-of-memory' : 'liveness-needs-dependency',
+      support: 'mechanism',
+      workload,
+      symptom: `${workload.name} was killed while its dependency was failing.`,
+      evidence: `${humanDuration(kill.timeMs - row.startMs)} after the outage began, the ${kill.by} killed container ${kill.container} of ${nameOf(pod)}.${isOom ? '' : ` The probe is ${describeProbe(probe)}.`}`,
+      advice: isOom
+        ? 'Give calls a timeout, and limit how many requests may wait. Without that, any memory limit is reached eventually.'
+        : `Let the liveness probe check only the process itself, and keep blocked requests from using up the workers that serve it. A restart cannot repair a dependency.${startupAdvice}`,
+    };
+  });
 }
 
 export function detectBrokenCaller(row: Row): Hypothesis[] {

@@ -13,7 +13,15 @@ import {
   type Row,
   successRate,
 } from '../row.js';
-import { dependenciesOf, eventsOf, findOutages, isAvailable, isTargeted, podsOf } from '../timeline.js';
+import {
+  dependenciesOf,
+  eventsOf,
+  findOutages,
+  isAvailable,
+  isTargeted,
+  pathOf,
+  podsOf,
+} from '../timeline.js';
 import { describeProbe, findServingContainer } from '../workload-settings.js';
 import { wasMachineBusy } from './overload.js';
 
@@ -31,13 +39,11 @@ export function detectHangingCallers(row: Row, dependency: WorkloadRecord): Hypo
   const pods = podsOf(row, dependency);
   const isFrozen =
     pods.some((pod) => isTargeted(fault, pod)) && !pods.some((pod) => isAvailable(row, pod, fault.fromMs));
-  const path = row.symptoms
-    .filter((symptom) => suspectOf(symptom, dependency)?.isFirstHop === false)
-    .flatMap(({ suspects = [] }) => suspects.map(({ workload }) => workload));
-  const callers = [...new Set(path)].filter((item) => dependenciesOf(row, item).includes(dependency));
+  const path = pathOf(row.symptoms.filter((symptom) => suspectOf(symptom, dependency)?.isFirstHop === false));
+  const callers = path.filter((item) => dependenciesOf(row, item).includes(dependency));
   if (!isFrozen || callers.length === 0) return [];
   // Once the pods of a caller are not ready, requests are refused before they can hang.
-  const downTimesMs = [...new Set(path)]
+  const downTimesMs = path
     .filter((workload) => workload !== dependency)
     .flatMap((workload) => findOutages(row, workload))
     .filter(({ fromMs }) => fromMs > fault.fromMs)

@@ -20,11 +20,11 @@ import {
 } from '../row.js';
 import {
   allowedDowntimesOf,
+  availablePods,
   canServe,
   endpointPropagationMs,
   eventsOf,
   findOutages,
-  isAvailable,
   isTargeted,
   nameOf,
   periodsWhere,
@@ -60,7 +60,7 @@ function describeOutages(row: Row, workload: WorkloadRecord): Outage[] {
   return findOutages(row, workload).flatMap((period) => {
     const fault = faultAt(row, period.fromMs);
     if (fault === undefined) return [];
-    const pods = podsOf(row, workload).filter((pod) => isAvailable(row, pod, fault.fromMs - 1));
+    const pods = availablePods(row, workload, fault.fromMs - 1);
     const summary = `${workload.name} had no available pod for ${humanDuration(durationOf(period))}.`;
     return { ...period, workload, fault, pods, summary };
   });
@@ -176,12 +176,8 @@ function findOutageReasons(row: Row, outage: Outage): OutageReason[] {
     item.changes.some(({ isTerminating }) => isTerminating) ||
     row.nodes.some(({ node, isReady }) => node === item.node && !isReady);
   if (pod === undefined || !pods.every(isLost)) return [];
-  if (
-    row.result.name === 'rolling-restart' &&
-    workload.kind === 'Deployment' &&
-    !isSingleStore(row, workload)
-  )
-    return rolloutReasons(row, outage);
+  const isRollout = row.result.name === 'rolling-restart' && workload.kind === 'Deployment';
+  if (isRollout && !isSingleStore(row, workload)) return rolloutReasons(row, outage);
   if (workload.replicas === 1) {
     if (allowedDowntimesOf(row, workload).length > 0) return [];
     const evidence = `${summary} The fault hit its only replica, ${nameOf(pod)}.`;
@@ -189,13 +185,11 @@ function findOutageReasons(row: Row, outage: Outage): OutageReason[] {
   }
   const hasNodeFailed = row.nodes.some(({ node, isReady }) => node === pod.node && !isReady);
   if (pods.length < workload.replicas || (fault.node === undefined && !hasNodeFailed)) return [];
-  return [
-    ...(row.result.name === 'drain' ? [budgetReason(row, outage)] : []),
-    ...explainPlacement(row, workload, pods).map((reason) => ({
-      ...reason,
-      evidence: `${summary} ${reason.evidence}`,
-    })),
-  ];
+  const reasons = explainPlacement(row, workload, pods).map((reason) => ({
+    ...reason,
+    evidence: `${summary} ${reason.evidence}`,
+  }));
+  return row.result.name === 'drain' ? [budgetReason(row, outage), ...reasons] : reasons;
 }
 
 function rolloutReasons(row: Row, { workload, summary }: Outage): OutageReason[] {

@@ -59,10 +59,8 @@ export function detectLoad(row: Row): Hypothesis[] {
     const holdsForMost = (fits: (symptom: Attempt, latenciesMs: number[]) => boolean): boolean =>
       sample.filter((symptom) => {
         const nearby = symptomsIn({ symptoms: successes }, widen(symptom, nearbyMs));
-        return fits(
-          symptom,
-          nearby.map(durationOf).sort((a, b) => a - b),
-        );
+        const latenciesMs = nearby.map(durationOf).sort((a, b) => a - b);
+        return fits(symptom, latenciesMs);
       }).length >
       sample.length / 2;
     // Requests queue up in the application if the probe is known to be too fast, or if the machine had room.

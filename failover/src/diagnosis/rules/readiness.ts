@@ -21,12 +21,13 @@ import {
   type Row,
   successRate,
   symptomsIn,
+  timestampToleranceMs,
   widen,
 } from '../row.js';
 import {
+  availablePods,
   endpointPropagationMs,
   eventsOf,
-  isAvailable,
   isEndpoint,
   isUnresponsive,
   nameOf,
@@ -47,33 +48,23 @@ export function detectUnreadyEndpoint(row: Row, workload: WorkloadRecord): Hypot
     ({ publishesNotReady, isHeadless, isEntry, callers }) =>
       publishesNotReady && (isEntry || (!isHeadless && callers.length > 0)),
   );
-  return services.flatMap((service) =>
-    podsOf(row, workload).flatMap((pod) =>
-      periodsWhere(
-        row,
-        [pod],
-        (ms) => isEndpoint(row, service, pod, ms) && !stateAt(pod.changes, ms)?.isReady,
-      ).map(
-        ({ fromMs, toMs }): Hypothesis => ({
-          id: 'publishes-not-ready',
-          support: 'mechanism',
-          certainty: service.isHeadless ? 'likely' : 'observed',
-          workload,
-          explains: symptomsIn(row, widen({ fromMs, toMs }, endpointPropagationMs)),
-          evidence: `Service ${nameOf(service)} has publishNotReadyAddresses, and kept ${nameOf(pod)} as an endpoint for ${humanDuration(toMs - fromMs)} while it was not ready.`,
-          advice: 'Use publishNotReadyAddresses only in a separate Service for peer discovery.',
-          changes: service.isHeadless
-            ? []
-            : [
-                specChange(
-                  { ...workload, kind: 'Service', name: nameOf(service) },
-                  { publishNotReadyAddresses: false },
-                ),
-              ],
-        }),
-      ),
-    ),
-  );
+  return services.flatMap((service) => {
+    const target = { ...workload, kind: 'Service', name: nameOf(service) };
+    return podsOf(row, workload).flatMap((pod) => {
+      const isMisrouted = (ms: number): boolean =>
+        isEndpoint(row, service, pod, ms) && !stateAt(pod.changes, ms)?.isReady;
+      return periodsWhere(row, [pod], isMisrouted).map((period) => ({
+        id: 'publishes-not-ready',
+        support: 'mechanism',
+        certainty: service.isHeadless ? 'likely' : 'observed',
+        workload,
+        explains: symptomsIn(row, widen(period, endpointPropagationMs)),
+        evidence: `Service ${nameOf(service)} has publishNotReadyAddresses, and kept ${nameOf(pod)} as an endpoint for ${humanDuration(durationOf(period))} while it was not ready.`,
+        advice: 'Use publishNotReadyAddresses only in a separate Service for peer discovery.',
+        changes: service.isHeadless ? [] : [specChange(target, { publishNotReadyAddresses: false })],
+      }));
+    });
+  });
 }
 
 export function detectFrozenEndpoint(row: Row, workload: WorkloadRecord): Hypothesis[] {
@@ -86,7 +77,7 @@ export function detectFrozenEndpoint(row: Row, workload: WorkloadRecord): Hypoth
       services.some((service) => isEndpoint(row, service, pod, timeMs));
     return periodsWhere(row, [pod], getsRequests).flatMap((period): Hypothesis[] => {
       const defect = findProbeDefect(row, workload, pod, durationOf(period));
-      const hasOtherReplica = podsOf(row, workload).some((other) => isAvailable(row, other, period.fromMs));
+      const hasOtherReplica = availablePods(row, workload, period.fromMs).length > 0;
       if (defect === undefined || !hasOtherReplica) return [];
       // The cause is certain only if some requests succeeded. Otherwise the other replicas also failed, and a
       // better probe would not be enough.
@@ -152,7 +143,7 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Hyp
     return !(probe && !probe.exec && isOwnConnectionError(error)) && isSoleSuspect(row, error, workload);
   };
   return podsOf(row, workload).flatMap((pod) =>
-    firstReadyTimes(row, pod).flatMap((readyAtMs): Hypothesis[] => {
+    firstReadyTimes(row, pod).flatMap((readyAtMs) => {
       const errorBurst = findErrorBurst(row, readyAtMs);
       const firstOpenSample = pod.sockets.find(
         ({ timeMs, listening }) => timeMs > readyAtMs && listening.includes(port ?? 0),
@@ -163,20 +154,12 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Hyp
       // Samples are taken at intervals, so the port was still closed one interval before it was seen open.
       const closedMs = wasPortClosed ? firstOpenSample.timeMs - socketSampleIntervalMs - readyAtMs : 0;
       const period = { fromMs: readyAtMs, toMs: errorBurst.at(-1)?.toMs ?? readyAtMs };
-      // Errors that never stop, or that began before the pod became ready, have another cause.
-      if (
-        !row.attempts.some(
-          ({ result, fromMs }) => result === 'ok' && fromMs > period.toMs + endpointPropagationMs,
-        )
-      )
-        return [];
       const logExcerpt = quoteLoggedError(pod, period);
-      if (
-        probe &&
-        !logExcerpt &&
-        (successRate(row, { fromMs: readyAtMs - 1_000, toMs: readyAtMs - 300 }) ?? 0) < 1
-      )
-        return [];
+      const laterPeriod = { fromMs: period.toMs + endpointPropagationMs, toMs: row.result.toMs };
+      const earlierPeriod = { fromMs: readyAtMs - 1_000, toMs: readyAtMs - timestampToleranceMs };
+      // The errors of a start stop by themselves, and do not begin before the pod is ready.
+      if (!successRate(row, laterPeriod)) return [];
+      if (probe && !logExcerpt && (successRate(row, earlierPeriod) ?? 0) < 1) return [];
       // Requires a longer delay if the pod has a probe, because a passing probe suggests that the port was
       // already open.
       const isPortLate = closedMs > (probe ? socketSampleIntervalMs : 500);
@@ -185,23 +168,17 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Hyp
         ? `${nameOf(pod)} became ready at least ${humanDuration(closedMs)} before it listened on port ${port}.`
         : `The errors came in the ${humanDuration(period.toMs - readyAtMs)} after ${nameOf(pod)} became ready.${logExcerpt}`;
       const weakSupport = logExcerpt === '' ? 'timing' : 'log';
-      const base = {
+      const probeText = probe
+        ? `Its readiness probe (${describeProbe(probe)}) had already succeeded.`
+        : `Container ${container.name} has no readiness probe.`;
+      return {
+        id: probe ? 'ready-too-early' : 'no-readiness-probe',
         support: isPortLate ? 'mechanism' : weakSupport,
         workload,
         explains: errorBurst,
-      } as const;
-      if (probe === undefined) {
-        const evidence = `${observation} Container ${container.name} has no readiness probe.`;
-        return [{ ...base, id: 'no-readiness-probe', evidence, ...suggestReadinessProbe(row, workload) }];
-      }
-      return [
-        {
-          ...base,
-          id: 'ready-too-early',
-          evidence: `${observation} Its readiness probe (${describeProbe(probe)}) had already succeeded.`,
-          ...suggestRequestProbe(row, workload),
-        },
-      ];
+        evidence: `${observation} ${probeText}`,
+        ...(probe ? suggestRequestProbe : suggestReadinessProbe)(row, workload),
+      };
     }),
   );
 }

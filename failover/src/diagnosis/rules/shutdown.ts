@@ -79,14 +79,8 @@ function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
     const hookMs = hasHookFailed ? 0 : (preStopSeconds(container) ?? 0) * 1_000;
     const isOverdue = exitedAtMs - deletedAtMs >= graceMs - statusDelayMs;
     const wasKilled = isOverdue && (exit?.lastExit?.code === 137 || hookMs > graceMs || graceMs === 0);
-    return {
-      pod,
-      deletedAtMs,
-      exitedAtMs,
-      wasKilled,
-      hasHookFailed,
-      sigtermDelayMs: Math.min(hookMs, graceMs),
-    };
+    const sigtermDelayMs = Math.min(hookMs, graceMs);
+    return { pod, deletedAtMs, exitedAtMs, wasKilled, hasHookFailed, sigtermDelayMs };
   });
 }
 
@@ -131,12 +125,8 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Hypoth
     const hasBrokenConnections = routedErrors.some((error) => isConnectionFailure(error, workload));
     const certainty = hasBrokenConnections ? 'observed' : 'likely';
     const support = hasBrokenConnections || (isQuickExit && areConfined) ? 'mechanism' : 'timing';
-    const base = {
-      support,
-      certainty,
-      workload,
-      ...suggestShutdownDelay(row, workload, hasHookFailed),
-    } as const;
+    const remedy = suggestShutdownDelay(row, workload, hasHookFailed);
+    const base = { support, certainty, workload, ...remedy } as const;
     if (wasKilled && errorsAtExit.length > 0) {
       const evidence = `${nameOf(pod)} was stopped with requests in progress when its grace period of ${graceSeconds(workload)} s ended.`;
       return { ...base, id: 'grace-period-too-short', explains: errorsAtExit, evidence };
@@ -270,13 +260,11 @@ export function detectLingeringConnections(row: Row, workload: WorkloadRecord): 
   const symptoms = shutdownSymptoms(row, workload).filter(
     (symptom) => row.tier === undefined || !suspectOf(symptom, workload)?.isFirstHop,
   );
-  const shutdowns = findHandovers(row, workload).filter(
-    ({ deletedAtMs, exitedAtMs }) => exitedAtMs - deletedAtMs > endpointPropagationMs,
-  );
+  const shutdowns = findHandovers(row, workload);
   // These operations began when the pod was no longer an endpoint.
   const findLateErrors = ({ deletedAtMs, exitedAtMs }: Shutdown): Attempt[] =>
     symptomsIn({ symptoms }, widen({ fromMs: exitedAtMs, toMs: exitedAtMs }, statusDelayMs)).filter(
-      ({ fromMs }) => fromMs > deletedAtMs + endpointPropagationMs,
+      ({ fromMs }) => Math.min(fromMs, exitedAtMs) > deletedAtMs + endpointPropagationMs,
     );
   const brokenConnections = shutdowns
     .flatMap(findLateErrors)

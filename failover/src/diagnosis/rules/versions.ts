@@ -1,6 +1,6 @@
 /** Detects what fails in an upgrade or a rollback, but not in a rollout. Every export is a detector. */
 import { humanDuration } from '@kubelab/chaos';
-import type { ObjectChange, Period } from '../../contract.js';
+import { type ObjectChange, type Period, workloadKinds } from '../../contract.js';
 import type { PodRecord } from '../../evidence/contract.js';
 import { isSameObject } from '../../evidence/records.js';
 import { hostPattern, loggedErrors, mainError, quote, quoteLoggedError } from '../logged-errors.js';
@@ -16,6 +16,7 @@ import {
   podsOf,
 } from '../timeline.js';
 
+const removableKinds = ['Service', ...workloadKinds];
 const schemaErrorPattern = /column|relation|table|schema|constraint/i;
 
 function isIncoming(row: Row, { changes }: PodRecord): boolean {
@@ -47,32 +48,21 @@ function periodOf(symptoms: readonly Attempt[]): Period {
 
 export function detectFailedOperation({ result }: Row): Hypothesis[] {
   const text = result.problems.find(({ rule }) => rule === 'completes')?.text.replace(/^.*?: /, '') ?? '';
-  const base = {
-    support: 'logged-mechanism',
-    damage: 'change',
-    symptom: `The ${result.name} did not complete.`,
-    evidence: text,
-  } as const;
   const isImmutable = /immutable|updates to statefulset spec|may not change|can ?not be less than/.test(text);
-  if (
-    /^(Job|Pod) \S+ failed/.test(text) ||
-    (!isImmutable && /(job|pod) \S+ failed|(Job|Pod) Failed/.test(text))
-  )
-    return [
-      {
-        ...base,
-        id: 'failed-job',
-        advice: "Make the Job work on the other version's data, and safe to run twice.",
-      },
-    ];
-  if (!isImmutable) return [];
+  const hasHookFailed = !isImmutable && /(job|pod) \S+ failed|(Job|Pod) Failed/.test(text);
+  const isJob = hasHookFailed || /^(Job|Pod) \S+ failed/.test(text);
+  if (!isJob && !isImmutable) return [];
+  const fieldAdvice = /Job\S* "/.test(text)
+    ? "A Job's template cannot be changed. Put the version in the Job's name, set ttlSecondsAfterFinished, or make the Job a Helm hook with the default delete policy."
+    : 'Keep the field the same in both versions, or create an object with a new name next to the old one.';
   return [
     {
-      ...base,
-      id: 'immutable-field',
-      advice: /Job\S* "/.test(text)
-        ? "A Job's template cannot be changed. Put the version in the Job's name, set ttlSecondsAfterFinished, or make the Job a Helm hook with the default delete policy."
-        : 'Keep the field the same in both versions, or create an object with a new name next to the old one.',
+      id: isJob ? 'failed-job' : 'immutable-field',
+      support: 'logged-mechanism',
+      damage: 'change',
+      symptom: `The ${result.name} did not complete.`,
+      evidence: text,
+      advice: isJob ? "Make the Job work on the other version's data, and safe to run twice." : fieldAdvice,
     },
   ];
 }
@@ -121,12 +111,11 @@ function timing(change: ObjectChange, symptoms: readonly Attempt[]): string {
 
 export function detectEarlyRemoval(row: Row): Hypothesis[] {
   const runningPods = listRunningPods(row);
-  const removals = ['Service', 'Deployment', 'StatefulSet', 'DaemonSet'].flatMap((kind) =>
-    (row.result.faults[0]?.changes ?? []).filter(
-      (change) => change.action === 'deleted' && change.kind === kind,
-    ),
+  const changes = row.result.faults[0]?.changes ?? [];
+  const removals = changes.filter(
+    ({ action, kind }) => action === 'deleted' && removableKinds.includes(kind),
   );
-  for (const change of removals) {
+  return (keepsFailing(row) ? [] : removals).flatMap((change) => {
     const symptoms = row.symptoms.filter(({ toMs }) => toMs > change.timeMs);
     const pattern = hostPattern([change.name]);
     const addresses = [...row.services, ...row.pods].map(({ address }) => address);
@@ -138,25 +127,19 @@ export function detectEarlyRemoval(row: Row): Hypothesis[] {
       ({ text }) => pattern.test(text) || namesLostAddress(text),
     );
     const tier = row.scope?.tiers.find(({ id }) => isSameObject(id, change));
-    if (!line && !tier?.isReached && !symptoms.some(({ message }) => pattern.test(message))) continue;
-    const isHook = row.result.faults[0]?.changes?.some(
-      (other) => other.action === 'applied' && isSameObject(other, change),
-    );
-    if (symptoms.length > 0 && !keepsFailing(row))
-      return [
-        {
-          id: 'removed-too-early',
-          support: 'logged-mechanism',
-          certainty: 'likely',
-          explains: symptoms,
-          evidence: `${timing(change, symptoms)}${tier?.isReached ? " It had served the client's requests." : ''}${quote(line)}`,
-          advice: isHook
-            ? `Helm deletes a hook before it creates the hook again. Remove the hook annotations of ${change.kind} ${change.name}.`
-            : `Keep ${change.kind} ${change.name} in both versions, and delete it in a later release, when nothing uses it.`,
-        },
-      ];
-  }
-  return [];
+    if (!line && !tier?.isReached && !symptoms.some(({ message }) => pattern.test(message))) return [];
+    const isHook = changes.some((other) => other.action === 'applied' && isSameObject(other, change));
+    return {
+      id: 'removed-too-early',
+      support: 'logged-mechanism',
+      certainty: 'likely',
+      explains: symptoms,
+      evidence: `${timing(change, symptoms)}${tier?.isReached ? " It had served the client's requests." : ''}${quote(line)}`,
+      advice: isHook
+        ? `Helm deletes a hook before it creates the hook again. Remove the hook annotations of ${change.kind} ${change.name}.`
+        : `Keep ${change.kind} ${change.name} in both versions, and delete it in a later release, when nothing uses it.`,
+    };
+  });
 }
 
 export function detectIncompatibleMigration(row: Row): Hypothesis[] {
@@ -169,12 +152,8 @@ export function detectIncompatibleMigration(row: Row): Hypothesis[] {
   );
   const line = loggedErrors(runningPods, periodOf(errors)).find(({ text }) => schemaErrorPattern.test(text));
   const isOnlyChange = !changes.some(({ kind, timeMs }) => kind !== 'Job' && timeMs < firstErrorMs);
-  if (
-    job === undefined ||
-    keepsFailing(row) ||
-    !(line || isOnlyChange || errors.some(({ message }) => schemaErrorPattern.test(message)))
-  )
-    return [];
+  const isTied = line || isOnlyChange || errors.some(({ message }) => schemaErrorPattern.test(message));
+  if (job === undefined || !isTied || keepsFailing(row)) return [];
   return [
     {
       id: 'incompatible-migration',

@@ -2,7 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import t from 'tap';
-import { type Attempt, groupEpisodes, type Hypothesis, supportLevels } from '../src/diagnosis/row.js';
+import { type Attempt, type Hypothesis, supportLevels } from '../src/diagnosis/model.js';
+import { groupEpisodes } from '../src/diagnosis/row.js';
 import { explainedBy, select } from '../src/diagnosis/select.js';
 import { makeWorkload } from './evidence.js';
 

@@ -5,7 +5,7 @@ import { ClientLog } from '../src/client/log.js';
 import { computeClientMetrics } from '../src/client/metrics.js';
 import type { CaseResult } from '../src/contract.js';
 import { diagnose } from '../src/diagnosis/diagnose.js';
-import type { View } from '../src/diagnosis/row.js';
+import type { View } from '../src/diagnosis/model.js';
 import type { EventRecord, Evidence, PodRecord, WorkloadRecord } from '../src/evidence/contract.js';
 import { rowTypeOf, type SuiteFault } from '../src/row-table.js';
 import { failure, type RuleName, undecided } from '../src/verdict.js';

@@ -2,8 +2,8 @@
 import type { CaseResult } from '../contract.js';
 import type { WorkloadRecord } from '../evidence/contract.js';
 import { rowTypeOf } from '../row-table.js';
+import type { Hypothesis, Row } from './model.js';
 import { suspectOf } from './paths.js';
-import type { Hypothesis, Row } from './row.js';
 import * as blocked from './rules/blocked.js';
 import { detectFailedBootstrap } from './rules/bootstrap.js';
 import { detectApiDependency, detectHungClient, detectPersistentErrors } from './rules/callers.js';

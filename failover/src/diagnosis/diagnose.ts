@@ -8,8 +8,9 @@ import { describeProblem, verdictOf } from '../verdict.js';
 import { type Cause, causeTitles } from './contract.js';
 import { detectorsFor } from './detectors.js';
 import { loggedErrors, mainError, quote, withUsualErrors } from './logged-errors.js';
+import type { Attempt, Hypothesis, Row, View } from './model.js';
 import { withSuspects } from './paths.js';
-import { type Attempt, buildRow, durationOf, type Hypothesis, type Row, type View, violates } from './row.js';
+import { buildRow, durationOf, violates } from './row.js';
 import { causeKey, explainedBy, select } from './select.js';
 import { describeMissingReplicas, pathOf, podsOf } from './timeline.js';
 
@@ -31,9 +32,8 @@ export function diagnose(
   const reasons = [...mergeRepeated(causes), ...(tied.length > 0 ? [describeTie(mergeRepeated(tied))] : [])];
   if (unexplained.length > 0 || reasons.every(({ isSideEffect }) => isSideEffect))
     reasons.push(describeUnexplained(row, unexplained));
-  return reasons
-    .toSorted((a, b) => Number(a.isSideEffect ?? false) - Number(b.isSideEffect ?? false))
-    .map((reason) => toCause(row, reason));
+  reasons.sort((a, b) => Number(a.isSideEffect ?? false) - Number(b.isSideEffect ?? false));
+  return reasons.map((reason) => toCause(row, reason));
 }
 
 function toCause(row: Row, hypothesis: Hypothesis): Cause {

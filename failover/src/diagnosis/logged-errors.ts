@@ -3,7 +3,7 @@ import type { Period } from '../contract.js';
 import type { Evidence, PodRecord, WorkloadRecord } from '../evidence/contract.js';
 import { fingerprintOf, isErrorText, severityOf, textOf } from '../evidence/log-excerpt.js';
 import { isSameObject } from '../evidence/records.js';
-import type { LogLine, Row } from './row.js';
+import type { LogLine, Row } from './model.js';
 import { addressesOf, nameOf, podsOf, servicesOf } from './timeline.js';
 import { dataStorePorts, nodePortsOf } from './workload-settings.js';
 

@@ -15,17 +15,8 @@ import type { WorkloadRecord } from '../evidence/contract.js';
 import { includesTime } from '../rules/periods.js';
 import { clientName } from '../scope/contract.js';
 import { linesNaming, loggedErrors } from './logged-errors.js';
-import {
-  type Attempt,
-  connectionErrorKinds,
-  faultAt,
-  groupEpisodes,
-  isSlow,
-  type LogLine,
-  overlaps,
-  type Row,
-  type Suspect,
-} from './row.js';
+import type { Attempt, LogLine, Row, Suspect } from './model.js';
+import { connectionErrorKinds, faultAt, groupEpisodes, isSlow, overlaps } from './row.js';
 import {
   allowedDowntimesOf,
   canServe,

@@ -1,8 +1,9 @@
-/** Advice and manifest patches that the diagnosis rules suggest for a failed failover test case (`Row`). */
+/** Advice and manifest patches that the detectors suggest for a failed failover test case (`Row`). */
 import { type Container, matchesSelector, type Probe } from '@kubelab/api';
 import type { ObjectId, WorkloadRecord } from '../evidence/contract.js';
 import type { Cause, Change } from './contract.js';
-import { type Row, slowestRequestSeconds } from './row.js';
+import type { Row } from './model.js';
+import { slowestRequestSeconds } from './row.js';
 import { dependenciesOf, servicesOf } from './timeline.js';
 import {
   findServingContainer,

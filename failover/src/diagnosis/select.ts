@@ -1,7 +1,8 @@
 /** Selects the causes of a row from the hypotheses of all detectors. README.md states the rules. */
 import type { Cause } from './contract.js';
+import { type Attempt, type Episode, type Hypothesis, supportLevels } from './model.js';
 import { callerErrorAbout, isOwnConnectionError, suspectOf } from './paths.js';
-import { type Attempt, type Episode, type Hypothesis, nearlyAll, supportLevels } from './row.js';
+import { nearlyAll } from './row.js';
 
 /** Each operation of the episodes is in the `explains` of a cause or of a tie, or in `unexplained`. */
 export interface Selection {

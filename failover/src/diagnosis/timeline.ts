@@ -1,7 +1,4 @@
-/**
- * Queries the recorded evidence of a failed failover test case (`row`) for the state of pods and Services at
- * a given time.
- */
+/** Queries the evidence for the state of pods and Services at a given time. */
 import { matchesSelector } from '@kubelab/api';
 import type { FaultPeriod, Period } from '../contract.js';
 import type {
@@ -16,7 +13,8 @@ import type {
 import { isSameObject } from '../evidence/records.js';
 import { partsWhere } from '../rules/periods.js';
 import type { Tier } from '../scope/contract.js';
-import { type Attempt, faultAt, overlaps, type Row } from './row.js';
+import type { Attempt, Row } from './model.js';
+import { faultAt, overlaps } from './row.js';
 
 /** The time in which a change of a pod normally reaches the API and every kube-proxy. */
 export const endpointPropagationMs = 2_500;

@@ -1,9 +1,7 @@
-/**
- * Helpers with which the failover diagnosis rules inspect a workload's spec. `row` is the failed test case.
- */
+/** Inspects the spec of a workload. */
 import { type Container, matchesSelector, type Pod, type Probe } from '@kubelab/api';
 import type { BudgetRecord, Evidence, WorkloadRecord } from '../evidence/contract.js';
-import type { Row } from './row.js';
+import type { Row } from './model.js';
 import { podsOf, servicesOf } from './timeline.js';
 
 const dataStoreProductPattern =

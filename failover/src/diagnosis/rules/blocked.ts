@@ -1,5 +1,6 @@
 /** Detects drains, rollouts and pod replacements that cannot proceed. */
 import type { BudgetRecord, PodRecord, WorkloadRecord } from '../../evidence/contract.js';
+import type { Hypothesis, Row } from '../model.js';
 import {
   hostnameKey,
   mayHaveLocalData,
@@ -8,7 +9,7 @@ import {
   suggestSecondReplica,
   topologySpreadChanges,
 } from '../remedies.js';
-import { type Hypothesis, type Row, symptomsIn, violates } from '../row.js';
+import { symptomsIn, violates } from '../row.js';
 import {
   availablePods,
   eventsOf,

@@ -1,7 +1,7 @@
 /** Detector for a store whose replicas do not form a cluster again after all were down. */
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { hostPattern, loggedErrors, mainError, quote } from '../logged-errors.js';
-import type { Hypothesis, Row } from '../row.js';
+import type { Hypothesis, Row } from '../model.js';
 import { availablePods, dependenciesOf, isTargeted, podsOf } from '../timeline.js';
 import { keepsData } from '../workload-settings.js';
 

@@ -3,16 +3,9 @@ import { humanDuration } from '@kubelab/chaos';
 import type { Period } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { hostPattern, loggedErrors, mainError, quote, quoteLoggedError } from '../logged-errors.js';
+import type { Attempt, Hypothesis, Row } from '../model.js';
 import { callerErrorAbout, suspectOf } from '../paths.js';
-import {
-  type Attempt,
-  durationOf,
-  faultAt,
-  type Hypothesis,
-  type Row,
-  successRate,
-  symptomsIn,
-} from '../row.js';
+import { durationOf, faultAt, successRate, symptomsIn } from '../row.js';
 import {
   availablePods,
   callersOf,

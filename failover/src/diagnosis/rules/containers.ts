@@ -3,7 +3,7 @@
 import type { Container } from '@kubelab/api';
 import { humanDuration } from '@kubelab/chaos';
 import type { Period } from '../../contract.js';
-import type { PodRecord, Timed, WorkloadRecord } from '../../evidence/contract.js';
+import type { ContainerRecord, PodRecord, Timed, WorkloadRecord } from '../../evidence/contract.js';
 import { fingerprintOf, isErrorText } from '../../evidence/log-excerpt.js';
 import {
   errorsBeforeExit,
@@ -13,21 +13,10 @@ import {
   quote,
   quoteLoggedError,
 } from '../logged-errors.js';
+import type { Attempt, Hypothesis, LogLine, Row, Support } from '../model.js';
 import { suspectOf } from '../paths.js';
 import { containerChange, suggestReadinessProbe } from '../remedies.js';
-import {
-  type Attempt,
-  durationOf,
-  faultAt,
-  type Hypothesis,
-  type LogLine,
-  overlaps,
-  type Row,
-  type Support,
-  successRate,
-  symptomsIn,
-  widen,
-} from '../row.js';
+import { durationOf, faultAt, overlaps, successRate, symptomsIn, widen } from '../row.js';
 import {
   canServe,
   dependenciesOf,
@@ -79,8 +68,10 @@ function containerStartTime({ changes }: PodRecord, name: string, timeMs: number
   return startChange?.timeMs ?? timeMs;
 }
 
+type Restart = Timed & NonNullable<ContainerRecord['lastExit']> & { name: string; count: number };
+
 /** The recorded states in which a container had been restarted since the first fault. */
-function findRestarts(row: Row, { changes }: PodRecord) {
+function findRestarts(row: Row, { changes }: PodRecord): Restart[] {
   const initial = stateAt(changes, row.startMs)?.containers ?? [];
   return changes.flatMap(({ timeMs, isTerminating, containers }) =>
     containers.flatMap(({ name, restarts, lastExit }) => {
@@ -124,9 +115,9 @@ export function detectExitingContainer(row: Row, workload: WorkloadRecord): Hypo
     const symptoms = hasFailedTest ? symptomsSince(row, firstExit.timeMs) : symptomsIn(row, period);
     const exitText = `Container ${lastExitEvent.name} of ${nameOf(pod)} ${isOom ? 'was OOMKilled' : `exited with code ${lastExitEvent.code}`} (restarts: ${lastExitEvent.count}).`;
     const exit = { pod, timeMs: firstExit.timeMs, text: exitText, errors, symptoms, hasFailedTest };
-    const dependencyFinding = isOom ? undefined : explainByDependency(row, workload, exit);
+    const dependencyExit = isOom ? undefined : explainByDependency(row, workload, exit);
     return [
-      dependencyFinding ?? {
+      dependencyExit ?? {
         id: isOom ? 'out-of-memory' : 'crash-loop',
         support: supportOf(row, workload),
         damage: hasFailedTest ? 'replicas' : undefined,

@@ -2,7 +2,8 @@
 import { humanDuration } from '@kubelab/chaos';
 import { type FaultPeriod, workloadKinds } from '../../contract.js';
 import type { ObjectId, WorkloadRecord } from '../../evidence/contract.js';
-import { type Hypothesis, type Row, violates } from '../row.js';
+import type { Hypothesis, Row } from '../model.js';
+import { violates } from '../row.js';
 import { dependenciesOf, endpointPropagationMs, isTargeted, nameOf, podsOf } from '../timeline.js';
 import { hasPersistentVolume, statefulReason } from '../workload-settings.js';
 

@@ -2,17 +2,10 @@
 import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';
+import type { Attempt, Hypothesis, Row } from '../model.js';
 import { suspectOf } from '../paths.js';
 import { timeoutAdvice } from '../remedies.js';
-import {
-  type Attempt,
-  durationOf,
-  type Hypothesis,
-  isSlow,
-  nearlyAll,
-  type Row,
-  successRate,
-} from '../row.js';
+import { durationOf, isSlow, nearlyAll, successRate } from '../row.js';
 import {
   dependenciesOf,
   eventsOf,

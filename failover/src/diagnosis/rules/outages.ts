@@ -3,17 +3,15 @@ import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod, Period } from '../../contract.js';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { quote } from '../logged-errors.js';
+import type { Attempt, Hypothesis, Row } from '../model.js';
 import { callerErrorAbout, isSoleSuspect } from '../paths.js';
 import { findKnownRequest, readinessProbeChanges, specChange, suggestSecondReplica } from '../remedies.js';
 import {
-  type Attempt,
   durationOf,
   faultAt,
   fillsEpisodes,
-  type Hypothesis,
   isSlow,
   overlaps,
-  type Row,
   successRate,
   symptomsIn,
   timestampToleranceMs,

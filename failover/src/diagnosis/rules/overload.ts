@@ -6,16 +6,8 @@ import { busyMachineAdvice, delayMsMin, lowerRateAdvice } from '../../client/hea
 import { healthyAfterMs } from '../../client/metrics.js';
 import { describeTiming, exceedsCapacity } from '../../client/timing.js';
 import { isDerivedRun, type Period } from '../../contract.js';
-import {
-  type Attempt,
-  durationOf,
-  type Hypothesis,
-  isSlow,
-  type Row,
-  successRate,
-  symptomsIn,
-  widen,
-} from '../row.js';
+import type { Attempt, Hypothesis, Row } from '../model.js';
+import { durationOf, isSlow, successRate, symptomsIn, widen } from '../row.js';
 
 /** Other errors are allowed, because callers and servers fail or close a connection after a timeout. */
 const timeoutShareMin = 0.4;

@@ -1,8 +1,8 @@
 /** Finds out why all replicas of a workload ran on one node or in one zone: the manifests, or the test. */
 import { matchesSelector } from '@kubelab/api';
 import type { ClaimRecord, PodRecord, WorkloadRecord } from '../../evidence/contract.js';
+import type { Hypothesis, Row } from '../model.js';
 import { hostnameKey, topologySpreadChanges } from '../remedies.js';
-import type { Hypothesis, Row } from '../row.js';
 import { nameOf } from '../timeline.js';
 
 const zoneKey = 'topology.kubernetes.io/zone';

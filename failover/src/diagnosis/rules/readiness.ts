@@ -4,6 +4,7 @@ import { humanDuration } from '@kubelab/chaos';
 import { socketSampleIntervalMs } from '@kubelab/history/sockets';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { quoteLoggedError } from '../logged-errors.js';
+import type { Attempt, Hypothesis, Row } from '../model.js';
 import { isConnectionFailure, isOwnConnectionError, isSoleSuspect } from '../paths.js';
 import {
   containerChange,
@@ -13,17 +14,7 @@ import {
   suggestReadinessProbe,
   suggestRequestProbe,
 } from '../remedies.js';
-import {
-  type Attempt,
-  durationOf,
-  faultAt,
-  type Hypothesis,
-  type Row,
-  successRate,
-  symptomsIn,
-  timestampToleranceMs,
-  widen,
-} from '../row.js';
+import { durationOf, faultAt, successRate, symptomsIn, timestampToleranceMs, widen } from '../row.js';
 import {
   availablePods,
   endpointPropagationMs,
@@ -36,7 +27,7 @@ import {
   servicesOf,
   stateAt,
 } from '../timeline.js';
-import { describeProbe, findServingContainer, isSingleStore } from '../workload-settings.js';
+import { describeProbe, findServingContainer, isSingleStore, keepsData } from '../workload-settings.js';
 import { isHang } from './callers.js';
 
 /** A readiness probe that detects a failure within this time is not reported as too slow. */
@@ -137,8 +128,10 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Hyp
   if (servicesOf(row, workload).length === 0 || isSingleStore(row, workload)) return [];
   const { container, port } = findServingContainer(row, workload);
   const probe = container.readinessProbe;
-  const fitsStartup = (error: Attempt): boolean => {
+  const fitsStartup = (error: Attempt, hasLoggedError: boolean): boolean => {
     if (probe === undefined && isConnectionFailure(error, workload)) return true;
+    // The replicas of a store also fail requests whenever their membership changes.
+    if (keepsData(row, workload) && !hasLoggedError) return false;
     // A probe that connected has shown that the port is open.
     return !(probe && !probe.exec && isOwnConnectionError(error)) && isSoleSuspect(row, error, workload);
   };
@@ -163,7 +156,7 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Hyp
       // Requires a longer delay if the pod has a probe, because a passing probe suggests that the port was
       // already open.
       const isPortLate = closedMs > (probe ? socketSampleIntervalMs : 500);
-      if (!isPortLate && !errorBurst.some(fitsStartup)) return [];
+      if (!isPortLate && !errorBurst.some((error) => fitsStartup(error, logExcerpt !== ''))) return [];
       const observation = isPortLate
         ? `${nameOf(pod)} became ready at least ${humanDuration(closedMs)} before it listened on port ${port}.`
         : `The errors came in the ${humanDuration(period.toMs - readyAtMs)} after ${nameOf(pod)} became ready.${logExcerpt}`;

@@ -3,9 +3,10 @@ import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, ServiceRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { isSameObject } from '../../evidence/records.js';
 import { clientName } from '../../scope/contract.js';
+import type { Hypothesis, Row } from '../model.js';
 import { isConnectionFailure, suspectOf } from '../paths.js';
 import { specChange } from '../remedies.js';
-import { type Hypothesis, type Row, symptomsIn } from '../row.js';
+import { symptomsIn } from '../row.js';
 import {
   callersOf,
   canServe,

@@ -2,6 +2,7 @@
 import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { loggedErrors, loggedLines, quote } from '../logged-errors.js';
+import type { Attempt, Hypothesis, Row } from '../model.js';
 import {
   callerErrorAbout,
   isConnectionFailure,
@@ -10,16 +11,7 @@ import {
   suspectOf,
 } from '../paths.js';
 import { sidecarDelayChanges, suggestSecondReplica, suggestShutdownDelay } from '../remedies.js';
-import {
-  type Attempt,
-  fillsEpisodes,
-  type Hypothesis,
-  isBrokenOff,
-  type Row,
-  symptomsIn,
-  timestampToleranceMs,
-  widen,
-} from '../row.js';
+import { fillsEpisodes, isBrokenOff, symptomsIn, timestampToleranceMs, widen } from '../row.js';
 import {
   allowedDowntimesOf,
   canServe,
@@ -42,7 +34,7 @@ const statusDelayMs = 1_500;
 const electionMsMax = 15_000;
 const electionPattern = /leader|\belect(ion|ed)|(no|not|new) (writable ?)?(primary|master)|read-?only/i;
 /** A path such as /leaderboard says nothing about the error. */
-const urlPattern = /\S*\/\S*/g;
+const urlPattern = /(\b\w{1,16}:\/|\s)\/[^\s"]*/g;
 const loopbackPattern = /(localhost|127\.0\.0\.1|::1\]?)(:|\W+port\W)\d+|unix:/;
 
 interface Shutdown {
@@ -60,15 +52,12 @@ function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
   const { container } = findServingContainer(row, workload);
   if (servicesOf(row, workload).length === 0) return [];
   return podsOf(row, workload).flatMap((pod) => {
-    // `changes` lists the pod's recorded states, and `removedMs` is the time at which it left the API.
     const deletedAtMs = pod.changes.find(({ isTerminating }) => isTerminating)?.timeMs ?? pod.removedMs ?? 0;
     if (deletedAtMs < row.startMs || !canServe(row, pod, deletedAtMs - 1)) return [];
     const exit = pod.changes
+      .filter(({ timeMs }) => timeMs >= deletedAtMs)
       .flatMap(({ timeMs, containers }) => containers.map((item) => ({ timeMs, ...item })))
-      .find(
-        ({ timeMs, name, state }) =>
-          timeMs >= deletedAtMs && name === container.name && state === 'Terminated',
-      );
+      .find(({ name, state }) => name === container.name && state === 'Terminated');
     const graceMs = graceSeconds(workload) * 1_000;
     const exitedAtMs = exit?.timeMs ?? pod.removedMs ?? row.result.toMs;
     const hasHookFailed = eventsOf(row, pod, /^FailedPreStopHook/).some(
@@ -124,7 +113,7 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Hypoth
     const isQuickExit = exitedAtMs - deletedAtMs <= endpointPropagationMs;
     const hasBrokenConnections = routedErrors.some((error) => isConnectionFailure(error, workload));
     const certainty = hasBrokenConnections ? 'observed' : 'likely';
-    const support = hasBrokenConnections || (isQuickExit && areConfined) ? 'mechanism' : 'timing';
+    const support = hasBrokenConnections || areConfined ? 'mechanism' : 'timing';
     const remedy = suggestShutdownDelay(row, workload, hasHookFailed);
     const base = { support, certainty, workload, ...remedy } as const;
     if (wasKilled && errorsAtExit.length > 0) {
@@ -173,38 +162,41 @@ export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Hypothes
       (preStopSeconds(item) ?? Number.POSITIVE_INFINITY) <= (preStopSeconds(container) ?? 0),
   );
   if (sidecars.length === 0) return [];
-  return findHandovers(row, workload).flatMap(
-    ({ pod, deletedAtMs, exitedAtMs, sigtermDelayMs }): Hypothesis[] => {
-      const period = { fromMs: deletedAtMs - timestampToleranceMs, toMs: exitedAtMs };
-      const server = { ...pod, logs: pod.logs.filter((log) => log.container === container.name) };
-      const line = loggedErrors([server], period).find(({ text }) => loopbackPattern.test(text));
-      const symptoms = symptomsIn(row, period).filter((symptom) => !isOwnConnectionError(symptom));
-      // Without a log line, all errors must come between the sidecar's SIGTERM and the endpoint's removal.
-      const endMs = deletedAtMs + Math.min(sigtermDelayMs, endpointPropagationMs);
-      const fitsTiming =
-        sigtermDelayMs > 0 &&
-        sidecars.some((sidecar) => preStopSeconds(sidecar) === 0) &&
-        symptoms.every((symptom) => symptom.toMs <= endMs && isSoleSuspect(row, symptom, workload));
-      if (line === undefined && !fitsTiming) return [];
-      const named = sidecars.filter(({ ports }) =>
-        ports?.some(({ containerPort }) => line?.text.includes(`:${containerPort}`)),
-      );
-      const stopped = named.length > 0 ? named : sidecars;
-      return [
-        {
-          id: 'sidecar-exits-first',
-          support: line === undefined ? 'mechanism' : 'logged-mechanism',
-          certainty: line === undefined ? 'likely' : 'observed',
-          workload,
-          explains: symptoms,
-          evidence: `In ${nameOf(pod)}, ${stopped.map(({ name }) => name).join(' and ')} got SIGTERM while container ${container.name} still handled requests.${quote(line)}`,
-          advice:
-            'Use a native sidecar (an init container with restartPolicy: Always), or delay its shutdown with a preStop sleep.',
-          changes: sidecarDelayChanges(row, workload, stopped),
-        },
-      ];
-    },
-  );
+  return findHandovers(row, workload).flatMap((shutdown): Hypothesis[] => {
+    const { pod, deletedAtMs, exitedAtMs, sigtermDelayMs } = shutdown;
+    const period = { fromMs: deletedAtMs - timestampToleranceMs, toMs: exitedAtMs };
+    const server = { ...pod, logs: pod.logs.filter((log) => log.container === container.name) };
+    const line = loggedErrors([server], period).find(({ text }) => loopbackPattern.test(text));
+    const symptoms = symptomsIn(row, period).filter((symptom) => !isOwnConnectionError(symptom));
+    // Without a log line, all errors must come between the sidecar's SIGTERM and the endpoint's removal.
+    const endMs = deletedAtMs + Math.min(sigtermDelayMs, endpointPropagationMs);
+    const fitsTiming =
+      sigtermDelayMs > 0 &&
+      sidecars.some((sidecar) => preStopSeconds(sidecar) === 0) &&
+      symptoms.every((symptom) => symptom.toMs <= endMs && isSoleSuspect(row, symptom, workload));
+    if (line === undefined && !fitsTiming) return [];
+    const named = sidecars.filter(({ ports }) =>
+      ports?.some(({ containerPort }) => line?.text.includes(`:${containerPort}`)),
+    );
+    const stopped = named.length > 0 ? named : sidecars;
+    return [
+      {
+        id: 'sidecar-exits-first',
+        support: line === undefined ? 'mechanism' : 'logged-mechanism',
+        certainty: line === undefined ? 'likely' : 'observed',
+        workload,
+        explains: symptoms,
+        evidence: `In ${nameOf(pod)}, ${stopped.map(({ name }) => name).join(' and ')} got SIGTERM while container ${container.name} still handled requests.${quote(line)}`,
+        advice:
+          'Use a native sidecar (an init container with restartPolicy: Always), or delay its shutdown with a preStop sleep.',
+        changes: sidecarDelayChanges(row, workload, stopped),
+      },
+    ];
+  });
+}
+
+function namesElection(text: string): boolean {
+  return electionPattern.test(text.replace(urlPattern, ''));
 }
 
 export function detectLeaderShutdown(row: Row, workload: WorkloadRecord): Hypothesis[] {
@@ -213,13 +205,10 @@ export function detectLeaderShutdown(row: Row, workload: WorkloadRecord): Hypoth
     const period = { fromMs: deletedAtMs, toMs: exitedAtMs + electionMsMax };
     const symptoms = symptomsIn(row, period).filter((symptom) => !isConnectionFailure(symptom, workload));
     const peers = keepsData(row, workload) ? podsOf(row, workload).filter(({ key }) => key !== pod.key) : [];
-    const line = loggedLines(peers, period).find(({ text }) =>
-      electionPattern.test(text.replace(urlPattern, '')),
-    );
+    const line = loggedLines(peers, period).find(({ text }) => namesElection(text));
     const isReported = symptoms.some(
       (symptom) =>
-        electionPattern.test(symptom.message.replace(urlPattern, '')) &&
-        (peers.length > 0 || isSoleSuspect(row, symptom, workload)),
+        namesElection(symptom.message) && (peers.length > 0 || isSoleSuspect(row, symptom, workload)),
     );
     if (line === undefined && !isReported) return [];
     return [
@@ -266,14 +255,12 @@ export function detectLingeringConnections(row: Row, workload: WorkloadRecord): 
     symptomsIn({ symptoms }, widen({ fromMs: exitedAtMs, toMs: exitedAtMs }, statusDelayMs)).filter(
       ({ fromMs }) => Math.min(fromMs, exitedAtMs) > deletedAtMs + endpointPropagationMs,
     );
-  const brokenConnections = shutdowns
-    .flatMap(findLateErrors)
-    .filter((error) => isConnectionFailure(error, workload));
+  const areConfined = fillsEpisodes(row, shutdowns.flatMap(findLateErrors).filter(isBrokenOff));
   return shutdowns.map((shutdown) => {
     const { pod, deletedAtMs, exitedAtMs, wasKilled } = shutdown;
     return {
       id: 'connections-not-drained',
-      support: fillsEpisodes(row, brokenConnections) ? 'mechanism' : 'timing',
+      support: areConfined ? 'mechanism' : 'timing',
       certainty: 'likely',
       workload,
       explains: findLateErrors(shutdown),

@@ -2,7 +2,8 @@
 import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod } from '../../contract.js';
 import { describeClaims, findRivalClaims, podNameOf } from '../../rules/leadership.js';
-import { durationOf, faultAt, type Hypothesis, type Row, violates } from '../row.js';
+import type { Hypothesis, Row } from '../model.js';
+import { durationOf, faultAt, violates } from '../row.js';
 import { endpointPropagationMs, isTargeted, podsOf } from '../timeline.js';
 import { findCustomResource, parseWrites } from './data.js';
 

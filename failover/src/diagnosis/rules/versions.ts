@@ -4,8 +4,9 @@ import { type ObjectChange, type Period, workloadKinds } from '../../contract.js
 import type { PodRecord } from '../../evidence/contract.js';
 import { isSameObject } from '../../evidence/records.js';
 import { hostPattern, loggedErrors, mainError, quote, quoteLoggedError } from '../logged-errors.js';
+import type { Attempt, Hypothesis, Row } from '../model.js';
 import { isConnectionFailure, suspectOf } from '../paths.js';
-import { type Attempt, finalWindowMs, type Hypothesis, isBrokenOff, type Row, violates } from '../row.js';
+import { finalWindowMs, isBrokenOff, violates } from '../row.js';
 import {
   canServe,
   endpointPropagationMs,

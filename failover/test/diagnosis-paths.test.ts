@@ -214,6 +214,15 @@ const cases: Record<string, readonly [causes: string, fixture: FailureFixture]> 
     'single-replica?@db',
     { ...drain(['db'], failsBetween(10.1, 15, 'timeout', 2)), view: cachedPage, busyPeriods: alwaysBusy },
   ],
+  'a stray timeout before such an outage changes nothing': [
+    'single-replica?@db',
+    {
+      ...drain(['db'], (seconds) =>
+        seconds === 3 ? 'fail timeout' : failsBetween(10.1, 15, 'timeout', 2)?.(seconds),
+      ),
+      view: cachedPage,
+    },
+  ],
   'timeouts that outlast such an outage do not belong to it': [
     'overload?@',
     { ...drain(['db'], failsBetween(10.1, 40, 'timeout', 2)), view: cachedPage, busyPeriods: alwaysBusy },

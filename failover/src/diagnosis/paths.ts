@@ -139,15 +139,17 @@ function findActiveConnections(row: Row, caller: WorkloadRecord, peerKeys: reado
 }
 
 function findBlockages(row: Row, callee: WorkloadRecord): Period[] {
-  const hasTimeouts = (fromMs: number, toMs: number): boolean =>
-    row.attempts.some((attempt) => isSlow(attempt) && attempt.fromMs >= fromMs && attempt.fromMs < toMs);
-  return findOutages(row, callee).filter(
-    ({ fromMs, toMs }) =>
-      !hasTimeouts(fromMs - callerTimeoutMs, fromMs - endpointPropagationMs) &&
-      hasTimeouts(fromMs - endpointPropagationMs, fromMs + endpointPropagationMs) &&
-      hasTimeouts((fromMs + toMs) / 2, toMs) &&
-      !hasTimeouts(toMs + callerTimeoutMs, toMs + 2 * callerTimeoutMs),
-  );
+  const timeoutShare = (fromMs: number, toMs: number): number => {
+    const attempts = row.attempts.filter((attempt) => attempt.fromMs >= fromMs && attempt.fromMs < toMs);
+    return attempts.filter(isSlow).length / Math.max(1, attempts.length);
+  };
+  return findOutages(row, callee).filter(({ fromMs, toMs }) => {
+    const before = timeoutShare(fromMs - callerTimeoutMs, fromMs - endpointPropagationMs);
+    const after = timeoutShare(toMs + callerTimeoutMs, toMs + 2 * callerTimeoutMs);
+    const atStart = timeoutShare(fromMs - endpointPropagationMs, fromMs + endpointPropagationMs);
+    // A busy machine also causes a few timeouts at other times.
+    return Math.min(atStart, timeoutShare((fromMs + toMs) / 2, toMs)) > 3 * Math.max(before, after);
+  });
 }
 
 function findSuspects(row: Row, links: readonly Link[], symptom: Attempt): Suspect[] {

@@ -1,0 +1,86 @@
+# The expected causes, by application, recording and row (README.md). They are model-labelled.
+all-unavailable:
+  all-unavailable-busy: { rolling-restart: [rollout-stops-all@web] }
+budget-blocks-drain:
+  budget-blocks-drain-busy: { drain: [budget-blocks-drain@web] }
+budget-selects-nothing:
+  budget-selects-nothing-busy: { drain: [no-disruption-budget@web, replicas-on-one-node@web] }
+data-in-emptydir:
+  data-in-emptydir-busy: { pod-deletion: [data-not-persistent@store] }
+drops-requests:
+  drops-requests-busy: { pod-deletion: [requests-dropped@web] }
+full-accept-queue:
+  full-accept-queue-busy: { freeze: [probe-misses-hang@web] }
+gives-up-at-startup:
+  gives-up-at-startup-busy: { blackout: [startup-order@web] }
+liveness-checks-api:
+  liveness-checks-api-busy: { api-outage: [liveness-checks-dependency@web] }
+liveness-checks-cache:
+  liveness-checks-cache-busy: { freeze.cache: [liveness-checks-dependency@web] }
+liveness-needs-dns:
+  liveness-needs-dns-busy: { dns-outage: [liveness-needs-dependency@web] }
+liveness-waits-for-backend:
+  liveness-waits-for-backend-busy: { slow.backend: [liveness-needs-dependency@web] }
+new-session-format:
+  new-session-format-busy: { rollback: [irreversible-upgrade@web] }
+no-client-timeout:
+  no-client-timeout-busy: { freeze: [no-timeout] }
+no-local-endpoint:
+  no-local-endpoint-busy: { rolling-restart.agent: [no-local-endpoint@agent] }
+no-prestop:
+  no-prestop-busy: { rolling-restart: [no-shutdown-delay@web] }
+no-room-to-surge:
+  no-room-to-surge-busy: { rolling-restart: [no-room-to-surge@web] }
+one-copy:
+  one-copy-busy: { crash: [data-not-replicated@store] }
+ready-too-early:
+  ready-too-early-busy: { rolling-restart: [ready-too-early@web] }
+recreate:
+  recreate-busy: { rolling-restart: [rollout-stops-all@web] }
+same-node:
+  same-node-busy: { power-off: [replicas-on-one-node@web] }
+short-grace-period:
+  short-grace-period-busy: { pod-deletion: [grace-period-too-short@web] }
+single-backend:
+  single-backend-busy: { freeze.backend: [single-replica@backend] }
+single-replica:
+  single-replica-busy: { freeze: [single-replica@web] }
+stops-reconnecting:
+  stops-reconnecting-busy: { unreachable.backend: [no-recovery-after-dependency@web] }
+tcp-probe:
+  tcp-probe-busy: { freeze: [probe-misses-hang@web] }
+gitea:
+  gitea-mixed-busy:
+    pod-deletion.gitea-postgresql: [single-replica@gitea-postgresql]
+    freeze.gitea: [probe-misses-hang@gitea]
+    power-off: [single-replica@gitea-postgresql]
+  gitea-pods-busy: { rolling-restart.gitea: [no-shutdown-delay@gitea] }
+  gitea-nodes-busy:
+    drain: [single-replica@gitea-postgresql]
+    isolation: [single-replica@gitea-postgresql]
+  gitea-redis-busy: { power-off: [single-replica@gitea-redis-master] }
+shop:
+  shop-pods-busy:
+    rolling-restart.frontend: [no-shutdown-delay@frontend]
+    rolling-restart.api: [no-shutdown-delay@api]
+    pod-deletion.api: [no-shutdown-delay@api]
+    pod-deletion.postgres: [single-replica@postgres]
+    pod-deletion.redis: [single-replica@redis, exits-without-dependency@worker]
+    freeze.redis: [single-replica@redis, liveness-checks-dependency@api, exits-without-dependency@worker]
+  shop-nodes-busy:
+    drain:
+      [
+        single-replica@postgres,
+        single-replica@redis,
+        no-shutdown-delay@frontend,
+        exits-without-dependency@worker,
+      ]
+    power-off:
+      [
+        single-replica@postgres,
+        single-replica@redis,
+        liveness-checks-dependency@api,
+        exits-without-dependency@worker,
+      ]
+headless:
+  headless-busy: { rolling-restart: [no-shutdown-delay@web] }

@@ -31,7 +31,7 @@ export interface RowType {
   readonly hits: 'replica' | 'node' | 'dependency' | 'everything';
   /** The fault cuts a node off, so the client must run on another node. */
   readonly disablesNode?: true;
-  /** Which list of rules explains a failure (diagnosis/diagnose.ts). */
+  /** Which detectors apply (diagnosis/detectors.ts). */
   readonly diagnosis: 'replicas' | 'callers' | 'versions' | 'leaders';
   /**
    * A patch of one of these settings can make the row fail, so its verification runs the row. A row is left

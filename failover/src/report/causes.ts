@@ -49,7 +49,8 @@ export function explainCauses(report: TestReport): Explanation[] {
   const groups = new Map<string, [CauseOccurrence, ...CauseOccurrence[]]>();
   for (const occurrence of occurrences) {
     // Do not group rows with an unknown cause, because their real causes may differ.
-    const key = occurrence.cause.certainty === 'unknown' ? occurrence.row.id : causeKey(occurrence.cause);
+    const { row, cause } = occurrence;
+    const key = cause.certainty === 'unknown' ? `${row.id}/${causeKey(cause)}` : causeKey(cause);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [occurrence]);
     else group.push(occurrence);

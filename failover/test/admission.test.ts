@@ -26,7 +26,9 @@ const cases: readonly [name: string, state: Partial<MachineState>, admitted: str
   ['many CPUs, most of which other programs use', { usage: { used: 12, idle: 4 } }, 'row cluster'],
   ['unknown usage', { usage: undefined }, 'row cluster'],
   ['a probe whose requests slow down', { slowdown: 0.2 }, ''],
-  ['right after another start', { sinceLastStartMs: 1_000 }, ''],
+  ['right after another start', { sinceLastStartMs: 500 }, ''],
+  ['soon after another start', { sinceLastStartMs: 2_000 }, 'row cluster'],
+  ['soon after another start, under some pressure', { sinceLastStartMs: 2_000, pressure: 0.4 }, ''],
   ['right after another start, with many CPUs', { sinceLastStartMs: 1_000, cpus: 16 }, 'row cluster'],
   ['while a cluster starts', { startingClusters: 1 }, 'row'],
   ['while a cluster starts, with many CPUs', { startingClusters: 1, cpus: 16 }, 'row cluster'],
@@ -64,7 +66,7 @@ t.test('work waits until the pressure falls, and then starts one by one', async 
     admit('row', 5_000),
   ]);
   await simulation.run({ untilMs: 60_000 });
-  t.strictSame(await starts, [0, 28, 20, 24, 'never']);
+  t.strictSame(await starts, [0, 22, 20, 21, 'never']);
 });
 
 /** Monitors ten seconds. `files` has the content of /proc after a number of seconds. */

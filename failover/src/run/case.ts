@@ -290,17 +290,17 @@ export class CaseRun {
 
   async #runFaultPhase(client: RunningClient, victim: Pod | undefined): Promise<void> {
     const startedAtMs = this.#nowMs();
-    if (this.#survey?.isComplete === false) {
-      const { firstHealthMs } = this.#session.test;
-      const reason = await pollUntilClear(
-        this.#session,
-        () => client.whyUnhealthy(startedAtMs),
-        firstHealthMs,
-      );
-      if (reason !== undefined) throw this.#unhealthyFailure(reason, client, startedAtMs);
-      await this.#awaitHealth(client, startedAtMs);
-      await this.#survey.measureWithClient(client);
-    }
+    if (this.#survey?.isComplete === false)
+      await this.#survey.measureWithClient(client, async () => {
+        const { firstHealthMs } = this.#session.test;
+        const reason = await pollUntilClear(
+          this.#session,
+          () => client.whyUnhealthy(startedAtMs),
+          firstHealthMs,
+        );
+        if (reason !== undefined) throw this.#unhealthyFailure(reason, client, startedAtMs);
+        await this.#awaitHealth(client, startedAtMs);
+      });
     const probes = this.#probes ?? (await this.#startProbes(client));
     await this.#awaitHealth(client, startedAtMs);
     this.#initialPods = await listApplicationPods(this.#session);

@@ -37,6 +37,9 @@ const peakFactor = 1.4;
 const cpusPerRowMax = 1;
 /** Divided by the number of CPUs: the time until the load of a start shows in the pressure. */
 const staggerMs = 8_000;
+/** Below this pressure, even two starts at once fit, so they follow each other more closely. */
+const calmPressure = 0.3;
+const calmSpeedup = 4;
 const cpusPerClusterStart = 2;
 const pollMs = 500;
 
@@ -45,7 +48,8 @@ export function mayStart(work: Work, state: MachineState): boolean {
   const { cpus, runningRows, startingClusters, idleClusters, sinceLastStartMs, pressure, slowdown } = state;
   if (runningRows === 0) return work === 'row';
   if (pressure === undefined || pressure > limits[work].pressureMax || slowdown > slowdownMax) return false;
-  if (sinceLastStartMs < staggerMs / cpus) return false;
+  const speedup = pressure < calmPressure ? calmSpeedup : 1;
+  if (sinceLastStartMs < staggerMs / cpus / speedup) return false;
   if (work === 'row') return true;
   const startsMax = Math.max(1, Math.floor(cpus / cpusPerClusterStart));
   return idleClusters === 0 && startingClusters < startsMax && fitsAnotherJob(state);

@@ -6,7 +6,7 @@ import { withDefaultNamespace } from '../install/objects.js';
 import { planDirectProbe } from '../plan/direct.js';
 import { suggestEntries } from '../plan/suggest.js';
 import { requiredWorkloads } from '../run/application.js';
-import type { Session } from '../session.js';
+import { pollUntilClear, type Session } from '../session.js';
 import { buildCallGraph, type CallGraph, type Traffic } from './call-graph.js';
 import { clientName, type DirectTarget, type Scope, type Tier } from './contract.js';
 import {
@@ -19,6 +19,9 @@ import {
 } from './inventory.js';
 import { listRunningWorkloads, type RunningWorkload } from './running-workloads.js';
 import { measureTraffic } from './traffic.js';
+
+const firstOperationMsMax = 2_000;
+const firstOperationPollMs = 100;
 
 export type Reach = Pick<Scope, 'tiers' | 'calls' | 'suggestions' | 'unobserved'>;
 
@@ -50,11 +53,29 @@ export class Survey {
     this.#idle = await measureTraffic(this.#session, inventory);
   }
 
-  /** The client must be healthy. */
-  async measureWithClient(client: RunningClient): Promise<void> {
+  /**
+   * Measures while `awaitHealth` waits for the client. That measurement counts if the client has worked
+   * throughout, and is repeated otherwise.
+   */
+  async measureWithClient(client: RunningClient, awaitHealth: () => Promise<void>): Promise<void> {
     const { test } = this.#session;
-    const inventory = await readInventory(this.#session);
-    const { graph, unobserved } = await this.#measureGraph(inventory, client);
+    const { operations } = client.log;
+    await pollUntilClear(
+      this.#session,
+      async () => (operations.length > 0 ? undefined : 'the client has reported nothing'),
+      firstOperationMsMax,
+      () => firstOperationPollMs,
+    );
+    const wasRunning = operations.length > 0;
+    const measure = async () => {
+      const inventory = await readInventory(this.#session);
+      return { inventory, ...(await this.#measureGraph(inventory, client)) };
+    };
+    const [early, health] = await Promise.allSettled([wasRunning ? measure() : undefined, awaitHealth()]);
+    if (health.status === 'rejected') throw health.reason;
+    if (early.status === 'rejected') throw early.reason;
+    const hasWorked = operations.every(({ outcome }) => outcome === 'ok');
+    const { inventory, graph, unobserved } = (hasWorked && early.value) || (await measure());
     const running = await listRunningWorkloads(this.#session);
     let tiers = this.#listTiers(inventory, graph, running);
     if (test.probesTiers) tiers = await this.#addDirectProbes(tiers, { inventory, graph, client, running });

@@ -29,8 +29,8 @@ function makePod(name: string, { node = name.at(-1), restartCount = 0, hasClaim 
       ownerReferences: [{ ...owner, uid: tier, controller: true }],
     },
     spec: { nodeName: `node-${node}`, containers: [{ name: tier, image: tier }], volumes },
-    status: { containerStatuses: [{ name: tier, restartCount }] },
-  } as unknown as Pod;
+    status: { containerStatuses: [{ name: tier, image: tier, imageID: '', ready: true, restartCount }] },
+  } as Pod;
 }
 
 interface Case {
@@ -77,7 +77,8 @@ function factsOf(item: Case): ReuseFacts {
   );
   const [nextName, target = 'web'] = (item.next ?? 'pod-deletion').split('.');
   const kind = { kind: target === 'db' ? 'StatefulSet' : 'Deployment' };
-  return {
+  // Each fact has only the fields that the decision reads.
+  const facts: Record<keyof ReuseFacts, object> = {
     test: { namespace: 'default', objects: [], client: probe(), ...item.test },
     reach: { tiers: [], calls: [], suggestions: [] },
     installedPods: names.map((name) => makePod(name)),
@@ -98,7 +99,8 @@ function factsOf(item: Case): ReuseFacts {
         : [],
     },
     next: { name: nextName, workloads: [{ kind, namespace: 'default', name: target }] },
-  } as unknown as ReuseFacts;
+  };
+  return facts as ReuseFacts;
 }
 
 /** The groups of stale pods, or the reason for a new installation. */

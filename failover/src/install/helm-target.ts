@@ -2,7 +2,6 @@
  * Checks which cluster the user's `helm` acts on. It may be a wrapper that selects a cluster of its own, as
  * in MicroK8s, so neither flags nor variables guarantee the target.
  */
-import { randomBytes } from 'node:crypto';
 import { type Secret, secretKind } from '@kubelab/api';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
@@ -21,12 +20,12 @@ export class WrongClusterError extends UsageError {}
  * `readManifest` runs `helm get manifest`, which changes nothing.
  */
 export async function requireTestCluster(
-  { api }: Session,
+  { api, host }: Session,
   namespace: string,
   readManifest: (release: string) => Promise<Uint8Array>,
 ): Promise<void> {
-  const name = `kubelab-${randomBytes(8).toString('hex')}`;
-  const manifest = `# ${randomBytes(16).toString('hex')}`;
+  const name = `kubelab-${host.world.random.uuid()}`;
+  const manifest = `# ${host.world.random.uuid()}`;
   const release = { name, namespace, version: 1, manifest, info: { status: 'deployed' } };
   const metadata = {
     namespace,

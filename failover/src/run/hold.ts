@@ -69,9 +69,9 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
 }
 
 /**
- * Waits until the liveness probes that a lasting fault could trigger are past their initial delay, as they are
- * in production. The verdict would otherwise depend on the age of the pods. A TCP probe notices neither a hang
- * nor a missing dependency.
+ * Waits until the liveness probes that a lasting fault could trigger are past their initial delay, as they
+ * are in production. The verdict would otherwise depend on the age of the pods. A TCP probe notices neither
+ * a hang nor a missing dependency.
  */
 export async function awaitLivenessProbes(session: Session, { name }: TestCase): Promise<void> {
   const type = rowTypeOf(name);

@@ -53,7 +53,7 @@ t.test('Helm reads a marker before it installs, with the same target flags', asy
   const { error, calls } = await install(t, '[ $1 = get ] && /bin/cat manifest || echo 1 >revision');
   t.equal(error, undefined);
   t.match(calls, [
-    /^get manifest --kubeconfig=\/kubeconfig --namespace=shop -- kubelab-\w{16}$/,
+    /^get manifest --kubeconfig=\/kubeconfig --namespace=shop -- kubelab-[\w-]{36}$/,
     /^install --kubeconfig=\/kubeconfig .*--namespace=shop /,
   ]);
 });

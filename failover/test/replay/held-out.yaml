@@ -37,3 +37,12 @@ galera:
   galera-busy: { blackout: [acknowledged-too-early@galera] }
 durability:
   durability-busy: { blackout: [unsynced-writes@postgres] }
+flags:
+  flags:
+    rolling-restart.flags-api: [no-shutdown-delay@flags-api]
+    pod-deletion.flags-api: [no-shutdown-delay@flags-api]
+    rolling-restart.etcd: [single-replica@etcd]
+    pod-deletion.etcd: [single-replica@etcd]
+    drain: [no-shutdown-delay@flags-api]
+    power-off: [single-replica@etcd]
+    isolation: [single-replica@etcd]

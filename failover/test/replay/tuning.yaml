@@ -84,3 +84,17 @@ shop:
       ]
 headless:
   headless-busy: { rolling-restart: [no-shutdown-delay@web] }
+events:
+  events:
+    rolling-restart.events-collector: [no-readiness-probe@events-collector]
+    pod-deletion.events-collector: [no-readiness-probe@events-collector]
+    rolling-restart.events-nats: [connections-not-drained@events-nats]
+    pod-deletion.events-nats: [connections-not-drained@events-nats]
+    drain: [budget-blocks-drain@events-collector]
+    power-off: [no-reconnect@events-nats, no-readiness-probe@events-collector]
+    isolation: [no-reconnect@events-nats]
+sessions:
+  sessions:
+    rolling-restart.store: [connections-not-drained@store, no-shutdown-delay@store]
+    pod-deletion.store: [connections-not-drained@store]
+    drain: [connections-not-drained@store]

@@ -151,12 +151,15 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Hyp
       const laterPeriod = { fromMs: period.toMs + endpointPropagationMs, toMs: row.result.toMs };
       const earlierPeriod = { fromMs: readyAtMs - 1_000, toMs: readyAtMs - timestampToleranceMs };
       // The errors of a start stop by themselves, and do not begin before the pod is ready.
-      if (!successRate(row, laterPeriod)) return [];
+      const hasStopped = Boolean(successRate(row, laterPeriod));
       if (probe && !logExcerpt && (successRate(row, earlierPeriod) ?? 0) < 1) return [];
       // Requires a longer delay if the pod has a probe, because a passing probe suggests that the port was
       // already open.
       const isPortLate = closedMs > (probe ? socketSampleIntervalMs : 500);
-      if (!isPortLate && !errorBurst.some((error) => fitsStartup(error, logExcerpt !== ''))) return [];
+      const startErrors = hasStopped ? errorBurst : [];
+      if (!isPortLate && !startErrors.some((error) => fitsStartup(error, logExcerpt !== ''))) return [];
+      const closedPeriod = { fromMs: readyAtMs, toMs: firstOpenSample?.timeMs ?? readyAtMs };
+      const refusals = isPortLate ? symptomsIn(row, closedPeriod).filter(isOwnConnectionError) : [];
       const observation = isPortLate
         ? `${nameOf(pod)} became ready at least ${humanDuration(closedMs)} before it listened on port ${port}.`
         : `The errors came in the ${humanDuration(period.toMs - readyAtMs)} after ${nameOf(pod)} became ready.${logExcerpt}`;
@@ -168,7 +171,7 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Hyp
         id: probe ? 'ready-too-early' : 'no-readiness-probe',
         support: isPortLate ? 'mechanism' : weakSupport,
         workload,
-        explains: errorBurst,
+        explains: [...new Set([...startErrors, ...refusals])],
         evidence: `${observation} ${probeText}`,
         ...(probe ? suggestRequestProbe : suggestReadinessProbe)(row, workload),
       };

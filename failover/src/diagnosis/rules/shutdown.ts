@@ -1,7 +1,7 @@
 /** Detects errors from pods that do not shut down gracefully. Every export is a detector. */
 import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
-import { loggedErrors, loggedLines, quote } from '../logged-errors.js';
+import { loggedErrors, loggedLines, mainError, quote } from '../logged-errors.js';
 import type { Attempt, Hypothesis, Row } from '../model.js';
 import {
   callerErrorAbout,
@@ -14,12 +14,15 @@ import { sidecarDelayChanges, suggestSecondReplica, suggestShutdownDelay } from 
 import { fillsEpisodes, isBrokenOff, symptomsIn, timestampToleranceMs, widen } from '../row.js';
 import {
   allowedDowntimesOf,
+  callersOf,
   canServe,
   endpointPropagationMs,
   eventsOf,
   nameOf,
+  peerKeysOf,
   podsOf,
   servicesOf,
+  stateAt,
 } from '../timeline.js';
 import {
   findServingContainer,
@@ -268,4 +271,39 @@ export function detectLingeringConnections(row: Row, workload: WorkloadRecord): 
       advice: `${wasKilled ? 'Make sure that the server gets SIGTERM and handles it. ' : ''}Close keep-alive connections between requests before exiting. Let callers resolve the name again and retry.`,
     };
   });
+}
+
+/**
+ * The callers of a store keep their connections, so an exit fails their next requests, however long the pod
+ * has been terminating. Unlike those of an election, these errors end at once.
+ */
+export function detectCutConnections(row: Row, workload: WorkloadRecord): Hypothesis[] {
+  if (!keepsData(row, workload)) return [];
+  const peerKeys = peerKeysOf(row, workload);
+  const symptoms = row.symptoms.filter((symptom) => !suspectOf(symptom, workload)?.isFirstHop);
+  const hypotheses = findHandovers(row, workload).flatMap(
+    ({ pod, deletedAtMs, exitedAtMs }): Hypothesis[] => {
+      const callers = callersOf(row, workload).filter(({ sockets }) =>
+        stateAt(sockets, deletedAtMs)?.connected.some((key) => peerKeys.includes(key)),
+      );
+      if (callers.length === 0) return [];
+      const period = widen({ fromMs: exitedAtMs, toMs: exitedAtMs }, statusDelayMs);
+      return [
+        {
+          id: 'connections-not-drained',
+          support: 'timing',
+          workload,
+          explains: symptomsIn({ symptoms }, period),
+          evidence: `Requests failed when ${nameOf(pod)} exited, while its callers held connections to ${workload.name}.${quote(mainError(loggedErrors(callers, period)))}`,
+          advice: `Let the callers of ${workload.name} retry on a new connection, or let the server hand its clients over before it exits. A preStop sleep does not close existing connections.`,
+        },
+      ];
+    },
+  );
+  return fillsEpisodes(
+    row,
+    hypotheses.flatMap(({ explains = [] }) => explains),
+  )
+    ? hypotheses
+    : [];
 }

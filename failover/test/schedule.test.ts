@@ -230,6 +230,20 @@ t.test('only a failure without a known cause is attributed to a busy machine', a
   });
   t.strictSame([repeats(withError('ECONNRESET')), repeats(withError('timeout'))], [false, true]);
   t.notOk(repeats(withError('timeout'), [{ fromMs: 0, toMs: 5_000 }]), 'busy only before the errors');
+  const failingFor30s = (latencyMaxMs: number | null) => ({
+    ...withError('timeout'),
+    timeline: Array.from({ length: 30 }, (_, second) => ({
+      fromMs: second * 1_000,
+      toMs: (second + 1) * 1_000,
+      succeeded: latencyMaxMs === null ? 0 : 10,
+      errors: 10,
+      latencyMaxMs,
+    })),
+  });
+  t.strictSame(
+    [5, 900, null].map(failingFor30s).map((row) => repeats(row)),
+    [false, true, true],
+  );
   t.notOk(repeats({ causes: [cause('saturated', 'likely')] }));
   t.notOk(repeats({ causes: [overload, cause('single-replica', 'observed')] }));
   t.notOk(repeats({ causes: [overload], problems: [failure('', 'keeps-data')] }));

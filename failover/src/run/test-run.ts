@@ -167,7 +167,8 @@ export class TestRun {
         valueAt(object, 'spec', 'local') ??
         podTemplateOf(object).spec?.volumes?.some(({ hostPath }) => hostPath),
     );
-    const areIndependent = installation.isPerRow && !usesHost;
+    // Each row of a strict test can run alone, even if it cannot get a new installation in a used cluster.
+    const areIndependent = isStrict && !usesHost;
     const { count: countMax = 1, cpus } = jobs?.plan({ areIndependent }) ?? {};
     const count = Math.min(cases.length, countMax);
     const followsLoad = cpus !== undefined && count > 1;

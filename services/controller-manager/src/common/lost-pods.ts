@@ -1,6 +1,7 @@
 import { type KubeObject, type Pod, podKind } from '@kubelab/api';
-import { type Informer, keyOf, podSubject } from '@kubelab/client';
-import type { StepCause } from '@kubelab/telemetry';
+import { type CallContext, type Informer, keyOf, podSubject } from '@kubelab/client';
+import { isSampled, type StepCause } from '@kubelab/telemetry';
+import { valueAt } from '@kubelab/world/helpers';
 import type { ControllerContext } from '../controller.js';
 import { controllerOf } from '../owners.js';
 import { isActive } from '../pods.js';
@@ -82,13 +83,32 @@ export class LostPodTracker {
     this.#deletedByOwner.add(metadata.uid ?? '');
   }
 
+  /**
+   * Returns the context in which to create `pod`. A replacement is always traced. It gets a new trace if the
+   * trace of the loss has not reached this controller, as after a relist or a change of the leader.
+   */
+  traceCreation(owner: KubeObject, pod: Pod, callContext: CallContext): CallContext {
+    const { tracer } = this.#context;
+    if (tracer === undefined || isSampled(callContext.trace)) return callContext;
+    // A pod that disappeared before this instance became the leader is still counted in the owner's status.
+    const wasComplete =
+      Number(valueAt(owner, 'status', 'replicas')) >= Number(valueAt(owner, 'spec', 'replicas'));
+    if (!wasComplete && this.#findLoss(owner, pod) === undefined) return callContext;
+    const trace = tracer.newSampledContext();
+    const span = tracer.startWithContext('replace a lost pod', 'internal', trace, undefined);
+    span?.set('k8s.object', keyOf(owner));
+    span?.end();
+    return { ...callContext, trace };
+  }
+
   /** Records a pod that was created at `timeMs`, as the replacement of a lost one if there is any. */
   recordCreation(
     owner: KubeObject,
     pod: Pod,
     { timeMs, trace }: { timeMs?: number | undefined; trace?: string | undefined },
   ): void {
-    const loss = this.#takeLoss(owner, pod);
+    const [lostUid = '', loss] = this.#findLoss(owner, pod) ?? [];
+    this.#lossesByPodUid.delete(lostUid);
     const inferred = loss?.predatesLeadership === true ? true : undefined;
     const causeKinds = ['pod.evicted', 'pod.deleted', 'container.crashed'] as const;
     const subject = podSubject(loss?.pod ?? pod);
@@ -108,15 +128,14 @@ export class LostPodTracker {
     });
   }
 
-  #takeLoss({ metadata }: KubeObject, pod: Pod): Loss | undefined {
+  #findLoss({ metadata }: KubeObject, pod: Pod): [uid: string, loss: Loss] | undefined {
     const windowStartMs = this.#context.world.clock.monotonicMs() - replacementWindowMs;
     const hasFixedName = controllerOf(pod)?.kind === 'StatefulSet';
     for (const [uid, loss] of this.#lossesByPodUid) {
       if (loss.ownerUid !== metadata.uid) continue;
       const hasSameName = loss.pod.metadata.name === pod.metadata.name;
       if (!hasSameName && (hasFixedName || loss.lostAtMs < windowStartMs)) continue;
-      this.#lossesByPodUid.delete(uid);
-      return loss;
+      return [uid, loss];
     }
     return undefined;
   }

@@ -54,13 +54,15 @@ export async function createPod(
   context: ControllerContext,
   owner: KubeObject,
   pod: Pod,
-  callContext: CallContext,
+  reconcileContext: CallContext,
 ): Promise<ApiError | undefined> {
+  const lostPods = getLostPodTracker(context);
+  const callContext = lostPods.traceCreation(owner, pod, reconcileContext);
   const { trace } = callContext;
   try {
     const timeMs = context.tracer?.nowMs();
     const createdPod = await context.client.for<Pod>(podKind).create(pod, callContext);
-    getLostPodTracker(context).recordCreation(owner, createdPod, { timeMs, trace });
+    lostPods.recordCreation(owner, createdPod, { timeMs, trace });
     const message = `Created pod: ${createdPod.metadata.name}`;
     context.events.record(owner, { type: 'Normal', reason: 'SuccessfulCreate', message, trace });
     return undefined;

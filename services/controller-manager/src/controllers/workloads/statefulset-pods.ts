@@ -90,8 +90,10 @@ export function createStatefulPod(
   return runAndRecordEvent(context, { set, pod, verb: 'Create' }, callContext, async () => {
     await ensureClaims(context, set, ordinal, callContext);
     const timeMs = context.tracer?.nowMs();
-    const createdPod = await context.client.for<Pod>(podKind).create(pod, callContext);
-    getLostPodTracker(context).recordCreation(set, createdPod, { timeMs, trace: callContext.trace });
+    const lostPods = getLostPodTracker(context);
+    const creationContext = lostPods.traceCreation(set, pod, callContext);
+    const createdPod = await context.client.for<Pod>(podKind).create(pod, creationContext);
+    lostPods.recordCreation(set, createdPod, { timeMs, trace: creationContext.trace });
   });
 }
 

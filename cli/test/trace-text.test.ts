@@ -1,10 +1,11 @@
 import type { SpanRecord } from '@kubelab/telemetry';
+import fc from 'fast-check';
 import t from 'tap';
 import { formatCausalPath } from '../src/actions/trace/causal-path-lines.js';
 import { formatObjectHistory } from '../src/actions/trace/history-lines.js';
 import { explainLatestRevision } from '../src/actions/trace/trace-object.js';
 import { formatSpanTree } from '../src/actions/trace/trace-spans.js';
-import { causalPathTo, findLastEffect } from '../src/features/trace/causal-path.js';
+import { causalPathTo, findLastEffect, findLastReadyPod } from '../src/features/trace/causal-path.js';
 import { describeRevisions } from '../src/features/trace/object-history.js';
 import type { StoredState } from '../src/features/trace/object-states.js';
 import { SeenMessageKinds } from '../src/features/trace/seen-message-kinds.js';
@@ -66,18 +67,97 @@ t.test('the causal path lists each step, marks slow steps, and sums the time per
   if (effect === undefined) return;
   const eventSpan = makeSpan([10, 4], ['apiserver-0', 'POST events'], [300, 455], requestAttributes);
   t.strictSame(formatCausalPath(terminal, 'How it came', causalPathTo([...spans, eventSpan], effect)), [
-    'How it came: 490 ms in 7 steps',
+    'How it came: 490 ms in 5 steps',
     '',
-    '      0.0     10.0 ms              apiserver-0  PATCH pods',
-    '     10.0     10.0 ms              apiserver-0  store txn default/web',
-    '     20.0     10.0 ms              apiserver-0  watch pods default/web',
-    '     30.0     20.0 ms              node-1       reconcile kubelet default/web',
-    '     50.0    410.0 ms  ██████████  node-1       container start web',
-    '    460.0     10.0 ms              apiserver-0  PATCH pods/status',
-    '    470.0     20.0 ms              apiserver-0  store txn default/web',
+    '      START    DURATION              COMPONENT    STEP',
+    '     0.0 ms     20.0 ms  █           apiserver-0  PATCH pods',
+    '    30.0 ms     20.0 ms  █           node-1       reconcile kubelet default/web',
+    '    50.0 ms    400.0 ms  ██████████  node-1       container start web',
+    '   450.0 ms     10.0 ms              node-1       reconcile kubelet default/web',
+    '   460.0 ms     30.0 ms  █           apiserver-0  PATCH pods/status',
     '',
     'Time spent: node 88 %, etcd 6 %, apiserver 4 %, watches 2 %',
   ]);
+});
+
+/** A chain in which each span is the child of the one before it. */
+function makeChain(...links: [string, string, number, number, SpanRecord['attributes']?][]): SpanRecord[] {
+  return links.map(([instance, name, startMs, endMs, attributes], index) =>
+    makeSpan([index + 1, index], [instance, name, 'default/web'], [startMs, endMs], attributes),
+  );
+}
+
+const formatChain = (chain: readonly SpanRecord[], others: readonly SpanRecord[] = []) =>
+  formatCausalPath(terminal, 'Path', causalPathTo([...chain, ...others], chain.at(-1) as SpanRecord));
+
+t.test('timers, queues and probes have their own rows and shares', async (t) => {
+  const wait = { 'kubelab.wait.reason': 'toleration timer', 'kubelab.wait.queued_ms': 1_000 };
+  const chain = makeChain(
+    ['controller-manager-0', 'reconcile taint-eviction', 0, 100],
+    ['controller-manager-0', 'reconcile taint-eviction', 5_100, 5_200, wait],
+    ['node-1', 'reconcile kubelet', 5_200, 5_300],
+    ['node-1', 'probe readiness', 8_700, 8_800],
+    ['apiserver-0', 'PATCH pods/status', 9_800, 10_000],
+  );
+  // An earlier reconcile has started the container.
+  const podAttributes = { 'k8s.namespace.name': 'default', 'k8s.pod.name': 'web' };
+  const start = makeSpan([20, 19], ['node-1', 'container start'], [5_300, 5_800], podAttributes);
+  t.strictSame(formatChain(chain, [start]).slice(3), [
+    '     0.0 ms    100.0 ms              controller-manager-0  reconcile taint-eviction default/web',
+    '   100.0 ms   4000.0 ms  ░░░░░░░░░░  controller-manager-0  wait: toleration timer default/web',
+    '  4100.0 ms   1000.0 ms  ░░░         controller-manager-0  wait: work queue default/web',
+    '  5100.0 ms    100.0 ms              controller-manager-0  reconcile taint-eviction default/web',
+    '  5200.0 ms    100.0 ms              node-1                reconcile kubelet default/web',
+    '  5300.0 ms    500.0 ms  █           node-1                container start web',
+    '  5800.0 ms   3000.0 ms  ░░░░░░░░    node-1                wait: readiness probe default/web',
+    '  8800.0 ms   1000.0 ms  ░░░                               wait: unknown reason',
+    '  9800.0 ms    200.0 ms  █           apiserver-0           PATCH pods/status default/web',
+    '',
+    'Time spent: toleration timer 40 %, readiness probe 30 %, work queue 10 %, unexplained waits 10 %, node 6 %, controller-manager 2 %, apiserver 2 %',
+  ]);
+});
+
+t.test('the steps cover a path exactly, and no span is charged after its end', async (t) => {
+  const time = fc.integer({ min: 0, max: 1_000 });
+  const name = fc.constantFrom('watch pods', 'store txn', 'probe readiness', 'container start', 'reconcile');
+  const link = fc.tuple(name, time, time, time);
+  const property = fc.property(fc.array(link, { minLength: 1, maxLength: 60, size: 'max' }), (links) => {
+    let nowMs = 0;
+    const chain = makeChain(
+      ...links.map(([spanName, delayMs, tookMs, queuedMs]): Parameters<typeof makeChain>[0] => {
+        nowMs += delayMs;
+        return ['node-1', spanName, nowMs, nowMs + tookMs, { 'kubelab.wait.queued_ms': queuedMs }];
+      }),
+    );
+    const effect = chain.at(-1) as SpanRecord;
+    let endMs = chain[0]?.startMs ?? 0;
+    for (const { span, startMs, tookMs, wait } of causalPathTo(chain, effect)) {
+      if (startMs !== endMs || (wait === undefined && tookMs > 0 && startMs + tookMs > span.endMs))
+        return false;
+      endMs += tookMs;
+    }
+    return endMs === effect.endMs && formatChain(chain).length <= 24;
+  });
+  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 200 }));
+});
+
+t.test("a workload's path ends at its last pod that became ready", async (t) => {
+  const makeReady = (id: number, pod: string, owner: string) =>
+    makeSpan([id, 0], ['apiserver-0', 'PATCH pods/status', pod], [0, id], {
+      'kubelab.ready_pod.owner': owner,
+    });
+  const requests = [
+    makeReady(2, 'default/web-abc-2', 'ReplicaSet/web-abc'),
+    makeReady(1, 'default/web-abc-1', 'ReplicaSet/web-abc'),
+    makeReady(3, 'default/web-api-abc-1', 'ReplicaSet/web-api-abc'),
+    makeReady(4, 'default/web-db-0', 'StatefulSet/web-db'),
+    makeReady(5, 'other/web-abc-3', 'ReplicaSet/web-abc'),
+  ];
+  const find = (resource: string, name: string) =>
+    findLastReadyPod(requests, { resource, namespace: 'default', name });
+  t.equal(find('deployments', 'web'), requests[0]);
+  t.equal(find('statefulsets', 'web-db'), requests[3]);
+  t.equal(find('configmaps', 'web'), undefined);
 });
 
 t.test('the span tree starts at the request, shows Raft details once, and labels conflicts', async (t) => {

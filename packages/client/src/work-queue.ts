@@ -1,5 +1,12 @@
 import { ApiError } from '@kubelab/api';
-import { isSampled, type Logger, type Span, type Traceparent, type Tracer } from '@kubelab/telemetry';
+import {
+  isSampled,
+  type Logger,
+  pathAttributes,
+  type Span,
+  type Traceparent,
+  type Tracer,
+} from '@kubelab/telemetry';
 import { setWallClockTimeout, type Timer, type World } from '@kubelab/world';
 import type { QueueObserver } from './queue-metrics.js';
 
@@ -14,6 +21,10 @@ const noTraces: readonly Traceparent[] = [];
 export interface TriggeringTraces {
   readonly trace: Traceparent;
   readonly earlierTraces: readonly Traceparent[];
+  /** Why the latest event added the key with a delay. */
+  readonly waitReason?: string | undefined;
+  /** When the latest event added the key, by the monotonic clock. Only for a sampled trace. */
+  readonly addedAtMs?: number;
 }
 
 /**
@@ -43,9 +54,9 @@ export class WorkQueue {
     return this.#readyKeys.length;
   }
 
-  add(key: string, trace?: Traceparent): void {
+  add(key: string, trace?: Traceparent, waitReason?: string): void {
     if (this.#isStopped) return;
-    if (trace !== undefined) this.#recordTrace(key, trace);
+    if (trace !== undefined) this.#recordTrace(key, trace, waitReason);
     if (this.#dirty.has(key)) return;
     this.#dirty.add(key);
     this.#observer?.added(key);
@@ -54,9 +65,9 @@ export class WorkQueue {
 
   /**
    * Adds the key after the delay, or earlier if the wall clock jumps. If the key is already delayed, the
-   * earlier time counts.
+   * earlier time counts. `waitReason` labels the delay in the trace.
    */
-  addAfter(key: string, delayMs: number, trace?: Traceparent): void {
+  addAfter(key: string, delayMs: number, trace?: Traceparent, waitReason = 'timer'): void {
     if (this.#isStopped) return;
     const atMs = this.#world.clock.monotonicMs() + delayMs;
     const existingDelay = this.#delayedKeys.get(key);
@@ -64,7 +75,7 @@ export class WorkQueue {
     existingDelay?.timer.cancel();
     const onDue = () => {
       this.#delayedKeys.delete(key);
-      this.add(key, trace);
+      this.add(key, trace, waitReason);
     };
     this.#delayedKeys.set(key, { atMs, timer: setWallClockTimeout(this.#world, delayMs, onDue) });
   }
@@ -74,7 +85,8 @@ export class WorkQueue {
     const failures = this.#failureCounts.get(key) ?? 0;
     this.#failureCounts.set(key, failures + 1);
     this.#observer?.retried();
-    this.addAfter(key, Math.min(backoffMaxMs, backoffMinMs * 2 ** Math.min(failures, 20)), trace);
+    const delayMs = Math.min(backoffMaxMs, backoffMinMs * 2 ** Math.min(failures, 20));
+    this.addAfter(key, delayMs, trace, 'retry backoff');
   }
 
   forget(key: string): void {
@@ -93,21 +105,26 @@ export class WorkQueue {
    * Returns and forgets the traces of the events that added this key: the latest trace and the earlier
    * sampled traces. An unsampled trace never replaces a sampled trace.
    */
-  takeCause(key: string): TriggeringTraces | undefined {
+  takeCause(key: string): (TriggeringTraces & { readonly queuedMs?: number }) | undefined {
     const cause = this.#causesByKey.get(key);
     if (cause !== undefined) this.#causesByKey.delete(key);
-    return cause;
+    if (cause?.addedAtMs === undefined) return cause;
+    return { ...cause, queuedMs: this.#world.clock.monotonicMs() - cause.addedAtMs };
   }
 
-  #recordTrace(key: string, trace: Traceparent): void {
-    const existingCause = this.#causesByKey.get(key);
-    if (existingCause === undefined || !isSampled(existingCause.trace))
-      this.#causesByKey.set(key, { trace, earlierTraces: noTraces });
-    else if (isSampled(trace) && trace !== existingCause.trace)
-      this.#causesByKey.set(key, {
-        trace,
-        earlierTraces: [...existingCause.earlierTraces.slice(1 - linkedTracesMax), existingCause.trace],
-      });
+  #recordTrace(key: string, trace: Traceparent, waitReason: string | undefined): void {
+    const previous = this.#causesByKey.get(key);
+    const followsSampledTrace = previous !== undefined && isSampled(previous.trace);
+    if (followsSampledTrace && (!isSampled(trace) || trace === previous.trace)) return;
+    const earlierTraces = followsSampledTrace
+      ? [...previous.earlierTraces.slice(1 - linkedTracesMax), previous.trace]
+      : noTraces;
+    this.#causesByKey.set(
+      key,
+      isSampled(trace)
+        ? { trace, earlierTraces, waitReason, addedAtMs: this.#world.clock.monotonicMs() }
+        : { trace, earlierTraces },
+    );
   }
 
   done(key: string): void {
@@ -221,12 +238,14 @@ function startReconcileSpan(
   tracer: Tracer | undefined,
   name: string,
   key: string,
-  cause: TriggeringTraces | undefined,
+  cause: ReturnType<WorkQueue['takeCause']>,
 ): Span | undefined {
   const span = tracer?.start('reconcile', 'consumer', cause?.trace);
   if (span === undefined) return undefined;
   span.rename(`reconcile ${name}`);
   span.set('k8s.object', key);
+  if (cause?.waitReason !== undefined) span.set(pathAttributes.waitReason, cause.waitReason);
+  if (cause?.queuedMs) span.set(pathAttributes.queuedMs, Math.round(cause.queuedMs * 10) / 10);
   for (const earlierTrace of cause?.earlierTraces ?? noTraces) span.link(earlierTrace);
   return span;
 }

@@ -218,14 +218,26 @@ t.test(
       unsampledTrace(4),
     ])
       queue.add('a', trace);
-    t.strictSame(queue.takeCause('a'), { trace: sampledTrace(3), earlierTraces: [sampledTrace(2)] });
+    const wait = { waitReason: undefined, addedAtMs: 0, queuedMs: 0 };
+    t.strictSame(queue.takeCause('a'), { trace: sampledTrace(3), earlierTraces: [sampledTrace(2)], ...wait });
     t.equal(queue.takeCause('a'), undefined, 'a cause is returned once');
 
     const traces = Array.from({ length: 20 }, (_, index) => sampledTrace(index + 1));
     for (const trace of traces) queue.add('b', trace);
-    t.strictSame(queue.takeCause('b'), { trace: traces.at(-1), earlierTraces: traces.slice(3, 19) });
+    t.strictSame(queue.takeCause('b'), { trace: traces.at(-1), earlierTraces: traces.slice(3, 19), ...wait });
   },
 );
+
+t.test('a cause says why its key was delayed, and how long the key was queued', async (t) => {
+  const { queue, simulation } = setUp();
+  queue.addAfter('a', 100, sampledTrace(1));
+  queue.addAfter('b', 200, sampledTrace(2), 'toleration timer');
+  queue.retry('c', sampledTrace(3));
+  await simulation.run({ untilMs: 1_000 });
+  const [a, b, c] = ['a', 'b', 'c'].map((key) => queue.takeCause(key));
+  t.strictSame([a?.waitReason, b?.waitReason, c?.waitReason], ['timer', 'toleration timer', 'retry backoff']);
+  t.equal(Number(a?.queuedMs) - Number(b?.queuedMs), 100);
+});
 
 t.test(
   "a reconcile's span is a child of the span that added the key, and a retry continues the trace",

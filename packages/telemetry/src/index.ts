@@ -8,6 +8,7 @@ export { type Counter, type Distribution, type Histogram, Metrics, type MetricVa
 export { createOtlpClient, type OtlpPost } from './otlp-client.adapter.js';
 export { exportSpans } from './otlp-exporter.adapter.js';
 export { type ExportSettings, readExportSettings } from './otlp-settings.js';
+export { pathAttributes } from './path-attributes.js';
 export { printable } from './printable.js';
 export { registerProcessMetrics } from './process-metrics.adapter.js';
 export * from './recording.js';

@@ -152,13 +152,13 @@ t.test('one apply results in one connected trace', { timeout: 120_000 }, async (
   );
   t.ok(timings.includes('scheduler.plugin.NodeResourcesFit/filter_ms'), 'plugins are timed');
 
-  // A reconciliation has one parent even if several events caused it, so the path to the last revision
-  // varies. The path always begins with the apply, and --all prints the remaining spans.
+  // A reconciliation has one parent even if several events caused it, so the path to the ready pod varies.
+  // The path always begins with the apply, and --all prints the remaining spans.
   const expectedPatterns = [
     /^ +\d+ {2}[\d:.]{12} {2}kubelab-trace .*created\n +apiserver-\d: PATCH deployments by kubernetes-admin\n/m,
     /status\.readyReplicas = 1/,
     /controller-manager-\d: reconcile deployment, after replicasets default\/calm-\S+ changed/,
-    /What led to revision \d+: \d+ ms in \d+ steps\n\n.* PATCH deployments .*\n(.+\n)+.* store txn default\/calm\n/,
+    /What led to the ready pod default\/calm-\S+: \d+ ms in \d+ steps\n\n.*STEP\n.* PATCH deployments .*\n(.+\n)+.* container start .*\n/,
     /container start/,
     /first proxied byte/,
   ];

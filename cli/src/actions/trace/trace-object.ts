@@ -1,10 +1,11 @@
+import type { ObjectLocation } from '@kubelab/history/changes';
 import { isSampled, type SpanRecord } from '@kubelab/telemetry';
 import { styled, type Terminal } from '@kubelab/terminal';
 import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { NoHistoryError, withHistory } from '../../cluster/history-client.js';
 import { parseObjectName } from '../../cluster/named-object.js';
 import { clusterOf, isClusterListening } from '../../cluster/running-cluster.js';
-import { causalPathTo } from '../../features/trace/causal-path.js';
+import { causalPathTo, findLastReadyPod, spanSubject } from '../../features/trace/causal-path.js';
 import { describeRevisions, writeSpanOf } from '../../features/trace/object-history.js';
 import type { StoredState } from '../../features/trace/object-states.js';
 import {
@@ -61,7 +62,7 @@ export async function traceObject(
     ...formatObjectHistory(terminal, revisions, host.world.clock.nowMs()),
     ...(after === undefined ? [] : [`(${after})`]),
     '',
-    ...explainLatestRevision(terminal, states, spans).map(adaptCommands),
+    ...explainLatestRevision(terminal, states, spans, location).map(adaptCommands),
     ...(options.all ? traces : []).flatMap((spans) => [
       '',
       ...formatSpanTree(terminal, { spans, unresponsiveNames: [] }, true),
@@ -71,11 +72,15 @@ export async function traceObject(
   return 0;
 }
 
-/** Explains the latest revision whose trace is known. */
+/**
+ * Explains the latest revision whose trace is known. If that trace has made pods of the object ready, the path
+ * leads to the last of them instead, because the object's status may have been written for another reason.
+ */
 export function explainLatestRevision(
   terminal: Terminal,
   states: readonly StoredState[],
   spans: readonly SpanRecord[],
+  location?: ObjectLocation,
 ): string[] {
   const lastTracedState = states.findLast((state) => writeSpanOf(state, spans) !== undefined);
   const writeSpan = lastTracedState && writeSpanOf(lastTracedState, spans);
@@ -83,12 +88,23 @@ export function explainLatestRevision(
   const untracedNote = isSampled(trace)
     ? `The spans of revision ${revision} are missing, or have not arrived yet.`
     : 'Later revisions were not traced.';
+  const traceSpans = spans.filter(({ traceId }) => traceId === writeSpan?.traceId);
+  const readySpan = location && findLastReadyPod(traceSpans, location);
   if (lastTracedState !== undefined && writeSpan !== undefined)
     return [
       ...formatCausalPath(
         terminal,
-        `What led to revision ${lastTracedState.revision}`,
-        causalPathTo(spans, writeSpan),
+        readySpan === undefined
+          ? `What led to revision ${lastTracedState.revision}`
+          : `What led to the ready pod ${spanSubject(readySpan)}`,
+        causalPathTo(
+          traceSpans,
+          traceSpans.find(
+            ({ name, parentSpanId }) => name === 'store txn' && parentSpanId === readySpan?.spanId,
+          ) ??
+            readySpan ??
+            writeSpan,
+        ),
       ),
       ...(lastTracedState.revision === revision ? [] : [untracedNote]),
       `'kubelab trace ${writeSpan.traceId.slice(0, 8)}' shows the messages and spans of this write`,

@@ -1,20 +1,24 @@
-// Extracts the causal path through a trace's spans, and attributes the time along it to components, for
-// `kubelab trace`.
+// Extracts the causal path through a trace's spans, and attributes the time along it to components and waits,
+// for `kubelab trace`.
 
-import type { SpanRecord } from '@kubelab/telemetry';
+import type { ObjectLocation } from '@kubelab/history/changes';
+import { pathAttributes, type SpanRecord } from '@kubelab/telemetry';
 
 /** A child span becomes a separate step if it takes at least this fraction of the total time. */
 const stepShareMin = 0.02;
-export const barWidth = 10;
 
-/**
- * A step on the path from the first cause to an effect, with the time until the next step began. For
- * the last step, its own duration.
- */
+/** A period on the path from the first cause to an effect. The steps of a path cover it without overlaps. */
 export interface PathStep {
+  /** The span that ran. For a wait, the span that followed it. */
   readonly span: SpanRecord;
+  readonly startMs: number;
   readonly tookMs: number;
+  /** Set if nothing on the path ran. Names what the span's component waited for. */
+  readonly wait?: string;
 }
+
+export const watchDelivery = 'watch delivery';
+export const unknownWait = 'unknown reason';
 
 /**
  * Returns the span that marks the end of a traced apply: the latest of the Services' `first proxied byte`
@@ -34,10 +38,27 @@ function isWrite({ name, attributes }: SpanRecord): boolean {
   return name === 'store txn' && !/\/events\//.test(String(attributes['kubelab.store.key'] ?? ''));
 }
 
+/** Returns the last request that made a pod of the workload ready. */
+export function findLastReadyPod(
+  spans: readonly SpanRecord[],
+  { resource, namespace, name }: Pick<ObjectLocation, 'resource' | 'namespace' | 'name'>,
+): SpanRecord | undefined {
+  const makesOwnPodReady = (span: SpanRecord): boolean => {
+    const [kind = '', owner] = String(span.attributes[pathAttributes.readyPodOwner]).split('/');
+    if (!spanSubject(span).startsWith(`${namespace}/`)) return false;
+    // A ReplicaSet has the name of its Deployment, and a hash.
+    if (resource === 'deployments') return kind === 'ReplicaSet' && owner?.replace(/-[^-]+$/, '') === name;
+    return `${kind.toLowerCase()}s` === resource && owner === name;
+  };
+  return spans
+    .filter(makesOwnPodReady)
+    .toSorted((a, b) => a.endMs - b.endMs)
+    .at(-1);
+}
+
 /**
- * Returns the path from the first known cause to `effect`. Each step's parent is the step before it. Slow
- * work that a step did before the next step began, such as starting a container before reporting its status,
- * is inserted as an extra step.
+ * Returns the path from the first known cause to `effect`: the effect's ancestors, the work that each of them
+ * did before the next one began, and the waits in between. A span is charged only for the time that it ran.
  */
 export function causalPathTo(spans: readonly SpanRecord[], effect: SpanRecord): PathStep[] {
   const byId = new Map(spans.map((span) => [span.spanId, span]));
@@ -49,19 +70,48 @@ export function causalPathTo(spans: readonly SpanRecord[], effect: SpanRecord): 
     causes.unshift(ancestor);
     ancestor = byId.get(ancestor.parentSpanId);
   }
-  const startMs = causes[0]?.startMs ?? 0;
-  const stepMsMin = (effect.endMs - startMs) * stepShareMin;
-  const steps = causes.flatMap((span, index) => {
-    const nextSpan = causes[index + 1];
-    if (nextSpan === undefined) return [span];
-    return isFromUntracedClient(nextSpan)
-      ? [span, untracedClientStep(span, nextSpan)]
-      : [span, ...stepsBetween(spans, span, nextSpan, stepMsMin)];
-  });
-  return steps.map((span, index) => {
-    const untilMs = steps[index + 1]?.startMs ?? span.endMs;
-    return { span, tookMs: Math.max(0, untilMs - span.startMs) };
-  });
+  const steps: PathStep[] = [];
+  // The clocks of the components differ slightly, so a span can seem to begin before its cause.
+  let nowMs = causes[0]?.startMs ?? 0;
+  const stepMsMin = (effect.endMs - nowMs) * stepShareMin;
+  const advance = (untilMs: number, span: SpanRecord, wait?: string): void => {
+    const tookMs = Math.max(0, untilMs - nowMs);
+    const isNew = wait === undefined && !steps.some((step) => step.span === span && !step.wait);
+    if (tookMs > 0 || isNew) steps.push({ span, startMs: nowMs, tookMs, ...(wait && { wait }) });
+    nowMs += tookMs;
+  };
+  for (const [index, cause] of causes.entries()) {
+    const next = causes[index + 1];
+    if (next === undefined) {
+      advance(cause.endMs, cause);
+      break;
+    }
+    const between = isFromUntracedClient(next)
+      ? [untracedClientStep(cause, next)]
+      : stepsBetween(spans, cause, next, stepMsMin);
+    for (const span of [...between, next]) {
+      advance(Math.min(cause.endMs, span.startMs), cause, probeWaitOf(cause));
+      const queuedMs = Number(span.attributes[pathAttributes.queuedMs] ?? 0);
+      advance(span.startMs - queuedMs, span, waitBefore(span, cause));
+      advance(span.startMs, span, 'work queue');
+      if (span !== next) advance(Math.min(span.endMs, next.startMs), span, probeWaitOf(span));
+    }
+  }
+  return steps;
+}
+
+const isWatch = ({ name }: SpanRecord): boolean => name.startsWith('watch ');
+
+/** During a probe, the kubelet waits for the application. */
+function probeWaitOf({ name }: SpanRecord): string | undefined {
+  return name.startsWith('probe ') ? `${name.slice('probe '.length)} probe` : undefined;
+}
+
+function waitBefore(span: SpanRecord, cause: SpanRecord): string {
+  const reason = span.attributes[pathAttributes.waitReason];
+  if (reason !== undefined) return String(reason);
+  if (span.name === 'scheduling cycle') return isWatch(cause) ? 'scheduling queue' : 'scheduling retry';
+  return probeWaitOf(span) ?? (isWatch(span) || isWatch(cause) ? watchDelivery : unknownWait);
 }
 
 /**
@@ -76,58 +126,58 @@ export function isFromUntracedClient({ attributes }: SpanRecord): boolean {
 function untracedClientStep(cause: SpanRecord, request: SpanRecord): SpanRecord {
   const user = String(request.attributes['enduser.id']);
   const startMs = Math.min(cause.endMs, request.startMs);
-  return { ...request, name: 'choosing a node (inferred)', component: user, instance: user, startMs };
+  const name = 'choosing a node (inferred)';
+  return { ...request, name, component: user, instance: user, startMs, endMs: request.startMs };
 }
 
 /** Spans that are not on the path: Raft is part of the store's step, and nothing waits for an Event. */
 const isOffPath = ({ name }: SpanRecord) => name.startsWith('raft ') || /^(POST|PATCH) events$/.test(name);
 
 /**
- * Returns the child spans of `cause` that ran one after another before `nextSpan` began. Searches from the
- * end, so that the spans do not overlap.
+ * Returns the spans that ran one after another between the starts of `cause` and `next`: slow children of the
+ * cause, and starts of the pod's containers, whichever reconcile they belong to. Searches from the end, so
+ * that the spans do not overlap.
  */
 function stepsBetween(
   spans: readonly SpanRecord[],
   cause: SpanRecord,
-  nextSpan: SpanRecord,
+  next: SpanRecord,
   stepMsMin: number,
 ): SpanRecord[] {
+  const isCandidate = (span: SpanRecord): boolean => {
+    if (span === next || span.endMs > next.startMs || span.endMs < cause.startMs) return false;
+    const isChild = span.parentSpanId === cause.spanId;
+    if (span.name === 'container start') return isChild || podOf(span) === podOf(next);
+    return isChild && !isOffPath(span) && span.endMs - span.startMs >= stepMsMin;
+  };
   const extraSteps: SpanRecord[] = [];
-  const finishedChildren = spans
-    .filter(
-      (span) => span.parentSpanId === cause.spanId && span.endMs <= nextSpan.startMs && !isOffPath(span),
-    )
-    .toSorted((a, b) => b.endMs - a.endMs);
-  let untilMs = nextSpan.startMs;
-  for (const span of finishedChildren) {
-    if (span.endMs > untilMs || span.endMs - span.startMs < stepMsMin) continue;
-    extraSteps.unshift(span);
-    untilMs = span.startMs;
-  }
+  for (const span of spans.filter(isCandidate).toSorted((a, b) => b.endMs - a.endMs))
+    if (span.endMs <= (extraSteps[0] ?? next).startMs) extraSteps.unshift(span);
   return extraSteps;
 }
 
+/** The kubelet's reconciles and container operations name their pod in different ways. */
+function podOf({ instance, attributes }: SpanRecord): string {
+  const key = attributes['k8s.object'] ?? `${attributes['k8s.namespace.name']}/${attributes['k8s.pod.name']}`;
+  return `${instance} ${key}`;
+}
+
 export function formatTimeShares(steps: readonly PathStep[], totalMs: number): string {
-  const msByComponent = new Map<string, number>();
-  for (const { span, tookMs } of steps) {
-    const owner = responsibleComponentOf(span);
-    msByComponent.set(owner, (msByComponent.get(owner) ?? 0) + tookMs);
-  }
-  const shares = [...msByComponent]
+  const msByOwner = new Map<string, number>();
+  for (const step of steps) msByOwner.set(ownerOf(step), (msByOwner.get(ownerOf(step)) ?? 0) + step.tookMs);
+  const shares = [...msByOwner]
     .map(([owner, ms]) => ({ owner, percent: Math.round((100 * ms) / Math.max(totalMs, 1)) }))
     .filter(({ percent }) => percent > 0)
     .toSorted((a, b) => b.percent - a.percent);
   return shares.map(({ owner, percent }) => `${owner} ${percent} %`).join(', ');
 }
 
-/**
- * Returns the component to which a span's time belongs. Waiting for a transaction belongs to the store, and
- * the time between an event and the reaction to it belongs to the watch.
- */
-function responsibleComponentOf({ name, component }: SpanRecord): string {
-  if (name === 'store txn') return 'etcd';
-  if (name.startsWith('watch ')) return 'watches';
-  return component === 'cli' ? 'the command itself' : component;
+/** Returns the component or the wait to which a step's time belongs. A transaction belongs to etcd. */
+function ownerOf({ span, wait }: PathStep): string {
+  if (wait === undefined ? isWatch(span) : wait === watchDelivery) return 'watches';
+  if (wait !== undefined) return wait === unknownWait ? 'unexplained waits' : wait;
+  if (span.name === 'store txn') return 'etcd';
+  return span.component === 'cli' ? 'the command itself' : span.component;
 }
 
 /** Returns the subject of a span as users name it: `default/web`, not the API path or the store's key. */

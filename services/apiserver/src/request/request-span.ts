@@ -1,6 +1,12 @@
-import { isObject, type KindInfo } from '@kubelab/api';
+import { isObject, type KindInfo, type Pod } from '@kubelab/api';
 import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
-import { childTraceparent, isSampled, parseTraceparent, sampledTraceparent } from '@kubelab/telemetry';
+import {
+  childTraceparent,
+  isSampled,
+  parseTraceparent,
+  pathAttributes,
+  sampledTraceparent,
+} from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { ApiCall, ApiReply } from './contract.js';
 import type { RequestInfo } from './request-info.js';
@@ -69,6 +75,17 @@ function createdName({ kind, writes }: TracedRequest, reply: ApiReply): string {
   return writes.findLast((write) => write.kind.kind === kind?.kind)?.object.metadata.name ?? '';
 }
 
+const isReady = (pod: Pod | undefined): boolean =>
+  pod?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
+
+/** Returns the controller of the pod that the request has made ready, or undefined if there is no such pod. */
+function readyPodOwnerOf({ writes }: TracedRequest): string | undefined {
+  const write = writes.find(({ kind }) => kind.kind === 'Pod' && kind.group === '');
+  if (write === undefined || isReady(write.before as Pod) || !isReady(write.object as Pod)) return undefined;
+  const owner = write.object.metadata.ownerReferences?.find(({ controller }) => controller);
+  return owner === undefined ? '' : `${owner.kind}/${owner.name}`;
+}
+
 /** `call` has the impersonated user, if there is one. */
 export function endRequestSpan(request: TracedRequest, call: ApiCall, reply: ApiReply): void {
   const { span, info, kind } = request;
@@ -85,6 +102,8 @@ export function endRequestSpan(request: TracedRequest, call: ApiCall, reply: Api
   }
   const event = request.writes.find((write) => write.kind.kind === 'Event')?.object;
   if (event?.type === 'Warning') span.set('kubelab.warning', String(event.reason));
+  const readyPodOwner = readyPodOwnerOf(request);
+  if (readyPodOwner !== undefined) span.set(pathAttributes.readyPodOwner, readyPodOwner);
   span.set('http.response.status_code', code);
   span.end(code >= 500 ? `HTTP ${code}` : undefined);
 }

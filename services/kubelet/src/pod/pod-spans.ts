@@ -10,6 +10,14 @@ import { ConfigError } from './sources/env.js';
  */
 const traceLifetimeMs = 600_000;
 
+/** Labels the wait before a container's start in a trace, by the reason in the container's status. */
+export const waitReasons: ReadonlyMap<string | undefined, string> = new Map([
+  ['CrashLoopBackOff', 'restart backoff'],
+  ['ImagePullBackOff', 'image pull backoff'],
+  ['ErrImagePull', 'image pull backoff'],
+  ['CreateContainerConfigError', 'retry backoff'],
+]);
+
 export interface PodTrace {
   /**
    * The trace of the write that caused the latest reconciliation. Resulting writes and events continue it.

@@ -97,7 +97,7 @@ export const taintEvictionController: Controller = {
       else if (evictionAtMs > nowMs) {
         plannedEvictions.add(key);
         // The eviction continues the trace of the taint.
-        queue.addAfter(key, evictionAtMs - nowMs, callContext.trace);
+        queue.addAfter(key, evictionAtMs - nowMs, callContext.trace, 'toleration timer');
       } else {
         // The taint may have been removed since the informer saw the Node.
         const name = pod.spec?.nodeName ?? '';

@@ -117,6 +117,26 @@ t.test('timers, queues and probes have their own rows and shares', async (t) => 
   ]);
 });
 
+t.test(
+  "a pod's termination, an earlier transaction and the proxy's delay have their own shares",
+  async (t) => {
+    const chain = makeChain(
+      ['node-1', 'reconcile kubelet', 0, 900],
+      ['apiserver-0', 'watch pods', 900, 900],
+      ['kube-proxy-1', 'proxy rules', 1_000, 1_000],
+    );
+    const others = [
+      makeSpan([20, 1], ['node-1', 'pod termination'], [0, 500]),
+      makeSpan([21, 1], ['apiserver-0', 'PATCH pods/status'], [500, 900]),
+      makeSpan([22, 21], ['apiserver-0', 'store txn'], [520, 900]),
+    ];
+    t.equal(
+      formatChain(chain, others).at(-1),
+      'Time spent: pod termination 50 %, etcd 38 %, proxy sync delay 10 %, apiserver 2 %',
+    );
+  },
+);
+
 t.test('the steps cover a path exactly, and no span is charged after its end', async (t) => {
   const time = fc.integer({ min: 0, max: 1_000 });
   const name = fc.constantFrom('watch pods', 'store txn', 'probe readiness', 'container start', 'reconcile');

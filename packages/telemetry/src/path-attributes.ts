@@ -1,4 +1,4 @@
-/** The span attributes from which `kubelab trace` builds a critical path (docs/reference/tracing.md#spans). */
+/** The span attributes from which the CLI builds a critical path (docs/reference/tracing.md#spans). */
 export const pathAttributes = {
   /** What the component waited for before the span began, such as `retry backoff`. */
   waitReason: 'kubelab.wait.reason',

@@ -73,8 +73,8 @@ export async function traceObject(
 }
 
 /**
- * Explains the latest revision whose trace is known. If that trace has made pods of the object ready, the path
- * leads to the last of them instead, because the object's status may have been written for another reason.
+ * Explains the latest revision whose trace is known. If that trace has made pods of the object ready, the
+ * path leads to the last of them, because the object's status may have been written for another reason.
  */
 export function explainLatestRevision(
   terminal: Terminal,

@@ -90,28 +90,41 @@ export function causalPathTo(spans: readonly SpanRecord[], effect: SpanRecord): 
       ? [untracedClientStep(cause, next)]
       : stepsBetween(spans, cause, next, stepMsMin);
     for (const span of [...between, next]) {
-      advance(Math.min(cause.endMs, span.startMs), cause, probeWaitOf(cause));
+      advance(Math.min(cause.endMs, span.startMs), cause, waitDuring(cause));
       const queuedMs = Number(span.attributes[pathAttributes.queuedMs] ?? 0);
       advance(span.startMs - queuedMs, span, waitBefore(span, cause));
       advance(span.startMs, span, 'work queue');
-      if (span !== next) advance(Math.min(span.endMs, next.startMs), span, probeWaitOf(span));
+      if (span === next) break;
+      const endMs = Math.min(span.endMs, next.startMs);
+      for (const transaction of spans.filter((other) => isTransactionOf(span, other, next))) {
+        advance(Math.min(transaction.startMs, endMs), span);
+        advance(Math.min(transaction.endMs, endMs), transaction);
+      }
+      advance(endMs, span, waitDuring(span));
     }
   }
   return steps;
 }
 
+/** The stand-in for an untraced client has the ID of the request that follows it. */
+function isTransactionOf(request: SpanRecord, span: SpanRecord, next: SpanRecord): boolean {
+  return span.name === 'store txn' && span.parentSpanId === request.spanId && request.spanId !== next.spanId;
+}
+
 const isWatch = ({ name }: SpanRecord): boolean => name.startsWith('watch ');
 
-/** During a probe, the kubelet waits for the application. */
-function probeWaitOf({ name }: SpanRecord): string | undefined {
+/** During these spans, the kubelet waits for the application. A termination includes the preStop hooks. */
+function waitDuring({ name }: SpanRecord): string | undefined {
+  if (name === 'pod termination') return name;
   return name.startsWith('probe ') ? `${name.slice('probe '.length)} probe` : undefined;
 }
 
 function waitBefore(span: SpanRecord, cause: SpanRecord): string {
   const reason = span.attributes[pathAttributes.waitReason];
   if (reason !== undefined) return String(reason);
+  if (span.name === 'proxy rules') return 'proxy sync delay';
   if (span.name === 'scheduling cycle') return isWatch(cause) ? 'scheduling queue' : 'scheduling retry';
-  return probeWaitOf(span) ?? (isWatch(span) || isWatch(cause) ? watchDelivery : unknownWait);
+  return waitDuring(span) ?? (isWatch(span) || isWatch(cause) ? watchDelivery : unknownWait);
 }
 
 /**

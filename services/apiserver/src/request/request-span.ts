@@ -78,7 +78,7 @@ function createdName({ kind, writes }: TracedRequest, reply: ApiReply): string {
 const isReady = (pod: Pod | undefined): boolean =>
   pod?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
 
-/** Returns the controller of the pod that the request has made ready, or undefined if there is no such pod. */
+/** Returns the controller of the pod that the request has made ready, if there is such a pod. */
 function readyPodOwnerOf({ writes }: TracedRequest): string | undefined {
   const write = writes.find(({ kind }) => kind.kind === 'Pod' && kind.group === '');
   if (write === undefined || isReady(write.before as Pod) || !isReady(write.object as Pod)) return undefined;

@@ -32,7 +32,7 @@ import { dependencyRetryMs } from './containers/image-puller.js';
 import { PodStopper, type PodStopperDependencies } from './containers/stop.js';
 import { PendingOperations } from './pending-operations.js';
 import { PlanRunner } from './plan-runner.js';
-import { updatePodTrace } from './pod-spans.js';
+import { startPodSpan, updatePodTrace } from './pod-spans.js';
 import { buildSandboxConfig } from './sandbox-config.js';
 import type { PodDns } from './sources/dns.js';
 import type { CertificateSource, EnvSources } from './sources/env.js';
@@ -420,8 +420,10 @@ export class PodManager {
         if (podState.hasReportedKilling !== true)
           this.#recordEvent(pod, 'Normal', 'Killing', `Stopping container ${run.name}`);
       podState.hasReportedKilling = true;
+      const span = startPodSpan(this.#options.tracer, 'pod termination', pod, '', podState.trace);
       const stopping = this.#stopper.terminate(latestPod(), sandbox);
       await this.#containerManager.probeWhileStopping({ pod, podState, sandbox }, stopping);
+      span?.end();
     }
     await this.#reporter.report(latestPod(), podState, sandbox);
     await tearDownVolumes(this.#options, `${namespace}/${name}`);

@@ -1,5 +1,5 @@
-import type { Pod } from '@kubelab/api';
-import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
+import type { ContainerStateWaiting, Pod } from '@kubelab/api';
+import { pathAttributes, type Span, type Traceparent, type Tracer } from '@kubelab/telemetry';
 import { redactMessage, redactOutput } from '@kubelab/telemetry/redaction';
 import { messageOf } from '@kubelab/world/helpers';
 import { ConfigError } from './sources/env.js';
@@ -10,13 +10,23 @@ import { ConfigError } from './sources/env.js';
  */
 const traceLifetimeMs = 600_000;
 
-/** Labels the wait before a container's start in a trace, by the reason in the container's status. */
-export const waitReasons: ReadonlyMap<string | undefined, string> = new Map([
+const waitReasons: ReadonlyMap<string | undefined, string> = new Map([
   ['CrashLoopBackOff', 'restart backoff'],
   ['ImagePullBackOff', 'image pull backoff'],
   ['ErrImagePull', 'image pull backoff'],
   ['CreateContainerConfigError', 'retry backoff'],
 ]);
+
+/** Labels the wait before a container's start in a trace, by the container's last status. */
+export function withWaitReason(
+  span: Span | undefined,
+  waiting: ContainerStateWaiting = {},
+): Span | undefined {
+  const isPulling = /^(Still pulling|Unpacking) image/.test(waiting.message ?? '');
+  const reason = isPulling ? 'image pull' : waitReasons.get(waiting.reason);
+  if (reason !== undefined) span?.set(pathAttributes.waitReason, reason);
+  return span;
+}
 
 export interface PodTrace {
   /**
@@ -60,7 +70,7 @@ export function startPodSpan(
   if (span === undefined) return undefined;
   span.set('k8s.namespace.name', pod.metadata.namespace ?? '');
   span.set('k8s.pod.name', pod.metadata.name);
-  span.set('k8s.container.name', container);
+  if (container !== '') span.set('k8s.container.name', container);
   return {
     traceparent: span.traceparent,
     rename: (newName) => span.rename(newName),

@@ -1,7 +1,7 @@
 import type { Container, NodeRuntimeHandler, Pod } from '@kubelab/api';
 import { startAfterAnnotation } from '@kubelab/chaos';
 import type { WorkQueue } from '@kubelab/client';
-import { type Logger, pathAttributes, type Span, type Traceparent, type Tracer } from '@kubelab/telemetry';
+import type { Logger, Span, Traceparent, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { ProbeClient } from '../../probes/client.js';
 import { probesOf } from '../../probes/container.js';
@@ -23,7 +23,7 @@ import {
 import { actuatedFromStatus, chooseResizeStepInPod } from '../admission/resize.js';
 import type { PendingOperations } from '../pending-operations.js';
 import type { PodAction } from '../plan.js';
-import { startPodSpan, waitReasons } from '../pod-spans.js';
+import { startPodSpan, withWaitReason } from '../pod-spans.js';
 import { buildContainerEnv, ConfigError, type EnvSources, expandVariables } from '../sources/env.js';
 import { containersOf, formatGoDuration, graceMsOf, mountsOf } from '../spec.js';
 import type { StatusReporter } from '../status/report.js';
@@ -290,7 +290,7 @@ export class ContainerManager {
     const { pod, container, containerState, sandbox } = context;
     const recordEvent = (...args: [type: 'Normal' | 'Warning', reason: string, message: string]) =>
       this.#recordEvent(context, ...args);
-    const waitReason = waitReasons.get(containerState.waiting?.reason);
+    const { waiting } = containerState;
     const imageKey = `${backoffKeyOf(context)} pull`;
     const secret = (name: string) => this.#dependencies.sources(pod, context.podState, sandbox).secret(name);
     const pullRetryMs = await ensureImages(
@@ -300,8 +300,7 @@ export class ContainerManager {
       imageKey,
     );
     if (pullRetryMs !== undefined) return pullRetryMs;
-    const span = this.#startSpan('container start', context);
-    if (waitReason !== undefined) span?.set(pathAttributes.waitReason, waitReason);
+    const span = withWaitReason(this.#startSpan('container start', context), waiting);
     containerState.startedAtMs = undefined;
     containerState.probeRun = undefined;
     try {

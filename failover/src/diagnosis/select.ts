@@ -67,8 +67,10 @@ function divideEpisode(symptoms: readonly Attempt[], hypotheses: readonly Hypoth
   if (open.size > (1 - nearlyAll) * symptoms.length) return { causes, tied, unexplained: [...open] };
   // The limits of a hypothesis are estimates, so the edges of an episode belong to its main explanation.
   const list = causes.length > 0 ? causes : tied;
-  list.push(...list.slice(0, 1).map((main) => ({ ...main, explains: [...open] })));
-  return { causes, tied, unexplained: [] };
+  const statuses = new Set(explainedBy(list).map(({ error }) => error?.status));
+  const edges = [...open].filter(({ error }) => statuses.has(error?.status));
+  list.push(...list.slice(0, 1).map((main) => ({ ...main, explains: edges })));
+  return { causes, tied, unexplained: [...open].filter(({ error }) => !statuses.has(error?.status)) };
 }
 
 function findWinners(rivals: readonly Hypothesis[]): Hypothesis[] {

@@ -7,9 +7,9 @@ const persistentMs = 20_000;
 
 /**
  * Whether a row may have failed only because the machine was busy. A second attempt could hide a race, so an
- * observed cause or damaged data rules it out. Unless the diagnosis itself suspects overload, so do a cause
- * with a patch, a saturated application, errors without slowness at a time when the machine was busy, and
- * errors that persist while other requests are fast.
+ * observed cause, a cause with a patch or damaged data rules it out, as do errors that persist while other
+ * requests are fast. Unless the diagnosis itself suspects overload, so do a saturated application, and errors
+ * without slowness at a time when the machine was busy.
  */
 export function mayBeOverload(row: CaseResult, busyPeriods: readonly Period[]): boolean {
   const { verdict, causes = [], problems, figures, tiers = [] } = row;
@@ -19,10 +19,12 @@ export function mayBeOverload(row: CaseResult, busyPeriods: readonly Period[]): 
   if (verdict === 'passed' || isObserved) return false;
   if (figures?.lostWrites || figures?.duplicateValues || problems.some(({ rule }) => rule === 'keeps-data'))
     return false;
-  if (causes.some(({ id }) => id === 'overload')) return true;
-  if (causes.some(({ id, changes }) => id === 'saturated' || changes.length > 0)) return false;
-  const wasBusy = (period: Period): boolean => busyPeriods.some((busy) => overlaps(busy, period));
   const observers = [row, ...tiers.flatMap(({ direct }) => direct ?? [])];
+  if (causes.some(({ changes }) => changes.length > 0)) return false;
+  if (observers.some(({ timeline }) => persistsBesideFastResponses(timeline))) return false;
+  if (causes.some(({ id }) => id === 'overload')) return true;
+  if (causes.some(({ id }) => id === 'saturated')) return false;
+  const wasBusy = (period: Period): boolean => busyPeriods.some((busy) => overlaps(busy, period));
   return wasBusy(row) && observers.every((observer) => fitsSlowness(observer, wasBusy));
 }
 
@@ -38,7 +40,6 @@ function persistsBesideFastResponses(timeline: readonly Bucket[]): boolean {
 function fitsSlowness({ figures, timeline }: Observation, wasBusy: (period: Period) => boolean): boolean {
   const errors = figures?.errors ?? [];
   if (errors.length === 0) return true;
-  if (persistsBesideFastResponses(timeline)) return false;
   const isSlow =
     errors.some(isTimeout) || timeline.some(({ latencyMaxMs }) => (latencyMaxMs ?? 0) >= slowResponseMs);
   return isSlow && timeline.some((bucket) => bucket.errors > 0 && wasBusy(bucket));

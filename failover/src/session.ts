@@ -22,7 +22,7 @@ export interface Session {
   readonly hasLocalImages?: boolean;
   /** All jobs share this object. The first check of a built-in probe sets `timing`. */
   readonly probe: { timing?: ProbeTiming };
-  /** All jobs share this object. Each installation sets the time until all of its pods were ready. */
+  /** All jobs share this object. The first installation sets how long it took, without image pulls. */
   readonly startup?: { durationMs?: number };
   readonly load: LoadMonitor;
   /** Aborted by Ctrl-C. Pending waits reject when that happens. */

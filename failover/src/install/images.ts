@@ -13,6 +13,8 @@ import { LocalImages } from './local-images.js';
 import { runTool, ToolError, usesWrapper } from './user-tools.js';
 
 export class TestImages {
+  /** How long the setup has waited for images. That time says nothing about the application. */
+  transferMs = 0;
   readonly #session: Session;
   /**
    * The images that this class has pulled. A kubelet finds them in the store once its pull back-off expires.
@@ -41,6 +43,7 @@ export class TestImages {
    */
   async pullForClient(): Promise<void> {
     const { test, host, api } = this.#session;
+    const startedAtMs = host.world.clock.monotonicMs();
     const template = test.client?.template ?? {};
     for (const name of imagesOf([template])) {
       if (await host.world.disk.exists(this.#localImages.builtInImageFolder(name))) continue;
@@ -51,6 +54,7 @@ export class TestImages {
         .catch(ignoreNotFound);
       if (!(template.spec?.imagePullSecrets ?? account?.imagePullSecrets)?.length) await this.#pull(name);
     }
+    this.transferMs += host.world.clock.monotonicMs() - startedAtMs;
   }
 
   /**

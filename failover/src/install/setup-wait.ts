@@ -44,8 +44,10 @@ export async function awaitSetup(
     const imageTransfer = waitingStates.find(({ message = '' }) =>
       /^(Still pulling|Unpacking) image/.test(message),
     );
-    if (imageTransfer === undefined) remainingMs -= clock.monotonicMs() - checkedAtMs;
+    const countedMs = imageTransfer === undefined ? clock.monotonicMs() - checkedAtMs : 0;
+    remainingMs -= countedMs;
     for (const state of waitingStates) await images.handleWaitingState(state.image, state);
+    images.transferMs += clock.monotonicMs() - checkedAtMs - countedMs;
     checkedAtMs = clock.monotonicMs();
     if (remainingMs <= 0) throw notReadyError(obstacle, blockers);
     return imageTransfer?.message ?? obstacle;

@@ -130,7 +130,8 @@ export class Installation {
     const jobs = new SetupJobs(session);
     const { clock } = session.host.world;
     await this.images.load();
-    const startedAtMs = clock.monotonicMs();
+    const readClockMs = (): number => clock.monotonicMs() - this.images.transferMs;
+    const startedAtMs = readClockMs();
     try {
       for (const object of phases.first) await this.apply(object);
       await this.runHooks(phases.preHooks, async () => true);
@@ -164,7 +165,7 @@ export class Installation {
     } finally {
       await jobs.restoreTtls();
     }
-    if (session.startup) session.startup.durationMs = Math.round(clock.monotonicMs() - startedAtMs);
+    if (session.startup) session.startup.durationMs ??= Math.round(readClockMs() - startedAtMs);
     if (!this.isPerRow) return;
     // A pod that exited while its dependencies were starting would begin the row with a random back-off.
     const restartedPods = (await listApplicationPods(session)).filter(

@@ -1,6 +1,7 @@
 // Tests that problems of the test's own client and observations are not blamed on the application.
 import { type ApiTransport, Client } from '@kubelab/client';
 import t from 'tap';
+import { DirectProbes } from '../src/client/direct-probes.js';
 import { describeLoss } from '../src/client/exit.js';
 import { EvidenceArchive } from '../src/evidence/archive.js';
 import { CaseRun } from '../src/run/case.js';
@@ -75,6 +76,27 @@ t.test('any early exit of the built-in probe is a loss', async (t) => {
   const pod = JSON.parse(JSON.stringify({ metadata: { name: 'probe' }, status: exited(1) }));
   t.match(describeLoss(pod, { isBuiltIn: true, isStopping: false }), /built-in probe exited with code 1/);
   t.equal(describeLoss(pod, { isBuiltIn: false, isStopping: false }), undefined);
+});
+
+t.test("the recording of a lost direct probe ends at its target's last operation", async (t) => {
+  await withFakeSession({ objects: makeShopObjects() }, async (session) => {
+    const { clock, timers } = session.host.world;
+    const { transport } = session.api;
+    let isLost = false;
+    const api = new Client({
+      ...transport,
+      request: (request) => transport.request(isLost ? { ...request, path: '/api/v1/pods/none' } : request),
+    });
+    const probes = new DirectProbes({ ...session, api }, [{ name: 'db', urls: ['tcp://db:1'] }], 'node-1');
+    await probes.start();
+    const lastMs = Math.floor(clock.nowMs());
+    const [log] = probes.logs.values();
+    log?.append(Buffer.from(`${new Date(lastMs).toISOString()} kubelab ok\n`));
+    isLost = true;
+    await timers.sleep(60_000);
+    await t.rejects(probes.stop());
+    t.equal(log && probes.endOf(log), lastMs);
+  });
 });
 
 t.test('a bug in an observation becomes a gap that names it', async (t) => {

@@ -44,8 +44,13 @@ export class DirectProbes {
     };
   }
 
-  get endedAtMs(): number | undefined {
-    return this.#client?.endedAtMs;
+  get isLost(): boolean {
+    return this.#client?.loss !== undefined;
+  }
+
+  /** When the recording of a target ends. The silence of a lost probe says nothing about its target. */
+  endOf({ operations }: ClientLog): number | undefined {
+    return (this.isLost ? operations.at(-1)?.timeMs : undefined) ?? this.#client?.endedAtMs;
   }
 
   async start(): Promise<void> {

@@ -38,7 +38,7 @@ import { directProblems, judgeDirectProbe, judgeUncheckedTiers, tierResults } fr
 import { clientName, type Tier } from '../scope/contract.js';
 import { isAmong, tierName, toObjectId } from '../scope/inventory.js';
 import type { Survey } from '../scope/survey.js';
-import { pollUntilClear, type Session } from '../session.js';
+import { pollUntilClear, type Session, waitLimitMs } from '../session.js';
 import { failure, type Problem, undecided, verdictOf } from '../verdict.js';
 import { Allowance } from './allowance.js';
 import {
@@ -234,7 +234,7 @@ export class CaseRun {
     await this.#session.host.world.timers.sleep(healthyAfterMs, this.#session.signal);
     const obstacle = await pollUntilClear(this.#session, () => applicationObstacle(this.#session));
     if (obstacle === undefined) return;
-    const timeoutText = formatDuration(this.#session.test.timeoutMs);
+    const timeoutText = formatDuration(waitLimitMs(this.#session));
     throw new TestFailure(
       failure(`the application was not ready ${timeoutText} after the fault ended: ${obstacle}`),
     );
@@ -360,8 +360,10 @@ export class CaseRun {
 
   #judgeProbes(): void {
     if (this.#probes === undefined || this.#findings.faults.length === 0) return;
-    const recording = { ...this.#case, ...this.#findings, endMs: this.#probes.endedAtMs ?? this.#nowMs() };
+    const limits = { ...this.#case.limits, ...(this.#probes.isLost && { recovery: undefined }) };
     for (const [workload, log] of this.#probes.logs) {
+      const endMs = this.#probes.endOf(log) ?? this.#nowMs();
+      const recording = { ...this.#case, ...this.#findings, limits, endMs };
       const excuses = this.#allowance?.excusesFor(workload, log.operations);
       this.direct.set(workload, judgeDirectProbe(log, { ...recording, excuses }));
       if (excuses?.length && judgeDirectProbe(log, recording).problems.length > 0)

@@ -7,6 +7,7 @@ import { classifyError } from '../src/client/errors.js';
 import type { CaseResult, FailoverTest, Patch, SuiteCase } from '../src/contract.js';
 import type { Cause } from '../src/diagnosis/contract.js';
 import { WrongClusterError } from '../src/install/helm-target.js';
+import { usesHostDirectory } from '../src/install/objects.js';
 import { type Admission, admitAll } from '../src/schedule/admission.js';
 import { expectedDurationMs, orderRows } from '../src/schedule/durations.js';
 import { type Attempt, type Job, runJobs } from '../src/schedule/jobs.js';
@@ -244,9 +245,19 @@ t.test('only a failure without a known cause is attributed to a busy machine', a
     [5, 900, null].map(failingFor30s).map((row) => repeats(row)),
     [false, true, true],
   );
+  t.notOk(repeats({ ...failingFor30s(5), causes: [overload] }), 'one stall does not explain them');
   t.notOk(repeats({ causes: [cause('saturated', 'likely')] }));
   t.notOk(repeats({ causes: [overload, cause('single-replica', 'observed')] }));
   t.notOk(repeats({ causes: [overload], problems: [failure('', 'keeps-data')] }));
+});
+
+t.test('a custom resource can name a directory of the host, but its definition cannot', async (t) => {
+  const spec = { podTemplate: { volumes: [{ hostPath: { path: '/data' } }] } };
+  const uses = (kind: string, fields: object) =>
+    usesHostDirectory({ apiVersion: 'v1', kind, metadata: { name: 'db' }, ...fields });
+  t.ok(uses('Database', { spec }));
+  t.notOk(uses('CustomResourceDefinition', { spec }));
+  t.notOk(uses('ConfigMap', { data: spec }));
 });
 
 t.test('one job runs short rows first, and several jobs run long rows first', async (t) => {

@@ -1,12 +1,11 @@
 import { redactText } from '@kubelab/telemetry/redaction';
-import { valueAt } from '@kubelab/world/helpers';
 import type { CaseResult, FailoverTest, Fixes, Shard, TestCase, TestReport } from '../contract.js';
 import { isExtendedCase } from '../contract.js';
 import { contrastRows } from '../diagnosis/contrast.js';
 import { EvidenceArchive } from '../evidence/archive.js';
 import { suggestFixes, tryFixes } from '../fixes/trial.js';
 import type { ClusterAccess } from '../host.js';
-import { podTemplateOf } from '../install/objects.js';
+import { usesHostDirectory } from '../install/objects.js';
 import { requireKnownKinds } from '../install/unknown-kinds.js';
 import { rowProgressLines } from '../report/progress.js';
 import { reachLines } from '../report/scope.js';
@@ -160,20 +159,14 @@ export class TestRun {
     const { cases, isStrict } = this.#test;
     const queue = this.#queue;
     this.#reinstalls = installation.isPerRow;
-    // Clusters on one machine share the directories of hostPath volumes.
-    const usesHost = this.#test.objects.some(
-      (object) =>
-        valueAt(object, 'spec', 'hostPath') ??
-        valueAt(object, 'spec', 'local') ??
-        podTemplateOf(object).spec?.volumes?.some(({ hostPath }) => hostPath),
-    );
     // Each row of a strict test can run alone, even if it cannot get a new installation in a used cluster.
-    const areIndependent = isStrict && !usesHost;
+    const areIndependent = isStrict && !this.#test.objects.some(usesHostDirectory);
     const { count: countMax = 1, cpus } = jobs?.plan({ areIndependent }) ?? {};
     const count = Math.min(cases.length, countMax);
     const followsLoad = cpus !== undefined && count > 1;
     // Rows that share an installation may depend on the order that their scenario gives.
-    if (installation.isPerRow || count > 1) queue.reorder(count);
+    if (installation.isPerRow || count > 1)
+      queue.reorder(count, { sharesInstallation: !installation.isPerRow });
     if (jobs && cases.length > 1)
       progress(
         `running ${cases.length} rows, ${followsLoad ? `up to ${count} at a time as the load allows` : `${count} at a time`} (--jobs)`,

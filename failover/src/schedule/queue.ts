@@ -3,6 +3,7 @@
  * is provisional: that row gets a second attempt when no other row runs.
  */
 import type { CaseResult, FailoverTest, TestCase } from '../contract.js';
+import { rowTypeOf } from '../row-table.js';
 import { expectedDurationMs, orderRows } from './durations.js';
 
 interface QueueOptions {
@@ -38,8 +39,13 @@ export class RowQueue {
     return !this.#isClosed && this.#waiting.length > 0;
   }
 
-  reorder(jobs: number): void {
-    this.#waiting = orderRows(this.#waiting, jobs, (row) => this.#expectedMs(row));
+  /** In a shared installation, only the standard rows move, and run first: the others may damage its data. */
+  reorder(jobs: number, { sharesInstallation = false } = {}): void {
+    const lastRows = this.#waiting.filter(
+      ({ name }) => sharesInstallation && rowTypeOf(name)?.group !== 'standard',
+    );
+    const movableRows = this.#waiting.filter((row) => !lastRows.includes(row));
+    this.#waiting = [...orderRows(movableRows, jobs, (row) => this.#expectedMs(row)), ...lastRows];
   }
 
   take(): TestCase | undefined {

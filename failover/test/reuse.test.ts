@@ -119,6 +119,15 @@ t.test('pods stay if the row disturbed neither them nor what they call', async (
   t.equal(decide({ row: 'freeze', hit: ['web-1'] }), 'web-1');
 });
 
+t.test('a pod outside the workloads rules out the reuse', async (t) => {
+  const facts = factsOf({ row: 'api-outage' });
+  const pod = { ...makePod('cache-1'), metadata: { namespace: 'default', name: 'cache', uid: 'cache' } };
+  const pods = new Map([...facts.changes.pods, ['cache', { pod, changes: [], sockets: [] }]]);
+  t.match(planReuse({ ...facts, changes: { ...facts.changes, pods } }), {
+    reason: /^pod cache belongs to no/,
+  });
+});
+
 t.test('the callers of a tier that failed are replaced, dependencies first', async (t) => {
   t.equal(decide({ row: 'freeze', hit: ['db-1'] }), callersOfDb);
   t.equal(decide({ row: 'api-outage', peers: { 'api-1': ['default/kubernetes'] } }), callersOfDb);

@@ -5,6 +5,7 @@ import { ownerOf } from '../evidence/records.js';
 import { isReady } from '../readiness.js';
 import type { Session } from '../session.js';
 import { listApplicationPods, quickDeletion } from './application.js';
+import { hasClaim } from './reuse.js';
 
 /**
  * Returns a function to poll during the installation. Whenever more workloads have a ready pod than ever
@@ -17,9 +18,17 @@ export function createBackOffSkipper(session: Session): () => Promise<void> {
     const readyCount = new Set(pods.filter(isReady).map((pod) => JSON.stringify(ownerOf(pod)))).size;
     if (readyCount <= readyCountMax) return;
     readyCountMax = readyCount;
-    for (const pod of pods.filter((item) => ownerOf(item)?.kind === 'Deployment' && isBackingOff(item)))
+    for (const pod of pods.filter((item) => isReplaceable(item) && isBackingOff(item)))
       await session.api.for(podKind).delete(pod.metadata, quickDeletion).catch(ignoreNotFound);
   };
+}
+
+/** A running container may be initializing its volume. */
+function isReplaceable(pod: Pod): boolean {
+  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
+  return (
+    ownerOf(pod)?.kind === 'Deployment' && !(hasClaim(pod) && statuses.some(({ state }) => state?.running))
+  );
 }
 
 /** The first restart is immediate. Between later ones, the status may still show the last exit. */

@@ -11,11 +11,18 @@
  *     freeze.db              all pods of api and web
  */
 import { matchesSelector, type Pod, type Service } from '@kubelab/api';
-import { type CaseResult, type FailoverTest, isExtendedCase, type TestCase } from '../contract.js';
+import {
+  type CaseResult,
+  clientLabelKey,
+  type FailoverTest,
+  isExtendedCase,
+  type TestCase,
+} from '../contract.js';
 import { stateAt } from '../diagnosis/timeline.js';
 import { mayBeDataStore } from '../diagnosis/workload-settings.js';
 import type { RecordedPod, Recorder } from '../evidence/recorder.js';
 import { mayWrite } from '../file/probe.js';
+import { hasFinished } from '../readiness.js';
 import { rowTypeOf } from '../row-table.js';
 import { isAmong, tierIdOf, tierName, toObjectId } from '../scope/inventory.js';
 import type { Reach } from '../scope/survey.js';
@@ -55,13 +62,21 @@ export function planReuse(facts: ReuseFacts): ReusePlan {
   return { reuses: true, stalePods: state.groupByCalls(stalePods) };
 }
 
-function findDoubt({ test, row, next, changes }: ReuseFacts): string | undefined {
+function findDoubt({ test, row, next, changes, pods }: ReuseFacts): string | undefined {
   if (row.verdict === 'undecided') return 'the last row was undecided';
   if (changes.isTruncated) return 'the last row had too many changes to record';
   if ([row, next].some(({ name }) => rowTypeOf(name)?.group !== 'standard'))
     return 'only the standard rows share an installation';
   if (test.client === undefined || mayWrite(test.client)) return 'the client may have left data';
-  return undefined;
+  const tierOf = (pod: Pod): string => tierName(test, tierIdOf(pod));
+  const untracked = [...changes.pods.values()].find(
+    ({ pod }) =>
+      !hasFinished(pod) &&
+      pod.metadata.labels?.[clientLabelKey] === undefined &&
+      !pod.metadata.ownerReferences?.some(({ kind }) => kind === 'Job') &&
+      !pods.some((other) => tierOf(other) === tierOf(pod)),
+  );
+  return untracked && `pod ${untracked.pod.metadata.name} belongs to no workload of the test`;
 }
 
 /**

@@ -79,9 +79,13 @@ export async function runSuiteFault(round: Omit<Round, 'period'>): Promise<Fault
     fromMs: clock.nowMs(),
     toMs: clock.nowMs(),
   };
-  await recordFailures(findings, () => run({ ...round, period }));
-  period.toMs = clock.nowMs();
-  findings.faults.push(period);
+  try {
+    await recordFailures(findings, () => run({ ...round, period }));
+  } finally {
+    // A request that failed may still have begun the fault, which the next row must not inherit.
+    period.toMs = clock.nowMs();
+    findings.faults.push(period);
+  }
   return period;
 }
 

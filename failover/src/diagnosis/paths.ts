@@ -24,6 +24,7 @@ import {
   endpointPropagationMs,
   findOutages,
   isHit,
+  isTargeted,
   peerKeysOf,
   podsOf,
   servicesOf,
@@ -203,10 +204,13 @@ function followLinks(row: Row, caller: WorkloadRecord, links: readonly Link[], s
   const pods = podsOf(row, caller);
   const isDownAt = (timeMs: number): boolean => !pods.some((pod) => canServe(row, pod, timeMs));
   const wasHit = isHit(row, caller, toMs);
-  if (wasHit && isDownAt(fromMs) && isDownAt(toMs)) return [];
-  // A tier that went down although the fault missed it may have followed any of its dependencies.
+  const fault = faultAt(row, toMs);
+  const wasMissed =
+    !wasHit || pods.some((pod) => fault?.pods && !isTargeted(fault, pod) && canServe(row, pod, fault.fromMs));
+  if (!wasMissed && isDownAt(fromMs) && isDownAt(toMs)) return [];
+  // A tier that went down although the fault missed one of its pods may have followed any dependency.
   const hasFollowed =
-    !wasHit && [fromMs - endpointPropagationMs, toMs].some(isDownAt) && !isDownAt(row.startMs);
+    wasMissed && [fromMs - endpointPropagationMs, toMs].some(isDownAt) && !isDownAt(row.startMs);
   if (isOwnConnectionError(symptom) && !hasFollowed) return [];
   const loggedByMs = toMs + (result === 'timeout' ? callerTimeoutMs : logToleranceMs);
   const ownLinks = links.filter((link) => link.caller === caller);

@@ -46,3 +46,12 @@ flags:
     drain: [no-shutdown-delay@flags-api]
     power-off: [single-replica@etcd]
     isolation: [single-replica@etcd]
+links:
+  links:
+    rolling-restart.links-api: [no-readiness-probe@links-api, no-shutdown-delay@links-api]
+news:
+  news:
+    rolling-restart.cache: [no-shutdown-delay@cache-varnish]
+    pod-deletion.cache: [no-shutdown-delay@cache-varnish]
+    freeze.cache: [probe-misses-hang@cache-varnish]
+    drain: [no-shutdown-delay@cache-varnish]

@@ -98,3 +98,11 @@ sessions:
     rolling-restart.store: [connections-not-drained@store, no-shutdown-delay@store]
     pod-deletion.store: [connections-not-drained@store]
     drain: [connections-not-drained@store]
+polls:
+  polls:
+    rolling-restart.postgres: [single-replica@postgres]
+    pod-deletion.postgres: [single-replica@postgres]
+    freeze.postgres: [single-replica@postgres, liveness-checks-dependency@web]
+    drain: [single-replica@postgres]
+    power-off: [single-replica@postgres, liveness-checks-dependency@web]
+    isolation: [single-replica@postgres, liveness-checks-dependency@web]

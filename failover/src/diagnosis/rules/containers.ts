@@ -296,6 +296,7 @@ function reportBystanderKill(
         isConfirmed && hasErrorStatus && killedPods.length >= workload.replicas ? 'observed' : 'likely',
       workload,
       explains: wasServing || isApiOutage ? errors : [],
+      symptom: wasServing || isApiOutage ? undefined : `${workload.name} was restarted during the fault.`,
       evidence: isApiOutage
         ? `While only the apiservers were stopped, ${nameOf(pod)} was restarted. ${probeText}`
         : `The fault (${fault.text}) did not hit ${nameOf(pod)}, but it was restarted after ${humanDuration(event.timeMs - fault.fromMs)}. ${probeText}${wasServing ? ' Requests had succeeded until the first restart.' : ''}`,

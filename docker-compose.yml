@@ -43,16 +43,17 @@ x-component: &component
     KUBELAB_LOG_FORMAT: ${KUBELAB_LOG_FORMAT:-brief}
     # The component writes its status files here for the health check.
     KUBELAB_HEALTH_DIRECTORY: /run/kubelab
+    KUBELAB_HEALTH_SECONDS: "86400"
     # Shows which machine-N containers are running (deploy/compose/machine.sh).
     KUBELAB_MACHINES_DIRECTORY: /nodes/alive
   tmpfs: [/run/kubelab]
 
-# Healthy means ready. The first check waits until the component is ready. Later checks watch it for five minutes each
-# (deploy/healthy.sh), because starting a check costs more than running it.
+# Healthy means ready. The first check waits until the component is ready. Later checks watch it for a day each
+# (deploy/healthy.sh), because each start costs CPU time, and displaces a kill or a pause from Docker's events.
 # A start_period would delay the first check by 5 s on newer engines, and older engines reject start_interval.
 x-health: &health
   interval: 1s
-  timeout: 10m
+  timeout: 48h
   retries: 2
 
 x-completed: &completed { condition: service_completed_successfully }

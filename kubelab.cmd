@@ -3,6 +3,7 @@ rem Runs kubelab's command line in the service kubelab of docker-compose.yml, so
 rem This file is for cmd and PowerShell. The file kubelab does the same for other shells.
 setlocal DisableDelayedExpansion
 if defined KUBELAB_SERVE_TOOLS goto serve
+if defined KUBELAB_RECORD goto keep_recording
 set "here=%CD%"
 set "self=%~f0"
 
@@ -51,26 +52,45 @@ set COMPOSE_PROGRESS=quiet
 set COMPOSE_IGNORE_ORPHANS=true
 
 set options=--rm --no-deps %terminal% --volume "%shared%:/work" --workdir "/work%below%" -e "KUBELAB_SHARED_DIRECTORY=%shared:\=/%" -e "KUBELAB_HOST_DIRECTORY=%checkout%" -e "KUBELAB_COMMAND=%name%"
+set "spool=%checkout%\.kubelab\docker-events"
+if defined KUBELAB_DATA set "spool=%KUBELAB_DATA:/=\%\docker-events"
+if not exist "%spool%" mkdir "%spool%" 2>nul
+if exist "%spool%" call :record
 if defined steps goto change
 if "%~1"=="scenario" if "%~2"=="run" goto scenario
-if "%~1"=="incidents" goto events
-if "%~1"=="trace" goto events
-%compose% run %options% kubelab %*
-exit /b %ERRORLEVEL%
+set "marker=%spool%\%RANDOM%%RANDOM%.running"
+if exist "%spool%" type nul >"%marker%"
+set KUBELAB_RECORD=yes
+start "" /b cmd /d /c call "%self%" <nul >nul 2>&1
+set "KUBELAB_RECORD="
+call %compose% run %options% kubelab %*
+set "code=%ERRORLEVEL%"
+del "%marker%" 2>nul
+exit /b %code%
 
-rem history-0 gets Docker's own record of kills, pauses and disconnects: services/history/src/incidents/docker-events.ts.
+rem Writes Docker's own record of kills, pauses and disconnects, which the containers pass to history-0: cli/src/cluster/docker-spool.ts.
 rem With a time from this machine, docker events would wait for a virtual machine whose clock is behind.
-:events
-set "events=%checkout%\.compose\events-%RANDOM%%RANDOM%"
-mkdir "%events%"
+:record
+set "file=%spool%\%RANDOM%%RANDOM%"
 set "now="
 for /f %%t in ('docker info --format "{{.SystemTime}}" 2^>nul ^<nul') do set "now=%%t"
-call docker ps --last 200 --filter "label=com.docker.compose.service" --format "container {{.ID}} {{.Label `com.docker.compose.project`}} {{.Label `com.docker.compose.service`}};" >"%events%\output" 2>nul <nul
-if defined now call docker events --since 24h --until "%now%" --filter "event=kill" --filter "event=die" --filter "event=start" --filter "event=pause" --filter "event=unpause" --filter "event=disconnect" --filter "event=connect" --format "event {{.TimeNano}} {{truncate (or (index .Actor.Attributes `container`) .Actor.ID) 12}} {{.Action}} {{index .Actor.Attributes `signal`}};" >>"%events%\output" 2>nul <nul
-call %compose% run %options% --volume "%events%:/events:ro" -e KUBELAB_DOCKER_EVENTS_FILE=/events/output kubelab %*
-set "code=%ERRORLEVEL%"
-rmdir /s /q "%events%"
-exit /b %code%
+if not defined now exit /b 0
+set "ids="
+for /f %%i in ('docker ps --quiet --last 200 --filter "label=com.docker.compose.service" 2^>nul ^<nul') do call set "ids=%%ids%% %%i"
+call docker container inspect --format "container {{truncate .Id 12}} {{index .Config.Labels `com.docker.compose.project`}} {{index .Config.Labels `com.docker.compose.service`}}; state {{truncate .Id 12}} {{.State.Status}} {{.State.ExitCode}} {{.State.OOMKilled}} {{.State.FinishedAt}};" %ids% >"%file%.part" 2>nul <nul
+call docker events --since 720h --until "%now%" --format "container {{truncate .Actor.ID 12}} {{index .Actor.Attributes `com.docker.compose.project`}} {{index .Actor.Attributes `com.docker.compose.service`}}; event {{.TimeNano}} {{truncate (or (index .Actor.Attributes `container`) .Actor.ID) 12}} {{truncate (print .Action) 10}} {{index .Actor.Attributes `signal`}};" >>"%file%.part" 2>nul <nul
+>>"%file%.part" echo end;
+move /y "%file%.part" "%file%.events" >nul 2>&1
+exit /b 0
+
+rem Runs in the background until the command has removed its marker, for at most a day.
+:keep_recording
+for /l %%n in (1,1,17280) do (
+  ping -n 6 127.0.0.1 >nul
+  if not exist "%marker%" exit /b 0
+  call :record
+)
+exit /b 0
 
 rem A failover test needs programs that the container lacks: failover/src/install/user-tools.ts.
 :scenario

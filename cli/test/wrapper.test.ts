@@ -16,11 +16,10 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { toolCommands } from '@kubelab/failover';
-import { createSimulation } from '@kubelab/world';
 import t, { type Test } from 'tap';
-import { readDockerEvents } from '../src/cluster/history-client.js';
 import { toContainerPath } from '../src/host/shared-directory.js';
 
 const checkout = realpathSync(fileURLToPath(new URL('../../..', import.meta.url)));
@@ -42,6 +41,7 @@ function createMockMachine(t: Test, mockNames: readonly string[]) {
     'date',
     'dirname',
     'env',
+    'find',
     'grep',
     'mkdir',
     'mktemp',
@@ -55,7 +55,12 @@ function createMockMachine(t: Test, mockNames: readonly string[]) {
   symlinkSync(join(checkout, 'kubelab'), join(bin, 'kubelab'));
   const record = join(home, 'record');
   const run = (cwd: string, [command = '', ...args]: readonly string[], env: object = {}) =>
-    spawnSync(command, args, { cwd, input: 'piped', encoding: 'utf8', env: { PATH: bin, record, ...env } });
+    spawnSync(command, args, {
+      cwd,
+      input: 'piped',
+      encoding: 'utf8',
+      env: { PATH: bin, record, KUBELAB_DATA: join(home, 'data'), ...env },
+    });
   return { home, run, recordedLines: () => readFileSync(record, 'utf8').split('\n').slice(0, -1) };
 }
 
@@ -164,15 +169,16 @@ done`;
 function mockIdleContainer(t: Test) {
   const { home, run, recordedLines } = createMockMachine(t, []);
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
+  mkdirSync(join(home, 'data'));
   const dockerScript = `#!/bin/sh
 [ "$*" != 'compose version' ] || exit 0
 case $* in
+  'container inspect --format {{printf'*) echo 'state 1;' ;;
   'container inspect'*) echo "$state" ;;
   'image inspect'*) [ -z "$unbuilt" ] || { echo 'Error: No such image: lab' >&2; exit 1; } ;;
   'compose config') echo '    image: lab' ;;
-  'ps --last'*) echo 'container 1;' ;;
-  events*) echo 'event 2;'; [ -z "$hangs" ] || exec sleep 60 ;;
-  *' KUBELAB_DOCKER_EVENTS '*) echo $KUBELAB_DOCKER_EVENTS ;;
+  'ps --quiet --last'*) echo 1 ;;
+  events*) echo 'event 2;'; exec sleep 60 ;;
   'compose ps'*) echo ps >>"$record"; echo abc ;;
   'compose run'*) echo run >>"$record" ;;
   'exec abc sh'*) shift 6; echo "signal $2" >>"$record" ;;
@@ -181,7 +187,12 @@ case $* in
   *) echo "$*" >>"$record"; cat; exit 3 ;;
 esac`;
   writeFileSync(join(home, 'bin/docker'), dockerScript, { mode: 0o755 });
-  const env = { PATH: join(home, 'bin'), record: join(home, 'record'), state: `running 1 ${home}` };
+  const env = {
+    PATH: join(home, 'bin'),
+    record: join(home, 'record'),
+    KUBELAB_DATA: join(home, 'data'),
+    state: `running 1 ${home}`,
+  };
   const runWrapper = (args: readonly string[], extraEnv = {}) => {
     writeFileSync(env.record, '');
     const result = run(home, ['./kubelab', ...args], { ...env, ...extraEnv });
@@ -213,15 +224,25 @@ t.test('common commands run in the idle container of the project that Compose se
   }
 });
 
-t.test("`incidents` gets Docker's events, even without the idle container or if Docker hangs", async (t) => {
-  const { runWrapper } = mockIdleContainer(t);
-  for (const env of [{}, { state: '' }, { hangs: 'yes' }]) {
-    const { stdout, status } = runWrapper(['incidents', 'last'], env).result;
-    t.strictSame(
-      [stdout.match(/\w+ \d;/g)?.sort(), status],
-      [['container 1;', 'event 2;'], 0],
-      JSON.stringify(env),
-    );
+t.test("every command writes Docker's record, and `incidents` waits for its own", async (t) => {
+  for (const [command, extraEnv] of [
+    ['status'],
+    ['backup'],
+    ['incidents'],
+    ['incidents', { state: '' }],
+  ] as const) {
+    const { env, runWrapper } = mockIdleContainer(t);
+    const spool = join(env.KUBELAB_DATA, 'docker-events');
+    runWrapper([command], extraEnv);
+    const call = readdirSync(spool)[0]?.split('.')[0];
+    const read = (suffix: string) => readFileSync(join(spool, `${call}.${suffix}`), 'utf8');
+    while (!read('events').endsWith('end;\n')) await sleep(50);
+    t.strictSame([read('containers'), read('events')], ['state 1;\nend;\n', 'event 2;\n\nend;\n'], command);
+    if (extraEnv === undefined)
+      t.equal(
+        readFileSync(env.record, 'utf8').includes(`KUBELAB_DOCKER_RECORD=${call}`),
+        command === 'incidents',
+      );
   }
 });
 
@@ -269,21 +290,16 @@ t.test("the live client's summary ends piped output after Ctrl-C, in any directo
   t.strictSame(await Promise.all([rest, once(wrapper, 'close')]), ['summary\n', [130, null]]);
 });
 
-t.test('kubelab.cmd passes the same Docker events as ./kubelab, in a file', async (t) => {
-  const [shell = '', cmd = ''] = ['kubelab', 'kubelab.cmd'].map((name) =>
-    readFileSync(join(checkout, name), 'utf8'),
-  );
-  const filtersIn = (script: string) => script.match(/(?<=--filter "?)[\w=.]+/g);
-  t.strictSame(filtersIn(cmd), filtersIn(shell));
-  const [, variable = '', path = ''] = /--volume "%events%:\/events:ro" -e (\w+)=(\S+)/.exec(cmd) ?? [];
-  const simulation = createSimulation({ seed: 1 });
-  const world = simulation.world('cli');
-  const reading = world.disk
-    .makeDirectory('/events')
-    .then(() => world.disk.writeFileAtomic(path, 'event 2;'))
-    .then(() => readDockerEvents({ world, env: { [variable]: path } }));
-  await simulation.run({ untilMs: 10_000 });
-  t.equal(await reading, 'event 2;');
+t.test('kubelab.cmd asks Docker for the same record as ./kubelab', async (t) => {
+  const questionsIn = (name: string) => {
+    const script = readFileSync(join(checkout, name), 'utf8');
+    return new Set(
+      script.match(/--since \w+|--last \d+|\.State\.(?!Running)\w+|\.TimeNano|\.Action|docker-events/g),
+    );
+  };
+  const [shell, cmd] = [questionsIn('kubelab'), questionsIn('kubelab.cmd')];
+  t.ok(shell.size >= 9);
+  t.strictSame([...cmd].sort(), [...shell].sort());
 });
 
 t.test('without Docker, the wrapper says where to get Docker', async (t) => {

@@ -9,14 +9,21 @@ export function formatComponentName(terminal: Terminal, name: string, width = 0)
   return `${style === undefined ? name : styled(terminal, style, name)}${' '.repeat(Math.max(0, width - name.length))}`;
 }
 
-type DisplayState = ComponentStatus['state'] | 'failed' | 'no-leader' | 'not-ready';
+type DisplayState =
+  | Exclude<ComponentStatus['state'], 'unresponsive'>
+  | 'failed'
+  | 'no-leader'
+  | 'no-response'
+  | 'not-ready';
 
 /**
  * The supervisor reports every component that is not ready as `starting`. A component that has a role has
  * already started, so it is displayed with its actual problem.
  */
-function displayState({ kind, state, role }: ComponentStatus): DisplayState {
+function displayState({ kind, state, role, needsDocker }: ComponentStatus): DisplayState {
   if (hasBadData(role)) return 'failed';
+  // Only a component that kubelab has paused can confirm its pause. Any other may be slow or hung.
+  if (state === 'unresponsive' || (state === 'paused' && needsDocker !== undefined)) return 'no-response';
   if (state !== 'starting' || role === '') return state;
   return kind === 'etcd-raft' && role !== restoringRole ? 'no-leader' : 'not-ready';
 }
@@ -29,7 +36,7 @@ const stateStyles: Readonly<Record<DisplayState, Style>> = {
   restarting: 'yellow',
   unreachable: 'red',
   paused: 'yellow',
-  unresponsive: 'red',
+  'no-response': 'red',
   stopped: 'red',
   failed: 'red',
 };

@@ -6,11 +6,11 @@ import { messageOf } from '@kubelab/world/helpers';
 import type { CommandHost } from '../host/command-host.js';
 import { withWaitNotice } from '../host/wait-notice.js';
 import { withQueries } from './component-queries.js';
+import { containerDataDirectory } from './data-directory.js';
+import { DockerSpool } from './docker-spool.js';
 import { clusterOf, isClusterListening } from './running-cluster.js';
 
 const responseDeadlineMs = 60_000;
-/** The limit of history-0. Docker's 256 events and 200 containers need less than half of it. */
-const dockerEventsBytesMax = 128 * 2 ** 10;
 
 /**
  * Options that wait longer for a busy history service (history-0). For commands that have no other source of
@@ -61,34 +61,24 @@ export async function withHistory<T>(
     await (options.busyTimeoutMs === undefined
       ? readyCheck
       : withWaitNotice(host, historySpec.name, readyCheck));
-    const output = await readDockerEvents(host);
-    if (output !== undefined)
+    const dockerSpool = new DockerSpool(host.world, async (output) => {
       await request('history.dockerEvents', { output }, responseDeadlineMs).catch((error: unknown) => {
         if (error instanceof NoHistoryError) throw error;
         host.terminal.progress(`warning: history-0 did not accept Docker's events: ${messageOf(error)}`);
       });
+    });
+    if (host.env.KUBELAB_DOCKER_RECORD) await dockerSpool.waitFor(host.env.KUBELAB_DOCKER_RECORD);
     return work({
       query: async (method, fields = {}, deadlineMs = responseDeadlineMs) => {
+        // The supervisor asks for incidents every second, so it forwards the record of all other commands.
+        if (dataDirectory === containerDataDirectory && method.startsWith('incident'))
+          await dockerSpool.forward();
         // The round trip through JSON drops undefined fields.
         const payload = await request(`history.${method}`, JSON.parse(JSON.stringify(fields)), deadlineMs);
         return JSON.parse(new TextDecoder().decode(payload));
       },
     });
   });
-}
-
-/**
- * Returns Docker's own record of kills, pauses and disconnects, which the wrappers pass. kubelab.cmd uses a
- * file, because cmd limits a variable to 8 kB.
- */
-export async function readDockerEvents({
-  world,
-  env,
-}: Pick<CommandHost, 'world' | 'env'>): Promise<string | undefined> {
-  const path = env.KUBELAB_DOCKER_EVENTS_FILE;
-  if (path === undefined) return env.KUBELAB_DOCKER_EVENTS;
-  // With the extra byte, history-0 rejects a longer file instead of using a part of it.
-  return new TextDecoder().decode(await world.disk.readFile(path, dockerEventsBytesMax + 1));
 }
 
 function noHistoryMessage({ cluster }: KnownCluster): string {

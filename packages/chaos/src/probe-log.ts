@@ -2,6 +2,8 @@ import type { ProbeSecond } from './service-probe.js';
 
 /** A shorter time between two measured seconds is not a gap. */
 const gapMinMs = 500;
+/** Like incident reports, the log assumes that an outage has continued through a gap of up to this length. */
+const bridgedGapMaxMs = 2_500;
 /** The limit of each list and table in the summary. Lists keep their latest items, and tables their first. */
 const itemsMax = 100;
 
@@ -18,6 +20,10 @@ export interface ProbeOutage {
   readonly toMs: number;
   /** False while the outage lasts, and if a gap hides its end. */
   readonly isRecovered: boolean;
+  /** No success was measured just before the outage, so it may have begun earlier. */
+  readonly isStartUnmeasured?: true | undefined;
+  /** Its longest run of seconds without a success. */
+  readonly downMs?: number | undefined;
   readonly failed: number;
   /** The requests that succeeded between the outage's first and last second. */
   readonly succeeded: number;
@@ -51,6 +57,7 @@ export class ProbeLog {
   #endMs = 0;
   #lastMeasured: ProbeSecond | undefined;
   #outage: ProbeOutage | undefined;
+  #downSinceMs: number | undefined;
 
   /** Returns the outage and the gap that have ended before this second. */
   add(second: ProbeSecond): ProbeEvent[] {
@@ -60,8 +67,9 @@ export class ProbeLog {
     if (second.latency) this.#latencyMaxMs = Math.max(this.#latencyMaxMs ?? 0, second.latency.maxMs);
     this.#endMs = second.toMs;
     if (!isMeasured(second)) return [];
-    const events = this.#addGapUntil(second.fromMs);
-    if (second.failed > 0) this.#extendOutage(second);
+    const isAfterGap = second.fromMs - (this.#lastMeasured?.toMs ?? 0) >= gapMinMs;
+    const events = this.#addGapUntil(second.fromMs, second.failed > 0 ? bridgedGapMaxMs : 0);
+    if (second.failed > 0) this.#extendOutage(second, isAfterGap);
     else events.push(...this.#endOutage(second));
     this.#lastMeasured = second;
     return events;
@@ -69,7 +77,7 @@ export class ProbeLog {
 
   /** Ends the log. The time from the last measured second to `unmeasuredUntilMs` is a gap. */
   finish(unmeasuredUntilMs = this.#endMs): ProbeEvent[] {
-    return [...this.#addGapUntil(unmeasuredUntilMs), ...this.#endOutage(undefined)];
+    return [...this.#addGapUntil(unmeasuredUntilMs, 0), ...this.#endOutage(undefined)];
   }
 
   summary(): ProbeSummary {
@@ -83,21 +91,32 @@ export class ProbeLog {
     };
   }
 
-  #addGapUntil(toMs: number): ProbeEvent[] {
+  #addGapUntil(toMs: number, bridgedMs: number): ProbeEvent[] {
     const fromMs = this.#lastMeasured?.toMs ?? toMs;
     if (toMs - fromMs < gapMinMs) return [];
     pushBounded(this.#gaps, { fromMs, toMs });
-    return [...this.#endOutage(undefined), { type: 'gap', fromMs, toMs }];
+    return [...(toMs - fromMs > bridgedMs ? this.#endOutage(undefined) : []), { type: 'gap', fromMs, toMs }];
   }
 
-  #extendOutage({ fromMs, failedFromMs, failedToMs, failed }: ProbeSecond): void {
+  #extendOutage(
+    { fromMs, failedFromMs, failedToMs, failed, succeeded }: ProbeSecond,
+    isAfterGap: boolean,
+  ): void {
     const earlier = this.#outage;
     const previous = this.#lastMeasured;
     const isPreviousInside =
       earlier !== undefined && previous !== undefined && previous.fromMs > earlier.fromMs;
+    const [firstMs = fromMs, lastMs = fromMs] = [failedFromMs, failedToMs];
+    const isStartUnmeasured =
+      earlier === undefined ? isAfterGap && firstMs - fromMs < gapMinMs : earlier.isStartUnmeasured;
+    if (earlier === undefined || succeeded > 0) this.#downSinceMs = undefined;
+    if (succeeded === 0) this.#downSinceMs ??= firstMs;
+    const downMs = Math.max(earlier?.downMs ?? 0, lastMs - (this.#downSinceMs ?? lastMs));
     this.#outage = {
-      fromMs: earlier?.fromMs ?? failedFromMs ?? fromMs,
-      toMs: failedToMs ?? fromMs,
+      fromMs: earlier?.fromMs ?? firstMs,
+      toMs: lastMs,
+      ...(isStartUnmeasured && { isStartUnmeasured }),
+      ...(downMs > 0 && { downMs }),
       isRecovered: false,
       failed: (earlier?.failed ?? 0) + failed,
       succeeded: (earlier?.succeeded ?? 0) + (isPreviousInside ? previous.succeeded : 0),
@@ -126,6 +145,10 @@ export function failuresText(failures: Readonly<Record<string, number>>): string
     .map(([kind, count]) => `${count} ${kind}`)
     .join(', ');
 }
+
+/** Whether the outage may have been longer than measured. */
+export const isLowerBound = (outage: ProbeOutage): boolean =>
+  !outage.isRecovered || outage.isStartUnmeasured === true;
 
 export function latencyText(ms: number): string {
   return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`;

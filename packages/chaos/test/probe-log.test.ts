@@ -1,5 +1,5 @@
 import t from 'tap';
-import { ProbeLog } from '../src/probe-log.js';
+import { isLowerBound, ProbeLog } from '../src/probe-log.js';
 import type { ProbeSecond } from '../src/service-probe.js';
 
 /** Returns a second with a request every 100 ms. In `results`, `.` succeeds after 5 ms, and `x` fails. */
@@ -34,7 +34,7 @@ const [up, down] = ['..........', 'xxxxxxxxxx'];
 
 t.test('an outage lasts from the first failed request to the next response', async (t) => {
   t.strictSame(logOf([up, '......xxxx', down, 'xx........', up]).summary().outages, [
-    { fromMs: 1_600, toMs: 3_205, isRecovered: true, failed: 16, succeeded: 0 },
+    { fromMs: 1_600, toMs: 3_205, downMs: 900, isRecovered: true, failed: 16, succeeded: 0 },
   ]);
   t.match(logOf([up, down, up]).summary().outages, [{ fromMs: 1_000, toMs: 2_005 }]);
 });
@@ -48,12 +48,21 @@ t.test('an outage in which some requests succeed says so', async (t) => {
 t.test('missing and unmeasured seconds are a gap, which hides the end of an outage', async (t) => {
   const log = logOf({ 0: up, 1: down, 2: '' });
   t.strictSame(log.add(createSecond(7, up)), [
-    { type: 'outage', fromMs: 1_000, toMs: 1_900, isRecovered: false, failed: 10, succeeded: 0 },
+    { type: 'outage', fromMs: 1_000, toMs: 1_900, downMs: 900, isRecovered: false, failed: 10, succeeded: 0 },
     { type: 'gap', fromMs: 2_000, toMs: 7_000 },
   ]);
   t.strictSame(log.finish(15_000), [{ type: 'gap', fromMs: 8_000, toMs: 15_000 }]);
   t.strictSame(logOf([up, '']).finish(), [{ type: 'gap', fromMs: 1_000, toMs: 2_000 }]);
   t.match(log.summary(), { succeeded: 20, failed: 10, unmeasured: 10, failures: { reset: 10 } });
+});
+
+t.test('an outage next to a gap is a lower bound, and a short gap does not split it', async (t) => {
+  const boundsOf = (seconds: Record<number, string>) => logOf(seconds).summary().outages.map(isLowerBound);
+  t.strictSame(boundsOf({ 0: up, 1: down, 2: up }), [false]);
+  t.strictSame(boundsOf({ 0: up, 14: down, 15: up }), [true]);
+  t.strictSame(boundsOf({ 5: down, 6: up }), [true], 'it began before the client');
+  t.strictSame(boundsOf({ 0: up, 1: down, 4: down, 5: up }), [false]);
+  t.strictSame(boundsOf({ 0: up, 1: down, 9: down, 10: up }), [true, true]);
 });
 
 t.test('a long run keeps only its latest outages', async (t) => {

@@ -39,6 +39,8 @@ export interface RunningComponent {
   ready(): boolean;
   /** Conditions that only this kind of component can observe, such as etcd's alarms or a stalled informer. */
   hostConditions?(): readonly HostCondition[];
+  /** Whether the process has recently had to wait for a CPU. */
+  isShortOfCpu?(): boolean;
   /** The mode in which Services are proxied. Only kube-proxy sets this field. */
   readonly proxyMode?: string | undefined;
   /** An external program that does the component's work, as a child of this process. */
@@ -80,7 +82,7 @@ export interface ComponentFaults {
  * services:
  * - unary `debug.status`: {} -> { name, component, pid, role, ready, uptimeMs, startTime, memoryBytes },
  *   and the name of a `program` that runs in the component's place, with its `lastError` once it has exited;
- *   `conditions` if there are any (host/conditions.ts)
+ *   `conditions` if there are any (host/conditions.ts); `isShortOfCpu` while it has to wait for a CPU
  * - unary `debug.ready`: {} -> boolean, for health checks; every certificate of the cluster may call it
  * - stream `debug.messages`: { follow? } -> arrays of MessageRecord: first the latest ones, then,
  *   unless `follow` is false, new ones in batches every 50 ms. messages-feed.ts describes `contentsOf`

@@ -36,7 +36,7 @@ export interface DebugOptions {
   readonly isStrict?: boolean | undefined;
   /** Returns the running component, or undefined while it is starting. */
   readonly running: () =>
-    | Pick<RunningComponent, 'role' | 'ready' | 'program' | 'proxyMode' | 'hostConditions'>
+    | Pick<RunningComponent, 'role' | 'ready' | 'program' | 'proxyMode' | 'hostConditions' | 'isShortOfCpu'>
     | undefined;
   /** Adds the host's conditions to the component's own. */
   readonly examineHost?: (ownConditions: readonly HostCondition[]) => Promise<readonly HostCondition[]>;
@@ -73,6 +73,7 @@ export function debugService(options: DebugOptions): WireService {
           pid,
           memoryBytes: memoryBytes + (component?.program?.memoryBytes() ?? 0),
           ...(conditions.length > 0 && { conditions }),
+          ...(component?.isShortOfCpu?.() && { isShortOfCpu: true }),
           ...(options.isStrict && { strict: true }),
           ...(component?.proxyMode && { proxyMode: component.proxyMode }),
           ...(component?.program && {

@@ -52,6 +52,7 @@ export async function withLifecycleSteps(
   let isStopping = false;
   return {
     ...component,
+    isShortOfCpu: stallWatch.isShortOfCpu,
     stop: async () => {
       readinessTimer?.cancel();
       stallWatch.cancel();

@@ -26,6 +26,12 @@ export type CpuTimesReader = () => {
   readonly throttledMs?: number;
 };
 
+export interface StallWatch {
+  /** Whether the process has recently had to wait for a CPU of the machine, and has not been paused since. */
+  isShortOfCpu(): boolean;
+  cancel(): void;
+}
+
 /**
  * Detects from delayed timer ticks when this process was paused or starved of CPU time, and records each
  * stall for incident reports.
@@ -34,7 +40,7 @@ export function watchProcessStalls(
   { clock, timers }: Pick<World, 'clock' | 'timers'>,
   { tracer, component, instance }: Telemetry,
   readCpuTimes: CpuTimesReader = () => ({ ranMs: 0, waitedMs: 0 }),
-): { cancel(): void } {
+): StallWatch {
   const subject = `component/${instance}` as const;
   // The API endpoint reports kube-proxy as its component.
   const tickMs =
@@ -67,6 +73,7 @@ export function watchProcessStalls(
       const times = { earliestMs, timeMs: earliestMs + tickMs / 2, latestMs: earliestMs + tickMs, untilMs };
       const text = 'stops running: it is paused, or blocked by its machine';
       tracer.recordStep({ kind: 'component.stalled', subject, text, ...times });
+      shortageReportedAtMs = Number.NEGATIVE_INFINITY;
       return;
     }
     const shouldReport =
@@ -85,5 +92,10 @@ export function watchProcessStalls(
     tracer.recordStep({ kind: 'machine.overloaded', subject, text, timeMs: earliestMs, untilMs, cpuLimit });
   };
   timer = timers.setTimeout(tick, tickMs);
-  return { cancel: () => timer.cancel() };
+  return {
+    isShortOfCpu: () =>
+      reportedLimit === undefined &&
+      clock.monotonicMs() - shortageReportedAtMs < 2 * shortageReportIntervalMs,
+    cancel: () => timer.cancel(),
+  };
 }

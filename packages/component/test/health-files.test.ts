@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { silentTelemetry } from '@kubelab/telemetry';
@@ -15,9 +15,9 @@ const { log } = silentTelemetry(world, 'test', 'test');
  * Runs the container health check script for a test component named tiny-0. The first successful check
  * returns at once. A later check keeps running while the health file is being updated.
  */
-function runHealthCheck(directory: string, state = 'ready') {
+function runHealthCheck(directory: string, state = 'ready', extraEnv = {}) {
   return new Promise<{ code: number; stdout: string }>((done) => {
-    const env = { ...process.env, KUBELAB_HEALTH_DIRECTORY: directory };
+    const env = { ...process.env, KUBELAB_HEALTH_DIRECTORY: directory, ...extraEnv };
     const args = [join(repoRoot, 'deploy/healthy.sh'), 'tiny-0', state, '1'];
     const child = execFile('sh', args, { env }, (_error, stdout) =>
       done({ code: child.exitCode ?? -1, stdout: stdout.trim() }),
@@ -85,4 +85,13 @@ t.test('the health check returns immediately if the previous check was interrupt
   t.teardown(() => clearInterval(heartbeatTimer));
   const timeout = world.timers.sleep(5_000).then(() => 'it watches');
   t.match(await Promise.race([runHealthCheck(directory), timeout]), { code: 0, stdout: 'tiny-0 is ready' });
+});
+
+t.test('after two failures, a check waits for the component instead of failing again', async (t) => {
+  const directory = t.testdir({ '.tiny-0.checked': '', '.tiny-0.failures': 'xx' });
+  const check = runHealthCheck(directory, 'ready', { KUBELAB_HEALTH_SECONDS: '2' });
+  t.match(await check, { code: 1, stdout: 'tiny-0 is not ready' }, 'it waits as long as it would watch');
+  writeFileSync(join(directory, 'tiny-0.ready'), '');
+  t.match(await runHealthCheck(directory), { code: 0 });
+  t.equal(readFileSync(join(directory, '.tiny-0.failures'), 'utf8'), '');
 });

@@ -6,6 +6,12 @@ export interface Interval {
   readonly toMs?: number | undefined;
 }
 
+/** A part of an outage. */
+export interface OutageInterval extends Interval {
+  /** Its start or its end was not measured, so the outage may have been longer. */
+  readonly isLowerBound?: true | undefined;
+}
+
 /**
  * The kind of evidence from which an availability state was derived.
  * - `etcd-requests`: the apiservers' requests to etcd, while an API endpoint and an apiserver were running
@@ -47,9 +53,9 @@ export interface Timeline {
  */
 export interface ApiAvailability {
   /** No apiserver completed a write. */
-  readonly noWrites: readonly Interval[];
+  readonly noWrites: readonly OutageInterval[];
   /** No apiserver answered a consistent read. */
-  readonly noReads: readonly Interval[];
+  readonly noReads: readonly OutageInterval[];
   /** Nothing is known about these times. */
   readonly unmeasured: readonly Interval[];
 }
@@ -116,10 +122,18 @@ export interface Availability {
   readonly api: ApiAvailability;
   readonly services: readonly ServiceAvailability[];
   readonly timelines?: readonly Timeline[] | undefined;
+  /** The parts of outages that belong to no incident. `target` is `api` (writes) or a Service's. */
+  readonly unexplained?: readonly (Pick<Timeline, 'target'> & { readonly intervals: readonly Interval[] })[];
 }
 
 export interface ServiceImpact {
   readonly service: string;
+  /**
+   * The intervals in which no request succeeded, and those in which some failed and others succeeded. Every
+   * display takes its durations from these. Absent in incidents of earlier versions.
+   */
+  readonly down?: readonly OutageInterval[] | undefined;
+  readonly degraded?: readonly OutageInterval[] | undefined;
   /** The intervals in which the Service had no ready endpoint. */
   readonly noPod: readonly Interval[];
   /** The intervals in which some or all connections failed. */

@@ -59,25 +59,17 @@ const summaryStyles = `
 .report-state.is-recovered { background: var(--warn-soft); color: var(--warn); }
 .report-state.is-resolved { background: var(--good-soft); color: var(--good); }
 .report-body { display: grid; grid-template-columns: minmax(0, 1fr); gap: 12px; }
-.report-card, .report-facts > div { background: var(--surface); border: 1px solid var(--line); border-radius: 12px; }
+.report-card { background: var(--surface); border: 1px solid var(--line); border-radius: 12px; }
 .report-card h2 { font-size: 15px; font-weight: 620; }
 .report-summary { display: grid; gap: 4px; padding: 12px 16px; color: var(--ink-2); overflow-wrap: anywhere; }
 .report-summary a[href] { color: var(--accent); }
-.report-postmortem { grid-template-columns: max-content 1fr; gap: 6px 16px; align-items: baseline; }
+.report-summary summary { width: fit-content; color: var(--accent); cursor: pointer; }
+.report-postmortem { display: grid; grid-template-columns: max-content 1fr; gap: 6px 16px; align-items: baseline; }
 .report-postmortem dt { color: var(--ink); font-weight: 620; }
 .report-postmortem dd { display: grid; gap: 4px; }
 .report-effect { color: var(--ink); font-size: 16px; }
 .report-effect b { font-weight: 620; }
 .report-remedy { width: fit-content; padding: 3px 9px; border-radius: 6px; background: var(--warn-soft); color: var(--warn); }
-.report-facts { display: flex; flex-wrap: wrap; gap: 12px; }
-.report-facts > div { flex: 1 1 150px; padding: 8px 16px; }
-.report-facts dt { color: var(--ink-3); font-size: 12px; }
-.report-facts dd { font-size: 19px; font-weight: 650; line-height: 1.35; overflow-wrap: anywhere; }
-.report-facts .is-good dd { color: var(--good); }
-.report-facts .is-wait dd { color: var(--warn); }
-.report-facts .is-bad dd { color: var(--bad); }
-.report-facts .is-open { flex-grow: 3; }
-.report-facts .is-open dd { padding-top: 3px; color: var(--bad); font-size: 14px; font-weight: 560; }
 .report-loss { padding: 8px 16px; border-radius: 8px; background: var(--warn-soft); color: var(--warn); }
 `;
 

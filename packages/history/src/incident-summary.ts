@@ -1,28 +1,107 @@
 // Writes the summary of an incident report from the incident's impact (`effect`) and its steps (timeline
 // entries).
 
-import { formatTimeSpan, missingStepsTexts, outcomeText } from './incident-text.js';
+import {
+  formatTimeSpan,
+  missingStepsTexts,
+  outcomeText,
+  overlapText,
+  recoveryStartMs,
+} from './incident-text.js';
 import type { Incident, RecoveryDelay } from './incidents.js';
 import { timelineRows, totalTimerWaitMs } from './timeline.js';
 
+const headings = ['Impact', 'Cause', 'Recovery', 'Next step', 'Caveats', 'Related'] as const;
+
 export interface SummarySection {
-  readonly heading: 'Impact' | 'Cause' | 'Recovery' | 'Next step' | 'Caveats';
+  readonly heading: (typeof headings)[number];
   readonly paragraphs: readonly string[];
 }
 
-/** Returns the summary sections at the top of an incident report. Empty sections are left out. */
-export function summaryOf(incident: Incident): SummarySection[] {
-  const { effect, remedies = [] } = incident;
+export interface ShortSummary {
+  readonly sections: readonly SummarySection[];
+  /** The statements that did not fit. */
+  readonly rest: readonly SummarySection[];
+}
+
+interface Statement {
+  readonly heading: SummarySection['heading'];
+  readonly text: string;
+  /** Statements with 0 are always shown. The others are added in this order while they fit. */
+  readonly priority: number;
+  /** It continues the previous paragraph. */
+  readonly isInline?: boolean;
+}
+
+const linesMax = 10;
+export const commandsMax = 3;
+/** The width of a statement's column, if the width of the display is unknown. */
+const widthDefault = 100;
+
+/** Returns the whole summary of an incident report. Empty sections are left out. */
+export const summaryOf = (incident: Incident): SummarySection[] => toSections(statementsOf(incident));
+
+/** Returns the most important statements that fit into ten lines, with one line left to mention the rest. */
+export function shortSummaryOf(
+  incident: Incident,
+  countLines = (text: string) => Math.ceil(text.length / widthDefault),
+): ShortSummary {
+  const statements = statementsOf(incident);
+  const fits = (selection: readonly Statement[], limit: number) => {
+    const paragraphs = toSections(selection).flatMap((section) => section.paragraphs);
+    return (
+      paragraphs.reduce((sum, text) => sum + countLines(text), 0) <= limit &&
+      selection.filter(({ heading }) => heading === 'Next step').length <= commandsMax
+    );
+  };
+  if (fits(statements, linesMax)) return { sections: toSections(statements), rest: [] };
+  let shown = statements.filter(({ priority }) => priority === 0);
+  for (const statement of statements.toSorted((a, b) => a.priority - b.priority)) {
+    const extended = statements.filter((other) => other === statement || shown.includes(other));
+    if (fits(extended, linesMax - 1)) shown = extended;
+  }
+  return {
+    sections: toSections(shown),
+    rest: toSections(statements.filter((other) => !shown.includes(other))),
+  };
+}
+
+function toSections(statements: readonly Statement[]): SummarySection[] {
+  return headings.flatMap((heading) => {
+    const paragraphs: string[] = [];
+    for (const { text, isInline } of statements.filter((statement) => statement.heading === heading))
+      paragraphs.push(isInline && paragraphs.length > 0 ? `${paragraphs.pop()} ${text}` : text);
+    return paragraphs.length === 0 ? [] : { heading, paragraphs };
+  });
+}
+
+/** Each list is sorted by importance. `priorities` has those of its first items, and the last one repeats. */
+function rank(heading: Statement['heading'], texts: readonly string[], ...priorities: number[]): Statement[] {
+  return texts.map((text, index) => ({
+    heading,
+    text,
+    priority: priorities[index] ?? priorities.at(-1) ?? 0,
+  }));
+}
+
+function statementsOf(incident: Incident): Statement[] {
+  const { effect, remedies = [], overlapping = [] } = incident;
   const incompleteNotes = missingStepsTexts(incident).map((text) => `Incomplete: ${text}.`);
-  // Incidents from earlier releases lack `impact`, and have only the single paragraph `noticed`.
-  const sections: SummarySection[] = [
-    { heading: 'Impact', paragraphs: effect?.impact ?? [effect?.noticed ?? 'Unknown.'] },
-    { heading: 'Cause', paragraphs: causeTexts(incident) },
-    { heading: 'Recovery', paragraphs: recoveryTexts(incident) },
-    { heading: 'Next step', paragraphs: remedies },
-    { heading: 'Caveats', paragraphs: [...(effect?.caveats ?? []), ...incompleteNotes] },
+  return [
+    // Incidents from earlier releases lack `impact`, and have only the single paragraph `noticed`.
+    ...rank('Impact', effect?.impact ?? [effect?.noticed ?? 'Unknown.'], 0, 1, 3, 6),
+    ...rank('Cause', causeTexts(incident), 0),
+    ...recoveryStatements(incident),
+    ...rank('Next step', remedies, 0, 2),
+    ...rank('Caveats', effect?.caveats ?? [], 1, 5, 7),
+    ...rank('Caveats', incompleteNotes, 2, 7),
+    ...rank(
+      'Related',
+      overlapping.map((other) => overlapText(incident, other)),
+      5,
+      8,
+    ),
   ];
-  return sections.filter(({ paragraphs }) => paragraphs.length > 0);
 }
 
 /**
@@ -53,20 +132,25 @@ function causeTexts({ effect, steps }: Incident): string[] {
   return texts.length > 0 ? texts : ['Unknown.'];
 }
 
-function recoveryTexts(incident: Incident): string[] {
-  const { startMs, recoveredMs, open, title, notes = [], delays = [] } = incident;
+function recoveryStatements(incident: Incident): Statement[] {
+  const { recoveredMs, open, title, notes = [], delays = [] } = incident;
   const timerWaitMs =
     recoveredMs === undefined
       ? 0
-      : totalTimerWaitMs(timelineRows(incident, { all: true }), recoveredMs, startMs);
+      : totalTimerWaitMs(timelineRows(incident, { all: true }), recoveredMs, recoveryStartMs(incident));
   const outcome = outcomeText(incident).replace(/^./, (letter) => letter.toUpperCase());
   const timerTexts = timerWaitMs < 1 ? [] : [`Timers account for ${formatTimeSpan(timerWaitMs)}.`];
   const openProblems = open.filter((text) => text !== title);
+  const openText = `${incident.isStale ? 'Last seen' : 'Still open'}: ${openProblems.join('; ')}.`;
+  const sentences = [
+    ...rank('Recovery', [`${outcome}.`], 0),
+    ...rank('Recovery', delays.map(delayText), 2, 7),
+    ...rank('Recovery', timerTexts, 4),
+    ...rank('Recovery', notes, 2, 4, 7),
+  ];
   return [
-    [`${outcome}.`, ...delays.map(delayText), ...timerTexts, ...notes].join(' '),
-    ...(openProblems.length === 0
-      ? []
-      : [`${incident.isStale ? 'Last seen' : 'Still open'}: ${openProblems.join('; ')}.`]),
+    ...sentences.map((statement) => ({ ...statement, isInline: true })),
+    ...rank('Recovery', openProblems.length === 0 ? [] : [openText], 1),
   ];
 }
 

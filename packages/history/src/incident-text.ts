@@ -1,4 +1,5 @@
 import type { StepWait } from '@kubelab/telemetry';
+import type { OutageInterval } from './availability.js';
 import type { Incident, IncidentStep, IncidentSummary } from './incidents.js';
 import { classifyWait, podOf, type Wait } from './timeline.js';
 
@@ -51,9 +52,46 @@ export function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-/** Returns the time from the failure until the recovery, or undefined if it has not recovered. */
-export function recoveryText({ startMs, recoveredMs }: IncidentSummary): string | undefined {
-  return recoveredMs === undefined ? undefined : formatTimeSpan(recoveredMs - startMs);
+/** Returns `4.2 s` or `at least 4.2 s`, the total length of parts of an outage that have ended. */
+export function outageText(intervals: readonly OutageInterval[]): string {
+  const totalMs = intervals.reduce((sum, { fromMs, toMs = fromMs }) => sum + toMs - fromMs, 0);
+  return `${intervals.some(({ isLowerBound }) => isLowerBound) ? 'at least ' : ''}${formatTimeSpan(totalMs)}`;
+}
+
+function outagesOf({ effect }: IncidentSummary): OutageInterval[] {
+  return [
+    ...(effect?.noWrites ?? []),
+    ...(effect?.services ?? []).flatMap(({ down = [], degraded = [] }) => [...down, ...degraded]),
+  ];
+}
+
+/** An outage that begins this long after the failure is a late effect, such as an election after a resume. */
+const lateOutageMs = 2_500;
+/** A failure is dated this exactly. */
+const startErrorMs = 500;
+
+/** The recovery time counts from the failure, unless the first outage began clearly earlier or later. */
+export function recoveryStartMs(incident: IncidentSummary): number {
+  const { startMs, effect } = incident;
+  const servedMs = effect?.servedMs ?? 0;
+  const outages = outagesOf(incident);
+  const firstMs = Math.min(...outages.map(({ fromMs }) => fromMs));
+  const endsWithOutage = outages.some(({ toMs }) => toMs === servedMs);
+  return endsWithOutage && (firstMs < startMs - startErrorMs || firstMs > startMs + lateOutageMs)
+    ? firstMs
+    : startMs;
+}
+
+/** Returns the time until the recovery, or undefined if it has not recovered. */
+export function recoveryText(incident: IncidentSummary): string | undefined {
+  const { recoveredMs } = incident;
+  if (recoveredMs === undefined) return undefined;
+  const isLowerBound = outagesOf(incident).some(
+    (outage) => outage.isLowerBound && outage.fromMs <= recoveredMs,
+  );
+  return outageText([
+    { fromMs: recoveryStartMs(incident), toMs: recoveredMs, isLowerBound: isLowerBound || undefined },
+  ]);
 }
 
 /** Returns the Services whose outage has ended without an observed success. */
@@ -92,9 +130,11 @@ export function outcomeText(incident: IncidentSummary): string {
   if (recoveryTime !== undefined && unconfirmedService !== undefined) {
     return `presumed recovered after ${recoveryTime}: no successful connection to Service ${unconfirmedService} has confirmed it`;
   }
-  if (recoveryTime !== undefined)
-    return `recovered after ${recoveryTime}${hasRelapsed(incident) ? ', with a later relapse' : ''}`;
   const { state, startMs, repairedMs } = incident;
+  const delayMs = recoveryStartMs(incident) - startMs;
+  const lateText = delayMs > 0 ? ` of an outage that began ${formatTimeSpan(delayMs)} after the failure` : '';
+  if (recoveryTime !== undefined)
+    return `recovered after ${recoveryTime}${lateText}${hasRelapsed(incident) ? ', with a later relapse' : ''}`;
   if (state === 'unknown') return 'unknown, because the first steps of the incident have expired';
   if (incident.isStale) return 'unknown, because history-0 cannot store new steps';
   if (state === 'ongoing') return 'not recovered yet';

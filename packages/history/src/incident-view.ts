@@ -1,15 +1,8 @@
 import { element, type Markup } from './incident-markup.js';
-import { type SummarySection, summaryOf } from './incident-summary.js';
-import {
-  dateText,
-  formatTimeSpan,
-  overlapText,
-  pluralize,
-  recoveryLabel,
-  recoveryText,
-} from './incident-text.js';
+import { type SummarySection, shortSummaryOf } from './incident-summary.js';
+import { dateText, overlapText } from './incident-text.js';
 import type { Incident } from './incidents.js';
-import { type TimelineRow, totalTimerWaitMs } from './timeline.js';
+import type { TimelineRow } from './timeline.js';
 import { axisMarkup } from './timeline-axis.js';
 import { sequenceMarkup, type TimelineLinks } from './timeline-sequence.js';
 
@@ -41,60 +34,36 @@ export function incidentMarkup(
     'div',
     { class: 'report-body' },
     summaryMarkup(incident, links),
-    keyFiguresMarkup(incident, rows),
     axisMarkup(incident, rows, links),
     sequenceMarkup(incident, rows, links),
   );
 }
 
-function summaryMarkup(incident: Incident, links: TimelineLinks): Markup {
-  const renderEntry = (heading: string, paragraphs: readonly Markup[]) =>
-    paragraphs.length === 0 ? [] : [element('dt', {}, heading), element('dd', {}, ...paragraphs)];
-  const classByHeading: Partial<Record<SummarySection['heading'], string>> = {
-    Impact: 'report-effect',
-    'Next step': 'report-remedy',
-  };
-  const sections = summaryOf(incident).flatMap(({ heading, paragraphs }) =>
-    renderEntry(
-      heading,
-      paragraphs.map((text) => element('p', { class: classByHeading[heading] }, text)),
-    ),
-  );
-  const relatedLinks = (incident.overlapping ?? []).map((otherIncident) =>
-    element(
-      'p',
-      {},
-      element('a', { href: links.incident?.(otherIncident.id) }, overlapText(incident, otherIncident)),
-    ),
-  );
-  return element(
-    'dl',
-    { class: 'report-card report-summary report-postmortem' },
-    ...sections,
-    ...renderEntry('Related', relatedLinks),
-  );
-}
+const classByHeading: Partial<Record<SummarySection['heading'], string>> = {
+  Impact: 'report-effect',
+  'Next step': 'report-remedy',
+};
 
-function keyFiguresMarkup(incident: Incident, rows: readonly TimelineRow[]): Markup {
-  const { recoveredMs, steps, open, state } = incident;
-  const renderFact = (name: string, value: string, tone = 'plain') =>
-    element('div', { class: `is-${tone}` }, element('dt', {}, name), element('dd', {}, value));
-  const recoveryTime = recoveryText(incident);
-  const timerWaitMs = totalTimerWaitMs(rows, recoveredMs ?? Number.POSITIVE_INFINITY, incident.startMs);
-  const componentCount = new Set(steps.map(({ instance }) => instance)).size;
+function summaryMarkup(incident: Incident, links: TimelineLinks): Markup {
+  const { sections, rest } = shortSummaryOf(incident);
+  const renderParagraph = (heading: SummarySection['heading'], text: string) => {
+    const other = incident.overlapping?.find((candidate) => overlapText(incident, candidate) === text);
+    const content = other === undefined ? text : element('a', { href: links.incident?.(other.id) }, text);
+    return element('p', { class: classByHeading[heading] }, content);
+  };
+  const renderList = (list: readonly SummarySection[]) =>
+    element(
+      'dl',
+      { class: 'report-postmortem' },
+      ...list.flatMap(({ heading, paragraphs }) => [
+        element('dt', {}, heading),
+        element('dd', {}, ...paragraphs.map((text) => renderParagraph(heading, text))),
+      ]),
+    );
   return element(
-    'dl',
-    { class: 'report-facts' },
-    recoveryTime === undefined
-      ? undefined
-      : renderFact(`${recoveryLabel(incident)} after`, recoveryTime, 'good'),
-    state === 'ongoing' && recoveryTime === undefined ? renderFact('Recovered', 'not yet', 'bad') : undefined,
-    timerWaitMs < 1 ? undefined : renderFact('Spent waiting for timers', formatTimeSpan(timerWaitMs), 'wait'),
-    renderFact(`Steps of ${pluralize(componentCount, 'component')}`, String(steps.length)),
-    renderFact(
-      'Still open',
-      open.length === 0 ? 'nothing' : open.join('; '),
-      open.length === 0 ? 'plain' : 'open',
-    ),
+    'div',
+    { class: 'report-card report-summary' },
+    renderList(sections),
+    rest.length === 0 ? undefined : element('details', {}, element('summary', {}, 'More'), renderList(rest)),
   );
 }

@@ -2,7 +2,7 @@
 // timeline of steps, which show how the components reacted.
 
 import type { StepKind, StepWait } from '@kubelab/telemetry';
-import type { IncidentImpact, Interval } from './availability.js';
+import type { IncidentImpact, Interval, OutageInterval } from './availability.js';
 import type { Gap } from './status.js';
 
 /**
@@ -49,6 +49,8 @@ export interface IncidentSummary {
   readonly isStale?: true | undefined;
   /** The components that are still down. */
   readonly down?: readonly string[] | undefined;
+  /** The periods in which its components were down or did not respond. */
+  readonly downtimes?: readonly (OutageInterval & { readonly component: string })[] | undefined;
   /** When everything was repaired. Absent while something is open. */
   readonly repairedMs?: number | undefined;
   /** The incident's trigger: an identified failure, a busy machine, or a symptom whose cause is unknown. */

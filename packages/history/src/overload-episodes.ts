@@ -1,38 +1,55 @@
-// Overload episodes that no client noticed are folded into one line of an incident list.
+// Overload episodes are folded into one line of an incident list.
 
+import type { Interval } from './availability.js';
 import { formatTimeSpan, pluralize } from './incident-text.js';
 import type { IncidentSummary } from './incidents.js';
 
 /** A shorter API stall only delays requests. From this length on, a stall is an incident by itself. */
 const stallMaxMs = 5_000;
-const listedIdsMax = 5;
+const listedMax = 5;
 
-function longestStallMs({ effect }: IncidentSummary): number {
-  const stalls = [...(effect?.noWrites ?? []), ...(effect?.noReads ?? []), ...(effect?.servers ?? [])];
-  return Math.max(0, ...stalls.map(({ fromMs, toMs = Number.POSITIVE_INFINITY }) => toMs - fromMs));
+const lengthOf = ({ fromMs, toMs = Number.POSITIVE_INFINITY }: Interval) => toMs - fromMs;
+
+export const isOverloadEpisode = ({ origin }: IncidentSummary): boolean => origin === 'overload';
+
+/** Returns the Services that failed during the episode, and that no other incident explains. */
+function failedTargetsOf({ effect }: IncidentSummary): string[] {
+  const services = [
+    ...(effect?.services ?? []).map(({ service }) => service),
+    ...(effect?.unexplainedServices ?? []),
+  ];
+  return services.map((service) => `Service ${service.replace(/^default\//, '')}`);
 }
 
+/** Whether it is an overload episode that no client can have noticed. Live output leaves those out. */
 export function isHarmlessOverload(incident: IncidentSummary): boolean {
-  const { origin, open, effect } = incident;
-  const hasOutage = effect?.timelines?.some(
-    ({ target, intervals }) =>
-      ['dns', 'load-balancer'].includes(target) && intervals.some(({ state }) => state === 'down'),
-  );
+  const { open, effect } = incident;
+  const stalls = [...(effect?.noWrites ?? []), ...(effect?.noReads ?? []), ...(effect?.servers ?? [])];
   return (
-    origin === 'overload' &&
+    isOverloadEpisode(incident) &&
     open.length === 0 &&
-    effect?.services.length === 0 &&
-    effect.unexplainedServices === undefined &&
-    !hasOutage &&
-    longestStallMs(incident) < stallMaxMs
+    failedTargetsOf(incident).length === 0 &&
+    stalls.every((stall) => lengthOf(stall) < stallMaxMs)
   );
 }
 
-/** Returns `2 overload episodes without an observed outage (1, 4); the longest API stall took 1.2 s`. */
+/** Returns `The machine was short of CPU time in 2 episodes (1, 4); the longest API stall took 1.2 s`. */
 export function overloadEpisodesText(episodes: readonly IncidentSummary[]): string {
-  const ids = episodes.map(({ id }) => String(id));
-  const listedIds = ids.length > listedIdsMax ? ['...', ...ids.slice(-listedIdsMax)] : ids;
-  const stallMs = Math.max(...episodes.map(longestStallMs));
-  const stallText = stallMs > 0 ? `; the longest API stall took ${formatTimeSpan(stallMs)}` : '';
-  return `${pluralize(episodes.length, 'overload episode')} without an observed outage (${listedIds.join(', ')})${stallText}`;
+  const shorten = (items: readonly string[]) =>
+    (items.length > listedMax ? ['...', ...items.slice(-listedMax)] : items).join(', ');
+  const [longest] = episodes
+    .flatMap(({ effect }) => effect?.noWrites ?? [])
+    .filter(({ toMs }) => toMs !== undefined)
+    .sort((a, b) => lengthOf(b) - lengthOf(a));
+  const targets = [...new Set(episodes.flatMap(failedTargetsOf))];
+  const open = [...new Set(episodes.flatMap((episode) => episode.open))];
+  return [
+    `The machine was short of CPU time in ${pluralize(episodes.length, 'episode')} (${shorten(episodes.map(({ id }) => String(id)))})`,
+    longest &&
+      `the longest API stall took ${longest.isLowerBound ? 'at least ' : ''}${formatTimeSpan(lengthOf(longest))}`,
+    targets.length > 0 && `requests to ${shorten(targets)} failed meanwhile`,
+    open.length > 0 && `open: ${shorten(open)}`,
+  ]
+    .filter(Boolean)
+    .join('; ');
 }

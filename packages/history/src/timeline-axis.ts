@@ -1,9 +1,10 @@
-import type { IncidentImpact, Interval, StateInterval } from './availability.js';
+import type { IncidentImpact, Interval, OutageInterval, StateInterval } from './availability.js';
 import { classNames, element, type Markup } from './incident-markup.js';
 import { barLabelWidthsPx } from './incident-styles.js';
 import {
   formatTimeSpan,
   offsetText,
+  outageText,
   pluralize,
   recoveryLabel,
   settingText,
@@ -129,7 +130,7 @@ const intervalStyle = ({ fromMs, toMs }: Interval, scale: TimeScale) =>
  */
 function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeScale): Markup[] {
   if (effect === undefined) return [];
-  const toSegments = (intervals: readonly Interval[], label: string, tone: string) =>
+  const toSegments = (intervals: readonly OutageInterval[], label: string, tone: string) =>
     intervals.map((interval) => ({ interval, label, tone }));
   const renderLayeredBand = (name: string, title: string, ...layers: BandSegment[][]) =>
     renderBand({ name, title }, layers.flat(), scale);
@@ -174,10 +175,15 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
         target.replace('service/', 'Service '),
         effect.noticed,
         toSegments(unobservedIntervals(target), 'unknown', 'unknown'),
-        toSegments(intervalsInState('down')(target), 'down', 'out'),
+        // These outages are cut off at the ends of the incident, so only their own report has their length.
+        intervalsInState('down')(target).map((interval) => ({
+          interval,
+          ...(interval.isPartial ? { label: 'degraded', tone: 'partly' } : { label: 'down', tone: 'out' }),
+          hidesLength: true,
+        })),
       ),
     ),
-    ...effect.services.map(({ service, noPod, failing, failed, succeeded }) =>
+    ...effect.services.map(({ service, noPod, failing, failed, succeeded, down, degraded = [] }) =>
       renderLayeredBand(
         `Service ${service}`,
         `${service}: ${failed === 0 ? 'an unknown number of connections' : `at least ${pluralize(failed, 'connection')}`} failed`,
@@ -185,18 +191,24 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
           services.flatMap((other) => (other.service === service ? [...other.failing, ...other.noPod] : [])),
         ),
         toSegments(unobservedIntervals(`service/${service}`), 'unknown', 'unknown'),
-        toSegments(failing, 'connections failed', succeeded > 0 ? 'partly' : 'out'),
-        toSegments(noPod, 'no pod', 'out'),
+        // Incidents of earlier versions have no `down`.
+        ...(down === undefined
+          ? [
+              toSegments(failing, 'connections failed', succeeded > 0 ? 'partly' : 'out'),
+              toSegments(noPod, 'no pod', 'out'),
+            ]
+          : [toSegments(degraded, 'degraded', 'partly'), toSegments(down, 'down', 'out')]),
       ),
     ),
   ];
 }
 
 interface BandSegment {
-  readonly interval: Interval;
+  readonly interval: OutageInterval;
   readonly label: string;
   /** The suffix of the CSS class: `out` (outage), `partly` (partial outage) or `unknown`. */
   readonly tone: string;
+  readonly hidesLength?: boolean;
 }
 
 /**
@@ -209,9 +221,11 @@ function renderBand(
   scale: TimeScale,
 ): Markup {
   const startsBeforeEnd = (a: Interval, b: Interval) => b.toMs === undefined || a.fromMs < b.toMs;
-  const shapes = segments.map(({ interval, label, tone }, index) => {
+  const shapes = segments.map(({ interval, label, tone, hidesLength }, index) => {
     const text =
-      interval.toMs === undefined ? label : `${label} for ${formatTimeSpan(interval.toMs - interval.fromMs)}`;
+      interval.toMs === undefined || hidesLength || tone === 'unknown'
+        ? label
+        : `${label} for ${outageText([interval])}`;
     const isCovered = segments
       .slice(index + 1)
       .some(

@@ -49,7 +49,7 @@ const takeoverPattern = /^(lease\.acquired|pod\.ready|proxy\.added)$/;
 const redundantPattern =
   /^(raft\.(preCampaign|preVote|campaign|vote|followed)|connection\.|api\.|component\.stopping)/;
 
-const laterStallsPattern = /, and later for another .*/;
+const laterStallsPattern = /, and later for .*/;
 
 /** Whether an event is a kill, a fault, a restart or a change of leader. */
 export function isLandmark({ kind }: Pick<RecordedEvent, 'kind'>): boolean {
@@ -108,7 +108,8 @@ function failoverEndOf({ state, recoveredMs, steps }: Incident): number | undefi
 /** Leaves out the repair and later API stalls, so that the text stays the same afterwards. */
 function describeOutcome(incident: Incident): string {
   const { effect, state, recoveredMs } = incident;
-  const withoutRelapse = { ...incident, effect: effect && { ...effect, noWrites: [] } };
+  const noWrites = (effect?.noWrites ?? []).filter(({ fromMs }) => fromMs <= (recoveredMs ?? fromMs));
+  const withoutRelapse = { ...incident, effect: effect && { ...effect, noWrites } };
   const recovery =
     state === 'ongoing' || recoveredMs !== undefined ? [`${outcomeText(withoutRelapse)}.`] : [];
   const sentences = recovery.map((text) => text.charAt(0).toUpperCase() + text.slice(1));

@@ -90,7 +90,7 @@ export type Step =
   | StepVariant<'app.changed' | 'app.affected' | 'app.recovered', string>
   | StepVariant<'app.failing', string, 'group' | 'waitsFor'>;
 
-export type DockerAction = 'kill' | 'stop' | 'pause' | 'disconnect';
+export type DockerAction = 'kill' | 'remove' | 'stop' | 'pause' | 'disconnect';
 
 export type StepKind = Step['kind'];
 

@@ -67,7 +67,7 @@ t.test('a Service is down if client operations fail, even if connections succeed
     apiOutage,
     dbService({ connections: createTraffic(-5, 20), observations }),
   );
-  t.match(noticed, 'Service db had failed requests');
+  t.match(noticed, 'Service db was down for 7.0 s (not attributed to this incident).');
   t.strictSame(statesOf('service/default/db'), ['up 0', 'down 2', 'up 9']);
 });
 
@@ -90,7 +90,7 @@ t.test('each port has its own states', async (t) => {
     ...createTraffic(0, 30, { port: 'sql', failed: 1 }),
   ];
   const { noticed, statesOf, outcome } = firstReport(faultSteps({}), dbService({ connections }));
-  t.match(noticed, /^Service db \(port sql\) was down for 30\.0 s/);
+  t.match(noticed, /^Service db \(port sql\) was down for at least 30\.0 s/);
   t.strictSame(statesOf('service/default/db', 'metrics'), ['up 0']);
   t.match(outcome, /^presumed recovered/, 'another port does not confirm the recovery');
 });
@@ -99,12 +99,12 @@ t.test('a recovery is only presumed until a successful connection is observed', 
   const stalls = createTraffic(0, 30, { method: 'sockets', failed: 1 });
   const partition = faultSteps({ pods: primaryBackend.pods });
   t.match(firstReport(partition, dbService({ observations: stalls })), {
-    noticed: /^Service db was down for 30\.0 s: TCP connections stalled\./,
-    outcome: /^presumed recovered after 30\.0 s: no successful connection/,
+    noticed: /^Service db was down for at least 30\.0 s: TCP connections stalled\./,
+    outcome: /^presumed recovered after at least 30\.0 s: no successful connection/,
   });
   t.equal(
     firstReport(partition, dbService({ observations: stalls, connections: createTraffic(31, 32) })).outcome,
-    'recovered after 30.0 s',
+    'recovered after at least 30.0 s',
   );
 });
 
@@ -269,8 +269,8 @@ t.test('a killed apiserver delays new connections, and can overload the other on
 t.test('the API is not observed while a resumed endpoint works through its queue', async (t) => {
   const { statesOf, noticed, outcome } = firstReport(pauseSteps('endpoint-0'));
   t.strictSame(statesOf('api'), ['down 0', 'not-observed 8']);
-  t.match(noticed, 'API reads and writes stalled for 8.0 s');
-  t.equal(outcome, 'recovered after 8.0 s');
+  t.match(noticed, 'API reads and writes stalled for at least 8.0 s');
+  t.equal(outcome, 'recovered after at least 8.0 s');
 });
 
 t.test('the outage of a disconnected endpoint begins in the middle of the possible range', async (t) => {
@@ -353,7 +353,7 @@ t.test('a Service with stalled sockets is degraded if a pod is unaffected, other
   t.match(impactWithPods('default/db-0', 'default/db-1'), /^Service db was degraded/);
 });
 
-t.test('an outage that only a readiness probe has noticed gets a lower and an upper bound', async (t) => {
+t.test('an outage that only a readiness probe has noticed gets a lower bound', async (t) => {
   const subject = 'service/default/db';
   const records = [
     createStep(0, 'node-1', 'pod.notReady', {
@@ -378,7 +378,7 @@ t.test('an outage that only a readiness probe has noticed gets a lower and an up
     connections: createTraffic(-20, 0),
   });
   const { noticed, effect } = firstReport(records, service);
-  t.match(noticed, /^Service db was down for 19\.0 s.* up to 25\.1 s, counted from its last successful/);
+  t.match(noticed, /^Service db was down for at least 19\.0 s.* last passed a readiness probe 6\.1 s before/);
   t.strictSame(effect?.services[0]?.possiblyDown, [{ fromMs: atSecond(-6), toMs: atSecond(0.1) }]);
   const earlierIncident = firstReport(
     [createStep(-15, 'etcd-raft-0', 'component.ended'), ...records],
@@ -387,7 +387,7 @@ t.test('an outage that only a readiness probe has noticed gets a lower and an up
   t.strictSame(earlierIncident.statesOf(subject)?.slice(0, 3), ['up -15', 'not-observed -6', 'down 0']);
   t.match(
     earlierIncident.noticed,
-    'Service db had no ready pod for 19.0 s (not attributed to this incident).',
+    'Service db had no ready pod for at least 19.0 s (not attributed to this incident).',
   );
 });
 

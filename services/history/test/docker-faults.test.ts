@@ -1,9 +1,10 @@
 // Tests reports on a busy machine, with and without Docker's own record. Times are in seconds.
 
 import { isHarmlessOverload, overloadEpisodesText } from '@kubelab/history/overload-episodes';
-import type { StepRecord } from '@kubelab/telemetry';
+import { failureCauseOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { dockerStepsIn } from '../src/incidents/docker-events.js';
+import { addBatch, dockerStepsIn } from '../src/incidents/docker-events.js';
+import { emptyDockerRecord } from '../src/incidents/docker-recorder.js';
 import {
   apiStall,
   atSecond,
@@ -28,7 +29,11 @@ function dockerSteps(...events: readonly string[]): StepRecord[] {
     }),
   ].join('\n');
   const container = `${idOf('history-0')}0123`;
-  return dockerStepsIn(output, { container, components: [...components, 'history-0'], nowMs: atSecond(200) });
+  return dockerStepsIn(addBatch(emptyDockerRecord, output), {
+    container,
+    components: [...components, 'history-0'],
+    nowMs: atSecond(200),
+  });
 }
 
 const shortage = (name: string, from: number, to: number) =>
@@ -53,9 +58,10 @@ t.test("only the faults of this project are taken from Docker's events", async (
   t.strictSame(faultsOf('1 node-2 kill 9', '1.1 node-2 die', '1.2 node-2 disconnect'), ['node-2 kill']);
   t.strictSame(faultsOf('1 node-2 disconnect', '1.1 node-2 die', '2 node-2 connect'), [], 'a crash');
   t.strictSame(faultsOf('199 node-2 disconnect'), [], 'it may be exiting');
-  const cluster = { container: undefined, components, nowMs: 0 };
-  t.strictSame(dockerStepsIn('event 12; container \u001b[2J', cluster), []);
-  t.throws(() => dockerStepsIn(7, cluster), /must be a string/);
+  t.strictSame(faultsOf('1 node-2 kill 9', '1.1 node-2 die', '1.3 node-2 destroy'), ['node-2 remove']);
+  t.strictSame(faultsOf('1 node-2 kill 9', '1.1 node-2 die', '60 node-2 destroy'), ['node-2 kill']);
+  t.strictSame(addBatch(emptyDockerRecord, 'event 12; container \u001b[2J'), emptyDockerRecord);
+  t.throws(() => addBatch(emptyDockerRecord, 7), /must be a string/);
 });
 
 t.test('a disconnect after a CPU shortage has the election and the whole outage', async (t) => {
@@ -149,7 +155,7 @@ t.test('only the CPU shortage of an involved component explains a timeout', asyn
   t.strictSame(originOf([shortage('history-0', 11, 19), ...silence('running')]), ['overload']);
 });
 
-t.test('an overload episode is folded unless the API stalled for long', async (t) => {
+t.test('all overload episodes are one line, with the longest API stall', async (t) => {
   const episodes = incidentReports(
     [2, 6].flatMap((stallSeconds, index) => [
       shortage('etcd-raft-0', 100 * index, 100 * index + 3),
@@ -158,9 +164,10 @@ t.test('an overload episode is folded unless the API stalled for long', async (t
     ]),
   ).map((report, index) => ({ id: index + 1, ...report }));
   t.equal(episodes.length, 2);
+  t.strictSame(episodes.map(isHarmlessOverload), [true, false]);
   t.equal(
-    overloadEpisodesText(episodes.filter(isHarmlessOverload)),
-    '1 overload episode without an observed outage (1); the longest API stall took 2.0 s',
+    overloadEpisodesText(episodes),
+    'The machine was short of CPU time in 2 episodes (1, 2); the longest API stall took 6.0 s',
   );
 });
 
@@ -210,7 +217,7 @@ t.test('a report covers the requests that failed while the API was still slow', 
     createStep(21, 'apiserver-0', 'api.hung', { subject: 'api/apiserver-0/writes', untilMs: atSecond(30) }),
   ];
   const [incident] = incidentReports(records, [serviceWithClient((second) => second === 28)]);
-  t.match(incident?.effect?.noticed, /Service web had failed requests for 1\.0 s \(not attributed/);
+  t.match(incident?.effect?.noticed, /Service web was down for 1\.0 s \(not attributed/);
 });
 
 t.test(
@@ -279,6 +286,113 @@ t.test("the loss of the last pod during an incident's failures hides none of the
     ],
     [service],
   );
-  t.match(pause?.effect?.noticed, /Service web was down for 30\.0 s: 300 client operations failed/);
-  t.match(episode?.effect?.noticed, /Service web had failed requests for 30\.0 s \(not attributed/);
+  t.match(
+    pause?.effect?.noticed,
+    /Service web was down for 30\.0 s: it had no working pod, 300 client operations failed/,
+  );
+  t.match(episode?.effect?.noticed, /Service web was down for 30\.0 s \(not attributed/);
+});
+
+t.test("batches of Docker's record may overlap, and a gap between them stays visible", async (t) => {
+  const batch = (...seconds: number[]) =>
+    seconds.map((second) => `event ${atSecond(second)}000000 ${idOf('node-2')} pause ;`).join('\n');
+  const record = [batch(50, 60), batch(1, 2, 3), batch(3, 4), batch(1, 2)].reduce(
+    addBatch,
+    emptyDockerRecord,
+  );
+  t.equal(record.events.length, 6);
+  t.strictSame(record.coverage, [
+    { fromMs: atSecond(1), toMs: atSecond(4) },
+    { fromMs: atSecond(50), toMs: atSecond(60) },
+  ]);
+});
+
+t.test("a container's state dates an exit whose events Docker has forgotten", async (t) => {
+  const stepsAfter = (state: string) => {
+    const output = `container ${idOf('history-0')} lab history-0; container ${idOf('node-2')} lab node-2;
+      state ${idOf('node-2')} ${state} ${new Date(atSecond(10)).toISOString()};
+      state ${idOf('history-0')} running 0 false 0001-01-01T00:00:00Z;`;
+    const cluster = { container: undefined, components, nowMs: atSecond(200) };
+    return dockerStepsIn(addBatch(emptyDockerRecord, output), cluster);
+  };
+  const noticedLate = createStep(14, 'node-2', 'component.ended');
+  t.match(incidentReports([noticedLate, ...stepsAfter('exited 137 false')]), {
+    length: 1,
+    0: { title: /^node-2 was killed/, startMs: atSecond(10) },
+  });
+  t.notMatch(
+    titlesOf([noticedLate, ...stepsAfter('exited 137 true')])[0],
+    /was killed/,
+    'it ran out of memory',
+  );
+});
+
+t.test('a removed container is reported as removed', async (t) => {
+  const steps = dockerSteps('10 scheduler-0 kill 9', '10.1 scheduler-0 die', '10.2 scheduler-0 destroy');
+  t.strictSame(titlesOf([createStep(14, 'scheduler-0', 'component.ended'), ...steps]), [
+    'scheduler-0 was removed',
+  ]);
+});
+
+t.test("a report says when Docker's record of its time is lost, or has not arrived yet", async (t) => {
+  const noticedWith = (from: number, to: number) =>
+    incidentReports([createStep(14, 'scheduler-0', 'component.ended')], [], {
+      dockerCoverage: [{ fromMs: atSecond(from), toMs: atSecond(to) }],
+    })[0]?.effect?.caveats?.join(' ') ?? '';
+  t.match(noticedWith(100, 200), "Docker's events of this time are lost");
+  t.match(noticedWith(0, 5), 'The cause is inferred until');
+  t.notMatch(noticedWith(0, 200), /Docker|inferred/);
+});
+
+t.test("without Docker's record, a lost quorum begins with the exits, not with the restarts", async (t) => {
+  const restartSteps = (name: string) => [
+    createStep(34, name, 'component.ended', { inferred: true, earliestMs: atSecond(29) }),
+    createStep(35, name, 'component.ready'),
+  ];
+  const incidents = incidentReports([
+    shortage('history-0', 8, 33),
+    createStep(10, 'etcd-raft-1', 'raft.leaderLost', { causes: [failureCauseOf('etcd-raft-0')] }),
+    ...apiStall(10, 36),
+    ...restartSteps('etcd-raft-0'),
+    ...restartSteps('etcd-raft-2'),
+    createStep(36, 'etcd-raft-1', 'raft.committed', { subject: 'term/2' }),
+  ]).filter(({ origin }) => origin !== 'overload');
+  t.match(incidents, {
+    length: 1,
+    0: { startMs: atSecond(10), effect: { noWrites: [{ fromMs: atSecond(10), toMs: atSecond(36) }] } },
+  });
+});
+
+t.test('a silence belongs to a CPU shortage only if nothing else can explain it', async (t) => {
+  const records = [
+    shortage('apiserver-0', 8, 12),
+    createStep(10, 'scheduler-0', 'component.silent'),
+    createStep(16, 'scheduler-0', 'component.answering'),
+  ];
+  const titlesWith = (extraSteps: StepRecord[], from: number) =>
+    incidentReports([...records, ...extraSteps], [], {
+      dockerCoverage: [{ fromMs: atSecond(from), toMs: atSecond(200) }],
+    })
+      .filter(({ origin }) => origin !== 'overload')
+      .map(({ title }) => title);
+  t.strictSame(titlesWith([], 0), []);
+  t.strictSame(titlesWith([], 100), ['scheduler-0 stopped responding']);
+  t.strictSame(titlesWith(dockerSteps('9 scheduler-0 pause', '16 scheduler-0 unpause'), 0), [
+    'scheduler-0 was paused',
+  ]);
+});
+
+t.test('an incident stays open while a CPU limit throttles its container', async (t) => {
+  const stateAfter = (seconds: number[]) =>
+    incidentReports([
+      ...seconds.map((second) =>
+        createStep(second, 'etcd-raft-0', 'machine.overloaded', {
+          untilMs: atSecond(second + 4),
+          cpuLimit: 0.01,
+        }),
+      ),
+      ...election(181),
+    ]).map(({ state }) => state);
+  t.strictSame(stateAfter([178]), ['resolved']);
+  t.notSame(stateAfter([178, 183, 188, 193]), ['resolved']);
 });

@@ -58,8 +58,8 @@ t.test('the impact has one line for each Service, worst first, and the caveats c
     createService('long', [1], failingTraffic(0, 20)),
   ]);
   t.strictSame(incident.impact, [
-    'Service long was down for 20.0 s: at least 20 connections failed.',
-    'Service short was down for 5.0 s: at least 500 connections failed.',
+    'Service long was down for at least 20.0 s: at least 20 connections failed.',
+    'Service short was down for at least 5.0 s: at least 500 connections failed.',
     'Service halved: 1 of 2 endpoints stayed ready; the impact on clients is unknown.',
     'The impact on API clients is unknown.',
     'Service idle: 2 of 2 endpoints stayed ready; the impact on clients is unknown.',
@@ -180,7 +180,7 @@ t.test('failures of a partitioned client do not count as an outage of the Servic
     createService('local', [1], failingTraffic(0, 5)),
   ];
   t.strictSame(firstReport(faultSteps(wholeNode1), services).impact, [
-    'Service local was down for 5.0 s: at least 5 connections failed.',
+    'Service local was down for at least 5.0 s: at least 5 connections failed.',
     'Connections from node-1 to the API (Service kubernetes) failed for 20.0 s.',
     'Connections from node-1 to Service remote failed for 10.0 s; its endpoints stayed ready.',
     'The API stayed up.',
@@ -267,7 +267,7 @@ t.test('a command with several targets is one incident', async (t) => {
   t.match(firstReport(stopBothApiservers(0.01)), {
     title: 'apiserver-0 and apiserver-1 were stopped',
     state: 'ongoing',
-    impact: [/^API reads and writes stalled for .* so far\.$/],
+    impact: [/^The API was down for .* so far\.$/],
   });
   t.equal(incidentReports(stopBothApiservers(3)).length, 2);
 });

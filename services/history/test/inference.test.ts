@@ -132,7 +132,8 @@ t.test('a Service that keeps a pod recovers after its last failed connection', a
       {
         recoveredMs: atSecond(2),
         effect: {
-          noticed: 'Service web was degraded for 1.0 s: at least 9 connections failed while 4 succeeded.',
+          noticed:
+            'Service web was degraded for at least 1.0 s: at least 9 connections failed while 4 succeeded.',
         },
       },
     ],
@@ -146,7 +147,7 @@ t.test('the API is down if its endpoint fails, but stays up if one apiserver fai
       createStep(0, 'endpoint-0', 'component.ended'),
       createStep(2, 'endpoint-0', 'component.ready'),
     ),
-    /^API reads and writes stalled for 2\.0 s/,
+    /^The API was down for 2\.0 s/,
   );
   t.match(
     impactText(createStep(0, 'apiserver-0', 'component.ended')),

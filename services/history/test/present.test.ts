@@ -20,7 +20,10 @@ t.test('an exit that history-0 notices after its own pause is dated before the r
     createStep(30, 'etcd-raft-0', 'component.ended', { connectedAtMs }),
     ...restart(20, 'etcd-raft-0'),
   ];
-  t.match(incidentReports(records), { length: 2, 1: { state: 'resolved', notes: [/up to 20.0 s earlier/] } });
+  t.match(incidentReports(records), {
+    length: 2,
+    1: { state: 'resolved', notes: [/may have begun earlier/] },
+  });
   const election = [
     createStep(5, 'etcd-raft-1', 'raft.leaderLost', { causes: [failureCauseOf('etcd-raft-0')] }),
     createStep(6, 'etcd-raft-1', 'raft.committed', { subject: 'term/2' }),

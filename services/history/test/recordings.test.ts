@@ -2,7 +2,7 @@
 // recordings/.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
-import { summaryOf } from '@kubelab/history/incident-summary';
+import { type SummarySection, shortSummaryOf, summaryOf } from '@kubelab/history/incident-summary';
 import { inferenceText, offsetText } from '@kubelab/history/incident-text';
 import type { Incident } from '@kubelab/history/incidents';
 import { violatedInvariants } from '@kubelab/history/invariants';
@@ -45,6 +45,22 @@ for (const file of readdirSync(directory).filter((name) => name.endsWith('.json.
     const text = incidents.map(reportText).join('\n');
     if (process.env.KUBELAB_UPDATE_GOLDEN === '1') writeFileSync(goldenFile, text);
     t.equal(text, readFileSync(goldenFile, 'utf8').replaceAll('\r\n', '\n'));
+
+    const shortSummaries = incidents.map((incident) => shortSummaryOf(incident, () => 1));
+    const paragraphsOf = (sections: readonly SummarySection[]) =>
+      sections.flatMap(({ paragraphs }) => paragraphs);
+    t.ok(
+      shortSummaries.every(
+        ({ sections, rest }) => paragraphsOf(sections).length + Math.min(1, rest.length) <= 10,
+      ),
+    );
+    const wordsOf = (sections: readonly SummarySection[]) =>
+      paragraphsOf(sections).join(' ').split(' ').sort();
+    t.strictSame(
+      shortSummaries.map(({ sections, rest }) => wordsOf([...sections, ...rest])),
+      incidents.map((incident) => wordsOf(summaryOf(incident))),
+      'a short summary and its rest lose nothing',
+    );
 
     const records = evidence.records.map((record) => ({
       ...record,

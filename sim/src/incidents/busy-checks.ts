@@ -1,5 +1,5 @@
-// Checks incident reports on a busy machine. Times and outages are blurred there, so these checks are about
-// causes, IDs and states. They also examine the lists that a user would have seen meanwhile.
+// Checks incident reports on a busy machine. Times are blurred there, so these checks are about causes, IDs
+// and states. They also examine the lists that a user would have seen meanwhile.
 
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import type { Fault } from './schedule.js';
@@ -62,6 +62,18 @@ export function* checkStableIds(truth: BusyTruth, incidents: readonly Incident[]
       if (truth.finalIds?.get(id) !== incident?.id)
         yield `${fault.action} ${fault.victim} had the ID ${id}, which now leads to ${truth.finalIds?.get(id)} instead of ${incident?.id}`;
   }
+}
+
+/** Two etcd members that fail at the same time are reported as a lost quorum, from the second failure on. */
+export function* checkLostQuorum(truth: BusyTruth, incidents: readonly Incident[]): Iterable<string> {
+  const [first, second] = truth.faults.filter(({ victim }) => victim.startsWith('etcd-raft'));
+  if (first === undefined || second === undefined) return;
+  if (Math.min(first.toMs, second.toMs) - second.fromMs < 2 * lagMs) return;
+  const errorMs = startErrorMs[truth.hasDockerRecord ? 'withRecord' : 'withoutRecord'];
+  const isReported = incidents
+    .flatMap(({ steps }) => steps)
+    .some(({ kind, timeMs }) => kind === 'raft.majorityLost' && Math.abs(timeMs - second.fromMs) <= errorMs);
+  if (!isReported) yield `no report says that etcd lost its quorum with ${second.victim}`;
 }
 
 export function* checkOpenWhileDown(truth: BusyTruth, incidents: readonly Incident[]): Iterable<string> {

@@ -5,9 +5,11 @@
 import type { Interval } from '@kubelab/history/availability';
 import type { Incident, IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import { violatedInvariants } from '@kubelab/history/invariants';
+import { type AttributionTruth, checkAttribution } from './attribution-check.js';
 import {
   type BusyTruth,
   checkFaultOutranksOverload,
+  checkLostQuorum,
   checkOpenWhileDown,
   checkStableIds,
 } from './busy-checks.js';
@@ -22,7 +24,7 @@ const estimateToleranceMs = 2_500;
 export const catchUpMs = 17_000;
 
 /** What happened during one fault schedule, recorded independently of the history service. */
-export interface GroundTruth extends BusyTruth {
+export interface GroundTruth extends BusyTruth, AttributionTruth {
   /** The component, pod and node events that the simulation observed. */
   readonly observedEvents: readonly ObservedEvent[];
   readonly electionTimesMs: readonly number[];
@@ -284,6 +286,7 @@ const basicChecks: Readonly<Record<string, Check>> = {
   present: checkPresent,
   exits: checkExits,
   noFalseHealth: checkNoFalseHealth,
+  attribution: checkAttribution,
   invariants: checkInvariants,
 };
 
@@ -300,6 +303,8 @@ const busyChecks: Readonly<Record<string, Check>> = {
   knownFault: checkFaultOutranksOverload,
   stableId: checkStableIds,
   openWhileDown: checkOpenWhileDown,
+  lostQuorum: checkLostQuorum,
+  attribution: checkAttribution,
   present: checkPresent,
   invariants: checkInvariants,
 };

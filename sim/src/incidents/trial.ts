@@ -1,4 +1,5 @@
 import { ApiError, deploymentKind, type KubeObject, serviceKind } from '@kubelab/api';
+import type { Availability } from '@kubelab/history/availability';
 import type { Incident, IncidentList, IncidentSummary } from '@kubelab/history/incidents';
 import { makeDeployment, makeService } from '../kubernetes/manifests.js';
 import type { HistoryBug } from '../planted/history-bugs.js';
@@ -114,6 +115,7 @@ export class IncidentTrial {
       await incidentCluster.advanceSeconds(3);
     const truth = {
       faults,
+      measured: await this.#measureSince(startedAtMs),
       earlierReports,
       snapshot,
       observedEvents: incidentCluster.observedEvents.splice(0),
@@ -161,8 +163,9 @@ export class IncidentTrial {
         id,
         (await incidentCluster.runUntilSettled(incidentCluster.query<Incident>('incident', { id }))).id,
       );
+    const measured = await this.#measureSince(startedAtMs);
     const incidents = await incidentCluster.fetchIncidents(startedAtMs);
-    return { truth: { ...truth, sightings, finalIds, hasDockerRecord }, incidents };
+    return { truth: { ...truth, measured, sightings, finalIds, hasDockerRecord }, incidents };
   }
 
   /**
@@ -180,6 +183,16 @@ export class IncidentTrial {
     return (await incidentCluster.fetchIncidents(incidents[0]?.startMs)).filter(
       ({ title }) => title !== 'history-0 went down',
     );
+  }
+
+  async #measureSince(fromMs: number): Promise<GroundTruth['measured']> {
+    const { incidentCluster } = this;
+    const period = { fromMs, toMs: incidentCluster.nowMs };
+    const query = incidentCluster.query<Availability>('availability', {
+      sinceMs: fromMs,
+      untilMs: period.toMs,
+    });
+    return { period, availability: await incidentCluster.runUntilSettled(query) };
   }
 
   async #takeSnapshot(historyFault: Fault): Promise<GroundTruth['snapshot']> {

@@ -29,9 +29,20 @@ export const historyBugs = {
     breaks: 'writeOutages',
     edits: [
       {
-        file: 'incidents/inference/api-impact.js',
-        find: 'isDated ? trigger.timeMs : outage.fromMs',
-        replace: 'outage.fromMs + 1000',
+        file: 'incidents/model/api-outages.js',
+        find: 'return { ...outage, fromMs, isStartUnknown',
+        replace: 'return { ...outage, fromMs: Math.min(outage.toMs, fromMs + 1000), isStartUnknown',
+      },
+    ],
+  },
+  pieceDropped: {
+    effect: 'the end of each attributed outage belongs to no incident, and is not listed as unexplained',
+    breaks: 'attribution',
+    edits: [
+      {
+        file: 'incidents/inference/attribution.js',
+        find: '?.fromMs ?? outage.toMs',
+        replace: '?.fromMs ?? Math.max(start.fromMs, outage.toMs - 100)',
       },
     ],
   },

@@ -111,7 +111,7 @@ export class WatchedContainer {
     const mayBeBusy =
       !isAbsent(status) &&
       (cause === undefined || ['frozen', 'unknown'].includes(cause)) &&
-      (lateStatus === undefined ? (await describeOverload(world)) !== undefined : lateStatus.mayBeBusy);
+      (lateStatus?.mayBeBusy || (await describeOverload(world)) !== undefined);
     return mayBeBusy ? { ...status, state: 'unresponsive', mayBeBusy } : status;
   }
 

@@ -1,5 +1,6 @@
 import {
   failuresText,
+  isLowerBound,
   isMeasured,
   latencyText,
   type ProbeEvent,
@@ -13,6 +14,8 @@ import { timeOfDay } from '@kubelab/history/traffic';
 import { styled, type Terminal } from '@kubelab/terminal';
 
 const podsShownMax = 4;
+/** Within a partial outage, a time without a success that is this short is chance. */
+const partialMaxMs = 2_500;
 
 const clockText = (timeMs: number) => timeOfDay(timeMs).slice(0, 8);
 const row = (time: string, cells: readonly [ok: string, failed: string, median: string, max: string]) =>
@@ -51,10 +54,18 @@ export function eventText(event: ProbeEvent): string {
     : `outage: ${outageText(event)}`;
 }
 
-function outageText({ fromMs, toMs, isRecovered, failed, succeeded }: ProbeOutage): string {
-  const duration = `${isRecovered ? '' : 'at least '}${formatTimeSpan(toMs - fromMs)}`;
+function outageText(outage: ProbeOutage): string {
+  const { fromMs, toMs, isRecovered, isStartUnmeasured, downMs = 0, failed, succeeded } = outage;
+  const length = `${isLowerBound(outage) ? 'at least ' : ''}${formatTimeSpan(toMs - fromMs)}`;
+  const duration = `${succeeded > 0 ? 'partial, ' : ''}${toMs > fromMs ? length : 'of unknown length'}`;
+  const unmeasured = [isStartUnmeasured && 'start', !isRecovered && 'end'].filter(Boolean);
+  const remarks = [
+    succeeded > 0 && downMs > partialMaxMs && `none succeeded for at least ${formatTimeSpan(downMs)}`,
+    unmeasured.length > 0 &&
+      `its ${unmeasured.join(' and ')} ${unmeasured.length > 1 ? 'were' : 'was'} not measured`,
+  ];
   const counts = `${pluralize(failed, 'request')} failed${succeeded > 0 ? ` while ${succeeded} succeeded` : ''}`;
-  return `${duration} from ${timeOfDay(fromMs)}, ${counts}${isRecovered ? '' : '; its end was not measured'}`;
+  return [`${duration} from ${timeOfDay(fromMs)}, ${counts}`, ...remarks].filter(Boolean).join('; ');
 }
 
 /** Returns the time and text of each thing that is new about an incident. */

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { freshnessWarnings } from '@kubelab/history/freshness';
 import { renderIncidentHtml } from '@kubelab/history/incident-file';
 import type { Freshness, Incident, IncidentList } from '@kubelab/history/incidents';
-import { isHarmlessOverload, overloadEpisodesText } from '@kubelab/history/overload-episodes';
+import { isOverloadEpisode, overloadEpisodesText } from '@kubelab/history/overload-episodes';
 import { withoutRuleNames } from '@kubelab/history/timeline';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
 import { createAdviceAdapter, kubelabCommandFor } from '../../cluster/data-directory.js';
@@ -65,12 +65,14 @@ export async function incidents(
     }
     if (savePath !== undefined && !follow) return;
     const formatCommand = (args: string) => `${kubelabCommandFor(host, dataDirectory)} ${args}`;
-    const summary = ['', ...summaryLines(terminal, incident, createAdviceAdapter(host, dataDirectory))];
+    const summary = [
+      '',
+      ...summaryLines(terminal, incident, createAdviceAdapter(host, dataDirectory), { all }),
+    ];
     const report = follow
       ? summary
       : [titleLine(terminal, incident), ...summary, '', ...timelineLines(terminal, incident, { all })];
-    for (const line of [...report, '', ...closingLines(terminal, incident, formatCommand)])
-      terminal.print(line);
+    for (const line of [...report, ...closingLines(terminal, incident, formatCommand)]) terminal.print(line);
   };
   await withHistory(host, dataDirectory, queryAndPrint, waitWhileBusy);
 }
@@ -106,16 +108,11 @@ async function listIncidents(
     return terminal.progress("no incident has been recorded; 'kubelab status' shows the current state");
   if (response.incidents.length === 0)
     return terminal.progress("nothing has failed so far; 'kubelab kill leader' causes an incident");
-  const episodes = all ? [] : response.incidents.filter(isHarmlessOverload);
+  const episodes = all ? [] : response.incidents.filter(isOverloadEpisode);
   const listed = response.incidents.filter((incident) => !episodes.includes(incident));
   for (const line of listed.length === 0 ? [] : formatIncidentList(terminal, listed)) terminal.print(line);
   if (episodes.length > 0)
     terminal.print(styled(terminal, 'dim', `${overloadEpisodesText(episodes)}. --all lists them.`));
-  if (response.incidents.some(({ id }, index) => id !== index + 1)) {
-    terminal.progress(
-      'IDs follow the order of detection; merged and withdrawn incidents are not listed, but their IDs still work',
-    );
-  }
   terminal.progress("'kubelab incidents last' or 'kubelab incidents ID' shows the report of an incident");
 }
 

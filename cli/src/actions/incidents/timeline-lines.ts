@@ -1,13 +1,12 @@
 // Formats the terminal output of `kubelab incidents`: the list, and an incident's summary and timeline.
 
-import { summaryOf } from '@kubelab/history/incident-summary';
+import { commandsMax, shortSummaryOf, summaryOf } from '@kubelab/history/incident-summary';
 import {
   collapsedStepsText,
   dateText,
   hasRelapsed,
   inferenceText,
   offsetText,
-  overlapText,
   pluralize,
   recoveryLabel,
   recoveryText,
@@ -74,29 +73,38 @@ export function titleLine(terminal: Terminal, { id, title, startMs }: Incident):
 /** Prefixes arguments with the user's kubelab command. */
 type CommandFormatter = (args: string) => string;
 
-/** Returns the impact, cause, recovery and next step. */
+/** Returns the impact, cause, recovery and next step: in ten lines, unless `all` is set. */
 export function summaryLines(
   terminal: Terminal,
   incident: Incident,
   adaptAdvice: (advice: string) => string,
+  { all }: { readonly all: boolean } = { all: false },
 ): string[] {
   const availableWidth = (terminal.columns ?? 0) - headingWidth - 1;
   const width = availableWidth < textWidthMin ? Number.POSITIVE_INFINITY : availableWidth;
-  const overlapTexts = (incident.overlapping ?? []).map((other) => overlapText(incident, other));
+  const countLines = Number.isFinite(width)
+    ? (text: string) => wrapWithHangingIndent(width, text).length
+    : undefined;
+  const { sections, rest } = all
+    ? { sections: summaryOf(incident), rest: [] }
+    : shortSummaryOf(incident, countLines);
+  const restText = `--all also shows more about: ${rest.map(({ heading }) => heading.toLowerCase()).join(', ')}`;
   // Advice is not wrapped, so that the commands in it can be copied.
-  return [...summaryOf(incident), { heading: 'Related', paragraphs: overlapTexts }].flatMap(
-    ({ heading, paragraphs }) =>
-      paragraphs
-        .flatMap((text) =>
-          heading === 'Next step'
-            ? styled(terminal, 'yellow', adaptAdvice(printable(text)))
-            : wrapWithHangingIndent(width, text),
-        )
-        .map(
-          (line, index) =>
-            `${styled(terminal, 'bold', (index === 0 ? heading : '').padEnd(headingWidth))}${line}`,
-        ),
+  const lines = sections.flatMap(({ heading, paragraphs }) =>
+    paragraphs
+      .flatMap((text) =>
+        heading === 'Next step'
+          ? styled(terminal, 'yellow', adaptAdvice(printable(text)))
+          : wrapWithHangingIndent(width, text),
+      )
+      .map(
+        (line, index) =>
+          `${styled(terminal, 'bold', (index === 0 ? heading : '').padEnd(headingWidth))}${line}`,
+      ),
   );
+  return rest.length === 0
+    ? lines
+    : [...lines, `${' '.repeat(headingWidth)}${styled(terminal, 'dim', restText)}`];
 }
 
 export function timelineLines(
@@ -105,7 +113,7 @@ export function timelineLines(
   { all }: { readonly all: boolean },
 ): string[] {
   const rows = all ? timelineRows(incident, { all }) : mainRows(incident);
-  const legend = `${rows.length} of ${pluralize(incident.stepCount, 'step')}; * marks the main chain, <- names the cause`;
+  const legend = `${rows.length} of ${pluralize(incident.stepCount, 'step')}${rows.length < incident.steps.length ? ' (--all shows all)' : ''}; * marks the main chain, <- names the cause`;
   return [
     `${styled(terminal, 'bold', 'Timeline'.padEnd(headingWidth))}${styled(terminal, 'dim', legend)}`,
     ...rowLines(terminal, incident, rows),
@@ -166,17 +174,21 @@ export function stepLines(
   ];
 }
 
+/** Suggests as many commands as the next steps leave room for. */
 export function closingLines(
   terminal: Terminal,
   incident: Incident,
   formatCommand: CommandFormatter,
 ): string[] {
-  return [
-    styled(terminal, 'dim', 'To see more:'),
-    ...furtherCommands(incident).map((args) => `  ${formatCommand(args)}`),
-  ];
+  const commands = furtherCommands(incident).slice(
+    0,
+    Math.max(0, commandsMax - (incident.remedies?.length ?? 0)),
+  );
+  if (commands.length === 0) return [];
+  return ['', styled(terminal, 'dim', 'To see more:'), ...commands.map((args) => `  ${formatCommand(args)}`)];
 }
 
+/** The most useful command comes first. */
 function furtherCommands(incident: Incident): string[] {
   const { id, steps, subjects, state } = incident;
   const { sinceMs, untilMs } = paddedPeriod(incident);
@@ -189,17 +201,15 @@ function furtherCommands(incident: Incident): string[] {
   const namespaceFlag =
     pod === undefined || pod.namespace === 'default' ? '' : ` -n ${shellQuote(pod.namespace)}`;
   const podArgs = pod && `${shellQuote(`pod/${pod.pod}`)}${namespaceFlag}`;
+  const isAboutPod = subjects.some((subject) => podOf(subject) !== undefined);
+  const podLogs = podArgs && `logs ${podArgs} --since ${formatTimestamp(sinceMs - podLogLookbackMs)}`;
   return [
-    ...(state === 'ongoing' ? [`incidents ${id} --follow`] : []),
-    ...(mainRows(incident).length < steps.length ? [`incidents ${id} --all`] : []),
-    `trace --incident ${id}`,
+    state === 'ongoing' && `incidents ${id} --follow`,
+    isAboutPod ? podLogs : `trace --incident ${id}`,
+    podArgs && `trace ${podArgs}`,
     `logs ${periodFlags}`,
-    ...(podArgs === undefined
-      ? []
-      : [`logs ${podArgs} --since ${formatTimestamp(sinceMs - podLogLookbackMs)}`]),
-    ...(podArgs === undefined ? [] : [`trace ${podArgs}`]),
     `incidents ${id} --save incident-${id}.html`,
-  ];
+  ].filter((args) => typeof args === 'string');
 }
 
 /** Indents the continuation lines, so that each statement stands out. */

@@ -4,7 +4,7 @@ import { type ProbeSecond, type ProbeSettings, probeRates } from '@kubelab/chaos
 import { type Client, Informer, isNotFound } from '@kubelab/client';
 import type { SendServiceRequest, ServiceResponse } from '@kubelab/component/service-request';
 import { recordObservation } from '@kubelab/telemetry/connections';
-import { noBytes, type WireContext, WireError, type WireStream } from '@kubelab/wire';
+import { noBytes, type WireContext, WireError, type WireStream, withQueryTimeout } from '@kubelab/wire';
 import { waitForAbort } from '@kubelab/world';
 import { createSerialQueue, propertiesOf } from '@kubelab/world/helpers';
 import type { ComponentCalls } from '../component-calls.js';
@@ -17,6 +17,7 @@ import { hasFailed, type Measurement, observationsOf, summarizeSecond } from './
 const namePattern = /^[-a-z0-9]{1,63}$/;
 const pathPattern = /^\/[!-~]{0,1023}$/;
 const networkCheckMs = 1_000;
+const networkCheckMaxMs = 20_000;
 /** The number of recent successes that are kept to date a recovery. It covers 3 s at the highest rate. */
 const recentSuccessesMax = 3 * probeRates.max;
 
@@ -221,14 +222,18 @@ class LiveClient {
   }
 
   /** If chaos-0 reaches no other component either, its failed requests say nothing about the Service. */
-  #isCutOff(): Promise<boolean> {
-    const { calls } = this.#dependencies;
+  async #isCutOff(): Promise<boolean> {
+    const { calls, context } = this.#dependencies;
     const witnesses = calls.componentNames.filter((name) =>
       ['apiserver', 'etcd-raft', 'history', 'kube-proxy'].includes(kindOf(name) ?? ''),
     );
-    return Promise.any(witnesses.map((name) => calls.call(name, 'debug.ready', {}, networkCheckMs))).then(
-      () => false,
-      () => true,
-    );
+    const reachesAny = () =>
+      Promise.any(witnesses.map((name) => calls.call(name, 'debug.ready', {}, networkCheckMaxMs))).then(
+        () => true,
+        () => false,
+      );
+    // The timeout grows with the machine's load, because a slow witness is not a missing one.
+    const result = await withQueryTimeout(context.world, reachesAny, networkCheckMs);
+    return !('value' in result && result.value);
   }
 }

@@ -1,32 +1,49 @@
 /*
- * No container has Docker's socket, so the wrappers run `docker ps` and `docker events` on the host, and the
- * CLI passes their output to history-0. Each entry ends with a semicolon:
+ * No container has Docker's socket, so the wrappers run `docker inspect` and `docker events` on the host, and
+ * the CLI passes their output to history-0 in batches. Each entry ends with a semicolon:
  *
  *   container ID PROJECT SERVICE;
+ *   state ID STATUS EXIT_CODE OOM_KILLED FINISHED_AT;
  *   event NANOSECONDS ID ACTION [SIGNAL];
  *
- * Docker keeps only its last 256 events, and none across its own restart. So a missing event proves nothing.
+ * Docker keeps only its last 256 events, and none across its own restart. A batch has all events of the
+ * engine from its first to its last, so it covers that period. A container's last exit is kept permanently.
  */
 
 import type { DockerAction, StepRecord } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import { Multimap } from './model/multimap.js';
 import { machineNameOf } from './model/names.js';
-import { timingErrorMs } from './model/tolerances.js';
+import { mergeSpans, type Span } from './model/spans.js';
+import { detectionMs, timingErrorMs } from './model/tolerances.js';
 
 const outputLengthMax = 128 * 2 ** 10;
+/** The limit of each list of a record. The oldest items are dropped. */
+const itemsMax = 1_000;
 const actionsBySignal: Readonly<Record<string, DockerAction>> = { 9: 'kill', 15: 'stop' };
 const endingEvents = { pause: 'unpause', disconnect: 'connect' } as const;
+const relevantActions = ['kill', 'die', 'destroy', 'start', 'pause', 'unpause', 'disconnect', 'connect'];
 
 interface DockerEvent {
   readonly timeMs: number;
-  readonly service: string;
+  readonly id: string;
+  /** Docker's action, or `finished` for an exit that is known only from the container's state. */
   readonly action: string;
   readonly signal: string;
 }
 
+/** What all batches so far have said. It is plain JSON. */
+export interface DockerRecord {
+  readonly containers: readonly { readonly id: string; readonly project: string; readonly service: string }[];
+  /** Oldest first. */
+  readonly events: readonly DockerEvent[];
+  /** The periods of which no event is missing. */
+  readonly coverage: readonly Span[];
+}
+
 type DockerFault = {
-  readonly dockerAction: DockerAction;
+  /** Absent for an exit whose reason Docker has forgotten. */
+  readonly dockerAction?: DockerAction;
   readonly timeMs: number;
   readonly untilMs?: number;
 };
@@ -38,69 +55,116 @@ interface Cluster {
   readonly nowMs: number;
 }
 
-/** Returns a step for each fault and each component that it hit. Throws WireError if `output` is invalid. */
-export function dockerStepsIn(output: unknown, { container, components, nowMs }: Cluster): StepRecord[] {
+/** Batches may overlap, and arrive in any order. Throws WireError if `output` is invalid. */
+export function addBatch(record: DockerRecord, output: unknown): DockerRecord {
   if (typeof output !== 'string' || output.length > outputLengthMax)
     throw new WireError(
       'invalidArgument',
       `'output' must be a string of at most ${outputLengthMax} characters`,
     );
-  const eventsByService = Multimap.of(parseEvents(output, container), ({ service }) => [service]);
+  const containers = [...output.matchAll(/container (\w{12}) ([\w.-]{1,255}) ([\w.-]{1,255});/g)].map(
+    ([, id = '', project = '', service = '']) => ({ id, project, service }),
+  );
+  const events = [...output.matchAll(/event (\d{13})\d{6} (\w{12}) (\w+) ?(\w{0,10});/g)]
+    .map(([, timeMs, id = '', action = '', signal = '']) => ({ timeMs: Number(timeMs), id, action, signal }))
+    .filter(({ action }) => relevantActions.includes(action));
+  // Docker restarts a container that exits by itself, so one that stays down after a SIGKILL was killed.
+  const exits = [...output.matchAll(/state (\w{12}) (\w+ -?\d+ \w+) (\S{1,40});/g)]
+    .map(([, id = '', state, time = '']) => {
+      const signal = state === 'exited 137 false' ? '9' : '';
+      return { timeMs: Date.parse(time), id, action: 'finished', signal };
+    })
+    .filter(({ timeMs }) => timeMs > 0);
+  const timesMs = [...output.matchAll(/event (\d{13})\d{6} /g)].map(([, timeMs]) => Number(timeMs));
+  const covered = timesMs.length === 0 ? [] : [{ fromMs: Math.min(...timesMs), toMs: Math.max(...timesMs) }];
+  return {
+    containers: latestUnique([...record.containers, ...containers]),
+    events: latestUnique([...record.events, ...events, ...exits].sort((a, b) => a.timeMs - b.timeMs)),
+    coverage: mergeSpans([...record.coverage, ...covered]).slice(-itemsMax),
+  };
+}
+
+function latestUnique<Item>(items: readonly Item[]): Item[] {
+  const lastPositions = new Map(items.map((item, index) => [JSON.stringify(item), index]));
+  return items.filter((item, index) => lastPositions.get(JSON.stringify(item)) === index).slice(-itemsMax);
+}
+
+/** Returns a step for each fault in this cluster's Compose project, and each component that it hit. */
+export function dockerStepsIn(record: DockerRecord, { container, components, nowMs }: Cluster): StepRecord[] {
+  const projects = new Set(
+    record.containers
+      .filter(({ id, service }) => container?.startsWith(id) ?? service === 'history-0')
+      .map(({ project }) => project),
+  );
+  const eventsById = Multimap.of(record.events, ({ id }) => [id]);
+  const ownContainers = record.containers.filter(
+    ({ project }) => projects.size === 1 && projects.has(project),
+  );
+  const faultsOf = (name: string | undefined) =>
+    ownContainers.flatMap(({ id, service }) =>
+      service === name ? faultsIn(eventsById.list(id), nowMs) : [],
+    );
   return components.flatMap((instance) => {
     const machine = machineNameOf(instance);
-    const ownFaults = faultsIn(eventsByService.list(instance), nowMs);
     // A machine's container only holds the network, so pausing it has no effect.
-    const machineFaults = faultsIn(eventsByService.list(machine ?? ''), nowMs)
+    const machineFaults = faultsOf(machine)
       .filter(({ dockerAction }) => dockerAction !== 'pause')
       .map((fault) => ({ machine, ...fault }));
-    return [...ownFaults, ...machineFaults].map(
+    return [...faultsOf(instance), ...machineFaults].map(
       (fault): StepRecord => ({
         kind: 'docker.fault',
         subject: `component/${instance}`,
         instance,
-        text: `gets Docker's ${fault.dockerAction}`,
+        text: fault.dockerAction === undefined ? 'exits' : `gets Docker's ${fault.dockerAction}`,
         ...fault,
       }),
     );
   });
 }
 
-/** Returns the events of the project that contains `ownContainer`, oldest first. */
-function parseEvents(output: string, ownContainer: string | undefined): DockerEvent[] {
-  const containers = [...output.matchAll(/container (\w{12}) (\S+) (\S+);/g)];
-  const candidates = containers.filter(
-    ([, id = '', , service]) => ownContainer?.startsWith(id) ?? service === 'history-0',
-  );
-  const ownProject = candidates.length === 1 ? candidates[0]?.[2] : undefined;
-  const servicesById = new Map(
-    containers.filter(([, , project]) => project === ownProject).map(([, id, , service]) => [id, service]),
-  );
-  return [...output.matchAll(/event (\d{13})\d{6} (\w{12}) (\w+) ?(\w*);/g)]
-    .flatMap(([, timeMs, id, action = '', signal = '']) => {
-      const service = servicesById.get(id);
-      return service === undefined ? [] : { timeMs: Number(timeMs), service, action, signal };
-    })
-    .sort((a, b) => a.timeMs - b.timeMs);
+/** `allEvents` belong to one container. */
+function faultsIn(allEvents: readonly DockerEvent[], nowMs: number): DockerFault[] {
+  const events = allEvents.filter(({ action }) => action !== 'finished');
+  const isForgotten = ({ action, timeMs }: DockerEvent) =>
+    action === 'finished' &&
+    !events.some((event) => event.action === 'die' && Math.abs(event.timeMs - timeMs) < detectionMs);
+  return [
+    ...allEvents
+      .filter(isForgotten)
+      .map(
+        ({ timeMs, signal }): DockerFault => (signal === '' ? { timeMs } : { dockerAction: 'kill', timeMs }),
+      ),
+    ...events.flatMap((event, index) =>
+      faultAt(event, events.slice(0, index), events.slice(index + 1), nowMs),
+    ),
+  ];
 }
 
-/** `events` belong to one container. */
-function faultsIn(events: readonly DockerEvent[], nowMs: number): DockerFault[] {
-  return events.flatMap(({ timeMs, action, signal }, index): DockerFault | [] => {
-    const [earlierEvents, laterEvents] = [events.slice(0, index), events.slice(index + 1)];
-    const signalAction = action === 'kill' ? actionsBySignal[signal] : undefined;
-    if (signalAction !== undefined) return { dockerAction: signalAction, timeMs };
-    if (action !== 'pause' && action !== 'disconnect') return [];
-    // Some versions log a disconnect twice.
-    const previous = earlierEvents.at(-1);
-    if (previous?.action === action && timeMs - previous.timeMs < timingErrorMs) return [];
-    // Docker also disconnects a container that exits. Depending on its version, `die` comes first or next.
-    const hasExited =
-      earlierEvents.findLast((event) => ['die', 'start'].includes(event.action))?.action === 'die';
-    const next = laterEvents.find((event) => event.action !== 'disconnect');
-    const mayBeExiting =
-      (next === undefined || next.action === 'die') && (next?.timeMs ?? nowMs) - timeMs < timingErrorMs;
-    if (action === 'disconnect' && (hasExited || mayBeExiting)) return [];
-    const end = laterEvents.find((event) => event.action === endingEvents[action]);
-    return { dockerAction: action, timeMs, ...(end && { untilMs: end.timeMs }) };
-  });
+function faultAt(
+  { timeMs, action, signal }: DockerEvent,
+  earlierEvents: readonly DockerEvent[],
+  laterEvents: readonly DockerEvent[],
+  nowMs: number,
+): DockerFault | [] {
+  const signalAction = action === 'kill' ? actionsBySignal[signal] : undefined;
+  if (signalAction !== undefined) {
+    const next = laterEvents.find((event) => ['start', 'destroy'].includes(event.action));
+    const exitMs = laterEvents.find((event) => event.action === 'die')?.timeMs ?? timeMs;
+    const isRemoval =
+      signalAction === 'kill' && next?.action === 'destroy' && next.timeMs - exitMs < timingErrorMs;
+    return { dockerAction: isRemoval ? 'remove' : signalAction, timeMs };
+  }
+  if (action !== 'pause' && action !== 'disconnect') return [];
+  // Some versions log a disconnect twice.
+  const previous = earlierEvents.at(-1);
+  if (previous?.action === action && timeMs - previous.timeMs < timingErrorMs) return [];
+  // Docker also disconnects a container that exits. Depending on its version, `die` comes first or next.
+  const hasExited =
+    earlierEvents.findLast((event) => ['die', 'start'].includes(event.action))?.action === 'die';
+  const next = laterEvents.find((event) => event.action !== 'disconnect');
+  const mayBeExiting =
+    (next === undefined || next.action === 'die') && (next?.timeMs ?? nowMs) - timeMs < timingErrorMs;
+  if (action === 'disconnect' && (hasExited || mayBeExiting)) return [];
+  const end = laterEvents.find((event) => event.action === endingEvents[action]);
+  return { dockerAction: action, timeMs, ...(end && { untilMs: end.timeMs }) };
 }

@@ -4,7 +4,7 @@
 import type { Availability } from '@kubelab/history/availability';
 import { type Measurements, measureAvailability } from './availability/measure.js';
 import { clipStates, spansWithState, type TargetStates, toTimeline } from './availability/states.js';
-import { type Assessment, assess } from './inference/assessment.js';
+import { type Assessment, type Assessments, assess } from './inference/assessment.js';
 import { closingTimeMs, originOf } from './inference/episodes.js';
 import type { IncidentGraph, Incidents } from './inference/graph.js';
 import { groupIntoIncidents } from './inference/grouping.js';
@@ -32,7 +32,7 @@ export interface ExplainedIncident {
 }
 
 /** The intermediate and final results of `analyze`. */
-export interface Analysis extends Pick<Incidents, 'ownerOf'> {
+export interface Analysis extends Pick<Incidents, 'ownerOf'>, Pick<Assessments, 'unexplained'> {
   readonly model: ClusterModel;
   readonly measurements: Measurements;
   /** Sorted by start time. */
@@ -61,7 +61,8 @@ export function analyze(
     ),
   };
   const incidentGroups = groupIntoIncidents(model);
-  const incidents = assess(model, measurements, incidentGroups).map((assessment) => {
+  const { assessments, unexplained } = assess(model, measurements, incidentGroups);
+  const incidents = assessments.map((assessment) => {
     const { graph } = assessment;
     const isPartial = graph.startMs < (evidence.recordingSinceMs ?? 0) || undefined;
     return {
@@ -72,7 +73,7 @@ export function analyze(
       openConditions: assessment.progress.open,
     };
   });
-  return { model, measurements, incidents, ownerOf: incidentGroups.ownerOf };
+  return { model, measurements, incidents, unexplained, ownerOf: incidentGroups.ownerOf };
 }
 
 function identityKeysOf({ links }: IncidentGraph, { records }: Evidence): string[] {
@@ -83,7 +84,7 @@ function identityKeysOf({ links }: IncidentGraph, { records }: Evidence): string
     .map(({ kind, subject, timeMs, arrival }) => `${kind} ${subject} ${records[arrival]?.timeMs ?? timeMs}`);
 }
 
-function finalMsOf({ graph, state, api, services }: Assessment): number {
+function finalMsOf({ graph, state, api, services, throttling }: Assessment): number {
   if (state !== 'resolved') return forever;
   const outages: Span[] = [
     ...api.writes,
@@ -91,11 +92,12 @@ function finalMsOf({ graph, state, api, services }: Assessment): number {
     ...api.byServer,
     ...api.slow,
     ...api.slowAfterwards,
-    ...services.flatMap(({ down }) => down),
+    ...services.flatMap((service) => service.outages),
   ];
   const isRecoveryConfirmed = services.every(({ isRecoveryObserved }) => isRecoveryObserved);
   return Math.max(
     closingTimeMs(graph),
+    (throttling?.toMs ?? 0) + longestTimeoutMs,
     isRecoveryConfirmed ? 0 : graph.lastMs + settlingMaxMs,
     ...outages.map(({ toMs }) => toMs + longestTimeoutMs),
   );
@@ -110,8 +112,8 @@ export function availabilityIn(
   period: Span,
   oldestMs: number,
 ): Omit<Availability, 'services'> {
-  const model = buildModel(evidence);
-  const { api, gateways, services } = measureAvailability(model);
+  const { model, measurements, unexplained } = analyze(evidence, (rawMeasurements) => rawMeasurements);
+  const { api, gateways, services } = measurements;
   const intervalsInPeriod = (spans: readonly Span[]) =>
     mergeSpans(spans.filter((span) => overlap(span, period))).map(intervalOf);
   const recordedSpan = { fromMs: Math.min(oldestMs, evidence.nowMs), toMs: evidence.nowMs };
@@ -133,5 +135,8 @@ export function availabilityIn(
       unmeasured: intervalsInPeriod([expiredSpan, ...spansWithState(api, 'not-observed')]),
     },
     timelines: [api, ...gateways, ...services.flatMap(({ ports }) => ports)].map(timelineOf),
+    unexplained: unexplained
+      .map(({ target, spans }) => ({ target, intervals: intervalsInPeriod(spans) }))
+      .filter(({ intervals }) => intervals.length > 0),
   };
 }

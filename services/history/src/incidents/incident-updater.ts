@@ -10,7 +10,7 @@ import { type IncidentArchive, isOpen } from './archive.js';
 import { availabilityIn } from './explain.js';
 import type { Condition } from './model/conditions.js';
 import { canOpenIncident } from './model/events.js';
-import { forever } from './model/spans.js';
+import { covers, forever, type Span } from './model/spans.js';
 import { detectionMs, settlingMaxMs, timingErrorMs } from './model/tolerances.js';
 import { applyUpdate } from './updates/apply-update.js';
 import { StepStore } from './updates/step-store.js';
@@ -68,8 +68,6 @@ export class IncidentUpdater {
   /** The time up to which the archive reflects the stored steps. */
   #asOfMs: number;
   #diskFullSinceMs: number | undefined;
-  /** The faults that the latest command brought, as JSON. */
-  #dockerFaults: ReadonlySet<string> = new Set();
   #cooldownUntilMs = 0;
   #timer: Timer | undefined;
   #isClosed = false;
@@ -109,20 +107,21 @@ export class IncidentUpdater {
   }
 
   /**
-   * Stores those of Docker's faults that are new, and updates the reports, so that the command that brought
-   * them already shows them. Each command brings all the faults that Docker still remembers.
+   * Stores new faults from Docker's record, and updates the reports, so that the command that brought them
+   * already shows them. In the period `decided`, the record is now known to be complete or lost.
    */
-  async recordDockerFaults(records: readonly StepRecord[]): Promise<void> {
-    const { steps, folder } = this.#dependencies;
+  async recordDockerNews(faults: readonly StepRecord[], decided: Span | undefined): Promise<void> {
+    const { steps, folder, archive } = this.#dependencies;
     const sinceMs = Math.max(steps.status().oldestMs ?? 0, folder.createdMs ?? 0);
-    const knownFaults = this.#dockerFaults;
-    this.#dockerFaults = new Set(records.map((record) => JSON.stringify(record)));
-    const newRecords = records.filter(
-      (record) => record.timeMs >= sinceMs && !knownFaults.has(JSON.stringify(record)),
-    );
-    if (newRecords.length === 0) return;
-    await this.#store.appendLocal(...newRecords);
-    this.#markChanged(Math.min(...newRecords.map(({ timeMs }) => timeMs)));
+    const recentFaults = faults.filter(({ timeMs }) => timeMs >= sinceMs);
+    const coveredStartsMs = archive
+      .entries()
+      .map(({ summary }) => summary.startMs)
+      .filter((startMs) => sinceMs <= startMs && decided !== undefined && covers(decided, startMs));
+    const changedMs = Math.min(...recentFaults.map(({ timeMs }) => timeMs), ...coveredStartsMs);
+    if (changedMs === forever) return;
+    await this.#store.appendLocal(...recentFaults);
+    this.#markChanged(changedMs);
     await this.#updateWithin(dockerWaitMaxMs);
   }
 

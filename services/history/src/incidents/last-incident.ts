@@ -4,9 +4,9 @@ import { isOpen } from './archive.js';
 import { longestTimeoutMs, recurrenceMs } from './model/tolerances.js';
 
 /**
- * Returns the incident that the incident ID `last` refers to. That is the newest listed one, unless it is an
- * overload or an unexplained symptom that followed an identified failure. `incidents` is sorted by start
- * time.
+ * Returns the incident that the incident ID `last` refers to. That is the newest one that clients can have
+ * noticed, unless it is an overload or an unexplained symptom that followed an identified failure.
+ * `incidents` is sorted by start time.
  */
 export function resolveLastIncident(incidents: readonly IncidentSummary[]): IncidentSummary | undefined {
   const newest = incidents.findLast((incident) => !isHarmlessOverload(incident)) ?? incidents.at(-1);

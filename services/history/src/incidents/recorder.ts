@@ -8,7 +8,7 @@ import { readNumber, readPeriod } from '../request-fields.js';
 import { parseLines } from '../storage/block.js';
 import type { SegmentLog } from '../storage/segment-log.js';
 import { IncidentArchive, isOpen } from './archive.js';
-import { dockerStepsIn } from './docker-events.js';
+import { DockerRecorder } from './docker-recorder.js';
 import { FreshnessMeter } from './freshness.js';
 import { IncidentUpdater } from './incident-updater.js';
 import { resolveLastIncident } from './last-incident.js';
@@ -52,6 +52,7 @@ export async function recordIncidents(
     readLiveState: () => new LiveState(context.sources, new Client(api)),
     store: (record) => updater.recordOwnStep(record),
   });
+  const docker = await DockerRecorder.open(context, (...news) => updater.recordDockerNews(...news));
   let watcher: Watcher | undefined;
   const updater: IncidentUpdater = new IncidentUpdater({
     world,
@@ -62,6 +63,7 @@ export async function recordIncidents(
     loadClusterEvidence: async (period) => ({
       ...(await loadEvidence(period)),
       containers: watcher?.containers(),
+      dockerCoverage: context.compose && docker.coverage,
     }),
     onUpdated: (open) => void liveCheck.run(open),
   });
@@ -95,21 +97,25 @@ export async function recordIncidents(
         append: (head, body) => updater.append(head.cursor, parseLines<StepRecord>(body), body),
       },
     },
-    methods: createMethods(context, { updater, archive, freshnessMeter }),
+    methods: createMethods(context, { updater, archive, freshnessMeter, docker }),
     close: async () => {
+      docker.stop();
       await watcher.stop();
       await updater.close();
     },
   };
 }
 
+interface Parts {
+  readonly updater: IncidentUpdater;
+  readonly archive: IncidentArchive;
+  readonly freshnessMeter: FreshnessMeter;
+  readonly docker: DockerRecorder;
+}
+
 function createMethods(
-  { world, gaps, sources, compose }: RecorderContext,
-  {
-    updater,
-    archive,
-    freshnessMeter,
-  }: { updater: IncidentUpdater; archive: IncidentArchive; freshnessMeter: FreshnessMeter },
+  { world, gaps }: RecorderContext,
+  { updater, archive, freshnessMeter, docker }: Parts,
 ): Recorder['methods'] {
   const loadCurrentIncidents = async ({ reader }: Query) => {
     reader.requireOperator('incidents');
@@ -124,9 +130,7 @@ function createMethods(
     },
     dockerEvents: async ({ reader, fields }) => {
       reader.requireOperator('incidents');
-      const components = sources.list().map(({ name }) => name);
-      const cluster = { container: compose?.container, components, nowMs: world.clock.nowMs() };
-      await updater.recordDockerFaults(dockerStepsIn(fields.output, cluster));
+      await docker.add(fields.output);
       return {};
     },
     incidents: async (query): Promise<IncidentList> => {

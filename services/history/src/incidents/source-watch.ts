@@ -95,11 +95,13 @@ export class SourceWatch {
   onRestarted(startedAtMs: number): void {
     // An etcd member without data reopens its port while it starts. That is not a second exit.
     const wasStarting = this.#hasLastKnownProcessExited && this.#lostAtMs > startedAtMs;
-    if (!this.#isExitRecorded && !wasStarting)
-      this.#recordExit(
-        'goes down: its connection is lost, and it has restarted',
-        this.#hasOutlivedConnection ? startedAtMs - 1 : this.#lostAtMs,
-      );
+    if (!this.#isExitRecorded && !wasStarting) {
+      const text = 'goes down: its connection is lost, and it has restarted';
+      // If it outlived its connection, only the restart dates the exit.
+      const estimate = { earliestMs: startedAtMs - confirmDelayMs, inferred: true } as const;
+      if (this.#hasOutlivedConnection) this.#recordExit(text, startedAtMs - 1, estimate);
+      else this.#recordExit(text, this.#lostAtMs);
+    }
     this.#hasLastKnownProcessExited = false;
   }
 
@@ -281,7 +283,11 @@ export class SourceWatch {
     this.#isUnresponsiveRecorded = false;
   }
 
-  #recordExit(text: string, timeMs: number | undefined): void {
+  #recordExit(
+    text: string,
+    timeMs: number | undefined,
+    estimate?: Pick<ExitStep, 'earliestMs' | 'inferred'>,
+  ): void {
     this.#isExitRecorded = true;
     this.#hasLastKnownProcessExited = this.#connectedAtMs !== undefined;
     // With `otherwise`, a cause counts only if none of the causes before it is found.
@@ -296,6 +302,7 @@ export class SourceWatch {
       timeMs,
       machine: this.#deadMachine,
       connectedAtMs: this.#connectedAtMs,
+      ...estimate,
     });
   }
 }

@@ -36,7 +36,7 @@ export function isNodeContainerFailure({ component, onset }: Failure, model: Clu
     (action) =>
       action.targets.includes(component) && covers(widenSpan(action, timingErrorMs, 0), onset.timeMs),
   );
-  return !isTargeted && !is(onset, 'component.failed') && !model.briefPauses.has(onset);
+  return !isTargeted && !is(onset, 'component.failed') && !onset.starvedBy && !model.briefPauses.has(onset);
 }
 
 export function podDisturbancesIn(model: ClusterModel): PodDisturbance[] {

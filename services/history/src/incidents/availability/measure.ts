@@ -1,11 +1,19 @@
 import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
 import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
-import { is } from '../model/events.js';
+import { type Event, is, serviceIn } from '../model/events.js';
 import { membershipsOf } from '../model/membership.js';
 import { Multimap } from '../model/multimap.js';
 import { failedPeriod, mergeSamples } from '../model/samples.js';
-import { forever, intersectSpans, type Span, subtractSpans, widenSpan } from '../model/spans.js';
-import { sampleGapMs } from '../model/tolerances.js';
+import {
+  covers,
+  forever,
+  intersectSpans,
+  mergeSpans,
+  type Span,
+  subtractSpans,
+  widenSpan,
+} from '../model/spans.js';
+import { inFlightMs, sampleGapMs } from '../model/tolerances.js';
 import { type BackendHealth, backendHealthOf, podDisturbancesIn } from './backends.js';
 import { type BlindSpot, blindSpotsIn } from './blind-spots.js';
 import { allProbesFailingPeriodsOf, failingProbesIn } from './failing-probes.js';
@@ -17,6 +25,10 @@ export interface MeasuredService extends ServiceAvailability, BackendHealth {
   /** Connection counts, socket observations and client observations. */
   readonly samples: readonly ConnectionCount[];
   readonly ports: readonly TargetStates[];
+  /** The periods in which clients observed failures. */
+  readonly failing: readonly Span[];
+  /** The periods in which the Service had no working pod, or was `failing`. */
+  readonly outages: readonly Span[];
   /** The periods in which a test client got responses. */
   readonly clientServed: readonly Span[];
   /**
@@ -45,6 +57,9 @@ export function measureAvailability(model: ClusterModel): Measurements {
   const failingProbes = failingProbesIn(model.events);
   const noProxySpans = isProxyInKernel ? [] : totalOutagesOf(model, 'kube-proxy');
   const unobservedSpans = blindSpots.filter(({ hides }) => hides !== 'api');
+  const routingUpdates = Multimap.of(model.events, (event) =>
+    is(event, 'proxy.added') ? [serviceIn(event)] : [],
+  );
   return {
     api: { target: 'api', spans: statesFrom(apiObservations(model, blindSpots)) },
     gateways: ['load-balancer', 'dns'].flatMap((target) => {
@@ -54,7 +69,10 @@ export function measureAvailability(model: ClusterModel): Measurements {
         : { target, spans: statesFrom([{ state: 'down', method: 'components', spans }]) };
     }),
     services: services.map((service) => {
-      const health = backendHealthOf(service, [...disturbances, ...podRestartsOf(service, restarts, nowMs)]);
+      const health = untilRouted(
+        backendHealthOf(service, [...disturbances, ...podRestartsOf(service, restarts, nowMs)]),
+        routingUpdates.list(service.service),
+      );
       const unprobed = allProbesFailingPeriodsOf(service, failingProbes);
       const samples = [...service.connections, ...(service.observations ?? [])];
       const portNames = [...new Set(samples.flatMap(({ port }) => port || []))];
@@ -77,10 +95,13 @@ export function measureAvailability(model: ClusterModel): Measurements {
         return { target: `service/${service.service}`, port, spans: statesFrom(observations) };
       });
       const clientSuccesses = samples.filter(({ method, succeeded }) => method === 'client' && succeeded > 0);
+      const failing = mergeSamples(samples.filter(({ failed }) => failed > 0).map(failedPeriod), nowMs);
       return {
         ...service,
         ...health,
         samples,
+        failing,
+        outages: mergeSpans([...health.empty, ...health.stopped, ...failing]),
         ports,
         unprobed,
         clientServed: mergeSamples(clientSuccesses, nowMs),
@@ -88,6 +109,19 @@ export function measureAvailability(model: ClusterModel): Measurements {
     }),
     blindSpots,
     proxyOutages: proxyOutagesIn(model, disturbances),
+  };
+}
+
+/** A new endpoint ends an outage only when a proxy sends connections to it. */
+function untilRouted(health: BackendHealth, routingUpdates: readonly Event[]): BackendHealth {
+  const extend = ({ fromMs, toMs }: Span) => {
+    const window = { fromMs: Math.max(fromMs, toMs - inFlightMs), toMs: toMs + sampleGapMs };
+    return { fromMs, toMs: routingUpdates.find(({ timeMs }) => covers(window, timeMs))?.timeMs ?? toMs };
+  };
+  return {
+    ...health,
+    empty: mergeSpans(health.empty.map(extend)),
+    stopped: mergeSpans(health.stopped.map(extend)),
   };
 }
 

@@ -54,5 +54,5 @@ function stopsForwarding(
       action.targets.includes(component) &&
       covers(widenSpan(action, timingErrorMs, 0), onset.timeMs),
   );
-  return !isPartitioned && !briefPauses.has(onset);
+  return !isPartitioned && !onset.starvedBy && !briefPauses.has(onset);
 }

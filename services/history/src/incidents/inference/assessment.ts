@@ -1,15 +1,11 @@
 import type { IncidentState } from '@kubelab/history/incidents';
-import type { BlindSpot } from '../availability/blind-spots.js';
-import { isOnServicePath, type MeasuredService, type Measurements } from '../availability/measure.js';
+import { isOnServicePath, type Measurements } from '../availability/measure.js';
 import type { ProxyOutage } from '../availability/node-proxies.js';
-import { pointsIn, type ReadyEndpointCounts, readyEndpointCountsIn } from '../availability/readiness.js';
-import { clipStates, spansWithState, type TargetStates } from '../availability/states.js';
 import { type ClusterModel, type TotalFailure, workingAgainMs } from '../model/cluster-model.js';
 import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
-import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
-import { clipSpans, covers, forever, mergeSpans, overlap, type Span } from '../model/spans.js';
+import { covers, forever, mergeSpans, overlap, type Span } from '../model/spans.js';
 import {
   detectionMs,
   longestTimeoutMs,
@@ -17,12 +13,15 @@ import {
   sampleGapMs,
   simultaneousMs,
 } from '../model/tolerances.js';
-import { type ApiImpact, attributeApiOutages, fatalConditionsOf } from './api-impact.js';
+import { type ApiImpact, attributeApiOutages } from './api-impact.js';
+import { fatalConditionsOf } from './api-risks.js';
 import { contributorsTo, type Delay, findDelays } from './delays.js';
 import type { IncidentGraph, Incidents } from './graph.js';
+import { clipMeasurements, type Observed } from './observed.js';
 import { type Progress, progressOf, threatensTraffic } from './progress.js';
 import { inferLinks } from './rules.js';
-import { attributeServiceOutages, findUnexplainedFailures, type ServiceImpact } from './service-impact.js';
+import { attributeServiceOutages, partsIn, type ServiceImpact } from './service-impact.js';
+import { type Throttling, throttlingOf } from './throttling.js';
 
 /** The effects of an incident. */
 interface Impact {
@@ -36,19 +35,7 @@ interface Impact {
   readonly failedChecks: readonly Disturbance[];
   /** The Services, Ingresses and workloads that history-0 has diagnosed as broken. */
   readonly symptoms: readonly Disturbance[];
-}
-
-export interface ObservedService extends Pick<MeasuredService, 'service' | 'ports' | 'disturbed' | 'empty'> {
-  readonly readiness: ReadyEndpointCounts | undefined;
-  /** The nodes of its ready endpoints, as far as they are known. */
-  readonly nodes: readonly string[];
-  readonly hasTraffic: boolean;
-  /** A test client got responses from the start of the incident to its end. */
-  readonly isClientServed: boolean;
-  /** The outages that overlap the incident, in their full length. */
-  readonly outages: readonly Span[];
-  /** Connections that succeeded only because kube-proxy tried another pod. */
-  readonly retried: number;
+  readonly throttling: Throttling | undefined;
 }
 
 /** All conclusions about one incident. The report only formats them as text. */
@@ -73,32 +60,26 @@ export interface Assessment extends Impact {
   readonly unexplainedServices: readonly string[];
   /** The events at which the report's main cause-and-effect chain ends. */
   readonly outcomes: readonly Event[];
-  /** The measurements during the incident, whatever caused them. */
-  readonly observed: {
-    readonly api: TargetStates;
-    readonly gateways: readonly TargetStates[];
-    readonly services: readonly ObservedService[];
-    readonly blindSpots: readonly BlindSpot[];
-  };
+  readonly observed: Observed;
+}
+
+export interface Assessments {
+  readonly assessments: readonly Assessment[];
+  /** The pieces of outages that belong to no incident. `target` is `api` or `service/NAMESPACE/NAME`. */
+  readonly unexplained: readonly { readonly target: string; readonly spans: readonly Span[] }[];
 }
 
 /**
  * Determines each incident's state (ongoing, recovered or resolved) and its impact on the API and Services.
  */
-export function assess(model: ClusterModel, measurements: Measurements, incidents: Incidents): Assessment[] {
+export function assess(model: ClusterModel, measurements: Measurements, incidents: Incidents): Assessments {
   const { graphs, ownerOf } = incidents;
-  const { nowMs } = model.evidence;
   const progressByGraph = new Map(graphs.map((graph) => [graph, progressOf(graph, graphs)]));
-  const apiImpactOf = attributeApiOutages(model, incidents);
-  const serviceImpacts = attributeServiceOutages(measurements.services, {
-    ...incidents,
-    progress: progressByGraph,
-    podCreations: Multimap.of(model.events, (event) => (is(event, 'pod.created') ? [event.name] : [])),
-    nowMs,
-  });
-  const unexplainedFailures = findUnexplainedFailures(
+  const apiImpactOf = attributeApiOutages(model, measurements.api, incidents);
+  const riskContext = { ...incidents, model, progress: progressByGraph };
+  const { impacts: serviceImpacts, unexplained } = attributeServiceOutages(
     measurements.services,
-    [...serviceImpacts.values()].flat(),
+    riskContext,
   );
   const clusterCrashes = model.events.filter((event) => is(event, 'cluster.ended'));
   const totalFailures = model.totalFailures.map((failure) => ({
@@ -106,7 +87,7 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
     toMs: workingAgainMs(failure, model),
   }));
   const delays = findDelays(graphs, { ...model, totalFailures });
-  return [...progressByGraph].map(([graph, progress]) => {
+  const assessments = [...progressByGraph].map(([graph, progress]): Assessment => {
     const appFailures = appFailuresOf(graph);
     const impact: Impact = {
       graph,
@@ -117,6 +98,7 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
       proxyOutages: measurements.proxyOutages.filter(({ onset }) => ownerOf(onset) === graph),
       failedChecks: appFailures.filter(({ onset }) => isComponentKind(onset.instance, 'chaos')),
       symptoms: appFailures.filter(({ onset }) => !isComponentKind(onset.instance, 'chaos')),
+      throttling: throttlingOf(graph, model),
     };
     for (const { switchover } of impact.services) {
       if (switchover !== undefined)
@@ -134,13 +116,8 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
     const isFinal =
       state !== 'ongoing' ||
       (impact.services.length === 0 && !threatensTraffic(graph) && !hasFailingService(impact));
-    const toMs = Math.max(
-      progress.exposure.toMs,
-      endMs ?? 0,
-      impact.api.writes.at(-1)?.toMs ?? 0,
-      impact.api.slowAfterwards.at(-1)?.toMs ?? 0,
-      graph.startMs,
-    );
+    const apiEndsMs = [...impact.api.writes, ...impact.api.slowAfterwards].map((span) => span.toMs);
+    const toMs = Math.max(progress.exposure.toMs, endMs ?? 0, graph.startMs, ...apiEndsMs);
     const period = { fromMs: graph.startMs, toMs: toMs + sampleGapMs };
     return {
       ...impact,
@@ -156,12 +133,21 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
         .filter(({ cause }) => cause === graph)
         .flatMap((delay) => servicesDownIn(delay, serviceImpacts.list(delay.delayed))),
       outcomes: outcomesOf(impact, endMs),
-      unexplainedServices: unexplainedFailures
-        .filter(({ spans }) => spans.some((span) => overlap(span, period)))
-        .map(({ service }) => service),
-      observed: clipMeasurements(period, measurements),
+      unexplainedServices: unexplained
+        .filter(({ measured, spans }) =>
+          partsIn(measured.failing, spans).some((span) => overlap(span, period)),
+        )
+        .map(({ measured }) => measured.service),
+      observed: clipMeasurements(period, measurements, model),
     };
   });
+  return {
+    assessments,
+    unexplained: [
+      { target: 'api', spans: apiImpactOf(undefined).writes },
+      ...unexplained.map(({ measured, spans }) => ({ target: `service/${measured.service}`, spans })),
+    ],
+  };
 }
 
 function appFailuresOf({ conditions }: IncidentGraph): Disturbance[] {
@@ -186,7 +172,12 @@ function outageEndMs(
     .slice(0, graph.has('machine.overloaded') ? undefined : 1)
     // A later incident may have taken over the outage.
     .map((stall) => model.api.writes.find((outage) => covers(outage, stall.toMs)) ?? stall);
-  const outages = [...stalls, ...failedChecks, ...proxyOutages, ...services.flatMap(({ down }) => down)];
+  const outages = [
+    ...stalls,
+    ...failedChecks,
+    ...proxyOutages,
+    ...services.flatMap((service) => service.outages),
+  ];
   if (outages.length === 0) return undefined;
   // Running pods serve no clients until the network path to them has also recovered.
   const networkPathFailures = totalFailures.filter(({ componentKind }) =>
@@ -197,15 +188,15 @@ function outageEndMs(
 
 function servicesDownIn(period: Span, services: readonly ServiceImpact[]): string[] {
   return services
-    .filter(({ down }) => down.some((span) => overlap(span, period)))
+    .filter(({ outages }) => outages.some((span) => overlap(span, period)))
     .map(({ measured }) => measured.service);
 }
 
 /** Whether the outage of the Service with this subject has ended, but no client has connected since. */
 export function isUnconfirmed(subject: string, services: readonly ServiceImpact[]): boolean {
   return services.some(
-    ({ measured, down, isRecoveryObserved }) =>
-      subject === `service/${measured.service}` && !isRecoveryObserved && down.at(-1)?.toMs !== forever,
+    ({ measured, outages, isRecoveryObserved }) =>
+      subject === `service/${measured.service}` && !isRecoveryObserved && outages.at(-1)?.toMs !== forever,
   );
 }
 
@@ -244,7 +235,7 @@ function stateOf(impact: Impact, endMs: number | undefined, model: ClusterModel)
       .map(({ timeMs }) => timeMs + detectionMs),
   );
   if (model.evidence.nowMs < Math.max(...deadlines)) return 'ongoing';
-  return open.length === 0 ? 'resolved' : 'recovered';
+  return open.length === 0 && impact.throttling?.toMs !== forever ? 'resolved' : 'recovered';
 }
 
 /**
@@ -285,52 +276,4 @@ function outcomesOf({ graph, progress, api, services }: Impact, endMs = forever)
     candidates.map((list) => list.filter((event) => event !== undefined)).find((list) => list.length > 0) ??
     []
   );
-}
-
-function clipMeasurements(
-  period: Span,
-  { api, gateways, services, blindSpots }: Measurements,
-): Assessment['observed'] {
-  const existsInPeriod = (service: MeasuredService) =>
-    service.endpoints.length === 0 || readyEndpointCountsIn(service, period) !== undefined;
-  return {
-    api: clipStates(api, period),
-    gateways: gateways
-      .map((gateway) => clipStates(gateway, period))
-      .filter(({ spans }) => spans.some(({ state }) => state === 'down')),
-    services: services.filter(existsInPeriod).map((service) => clipServiceMeasurements(service, period)),
-    blindSpots: clipSpans(blindSpots, period),
-  };
-}
-
-function clipServiceMeasurements(measuredService: MeasuredService, period: Span): ObservedService {
-  const {
-    service,
-    ports,
-    connections,
-    samples,
-    clientServed,
-    disturbed,
-    empty,
-    backends = [],
-  } = measuredService;
-  return {
-    service,
-    ports: ports.map((port) => clipStates(port, period)),
-    disturbed: clipSpans(disturbed, period),
-    empty,
-    readiness: readyEndpointCountsIn(measuredService, period),
-    nodes: [...new Set(pointsIn(backends, period).flatMap(({ nodes }) => nodes))],
-    isClientServed: clientServed.some(
-      ({ fromMs, toMs }) => fromMs <= period.fromMs + simultaneousMs && toMs >= period.toMs - sampleGapMs,
-    ),
-    hasTraffic: samples.some((sample) => overlap(sample, period)),
-    outages: mergeSpans(ports.flatMap((port) => spansWithState(port, 'down'))).filter((span) =>
-      overlap(span, period),
-    ),
-    retried: connections.reduce(
-      (sum, { toMs, retried = 0 }) => sum + (covers(period, toMs) ? retried : 0),
-      0,
-    ),
-  };
 }

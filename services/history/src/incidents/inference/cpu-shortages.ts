@@ -1,13 +1,13 @@
 import type { ClusterModel } from '../model/cluster-model.js';
 import { type Event, is, isAbout, roleOf } from '../model/events.js';
-import type { Disturbance } from '../model/failures.js';
-import { isComponentKind, nameOf, servesApi } from '../model/names.js';
-import { covers, overlap, widenSpan } from '../model/spans.js';
-import { detectionMs, reactionMs, simultaneousMs, timingErrorMs } from '../model/tolerances.js';
+import { nameOf, servesApi } from '../model/names.js';
+import { covers, widenSpan } from '../model/spans.js';
+import { detectionMs, reactionMs, timingErrorMs } from '../model/tolerances.js';
 
 /** Whether the event only says that a response came too late. A known pause or disconnect says more. */
 export function isTimeout(event: Event): boolean {
   if (!is(event, 'component.silent')) return roleOf(event) === 'symptom' && !is(event, 'node.missed');
+  if (event.starvedBy !== undefined) return true;
   // An unresponsive component has `untilMs` only if it reported afterwards that it had been paused.
   return (
     event.untilMs === undefined && event.dockerAction === undefined && event.containerState !== 'disconnected'
@@ -23,6 +23,7 @@ export function findShortageBehind(timeout: Event, model: ClusterModel): Event |
       covers(widenSpan(shortage, reactionMs, detectionMs), timeout.timeMs),
   );
   if (throttling !== undefined) return throttling.onset;
+  if (is(timeout, 'component.silent')) return timeout.starvedBy;
   // A pause or a partition is a better explanation, so wait until it would have been detected.
   if (model.evidence.nowMs < timeout.timeMs + detectionMs) return undefined;
   // A shortage that lets another apiserver keep serving does not block all writes of this one for so long.
@@ -32,7 +33,6 @@ export function findShortageBehind(timeout: Event, model: ClusterModel): Event |
   );
   if (isLongStall) return undefined;
   const shortages = model.cpuShortages.filter(({ onset }) => onset.cpuLimit === undefined);
-  if (is(timeout, 'component.silent')) return findStarvation(timeout, shortages, model)?.onset;
   // An election timeout is about a second long, and the other timeouts are several seconds long.
   const lookBackMs = isAbout(timeout, 'raft') ? timingErrorMs : detectionMs;
   return shortages.findLast(
@@ -47,28 +47,4 @@ function isInvolved(component: string, timeout: Event): boolean {
   // Requests, Lease renewals and node heartbeats pass through the apiservers and etcd.
   if (isAbout(timeout, 'api', 'lease', 'node') && servesApi(component)) return true;
   return timeout.causes.some(({ subject }) => nameOf(subject) === component);
-}
-
-/** A component misses its pings only if it waits for seconds, so a mild shortage is no explanation. */
-function findStarvation(
-  silence: Event,
-  shortages: readonly Disturbance[],
-  { failures }: ClusterModel,
-): Disturbance | undefined {
-  const ownShortages = shortages.filter(({ onset }) => onset.instance === silence.name);
-  const longWait = ownShortages.findLast((shortage) =>
-    covers(widenSpan(shortage, simultaneousMs, -timingErrorMs), silence.timeMs),
-  );
-  const failure = failures.find(({ onset }) => onset === silence);
-  // If it stayed on the network, and came back without a restart or a pause, no other cause is left.
-  if (
-    longWait !== undefined ||
-    silence.containerState !== 'running' ||
-    failure?.end?.kind !== 'component.answering'
-  )
-    return longWait;
-  const observerShortages = shortages.filter(({ onset }) => isComponentKind(onset.instance, 'history'));
-  return [...ownShortages, ...observerShortages].find((shortage) =>
-    overlap(widenSpan(shortage, 0, detectionMs), failure),
-  );
 }

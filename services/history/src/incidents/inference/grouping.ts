@@ -14,13 +14,13 @@ import { Multimap } from '../model/multimap.js';
 import { componentKindOf } from '../model/names.js';
 import { covers, widenSpan } from '../model/spans.js';
 import { expiryMs, lateReportMs, longestTimeoutMs, reactionMs, recurrenceMs } from '../model/tolerances.js';
-import { findLoneStallEvents, findUnexplainedStalls } from './api-impact.js';
 import { sortCausally } from './causal-order.js';
 import { canFollowFromOverload, closingTimeMs, continuesEpisode, overloadOf } from './episodes.js';
 import { IncidentGraph, type Incidents, type Link } from './graph.js';
 import { recordedCausesOf } from './recorded-causes.js';
 import { findSimultaneousIncident, isPartOfShutdown, isPartOfStartup } from './roots.js';
 import { inferLinks, isElection, type RuleContext } from './rules.js';
+import { findLoneStallEvents, findUnexplainedStalls } from './stall-events.js';
 import { Suspects } from './suspects.js';
 
 /**

@@ -1,25 +1,29 @@
 import type { ConnectionCount } from '@kubelab/history/availability';
 import { systemServices } from '@kubelab/telemetry/connections';
+import { type Extent, extentOf } from '../availability/extent.js';
 import type { MeasuredService } from '../availability/measure.js';
 import { pointsIn, readyEndpointCountsIn } from '../availability/readiness.js';
-import { createEvent, type Event, is, isAbout } from '../model/events.js';
+import { createEvent, type Event, is } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
-import { failedPeriod, mergeSamples } from '../model/samples.js';
-import { covers, forever, mergeSpans, type Span, subtractSpans, widenSpan } from '../model/spans.js';
-import { detectionMs, inFlightMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
-import type { IncidentGraph, Incidents } from './graph.js';
-import { type Progress, threatensTraffic } from './progress.js';
+import { failedPeriod } from '../model/samples.js';
+import { covers, intersectSpans, mergeSpans, type Span, subtractSpans, widenSpan } from '../model/spans.js';
+import { sampleGapMs, simultaneousMs } from '../model/tolerances.js';
+import { attributeOutages, type Piece, spansOwnedBy } from './attribution.js';
+import type { IncidentGraph } from './graph.js';
+import { type RiskContext, serviceRisks, serviceTiming } from './service-risks.js';
 
-/** The outage of one Service that one incident has caused. */
-export interface ServiceImpact {
+/** The pieces of one Service's outages that belong to one incident. */
+export interface ServiceImpact extends Extent {
   readonly measured: MeasuredService;
+  /** The union of `noPod` and `failing`, and also of `down` and `degraded`. */
+  readonly outages: readonly Span[];
   /** The periods in which the Service had no ready endpoint, or only dead or frozen ones. */
   readonly noPod: readonly Span[];
   /** The periods in which clients observed failures. */
   readonly failing: readonly Span[];
-  /** The union of `noPod` and `failing`. */
-  readonly down: readonly Span[];
+  /** The other parts of the same outages, in which requests failed or another incident was at fault. */
+  readonly rest: readonly Span[];
   /** Periods just before an outage, in which it may already have begun. */
   readonly possiblyDown: readonly Span[];
   /** The samples with failures. */
@@ -35,146 +39,64 @@ export interface ServiceImpact {
   readonly switchover: Event | undefined;
 }
 
-interface Context extends Incidents {
-  readonly progress: ReadonlyMap<IncidentGraph, Progress>;
-  /** The events `pod.created` by pod, including those that belong to no incident. */
-  readonly podCreations: Multimap<string, Event>;
-  readonly nowMs: number;
+export interface ServiceAttribution {
+  readonly impacts: Multimap<IncidentGraph, ServiceImpact>;
+  /** The pieces that belong to no incident. */
+  readonly unexplained: readonly { readonly measured: MeasuredService; readonly spans: readonly Span[] }[];
 }
 
-type AttributedSpan = Span & { readonly graph: IncidentGraph | undefined };
+interface Context {
+  readonly pieces: readonly Piece<IncidentGraph>[];
+  readonly failures: readonly ConnectionCount[];
+  /** The events `pod.created` by pod, including those that belong to no incident. */
+  readonly podCreations: Multimap<string, Event>;
+}
 
 const overlapsOrAdjoins = (a: Span, b: Span) => a.fromMs <= b.toMs && b.fromMs <= a.toMs;
 
-/** Assigns each period without pods, and each failed sample, to at most one incident. */
 export function attributeServiceOutages(
   services: readonly MeasuredService[],
-  context: Context,
-): Multimap<IncidentGraph, ServiceImpact> {
+  context: RiskContext,
+): ServiceAttribution {
+  const { events, evidence } = context.model;
+  const timing = { ...serviceTiming, nowMs: evidence.nowMs };
+  const podCreations = Multimap.of(events, (event) => (is(event, 'pod.created') ? [event.name] : []));
   const impacts = new Multimap<IncidentGraph, ServiceImpact>();
-  for (const measured of services) {
-    const failures = measured.samples.filter(({ failed }) => failed > 0);
-    const podOutages = [...measured.stopped, ...measured.empty].map((span) =>
-      attributeSpan(span, measured, context),
-    );
-    const riskPeriods = failures.length === 0 ? [] : findRiskPeriods(measured, failures, context);
-    const failurePeriods = mergeSpans(failures.map(failedPeriod), sampleGapMs);
-    const samplesByIncident = Multimap.of(failures, (sample) => {
-      const period = failedPeriod(sample);
-      const failurePeriod = failurePeriods.find((span) => overlapsOrAdjoins(span, period)) ?? period;
-      // A pod outage outside all incidents, as in a rollout, cannot explain failures that began before it.
-      const candidates = podOutages.filter(
-        ({ graph, fromMs }) => graph !== undefined || fromMs <= failurePeriod.fromMs + sampleGapMs,
+  const unexplained = services
+    .filter(({ outages }) => outages.length > 0)
+    .map((measured) => {
+      const pieces = attributeOutages(measured.outages, serviceRisks(measured, context), timing);
+      const failuresByOwner = Multimap.of(
+        measured.samples.filter(({ failed }) => failed > 0),
+        (sample) => [pieces.findLast(({ fromMs }) => fromMs <= failedPeriod(sample).fromMs)?.owner],
       );
-      // Failures can outlast their cause: proxies learn of a new endpoint with a delay, a pod without a probe
-      // is ready before it listens, and a resumed proxy first works through its queue.
-      const attributedSpan =
-        candidates.find((span) => overlapsOrAdjoins(span, period)) ??
-        riskPeriods.findLast((span) => overlapsOrAdjoins(span, period)) ??
-        candidates.findLast(
-          (span) =>
-            span.fromMs <= period.toMs && overlapsOrAdjoins(widenSpan(span, 0, sampleGapMs), failurePeriod),
-        ) ??
-        riskPeriods.findLast((span) => covers(span, failurePeriod.fromMs));
-      return [attributedSpan?.graph];
+      for (const graph of new Set(pieces.flatMap(({ owner }) => owner ?? []))) {
+        const failures = failuresByOwner.list(graph);
+        impacts.add(graph, computeImpact(measured, graph, { pieces, failures, podCreations }));
+      }
+      return { measured, spans: spansOwnedBy(pieces, undefined) };
     });
-    for (const graph of new Set([...samplesByIncident.keys(), ...podOutages.map((span) => span.graph)])) {
-      if (graph === undefined) continue;
-      const outages = {
-        podOutages: podOutages.filter((span) => span.graph === graph),
-        failures: samplesByIncident.list(graph),
-      };
-      impacts.add(graph, computeImpact(measured, graph, { ...context, ...outages }));
-    }
-  }
-  return impacts;
+  return { impacts, unexplained };
 }
 
-/** Returns, for each Service, the periods of the failed samples that belong to no incident. */
-export function findUnexplainedFailures(
-  services: readonly MeasuredService[],
-  impacts: readonly ServiceImpact[],
-): { service: string; spans: Span[] }[] {
-  const explained = new Set(impacts.flatMap(({ failures }) => failures));
-  return services.map(({ service, samples }) => ({
-    service,
-    spans: samples.filter((sample) => sample.failed > 0 && !explained.has(sample)).map(failedPeriod),
-  }));
-}
-
-/**
- * Attributes the span to the incident that disturbed the last pod, removed its endpoint, or reported the
- * outage.
- */
-function attributeSpan(span: Span, measured: MeasuredService, { graphs, ownerOf }: Context): AttributedSpan {
-  const distance = ({ timeMs }: Event) => Math.abs(timeMs - span.fromMs);
-  const [report] = graphs
-    .flatMap((graph) => graph.eventsAbout(measured.service))
-    .filter((event) => is(event, 'endpoint.removed', 'app.failing'))
-    .filter(
-      (event) => distance(event) < sampleGapMs || (is(event, 'app.failing') && covers(span, event.timeMs)),
-    )
-    .sort((a, b) => distance(a) - distance(b));
-  const disturbance = measured.disturbed
-    .filter((candidate) => covers(candidate, span.fromMs))
-    .sort((a, b) => b.fromMs - a.fromMs)[0]?.onset;
-  const cause = measured.stopped.includes(span) ? disturbance : (report ?? disturbance);
-  const graph = cause && ownerOf(cause);
-  if (graph === undefined) return { ...span, graph };
-  const events = graph.eventsAbout(measured.service);
-  // A reported recovery also ends the outage, because a Service that is scaled to zero never regains an
-  // endpoint.
-  const end =
-    events.find(
-      (event) => is(event, 'app.recovered') && covers(widenSpan(span, -1, -sampleGapMs), event.timeMs),
-    ) ??
-    events.find(
-      (event) =>
-        is(event, 'proxy.added') &&
-        covers({ fromMs: span.toMs - inFlightMs, toMs: span.toMs + sampleGapMs }, event.timeMs),
-    );
-  const fromMs = Math.max(span.fromMs, graph.startMs - sampleGapMs);
-  return { graph, fromMs, toMs: Math.max(fromMs, end?.timeMs ?? span.toMs) };
-}
-
-/** Returns the periods in which incidents can make connections fail, the most likely ones last. */
-function findRiskPeriods(
-  { service, disturbed }: MeasuredService,
-  failures: readonly ConnectionCount[],
-  { progress, ownerOf }: Context,
-): AttributedSpan[] {
-  const trafficRisks: AttributedSpan[] = [];
-  const serviceRisks: AttributedSpan[] = [];
-  for (const [graph, { open, exposure }] of progress) {
-    const leadMs = isAbout(graph.root, 'app', 'container') ? sampleGapMs : simultaneousMs;
-    const fromMs = Math.min(graph.startMs, graph.root.earliestMs) - leadMs;
-    const lastServiceEvent = graph
-      .eventsAbout(service)
-      .findLast((event) => !is(event, 'endpoint.added', 'proxy.added'));
-    if (lastServiceEvent !== undefined) {
-      const isOpen = open.some(({ type, name }) => type === 'appFailing' && name === `service/${service}`);
-      serviceRisks.push({ graph, fromMs, toMs: isOpen ? forever : lastServiceEvent.timeMs + sampleGapMs });
-    }
-    const before = { fromMs: fromMs - detectionMs, toMs: fromMs };
-    if (threatensTraffic(graph) && !failures.some((sample) => covers(before, failedPeriod(sample).toMs))) {
-      trafficRisks.push({ graph, fromMs, toMs: exposure.toMs + sampleGapMs });
-    }
-  }
-  const podRisks = disturbed.map(({ onset, fromMs, toMs }) => ({ graph: ownerOf(onset), fromMs, toMs }));
-  return [...trafficRisks, ...podRisks, ...serviceRisks];
+/** Like `intersectSpans`, but a single failure, which has no length, belongs to the piece that it is in. */
+export function partsIn(spans: readonly Span[], pieces: readonly Span[]): Span[] {
+  const instants = spans.filter(
+    ({ fromMs, toMs }) => fromMs === toMs && pieces.some((piece) => covers(piece, fromMs)),
+  );
+  return mergeSpans([
+    ...intersectSpans([spans.filter(({ fromMs, toMs }) => fromMs < toMs), pieces]),
+    ...instants,
+  ]);
 }
 
 function computeImpact(
   measured: MeasuredService,
   graph: IncidentGraph,
-  {
-    podOutages,
-    failures,
-    podCreations,
-    nowMs,
-  }: Context & { podOutages: readonly Span[]; failures: readonly ConnectionCount[] },
+  { pieces, failures, podCreations }: Context,
 ): ServiceImpact {
-  const failing = mergeSamples(failures.map(failedPeriod), nowMs);
+  const outages = spansOwnedBy(pieces, graph);
+  const failing = partsIn(measured.failing, outages);
   const failedPorts = new Set(failures.map(({ port }) => port || undefined));
   const isRelevant = ({ port }: ConnectionCount) =>
     !port || failures.length === 0 || failedPorts.has(undefined) || failedPorts.has(port);
@@ -184,26 +106,31 @@ function computeImpact(
   const isConnection = ({ method }: ConnectionCount) => method === undefined;
   // Dead pods count as ready until their node is declared lost.
   const noPod = mergeSpans(
-    podOutages.map((span) => {
+    partsIn([...measured.stopped, ...measured.empty], outages).map((span) => {
       const precedingSpan = {
         fromMs: (failing.find((failurePeriod) => covers(failurePeriod, span.fromMs)) ?? span).fromMs,
         toMs: span.fromMs,
       };
-      return successesIn(precedingSpan).length > 0 ? span : { fromMs: precedingSpan.fromMs, toMs: span.toMs };
+      const wereDead =
+        graph.eventsAbout(measured.service).length > 0 && successesIn(precedingSpan).length === 0;
+      return wereDead ? { fromMs: precedingSpan.fromMs, toMs: span.toMs } : span;
     }),
   );
-  const down = mergeSpans([...noPod, ...failing], simultaneousMs);
-  const endMs = Math.max(...down.map(({ toMs }) => toMs));
-  const unprobedLeadIns = measured.unprobed.filter((precedingSpan) =>
-    down.some((span) => overlapsOrAdjoins(widenSpan(precedingSpan, 0, simultaneousMs), span)),
-  );
+  const endMs = Math.max(...outages.map(({ toMs }) => toMs));
+  const adjoinsOwn = (span: Span) => outages.some((own) => overlapsOrAdjoins(own, span));
+  const unprobedLeadIns = measured.unprobed.filter((span) => adjoinsOwn(widenSpan(span, 0, simultaneousMs)));
   const hasClientFailures = failures.some(({ method }) => method === 'client');
   return {
     measured,
+    outages,
+    ...extentOf(outages, measured),
     noPod,
     failing,
-    down,
-    possiblyDown: subtractSpans(unprobedLeadIns, down),
+    rest: intersectSpans([
+      subtractSpans(measured.outages.filter(adjoinsOwn), outages),
+      [...measured.failing, ...pieces.filter(({ owner }) => owner !== undefined)],
+    ]),
+    possiblyDown: subtractSpans(unprobedLeadIns, outages),
     failures,
     failed: failures.filter(isConnection).reduce((sum, { failed }) => sum + failed, 0),
     succeeded: failing

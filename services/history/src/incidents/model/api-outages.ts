@@ -1,10 +1,11 @@
-import { type Event, is, isAbout, isExit } from './events.js';
+import { type Event, is, isAbout, isExit, mayBeDatedLate, roleOf } from './events.js';
 import type { Evidence } from './evidence.js';
 import { type Disturbance, downtimeOf, type Failure } from './failures.js';
 import { collectPerMembership, membershipsOf } from './membership.js';
+import { nameOf, servesApi } from './names.js';
 import { failedPeriod } from './samples.js';
-import { forever, intersectSpans, mergeSpans, overlap, type Span, subtractSpans } from './spans.js';
-import { sampleGapMs } from './tolerances.js';
+import { covers, forever, intersectSpans, mergeSpans, overlap, type Span, subtractSpans } from './spans.js';
+import { lateReportMs, reactionMs, sampleGapMs } from './tolerances.js';
 
 /**
  * An API outage. `fromMs` is the start of the first stalled request, and `earliestMs` is the time of the last
@@ -12,6 +13,8 @@ import { sampleGapMs } from './tolerances.js';
  */
 export interface Outage extends Span {
   readonly earliestMs: number;
+  /** Nothing dates the start, and the last success was long before the first stalled request. */
+  readonly isStartUnknown?: boolean;
 }
 
 export interface ApiOutages {
@@ -127,6 +130,48 @@ export function apiOutagesIn(
       .filter(({ meter }) => !meter.endsWith('/handshakes'))
       .map(({ meter, ...span }) => ({ ...span, request: meter.endsWith('/writes') ? 'write' : 'list' })),
   };
+}
+
+export const componentsIn = ({ name, targets }: Event): string[] => [name, ...targets];
+
+/** Whether the event is a failure of a component that API requests pass through, or an action on one. */
+export const hitsApiPath = (event: Event): boolean =>
+  is(event, 'cluster.ended') ||
+  (['action', 'failure'].includes(roleOf(event)) && componentsIn(event).some(servesApi));
+
+export const isApiSymptom = (event: Event): boolean =>
+  is(event, 'raft.majorityLost', 'raft.campaign') ||
+  (isAbout(event, 'raft', 'api') && roleOf(event) === 'symptom');
+
+/**
+ * An idle apiserver notices an outage only with its next request. This moves the start of each outage back to
+ * the failure that happened since the last success, preferably that of the leader.
+ */
+export function dateOutages(api: ApiOutages, events: readonly Event[]): ApiOutages {
+  const failures = events.filter(hitsApiPath);
+  const symptoms = events.filter((event) => isApiSymptom(event) && !isAbout(event, 'api'));
+  const date = (outage: Outage, index: number, outages: readonly Outage[]): Outage => {
+    const idle = { fromMs: Math.max(outage.earliestMs, outages[index - 1]?.toMs ?? 0), toMs: outage.fromMs };
+    const lostLeaders = symptoms
+      .filter((event) =>
+        covers({ ...idle, toMs: Math.min(outage.toMs, idle.toMs + lateReportMs) }, event.timeMs),
+      )
+      .flatMap(({ causes }) => causes.map(({ subject }) => nameOf(subject)));
+    const candidates = failures.filter(({ timeMs }) => covers(idle, timeMs));
+    const onset =
+      candidates.find((event) => componentsIn(event).some((name) => lostLeaders.includes(name))) ??
+      candidates.at(-1);
+    const fromMs = (onset ?? symptoms.find(({ timeMs }) => covers(idle, timeMs)))?.timeMs ?? outage.fromMs;
+    const isStartUnknown = onset ? mayBeDatedLate(onset) : fromMs - idle.fromMs > reactionMs;
+    return { ...outage, fromMs, isStartUnknown };
+  };
+  const writes = api.writes.map(date);
+  // An apiserver's stall starts with that of the whole API, even if it had no request in flight at that time.
+  const byServer = api.byServer.map((stall) => {
+    const { fromMs } = writes.find((outage) => overlap(outage, stall)) ?? stall;
+    return { ...stall, fromMs: Math.max(stall.earliestMs, Math.min(stall.fromMs, fromMs)) };
+  });
+  return { ...api, writes, reads: api.reads.map(date), byServer };
 }
 
 /** A stall lasts until the next success, or until the process exits. */

@@ -1,4 +1,4 @@
-import { type ApiOutages, apiOutagesIn } from './api-outages.js';
+import { type ApiOutages, apiOutagesIn, dateOutages } from './api-outages.js';
 import {
   addMachineFailures,
   linkClusterCrashes,
@@ -17,11 +17,13 @@ import {
   type Failure,
   failuresIn,
 } from './failures.js';
+import { dateLateExits } from './late-exits.js';
 import { correctLateObservations } from './late-observations.js';
 import { collectPerMembership, membershipsOf } from './membership.js';
 import { componentKindOf, isComponentKind, isObserver } from './names.js';
 import { deriveQuorumEvents } from './quorum.js';
 import { covers, forever, intersectSpans, mergeSpans, type Span, widenSpan } from './spans.js';
+import { cpuShortagesIn, markStarvation } from './starvation.js';
 import { detectionMs, expiryMs, reactionMs } from './tolerances.js';
 
 /**
@@ -56,15 +58,17 @@ export interface ClusterModel {
 export function buildModel(evidence: Evidence): ClusterModel {
   const { components, isCompose } = evidence;
   const observedEvents = mergeFailureReports(correctLateObservations(readEvents(evidence.records)));
-  const mergedEvents = linkClusterPauses(linkClusterCrashes(applyDockerFaults(observedEvents)), components);
+  const mergedEvents = markStarvation(
+    linkClusterPauses(linkClusterCrashes(applyDockerFaults(observedEvents)), components),
+    evidence,
+  );
   const linkedEvents = isCompose ? addMachineFailures(mergedEvents, components) : mergedEvents;
   const api = apiOutagesIn(linkedEvents, failuresIn(linkedEvents), evidence);
-  const events = refineTimesByRequests(linkedEvents, api.writes);
+  const events = refineTimesByRequests(dateLateExits(linkedEvents, api.writes), api.writes);
   const failures = failuresIn(events);
   const memberships = membershipsOf('etcd-raft', events, components);
-  const cpuShortages = events
-    .filter((event) => is(event, 'machine.overloaded'))
-    .map((onset) => ({ onset, fromMs: onset.timeMs, toMs: onset.untilMs ?? onset.timeMs }));
+  const cpuShortages = cpuShortagesIn(events);
+  const briefPauses = new Set(events.filter((event) => isBriefPause(event, cpuShortages, api)));
   return {
     evidence,
     events: sortByTime([
@@ -72,12 +76,19 @@ export function buildModel(evidence: Evidence): ClusterModel {
       ...deriveQuorumEvents({ events, failures, memberships, writeOutages: api.writes }),
     ]),
     failures,
-    totalFailures: totalFailuresIn(events, failures, components),
+    totalFailures: totalFailuresIn(
+      events,
+      failures.filter(({ onset }) => !onset.starvedBy),
+      components,
+    ),
     actions: actionsIn(events),
     cpuShortages,
-    briefPauses: new Set(events.filter((event) => isBriefPause(event, cpuShortages, api))),
+    briefPauses,
     shutdowns: shutdownsIn(events),
-    api,
+    api: dateOutages(
+      api,
+      events.filter((event) => !briefPauses.has(event)),
+    ),
   };
 }
 

@@ -82,6 +82,7 @@ export function addMachineFailures(events: readonly Event[], components: readonl
   const failures = events.filter(
     (event) =>
       is(event, 'component.ended', 'component.silent') &&
+      event.starvedBy === undefined &&
       !event.causes.some(({ subject }) => subject === 'cluster/all'),
   );
   const actions = events.filter(

@@ -1,6 +1,6 @@
 /*
- * Replaces estimates with Docker's record of kills, stops, pauses and disconnects. That record dates and
- * names a failure. It does not prove a recovery: a container may be reconnected with the wrong address.
+ * Replaces estimates with Docker's record of kills, removals, stops, pauses and disconnects. That record
+ * dates and names a failure. It does not prove a recovery: a container may get the wrong address.
  */
 
 import { createEvent, type Event, is, isAbout, isExit, sortByTime, withExactTime } from './events.js';
@@ -17,13 +17,15 @@ export function applyDockerFaults(events: readonly Event[]): readonly Event[] {
   const isAffected = (event: Event) => isAbout(event, 'component') && faults.has(event.name);
   const observations = Multimap.of(events.filter(isAffected), ({ name }) => [name]);
   const corrected = [...faults].flatMap(([name, list]) => {
-    const afterExits = list.filter(endsProcess).reduce(applyExit, observations.list(name));
-    // A fault is recorded again when its end is known.
-    const hasLaterVersion = (fault: Event) =>
-      list.some((other) => other.timeMs === fault.timeMs && other.arrival > fault.arrival);
-    return list
-      .filter((fault) => !endsProcess(fault) && !hasLaterVersion(fault))
-      .reduce(applyInterruption, afterExits);
+    // A fault is recorded again when more is known about it, such as its end.
+    const latestVersions = list.filter(
+      (fault) =>
+        !list.some(
+          (other) => other.timeMs === fault.timeMs && other.arrival > fault.arrival && other.dockerAction,
+        ),
+    );
+    const afterExits = latestVersions.filter(endsProcess).reduce(applyExit, observations.list(name));
+    return latestVersions.filter((fault) => !endsProcess(fault)).reduce(applyInterruption, afterExits);
   });
   return sortByTime([
     ...events.filter((event) => !isAffected(event) && !is(event, 'docker.fault')),
@@ -31,7 +33,7 @@ export function applyDockerFaults(events: readonly Event[]): readonly Event[] {
   ]);
 }
 
-const endsProcess = ({ dockerAction }: Event) => dockerAction === 'kill' || dockerAction === 'stop';
+const endsProcess = ({ dockerAction }: Event) => dockerAction !== 'pause' && dockerAction !== 'disconnect';
 
 /** history-0 notices every exit sooner or later, so this only corrects the exit of the signalled process. */
 function applyExit(events: readonly Event[], fault: Event): readonly Event[] {

@@ -26,6 +26,8 @@ export type Event = EventFields & {
    * corrected the event.
    */
   readonly wording?: Wording | undefined;
+  /** For a silence: the CPU shortage that explains it. The component has not failed, but is slow. */
+  readonly starvedBy?: Event | undefined;
 };
 
 /**
@@ -83,6 +85,9 @@ export const isAbout = (event: EventFields, ...prefixes: readonly KindPrefix[]):
   prefixes.some((prefix) => event.kind.startsWith(prefix));
 
 export const isExit = (event: EventFields): boolean => is(event, 'component.ended', 'component.exited');
+
+/** Whether the event may have happened well before its time, because nobody saw it happen. */
+export const mayBeDatedLate = ({ timeMs, earliestMs }: Event): boolean => timeMs - earliestMs > reactionMs;
 
 export const isPauseCommand = ({ subject }: EventFields): boolean => subject === 'command/pause';
 

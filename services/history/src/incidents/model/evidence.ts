@@ -2,6 +2,7 @@ import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/avai
 import type { Gap } from '@kubelab/history/status';
 import type { StepRecord } from '@kubelab/telemetry';
 import type { ContainerState } from '@kubelab/topology';
+import type { Span } from './spans.js';
 
 /**
  * Describes the records that were dropped from the middle of a long crash loop to limit the size of the
@@ -35,6 +36,8 @@ export interface Evidence {
   /** In Compose, the current containers of the components that history-0 cannot reach. */
   readonly containers?: Readonly<Record<string, ContainerState>> | undefined;
   readonly isCompose: boolean;
+  /** In Compose, the periods of which history-0 has all of Docker's events. */
+  readonly dockerCoverage?: readonly Span[] | undefined;
   /**
    * Whether each node has its own network although the cluster does not run in Docker Compose. If so, pods
    * depend on their own node's kube-proxy.

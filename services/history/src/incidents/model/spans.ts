@@ -6,6 +6,9 @@ export interface Span {
   readonly toMs: number;
 }
 
+/** A part of an outage. With `isLowerBound`, its start or its end was not measured. */
+export type BoundedSpan = Span & { readonly isLowerBound?: true | undefined };
+
 export const overlap = (a: Span, b: Span): boolean => a.fromMs < b.toMs && b.fromMs < a.toMs;
 export const covers = ({ fromMs, toMs }: Span, atMs: number): boolean => fromMs <= atMs && atMs <= toMs;
 

@@ -3,9 +3,10 @@ import { spansWithState } from '../availability/states.js';
 import type { ApiImpact } from '../inference/api-impact.js';
 import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
+import { isExit } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
-import { forever, intersectSpans, mergeSpans, overlap, totalDurationMs } from '../model/spans.js';
+import { forever, intersectSpans, overlap, type Span, totalDurationMs } from '../model/spans.js';
 import { reactionMs, simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
@@ -20,7 +21,7 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
   const { nowMs } = model.evidence;
   if (api.writes.length > 0) return describeOutage(assessment, model);
   const serverStalls = serverStallText(assessment, model);
-  const downSpans = mergeSpans(spansWithState(observed.api, 'down'));
+  const downSpans = observed.apiOutages;
   const isFullyObserved = spansWithState(observed.api, 'not-observed').length === 0;
   if (serverStalls !== undefined) {
     // These stalls can outlast the observed period, which ends when the apiserver's clients have moved.
@@ -55,7 +56,7 @@ export function apiCaveats(assessment: Assessment, model: ClusterModel): string[
   const hasStalled = api.writes.length > 0;
   const thresholdMs = hasStalled ? totalDurationMs(api.writes, model.evidence.nowMs) + simultaneousMs : 0;
   const serverStalls = hasStalled ? serverStallText(assessment, model, thresholdMs) : undefined;
-  const slowByKind = Multimap.of(isProlonged(api, model) ? [] : api.slow, ({ request }) => [request]);
+  const slowByKind = Multimap.of(isShared(api, model) ? [] : api.slow, ({ request }) => [request]);
   const slowRequestTexts = [...slowByKind].flatMap(([request, spans]) => {
     const slowestMs = Math.max(...spans.map(({ fromMs, toMs }) => toMs - fromMs));
     return slowestMs > thresholdMs
@@ -105,13 +106,20 @@ function serverStallText(assessment: Assessment, model: ClusterModel, lengthMinM
   return stalls.length === 0 ? undefined : `API writes stalled ${listText(stalls)}`;
 }
 
-/** Whether the outage continued because of a later incident. */
-function isProlonged({ writes }: ApiImpact, model: ClusterModel): boolean {
-  const endMs = Math.max(...writes.map(({ toMs }) => toMs));
-  return model.api.writes.some(({ fromMs, toMs }) => fromMs < endMs && endMs < toMs);
+/** Returns the stalls that contain these pieces, in their full length. */
+function wholeStallsOf(pieces: readonly Span[], { api }: ClusterModel): Span[] {
+  return api.writes.filter((stall) => pieces.some((piece) => overlap(piece, stall)));
 }
 
-function describeOutage({ api, servedMs }: Assessment, model: ClusterModel): ImpactLine {
+/** Whether a notable part of the incident's stalls belongs to another incident, or to none. */
+function isShared({ writes }: Pick<ApiImpact, 'writes'>, model: ClusterModel): boolean {
+  const { nowMs } = model.evidence;
+  return (
+    totalDurationMs(wholeStallsOf(writes, model), nowMs) - totalDurationMs(writes, nowMs) >= simultaneousMs
+  );
+}
+
+function describeOutage({ api, servedMs, totalFailures }: Assessment, model: ClusterModel): ImpactLine {
   const { nowMs } = model.evidence;
   const laterStalls = api.writes.slice(1).filter(({ fromMs }) => servedMs !== undefined && fromMs > servedMs);
   const initialStalls = api.writes.slice(0, api.writes.length - laterStalls.length);
@@ -121,10 +129,18 @@ function describeOutage({ api, servedMs }: Assessment, model: ClusterModel): Imp
   const toleranceMs = Math.max(simultaneousMs, 0.02 * lengthMs);
   const includesReads =
     initialReads.length > 0 && lengthMs - totalDurationMs(initialReads, nowMs) < toleranceMs;
+  // Without a running apiserver or API endpoint, requests fail instead of waiting.
+  const isRefusing = totalFailures.some(
+    ({ componentKind, onset }) => ['apiserver', 'endpoint'].includes(componentKind) && isExit(onset),
+  );
+  const failure = isRefusing
+    ? 'The API was down'
+    : `API ${includesReads ? 'reads and writes' : 'writes'} stalled`;
   const clauses = [
-    `API ${includesReads ? 'reads and writes' : 'writes'} stalled for ${durationText(initialStalls, nowMs)}`,
-    laterStalls.length > 0 && `later for another ${durationText(laterStalls, nowMs)}`,
-    isProlonged(api, model) && 'then longer because of the next failure',
+    `${failure} for ${durationText(initialStalls, nowMs)}`,
+    isShared({ writes: initialStalls }, model) &&
+      `within an outage of ${durationText(wholeStallsOf(initialStalls, model), nowMs)}`,
+    laterStalls.length > 0 && `and later for ${durationText(laterStalls, nowMs, 'another ')}`,
   ];
-  return { subject, severity: 'down', lengthMs, text: clauses.filter(Boolean).join(', and ') };
+  return { subject, severity: 'down', lengthMs, text: clauses.filter(Boolean).join(', ') };
 }

@@ -20,6 +20,7 @@ const commandVerbs: Readonly<Record<string, string>> = {
 
 const dockerVerbs: Readonly<Record<DockerAction, string>> = {
   kill: 'killed',
+  remove: 'removed',
   stop: 'stopped',
   pause: 'paused',
   disconnect: 'disconnected',
@@ -62,9 +63,10 @@ export function headlineOf({ graph, totalFailures }: Assessment): Headline {
   const missingKinds = totalFailures
     .map(({ componentKind }) => componentKind)
     .filter((kind) => kind !== 'etcd-raft');
+  const kindsText = [...new Set(missingKinds)].join(', ').replace(/, (?=[^,]*$)/, ' or ');
   const consequences = [
     ...(graph.has('raft.majorityLost') ? ['etcd lost its quorum'] : []),
-    ...[...new Set(missingKinds)].map((kind) => `no ${kind} was left`),
+    ...(kindsText === '' ? [] : [`no ${kindsText} was left`]),
   ];
   const omitsConsequences = consequences.length === 0 || graph.has('cluster.ended', 'cluster.paused');
   return withFailedRestarts(graph, {

@@ -2,9 +2,11 @@ import type { IncidentImpact } from '@kubelab/history/availability';
 import type { BlindSpot } from '../availability/blind-spots.js';
 import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
+import { type Event, is, mayBeDatedLate, roleOf } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { componentKindOf, isComponentKind } from '../model/names.js';
-import { forever, mergeSpans, type Span, totalDurationMs } from '../model/spans.js';
+import { forever, intersectSpans, mergeSpans, type Span, totalDurationMs } from '../model/spans.js';
+import { isInDockerRecord } from '../model/starvation.js';
 import { apiCaveats, describeApiImpact } from './api-line.js';
 import { formatBySeverity, type ImpactLine } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
@@ -59,6 +61,7 @@ export function describeImpact(
     ...(assessment.graph.omission?.hidesImpact
       ? ['Durations and counts are lower bounds, because they omit the middle of this long crash loop']
       : []),
+    ...dockerCaveats(assessment, model),
     ...observerCaveats(assessment),
     ...lostConnectionCaveats(assessment, model),
     ...apiCaveats(assessment, model),
@@ -68,8 +71,13 @@ export function describeImpact(
   return { impact, caveats, noticed: [...impact, ...caveats].join(' ') };
 }
 
-function withDuration(line: ImpactLine, spans: readonly Span[], nowMs: number): ImpactLine {
-  const periods = mergeSpans(spans);
+function withDuration(
+  line: ImpactLine,
+  spans: readonly (Span & { onset?: Event })[],
+  nowMs: number,
+): ImpactLine {
+  const isLowerBound = spans.some(({ onset }) => onset !== undefined && mayBeDatedLate(onset)) || undefined;
+  const periods = mergeSpans(spans).map((span) => ({ ...span, isLowerBound }));
   return {
     ...line,
     lengthMs: totalDurationMs(periods, nowMs),
@@ -101,7 +109,7 @@ function componentOutageLines(
 ): ImpactLine[] {
   const { nowMs, isProxyInKernel } = evidence;
   // After a stop of the whole cluster, a component is listed only if it came back later than the pods.
-  const outageEndTimesMs = services.flatMap(({ down }) => down.at(-1)?.toMs ?? []);
+  const outageEndTimesMs = services.flatMap(({ outages }) => outages.at(-1)?.toMs ?? []);
   const firstServedAtMs = outageEndTimesMs.length === 0 ? 0 : Math.min(...outageEndTimesMs);
   const isNotable = ({ toMs }: Span) => !graph.has('cluster.ended') || toMs > firstServedAtMs;
   const stalls = stallsIn(graph);
@@ -111,7 +119,14 @@ function componentOutageLines(
   );
   const componentLines = [...byKind].flatMap(([kind, spans]) => {
     const line = isProxyInKernel && kind === 'kube-proxy' ? undefined : totalFailureLines[kind];
-    return line === undefined ? [] : withDuration(line, spans, nowMs);
+    if (line === undefined) return [];
+    // A client's measurement of the same outage is better, and a second duration would differ from it.
+    const isMeasured =
+      ['load-balancer', 'kube-proxy'].includes(kind) &&
+      services.some(({ down, noPod }) => noPod.length === 0 && intersectSpans([down, spans]).length > 0);
+    return isMeasured
+      ? { ...line, text: `${line.text} during that outage` }
+      : withDuration(line, spans, nowMs);
   });
   const nodeLines = [...Multimap.of(proxyOutages.filter(isNotable), ({ node }) => [node])].map(
     ([node, spans]) => {
@@ -150,6 +165,20 @@ function symptomLines({ symptoms, services, failedChecks }: Assessment, nowMs: n
     text: "A scenario's check failed",
   };
   return failedChecks.length === 0 ? lines : [withDuration(failedCheckLine, failedChecks, nowMs), ...lines];
+}
+
+/** Says so if Docker may have caused the incident, and its events of that time are not known. */
+function dockerCaveats({ graph }: Assessment, { evidence }: ClusterModel): string[] {
+  const { root } = graph;
+  const mayBeDocker =
+    roleOf(root) === 'symptom' ||
+    is(root, 'component.ended', 'component.stopping', 'component.silent', 'machine.ended', 'machine.silent');
+  const isKnown =
+    root.dockerAction !== undefined || graph.has('machine.overloaded') || isInDockerRecord(root, evidence);
+  if (evidence.dockerCoverage === undefined || !mayBeDocker || isKnown) return [];
+  return evidence.dockerCoverage.some(({ fromMs }) => fromMs > root.earliestMs)
+    ? ["Docker's events of this time are lost, so the cause is inferred"]
+    : ["The cause is inferred until a ./kubelab command forwards Docker's events"];
 }
 
 function observerCaveats({ observed }: Assessment): string[] {

@@ -1,11 +1,12 @@
-import type { IncidentImpact } from '@kubelab/history/availability';
+import type { IncidentImpact, OutageInterval } from '@kubelab/history/availability';
 import type { Incident } from '@kubelab/history/incidents';
 import { spansWithState, type TargetStates, toTimeline } from '../availability/states.js';
 import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
 import type { ClusterModel } from '../model/cluster-model.js';
-import { is, roleOf } from '../model/events.js';
-import { clipSpans, forever, intervalOf, type Span } from '../model/spans.js';
+import { is, mayBeDatedLate, roleOf } from '../model/events.js';
+import { downtimeOf } from '../model/failures.js';
+import { type BoundedSpan, clipSpans, forever, intervalOf } from '../model/spans.js';
 import { notableServerStalls } from './api-line.js';
 import { headlineOf } from './headline.js';
 import { describeImpact } from './impact.js';
@@ -30,23 +31,25 @@ export type Report = Omit<Incident, 'id' | 'gaps'>;
 
 /** Converts the assessment of an incident to the report that is archived and shown to users. */
 export function buildReport(assessment: Assessment, model: ClusterModel): Report {
-  const { graph, progress, state, servedMs } = assessment;
+  const { graph, progress, state, servedMs, throttling } = assessment;
   const { title, failure } = headlineOf(assessment);
   const steps = buildTimelineSteps(assessment);
   const stepCount = graph.links.size + (graph.omission?.stepCount ?? 0);
   const failoverAtMs = progress.recovery && Math.max(graph.startMs, progress.recovery.timeMs);
   const recoveredMs = servedMs ?? (state === 'ongoing' ? undefined : failoverAtMs);
+  const repairedMs = Math.max(progress.repairedMs, throttling?.toMs ?? 0);
   return {
     title,
     subjects: subjectsOf(graph),
     state,
     startMs: graph.startMs,
     recoveredMs,
-    repairedMs: progress.open.length > 0 ? undefined : progress.repairedMs,
+    repairedMs: repairedMs === forever ? undefined : repairedMs,
     effect: { failure, ...effectOf(assessment, model) },
     lastMs: graph.lastMs,
     open: openProblemsOf(assessment, model).slice(0, openConditionsMax),
     down: progress.open.filter(({ type }) => type === 'down').map(({ name }) => name),
+    downtimes: downtimesOf(assessment, model),
     isStale: assessment.isStale || undefined,
     stepCount,
     steps,
@@ -55,6 +58,23 @@ export function buildReport(assessment: Assessment, model: ClusterModel): Report
     delays: delaysOf(assessment, recoveredMs),
     remedies: remediesOf(assessment, model),
   };
+}
+
+const outageIntervalOf = (span: BoundedSpan): OutageInterval => ({
+  ...intervalOf(span),
+  ...(span.isLowerBound && { isLowerBound: true }),
+});
+
+/** Returns the periods in which the incident's components did not serve. */
+function downtimesOf({ graph }: Assessment, { failures }: ClusterModel): Report['downtimes'] {
+  return failures
+    .flatMap(downtimeOf)
+    .filter(({ onset }) => graph.events(onset.kind).includes(onset))
+    .slice(0, intervalsMax)
+    .map(({ onset, ...span }) => ({
+      component: onset.name,
+      ...outageIntervalOf({ ...span, isLowerBound: mayBeDatedLate(onset) || undefined }),
+    }));
 }
 
 function delaysOf({ delays }: Assessment, recoveredMs = forever): Report['delays'] {
@@ -80,8 +100,8 @@ function subjectsOf({ root, roots, links }: IncidentGraph): string[] {
 function effectOf(assessment: Assessment, model: ClusterModel): Omit<IncidentImpact, 'failure'> {
   const { api, services, unexplainedServices, observed, servedMs } = assessment;
   // A truncated list retains its last interval, which shows whether the outage has ended.
-  const limitIntervals = (spans: readonly Span[]) =>
-    [...spans.slice(0, -1).slice(0, intervalsMax), ...spans.slice(-1)].map(intervalOf);
+  const limitIntervals = (spans: readonly BoundedSpan[]) =>
+    [...spans.slice(0, -1).slice(0, intervalsMax), ...spans.slice(-1)].map(outageIntervalOf);
   const affectedServices = new Set(services.map(({ measured }) => `service/${measured.service}`));
   // Rank the Services that this incident affected first, then others that were down, then those observed to
   // be up.
@@ -102,15 +122,29 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<IncidentImp
       .map((span) => ({ server: span.server, ...intervalOf(span) })),
     services: services
       .slice(0, servicesMax)
-      .map(({ measured, noPod, failing, possiblyDown, failed, succeeded, isRecoveryObserved }) => ({
-        service: measured.service,
-        noPod: limitIntervals(noPod),
-        failing: limitIntervals(failing),
-        possiblyDown: possiblyDown.length > 0 ? limitIntervals(possiblyDown) : undefined,
-        failed,
-        succeeded,
-        isRecoveryObserved,
-      })),
+      .map(
+        ({
+          measured,
+          down,
+          degraded,
+          noPod,
+          failing,
+          possiblyDown,
+          failed,
+          succeeded,
+          isRecoveryObserved,
+        }) => ({
+          service: measured.service,
+          down: limitIntervals(down),
+          degraded: limitIntervals(degraded),
+          noPod: limitIntervals(noPod),
+          failing: limitIntervals(failing),
+          possiblyDown: possiblyDown.length > 0 ? limitIntervals(possiblyDown) : undefined,
+          failed,
+          succeeded,
+          isRecoveryObserved,
+        }),
+      ),
     unexplainedServices:
       unexplainedServices.length > 0 ? unexplainedServices.slice(0, servicesMax) : undefined,
     timelines: [observed.api, ...observed.gateways, ...ports]

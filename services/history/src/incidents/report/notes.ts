@@ -4,7 +4,7 @@ import { formatTimeSpan } from '@kubelab/history/incident-text';
 import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
 import type { ClusterModel } from '../model/cluster-model.js';
-import { type Event, is, sortByTime } from '../model/events.js';
+import { type Event, is, mayBeDatedLate, sortByTime } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind, nameOf } from '../model/names.js';
 import { covers, forever, overlap } from '../model/spans.js';
@@ -32,10 +32,11 @@ export function notesOf(
     );
   const quorumLoss = graph.conditions.find(({ type }) => type === 'noQuorum');
   if (quorumLoss !== undefined && !graph.has('cluster.ended')) {
+    const bound = graph.events('component.ended', 'component.silent').some(mayBeDatedLate) ? 'at least ' : '';
     notes.push(
       quorumLoss.closedBy === undefined
         ? 'etcd cannot regain its quorum until a member comes back.'
-        : `etcd had no quorum for ${formatTimeSpan(quorumLoss.closedBy.timeMs - quorumLoss.openedBy.timeMs)}.`,
+        : `etcd had no quorum for ${bound}${formatTimeSpan(quorumLoss.closedBy.timeMs - quorumLoss.openedBy.timeMs)}.`,
     );
   }
   notes.push(...uncertaintyNotes(graph));
@@ -66,16 +67,14 @@ export function notesOf(
 
 /** Says which ends of the incident history-0 did not observe. */
 function uncertaintyNotes({ root, links }: IncidentGraph): string[] {
-  const unobservedMs = root.timeMs - root.earliestMs;
   const isStartUncertain =
     is(root, 'component.ended', 'component.silent', 'machine.ended', 'machine.silent') &&
-    unobservedMs > lateReportMs;
+    mayBeDatedLate(root);
   const isEndUncertain = [...links.keys()].some(
     (event) => is(event, 'component.ready', 'condition.cleared') && event.inferred,
   );
   return [
-    isStartUncertain &&
-      `history-0 did not observe the failure, which may have begun up to ${formatTimeSpan(unobservedMs)} earlier.`,
+    isStartUncertain && 'history-0 did not observe the failure, which may have begun earlier.',
     isEndUncertain &&
       'A check of the running cluster found a repair that was not recorded, and may have been earlier.',
   ].filter((text) => text !== false);

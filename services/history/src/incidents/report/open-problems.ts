@@ -54,7 +54,7 @@ const stateTexts: Readonly<Record<PresentState, string>> = {
 };
 
 export function openProblemsOf(
-  { progress: { open }, services, state, totalFailures }: Assessment,
+  { progress: { open }, services, state, totalFailures, throttling }: Assessment,
   model: ClusterModel,
 ): string[] {
   const clientsByServer = Multimap.of(open, ({ type, name }) =>
@@ -81,5 +81,6 @@ export function openProblemsOf(
   const leaseWaits = totalFailures
     .filter(({ componentKind, toMs }) => toMs === forever && !open.some(({ name }) => name === componentKind))
     .map(({ componentKind }) => `no ${componentKind} has taken the Lease yet`);
-  return [...new Set([...open.map(describe), ...leaseWaits])];
+  const limits = throttling?.toMs === forever ? [`${throttling.component} is throttled`] : [];
+  return [...new Set([...open.map(describe), ...leaseWaits, ...limits])];
 }

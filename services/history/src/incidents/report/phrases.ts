@@ -1,5 +1,5 @@
 import { formatTimeSpan } from '@kubelab/history/incident-text';
-import { type Span, totalDurationMs } from '../model/spans.js';
+import { type BoundedSpan, totalDurationMs } from '../model/spans.js';
 
 const namesMax = 3;
 
@@ -14,9 +14,11 @@ export function listText(names: readonly string[]): string {
     : `${shownNames.slice(0, -1).join(', ')} and ${shownNames.at(-1)}`;
 }
 
-export function durationText(spans: readonly Span[], nowMs: number): string {
+/** Returns `4.2 s`, `at least 4.2 s in total` or `4.2 s so far`. `qualifier` goes before the number. */
+export function durationText(spans: readonly BoundedSpan[], nowMs: number, qualifier = ''): string {
+  const bound = spans.some(({ isLowerBound }) => isLowerBound) ? 'at least ' : '';
   const totalSuffix = spans.length > 1 ? ' in total' : '';
-  return `${formatTimeSpan(totalDurationMs(spans, nowMs))}${totalSuffix}${spans.some(({ toMs }) => toMs > nowMs) ? ' so far' : ''}`;
+  return `${bound}${qualifier}${formatTimeSpan(totalDurationMs(spans, nowMs))}${totalSuffix}${spans.some(({ toMs }) => toMs > nowMs) ? ' so far' : ''}`;
 }
 
 /** Returns `Service web` or `Services web and shop/db`. */

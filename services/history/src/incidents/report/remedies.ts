@@ -71,6 +71,7 @@ function componentRemedies(graph: IncidentGraph, model: ClusterModel): string[] 
   return [
     ...advise('stopped', (matches) =>
       suggestDockerStart(
+        graph,
         statesOf(matches).flatMap((found) => (found.state === 'stopped' ? found.containers : [])),
         components,
       ),
@@ -100,15 +101,21 @@ function componentRemedies(graph: IncidentGraph, model: ClusterModel): string[] 
   ];
 }
 
-function suggestDockerStart(stopped: readonly string[], components: readonly string[]): string[] {
+function suggestDockerStart(
+  graph: IncidentGraph,
+  stopped: readonly string[],
+  components: readonly string[],
+): string[] {
   const containers = [...new Set(stopped)];
   const purpose = `To bring ${listText(containers)} back`;
   const recreate = recreateCommand(containers, components);
-  if (findEmptyMachines(containers, components).length > 0) return [`${purpose}, run: ${recreate}`];
-  return [
-    `${purpose}, run: docker compose start ${containers.join(' ')}`,
-    `If a container was removed, run: ${recreate}`,
-  ];
+  const actions = graph.events('component.ended').map(({ dockerAction }) => dockerAction);
+  if (actions.includes('remove') || findEmptyMachines(containers, components).length > 0)
+    return [`${purpose}, run: ${recreate}`];
+  const start = `${purpose}, run: docker compose start ${containers.join(' ')}`;
+  // Without Docker's record, a stopped container looks like a removed one. A stop may precede a removal.
+  const wereOnlyKilled = actions.length > 0 && actions.every((action) => action === 'kill');
+  return wereOnlyKilled ? [start] : [start, `If a container was removed, run: ${recreate}`];
 }
 
 function suggestStart(graph: IncidentGraph, names: readonly string[], { evidence }: ClusterModel): string[] {
@@ -118,7 +125,7 @@ function suggestStart(graph: IncidentGraph, names: readonly string[], { evidence
   if (evidence.isCompose && !graph.has('command.given')) {
     return names.every((name) => evidence.containers?.[name]?.state === 'running')
       ? [`To see why ${listText(names)} failed, run: docker compose logs ${names.join(' ')}`]
-      : suggestDockerStart(targetNames, evidence.components);
+      : suggestDockerStart(graph, targetNames, evidence.components);
   }
   const isWholeNode =
     graph.has('machine.ended', 'cluster.ended') ||

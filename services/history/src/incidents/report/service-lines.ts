@@ -2,20 +2,22 @@
 
 import { formatTimeSpan, pluralize } from '@kubelab/history/incident-text';
 import { systemServices } from '@kubelab/telemetry/connections';
+import { type Extent, failedPortsIn } from '../availability/extent.js';
 import type { ReadyEndpointCounts } from '../availability/readiness.js';
 import { spansWithState, type TargetStates } from '../availability/states.js';
-import type { Assessment, ObservedService } from '../inference/assessment.js';
+import type { Assessment } from '../inference/assessment.js';
+import type { ObservedService } from '../inference/observed.js';
 import { threatensTraffic } from '../inference/progress.js';
 import type { ServiceImpact } from '../inference/service-impact.js';
 import { isAbout } from '../model/events.js';
 import { nameOf } from '../model/names.js';
-import { intersectSpans, subtractSpans, totalDurationMs } from '../model/spans.js';
+import { mergeSpans, subtractSpans, totalDurationMs } from '../model/spans.js';
 import { lateReportMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText, servicesText } from './phrases.js';
 
-/** The maximum number of "may have been down for up to" caveats in a report. */
-const upperBoundsMax = 3;
+/** The maximum number of "may have failed earlier" caveats in a report. */
+const probeCaveatsMax = 3;
 
 /**
  * Display names of the built-in Services. They get no readiness line, because failures of their components
@@ -73,18 +75,18 @@ const readinessText = ({ initial, lowest }: ReadyEndpointCounts): string =>
  * Returns a line for a failure that affected only some clients of a Service, or undefined for other failures.
  */
 function describeClientFailure(
-  { measured, callers, down }: ServiceImpact,
+  { measured, callers, outages }: ServiceImpact,
   { overlapsClusterCrash }: Assessment,
   nowMs: number,
 ): ImpactLine | undefined {
   const builtInName = builtInNames[measured.service];
   if (callers.length === 0 && builtInName === undefined) return undefined;
   const subject = builtInName ?? servicesText([measured.service]);
-  const lengthMs = totalDurationMs(down, nowMs);
+  const lengthMs = totalDurationMs(outages, nowMs);
   const callerNames = callers.map((caller) => (caller.includes('/') ? `pod ${nameOf(caller)}` : caller));
   const connections =
     callerNames.length === 0 ? 'Some connections' : `Connections from ${listText(callerNames)}`;
-  const duration = lengthMs < 1 ? 'briefly' : `for ${durationText(down, nowMs)}`;
+  const duration = lengthMs < 1 ? 'briefly' : `for ${durationText(outages, nowMs)}`;
   const health = builtInName === undefined && !overlapsClusterCrash ? '; its endpoints stayed ready' : '';
   const text = `${connections} to ${subject} failed ${duration}${health}`;
   return { subject, severity: 'degraded', lengthMs, text };
@@ -107,43 +109,44 @@ function findingsText({ noPod, failures, failed, succeeded }: ServiceImpact): st
   return findings.filter(Boolean).join(', ');
 }
 
+/** Returns `was down for 4.0 s, and degraded for another 2.5 s`, or undefined for single failures. */
+function extentText({ down, degraded }: Extent, nowMs: number): string | undefined {
+  const [downMs = 0, degradedMs = 0] = [down, degraded].map((spans) => totalDurationMs(spans, nowMs));
+  if (downMs < 1) return degradedMs < 1 ? undefined : `was degraded for ${durationText(degraded, nowMs)}`;
+  const addition =
+    degradedMs < simultaneousMs ? '' : `, and degraded for ${durationText(degraded, nowMs, 'another ')}`;
+  return `was down for ${durationText(down, nowMs)}${addition}`;
+}
+
 function describeOutage(impact: ServiceImpact, nowMs: number): ImpactLine {
-  const { measured, down } = impact;
-  const ports = measured.ports.filter(
-    (port) => intersectSpans([spansWithState(port, 'down'), down]).length > 0,
-  );
+  const { measured, outages, down, rest } = impact;
+  const ports = failedPortsIn(outages, measured);
   const portNames = ports.length < measured.ports.length ? ports.flatMap(({ port }) => port ?? []) : [];
   const subject = `${servicesText([measured.service])}${portNames.length > 0 ? ` (port ${listText(portNames)})` : ''}`;
+  const whole =
+    totalDurationMs(rest, nowMs) < simultaneousMs
+      ? ''
+      : `, within an outage of ${durationText(mergeSpans([...outages, ...rest]), nowMs)}`;
   const findings = findingsText(impact);
-  const lengthMs = totalDurationMs(down, nowMs);
-  if (lengthMs < 1)
-    return { subject, severity: 'degraded', text: `${subject} had a brief failure: ${findings}` };
-  const partialSpans = intersectSpans([
-    ports.flatMap(({ spans }) => spans.filter(({ isPartial }) => isPartial)),
-    down,
-  ]);
-  const fullyDownMs = lengthMs - totalDurationMs(partialSpans, nowMs);
-  // Samples at the edges of an outage contain successes too.
-  const isDegraded = lengthMs - fullyDownMs > Math.min(2 * sampleGapMs, fullyDownMs);
-  const duration = durationText(down, nowMs);
-  if (isDegraded && fullyDownMs > sampleGapMs) {
-    const text = `${subject} was degraded for ${duration}, and down for ${formatTimeSpan(fullyDownMs)} of that time: ${findings}`;
-    return { subject, severity: 'down', lengthMs: fullyDownMs, text };
-  }
-  const severity = isDegraded ? 'degraded' : 'down';
-  return { subject, severity, lengthMs, text: `${subject} was ${severity} for ${duration}: ${findings}` };
+  return {
+    subject,
+    severity: down.length > 0 ? 'down' : 'degraded',
+    lengthMs: totalDurationMs(down.length > 0 ? down : outages, nowMs),
+    text: `${subject} ${extentText(impact, nowMs) ?? 'had a brief failure'}${whole}${findings && `: ${findings}`}`,
+  };
 }
 
 /** Describes a Service that was down during the incident for another reason. */
 function describeUnattributed(
-  { service, ports, outages, empty }: ObservedService,
+  { service, ports, outages, extent, empty }: ObservedService,
   { graph, prolongedServices }: Assessment,
   nowMs: number,
 ): ImpactLine[] {
   const down = ports.flatMap((port) => spansWithState(port, 'down'));
+  const failure = extentText(extent, nowMs) ?? 'had a brief failure';
   if (prolongedServices.includes(service)) {
     const subject = servicesText([service]);
-    const text = `${subject} failed for ${durationText(outages, nowMs)}: another incident caused that, and this one blocked the recovery`;
+    const text = `${subject} ${failure}: another incident caused that, and this one blocked the recovery`;
     return [{ subject, severity: 'degraded', lengthMs: totalDurationMs(outages, nowMs), text }];
   }
   const methods = new Set(down.flatMap(({ evidence }) => evidence));
@@ -158,7 +161,8 @@ function describeUnattributed(
   if (hasNoEndpoints && !isRelevant) return [];
   const subject = servicesText([service]);
   const lackedPods = hasNoEndpoints && totalDurationMs(subtractSpans(outages, empty), nowMs) < lateReportMs;
-  const outage = `${subject} had ${lackedPods ? 'no ready pod' : 'failed requests'} for ${durationText(outages, nowMs)}`;
+  const hadNoPod = lackedPods && extent.degraded.length === 0;
+  const outage = `${subject} ${hadNoPod ? `had no ready pod for ${durationText(extent.down, nowMs)}` : failure}`;
   return [
     {
       subject,
@@ -231,15 +235,15 @@ export function serviceCaveats(assessment: Assessment, nowMs: number): string[] 
   const unaffectedServices = userServices.filter(({ outages }) => outages.length === 0);
   const idleServices = unaffectedServices.flatMap(({ service, hasTraffic }) => (hasTraffic ? [] : service));
   const retryCount = observed.services.reduce((sum, service) => sum + service.retried, 0);
-  const upperBoundTexts = services
+  const probeTexts = services
     .filter(({ possiblyDown }) => totalDurationMs(possiblyDown, nowMs) >= 2 * simultaneousMs)
-    .slice(0, upperBoundsMax)
-    .map(({ measured, down, possiblyDown }) => {
-      const longest = formatTimeSpan(totalDurationMs([...down, ...possiblyDown], nowMs));
-      return `${servicesText([measured.service])} may have been down for up to ${longest}, counted from its last successful readiness probe`;
+    .slice(0, probeCaveatsMax)
+    .map(({ measured, possiblyDown }) => {
+      const lead = formatTimeSpan(totalDurationMs(possiblyDown, nowMs));
+      return `${servicesText([measured.service])} may have failed earlier: it last passed a readiness probe ${lead} before the outage`;
     });
   return [
-    ...upperBoundTexts,
+    ...probeTexts,
     retryCount > 0 &&
       `kube-proxy retried ${pluralize(retryCount, 'connection')} that Kubernetes would have failed`,
     idleServices.length > 0 && `No traffic to ${servicesText(idleServices)} was observed`,

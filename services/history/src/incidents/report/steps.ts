@@ -35,6 +35,7 @@ const derivedTexts: Readonly<Partial<Record<StepKind, (event: Event) => string>>
 
 const dockerTexts: Readonly<Record<DockerAction, string>> = {
   kill: 'is killed by Docker',
+  remove: 'is killed and removed by Docker',
   stop: 'has been stopped by Docker',
   pause: 'is paused by Docker',
   disconnect: 'is disconnected from the network by Docker',
@@ -54,6 +55,8 @@ export function eventText(event: Event): string {
 function stepText(event: Event, graph: IncidentGraph): string {
   const { isPowerOff, includesPods, targets } = graph.root;
   const [healEvent] = graph.events('fault.healed');
+  const [cause] = graph.links.get(event) ?? [];
+  if (is(event, 'component.answering') && cause?.cause.dockerAction === 'pause') return 'resumes';
   const text = eventText(event);
   const isFaultActive = is(graph.root, 'fault.injected') && event.timeMs < (healEvent?.timeMs ?? forever);
   if (!isFaultActive || !includesPods) return text;

@@ -190,7 +190,7 @@ function findNeededSamples(
   return measurements.services.flatMap(({ service, samples }) => {
     const serviceImpacts = impacts.list(service);
     const outages = mergeSpans(
-      serviceImpacts.flatMap(({ down }) => down.map((span) => widenSpan(span, sampleGapMs))),
+      serviceImpacts.flatMap((impact) => impact.outages.map((span) => widenSpan(span, sampleGapMs))),
     );
     const successes = samples.filter(({ failed, toMs }) => failed === 0 && toMs < beforeMs);
     // The latest success of each port shows that earlier outages are over.

@@ -1,0 +1,96 @@
+/*
+ * Passes Docker's record to history-0. Every `./kubelab` command writes it to files in a folder that the
+ * containers share, so nothing is lost while history-0 is down. A complete file ends with `end;`.
+ * services/history/src/incidents/docker-events.ts describes the entries.
+ */
+
+import { withQueryTimeout } from '@kubelab/wire';
+import { DiskError, type World } from '@kubelab/world';
+
+export const dockerSpoolPath = '/out/docker-events';
+/** Half of history-0's limit. Docker's 256 events fit into one batch. */
+const batchBytesMax = 64 * 2 ** 10;
+const ownRecordTimeoutMs = 3_000;
+const pollMs = 50;
+const fileNamePattern = /^[\w-]+\.(containers|events)$/;
+const endPattern = /(^|\n)end;\s*$/;
+
+type SpoolWorld = Pick<World, 'clock' | 'timers' | 'disk'>;
+
+export class DockerSpool {
+  readonly #world: SpoolWorld;
+  readonly #send: (output: string) => Promise<void>;
+  /** For each file, how much was sent, and where the next batch begins. */
+  readonly #positions = new Map<string, { readonly sentBytes: number; readonly nextBytes: number }>();
+
+  constructor(world: SpoolWorld, send: (output: string) => Promise<void>) {
+    this.#world = world;
+    this.#send = send;
+  }
+
+  /** Waits until Docker has responded to the wrapper of this command. The wrapper has created the files. */
+  async waitFor(name: string): Promise<void> {
+    const isWritten = async (suffix: string, pattern: RegExp) => {
+      const text = await this.#read(`${name}.${suffix}`, 0);
+      return text === undefined || text.length === batchBytesMax || pattern.test(text);
+    };
+    await withQueryTimeout(
+      this.#world,
+      async (signal) => {
+        while (
+          !signal.aborted &&
+          !((await isWritten('containers', endPattern)) && (await isWritten('events', /;/)))
+        )
+          await this.#world.timers.sleep(pollMs);
+      },
+      ownRecordTimeoutMs,
+    );
+  }
+
+  /** Sends what is new, and removes the complete files. Several commands may do this at the same time. */
+  async forward(): Promise<void> {
+    const { disk } = this.#world;
+    const allNames = await ignoringDiskErrors(() => disk.list(dockerSpoolPath));
+    const names = (allNames ?? []).filter((name) => fileNamePattern.test(name));
+    for (const name of this.#positions.keys()) if (!names.includes(name)) this.#positions.delete(name);
+    for (const name of names) while (await this.#forwardBatch(name));
+  }
+
+  /** Returns whether the file has more to send. */
+  async #forwardBatch(name: string): Promise<boolean> {
+    const { sentBytes = 0, nextBytes = 0 } = this.#positions.get(name) ?? {};
+    const text = (await this.#read(name, nextBytes)) ?? '';
+    const batch = text.slice(0, text.lastIndexOf(';') + 1);
+    if (nextBytes + batch.length > sentBytes && /\w /.test(batch)) await this.#send(batch);
+    // Consecutive batches share an event, which shows history-0 that none is missing between them.
+    const overlapIndex = batch.lastIndexOf('event ');
+    const advance =
+      overlapIndex < 0 && text.length === batchBytesMax ? batch.length : Math.max(0, overlapIndex);
+    this.#positions.set(name, { sentBytes: nextBytes + batch.length, nextBytes: nextBytes + advance });
+    if (endPattern.test(text))
+      await ignoringDiskErrors(() => this.#world.disk.remove(`${dockerSpoolPath}/${name}`));
+    return text.length === batchBytesMax && advance > 0;
+  }
+
+  /** Returns one character for each byte, or undefined if the file is gone. */
+  #read(name: string, position: number): Promise<string | undefined> {
+    const { disk } = this.#world;
+    const path = `${dockerSpoolPath}/${name}`;
+    return ignoringDiskErrors(async () => {
+      if ((await disk.fileSize(path)) === undefined) return undefined;
+      const file = await disk.open(path);
+      const bytes = await file.read(position, batchBytesMax).finally(() => file.close());
+      return Buffer.from(bytes).toString('latin1');
+    });
+  }
+}
+
+/** What cannot be read is a gap in the record, which the reports mention. */
+async function ignoringDiskErrors<T>(work: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await work();
+  } catch (error) {
+    if (error instanceof DiskError) return undefined;
+    throw error;
+  }
+}

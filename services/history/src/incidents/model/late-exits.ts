@@ -1,0 +1,60 @@
+/*
+ * A busy history-0 may learn of an exit only from the restart. For etcd members, this would also hide a lost
+ * quorum, so their exits are moved back to the first evidence since their last sign of life.
+ */
+
+import { type Event, is, isExit, sortByTime, withExactTime } from './events.js';
+import { isComponentKind, nameOf } from './names.js';
+import { covers, type Span } from './spans.js';
+import { inFlightMs, recurrenceMs, timingErrorMs } from './tolerances.js';
+
+export function dateLateExits(events: readonly Event[], writeOutages: readonly Span[]): readonly Event[] {
+  const isMemberExit = (event: Event) =>
+    is(event, 'component.ended') && isComponentKind(event.name, 'etcd-raft');
+  const lateExits = events.filter((event) => isMemberExit(event) && event.inferred);
+  if (lateExits.length === 0) return events;
+  const timesMs = new Map<Event, number>();
+  // A peer has found its connection closed, and the next one refused.
+  for (const exit of lateExits) {
+    const period = sinceLastSignOfLife(exit, events);
+    const witness = events.find(
+      ({ timeMs, causes: [cause], instance }) =>
+        covers(period, timeMs) &&
+        cause?.kind === 'failure' &&
+        !cause.inferred &&
+        nameOf(cause.subject) === exit.name &&
+        instance !== exit.name,
+    );
+    if (witness !== undefined) timesMs.set(exit, witness.timeMs);
+  }
+  // Writes stalled from another member's exit until this member was back, which one exit cannot explain.
+  const exitTimesMs = events.filter(isMemberExit).map((exit) => timesMs.get(exit) ?? exit.timeMs);
+  for (const exit of lateExits.filter((event) => !timesMs.has(event))) {
+    const outage = writeOutages.find((span) => covers(span, exit.timeMs));
+    const period = sinceLastSignOfLife(exit, events);
+    const sharedMs = exitTimesMs.find(
+      (timeMs) => outage && Math.abs(timeMs - outage.fromMs) < timingErrorMs && covers(period, timeMs),
+    );
+    if (sharedMs !== undefined) timesMs.set(exit, sharedMs);
+  }
+  return sortByTime(
+    events.map((event) => {
+      const timeMs = timesMs.get(event) ?? event.timeMs;
+      return timeMs < event.timeMs ? { ...withExactTime(event, timeMs), wording: undefined } : event;
+    }),
+  );
+}
+
+function sinceLastSignOfLife(exit: Event, events: readonly Event[]): Span {
+  const isSignOfLife = (event: Event) =>
+    event.instance === exit.name &&
+    event.timeMs < exit.timeMs &&
+    !isExit(event) &&
+    // history-0 writes a silence in the component's name. A pause or a disconnect has left the process alive.
+    (!is(event, 'component.silent') ||
+      event.dockerAction !== undefined ||
+      event.containerState === 'disconnected');
+  const { timeMs = 0, untilMs = timeMs, kind } = events.findLast(isSignOfLife) ?? {};
+  const aliveUntilMs = kind === 'component.silent' ? exit.timeMs : untilMs - inFlightMs;
+  return { fromMs: Math.max(aliveUntilMs, exit.timeMs - recurrenceMs), toMs: exit.timeMs };
+}

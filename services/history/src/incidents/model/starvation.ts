@@ -1,0 +1,66 @@
+// Decides which components stopped responding only because they had to wait for a CPU.
+
+import { type Event, is } from './events.js';
+import type { Evidence } from './evidence.js';
+import { actionsIn, type Disturbance, type Failure, failuresIn } from './failures.js';
+import { covers, overlap, widenSpan } from './spans.js';
+import { detectionMs, simultaneousMs, timingErrorMs } from './tolerances.js';
+
+export function cpuShortagesIn(events: readonly Event[]): Disturbance[] {
+  return events
+    .filter((event) => is(event, 'machine.overloaded'))
+    .map((onset) => ({ onset, fromMs: onset.timeMs, toMs: onset.untilMs ?? onset.timeMs }));
+}
+
+/** Whether history-0 has all of Docker's events from the time in which the event can have happened. */
+export function isInDockerRecord({ earliestMs, timeMs }: Event, { dockerCoverage = [] }: Evidence): boolean {
+  return dockerCoverage.some((span) => covers(span, Math.min(earliestMs, timeMs)) && covers(span, timeMs));
+}
+
+/** Sets `starvedBy` on each silence that a measured CPU shortage explains. */
+export function markStarvation(events: readonly Event[], evidence: Evidence): readonly Event[] {
+  const shortages = cpuShortagesIn(events).filter(({ onset }) => onset.cpuLimit === undefined);
+  if (shortages.length === 0) return events;
+  const actions = actionsIn(events);
+  const hasOtherCause = ({ name, timeMs, causes, dockerAction, containerState }: Event) =>
+    dockerAction !== undefined ||
+    containerState === 'disconnected' ||
+    causes.some(({ subject }) => subject === 'cluster/all') ||
+    actions.some(
+      (action) => action.targets.includes(name) && covers(widenSpan(action, timingErrorMs), timeMs),
+    );
+  const causes = new Map(
+    failuresIn(events)
+      .filter(({ mode, sightings }) => mode === 'unresponsive' && !sightings.some(hasOtherCause))
+      .flatMap((failure) => {
+        const shortage = findShortage(failure, shortages, evidence);
+        return shortage === undefined
+          ? []
+          : failure.sightings.map((event) => [event, shortage.onset] as const);
+      }),
+  );
+  return events.map((event) => (causes.has(event) ? { ...event, starvedBy: causes.get(event) } : event));
+}
+
+function findShortage(
+  failure: Failure,
+  shortages: readonly Disturbance[],
+  evidence: Evidence,
+): Disturbance | undefined {
+  const { onset, sightings, component, end } = failure;
+  // A process that reports a pause has neither run nor waited for a CPU.
+  const hasPaused = sightings.some(({ untilMs }) => untilMs !== undefined);
+  // A component misses its pings only if it waits for seconds, so a mild shortage alone is no explanation.
+  const longWait = shortages.findLast(
+    (shortage) =>
+      shortage.onset.instance === component &&
+      covers(widenSpan(shortage, simultaneousMs, -timingErrorMs), onset.timeMs),
+  );
+  if (longWait !== undefined && !hasPaused) return longWait;
+  // No other cause is left if it stayed on the network without a pause, or if Docker did nothing to it.
+  const isUndisturbed =
+    (onset.containerState === 'running' && !hasPaused) || isInDockerRecord(onset, evidence);
+  if (!isUndisturbed || end?.kind !== 'component.answering') return undefined;
+  const period = { fromMs: onset.timeMs, toMs: Math.min(failure.toMs, onset.timeMs + detectionMs) };
+  return shortages.find((shortage) => overlap(widenSpan(shortage, 0, detectionMs), period));
+}

@@ -96,7 +96,7 @@ const views = {
   incident: async (page) => {
     const incidents = JSON.parse(runKubelab(['incidents', '-o', 'json']));
     const { id } = incidents.find(({ subjects }) => subjects.includes('component/node-1'));
-    await viewOpener(`#/incidents/${id}`, '.report-facts')(page);
+    await viewOpener(`#/incidents/${id}`, '.report-summary')(page);
   },
   usage: (page) => {
     const [{ startMs }] = JSON.parse(runKubelab(['incidents', '-o', 'json']));

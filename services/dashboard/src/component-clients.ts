@@ -60,6 +60,8 @@ export type ConnectionChange = 'opened' | 'closed' | 'refused' | 'added' | 'remo
 export interface ComponentClients {
   readonly names: readonly string[];
   client(name: string): WireClient | undefined;
+  /** Whether a failed connection shows that the component's process is gone. */
+  provesExit(name: string): boolean;
   /** Reports changes of the connections until the returned function is called. */
   onConnection(listener: (name: string, change: ConnectionChange) => void): () => void;
   /** Calls an allowed method with the parameters in `head`. Rejects with a WireError. */
@@ -86,7 +88,11 @@ export function createComponentClients(
   context: WireContext,
   tls: TlsMaterial,
   components: MaybeLive<Readonly<Record<string, Address>>>,
+  isContainerRunning?: (name: string) => boolean | undefined,
 ): ComponentClients {
+  // On a busy machine, Docker's DNS server fails for running containers too.
+  const provesExit = (name: string): boolean =>
+    peers.get(name)?.client.dialError === 'refused' || isContainerRunning?.(name) !== true;
   const listeners = new Set<(name: string, change: ConnectionChange) => void>();
   const notifyListeners = (name: string, change: ConnectionChange) => {
     for (const listener of listeners) listener(name, change);
@@ -97,7 +103,7 @@ export function createComponentClients(
     };
     // Report a connection timeout as `closed`, not `refused`, because the component may only be busy.
     const onRefused = (_machine: unknown, isTimeout?: boolean) =>
-      createHook(isTimeout ? 'closed' : 'refused')();
+      createHook(isTimeout || !provesExit(name) ? 'closed' : 'refused')();
     const hooks = { onOpen: createHook('opened'), onClose: createHook('closed'), onRefused };
     const client: WireClient = dialWire(context, { addresses: [address], tls, to: name, ...hooks });
     return { name, client, end: () => void client.close() };
@@ -121,6 +127,7 @@ export function createComponentClients(
       return names;
     },
     client: (name) => peers.get(name)?.client,
+    provesExit,
     onConnection: (listener) => {
       listeners.add(listener);
       return () => void listeners.delete(listener);

@@ -1,9 +1,11 @@
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { runComponent } from '@kubelab/component';
+import { ComposeProbe } from '@kubelab/component/container-probe';
 import { startDashboard } from './start.js';
 
 const staticFilesDir = join(dirname(fileURLToPath(import.meta.url)), '../site');
+const probe = ComposeProbe.open(process.env);
 
 void runComponent({
   component: 'dashboard',
@@ -38,5 +40,6 @@ void runComponent({
       plainListen: flags['plain-listen'],
       apiservers: flags.apiserver,
       components: flags.components,
+      isContainerRunning: (name) => probe?.isRunning(name),
     }),
 });

@@ -31,6 +31,8 @@ export interface DashboardConfig extends ComponentConfig {
    * Sign-in links last as long as sessions, because no command can create a new link for such a cluster.
    */
   readonly isTestCluster?: boolean;
+  /** In Compose, whether a component's container runs. */
+  readonly isContainerRunning?: (name: string) => boolean | undefined;
 }
 
 export interface RunningDashboard extends RunningComponent {
@@ -49,7 +51,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     signOuts,
     isTestCluster === true ? sessionTtlMs : undefined,
   );
-  const clients = createComponentClients(context, tls, config.components);
+  const clients = createComponentClients(context, tls, config.components, config.isContainerRunning);
   const proxy = createApiProxy({ apiservers: config.apiservers, tls, log: telemetry.log });
   const disconnectFrom = (name: string) => {
     const address = secureAddressOf(name, config);

@@ -1,6 +1,7 @@
 // Tests what the dashboard reports while etcd members, apiservers or other components are unavailable.
 
 import { debugService } from '@kubelab/component';
+import type { IncidentSummary } from '@kubelab/history/incidents';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, serveWire } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
@@ -8,6 +9,7 @@ import t from 'tap';
 import { ActivityLog } from '../page/src/model/activity-log.js';
 import type { ApiHealth } from '../page/src/model/api-health.js';
 import { summarizeImpact } from '../page/src/model/impact-summary.js';
+import { withOutageLength } from '../page/src/model/outage-length.js';
 import { addUnreportedMembers, quorumAt, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { RequestSlots } from '../page/src/objects/model/request-slots.js';
@@ -75,27 +77,40 @@ t.test('quorum is reported as lost only with evidence', async (t) => {
   }
 });
 
-t.test('short delays of unrelated components become one notice, but outages stay listed', async (t) => {
-  const feedAfterTwoOutages = (names: readonly string[], outageState: 'silent' | 'down') => {
+t.test('a silence during a CPU shortage leaves the feed, but other outages stay listed', async (t) => {
+  const feedAfter = (outageState: 'silent' | 'down', status = {}) => {
     const activity = new ActivityLog();
-    for (const [step, state] of (
-      ['running', outageState, 'running', outageState, 'running'] as const
-    ).entries()) {
+    for (const [step, state] of (['running', outageState, 'running'] as const).entries()) {
       const sinceMs = step * 9_000;
       activity.recordComponents(
-        names.map((name) => ({ name, state, sinceMs, role: '', restarts: 0 })),
+        [{ name: 'dns-1', state, sinceMs, role: '', restarts: 0, ...status }],
         sinceMs,
       );
     }
-    return activity.entries.map(({ name, text }) => `${name} ${text}`);
+    return activity.entries.map(({ text }) => text);
   };
-  const unrelatedComponents = ['node-2', 'dns-1', 'chaos-0', 'scheduler-0'];
-  t.strictSame(feedAfterTwoOutages(unrelatedComponents, 'silent'), [
-    'The machine may be overloaded: 4 components responded up to 9.0 s late',
-  ]);
-  // Without merging, each component has four entries: the start and the end of both outages.
-  t.equal(feedAfterTwoOutages(unrelatedComponents, 'down').length, 16);
-  t.equal(feedAfterTwoOutages(['node-1', 'kube-proxy-1', 'cloud-controller-manager-0'], 'silent').length, 12);
+  t.strictSame(feedAfter('silent', { isShortOfCpu: true }), []);
+  t.match(feedAfter('silent'), { length: 2, 0: /^is back$/ });
+  t.match(feedAfter('down', { isShortOfCpu: true }), { length: 2, 0: /^is back$/ });
+});
+
+t.test('the feed takes the length of an outage from the incidents', async (t) => {
+  const textOf = (name: string, incidents: readonly object[]) =>
+    withOutageLength(
+      { atMs: 60_000, name, text: 'is back', tone: 'good', endsOutage: true },
+      incidents as IncidentSummary[],
+    ).text;
+  const downtime = (fromMs: number, toMs: number) => ({ downtimes: [{ component: 'dns-1', fromMs, toMs }] });
+  const outage = (down: object) => ({ effect: { services: [{ service: 'default/web', down: [down] }] } });
+  t.equal(textOf('dns-1', [downtime(1_000, 9_000)]), 'is back', 'an earlier outage');
+  t.equal(textOf('dns-1', [downtime(1_000, 9_000), downtime(51_000, 59_200)]), 'is back after 8.2 s');
+  t.equal(
+    textOf('Service default/web', [
+      outage({ fromMs: 20_000, toMs: 30_000, isLowerBound: true }),
+      outage({ fromMs: 30_000, toMs: 61_000 }),
+    ]),
+    'is back; it was down for at least 41.0 s',
+  );
 });
 
 t.test(

@@ -46,7 +46,7 @@ t.test('a leader failure is listed before the election, even if it is reported l
   t.strictSame(linesOf(activity), [
     '1000 etcd-raft-0 is down',
     '1200 etcd-raft-1 is the new leader in term 3',
-    '3500 etcd-raft-0 is back after 2.5 s',
+    '3500 etcd-raft-0 is back',
   ]);
   const step = { kind: 'raft.elected', instance: 'etcd-raft-1', timeMs: 1_042 } as IncidentStep;
   activity.correctTimes([step, { ...step, instance: 'etcd-raft-2', timeMs: 1_100 }]);
@@ -216,7 +216,7 @@ t.test('scaling to zero and back is not a pod move, but is reported as a Service
     activity.recordServices(new Map([['a/web', hasReadyEndpoint]]), index * 2_500);
   t.strictSame(linesOf(activity), [
     '5000 Service a/web lost its last ready pod',
-    '7500 Service a/web has a ready pod again after 2.5 s',
+    '7500 Service a/web has a ready pod again',
   ]);
 });
 

@@ -112,7 +112,7 @@ const views = {
   recording: ['/recording', 'text=Drop a recording here'],
   chaos: ['/chaos', '.fault-past'],
   incidents: ['/incidents', '.incident-title'],
-  incident: ['/incidents/1', '.report-facts'],
+  incident: ['/incidents/1', '.report-summary'],
   logs: ['/logs', '[aria-label="Log lines"] *'],
   usage: ['/usage', '.uplot'],
   raft: ['/raft', '.raft-events li'],

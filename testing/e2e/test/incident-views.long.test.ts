@@ -88,7 +88,7 @@ t.test('the dashboard shows the timeline, step links, a download and new inciden
   await dashboard.open('#/incidents/last');
   await page.waitForSelector('.report-step');
   await cluster.kubelab('stop', 'dns-0');
-  await page.waitForSelector('.report-facts >> text=dns-0 is down');
+  await page.waitForSelector('.report-summary >> text=dns-0 is down');
   t.strictSame([dashboard.errors, dashboard.externalRequests], [[], []]);
 });
 

@@ -36,6 +36,8 @@ export interface ComponentState {
   readonly ready: boolean;
   /** The host conditions that the component observes, if any. */
   readonly conditions?: readonly HostCondition[];
+  /** In its latest response, the component said that it had to wait for a CPU. */
+  readonly isShortOfCpu?: true;
   readonly memoryBytes: number | null;
   readonly pid: number | null;
   readonly uptimeMs: number | null;
@@ -109,7 +111,7 @@ export function pollStatus(
     if (lastResponseAtMs > requestedAtMs && isResponding(stateOf(name))) return;
     const missedCount = (missedPolls.get(name) ?? 0) + 1;
     missedPolls.set(name, missedCount);
-    const isDown = missing[0]?.reason === 'down';
+    const isDown = missing[0]?.reason === 'down' && clients.provesExit(name);
     // A busy component can miss one poll. A paused component misses the next as well.
     if (isDown || missedCount > 1)
       updateState(stateWithoutResponse(stateOf(name), isDown ? 'down' : 'silent', lastResponseAtMs));
@@ -217,6 +219,7 @@ function stateFromResponse(
     ...(typeof status.program === 'string' ? { program: status.program } : {}),
     ready,
     ...(conditions.length > 0 && { conditions }),
+    ...(status.isShortOfCpu === true && { isShortOfCpu: true }),
     memoryBytes: numberOrNull(status.memoryBytes),
     pid: numberOrNull(status.pid),
     uptimeMs,

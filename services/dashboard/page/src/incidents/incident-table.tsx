@@ -1,6 +1,6 @@
 import { dateText, recoveryText } from '@kubelab/history/incident-text';
 import type { IncidentList, IncidentSummary } from '@kubelab/history/incidents';
-import { isHarmlessOverload, overloadEpisodesText } from '@kubelab/history/overload-episodes';
+import { isOverloadEpisode, overloadEpisodesText } from '@kubelab/history/overload-episodes';
 import { useState } from 'preact/hooks';
 import { summarizeImpact } from '../model/impact-summary.js';
 import { link } from '../router.js';
@@ -21,7 +21,7 @@ export function IncidentTable() {
   const { data, receivedAtMs, error } = useHistoryQuery<IncidentList>('incidents', {}, () => refreshMs);
   const [showsEpisodes, setShowsEpisodes] = useState(false);
   const incidents = data?.incidents ?? [];
-  const episodes = incidents.filter(isHarmlessOverload);
+  const episodes = incidents.filter(isOverloadEpisode);
   const listed = incidents.filter((incident) => !episodes.includes(incident));
   return (
     <>

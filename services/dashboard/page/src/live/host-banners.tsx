@@ -6,13 +6,24 @@ import { lazyComponent } from './topology/lazy-component.js';
 
 const Advice = lazyComponent(async () => (await import('../ui/advice.js')).Advice);
 
-/** A banner above every view for each host condition that a component reports, such as a full disk. */
+/** One busy component says little about the machine. */
+const shortComponentsMin = 2;
+
+/** A banner above every view for a CPU shortage, and for each host condition such as a full disk. */
 export function HostBanners() {
   const conditions = mergeConditions(components.value.flatMap((component) => component.conditions ?? []));
+  const shortCount = components.value.filter(
+    ({ isShortOfCpu, state }) => isShortOfCpu && state !== 'down',
+  ).length;
   // Without `--`, npx would take the flags for its own.
   const kubelab = cliCommand().replace('--no ', '--no -- ');
   return (
     <>
+      {shortCount < shortComponentsMin ? null : (
+        <Banner tone="warn" title="The machine is short of CPU time.">
+          Everything is slower, and a component with no response may only be waiting for a CPU.
+        </Banner>
+      )}
       {conditions.map((condition) => (
         <Banner
           key={condition.kind}

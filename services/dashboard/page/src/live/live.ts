@@ -25,6 +25,7 @@ export interface ComponentState {
   /** The name of a custom program that replaces the built-in component. */
   readonly program?: string;
   readonly ready: boolean;
+  readonly isShortOfCpu?: true;
   readonly memoryBytes: number | null;
   readonly pid: number | null;
   readonly uptimeMs: number | null;

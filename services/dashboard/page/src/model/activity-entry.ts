@@ -11,6 +11,8 @@ export interface ActivityEntry {
   readonly count?: number;
   /** The kind of incident timeline step that matches this event. Used to look up the event's exact time. */
   readonly step?: IncidentStep['kind'];
+  /** The entry reports the end of an outage, whose length only the incident report knows. */
+  readonly endsOutage?: true;
   /** The URL to which the entry links. By default, the entry links to a related incident report. */
   readonly target?: string;
   /** For an entry about replaced pods, the scheduler instance that was active at the time. */

@@ -2,8 +2,6 @@ import type { Change } from '@kubelab/history/changes';
 import type { IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import type { PodInfo } from '../objects/model/pods.js';
 import type { ActivityEntry } from './activity-entry.js';
-import { durationText } from './format.js';
-import { OverloadDetector } from './overload.js';
 
 const entriesMax = 100;
 /**
@@ -25,6 +23,7 @@ interface ComponentSnapshot {
   readonly sinceMs: number;
   readonly role: string;
   readonly restarts: number;
+  readonly isShortOfCpu?: true;
 }
 
 interface Member {
@@ -52,11 +51,10 @@ export class ActivityLog {
   /** The latest entry about replaced pods, keyed by the node that lost the pods. */
   readonly #replacements = new Map<string, { entry: ActivityEntry; count: number; targets: Set<string> }>();
   #serviceReadiness: ReadonlyMap<string, boolean> = new Map();
-  /** When Services lost their last endpoint. */
-  readonly #emptiedAtMs = new Map<string, number>();
+  /** The Services that were seen to lose their last endpoint. */
+  readonly #emptiedServices = new Set<string>();
   /** The uids of the pods that have been seen failing. */
   #failedPodUids: ReadonlySet<string> = new Set();
-  readonly #overloadDetector = new OverloadDetector();
   #entries: readonly ActivityEntry[] = [];
 
   /** Latest first. Returns the same array until something changes. */
@@ -108,22 +106,13 @@ export class ActivityLog {
   /** Reports the Services that have lost or regained their ready endpoints since the last call. */
   recordServices(serviceReadiness: ReadonlyMap<string, boolean>, atMs: number): void {
     for (const [service, wasServing] of this.#serviceReadiness) {
-      const [name, isServing, sinceMs] = [
-        `Service ${service}`,
-        serviceReadiness.get(service),
-        this.#emptiedAtMs.get(service),
-      ];
+      const [name, isServing] = [`Service ${service}`, serviceReadiness.get(service)];
       if (wasServing && isServing === false) {
-        this.#emptiedAtMs.set(service, atMs);
+        this.#emptiedServices.add(service);
         this.add({ atMs, name, text: 'lost its last ready pod', tone: 'bad' });
-      } else if (isServing && sinceMs !== undefined)
-        this.add({
-          atMs,
-          name,
-          text: `has a ready pod again after ${durationText(atMs - sinceMs)}`,
-          tone: 'good',
-        });
-      if (isServing !== false) this.#emptiedAtMs.delete(service);
+      } else if (isServing && this.#emptiedServices.has(service))
+        this.add({ atMs, name, text: 'has a ready pod again', tone: 'good', endsOutage: true });
+      if (isServing !== false) this.#emptiedServices.delete(service);
     }
     this.#serviceReadiness = serviceReadiness;
   }
@@ -262,16 +251,17 @@ export class ActivityLog {
       this.add(entry);
     } else if (outage !== undefined) {
       this.#outages.delete(name);
-      const atMs = Math.max(sinceMs, outage.atMs);
-      const end: ActivityEntry = {
-        atMs,
-        name,
-        text: `is back after ${durationText(atMs - outage.atMs)}`,
-        tone: 'good',
-      };
-      this.add(end);
-      if (before?.state === 'silent' && before.restarts === after.restarts)
-        this.#setEntries(this.#overloadDetector.recordDelay({ start: outage, end }, this.#entries));
+      // A silence during a CPU shortage belongs to the shortage, which has its own banner.
+      if (before?.state === 'silent' && before.restarts === after.restarts && after.isShortOfCpu)
+        this.#setEntries(this.#entries.filter((other) => other !== outage));
+      else
+        this.add({
+          atMs: Math.max(sinceMs, outage.atMs),
+          name,
+          text: 'is back',
+          tone: 'good',
+          endsOutage: true,
+        });
     } else if (before !== undefined && after.restarts > before.restarts) {
       // The dashboard was not connected while the component was down.
       this.add({ atMs: sinceMs, name, text: 'was restarted', tone: 'good' });

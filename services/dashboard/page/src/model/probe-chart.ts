@@ -4,6 +4,7 @@ import type { IncidentSummary } from '@kubelab/history/incidents';
 
 export const chartSeconds = 60;
 const chartMs = chartSeconds * 1_000;
+const tickEveryMs = 15_000;
 const latencyScaleMinMs = 10;
 
 /** Horizontal positions are percentages of the chart's width. */
@@ -22,6 +23,7 @@ export interface ProbeChart {
   readonly gaps: readonly Extent[];
   /** From each failure to its recovery. */
   readonly marks: readonly (Extent & { readonly incident: IncidentSummary })[];
+  readonly ticks: readonly { readonly x: number; readonly timeMs: number }[];
   readonly latencyScaleMs: number;
 }
 
@@ -38,8 +40,12 @@ export function layOutProbeChart(input: {
   const extentOf = (fromMs: number, toMs: number) => ({ x: xOf(fromMs), width: xOf(toMs) - xOf(fromMs) });
   const seconds = input.seconds.filter((second) => isMeasured(second) && second.toMs > startMs);
   const latencyScaleMs = Math.max(latencyScaleMinMs, ...seconds.map(({ latency }) => latency?.maxMs ?? 0));
+  const firstTickMs = Math.ceil(startMs / tickEveryMs) * tickEveryMs;
   return {
     latencyScaleMs,
+    ticks: Array.from({ length: chartMs / tickEveryMs }, (_, index) => firstTickMs + index * tickEveryMs)
+      .filter((timeMs) => timeMs <= endMs && seconds.length > 0)
+      .map((timeMs) => ({ timeMs, x: xOf(timeMs) })),
     bars: seconds.map((second) => ({
       second,
       failedShare: second.failed / (second.failed + second.succeeded),

@@ -1,5 +1,11 @@
 import './probe.css';
-import { failuresText, isMeasured, latencyText, type ProbeSummary } from '@kubelab/chaos/probe-log';
+import {
+  failuresText,
+  isLowerBound,
+  isMeasured,
+  latencyText,
+  type ProbeSummary,
+} from '@kubelab/chaos/probe-log';
 import { type ProbeSecond, probeOverdueMs } from '@kubelab/chaos/service-probe';
 import { formatTimeSpan } from '@kubelab/history/incident-text';
 import { isHarmlessOverload } from '@kubelab/history/overload-episodes';
@@ -68,7 +74,7 @@ function Totals({ summary: { succeeded, failed, outages } }: { readonly summary:
       </p>
       {outage === undefined ? null : (
         <p class="probe-outage number">
-          Last outage: {outage.isRecovered ? '' : 'at least '}
+          Last outage: {isLowerBound(outage) ? 'at least ' : ''}
           {formatTimeSpan(outage.toMs - outage.fromMs)}
           {outage.succeeded > 0 ? ', partial' : ''}
         </p>
@@ -93,7 +99,7 @@ function secondText(second: ProbeSecond): string {
   ].join('\n');
 }
 
-function Chart({ chart: { bars, gaps, marks, latencyScaleMs } }: { readonly chart: ProbeChart }) {
+function Chart({ chart: { bars, gaps, marks, ticks, latencyScaleMs } }: { readonly chart: ProbeChart }) {
   return (
     <div class="probe-chart">
       <div class="probe-plot">
@@ -123,6 +129,11 @@ function Chart({ chart: { bars, gaps, marks, latencyScaleMs } }: { readonly char
               Incident {id}
             </a>
           </div>
+        ))}
+        {ticks.map(({ x, timeMs }) => (
+          <span key={timeMs} class="probe-tick muted number" style={{ left: `${x}%` }}>
+            {clockText(timeMs).slice(0, 8)}
+          </span>
         ))}
       </div>
       <p class="probe-legend muted number">

@@ -1,4 +1,5 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
+import { isOverloadEpisode } from '@kubelab/history/overload-episodes';
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
@@ -7,12 +8,13 @@ import type { ActivityEntry } from '../../model/activity-entry.js';
 import { findRelatedIncident } from '../../model/activity-log.js';
 import { mergeActivity } from '../../model/collapse-repeats.js';
 import { clockText } from '../../model/format.js';
+import { withOutageLength } from '../../model/outage-length.js';
 import type { PodInfo } from '../../objects/model/pods.js';
 import { link, setQuery } from '../../router.js';
 import { activityEntries, updateActivity } from '../activity-feed.js';
 import { chaosError, chaosMessage, injectFault } from '../chaos/chaos.js';
 import { lacksComponent } from '../live.js';
-import { quorumState } from '../raft/history.js';
+import { memberStates, quorumState } from '../raft/history.js';
 import { servicesWithoutEndpoints } from '../service-health.js';
 import { type RecentIncidents, useIncidents } from './incidents.js';
 import { ServiceAlerts } from './service-alerts.js';
@@ -52,7 +54,7 @@ export function ActivityStrip({ pods }: { readonly pods: readonly PodInfo[] }) {
             {lines.map((entry) => (
               <ActivityLine
                 key={`${entry.name} ${entry.text}`}
-                entry={entry}
+                entry={withOutageLength(entry, recentIncidents.incidents)}
                 incident={findRelatedIncident(entry, recentIncidents.incidents)}
               />
             ))}
@@ -130,6 +132,7 @@ function IncidentLinks({ incidents, receivedAtMs, error }: RecentIncidents) {
   return (
     <nav class="report-links" aria-label="Latest incidents">
       {incidents
+        .filter((incident) => !isOverloadEpisode(incident))
         .toSorted((a, b) => Number(a.open.length > 0) - Number(b.open.length > 0))
         .slice(-incidentLinksMax)
         .reverse()
@@ -146,7 +149,11 @@ function IncidentLinks({ incidents, receivedAtMs, error }: RecentIncidents) {
 
 function KillLeaderButton() {
   const unavailableReason = lacksComponent('chaos') ? 'needs chaos-0' : 'chaos-0 is not responding';
-  const statusText = quorumState.value === 'lost' ? 'etcd has no leader' : chaosMessage.value;
+  const members = memberStates.value;
+  const survivorCount = members.filter(({ state }) => state === 'running').length - 1;
+  const isLastKill = quorumState.value === 'held' && 2 * survivorCount <= members.length;
+  const warning = isLastKill ? 'etcd would lose its quorum' : chaosMessage.value;
+  const statusText = quorumState.value === 'lost' ? 'etcd has no leader' : warning;
   const isKilling = useSignal(false);
   const killLeader = async () => {
     isKilling.value = true;

@@ -3,6 +3,7 @@ import type { MemberSnapshot } from '../../model/cards.js';
 import type { LinkRate } from '../../model/rates.js';
 import { objectLink } from '../../objects/links.js';
 import { EndpointsTab } from '../../objects/tabs/endpoints-tab.js';
+import { probedService } from '../probe/probed-service.js';
 import { ComponentPanel } from './component-panel.js';
 import { ConnectionList } from './connection-list.js';
 import { ConnectionPanel } from './connection-panel.js';
@@ -61,6 +62,15 @@ export function DetailsPanel(props: {
           {kind === 'service' ? (
             <div class="side-text">
               <EndpointsTab namespace={namespace} name={name} />
+              {probedService.value === `${namespace}/${name}` ? null : (
+                <button
+                  type="button"
+                  class="button button-small"
+                  onClick={() => (probedService.value = `${namespace}/${name}`)}
+                >
+                  Start a client
+                </button>
+              )}
             </div>
           ) : null}
           <div class="side-head side-head-inner">

@@ -68,9 +68,9 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
                 {node === undefined ? '' : ` on ${node}`}
               </span>
               {connectedEndpoints.length === 0 ? null : (
-                <span class="muted number" title="This endpoint's share of recent connections">
+                <span class="muted number">
                   got {connectedEndpoints.filter((candidate) => candidate === endpointName).length} of{' '}
-                  {connectedEndpoints.length}
+                  {connectedEndpoints.length} recent connections
                 </span>
               )}
             </li>

@@ -378,13 +378,15 @@ export class Scheduler {
     this.#eventWriter.record(info.pod, { reason: 'Scheduled', note, trace });
     // A step is an entry in the cluster's timeline. Its text follows the name of this component.
     const text = `chooses ${nodeName} for pod ${info.key}, and binds it`;
-    tracer?.recordStep({
-      kind: 'pod.bound',
-      ...subjectAndCauses(info.pod, queuedPod.attempts > 1),
-      text,
-      timeMs,
-      trace,
-    });
+    // A former leader may only have found that its successor chose the same node.
+    if (!leadership.aborted)
+      tracer?.recordStep({
+        kind: 'pod.bound',
+        ...subjectAndCauses(info.pod, queuedPod.attempts > 1),
+        text,
+        timeMs,
+        trace,
+      });
     this.#traces.forget(info.key);
     span?.end();
     this.#metrics?.recordAttempt('scheduled', profile.schedulerName, startedAtMs);

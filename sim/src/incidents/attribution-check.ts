@@ -2,21 +2,26 @@
 // measurements come from a fresh analysis, and the attributed pieces from the archived reports.
 
 import type { Availability, Interval } from '@kubelab/history/availability';
-import type { Incident } from '@kubelab/history/incidents';
+import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import type { Period } from './clients.js';
 
 /** A single failure takes 1 ms in a timeline, and no time in a report. */
 const roundingMs = 1;
 
 export interface AttributionTruth {
-  readonly measured: { readonly period: Period; readonly availability: Availability };
+  readonly measured: {
+    readonly period: Period;
+    readonly availability: Availability;
+    /** An incident that began before the period can own a piece in it. */
+    readonly earlierIncidents: readonly IncidentSummary[];
+  };
 }
 
 export function* checkAttribution(
-  { measured: { period, availability } }: AttributionTruth,
+  { measured: { period, availability, earlierIncidents } }: AttributionTruth,
   incidents: readonly Incident[],
 ): Iterable<string> {
-  const effects = incidents.flatMap(({ effect }) => effect ?? []);
+  const effects = [...earlierIncidents, ...incidents].flatMap(({ effect }) => effect ?? []);
   const clip = (intervals: readonly Interval[]): Period[] =>
     intervals
       .map(({ fromMs, toMs = period.toMs }) => ({

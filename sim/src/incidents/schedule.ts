@@ -70,7 +70,7 @@ export function drawSchedule(random: Random): PlannedFault[] {
 }
 
 /** The faults must last long enough to be detected by a starved history-0. */
-const busyDurationMsMin = 15_000;
+const busyDurationMsMin = 18_000;
 
 /** Returns one or two faults for a busy machine. The first comes after seconds of overload. */
 export function drawBusySchedule(random: Random): PlannedFault[] {

@@ -192,7 +192,11 @@ export class IncidentTrial {
       sinceMs: fromMs,
       untilMs: period.toMs,
     });
-    return { period, availability: await incidentCluster.runUntilSettled(query) };
+    const availability = await incidentCluster.runUntilSettled(query);
+    const earlierIncidents = (await incidentCluster.listSummaries()).filter(
+      ({ startMs }) => startMs < fromMs,
+    );
+    return { period, availability, earlierIncidents };
   }
 
   async #takeSnapshot(historyFault: Fault): Promise<GroundTruth['snapshot']> {

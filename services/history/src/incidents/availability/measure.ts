@@ -13,7 +13,7 @@ import {
   subtractSpans,
   widenSpan,
 } from '../model/spans.js';
-import { inFlightMs, sampleGapMs } from '../model/tolerances.js';
+import { detectionMs, inFlightMs, sampleGapMs } from '../model/tolerances.js';
 import { type BackendHealth, backendHealthOf, podDisturbancesIn } from './backends.js';
 import { type BlindSpot, blindSpotsIn } from './blind-spots.js';
 import { allProbesFailingPeriodsOf, failingProbesIn } from './failing-probes.js';
@@ -60,6 +60,9 @@ export function measureAvailability(model: ClusterModel): Measurements {
   const routingUpdates = Multimap.of(model.events, (event) =>
     is(event, 'proxy.added') ? [serviceIn(event)] : [],
   );
+  const endpointChanges = Multimap.of(model.events, (event) =>
+    is(event, 'endpoint.added', 'endpoint.removed') ? [serviceIn(event)] : [],
+  );
   return {
     api: { target: 'api', spans: statesFrom(apiObservations(model, blindSpots)) },
     gateways: ['load-balancer', 'dns'].flatMap((target) => {
@@ -69,8 +72,12 @@ export function measureAvailability(model: ClusterModel): Measurements {
         : { target, spans: statesFrom([{ state: 'down', method: 'components', spans }]) };
     }),
     services: services.map((service) => {
+      const recorded = backendHealthOf(service, [
+        ...disturbances,
+        ...podRestartsOf(service, restarts, nowMs),
+      ]);
       const health = untilRouted(
-        backendHealthOf(service, [...disturbances, ...podRestartsOf(service, restarts, nowMs)]),
+        untilAdded(recorded, endpointChanges.list(service.service), nowMs),
         routingUpdates.list(service.service),
       );
       const unprobed = allProbesFailingPeriodsOf(service, failingProbes);
@@ -110,6 +117,17 @@ export function measureAvailability(model: ClusterModel): Measurements {
     blindSpots,
     proxyOutages: proxyOutagesIn(model, disturbances),
   };
+}
+
+/** history-0 dates a change that its watch has missed by the next list. The controller's step is exact. */
+function untilAdded(health: BackendHealth, changes: readonly Event[], nowMs: number): BackendHealth {
+  const shorten = (span: Span): Span => {
+    const last = changes.findLast(({ timeMs }) => covers(span, timeMs));
+    const isMissed =
+      last?.kind === 'endpoint.added' && last.timeMs + detectionMs < Math.min(span.toMs, nowMs);
+    return isMissed ? { fromMs: span.fromMs, toMs: last.timeMs } : span;
+  };
+  return { ...health, empty: health.empty.map(shorten) };
 }
 
 /** A new endpoint ends an outage only when a proxy sends connections to it. */

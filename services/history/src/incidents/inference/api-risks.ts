@@ -92,11 +92,17 @@ export function apiRisks(
     byIncident([...own.onsets, ...own.lasting]),
     fatal.filter((risk) => !isOverload(risk)),
     byIncident(onsets).filter(({ owner }) => hasLostLeader(owner)),
-    byIncident(onsets).filter((risk) => !isOverload(risk)),
+    [...byIncident(onsets), ...graphs.flatMap(electionRisks)].filter((risk) => !isOverload(risk)),
     [...byIncident(symptoms), ...[...fatal, ...byIncident(onsets)].filter(isOverload)],
     byIncident(lasting),
     byIncident(overflows),
   ];
+}
+
+/** An election stalls writes until the apiservers have found the new leader, even if its cause is unknown. */
+function electionRisks(owner: IncidentGraph) {
+  const { root } = owner;
+  return is(root, 'raft.leaderLost') ? { owner, fromMs: root.timeMs, toMs: root.timeMs + reactionMs } : [];
 }
 
 function hasLostLeader(graph: IncidentGraph): boolean {

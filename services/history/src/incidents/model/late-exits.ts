@@ -14,28 +14,34 @@ export function dateLateExits(events: readonly Event[], writeOutages: readonly S
   const lateExits = events.filter((event) => isMemberExit(event) && event.inferred);
   if (lateExits.length === 0) return events;
   const timesMs = new Map<Event, number>();
-  // A peer has found its connection closed, and the next one refused.
+  // A follower has found its connection to the leader closed, and the next one refused.
   for (const exit of lateExits) {
     const period = sinceLastSignOfLife(exit, events);
     const witness = events.find(
-      ({ timeMs, causes: [cause], instance }) =>
+      ({ kind, timeMs, causes: [cause] }) =>
+        kind === 'raft.leaderLost' &&
         covers(period, timeMs) &&
         cause?.kind === 'failure' &&
         !cause.inferred &&
-        nameOf(cause.subject) === exit.name &&
-        instance !== exit.name,
+        nameOf(cause.subject) === exit.name,
     );
     if (witness !== undefined) timesMs.set(exit, witness.timeMs);
   }
   // Writes stalled from another member's exit until this member was back, which one exit cannot explain.
   const exitTimesMs = events.filter(isMemberExit).map((exit) => timesMs.get(exit) ?? exit.timeMs);
-  for (const exit of lateExits.filter((event) => !timesMs.has(event))) {
-    const outage = writeOutages.find((span) => covers(span, exit.timeMs));
-    const period = sinceLastSignOfLife(exit, events);
+  const undated = lateExits.filter((event) => !timesMs.has(event));
+  const mayHaveExitedAt = (exit: Event, timeMs: number) => covers(sinceLastSignOfLife(exit, events), timeMs);
+  for (const exit of undated) {
+    const { fromMs } = writeOutages.find((span) => covers(span, exit.timeMs)) ?? {};
+    if (fromMs === undefined || exit.timeMs - fromMs < timingErrorMs) continue;
     const sharedMs = exitTimesMs.find(
-      (timeMs) => outage && Math.abs(timeMs - outage.fromMs) < timingErrorMs && covers(period, timeMs),
+      (timeMs) => Math.abs(timeMs - fromMs) < timingErrorMs && mayHaveExitedAt(exit, timeMs),
     );
+    // If neither exit was seen, both had happened when the writes stalled.
+    const suspects = undated.filter((other) => other.earliestMs <= fromMs && mayHaveExitedAt(other, fromMs));
     if (sharedMs !== undefined) timesMs.set(exit, sharedMs);
+    else if (suspects.length > 1 && suspects.includes(exit))
+      for (const other of suspects) timesMs.set(other, fromMs);
   }
   return sortByTime(
     events.map((event) => {

@@ -63,7 +63,7 @@ if exist "%spool%" type nul >"%marker%"
 set KUBELAB_RECORD=yes
 start "" /b cmd /d /c call "%self%" <nul >nul 2>&1
 set "KUBELAB_RECORD="
-call %compose% run %options% kubelab %*
+%compose% run %options% kubelab %*
 set "code=%ERRORLEVEL%"
 del "%marker%" 2>nul
 exit /b %code%
@@ -76,7 +76,7 @@ set "now="
 for /f %%t in ('docker info --format "{{.SystemTime}}" 2^>nul ^<nul') do set "now=%%t"
 if not defined now exit /b 0
 set "ids="
-for /f %%i in ('docker ps --quiet --last 200 --filter "label=com.docker.compose.service" 2^>nul ^<nul') do call set "ids=%%ids%% %%i"
+for /f %%c in ('docker ps --quiet --last 200 --filter "label=com.docker.compose.service" 2^>nul ^<nul') do call set "ids=%%ids%% %%c"
 call docker container inspect --format "container {{truncate .Id 12}} {{index .Config.Labels `com.docker.compose.project`}} {{index .Config.Labels `com.docker.compose.service`}}; state {{truncate .Id 12}} {{.State.Status}} {{.State.ExitCode}} {{.State.OOMKilled}} {{.State.FinishedAt}};" %ids% >"%file%.part" 2>nul <nul
 call docker events --since 720h --until "%now%" --format "container {{truncate .Actor.ID 12}} {{index .Actor.Attributes `com.docker.compose.project`}} {{index .Actor.Attributes `com.docker.compose.service`}}; event {{.TimeNano}} {{truncate (or (index .Actor.Attributes `container`) .Actor.ID) 12}} {{truncate (print .Action) 10}} {{index .Actor.Attributes `signal`}};" >>"%file%.part" 2>nul <nul
 >>"%file%.part" echo end;
@@ -85,12 +85,12 @@ exit /b 0
 
 rem Runs in the background until the command has removed its marker, for at most a day.
 :keep_recording
-for /l %%n in (1,1,17280) do (
-  ping -n 6 127.0.0.1 >nul
-  if not exist "%marker%" exit /b 0
-  call :record
-)
-exit /b 0
+ping -n 6 127.0.0.1 >nul
+set /a rounds+=1
+if not exist "%marker%" exit /b 0
+if %rounds% gtr 17280 exit /b 0
+call :record
+goto keep_recording
 
 rem A failover test needs programs that the container lacks: failover/src/install/user-tools.ts.
 :scenario

@@ -92,7 +92,9 @@ function describeClientFailure(
   return { subject, severity: 'degraded', lengthMs, text };
 }
 
-function findingsText({ noPod, failures, failed, succeeded }: ServiceImpact): string {
+function findingsText({ noPod, degraded, failures, failed, succeeded }: ServiceImpact): string {
+  // The first and the last sample of a total outage can include successes from outside it.
+  const successes = succeeded > 0 && degraded.length > 0 ? ` while ${succeeded} succeeded` : '';
   const failedOperations = failures.reduce(
     (sum, sample) => sum + (sample.method === 'client' ? sample.failed - (sample.stalled ?? 0) : 0),
     0,
@@ -102,8 +104,7 @@ function findingsText({ noPod, failures, failed, succeeded }: ServiceImpact): st
     failedOperations > 0 && `${pluralize(failedOperations, 'client operation')} failed`,
     failedOperations === 0 && failures.some(({ stalled = 0 }) => stalled > 0) && 'the client stalled',
     // The kernel may refuse or forward connections before a kube-proxy can count them.
-    failed > 0 &&
-      `at least ${pluralize(failed, 'connection')} failed${succeeded > 0 ? ` while ${succeeded} succeeded` : ''}`,
+    failed > 0 && `at least ${pluralize(failed, 'connection')} failed${successes}`,
     failures.some(({ method }) => method === 'sockets') && 'TCP connections stalled',
   ];
   return findings.filter(Boolean).join(', ');

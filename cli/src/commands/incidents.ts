@@ -9,7 +9,11 @@ export const addIncidentsCommand: AddCommand<ActionHost> = (program, host, getDa
     .command('incidents')
     .description("list incidents (failures that kubelab detected), or show one incident's timeline and cause")
     .argument('[id]', "incident number, or 'last'", parseIncidentId)
-    .option('--all', 'show every timeline entry; without an ID, also list harmless overload episodes', false)
+    .option(
+      '--all',
+      'show the whole summary and every timeline entry; without an ID, also list overload episodes',
+      false,
+    )
     .option(
       '-f, --follow',
       'print new timeline entries until the cluster recovers; without an ID, wait for the next incident',

@@ -17,7 +17,7 @@ import {
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 import { runSteps } from '../src/run-steps.js';
 import { checkSecretIsRedacted } from '../src/secret-redaction.js';
-import { afterComposeUp, composeUp, toDockerStep, tourSteps } from '../src/tours.js';
+import { afterComposeUp, composeUp, toLocalStep, tourSteps } from '../src/tours.js';
 import { chaosFaultTests, faultContractTests } from './chaos-faults.js';
 import {
   type ClusterTest,
@@ -193,7 +193,7 @@ runTests([
 ]);
 
 t.test('the tour in docs/start/tour.md works from the tools container', async (t) => {
-  await runSteps(t, tourSteps.map(toDockerStep), dockerOnlyShell);
+  await runSteps(t, tourSteps, dockerOnlyShell);
   await cluster.kubectl('delete', '-f', `${checkout.path}/examples/web.yaml`);
 });
 
@@ -276,7 +276,7 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
     const steps = tourSteps.filter(
       ({ command }) => !isBriefRun || !/kubelab (kill|pause|resume|start|chaos|incidents)/.test(command),
     );
-    const checkoutSteps = steps.map((step) => ({
+    const checkoutSteps = steps.map(toLocalStep).map((step) => ({
       ...step,
       command: step.command
         .replace('npx --no kubelab', 'node "$MAIN" --data "$DATA"')

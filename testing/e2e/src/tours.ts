@@ -39,6 +39,7 @@ const leaderKillSteps: readonly Step[] = [
     mayRetry: true,
   },
   { command: './kubelab incidents last', outputPattern: /etcd-raft-\d \(the leader\)/, mayRetry: true },
+  { command: 'docker compose start', outputPattern: /etcd-raft-\d/ },
 ];
 
 /** This command stays in the foreground. The pattern matches its output after the node failure. */
@@ -76,6 +77,11 @@ const nodeFailureSteps: readonly Step[] = [
       /node-1[\s\S]*client\s+operations\s+failed[\s\S]*Recovered after[\s\S]* declares node-1 lost[\s\S]* evicts pod /,
     mayRetry: true,
   },
+  {
+    command: './kubelab trace deployment/nginx',
+    outputPattern: /toleration[\s\S]*Time spent/,
+    mayRetry: true,
+  },
   { command: './kubelab logs deployment/nginx', outputPattern: /nginx-.*"GET \/ HTTP/, mayRetry: true },
   { command: 'docker compose start', outputPattern: /machine-1/ },
   { command: './kubelab status', outputPattern: /6443 is ready/, mayRetry: true },
@@ -83,62 +89,68 @@ const nodeFailureSteps: readonly Step[] = [
 
 export const dockerTour: readonly Step[] = [...leaderKillSteps, ...nodeFailureSteps];
 
-/** The commands of docs/start/tour.md for a Node.js installation. `toDockerStep` rewrites them for Docker. */
+/** The commands of docs/start/tour.md for Docker. `toLocalStep` rewrites them for Node.js. */
 export const tourSteps: readonly Step[] = [
-  { command: 'kubectl apply -f examples/echo.yaml', outputPattern: /deployment.apps\/echo created/ },
-  { command: 'kubectl rollout status deployment/echo', outputPattern: /successfully rolled out/ },
-  { command: 'kubectl get pods -o wide', outputPattern: /(echo-\S+ +1\/1 +Running .* node-\d [\s\S]*){3}/ },
+  {
+    command: './kubelab kubectl apply -f examples/echo.yaml',
+    outputPattern: /deployment.apps\/echo created/,
+  },
+  { command: './kubelab kubectl rollout status deployment/echo', outputPattern: /successfully rolled out/ },
+  {
+    command: './kubelab kubectl get pods -o wide',
+    outputPattern: /(echo-\S+ +1\/1 +Running .* node-\d [\s\S]*){3}/,
+  },
   { command: 'curl http://127.0.0.1:30080/', outputPattern: /"pod":"echo-/ },
   {
-    command: 'npx --no kubelab status',
+    command: './kubelab status',
     outputPattern: /etcd-raft-\d +running +leader[\s\S]* is ready/,
     mayRetry: true,
   },
   {
-    command: 'npx --no kubelab kill leader',
+    command: './kubelab kill leader',
     outputPattern: /killed\n[\s\S]* leads after [\s\S]*none was lost[\s\S]*is ready after/,
   },
-  { command: 'npx --no kubelab pause apiserver-0', outputPattern: /^apiserver-0 paused\n/ },
-  { command: 'npx --no kubelab resume apiserver-0', outputPattern: /^apiserver-0 resumed\n/ },
+  { command: './kubelab pause apiserver-0', outputPattern: /^apiserver-0 paused\n/ },
+  { command: './kubelab resume apiserver-0', outputPattern: /^apiserver-0 resumed\n/ },
   {
-    command: 'npx --no kubelab kill node-1 --whole-node',
+    command: './kubelab kill node-1 --whole-node',
     outputPattern: /^node-1 and kube-proxy-1.* killed\n/,
   },
   {
-    command: 'npx --no kubelab start node-1 --whole-node',
+    command: './kubelab start node-1 --whole-node',
     outputPattern: /^node-1 and kube-proxy-1.* started\n/,
   },
-  { command: 'npx --no kubelab chaos inject partition leader / etcd-raft', outputPattern: /partition/ },
-  { command: 'npx --no kubelab chaos heal', outputPattern: /healed/ },
+  { command: './kubelab chaos inject partition leader / etcd-raft', outputPattern: /partition/ },
+  { command: './kubelab chaos heal', outputPattern: /healed/ },
   {
-    command: 'npx --no kubelab incidents',
+    command: './kubelab incidents',
     outputPattern: /\(the leader\) was killed[\s\S]*partition/,
     mayRetry: true,
   },
-  { command: 'npx --no kubelab incidents last --save incident.html', outputPattern: /incident\.html/ },
+  { command: './kubelab incidents last --save incident.html', outputPattern: /incident\.html/ },
   {
-    command: 'npx --no kubelab logs etcd-raft --grep leader',
+    command: './kubelab logs etcd-raft --grep leader',
     outputPattern: /etcd-raft-\d.*leader/,
     mayRetry: true,
   },
-  { command: 'npx --no kubelab trace deployment/echo', outputPattern: /controller-manager/ },
+  { command: './kubelab trace deployment/echo', outputPattern: /controller-manager/ },
   {
-    command: 'npx --no kubelab trace apply -f examples/web.yaml',
+    command: './kubelab trace apply -f examples/web.yaml',
     outputPattern: /scheduler-\d[\s\S]*node-\d/,
   },
-  { command: 'npx --no kubelab why web', outputPattern: /node-1[\s\S]*node-2|node-2[\s\S]*node-1/ },
-  { command: 'npx --no kubelab why web --to service/echo:80', outputPattern: /echo/ },
-  { command: 'npx --no kubelab trace --limit 20', outputPattern: / > / },
-  { command: 'eval "$(npx --no kubelab env etcdctl)"', outputPattern: noOutput },
+  { command: './kubelab why web', outputPattern: /node-1[\s\S]*node-2|node-2[\s\S]*node-1/ },
+  { command: './kubelab why web --to service/echo:80', outputPattern: /echo/ },
+  { command: './kubelab trace --limit 20', outputPattern: / > / },
+  { command: 'eval "$(./kubelab env etcdctl)"', outputPattern: noOutput },
   { command: 'etcdctl endpoint status -w table', outputPattern: /(https:\/\/127\.0\.0\.1:\d+ [\s\S]*){3}/ },
   { command: 'etcdctl get /registry/core/pods --prefix --keys-only', outputPattern: /\/default\/echo-/ },
 ];
 
-/** Rewrites a step's command for Docker, as docs/start/tour.md instructs. */
-export function toDockerStep(step: Step): Step {
+/** Rewrites a step's command for a cluster without Docker, and for the user's own kubectl. */
+export function toLocalStep(step: Step): Step {
   const command = step.command
-    .replace('npx --no kubelab', './kubelab')
-    .replace(/^kubectl /, './kubelab kubectl ');
+    .replace('./kubelab kubectl', 'kubectl')
+    .replace('./kubelab', 'npx --no kubelab');
   return { ...step, command };
 }
 

@@ -7,7 +7,7 @@ import { root } from '../src/cluster.js';
 import { reserveEchoPort, untilSubnetIsFree } from '../src/port-locks.js';
 import { mustRun, run } from '../src/run.js';
 import { runSteps } from '../src/run-steps.js';
-import { npmStartSteps, tourSteps } from '../src/tours.js';
+import { npmStartSteps, toLocalStep, tourSteps } from '../src/tours.js';
 
 /** A copy of the checkout, because the commands use its `.kubelab` folder and the default ports. */
 const checkoutCopy = mkdtempSync(join(tmpdir(), 'kubelab-readme-'));
@@ -35,5 +35,5 @@ t.test("the README's Node.js quick start and the tour work as written", async (t
   // A shortened test run stops after the first kill, because the Docker Compose test covers the whole tour.
   const briefStepCount = tourSteps.findIndex(({ command }) => command.endsWith('kill leader')) + 1;
   const steps = isBriefRun ? tourSteps.slice(0, briefStepCount) : tourSteps;
-  await runSteps(t, [...npmStartSteps, ...steps], { cwd: checkoutCopy, env });
+  await runSteps(t, [...npmStartSteps, ...steps.map(toLocalStep)], { cwd: checkoutCopy, env });
 });

@@ -416,7 +416,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'usage', {
         containers: [
-          scriptContainer('n=0; while [ $n -lt 20000 ]; do n=$((n+1)); done; echo done; exec sleep 60'),
+          scriptContainer('n=0; while [ $n -lt 100000 ]; do n=$((n+1)); done; echo done; exec sleep 60'),
         ],
       });
       await pod.untilLogged('done');

@@ -10,9 +10,9 @@ skipFileIf(missingPrograms('etcdctl'));
 
 /**
  * Tests that kubelab's etcd can open `fixtures/format-1`, a data directory in the first released on-disk
- * format, written by commit faf4f41 (docs/reference/files.md#stored-formats). Every later version must be able
- * to open this data. Never change the fixture. It holds an etcd member's data at revision 28, with 24 keys
- * under `key/`.
+ * format, written by commit faf4f41 (docs/reference/files.md#stored-formats). Every later version must be
+ * able to open this data. Never change the fixture. It holds an etcd member's data at revision 28, with 24
+ * keys under `key/`.
  */
 const fixtureFolder = join(root, 'testing/e2e/fixtures/format-1');
 const tempFolder = mkdtempSync(join(tmpdir(), 'kubelab-format-1-'));

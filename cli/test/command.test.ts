@@ -83,6 +83,9 @@ t.test('the help fits on one screen, starts with the main uses, and points to th
   ]);
   t.match(stdout, "'kubelab help --all'");
   t.equal(runKubelab('help').stdout, stdout);
+  const readme = readFileSync(join(cliFolder, '../README.md'), 'utf8');
+  for (const name of new Set(readme.match(/(?<=(\.\/|--no )kubelab )[a-z]+/g)))
+    t.match(stdout, `\n  ${name} `, `the README uses ${name}`);
 
   const fullHelp = runKubelab('help', '--all');
   t.equal(fullHelp.status, 0);

@@ -28,12 +28,14 @@ function overviewSections(isWrapper: boolean): Section[] {
         ...(isWrapper ? [] : lifecycleRows),
         ['status', 'show the status of all components'],
         ['kubectl ARGS', 'run kubectl against the cluster'],
+        ['services', 'list the URLs of Services, or probe one'],
         ['dashboard', 'print a sign-in link for the dashboard'],
       ],
     },
     {
       title: 'Break and observe it',
       rows: [
+        ['which ROLE', 'print the component that has a role, such as leader'],
         ['kill COMPONENT', 'kill a component, such as leader or node-1'],
         ['chaos', 'inject and heal pod, node, network and disk faults'],
         ['incidents', 'explain each failure, from its cause to the recovery'],

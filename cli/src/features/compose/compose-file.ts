@@ -9,7 +9,7 @@ const fileHeader = `# A kubelab cluster with a container for each component: \`d
 # See docs/tasks/compose.md for the guide and the variables. Use Compose v2 or later: on current Docker engines,
 # docker-compose 1.29 can start the cluster, but crashes when it recreates a container.
 #
-#   kubectl -> endpoint -> apiserver -> etcd-raft      the only clients of the Raft cluster are the apiservers
+#   kubectl -> endpoint -> apiserver -> etcd-raft      of Kubernetes' components, only the apiservers use the Raft cluster
 #                             ^
 #            scheduler, controller-manager, node (the kubelet), kube-proxy      watch the API, and write to it
 #

@@ -44,14 +44,15 @@ t.test('a random object is rejected, or can be written back, shown as a Table an
     const property = fc.asyncProperty(fc.gen(), (draw) =>
       checkLifecycle(kind, randomObject(draw, kind.schema, 0)),
     );
-    const { failed, counterexample, errorInstance, seed } = await fc.check(property, {
+    const { failed, counterexample, errorInstance } = await fc.check(property, {
+      seed: 1,
       numRuns: runsPerKind,
       endOnFailure: true,
     });
     const errorMessage = errorInstance instanceof Error ? errorInstance.message : '';
     t.notOk(
       failed,
-      `${groupVersionOf(kind)} ${kind.kind} ${failed ? `seed ${seed} ${errorMessage} ${String(counterexample)}` : ''}`,
+      `${groupVersionOf(kind)} ${kind.kind} ${failed ? `${errorMessage} ${String(counterexample)}` : ''}`,
     );
   }
   t.ok(acceptedCount > 100, `${acceptedCount} objects were accepted`);

@@ -21,9 +21,9 @@ function findShellScripts(folder) {
 
 const scripts = [
   'kubelab',
-  ...readdirSync(join(root, '.ci'))
-    .filter((name) => !name.endsWith('.md'))
-    .map((name) => `.ci/${name}`),
+  ...readdirSync(join(root, '.ci'), { withFileTypes: true })
+    .filter((file) => file.isFile() && !file.name.endsWith('.md'))
+    .map(({ name }) => `.ci/${name}`),
   ...findShellScripts('.'),
 ];
 const result = spawnSync('shellcheck', ['--external-sources', ...scripts], { cwd: root, stdio: 'inherit' });

@@ -150,6 +150,9 @@ export function failuresText(failures: Readonly<Record<string, number>>): string
 export const isLowerBound = (outage: ProbeOutage): boolean =>
   !outage.isRecovered || outage.isStartUnmeasured === true;
 
+/** A few requests that were sent during a total outage can succeed after its end. */
+export const isPartial = ({ succeeded, failed }: ProbeOutage): boolean => 20 * succeeded > failed;
+
 export function latencyText(ms: number): string {
   return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`;
 }

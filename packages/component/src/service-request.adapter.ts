@@ -1,7 +1,8 @@
 // Sends single requests of the live client with the protocol checks of images/kubelab/probe.
 
+import dns from 'node:dns';
 import { createRequire } from 'node:module';
-import type { Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { resolve } from 'node:path';
 import { probeTimeoutMs } from '@kubelab/chaos/service-probe';
 import { socketText } from '@kubelab/telemetry/connections';
@@ -28,13 +29,14 @@ interface ProbeImage {
 export function createServiceRequester(imageDirectory: string): SendServiceRequest {
   let image: ProbeImage | undefined;
   let lowestPort: number | undefined;
+  const lastAddressOf = createAddressCache();
   return async ({ url, host, port, detects }) => {
     image ??= loadProbeImage(imageDirectory);
     lowestPort ??= lowestAllowedPort();
     let source: string | undefined;
     const target: Target = {
       url: new URL(url),
-      host,
+      host: lastAddressOf(host) ?? host,
       // Without root, Services and pods on the loopback network serve low ports at an offset.
       port: host.startsWith('127.') && port < lowestPort ? port + fallbackPortOffset : port,
       onSocket: (socket) =>
@@ -55,6 +57,26 @@ export function createServiceRequester(imageDirectory: string): SendServiceReque
       () => ({ source, latencyMs: performance.now() - startMs }),
       (error: unknown) => ({ failure: signal.aborted ? 'timeout' : codeOf(error) || messageOf(error) }),
     );
+  };
+}
+
+/**
+ * Returns the last known address of a name, and refreshes it in the background. Lookups of a missing container
+ * hang for seconds, which would extend the measured outage beyond the container's return.
+ */
+function createAddressCache(): (host: string) => string | undefined {
+  let known: { readonly host: string; readonly address: string } | undefined;
+  let isLookingUp = false;
+  return (host) => {
+    if (isIP(host) !== 0) return host;
+    if (!isLookingUp) {
+      isLookingUp = true;
+      dns.lookup(host, { family: 4 }, (error, address) => {
+        isLookingUp = false;
+        if (!error) known = { host, address };
+      });
+    }
+    return known?.host === host ? known.address : undefined;
   };
 }
 

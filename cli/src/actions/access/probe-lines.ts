@@ -2,6 +2,7 @@ import {
   failuresText,
   isLowerBound,
   isMeasured,
+  isPartial,
   latencyText,
   type ProbeEvent,
   type ProbeOutage,
@@ -57,16 +58,19 @@ export function eventText(event: ProbeEvent): string {
 function outageText(outage: ProbeOutage): string {
   const { fromMs, toMs, isRecovered, isStartUnmeasured, downMs = 0, failed, succeeded } = outage;
   const length = `${isLowerBound(outage) ? 'at least ' : ''}${formatTimeSpan(toMs - fromMs)}`;
-  const duration = `${succeeded > 0 ? 'partial, ' : ''}${toMs > fromMs ? length : 'of unknown length'}`;
+  const duration = `${isPartial(outage) ? 'partial, ' : ''}${toMs > fromMs ? length : 'of unknown length'}`;
   const unmeasured = [isStartUnmeasured && 'start', !isRecovered && 'end'].filter(Boolean);
   const remarks = [
-    succeeded > 0 && downMs > partialMaxMs && `none succeeded for at least ${formatTimeSpan(downMs)}`,
+    isPartial(outage) && downMs > partialMaxMs && `none succeeded for at least ${formatTimeSpan(downMs)}`,
     unmeasured.length > 0 &&
       `its ${unmeasured.join(' and ')} ${unmeasured.length > 1 ? 'were' : 'was'} not measured`,
   ];
   const counts = `${pluralize(failed, 'request')} failed${succeeded > 0 ? ` while ${succeeded} succeeded` : ''}`;
   return [`${duration} from ${timeOfDay(fromMs)}, ${counts}`, ...remarks].filter(Boolean).join('; ');
 }
+
+/** Late evidence that moves a recovery by more than this is worth another notice. */
+const correctionMinMs = 500;
 
 /** Returns the time and text of each thing that is new about an incident. */
 export function incidentNotices(
@@ -78,8 +82,13 @@ export function incidentNotices(
   if (previous?.title !== title) notices.push([startMs, `incident ${id}: ${title}`]);
   // The recovery of an ongoing incident is provisional.
   const wasRecovered = previous?.recoveredMs !== undefined && previous.state !== 'ongoing';
-  if (recoveredMs !== undefined && state !== 'ongoing' && !wasRecovered)
-    notices.push([recoveredMs, `incident ${id}: ${outcomeText(incident)}`]);
+  const isCorrected =
+    wasRecovered && Math.abs((recoveredMs ?? 0) - (previous.recoveredMs ?? 0)) > correctionMinMs;
+  if (recoveredMs !== undefined && state !== 'ongoing' && (!wasRecovered || isCorrected))
+    notices.push([
+      recoveredMs,
+      `incident ${id}: ${outcomeText(incident)}${isCorrected ? ' (corrected)' : ''}`,
+    ]);
   if (state === 'resolved' && previous?.state !== state)
     notices.push([repairedMs ?? lastMs, `incident ${id}: resolved`]);
   return notices;

@@ -218,7 +218,11 @@ class LiveClient {
       .flatMap((slice) => slice.endpoints ?? [])
       .map(({ addresses: [host = ''], targetRef }) => ({ host, pod: targetRef?.name }));
     const target = { service, port: destinations[0]?.port, endpoints };
-    return summarizeSecond(header, await withPods(calls, target, measurements));
+    const second = summarizeSecond(header, await withPods(calls, target, measurements));
+    // After an outage, a request of the next second may get its response first.
+    return second.servedMs === undefined || recovery === undefined
+      ? second
+      : { ...second, servedMs: Math.min(second.servedMs, recovery.doneMs) };
   }
 
   /** If chaos-0 reaches no other component either, its failed requests say nothing about the Service. */

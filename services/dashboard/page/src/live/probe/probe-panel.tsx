@@ -3,6 +3,7 @@ import {
   failuresText,
   isLowerBound,
   isMeasured,
+  isPartial,
   latencyText,
   type ProbeSummary,
 } from '@kubelab/chaos/probe-log';
@@ -76,7 +77,7 @@ function Totals({ summary: { succeeded, failed, outages } }: { readonly summary:
         <p class="probe-outage number">
           Last outage: {isLowerBound(outage) ? 'at least ' : ''}
           {formatTimeSpan(outage.toMs - outage.fromMs)}
-          {outage.succeeded > 0 ? ', partial' : ''}
+          {isPartial(outage) ? ', partial' : ''}
         </p>
       )}
     </>

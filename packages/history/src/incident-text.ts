@@ -86,8 +86,10 @@ export function recoveryStartMs(incident: IncidentSummary): number {
 export function recoveryText(incident: IncidentSummary): string | undefined {
   const { recoveredMs } = incident;
   if (recoveredMs === undefined) return undefined;
+  // An outage that ended well before the recovery has no bearing on it.
   const isLowerBound = outagesOf(incident).some(
-    (outage) => outage.isLowerBound && outage.fromMs <= recoveredMs,
+    ({ isLowerBound, fromMs, toMs = recoveredMs }) =>
+      isLowerBound && fromMs <= recoveredMs && toMs > recoveredMs - lateOutageMs,
   );
   return outageText([
     { fromMs: recoveryStartMs(incident), toMs: recoveredMs, isLowerBound: isLowerBound || undefined },

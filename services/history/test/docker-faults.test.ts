@@ -396,3 +396,30 @@ t.test('an incident stays open while a CPU limit throttles its container', async
   t.strictSame(stateAfter([178]), ['resolved']);
   t.notSame(stateAfter([178, 183, 188, 193]), ['resolved']);
 });
+
+t.test('CPU limits that keep components from running are an incident without an election', async (t) => {
+  const wait = (name: string, from: number, to: number) =>
+    createStep(from, name, 'machine.overloaded', { untilMs: atSecond(to), cpuLimit: 0.03 });
+  t.strictSame(titlesOf([wait('apiserver-0', 10, 11.2)]), []);
+  t.match(titlesOf([wait('apiserver-1', 10, 15), wait('apiserver-0', 16, 17.2)]), {
+    length: 1,
+    0: /^apiserver-1 and apiserver-0 were throttled/,
+  });
+});
+
+t.test("a disconnected apiserver's stall begins with the fault, and may outlast the recovery", async (t) => {
+  const link = { subject: 'link/scheduler-0/apiserver', ...causedByFailureOf('apiserver-0') };
+  const [incident] = incidentReports([
+    ...dockerSteps('10.5 apiserver-0 disconnect', '25 apiserver-0 connect'),
+    createStep(12, 'apiserver-0', 'component.silent'),
+    createStep(25, 'apiserver-0', 'component.answering'),
+    ...apiStall(11.4, 25, ['apiserver-0']),
+    createStep(12, 'scheduler-0', 'connection.lost', link),
+    createStep(12.1, 'scheduler-0', 'connection.moved', {
+      subject: link.subject,
+      causes: [{ kind: 'connection.lost', subject: 'link/scheduler-0/apiserver' }],
+    }),
+  ]);
+  t.match(incident?.effect?.noticed, /^API writes stalled through apiserver-0 for 14\.5 s, while another/);
+  t.match(incident?.notes, ['By then, the components had left apiserver-0, whose stall continued.']);
+});

@@ -40,7 +40,7 @@ t.test('a container CPU limit is a failure, and not part of an overload episode'
     untilMs: atSecond(3),
     cpuLimit: 0.01,
   });
-  t.strictSame(originsOf([unrelatedThrottling, ...overloadSteps(0).slice(1)]), ['unknown']);
+  t.strictSame(originsOf([unrelatedThrottling, ...overloadSteps(0).slice(1)]), ['failure', 'unknown']);
 });
 
 t.test('a failure during a CPU overload becomes a separate incident', async (t) => {

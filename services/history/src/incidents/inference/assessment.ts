@@ -12,6 +12,7 @@ import {
   reactionMs,
   sampleGapMs,
   simultaneousMs,
+  timingErrorMs,
 } from '../model/tolerances.js';
 import { type ApiImpact, attributeApiOutages } from './api-impact.js';
 import { fatalConditionsOf } from './api-risks.js';
@@ -216,6 +217,9 @@ function stateOf(impact: Impact, endMs: number | undefined, model: ClusterModel)
   // The incident stays ongoing for as long as components may still report their reactions or the true cause.
   const deadlines = [(recovery?.timeMs ?? 0) + simultaneousMs];
   if (isAbout(graph.root, 'raft')) deadlines.push(graph.startMs + detectionMs);
+  // The API endpoint reports only afterwards how long a resumed apiserver kept new connections waiting.
+  if (graph.events('component.silent').some(({ name }) => isComponentKind(name, 'apiserver')))
+    deadlines.push((api.writes.at(-1)?.toMs ?? 0) + timingErrorMs);
   if (open.length === 0 && repair === undefined)
     deadlines.push(graph.startMs + reactionMs, graph.lastMs + simultaneousMs);
   if (open.length > 0 && recovery === undefined && endMs === undefined)

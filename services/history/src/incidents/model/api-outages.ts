@@ -169,7 +169,12 @@ export function dateOutages(api: ApiOutages, events: readonly Event[]): ApiOutag
   // An apiserver's stall starts with that of the whole API, even if it had no request in flight at that time.
   const byServer = api.byServer.map((stall) => {
     const { fromMs } = writes.find((outage) => overlap(outage, stall)) ?? stall;
-    return { ...stall, fromMs: Math.max(stall.earliestMs, Math.min(stall.fromMs, fromMs)) };
+    const ownFailure = failures.find(
+      ({ name, timeMs }) =>
+        name === stall.server && covers({ fromMs: stall.earliestMs, toMs: stall.fromMs }, timeMs),
+    );
+    const startMs = Math.min(stall.fromMs, fromMs, ownFailure?.timeMs ?? fromMs);
+    return { ...stall, fromMs: Math.max(stall.earliestMs, startMs) };
   });
   return { ...api, writes, reads: api.reads.map(date), byServer };
 }

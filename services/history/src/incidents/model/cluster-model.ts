@@ -23,7 +23,7 @@ import { collectPerMembership, membershipsOf } from './membership.js';
 import { componentKindOf, isComponentKind, isObserver } from './names.js';
 import { deriveQuorumEvents } from './quorum.js';
 import { covers, forever, intersectSpans, mergeSpans, type Span, widenSpan } from './spans.js';
-import { cpuShortagesIn, markStarvation } from './starvation.js';
+import { addThrottledSilences, cpuShortagesIn, markStarvation } from './starvation.js';
 import { detectionMs, expiryMs, reactionMs } from './tolerances.js';
 
 /**
@@ -58,9 +58,11 @@ export interface ClusterModel {
 export function buildModel(evidence: Evidence): ClusterModel {
   const { components, isCompose } = evidence;
   const observedEvents = mergeFailureReports(correctLateObservations(readEvents(evidence.records)));
-  const mergedEvents = markStarvation(
-    linkClusterPauses(linkClusterCrashes(applyDockerFaults(observedEvents)), components),
-    evidence,
+  const mergedEvents = addThrottledSilences(
+    markStarvation(
+      linkClusterPauses(linkClusterCrashes(applyDockerFaults(observedEvents)), components),
+      evidence,
+    ),
   );
   const linkedEvents = isCompose ? addMachineFailures(mergedEvents, components) : mergedEvents;
   const api = apiOutagesIn(linkedEvents, failuresIn(linkedEvents), evidence);

@@ -1,10 +1,10 @@
 // Decides which components stopped responding only because they had to wait for a CPU.
 
-import { type Event, is } from './events.js';
+import { createEvent, type Event, is, sortByTime } from './events.js';
 import type { Evidence } from './evidence.js';
 import { actionsIn, type Disturbance, type Failure, failuresIn } from './failures.js';
 import { covers, overlap, widenSpan } from './spans.js';
-import { detectionMs, simultaneousMs, timingErrorMs } from './tolerances.js';
+import { detectionMs, reactionMs, simultaneousMs, timingErrorMs } from './tolerances.js';
 
 export function cpuShortagesIn(events: readonly Event[]): Disturbance[] {
   return events
@@ -15,6 +15,46 @@ export function cpuShortagesIn(events: readonly Event[]): Disturbance[] {
 /** Whether history-0 has all of Docker's events from the time in which the event can have happened. */
 export function isInDockerRecord({ earliestMs, timeMs }: Event, { dockerCoverage = [] }: Evidence): boolean {
   return dockerCoverage.some((span) => covers(span, Math.min(earliestMs, timeMs)) && covers(span, timeMs));
+}
+
+/**
+ * A component that a CPU limit has kept from running for seconds did not respond, even if no ping has timed
+ * out. Adds such silences.
+ */
+export function addThrottledSilences(events: readonly Event[]): readonly Event[] {
+  const lasts = ({ fromMs, toMs }: Disturbance, lengthMs: number) => toMs - fromMs >= lengthMs;
+  const limited = cpuShortagesIn(events).filter(({ onset }) => onset.cpuLimit !== undefined);
+  const longWaits = limited.filter((wait) => lasts(wait, reactionMs));
+  // Next to a long wait, a shorter one shows that the same limit has hit another component too.
+  const waits = limited.filter(
+    (wait) =>
+      lasts(wait, 2 * simultaneousMs) &&
+      longWaits.some(
+        (long) => long.onset.cpuLimit === wait.onset.cpuLimit && overlap(widenSpan(long, detectionMs), wait),
+      ),
+  );
+  if (waits.length === 0) return events;
+  const failures = failuresIn(events);
+  const silences = waits
+    .filter(
+      (wait) =>
+        !failures.some(
+          (failure) =>
+            failure.component === wait.onset.instance && overlap(widenSpan(failure, reactionMs), wait),
+        ),
+    )
+    .flatMap(({ onset, fromMs, toMs }) => {
+      const { instance, arrival } = onset;
+      const fields = { instance, subject: `component/${instance}`, inferred: true } as const;
+      return [
+        {
+          ...createEvent({ ...fields, kind: 'component.silent', timeMs: fromMs + 1 }, arrival),
+          starvedBy: onset,
+        },
+        createEvent({ ...fields, kind: 'component.answering', timeMs: toMs }, arrival),
+      ];
+    });
+  return sortByTime([...events, ...silences]);
 }
 
 /** Sets `starvedBy` on each silence that a measured CPU shortage explains. */

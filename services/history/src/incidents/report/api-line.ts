@@ -56,7 +56,11 @@ export function apiCaveats(assessment: Assessment, model: ClusterModel): string[
   const hasStalled = api.writes.length > 0;
   const thresholdMs = hasStalled ? totalDurationMs(api.writes, model.evidence.nowMs) + simultaneousMs : 0;
   const serverStalls = hasStalled ? serverStallText(assessment, model, thresholdMs) : undefined;
-  const slowByKind = Multimap.of(isShared(api, model) ? [] : api.slow, ({ request }) => [request]);
+  // The line about a single apiserver's stall already covers its requests.
+  const isCovered = (request: Span) =>
+    !hasStalled && notableServerStalls(assessment, model).some((stall) => overlap(stall, request));
+  const slowRequests = isShared(api, model) ? [] : api.slow.filter((request) => !isCovered(request));
+  const slowByKind = Multimap.of(slowRequests, ({ request }) => [request]);
   const slowRequestTexts = [...slowByKind].flatMap(([request, spans]) => {
     const slowestMs = Math.max(...spans.map(({ fromMs, toMs }) => toMs - fromMs));
     return slowestMs > thresholdMs

@@ -96,12 +96,15 @@ function withFailedRestarts(graph: IncidentGraph, { title, failure }: Headline):
 }
 
 function describeOverload(shortages: readonly Event[]): Headline {
-  const throttlingTexts = shortages.flatMap(({ instance, cpuLimit }) =>
+  // All reports of one incident have the same limit.
+  const { cpuLimit } = shortages.find((shortage) => shortage.cpuLimit !== undefined) ?? {};
+  const names = [
+    ...new Set(shortages.flatMap((shortage) => (shortage.cpuLimit === undefined ? [] : shortage.instance))),
+  ];
+  const title =
     cpuLimit === undefined
-      ? []
-      : `${instance} was throttled by a container CPU limit of ${pluralize(cpuLimit, 'CPU')}`,
-  );
-  const title = listText([...new Set(throttlingTexts)]) || 'the machine was short of CPU time';
+      ? 'the machine was short of CPU time'
+      : `${listText(names)} ${names.length === 1 ? 'was' : 'were'} throttled by a container CPU limit of ${pluralize(cpuLimit, 'CPU')}`;
   return { title, failure: `Components responded too late, probably because ${title}` };
 }
 

@@ -8,7 +8,7 @@ import { type Event, is, mayBeDatedLate, sortByTime } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind, nameOf } from '../model/names.js';
 import { covers, forever, overlap } from '../model/spans.js';
-import { lateReportMs, longestTimeoutMs } from '../model/tolerances.js';
+import { lateReportMs, longestTimeoutMs, reactionMs } from '../model/tolerances.js';
 import { listText, servicesText } from './phrases.js';
 
 const sentencesMax = 5;
@@ -30,6 +30,10 @@ export function notesOf(
       ({ name, pods = [], timeMs }) =>
         `${servicesText([name])} switched to ${listText(pods.map(nameOf))} after ${formatTimeSpan(timeMs - startMs)}.`,
     );
+  const { writes, byServer } = assessment.api;
+  const stalledServer = byServer.find(({ toMs }) => toMs > (recoveredAtMs ?? forever) + reactionMs)?.server;
+  if (writes.length === 0 && stalledServer !== undefined)
+    notes.push(`By then, the components had left ${stalledServer}, whose stall continued.`);
   const quorumLoss = graph.conditions.find(({ type }) => type === 'noQuorum');
   if (quorumLoss !== undefined && !graph.has('cluster.ended')) {
     const bound = graph.events('component.ended', 'component.silent').some(mayBeDatedLate) ? 'at least ' : '';

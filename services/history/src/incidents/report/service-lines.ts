@@ -92,9 +92,13 @@ function describeClientFailure(
   return { subject, severity: 'degraded', lengthMs, text };
 }
 
-function findingsText({ noPod, degraded, failures, failed, succeeded }: ServiceImpact): string {
+function findingsText(
+  { noPod, down, degraded, failures, failed, succeeded }: ServiceImpact,
+  nowMs: number,
+): string {
   // The first and the last sample of a total outage can include successes from outside it.
-  const successes = succeeded > 0 && degraded.length > 0 ? ` while ${succeeded} succeeded` : '';
+  const isPartial = down.length === 0 || totalDurationMs(degraded, nowMs) >= simultaneousMs;
+  const successes = succeeded > 0 && isPartial ? ` while ${succeeded} succeeded` : '';
   const failedOperations = failures.reduce(
     (sum, sample) => sum + (sample.method === 'client' ? sample.failed - (sample.stalled ?? 0) : 0),
     0,
@@ -128,7 +132,7 @@ function describeOutage(impact: ServiceImpact, nowMs: number): ImpactLine {
     totalDurationMs(rest, nowMs) < simultaneousMs
       ? ''
       : `, within an outage of ${durationText(mergeSpans([...outages, ...rest]), nowMs)}`;
-  const findings = findingsText(impact);
+  const findings = findingsText(impact, nowMs);
   return {
     subject,
     severity: down.length > 0 ? 'down' : 'degraded',

@@ -209,7 +209,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     ],
     change: ['K exec deployment/web -- touch /tmp/hung'],
     expectedOutput: /Readiness probe failed/,
-    expectedReport: /down for up to .*, counted from its last successful readiness probe/,
+    expectedReport: /may have failed earlier: it last passed a readiness probe/,
   },
   'deleted-dependency': {
     setUp: twoTierSetUp,

@@ -293,3 +293,13 @@ t.test('for an object, the latest revision with a known trace is explained', asy
   );
   t.match(explainRevisions(makeState(8, 'ff', '00')), /^Revision 8 was not traced/);
 });
+
+t.test('a status write during the start of a container does not displace it from the path', async (t) => {
+  const earlyWrite = makeSpan([10, 4], ['apiserver-0', 'PATCH pods/status'], [200, 455], requestAttributes);
+  const effect = findLastEffect(spans);
+  const path = effect === undefined ? [] : causalPathTo([...spans, earlyWrite], effect);
+  t.match(
+    path.find(({ span }) => span.name === 'container start'),
+    { tookMs: 400 },
+  );
+});

@@ -148,8 +148,9 @@ const isOffPath = ({ name }: SpanRecord) => name.startsWith('raft ') || /^(POST|
 
 /**
  * Returns the spans that ran one after another between the starts of `cause` and `next`: slow children of the
- * cause, and starts of the pod's containers, whichever reconcile they belong to. Searches from the end, so
- * that the spans do not overlap.
+ * cause, and starts of the pod's containers, whichever reconcile they belong to. Of overlapping spans, a
+ * container's start wins, because the kubelet does not wait for its status writes. Otherwise the later one
+ * does.
  */
 function stepsBetween(
   spans: readonly SpanRecord[],
@@ -163,10 +164,14 @@ function stepsBetween(
     if (span.name === 'container start') return isChild || podOf(span) === podOf(next);
     return isChild && !isOffPath(span) && span.endMs - span.startMs >= stepMsMin;
   };
+  const isStart = ({ name }: SpanRecord) => Number(name === 'container start');
   const extraSteps: SpanRecord[] = [];
-  for (const span of spans.filter(isCandidate).toSorted((a, b) => b.endMs - a.endMs))
-    if (span.endMs <= (extraSteps[0] ?? next).startMs) extraSteps.unshift(span);
-  return extraSteps;
+  for (const span of spans
+    .filter(isCandidate)
+    .toSorted((a, b) => isStart(b) - isStart(a) || b.endMs - a.endMs))
+    if (extraSteps.every((step) => span.endMs <= step.startMs || step.endMs <= span.startMs))
+      extraSteps.push(span);
+  return extraSteps.sort((a, b) => a.startMs - b.startMs);
 }
 
 /** The kubelet's reconciles and container operations name their pod in different ways. */

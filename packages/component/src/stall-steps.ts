@@ -54,7 +54,9 @@ export function watchProcessStalls(
     const sample = takeSample();
     const elapsedMs = sample.atMs - previousSample.atMs;
     const throttledMs = (sample.throttledMs ?? 0) - (previousSample.throttledMs ?? 0);
-    const cpuLimit = throttledMs > elapsedMs / 2 ? (sample.cpuLimit ?? previousSample.cpuLimit) : undefined;
+    // If the limit has changed meanwhile, the lower one did the throttling.
+    const limits = [sample, previousSample].flatMap((entry) => entry.cpuLimit ?? []);
+    const cpuLimit = throttledMs > elapsedMs / 2 && limits.length > 0 ? Math.min(...limits) : undefined;
     // Depending on the kernel, the time in the run queue may not include throttling.
     const waitedMs = Math.max(
       sample.waitedMs - previousSample.waitedMs,

@@ -16,6 +16,11 @@ const cases = [
     ['machine.overloaded 0.01'],
   ],
   [
+    'a CPU limit that was raised meanwhile',
+    { ranMs: 50, waitedMs: 0, throttledMs: 4_900, cpuLimit: 8 },
+    ['machine.overloaded 4'],
+  ],
+  [
     'a busy machine despite a limit',
     { ranMs: 50, waitedMs: 4_800, throttledMs: 100, cpuLimit: 2 },
     ['machine.overloaded'],
@@ -36,7 +41,7 @@ for (const [reason, cpuTimesAfterStall, expectedStepKinds] of cases)
       keepsJournal: true,
     });
     watchProcessStalls(world, telemetry, () =>
-      simulation.nowMs === 0 ? { ranMs: 0, waitedMs: 0 } : cpuTimesAfterStall,
+      simulation.nowMs === 0 ? { ranMs: 0, waitedMs: 0, cpuLimit: 4 } : cpuTimesAfterStall,
     );
     simulation.pause('dns-0');
     simulation.world('other').timers.setTimeout(() => simulation.resume('dns-0'), 5_000);

@@ -76,7 +76,8 @@ export function recoveryStartMs(incident: IncidentSummary): number {
   const servedMs = effect?.servedMs ?? 0;
   const outages = outagesOf(incident);
   const firstMs = Math.min(...outages.map(({ fromMs }) => fromMs));
-  const endsWithOutage = outages.some(({ toMs }) => toMs === servedMs);
+  const endsWithOutage =
+    servedMs >= (incident.recoveredMs ?? 0) && outages.some(({ toMs }) => toMs === servedMs);
   return endsWithOutage && (firstMs < startMs - startErrorMs || firstMs > startMs + lateOutageMs)
     ? firstMs
     : startMs;
@@ -87,7 +88,10 @@ export function recoveryText(incident: IncidentSummary): string | undefined {
   const { recoveredMs } = incident;
   if (recoveredMs === undefined) return undefined;
   // An outage that ended well before the recovery has no bearing on it.
-  const isLowerBound = outagesOf(incident).some(
+  const downtimes = (incident.downtimes ?? []).filter(
+    ({ toMs }) => toMs !== undefined && toMs <= recoveredMs,
+  );
+  const isLowerBound = [...outagesOf(incident), ...downtimes].some(
     ({ isLowerBound, fromMs, toMs = recoveredMs }) =>
       isLowerBound && fromMs <= recoveredMs && toMs > recoveredMs - lateOutageMs,
   );

@@ -116,7 +116,7 @@ t.test('a paused load balancer makes published Services unreachable', async (t) 
       components: [...components, 'load-balancer-0'],
     },
   );
-  t.match(noticed, /^Published Services were unreachable for 8\.0 s\./);
+  t.match(noticed, /^Published Services were unreachable for at least 8\.0 s\./);
   t.notMatch(noticed, 'succeeded');
   t.strictSame(statesOf('load-balancer'), ['down 0', 'not-observed 8']);
 });

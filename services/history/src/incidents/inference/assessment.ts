@@ -212,6 +212,7 @@ function stateOf(impact: Impact, endMs: number | undefined, model: ClusterModel)
   const { graph, progress, api } = impact;
   if (hasFailingService(impact) || impact.totalFailures.some(({ toMs }) => toMs === forever))
     return 'ongoing';
+  if (impact.throttling?.toMs === forever) return 'ongoing';
   const { blocker, recovery, repair, open } = progress;
   if (blocker !== undefined || endMs === forever || api.writes.at(-1)?.toMs === forever) return 'ongoing';
   // The incident stays ongoing for as long as components may still report their reactions or the true cause.
@@ -239,7 +240,7 @@ function stateOf(impact: Impact, endMs: number | undefined, model: ClusterModel)
       .map(({ timeMs }) => timeMs + detectionMs),
   );
   if (model.evidence.nowMs < Math.max(...deadlines)) return 'ongoing';
-  return open.length === 0 && impact.throttling?.toMs !== forever ? 'resolved' : 'recovered';
+  return open.length === 0 ? 'resolved' : 'recovered';
 }
 
 /**

@@ -23,7 +23,7 @@ import { collectPerMembership, membershipsOf } from './membership.js';
 import { componentKindOf, isComponentKind, isObserver } from './names.js';
 import { deriveQuorumEvents } from './quorum.js';
 import { covers, forever, intersectSpans, mergeSpans, type Span, widenSpan } from './spans.js';
-import { addThrottledSilences, cpuShortagesIn, markStarvation } from './starvation.js';
+import { addThrottledSilences, cpuShortagesIn, isThrottled, markStarvation } from './starvation.js';
 import { detectionMs, expiryMs, reactionMs } from './tolerances.js';
 
 /**
@@ -75,7 +75,12 @@ export function buildModel(evidence: Evidence): ClusterModel {
     evidence,
     events: sortByTime([
       ...events,
-      ...deriveQuorumEvents({ events, failures, memberships, writeOutages: api.writes }),
+      ...deriveQuorumEvents({
+        events,
+        failures: failures.filter((failure) => !isThrottled(failure)),
+        memberships,
+        writeOutages: api.writes,
+      }),
     ]),
     failures,
     totalFailures: totalFailuresIn(

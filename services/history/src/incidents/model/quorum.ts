@@ -1,4 +1,4 @@
-import { createEvent, type Event, is } from './events.js';
+import { createEvent, type Event, is, isAbout } from './events.js';
 import { type Disturbance, downtimeOf, type Failure } from './failures.js';
 import { collectPerMembership, type Membership } from './membership.js';
 import { covers, intersectSpans, mergeSpans, overlap, type Span } from './spans.js';
@@ -17,10 +17,11 @@ interface QuorumInput {
  */
 export function deriveQuorumEvents({ events, failures, memberships, writeOutages }: QuorumInput): Event[] {
   const raftActivity = events.filter((event) => is(event, 'raft.followed', 'raft.elected'));
+  const signsOfLife = events.filter((event) => isAbout(event, 'raft') || is(event, 'machine.overloaded'));
   const nonVotingPeriodsOf = (member: string) =>
     failures
       .filter(({ component }) => component === member)
-      .flatMap((failure) => nonVotingPeriods(failure, raftActivity));
+      .flatMap((failure) => nonVotingPeriods(failure, raftActivity, signsOfLife));
   const noQuorumSpans = collectPerMembership(memberships, (members) =>
     intersectSpans(members.map(nonVotingPeriodsOf), Math.ceil(members.length / 2)),
   );
@@ -61,6 +62,7 @@ export function deriveQuorumEvents({ events, failures, memberships, writeOutages
 function nonVotingPeriods(
   failure: Failure,
   raftActivity: readonly Event[],
+  signsOfLife: readonly Event[],
 ): (Disturbance & Pick<Failure, 'end'>)[] {
   const { component, mode, onset, toMs } = failure;
   const unresponsiveSpan = { fromMs: onset.untilMs ?? onset.timeMs + sampleGapMs, toMs };
@@ -71,5 +73,15 @@ function nonVotingPeriods(
     return [{ onset, fromMs: onset.timeMs, toMs: firstActivity.timeMs }];
   }
   const end = failure.restart ?? failure.end;
-  return downtimeOf(failure).map((downtime) => ({ ...downtime, toMs: end?.timeMs ?? toMs, end }));
+  // On a busy machine, a new process needs seconds to load.
+  const startup = { fromMs: end?.timeMs ?? toMs, toMs };
+  const ownSteps = signsOfLife.filter(
+    ({ instance, timeMs }) => instance === component && covers(startup, timeMs),
+  );
+  const firstStep = ownSteps.some((event) => is(event, 'machine.overloaded')) ? ownSteps[0] : undefined;
+  return downtimeOf(failure).map((downtime) => ({
+    ...downtime,
+    toMs: firstStep?.timeMs ?? startup.fromMs,
+    end,
+  }));
 }

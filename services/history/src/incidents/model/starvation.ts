@@ -3,8 +3,15 @@
 import { createEvent, type Event, is, sortByTime } from './events.js';
 import type { Evidence } from './evidence.js';
 import { actionsIn, type Disturbance, type Failure, failuresIn } from './failures.js';
-import { covers, overlap, widenSpan } from './spans.js';
-import { detectionMs, reactionMs, simultaneousMs, timingErrorMs } from './tolerances.js';
+import { Multimap } from './multimap.js';
+import { covers, mergeSpans, overlap, type Span, widenSpan } from './spans.js';
+import { detectionMs, lateReportMs, reactionMs, simultaneousMs, timingErrorMs } from './tolerances.js';
+
+/** A component reports its CPU limit at least this often while the limit throttles it. */
+export const throttlingGapMs = detectionMs + lateReportMs;
+
+/** Whether the component was only slowed by its CPU limit. */
+export const isThrottled = ({ onset }: Disturbance): boolean => onset.starvedBy?.cpuLimit !== undefined;
 
 export function cpuShortagesIn(events: readonly Event[]): Disturbance[] {
   return events
@@ -22,16 +29,17 @@ export function isInDockerRecord({ earliestMs, timeMs }: Event, { dockerCoverage
  * out. Adds such silences.
  */
 export function addThrottledSilences(events: readonly Event[]): readonly Event[] {
-  const lasts = ({ fromMs, toMs }: Disturbance, lengthMs: number) => toMs - fromMs >= lengthMs;
+  const lasts = ({ fromMs, toMs }: Span, lengthMs: number) => toMs - fromMs >= lengthMs;
   const limited = cpuShortagesIn(events).filter(({ onset }) => onset.cpuLimit !== undefined);
-  const longWaits = limited.filter((wait) => lasts(wait, reactionMs));
-  // Next to a long wait, a shorter one shows that the same limit has hit another component too.
-  const waits = limited.filter(
-    (wait) =>
-      lasts(wait, 2 * simultaneousMs) &&
-      longWaits.some(
-        (long) => long.onset.cpuLimit === wait.onset.cpuLimit && overlap(widenSpan(long, detectionMs), wait),
-      ),
+  const byLimit = Multimap.of(limited, ({ onset }) => [onset.cpuLimit]);
+  const waits = [...byLimit].flatMap(([, reports]) =>
+    mergeSpans(reports, throttlingGapMs).flatMap((period) => {
+      const inPeriod = reports.filter(({ fromMs }) => covers(period, fromMs));
+      // The first wait dates the incident.
+      return inPeriod.some((wait) => lasts(wait, reactionMs))
+        ? inPeriod.filter((wait, index) => index === 0 || lasts(wait, 2 * simultaneousMs))
+        : [];
+    }),
   );
   if (waits.length === 0) return events;
   const failures = failuresIn(events);

@@ -135,7 +135,9 @@ function describeOutage({ api, servedMs, totalFailures }: Assessment, model: Clu
     initialReads.length > 0 && lengthMs - totalDurationMs(initialReads, nowMs) < toleranceMs;
   // Without a running apiserver or API endpoint, requests fail instead of waiting.
   const isRefusing = totalFailures.some(
-    ({ componentKind, onset }) => ['apiserver', 'endpoint'].includes(componentKind) && isExit(onset),
+    ({ componentKind, onset }) =>
+      ['apiserver', 'endpoint'].includes(componentKind) &&
+      (isExit(onset) || (componentKind === 'endpoint' && onset.containerState === 'disconnected')),
   );
   const failure = isRefusing
     ? 'The API was down'

@@ -7,6 +7,7 @@ import { Multimap } from '../model/multimap.js';
 import { componentKindOf, isComponentKind } from '../model/names.js';
 import { forever, intersectSpans, mergeSpans, type Span, totalDurationMs } from '../model/spans.js';
 import { isInDockerRecord } from '../model/starvation.js';
+import { reactionMs } from '../model/tolerances.js';
 import { apiCaveats, describeApiImpact } from './api-line.js';
 import { formatBySeverity, type ImpactLine } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
@@ -51,6 +52,7 @@ export function describeImpact(
   const apiImpactLine = describeApiImpact(assessment, model);
   const impact = formatBySeverity([
     ...componentOutageLines(assessment, model),
+    ...throttlingLines(assessment, nowMs),
     // Do not say that the API stayed up if a scenario's check failed, because the check may have been an API
     // request.
     ...(apiImpactLine.severity === 'up' && assessment.failedChecks.length > 0 ? [] : [apiImpactLine]),
@@ -75,8 +77,10 @@ function withDuration(
   line: ImpactLine,
   spans: readonly (Span & { onset?: Event })[],
   nowMs: number,
+  isEndUnknown = false,
 ): ImpactLine {
-  const isLowerBound = spans.some(({ onset }) => onset !== undefined && mayBeDatedLate(onset)) || undefined;
+  const isLowerBound =
+    isEndUnknown || spans.some(({ onset }) => onset !== undefined && mayBeDatedLate(onset)) || undefined;
   const periods = mergeSpans(spans).map((span) => ({ ...span, isLowerBound }));
   return {
     ...line,
@@ -102,6 +106,17 @@ function stallsIn({ conditions }: Assessment['graph']) {
 const stopsPodReplacement = ({ controllers }: { readonly controllers: readonly string[] }) =>
   controllers.includes('replicaset');
 
+/** A paused proxy resumes with a queue of connections, behind which new ones wait. */
+const hasBacklog = ({ onset }: Span & { onset?: Event }): boolean => onset?.untilMs !== undefined;
+
+function throttlingLines({ throttling }: Assessment, nowMs: number): ImpactLine[] {
+  if (throttling === undefined) return [];
+  const subject = listText(throttling.components);
+  const duration = durationText([{ ...throttling, isLowerBound: true }], nowMs);
+  const text = `${subject} got too little CPU time for ${duration}, so requests may have been slow or timed out`;
+  return [{ subject, severity: 'down', lengthMs: totalDurationMs([throttling], nowMs), text }];
+}
+
 /** Describes the failed components that clients depend on. */
 function componentOutageLines(
   { graph, services, totalFailures, proxyOutages }: Assessment,
@@ -121,12 +136,18 @@ function componentOutageLines(
     const line = isProxyInKernel && kind === 'kube-proxy' ? undefined : totalFailureLines[kind];
     if (line === undefined) return [];
     // A client's measurement of the same outage is better, and a second duration would differ from it.
+    const isOnPath = ['load-balancer', 'kube-proxy'].includes(kind);
     const isMeasured =
-      ['load-balancer', 'kube-proxy'].includes(kind) &&
-      services.some(({ down, noPod }) => noPod.length === 0 && intersectSpans([down, spans]).length > 0);
+      isOnPath &&
+      services.some(
+        ({ down, noPod, rest }) =>
+          noPod.length + rest.length === 0 &&
+          intersectSpans([down, spans]).length > 0 &&
+          Math.abs(totalDurationMs(down, nowMs) - totalDurationMs(spans, nowMs)) < reactionMs,
+      );
     return isMeasured
       ? { ...line, text: `${line.text} during that outage` }
-      : withDuration(line, spans, nowMs);
+      : withDuration(line, spans, nowMs, isOnPath && spans.some(hasBacklog));
   });
   const nodeLines = [...Multimap.of(proxyOutages.filter(isNotable), ({ node }) => [node])].map(
     ([node, spans]) => {
@@ -195,7 +216,7 @@ function observerCaveats({ observed }: Assessment): string[] {
  * connections that it has lost.
  */
 function lostConnectionCaveats(
-  { graph, totalFailures, observed }: Assessment,
+  { graph, throttling, totalFailures, observed }: Assessment,
   { evidence }: ClusterModel,
 ): string[] {
   if (graph.has('cluster.ended')) return [];
@@ -210,6 +231,7 @@ function lostConnectionCaveats(
     ({ hides, observer }) =>
       hides === 'services' &&
       components.includes(observer) &&
+      !throttling?.components.includes(observer) &&
       (isBypassed(observer) || !isDescribed(observer)),
   );
   return [...Multimap.of(proxyBlindSpots, ({ reason }) => [reason])].map(([reason, spots]) => {

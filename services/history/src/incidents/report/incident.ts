@@ -4,9 +4,10 @@ import { spansWithState, type TargetStates, toTimeline } from '../availability/s
 import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
 import type { ClusterModel } from '../model/cluster-model.js';
-import { is, mayBeDatedLate, roleOf } from '../model/events.js';
+import { type Event, is, roleOf } from '../model/events.js';
 import { downtimeOf } from '../model/failures.js';
 import { type BoundedSpan, clipSpans, forever, intervalOf } from '../model/spans.js';
+import { simultaneousMs } from '../model/tolerances.js';
 import { notableServerStalls } from './api-line.js';
 import { headlineOf } from './headline.js';
 import { describeImpact } from './impact.js';
@@ -36,7 +37,11 @@ export function buildReport(assessment: Assessment, model: ClusterModel): Report
   const steps = buildTimelineSteps(assessment);
   const stepCount = graph.links.size + (graph.omission?.stepCount ?? 0);
   const failoverAtMs = progress.recovery && Math.max(graph.startMs, progress.recovery.timeMs);
-  const recoveredMs = servedMs ?? (state === 'ongoing' ? undefined : failoverAtMs);
+  // Requests stay slow for as long as a CPU limit applies, even between stalls.
+  const recoveredMs =
+    throttling === undefined
+      ? (servedMs ?? (state === 'ongoing' ? undefined : failoverAtMs))
+      : intervalOf({ ...throttling, toMs: Math.max(throttling.toMs, servedMs ?? 0, graph.startMs) }).toMs;
   const repairedMs = Math.max(progress.repairedMs, throttling?.toMs ?? 0);
   return {
     title,
@@ -66,14 +71,21 @@ const outageIntervalOf = (span: BoundedSpan): OutageInterval => ({
 });
 
 /** Returns the periods in which the incident's components did not serve. */
-function downtimesOf({ graph }: Assessment, { failures }: ClusterModel): Report['downtimes'] {
+function downtimesOf({ graph, throttling }: Assessment, { failures }: ClusterModel): Report['downtimes'] {
+  if (throttling !== undefined)
+    return throttling.components.map((component) => ({
+      component,
+      ...outageIntervalOf({ ...throttling, isLowerBound: true }),
+    }));
+  // Without Docker's record, a silence is dated by a ping, which can be over a second late.
+  const isEstimate = ({ timeMs, earliestMs }: Event) => timeMs - earliestMs > 2 * simultaneousMs;
   return failures
     .flatMap(downtimeOf)
     .filter(({ onset }) => graph.events(onset.kind).includes(onset))
     .slice(0, intervalsMax)
     .map(({ onset, ...span }) => ({
       component: onset.name,
-      ...outageIntervalOf({ ...span, isLowerBound: mayBeDatedLate(onset) || undefined }),
+      ...outageIntervalOf({ ...span, isLowerBound: isEstimate(onset) || undefined }),
     }));
 }
 

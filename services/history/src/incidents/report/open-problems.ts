@@ -81,6 +81,7 @@ export function openProblemsOf(
   const leaseWaits = totalFailures
     .filter(({ componentKind, toMs }) => toMs === forever && !open.some(({ name }) => name === componentKind))
     .map(({ componentKind }) => `no ${componentKind} has taken the Lease yet`);
-  const limits = throttling?.toMs === forever ? [`${throttling.component} is throttled`] : [];
+  const limits =
+    throttling?.toMs === forever ? throttling.components.map((name) => `${name} is throttled`) : [];
   return [...new Set([...open.map(describe), ...leaseWaits, ...limits])];
 }

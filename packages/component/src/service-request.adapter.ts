@@ -61,8 +61,8 @@ export function createServiceRequester(imageDirectory: string): SendServiceReque
 }
 
 /**
- * Returns the last known address of a name, and refreshes it in the background. Lookups of a missing container
- * hang for seconds, which would extend the measured outage beyond the container's return.
+ * Returns the last known address of a name, and refreshes it in the background. Lookups of a missing
+ * container hang for seconds, which would extend the measured outage beyond the container's return.
  */
 function createAddressCache(): (host: string) => string | undefined {
   let known: { readonly host: string; readonly address: string } | undefined;

@@ -4,7 +4,7 @@ import { throttlingGapMs } from '../model/starvation.js';
 import { originOf, overloadOf } from './episodes.js';
 import type { IncidentGraph } from './graph.js';
 
-/** From the first to the last reported wait, so the limit may have applied for longer. Endless while it does. */
+/** From the first to the last reported wait, which is a lower bound. Endless while the limit applies. */
 export interface Throttling extends Span {
   readonly components: readonly string[];
 }

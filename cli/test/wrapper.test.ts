@@ -246,6 +246,19 @@ t.test("every command writes Docker's record, and `incidents` waits for its own"
   }
 });
 
+t.test("the recorder does not hold the wrapper's output open", async (t) => {
+  const { home, env } = mockIdleContainer(t);
+  // dash reads to the end of the output before it reaps the wrapper, for whose exit the recorder waits.
+  const result = spawnSync('/bin/sh', ['-c', 'echo "$(./kubelab which leader 2>&1)"'], {
+    cwd: home,
+    env,
+    input: 'etcd-raft-1',
+    encoding: 'utf8',
+    timeout: 20_000,
+  });
+  t.has(result, { status: 0, stdout: 'etcd-raft-1\n' });
+});
+
 t.test('a command that needs the cluster does not build the image', async (t) => {
   const { runWrapper } = mockIdleContainer(t);
   const env = { state: '', unbuilt: 'yes' };

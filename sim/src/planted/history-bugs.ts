@@ -8,8 +8,8 @@ export const historyBugs = {
     edits: [
       {
         file: 'incidents/report/incident.js',
-        find: 'recoveredMs = servedMs ??',
-        replace: 'recoveredMs = progress.repair?.timeMs ??',
+        find: '(servedMs ?? (state',
+        replace: '(progress.repair?.timeMs ?? (state',
       },
     ],
   },

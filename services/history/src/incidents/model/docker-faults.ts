@@ -16,17 +16,20 @@ export function applyDockerFaults(events: readonly Event[]): readonly Event[] {
   if (faults.size === 0) return events;
   const isAffected = (event: Event) => isAbout(event, 'component') && faults.has(event.name);
   const observations = Multimap.of(events.filter(isAffected), ({ name }) => [name]);
-  const corrected = [...faults].flatMap(([name, list]) => {
-    // A fault is recorded again when more is known about it, such as its end.
-    const latestVersions = list.filter(
-      (fault) =>
-        !list.some(
-          (other) => other.timeMs === fault.timeMs && other.arrival > fault.arrival && other.dockerAction,
-        ),
-    );
-    const afterExits = latestVersions.filter(endsProcess).reduce(applyExit, observations.list(name));
-    return latestVersions.filter((fault) => !endsProcess(fault)).reduce(applyInterruption, afterExits);
-  });
+  // A machine's components fail at the same time, so their order must not depend on earlier faults.
+  const corrected = [...faults]
+    .sort(([a], [b]) => a.localeCompare(b))
+    .flatMap(([name, list]) => {
+      // A fault is recorded again when more is known about it, such as its end.
+      const latestVersions = list.filter(
+        (fault) =>
+          !list.some(
+            (other) => other.timeMs === fault.timeMs && other.arrival > fault.arrival && other.dockerAction,
+          ),
+      );
+      const afterExits = latestVersions.filter(endsProcess).reduce(applyExit, observations.list(name));
+      return latestVersions.filter((fault) => !endsProcess(fault)).reduce(applyInterruption, afterExits);
+    });
   return sortByTime([
     ...events.filter((event) => !isAffected(event) && !is(event, 'docker.fault')),
     ...corrected,

@@ -109,7 +109,7 @@ function totalFailuresIn(
   const kinds = failures.flatMap(({ component }) =>
     isObserver(component) ? [] : (componentKindOf(component) ?? []),
   );
-  return [...new Set(kinds)].flatMap((componentKind) => {
+  return [...new Set(kinds)].sort().flatMap((componentKind) => {
     const memberships = membershipsOf(componentKind, events, components);
     const downtimes = failures
       .filter(({ component }) => isComponentKind(component, componentKind))

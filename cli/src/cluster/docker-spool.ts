@@ -85,7 +85,7 @@ export class DockerSpool {
   }
 }
 
-/** What cannot be read is a gap in the record, which the reports mention. */
+/** An unreadable file is a gap in the record, which the reports mention. */
 async function ignoringDiskErrors<T>(work: () => Promise<T>): Promise<T | undefined> {
   try {
     return await work();

@@ -32,7 +32,7 @@ interface DockerEvent {
   readonly signal: string;
 }
 
-/** What all batches so far have said. It is plain JSON. */
+/** The merged content of all batches so far, as plain JSON. */
 export interface DockerRecord {
   readonly containers: readonly { readonly id: string; readonly project: string; readonly service: string }[];
   /** Oldest first. */

@@ -35,7 +35,7 @@ export function failedPortsIn(outages: readonly Span[], { ports }: MeasuredServi
 export function extentOf(pieces: readonly Span[], measured: MeasuredService): Extent {
   const outages = mergeSpans(pieces, simultaneousMs);
   const ports = failedPortsIn(outages, measured);
-  // Where one kind of evidence takes over from another, they disagree for a moment.
+  // Two kinds of evidence disagree for a moment when one takes over from the other.
   const isHandover = (span: Span) =>
     span.toMs - span.fromMs < simultaneousMs &&
     outages.some(({ fromMs, toMs }) => fromMs + sampleGapMs < span.fromMs && span.toMs < toMs - sampleGapMs);

@@ -3,7 +3,7 @@ export { capabilityNames } from './linux.js';
 export { monitorPlan } from './monitor.js';
 export { monitorFiles } from './monitor-files.js';
 export { defaultDevices } from './mounts.js';
-export { pausePlan, userNamespaceDescriptor } from './pause.js';
+export { idsInUseMessage, pausePlan, userNamespaceDescriptor } from './pause.js';
 export { buildExecPlan, buildRunPlan } from './runtime.js';
 export { compileProfile } from './seccomp.js';
 export * from './spec.js';

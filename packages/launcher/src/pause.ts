@@ -43,6 +43,9 @@ export interface PauseOptions {
 
 /** The pause process holds the pod's user namespace open as this descriptor, without being in it. */
 export const userNamespaceDescriptor = 10;
+const idLockDescriptor = 9;
+/** The error of a pause process whose host IDs another pod of this machine has. */
+export const idsInUseMessage = 'another pod uses these host user IDs';
 
 /**
  * Returns the launcher plan (a list of system calls) for the pause process, which holds a pod's namespaces.
@@ -100,6 +103,22 @@ export function pausePlan(options: PauseOptions): Uint8Array {
 const sleepForever = (plan: Plan) => plan.loop(() => plan.tryCall('ppoll'));
 
 /**
+ * Locks the IDs as a byte range of the host's user namespace. All processes that share these IDs see the
+ * same file, even from different Docker containers, and the lock is released when the pause process exits.
+ * The file is read-only, so the process takes a read lock, and then looks for the locks of other processes.
+ */
+function reserveIds(plan: Plan, { firstId, count }: NonNullable<PauseOptions['users']>): void {
+  // F_OFD_GETLK, F_OFD_SETLK and the lock types of fcntl(2).
+  const [getLock, setLock, readLock, writeLock, unlocked] = [36, 37, 0, 1, 2];
+  const lockOf = (type: number) => plan.allocateWords(type, firstId, count, 0);
+  moveDescriptor(plan, open(plan, '/proc/self/ns/user', O.RDONLY), idLockDescriptor);
+  plan.call('reserve host user IDs', 'fcntl', idLockDescriptor, setLock, lockOf(readLock));
+  const conflict = { address: lockOf(writeLock) };
+  plan.call('reserve host user IDs', 'fcntl', idLockDescriptor, getLock, conflict.address);
+  plan.when(plan.compute('and', conflict, unlocked), 'zero', () => plan.fail(idsInUseMessage));
+}
+
+/**
  * A child creates the namespaces and stops. This process writes the child's id maps, takes over the
  * namespaces and kills the child.
  */
@@ -108,6 +127,7 @@ function makeUserNamespace(
   users: NonNullable<PauseOptions['users']>,
   namespaceFlags: number,
 ): void {
+  reserveIds(plan, users);
   const untilStopped = 2;
   const stopSelf = () => {
     killOnParentExit(plan);

@@ -124,6 +124,10 @@ export class RuntimeByHandler implements LocalRuntime {
     return this.#runtimeOfContainer(containerId).MissingCapabilities?.(containerId) ?? [];
   }
 
+  async UnprotectedDeviceFolders(containerId: string): Promise<readonly string[]> {
+    return this.#runtimeOfContainer(containerId).UnprotectedDeviceFolders?.(containerId) ?? [];
+  }
+
   async UpdateContainerResources(
     containerId: string,
     resources: LinuxContainerResources,

@@ -39,6 +39,11 @@ export interface ContainerRuntime {
   UnenforcedPodLimits?(podSandboxId: string): readonly string[];
   /** Returns the capabilities that a container adds and that the node itself lacks. Not in CRI. */
   MissingCapabilities?(containerId: string): readonly string[];
+  /**
+   * Returns the host folders among a container's volumes in which it could open a device that appears after
+   * its start. Not in CRI, whose runtimes prevent that with a device cgroup.
+   */
+  UnprotectedDeviceFolders?(containerId: string): Promise<readonly string[]>;
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]>;
   /** Returns the resource usage of running containers, or an empty list if the runtime cannot measure it. */
   ListContainerStats(request?: StatsRequest): Promise<ContainerStats[]>;

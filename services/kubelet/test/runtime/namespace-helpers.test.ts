@@ -6,7 +6,6 @@ import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { mapsSingleId } from '../../src/machine/user-ids.adapter.js';
 import { toLinuxContainerConfig, toLinuxSandboxConfig } from '../../src/pod/containers/linux-config.js';
-import { claimHostIds } from '../../src/runtime/namespace/host/host-ids.adapter.js';
 import { planInstallationParts } from '../../src/runtime/namespace/host/host-layout.js';
 import { createPrivateFileFinder } from '../../src/runtime/namespace/host/private-files.js';
 import { chooseManifest, imageTag } from '../../src/runtime/namespace/image/oci.js';
@@ -86,6 +85,23 @@ t.test('references select a manifest of an OCI layout', async (t) => {
   t.strictSame(['a/b:1', 'host:5000/a', 'a', 'a:1@sha256:00'].map(imageTag), ['1', 'latest', 'latest', '1']);
 });
 
+const createFinder = (
+  search: Omit<Parameters<typeof createPrivateFileFinder>[1], 'maxAgeMs'>,
+  onNewPaths = (_paths: unknown) => {},
+) => createPrivateFileFinder(world, { maxAgeMs: 600_000, ...search }, onNewPaths);
+
+t.test('a later search hides a new private file, and reports it once', async (t) => {
+  const root = t.testdir({ old: '', new: '' });
+  chmodSync(`${root}/old`, 0o600);
+  const reported: unknown[] = [];
+  const search = { roots: [root], skippedFolder: '/none', neededPaths: [], maxAgeMs: 0 };
+  const find = createFinder(search, (paths) => reported.push(paths));
+  t.equal((await find()).length, 1);
+  chmodSync(`${root}/new`, 0o600);
+  t.strictSame([(await find()).length, (await find()).length], [2, 2]);
+  t.strictSame(reported, [[`${root}/new`]]);
+});
+
 t.test('files that other users cannot read are hidden, except those that containers need', async (t) => {
   const root = t.testdir({
     etc: {
@@ -100,7 +116,7 @@ t.test('files that other users cannot read are hidden, except those that contain
   for (const path of ['etc/a key', 'etc/ssl', 'etc/node', 'usr/local/key'])
     chmodSync(`${root}/${path}`, 0o700);
   chmodSync(`${root}/usr/closed`, 0o744);
-  const find = createPrivateFileFinder(world, {
+  const find = createFinder({
     roots: [`${root}/etc`, `${root}/usr`],
     skippedFolder: `${root}/usr/local`,
     neededPaths: [`${root}/etc/node/bin`],
@@ -116,7 +132,7 @@ t.test('kubelets share one search for private files, but a restarted kubelet sea
   const root = t.testdir({ etc: { first: '', second: '' } });
   const startKubelet = async () => {
     const search = { roots: [`${root}/etc`], skippedFolder: '/none', neededPaths: [] };
-    const find = createPrivateFileFinder(world, { ...search, sharedFolder: `${root}/shared` });
+    const find = createFinder({ ...search, sharedFolder: `${root}/shared` });
     await world.timers.sleep(5);
     return async () => (await find()).length;
   };
@@ -132,7 +148,7 @@ t.test('an incomplete list of private files is an error, until their folder is p
   const names = Array.from({ length: 400 }, (_, index) => String(index).padEnd(200, 'x'));
   const root = t.testdir({ keys: Object.fromEntries(names.map((name) => [name, ''])) });
   for (const name of names) chmodSync(`${root}/keys/${name}`, 0o600);
-  const find = createPrivateFileFinder(world, { roots: [root], skippedFolder: '/none', neededPaths: [] });
+  const find = createFinder({ roots: [root], skippedFolder: '/none', neededPaths: [] });
   await t.rejects(find(), /too many private files .* such as \S+\/keys\/\d+x+;/);
   chmodSync(`${root}/keys`, 0o700);
   t.strictSame(await find(), [{ path: `${root}/keys`, isFolder: true }]);
@@ -230,18 +246,6 @@ t.test('a user namespace needs 65,536 ids for each pod', async (t) => {
   // In older records, the last two octets of the pod IP give the range number: 1 * 256 + 2 = 258.
   t.equal(firstHostIdOf({ ...makeSandboxConfig({}), ip: '10.244.1.2' }), 258 * 65_536);
   t.equal(firstHostIdOf({ ...makeSandboxConfig({ hostUsers: true }), ip: '10.244.1.2' }), undefined);
-});
-
-t.test('pods of two clusters get different host IDs, which are free again when a pod is gone', async (t) => {
-  const folder = t.testdir({ first: {}, second: {}, third: {} });
-  const unluckyWorld = { random: Object.assign(Object.create(world.random), { int: () => 0 }) };
-  const claim = (name: string, ip: string) =>
-    claimHostIds(unluckyWorld, { directory: `${folder}/${name}`, ip }, `${folder}/claims`);
-  const [first, second] = await Promise.all([claim('first', '10.64.1.2'), claim('second', '10.65.1.2')]);
-  t.ok(Math.abs(first - second) >= 65_536);
-  t.equal(await claim('second', '10.65.1.2'), second, 'a new sandbox of a pod keeps the range');
-  await world.disk.remove(`${folder}/first`);
-  t.equal(await claim('third', '10.66.1.2'), first);
 });
 
 t.test('an ordinary user has a copy of /etc without its private files', async (t) => {

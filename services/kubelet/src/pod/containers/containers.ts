@@ -41,7 +41,12 @@ import { checkMemoryDecrease } from './memory-decrease.js';
 import { hasNewImage, restartsForNewImage, shouldRestart } from './restart-policy.js';
 import type { PodStopper, PodStopperDependencies } from './stop.js';
 import { trackReadinessDuring } from './stopping-readiness.js';
-import { describeMissingCapabilities, notEnforcedReason, unenforcedSettings } from './unsupported.js';
+import {
+  describeDeviceFolders,
+  describeMissingCapabilities,
+  notEnforcedReason,
+  unenforcedSettings,
+} from './unsupported.js';
 
 const terminationPathDefault = '/dev/termination-log';
 export const failureRetryMs = 5 * dependencyRetryMs;
@@ -310,6 +315,7 @@ export class ContainerManager {
       const unenforcedLimits = runtime.UnenforcedPodLimits?.(sandbox.id) ?? [];
       const unenforcedFeatures = [
         ...unenforcedSettings(this.#dependencies.world, pod, container, unenforcedLimits),
+        ...describeDeviceFolders((await runtime.UnprotectedDeviceFolders?.(id)) ?? []),
         ...describeMissingCapabilities(runtime.MissingCapabilities?.(id) ?? []),
       ];
       if (unenforcedFeatures.length > 0)

@@ -70,6 +70,12 @@ export function describeMissingCapabilities(capabilityNames: readonly string[]):
   ];
 }
 
+/** Like describeMissingCapabilities(), for the host folders in which new devices are not blocked. */
+export const describeDeviceFolders = (folders: readonly string[]): string[] =>
+  folders.length === 0
+    ? []
+    : [`a device cgroup, so it can open devices that appear later in the host's ${folders.join(' and ')}`];
+
 /** Fills in the container's missing limits from the pod-level limits (KEP-2837). */
 export function withPodLimits({ spec }: Pod, container: Container): Container {
   const limits = spec?.resources?.limits;

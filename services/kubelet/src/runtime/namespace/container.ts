@@ -68,6 +68,10 @@ interface RuntimeFile extends Pick<Bundle, 'runtime' | 'cgroups'> {
 /** The name of a container's cgroup below that of its pod. */
 export const cgroupNameOf = ({ name, attempt }: ContainerConfig) => `${name}_${attempt}`;
 
+/** Whether a device cgroup restricts the pod's containers. Only runc sets one up. */
+export const hasDeviceCgroup = ({ ociRuntime, cgroups }: NodeContext, sandbox: SandboxFile): boolean =>
+  ociRuntime.name === 'runc' && cgroups?.controlsDevices === true && firstHostIdOf(sandbox) === undefined;
+
 /**
  * Writes an OCI bundle to the container's folder. Returns the command that mounts the root filesystem and
  * runs the container, and the image's digest reference. Rejects with RuntimeError.
@@ -106,7 +110,14 @@ export async function prepareContainer(
     cacheProtection.mounts.map((mount) => withImageFolder(node, mount, directory)),
   );
   const forbiddenDevices = await findForbiddenDevices(config);
-  const volumes = await prepareVolumes({ ...target, config: { ...config, mounts } }, image, forbiddenDevices);
+  // In a rootless cluster, the devices' own permissions apply.
+  const blocksAllDevices = !allowsDevices && !hasDeviceCgroup(node, sandbox) && !isInUserNamespace();
+  const needsNodev = async (hostPath: string) => {
+    if (!blocksAllDevices && forbiddenDevices.length === 0) return false;
+    const source = await resolveInRoot('', hostPath);
+    return isWithin(source, '/dev') ? forbiddenDevices.includes(source) : blocksAllDevices;
+  };
+  const volumes = await prepareVolumes({ ...target, config: { ...config, mounts } }, image, needsNodev);
   const bundle = await buildBundle(node, target, {
     image,
     volumes: volumes.mounts,
@@ -162,16 +173,15 @@ async function withImageFolder({ images }: NodeContext, mount: Mount, directory:
 async function prepareVolumes(
   { config, directory, sandbox, pause }: ContainerTarget,
   { rootfs = '', volumes = [] }: Image,
-  forbiddenDevices: readonly string[],
+  needsNodev: (hostPath: string) => Promise<boolean>,
 ) {
   const hostMounts = await readMountTable();
   const mounts = config.mounts.map(async (mount) => {
-    const isForbiddenDevice =
-      forbiddenDevices.length > 0 && forbiddenDevices.includes(await resolveInRoot('', mount.hostPath));
-    if (mount.readonly !== true && !isForbiddenDevice) return { lockedMountOptions: [], ...mount };
+    const addsNodev = await needsNodev(mount.hostPath);
+    if (mount.readonly !== true && !addsNodev) return { lockedMountOptions: [], ...mount };
     const lockedMountOptions = await findLockedOptions(hostMounts, mount.subPath?.volume ?? mount.hostPath);
     // crun and runc remount a volume with only the options that the bundle lists.
-    if (isForbiddenDevice) lockedMountOptions.push('nodev');
+    if (addsNodev) lockedMountOptions.push('nodev');
     return { lockedMountOptions, ...mount };
   });
   const imageVolumes = volumes.map(async (path) => ({

@@ -81,6 +81,7 @@ export async function setUpNode(options: NamespaceRuntimeOptions): Promise<NodeR
     inspectHostLayout(world, {
       scratchFolder: `${dataDirectory}/overlay-probe`,
       launcher,
+      log: options.log,
       imageDirectory: options.imageDirectory,
       nodePath: options.nodePath,
       searchFolder: options.separateNode === undefined ? `${options.imageStore}/private-files` : undefined,

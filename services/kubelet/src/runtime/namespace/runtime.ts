@@ -38,6 +38,7 @@ import { type Cgroups, describeUnenforcedLimits, unlimitedResources } from './cg
 import { readCgroupStats, readSandboxStats } from './cgroups/stats.js';
 import {
   cgroupNameOf,
+  hasDeviceCgroup,
   type NodeContext,
   prepareContainer,
   readInitProcess,
@@ -47,7 +48,7 @@ import { type ExitDependencies, observeExit, stopContainer } from './container-e
 import { killRecordedProcesses, waitUntilStarted } from './container-start.js';
 import { commandsFolder, execInContainer, execSyncInContainer } from './exec.js';
 import { isFilePresent, resizeTerminal } from './host/host.adapter.js';
-import { claimHostIds } from './host/host-ids.adapter.js';
+import { findDeviceFolders } from './host/volume-devices.js';
 import type { NamespaceImages } from './image/images.js';
 import { hasStarted } from './monitor.js';
 import type { PodNetwork } from './network/pod-network.js';
@@ -61,7 +62,7 @@ import { missingCapabilities } from './spec.js';
 import { StartupNotices } from './startup-notices.js';
 import { findSysctlProblem } from './sysctls.js';
 import { killPodProcesses } from './tear-down.js';
-import { findUserNamespaceProblem } from './user-namespace.js';
+import { findUserNamespaceProblem, withFreeHostIds } from './user-namespace.js';
 
 /**
  * Runs containers as OCI bundles, with crun, runc or the built-in runtime (packages/launcher). Only the pause
@@ -163,11 +164,13 @@ export class NamespaceRuntime implements ContainerRuntime {
       );
       await this.StopPodSandbox(config.uid);
     }
-    const firstHostId = hasUserNamespace(sandbox) ? await claimHostIds(world, sandbox) : undefined;
-    const newSandbox = await this.#inventory.saveSandbox({ ...sandbox, firstHostId, pause: undefined });
-    await killPauseProcess(world, directory, undefined);
-    const pause = await startPauseProcess(this.#nodeContext, newSandbox, this.#network);
-    return this.#inventory.saveSandbox({ ...newSandbox, pause });
+    const start = async (firstHostId?: number) => {
+      const newSandbox = await this.#inventory.saveSandbox({ ...sandbox, firstHostId, pause: undefined });
+      await killPauseProcess(world, directory, undefined);
+      const pause = await startPauseProcess(this.#nodeContext, newSandbox, this.#network);
+      return this.#inventory.saveSandbox({ ...newSandbox, pause });
+    };
+    return hasUserNamespace(sandbox) ? withFreeHostIds(world, start) : start();
   }
 
   async #hasFiles(sandbox: SandboxFile): Promise<boolean> {
@@ -337,6 +340,14 @@ export class NamespaceRuntime implements ContainerRuntime {
   MissingCapabilities(containerId: string): readonly string[] {
     const { linux } = this.#inventory.requireContainer(containerId).config;
     return missingCapabilities(linux?.securityContext, this.#nodeContext.capabilities);
+  }
+
+  async UnprotectedDeviceFolders(containerId: string): Promise<readonly string[]> {
+    const { config, podSandboxId } = this.#inventory.requireContainer(containerId);
+    const sandbox = this.#inventory.findSandbox(podSandboxId);
+    return sandbox === undefined || hasDeviceCgroup(this.#nodeContext, sandbox)
+      ? []
+      : findDeviceFolders(config);
   }
 
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {

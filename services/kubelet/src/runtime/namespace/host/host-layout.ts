@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { isWithin, type MountEntry, readMountTable } from '../../../machine/mount-table.adapter.js';
 import { isInUserNamespace } from '../../../machine/user-ids.adapter.js';
@@ -15,6 +16,10 @@ const sharedFolders = ['/bin', '/etc', '/lib', '/lib32', '/lib64', '/libx32', '/
 const localFolder = '/usr/local';
 /** WSL mounts Windows' drivers here, over a slow network file system. */
 const wslFolder = '/usr/lib/wsl';
+/** A search of the programs' folders can take seconds. /etc is small, so it is searched for each container. */
+const programSearchMaxAgeMs = 600_000;
+const newPrivateFilesWarning =
+  'the host has new private files; running containers of built-in images can read them until they restart';
 
 /**
  * How a host path appears in a container without an image: with a writable layer, copied, read-only, as a
@@ -43,6 +48,7 @@ export async function inspectHostLayout(
   world: World,
   options: {
     readonly launcher: Launcher;
+    readonly log: Logger;
     readonly scratchFolder: string;
     readonly imageDirectory: string;
     readonly nodePath: string;
@@ -78,13 +84,22 @@ export async function inspectHostLayout(
     .filter(({ path }) => searchesPrograms || path === '/etc')
     .flatMap((part) => exposedMountPoints(part, mounts))
     .filter((path) => !isWithin(path, localFolder) && !isWithin(path, wslFolder));
-  const findPrivateFiles = createPrivateFileFinder(world, {
-    roots: [...sharedRoots, ...installationParts.flatMap((part) => exposedMountPoints(part, mounts))],
-    skippedFolder: localFolder,
-    // Without /usr, the search is cheaper than sharing it.
-    sharedFolder: searchesPrograms ? options.searchFolder : undefined,
-    neededPaths: [imageDirectory, nodePath, installation.npmFolder ?? [], installation.libraries].flat(),
-  });
+  const roots = [...sharedRoots, ...installationParts.flatMap((part) => exposedMountPoints(part, mounts))];
+  const neededPaths = [imageDirectory, nodePath, installation.npmFolder ?? [], installation.libraries].flat();
+  const finders = [
+    { roots: roots.filter((root) => isWithin(root, '/etc')), maxAgeMs: 0 },
+    {
+      roots: roots.filter((root) => !isWithin(root, '/etc')),
+      maxAgeMs: programSearchMaxAgeMs,
+      // Without /usr, the search is cheaper than sharing it.
+      sharedFolder: searchesPrograms ? options.searchFolder : undefined,
+    },
+  ].map((search) =>
+    createPrivateFileFinder(world, { ...search, skippedFolder: localFolder, neededPaths }, (paths) =>
+      options.log.warn({ paths }, newPrivateFilesWarning),
+    ),
+  );
+  const findPrivateFiles = async () => (await Promise.all(finders.map((find) => find()))).flat();
   return { overlayOptions, findPrivateFiles, parts: [...sharedParts, ...installationParts] };
 }
 

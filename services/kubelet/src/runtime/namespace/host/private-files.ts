@@ -22,6 +22,8 @@ interface Search {
   readonly neededPaths: readonly string[];
   /** A folder through which the kubelets of one machine share the result. */
   readonly sharedFolder?: string | undefined;
+  /** How long a result is reused. */
+  readonly maxAgeMs: number;
 }
 
 interface SharedResult {
@@ -32,25 +34,42 @@ interface SharedResult {
 
 /**
  * Returns a function that lists the paths that are not world-readable, such as /etc/shadow and servers' keys.
- * The search can take seconds, so it runs only once, on the first call. The function rejects with
- * RuntimeError, and then searches again on the next call.
+ * The function rejects with RuntimeError. `onNewPaths` gets the paths that the previous search did not find,
+ * which are not hidden from the containers that have already started.
  */
-export function createPrivateFileFinder(world: World, search: Search): () => Promise<PrivateFile[]> {
-  let result: Promise<PrivateFile[]> | undefined;
-  const createdAtMs = world.clock.nowMs();
-  return async () => {
-    result ??= findOrReuse(world, search, createdAtMs).catch((error: unknown) => {
-      result = undefined;
-      throw error;
+export function createPrivateFileFinder(
+  world: World,
+  search: Search,
+  onNewPaths: (paths: readonly string[]) => void,
+): () => Promise<PrivateFile[]> {
+  const { clock } = world;
+  const createdAtMs = clock.nowMs();
+  let latest: { readonly files: PrivateFile[]; readonly atMs: number } | undefined;
+  let runningSearch: Promise<PrivateFile[]> | undefined;
+  const searchAgain = async () => {
+    const files = await findOrReuse(world, search, Math.max(createdAtMs, clock.nowMs() - search.maxAgeMs));
+    const knownPaths = new Set((latest?.files ?? files).map(({ path }) => path));
+    const newPaths = files.map(({ path }) => path).filter((path) => !knownPaths.has(path));
+    if (newPaths.length > 0) onNewPaths(newPaths);
+    latest = { files, atMs: clock.monotonicMs() };
+    return files;
+  };
+  const recentFiles = () => {
+    if (latest !== undefined && clock.monotonicMs() - latest.atMs < search.maxAgeMs) return latest.files;
+    runningSearch ??= searchAgain().finally(() => {
+      runningSearch = undefined;
     });
-    const files = await result;
+    return runningSearch;
+  };
+  return async () => {
+    const files = await recentFiles();
     // A path that was deleted since the search cannot be a mount point.
     const exists = await Promise.all(files.map(({ path }) => world.disk.exists(path)));
     return files.filter((_, index) => exists[index]);
   };
 }
 
-/** Reuses only a search that began after `sinceMs`, so a kubelet's restart still finds new files. */
+/** Reuses another kubelet's search if it began after `sinceMs`. */
 async function findOrReuse(world: World, search: Search, sinceMs: number): Promise<PrivateFile[]> {
   const { disk, clock } = world;
   const { sharedFolder: folder } = search;
@@ -77,10 +96,12 @@ async function findOrReuse(world: World, search: Search, sinceMs: number): Promi
 async function findPrivateFiles(world: World, search: Search): Promise<PrivateFile[]> {
   const { roots, skippedFolder, neededPaths } = search;
   const isNeeded = (path: string): boolean => neededPaths.some((neededPath) => isWithin(path, neededPath));
+  const searchedRoots = roots.filter((root) => !isNeeded(root));
+  if (searchedRoots.length === 0) return [];
   const output = await runScriptFile(
     world,
     'find-private-files.sh',
-    [skippedFolder, ...roots.filter((root) => !isNeeded(root))],
+    [skippedFolder, ...searchedRoots],
     'looking for private files',
     searchTimeoutMs,
   );

@@ -2,7 +2,7 @@ import type { IncidentState } from '@kubelab/history/incidents';
 import { isOnServicePath, type Measurements } from '../availability/measure.js';
 import type { ProxyOutage } from '../availability/node-proxies.js';
 import { type ClusterModel, type TotalFailure, workingAgainMs } from '../model/cluster-model.js';
-import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
+import { type Event, is, isAbout, isPauseCommand, serviceIn } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
 import { isComponentKind } from '../model/names.js';
 import { covers, forever, mergeSpans, overlap, type Span } from '../model/spans.js';
@@ -257,13 +257,37 @@ function detectionDeadlineMs(graph: IncidentGraph): number {
 }
 
 /**
+ * Returns the step with which a proxy ended a Service's outage, unless the incident's recovery did that. The
+ * proxy may have dropped the dead pods, added another pod, or taken over the address of a dead proxy.
+ */
+function findRerouting({ graph, progress }: Impact, { measured, outages }: ServiceImpact): Event | undefined {
+  const endMs = outages.at(-1)?.toMs ?? forever;
+  const distanceMs = ({ timeMs }: Event) => Math.abs(timeMs - endMs);
+  const { recovery } = progress;
+  const isRecoveryRelevant = recovery && (serviceIn(recovery) ?? measured.service) === measured.service;
+  if (isRecoveryRelevant && distanceMs(recovery) <= sampleGapMs) return undefined;
+  return [...graph.eventsAbout(measured.service), ...graph.events('proxy.tookOver')]
+    .filter((event) => isAbout(event, 'proxy') && distanceMs(event) <= sampleGapMs)
+    .sort((a, b) => distanceMs(a) - distanceMs(b))[0];
+}
+
+/**
  * Chooses the events that end the main cause-and-effect chain. The first non-empty list of candidates wins.
  */
-function outcomesOf({ graph, progress, api, services }: Impact, endMs = forever): Event[] {
+function outcomesOf(impact: Impact, endMs = forever): Event[] {
+  const { graph, progress, api, services } = impact;
   const events = [...graph.links.keys()];
   const findLastEvent = (kind: Event['kind']) =>
     events.findLast((event) => is(event, kind) && event.timeMs <= endMs + simultaneousMs);
   const { blocker, recovery, repair } = progress;
+  const lastStep =
+    blocker?.openedBy ?? recovery ?? graph.events('container.crashed').at(-1) ?? repair ?? events.at(-1);
+  const reroutings = services.flatMap((service) => findRerouting(impact, service) ?? []);
+  // The pod of a Service that stayed up became ready just as the outage of another Service ended.
+  const isCoincidence =
+    lastStep !== undefined &&
+    !services.some(({ measured }) => measured.service === (serviceIn(lastStep) ?? measured.service)) &&
+    reroutings.some(({ timeMs }) => Math.abs(timeMs - lastStep.timeMs) <= sampleGapMs);
   const candidates = [
     services.map(({ switchover }) => switchover),
     // Clients of the API wait for etcd and the apiservers, not for Leases.
@@ -275,7 +299,7 @@ function outcomesOf({ graph, progress, api, services }: Impact, endMs = forever)
         ]
       : [],
     graph.has('app.changed') ? [findLastEvent('app.failing'), findLastEvent('app.recovered')] : [],
-    [blocker?.openedBy ?? recovery ?? graph.events('container.crashed').at(-1) ?? repair ?? events.at(-1)],
+    [...reroutings, isCoincidence ? undefined : lastStep],
   ];
   return (
     candidates.map((list) => list.filter((event) => event !== undefined)).find((list) => list.length > 0) ??

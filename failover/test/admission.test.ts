@@ -122,6 +122,23 @@ t.test('under a CPU quota, the pressure is that of the cgroup with the quota', a
   t.strictSame([await pressureWith('200000'), await pressureWith('max')], [0.2, 0.9]);
 });
 
+t.test('low-priority jobs cause no pressure, unless they delay this process', async (t) => {
+  const pressureWith = async ({ niced = 50, ownWait = 0, ownNice = 0 }) => {
+    const load = await monitor((seconds) => ({
+      'pressure/cpu': `some total=${seconds * 1e6}\n`,
+      'self/status': 'Cpus_allowed_list:\t0\n',
+      'self/stat': `7 (a) b) R${' 0'.repeat(15)} ${ownNice} 1 0\n`,
+      'self/schedstat': `${1 + seconds * (100 - ownWait)} ${seconds * ownWait} 9\n`,
+      stat: `cpu0 ${(100 - niced) * seconds} ${niced * seconds} 0 0 0 0 0 0`,
+    }));
+    return load.pressure({ fromMs: 0, toMs: 10_000 });
+  };
+  t.equal(await pressureWith({}), 0.25);
+  t.equal(await pressureWith({ niced: 1 }), 1, 'the other processes take all CPUs');
+  t.equal(await pressureWith({ ownWait: 80 }), 0.8, 'the jobs are in another scheduling group');
+  t.equal(await pressureWith({ ownNice: 10 }), 1, 'the test itself has a low priority');
+});
+
 t.test('usage counts only the CPUs on which the test may run', async (t) => {
   const usageWith = async (allowed: string) => {
     const load = await monitor((seconds) => {

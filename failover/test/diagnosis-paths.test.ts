@@ -313,6 +313,14 @@ t.test('a pod that is still starting is not stuck', async (t) => {
   t.ok(isStuck('20', logs('web', 'waiting for a lock', 21, 95)), 'a repeated line is no progress');
 });
 
+t.test('a likely cause says if the machine was busy', async (t) => {
+  const evidenceOf = (busyPeriods: typeof alwaysBusy) =>
+    diagnoseFixture({ ...drain(['db'], failsBetween(10.1, 15, 'timeout', 2)), view: cachedPage, busyPeriods })
+      .causes?.[0]?.evidence;
+  t.match(evidenceOf(alwaysBusy), /The test machine was busy at that time/);
+  t.match(evidenceOf([]), /^(?!.*busy).+/);
+});
+
 t.test('a cause that two observers saw is listed once', async (t) => {
   const { causes: client = [] } = diagnoseFixture(redisOutage);
   const { causes: direct = [] } = diagnoseFixture({ ...redisOutage, view: { ...staticPage, tier: 'redis' } });

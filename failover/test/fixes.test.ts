@@ -166,3 +166,22 @@ t.test('the scope names the omitted rows that ran to verify a patch', (t) =>
     t.notMatch(omissions('crash.web'), /verify/);
   }),
 );
+
+t.test('the scope says that a deletion without a rollout can miss a race', (t) =>
+  withFakeSession({ objects: [] }, async ({ test }) => {
+    const mentionsRace = (...ids: string[]) => {
+      const results = ids.map((id) => makeRow(id, false));
+      const facts = {
+        reach: { tiers: [], calls: [], suggestions: [] },
+        results,
+        isTemporary: true,
+        reinstalls: true,
+      };
+      return describeScope(test, facts).notTested.some((text) =>
+        text.includes('pass pod-deletion by chance'),
+      );
+    };
+    t.ok(mentionsRace('pod-deletion'));
+    t.notOk(mentionsRace('pod-deletion', 'rolling-restart'));
+  }),
+);

@@ -65,6 +65,17 @@ t.test('the plan of a repository lists the entry point first, and ignores unrela
   );
 });
 
+t.test('--images adds image archives to the plan, and to the command that repeats it', async (t) => {
+  const flags = { images: ['web.tar'] };
+  const { plan } = await planAndReadTest(t, { 'a.yaml': shopObjects, 'web.tar': 'tar' }, flags);
+  t.strictSame(plan.images, ['web.tar']);
+  t.strictSame(appArguments(flags), ['--images', 'web.tar']);
+  await t.rejects(
+    planAndReadTest(t, { 'a.yaml': shopObjects }, flags),
+    /web.tar: there is no such image archive/,
+  );
+});
+
 t.test("the probe's address and protocol are derived from the manifests and --entry", async (t) => {
   const webhook = {
     ...makeManifest('admissionregistration.k8s.io/v1/MutatingWebhookConfiguration/a'),

@@ -4,7 +4,7 @@ import { parseRate, parseShard } from '../features/failover/run-flags.js';
 import { collectValues } from '../host/option-values.js';
 
 /** `--app`, followed by the flags that require it. */
-export const appFlags = ['app', 'entry', 'rate', 'values', 'set', 'namespace', 'plan'];
+export const appFlags = ['app', 'entry', 'rate', 'values', 'set', 'namespace', 'images', 'plan'];
 
 export function addFailoverOptions(command: Command): Command {
   return command
@@ -25,6 +25,11 @@ export function addFailoverOptions(command: Command): Command {
     .option('--values <file>', 'with --app: a values file for the chart; can be repeated', collectValues)
     .option('--set <key=value>', 'with --app: a value for the chart; can be repeated', collectValues)
     .option('--namespace <name>', 'with --app: the namespace for objects that specify none')
+    .option(
+      '--images <file>',
+      'with --app: an image archive or OCI layout to load; can be repeated',
+      collectValues,
+    )
     .option(
       '--plan <file>',
       'with --app: save the plan as a scenario file, or print it with -, instead of running it',

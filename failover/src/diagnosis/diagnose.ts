@@ -11,10 +11,14 @@ import { loggedErrors, mainError, quote, withUsualErrors } from './logged-errors
 import type { Attempt, Hypothesis, Row, View } from './model.js';
 import { withSuspects } from './paths.js';
 import { buildRow, durationOf, violates } from './row.js';
+import { wasMachineBusy } from './rules/overload.js';
 import { causeKey, explainedBy, select } from './select.js';
 import { describeMissingReplicas, pathOf, podsOf } from './timeline.js';
 
 export { causeKey };
+
+const busyMachineCaveat =
+  'The test machine was busy at that time, which can cause the same errors. Rerun the row on an idle machine before you change the application.';
 
 /**
  * Returns at least one cause for what one observer saw in a failed test case (a "row" of the report). `lines`
@@ -46,11 +50,19 @@ function toCause(row: Row, hypothesis: Hypothesis): Cause {
     ...(dependency && { dependency: identify(dependency) }),
     ...(candidates && { candidates }),
     symptom: symptom ?? `${observer}${describeSymptom(row, explains)}`,
-    evidence,
+    evidence: mayBeFromLoad(row, hypothesis) ? `${evidence} ${busyMachineCaveat}` : evidence,
     advice,
     // After a rollback, the evidence has the previous version's specs, which a patch must not copy.
     changes: row.result.name === 'rollback' ? [] : (hypothesis.changes ?? []),
   };
+}
+
+/** Whether the cause is uncertain, and the machine was busy during its errors. */
+function mayBeFromLoad(row: Row, hypothesis: Hypothesis): boolean {
+  const { id, explains = [] } = hypothesis;
+  const [first, last] = [explains[0], explains.at(-1)];
+  if (id === 'overload' || certaintyOf(hypothesis) !== 'likely' || !first || !last) return false;
+  return wasMachineBusy(row, { fromMs: first.fromMs, toMs: last.toMs });
 }
 
 function certaintyOf({ certainty, support }: Hypothesis): Cause['certainty'] {

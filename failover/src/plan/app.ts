@@ -24,6 +24,8 @@ export interface AppFlags {
   /** Helm values, as with `helm --set`. */
   readonly set?: readonly string[];
   readonly namespace?: string;
+  /** Image archives or OCI layouts. */
+  readonly images?: readonly string[];
   /** The workloads whose downtime is accepted, such as `statefulset/db`. */
   readonly allowDowntime?: readonly string[];
   /** The file in which the plan is saved, or '-' to print it. */
@@ -54,6 +56,7 @@ export async function derivePlanSource(
       manifests: manifests.map((name) => resolveSourcePath(host, name)),
       values: values.map((name) => host.resolvePath(name)),
       set,
+      images: (flags.images ?? []).map((name) => host.resolvePath(name)),
       entries: entry,
       rate: flags.rate,
       upgradeFrom: flags.upgradeFrom && resolveSourcePath(host, flags.upgradeFrom),
@@ -109,7 +112,7 @@ export async function writePlan(
 /** The arguments that derive the same plan again. They appear in reports, so credentials are masked. */
 export function appArguments(flags: AppFlags): string[] {
   return (
-    ['app', 'values', 'set', 'namespace', 'entry', 'rate', 'allowDowntime', 'upgradeFrom'] as const
+    ['app', 'values', 'set', 'namespace', 'images', 'entry', 'rate', 'allowDowntime', 'upgradeFrom'] as const
   ).flatMap((name) =>
     [flags[name] ?? []]
       .flat()

@@ -30,6 +30,8 @@ export interface PlanRequest {
   readonly values: readonly string[];
   /** Helm values, as with `helm --set`. */
   readonly set: readonly string[];
+  /** Image archives or OCI layouts. */
+  readonly images: readonly string[];
   /** The values of `--entry`, which select the Services or Ingresses that the probe calls. */
   readonly entries: readonly string[];
   readonly rate?: number | undefined;
@@ -46,6 +48,9 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
     { ...context, namespace: request.namespace },
     request,
   );
+  for (const file of request.images)
+    if (!(await context.disk.exists(file)))
+      throw new UserFileError({ file }, 'there is no such image archive');
   const manifestObjects = manifests.map(({ object }) => object);
   const namespace = request.namespace ?? chooseNamespace(manifestObjects, selectedSources);
   const objects = manifestObjects.map((object) => withDefaultNamespace(object, namespace));
@@ -86,6 +91,7 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
     ...(namespace !== 'default' && { namespace }),
     manifests: listManifests(selectedSources),
     ...(previous && { upgradeFrom: listManifests(previous.selectedSources) }),
+    ...(request.images.length > 0 && { images: request.images.map(toPlanPath) }),
     ...(unknownObjects.length > 0 && { skipUnknownKinds: true }),
     workload: unique([...workloads, ...podOwners].map((workload) => formatWorkload(workload, namespace))),
     ...(podOwners.length > 0 && { skipPodlessWorkloads: true }),

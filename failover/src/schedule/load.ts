@@ -12,13 +12,20 @@ export const busyPressure = 0.7;
 const sampleIntervalMs = 1_000;
 /** Two hours. Older samples are dropped. */
 const samplesMax = 7_200;
+/** Beside normal processes that want all CPUs, a process with nice 19 gets 1.5% of the time. */
+const nicedShareMin = 0.02;
 
 /** Counters that only grow, in the same unit. Pressure is the ratio of their increases. */
-interface Sample {
-  readonly timeMs: number;
+interface Waits {
   readonly waited: number;
   readonly total: number;
+}
+
+interface Sample extends Waits {
+  readonly timeMs: number;
   readonly ticks: CpuTicks | undefined;
+  /** The waits of this process alone. Absent if it has a low priority itself. */
+  readonly own: Waits | undefined;
 }
 
 interface MonitorWorld extends Pick<World, 'timers'> {
@@ -33,6 +40,7 @@ export class LoadMonitor {
   readonly #samples: Sample[] = [];
   #status: string | undefined;
   #pressurePath: string | undefined;
+  #isNiced: boolean | undefined;
 
   constructor(world: MonitorWorld) {
     this.#world = world;
@@ -55,12 +63,14 @@ export class LoadMonitor {
     this.#pressurePath ??= await this.#findPressurePath();
     const [, stalledUs] = /^some .*total=(\d+)/.exec(await this.#read(this.#pressurePath)) ?? [];
     const timeMs = clock.nowMs();
-    if (stalledUs !== undefined)
-      this.#samples.push({ timeMs, ticks, waited: Number(stalledUs) / 1_000, total: clock.monotonicMs() });
-    else {
-      const [ranNs = 0, waitedNs = 0] = (await this.#read('/proc/self/schedstat')).split(' ').map(Number);
-      if (ranNs > 0) this.#samples.push({ timeMs, ticks, waited: waitedNs, total: ranNs + waitedNs });
-    }
+    const total = clock.monotonicMs();
+    const [ranNs = 0, waitedNs = 0] = (await this.#read('/proc/self/schedstat')).split(' ').map(Number);
+    const own = ranNs > 0 ? { waited: waitedNs, total: ranNs + waitedNs } : undefined;
+    // The nice value is the 17th field after the command's name (proc_pid_stat(5)).
+    this.#isNiced ??= Number((await this.#read('/proc/self/stat')).split(') ').at(-1)?.split(' ')[16]) > 0;
+    const waits = stalledUs === undefined ? own : { waited: Number(stalledUs) / 1_000, total };
+    if (waits !== undefined)
+      this.#samples.push({ timeMs, ticks, ...waits, own: this.#isNiced ? undefined : own });
     if (this.#samples.length > samplesMax) this.#samples.shift();
   }
 
@@ -124,7 +134,23 @@ export class LoadMonitor {
   }
 }
 
+/**
+ * The kernel also counts the waits of low-priority jobs, which do not delay the test. If such jobs got CPU
+ * time, the other processes can only have waited for each other: about the square of their share of the CPUs,
+ * as in a queue with two servers. The waits of this process show if the jobs compete anyway, as they do from
+ * another cgroup or autogroup.
+ */
 function pressureBetween(first: Sample, last: Sample): number | undefined {
+  const pressure = waitShareBetween(first, last);
+  if (pressure === undefined || !first.ticks || !last.ticks || !first.own || !last.own) return pressure;
+  const totalTicks = last.ticks.total - first.ticks.total;
+  const nicedShare = (last.ticks.niced - first.ticks.niced) / totalTicks;
+  if (!(nicedShare >= nicedShareMin)) return pressure;
+  const normalShare = 1 - nicedShare - (last.ticks.idle - first.ticks.idle) / totalTicks;
+  return Math.min(pressure, Math.max(normalShare ** 2, waitShareBetween(first.own, last.own) ?? 0));
+}
+
+function waitShareBetween(first: Waits, last: Waits): number | undefined {
   return last.total > first.total
     ? Math.min(1, (last.waited - first.waited) / (last.total - first.total))
     : undefined;

@@ -119,6 +119,11 @@ function listOmissions(test: FailoverTest, { reach, results, fixes, timing }: Ru
     ({ figures }) => figures?.acknowledgedWrites || typeof figures?.lostWrites === 'number',
   );
   const unreadRows = writingRows.filter(({ figures }) => figures?.lostWrites === null);
+  const hasRollout = results.some(({ name, verdict }) => name === 'rolling-restart' && verdict !== 'skipped');
+  const unrolledRows = results.filter(
+    ({ name, verdict }) =>
+      !hasRollout && verdict === 'passed' && (name === 'pod-deletion' || name === 'drain'),
+  );
   const rate = timing?.rate ?? raceRateMin;
   const bypassesRoutes = client?.entries?.every(({ usesIngress }) => !usesIngress) === true;
   return sentencesThatApply([
@@ -138,6 +143,10 @@ function listOmissions(test: FailoverTest, { reach, results, fixes, timing }: Ru
     [
       rate < raceRateMin,
       `Errors that last for less than ${humanDuration(1_000 / rate)}, such as a race at a pod's shutdown, because they can fall between two requests.${test.isStrict && cases.some(({ name }) => name === 'rolling-restart') ? ' Only rollouts are repeated to catch them.' : ''}`,
+    ],
+    [
+      unrolledRows.length > 0,
+      `The race between a pod's exit and the removal of its endpoint. A pod without a preStop delay can pass ${unrolledRows.map(({ id }) => id).join(', ')} by chance; rolling-restart finds that.`,
     ],
     [
       bypassesRoutes && routesOf(test).length > 0,

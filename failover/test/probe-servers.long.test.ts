@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { listeningPort } from '@kubelab/world/helpers';
+import { onHostNetwork } from '@kubelab/world/needs';
 import t, { type Test } from 'tap';
 import { startProbe } from './probe-process.js';
 import { type RealServer, realServers } from './probe-servers.js';
@@ -27,15 +28,8 @@ function missingPackage({ source }: RealServer): string | undefined {
 /** Returns the folder with the package's programs. */
 async function installFromCondaForge(name: string): Promise<string> {
   const prefix = join(cacheFolder, name);
-  if (!existsSync(join(prefix, 'bin')))
-    await promisify(execFile)('micromamba', [
-      'create',
-      '--quiet',
-      '--yes',
-      '--channel=conda-forge',
-      `--prefix=${prefix}`,
-      name,
-    ]);
+  const args = ['create', '--quiet', '--yes', '--channel=conda-forge', `--prefix=${prefix}`, name];
+  if (!existsSync(join(prefix, 'bin'))) await promisify(execFile)(...onHostNetwork('micromamba', args));
   return join(prefix, 'bin');
 }
 

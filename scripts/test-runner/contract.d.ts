@@ -9,6 +9,8 @@ export interface FileResult {
   readonly output: string;
   readonly tookMs: number;
   readonly cpuSeconds: number;
+  /** The machine's CPU pressure while the file ran, from 0 to 1. */
+  readonly pressure?: number;
   /** Assertion counts. */
   readonly passed: number;
   readonly failed: number;
@@ -18,6 +20,8 @@ export interface ProcessOptions {
   /** The timeout for each file. */
   readonly limitSeconds: number;
   readonly env: NodeJS.ProcessEnv;
+  /** A command that runs each test process, with its arguments. */
+  readonly commandPrefix?: readonly string[];
   /** Runs each file in its own process, with an unmodified tap. */
   readonly isolate?: boolean;
 }
@@ -25,8 +29,9 @@ export interface ProcessOptions {
 export interface RunOptions extends ProcessOptions {
   /** The number of test processes that run in parallel. */
   readonly jobs: number;
-  /** If at most this many files fail, each is retried alone. */
+  /** If at most this many files fail, those that `mayRepeat` selects run once more, alone. */
   readonly again?: number;
+  readonly mayRepeat?: (result: FileResult) => boolean;
   /**
    * Selects test files that mostly wait and use little CPU. They run in a second pool, also of size `jobs`.
    */

@@ -11,8 +11,10 @@ import { compile, root } from '../prepare.mjs';
 import { changedFiles, isLong, testsForChange, testsOf } from './changed-tests.mjs';
 import { fetchEtcd, pathWithEtcd } from './fetch-etcd.mjs';
 import { bundlesPseudoPath, compiledPathOf, FileGraph, workspaceOf } from './file-graph.mjs';
+import { withOwnNetworks } from './own-network.mjs';
 import { unsupportedPlatformMessage } from './platform.mjs';
 import { isRedundant } from './redundant-tests.mjs';
+import { mayRepeat } from './repeats.mjs';
 import { runTests, testEnvironment } from './run-tests.mjs';
 import { isSlow } from './slow-tests.mjs';
 
@@ -29,7 +31,8 @@ Runs all tests but the slow and the long ones, or those whose path has one of th
   --list      print the files, and run nothing
   --isolate   run each file in its own process, with an unmodified tap; slower
   --jobs=N    processes at a time; by default one for each CPU, if there are 2 GiB of memory for each
-  --again=N   run up to N failing files once more, alone, and name those that pass then as flaky
+  --again=N   if up to N files fail, run those that failed under CPU pressure once more, alone, and name
+              those that pass then as flaky. Safety checks are never repeated
 
   npm test -- --changed main            after some commits on a branch
   npm test -- services/scheduler wire   one service, and the files with "wire" in their path`;
@@ -84,13 +87,14 @@ async function buildAndRun(tests) {
   return runTests([...orderedTests].map(compiledPathOf), {
     jobs: Number(values.jobs),
     again: Number(values.again),
+    mayRepeat,
     isolate: values.isolate,
     limitSeconds: values.time === 'virtual' ? 4_800 : 480,
     isMostlyIdle: (file) => waitingTests.test(file) && !isLong(file),
     isExclusive: (file) => !isBriefRun && largeClusterTests.test(file),
     groupOf: sharedProcessKey,
     setUpOf: (file) => (testsNeedingBundles.has(file) ? bundleBuild : undefined),
-    env: { ...testEnvironment(), PATH: pathWithEtcd },
+    ...withOwnNetworks({ ...testEnvironment(), PATH: pathWithEtcd }),
   });
 }
 

@@ -23,32 +23,34 @@ export function testEnvironment() {
  * @type {(files: string[], options: RunOptions) => Promise<string[]>}
  */
 export async function runTests(files, options) {
-  const { again: retriedFilesMax = 0 } = options;
+  const { again: repeatedFilesMax = 0, mayRepeat = () => false } = options;
   const startedAtMs = performance.now();
   console.log(`TAP version 14\n1..${files.length}`);
   /** @type {FileResult[]} */
   const results = [];
   const processTree = new ProcessTree();
-  /** @type {(groups: string[][], mayRetry: boolean) => Promise<string[]>} */
-  const runAndListFailures = async (groups, mayRetry) => {
+  /** @type {(groups: string[][], isRepeatable: typeof mayRepeat) => Promise<FileResult[]>} */
+  const runAndListFailures = async (groups, isRepeatable) => {
     const firstResultIndex = results.length;
     await runGroups(groups, { ...options, tree: processTree, live: files.length === 1 }, (rawResult) => {
       if (processTree.isInterrupted) return;
       const result = applySkipPolicy(rawResult, options.env);
       results.push(result);
-      printResult(result, results.length, mayRetry);
+      printResult(result, results.length, !result.ok && isRepeatable(result));
     });
     // ProcessTree exits the runner when the last child has stopped.
     if (processTree.isInterrupted) await new Promise(() => {});
-    return results.slice(firstResultIndex).flatMap(({ ok, file }) => (ok ? [] : [file]));
+    return results.slice(firstResultIndex).filter(({ ok }) => !ok);
   };
-  const failedFiles = new Set(await runAndListFailures(groupFiles(files, options), retriedFilesMax > 0));
-  const shouldRetry = failedFiles.size <= retriedFilesMax;
-  for (const file of retriedFilesMax > 0 ? failedFiles : []) {
-    if (!shouldRetry) {
-      console.log(`not ok - ${file}, see above: too many files failed to retry them`);
-    } else if ((await runAndListFailures([[file]], false)).length === 0) {
-      console.log(`# FLAKY: ${file} failed, and then passed alone`);
+  const isRepeatable = repeatedFilesMax > 0 ? mayRepeat : () => false;
+  const failures = await runAndListFailures(groupFiles(files, options), isRepeatable);
+  const failedFiles = new Set(failures.map(({ file }) => file));
+  for (const { file, pressure = 0 } of failures.filter(isRepeatable)) {
+    if (failures.length > repeatedFilesMax) {
+      console.log(`not ok - ${file}, see above: too many files failed to repeat them`);
+    } else if ((await runAndListFailures([[file]], () => false)).length === 0) {
+      const percent = Math.round(pressure * 100);
+      console.log(`# FLAKY: ${file} failed under a CPU pressure of ${percent}%, and then passed alone`);
       failedFiles.delete(file);
     }
   }

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { root } from '../prepare.mjs';
 import { sendSignal } from './process-tree.mjs';
+import { measurePressure } from './repeats.mjs';
 
 /** @import { FileResult, ProcessOptions } from './contract.js' */
 /** @typedef {ProcessOptions & { tree: import('./process-tree.mjs').ProcessTree }} Options */
@@ -40,6 +41,7 @@ const timingShellArgs = ['-c', `${inheritPriority}"$@" 3>&-; code=$?; times >&3;
 export async function runFile(file, options) {
   const { limitSeconds, live } = options;
   const startedAtMs = performance.now();
+  const readPressure = measurePressure();
   let output = '';
   const child = startNode(file.includes('.long.') ? [largeYoungHeapFlag, file] : [file], options, (text) => {
     if (output.length < outputCharactersMax) output += text;
@@ -52,7 +54,8 @@ export async function runFile(file, options) {
   const tookMs = performance.now() - startedAtMs;
   // Checks the output too: tap exits with 0 if `t.before()` fails while several tests wait for it.
   const ok = code === 0 && !/^not ok /m.test(output);
-  return { file, ok, output, tookMs, cpuSeconds, passed: countOf('pass'), failed: countOf('fail') };
+  const counts = { passed: countOf('pass'), failed: countOf('fail') };
+  return { file, ok, output, tookMs, cpuSeconds, pressure: readPressure(), ...counts };
 }
 
 /**
@@ -66,10 +69,13 @@ export async function runGroup(files, options, onResult) {
   const results = [];
   let output = '';
   let startedAtMs = performance.now();
+  let readPressure = measurePressure();
   /** @param {Omit<FileResult, 'file' | 'tookMs'>} outcome */
   const finishFile = (outcome) => {
-    const result = { file: files[results.length] ?? '', tookMs: performance.now() - startedAtMs, ...outcome };
+    const measurements = { tookMs: performance.now() - startedAtMs, pressure: readPressure() };
+    const result = { file: files[results.length] ?? '', ...measurements, ...outcome };
     startedAtMs = performance.now();
+    readPressure = measurePressure();
     results.push(result);
     // The last result also depends on how the process exits.
     if (results.length < files.length) onResult(result);
@@ -107,9 +113,9 @@ export async function runGroup(files, options, onResult) {
  * @param {Options & { fileCount?: number }} options
  * @param {(text: string) => void} onText
  */
-function startNode(args, { env, limitSeconds, fileCount = 1, isolate, tree }, onText) {
+function startNode(args, { env, limitSeconds, fileCount = 1, isolate, commandPrefix = [], tree }, onText) {
   const nodeCommand = [process.execPath, '--enable-source-maps', ...(isolate ? [] : speedFlags)];
-  const child = spawn('/bin/sh', [...timingShellArgs, ...nodeCommand, ...args], {
+  const child = spawn('/bin/sh', [...timingShellArgs, ...commandPrefix, ...nodeCommand, ...args], {
     cwd: root,
     env: { ...env, TAP_TIMEOUT: String(limitSeconds * fileCount) },
     detached: true,

@@ -200,19 +200,15 @@ t.test('a client fails over from a member that hangs, and its watches continue e
     await put('/h/1', 'x');
     t.strictSame(await nextKeys(), ['/h/1']);
   });
-  // The client also moves on if only writes get no response: the next write after two
-  // seconds goes to another member.
+  // The client also moves on if only writes get no response: a later write goes to another member.
   await ensureConnectedToFollower();
   await withPausedMember(async () => {
     const operation = { type: 'put', key: toBytes('/h/2'), value: toBytes('x') } as const;
     const write = () => store.txn({ compare: [], success: [operation], failure: [] }, { deadlineMs: 3_000 });
-    const unansweredWrite = write().catch((error: unknown) => error);
-    // The two seconds begin when the write is sent, which takes a moment on a busy machine.
-    await world.timers.sleep(2_500);
+    await t.rejects(write(), { code: 'timeout', mayHaveExecuted: true });
     await write();
     // The write that got no response may have been executed too, so there is one event or two.
     t.strictSame(new Set(await nextKeys()), new Set(['/h/2']));
-    t.match(await unansweredWrite, { code: 'timeout', mayHaveExecuted: true });
   });
   watch.close();
 });

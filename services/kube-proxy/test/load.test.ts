@@ -90,25 +90,32 @@ t.test('requests of 200 clients succeed while endpoints change', async (t) => {
   let isStopped = false;
   let responseCount = 0;
   const failedResponses: string[] = [];
+  let waitingClients = new Set<number>();
+  const untilAllAnswered = async () => {
+    waitingClients = new Set(clients.keys());
+    while (waitingClients.size > 0) await world.timers.sleep(5);
+  };
   const clients = Array.from({ length: 200 }, async (_, client) => {
     for (let count = 0; !isStopped; count += 1) {
       const text = `${client}/${count}`;
       const response = await sendRequest(port, text);
       if (response === text) responseCount += 1;
       else failedResponses.push(response);
+      waitingClients.delete(client);
     }
   });
   for (let round = 0; round < 10; round += 1) {
     const [oldBackend, ...otherBackends] = backends;
     backends = [...otherBackends, await startBackend(t, echo)];
     await setBackends(backends);
-    // Close the removed backend a little later, once it has accepted the connections in flight.
-    await world.timers.sleep(50);
+    // Close the removed backend once it has served the connections in flight.
+    await untilAllAnswered();
     oldBackend?.close();
   }
   const [refusingBackend] = backends;
   refusingBackend?.close();
-  await world.timers.sleep(100);
+  await untilAllAnswered();
+  await untilAllAnswered();
   isStopped = true;
   await Promise.all(clients);
   t.strictSame(failedResponses, []);

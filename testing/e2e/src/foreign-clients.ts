@@ -2,6 +2,7 @@
 
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { onHostNetwork } from '@kubelab/world/needs';
 import { root } from './cluster.js';
 import { runNpm } from './npm.js';
 import { mustRun, run } from './run.js';
@@ -70,7 +71,9 @@ export async function fetchFromCondaForge(name: string): Promise<string> {
         `${name} is missing, and so is micromamba, which would install it (testing/e2e/README.md)`,
       );
     const flags = ['--quiet', '--yes', '--channel', 'conda-forge', '--prefix', join(directory, 'env')];
-    await mustRun('micromamba', ['create', ...flags, name], { timeoutMs: downloadTimeoutMs });
+    await mustRun(...onHostNetwork('micromamba', ['create', ...flags, name]), {
+      timeoutMs: downloadTimeoutMs,
+    });
   });
   return join(cachePath, 'env');
 }

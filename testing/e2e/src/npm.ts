@@ -1,3 +1,4 @@
+import { onHostNetwork } from '@kubelab/world/needs';
 import { mustRun } from './run.js';
 
 /**
@@ -6,5 +7,5 @@ import { mustRun } from './run.js';
  */
 export function runNpm(cwd: string, ...args: readonly string[]): Promise<string> {
   const { NODE_EXTRA_CA_CERTS = process.env.KUBELAB_NPM_CA_CERTS } = process.env;
-  return mustRun('npm', args, { cwd, env: { NODE_EXTRA_CA_CERTS }, timeoutMs: 420_000 });
+  return mustRun(...onHostNetwork('npm', args), { cwd, env: { NODE_EXTRA_CA_CERTS }, timeoutMs: 420_000 });
 }

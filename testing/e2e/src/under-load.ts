@@ -1,7 +1,7 @@
 import type { TestCluster } from './cluster.js';
 import { echoUrl, waitTimeoutMs } from './echo.js';
 import { listNames, measureOutageMs, startHttpLoad, startWriteLoad } from './load.js';
-import { sleep, until } from './run.js';
+import { until } from './run.js';
 
 /**
  * Calls `injectFault` while clients create ConfigMaps and send requests to the echo Service, waits until both
@@ -27,7 +27,13 @@ export async function measureFaultUnderLoad(
   };
   const writes = startWriteLoad(createConfigMap, namePrefix);
   const requests = startHttpLoad(echoUrl);
-  await sleep(500);
+  const untilServedAgain = () => {
+    const sinceMs = performance.now();
+    const areServed = async () =>
+      [writes, requests].every((load) => measureOutageMs(load, sinceMs) < waitTimeoutMs);
+    return until('both clients are served', areServed, { timeoutMs: waitTimeoutMs });
+  };
+  await untilServedAgain();
   const faultAtMs = await injectFault();
   await until('writes succeed again', async () => measureOutageMs(writes, faultAtMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
@@ -35,7 +41,7 @@ export async function measureFaultUnderLoad(
   await until('requests succeed again', async () => measureOutageMs(requests, faultAtMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
   });
-  await sleep(500);
+  await untilServedAgain();
   await Promise.all([writes.stop(), requests.stop()]);
   const storedNames = await until('the ConfigMaps can be listed', () => listNames(kubectl, 'configmaps'), {
     timeoutMs: waitTimeoutMs,

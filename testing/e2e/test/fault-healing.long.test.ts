@@ -1,12 +1,13 @@
 // Tests that injected faults can still be removed (healed) after crashes. chaos-0 is the component that
 // injects faults.
 
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeResourceNames } from '@kubelab/kubelet';
 import t from 'tap';
 import { heal, inject, startServer, waitOptions } from '../src/fault-contract/on-cluster.js';
 import { startCluster } from '../src/fault-contract/on-processes.js';
-import { mustRun, sleep, until } from '../src/run.js';
+import { mustRun, until } from '../src/run.js';
 
 t.test('healing works after chaos-0, the kubelet or the whole cluster was killed', async (t) => {
   if (process.getuid?.() !== 0) return void t.pass(t.name, { skip: 'needs root' });
@@ -64,7 +65,9 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
   const supervisorPid = Number(await mustRun('ps', ['-o', 'ppid=', '-p', await pidOf('etcd-raft-0')]));
   const pids = (await cluster.components()).flatMap(({ pid }) => pid ?? []);
   for (const pid of [supervisorPid, ...pids]) process.kill(pid, 'SIGKILL');
-  await sleep(1_000);
+  // Unlike the folder in /proc, this link is gone for a zombie too.
+  const areGone = async () => ![supervisorPid, ...pids].some((pid) => existsSync(`/proc/${pid}/exe`));
+  await until('all processes have exited', areGone, waitOptions);
   await cluster.up();
   await healAll();
   t.strictSame(await countFaultEffectsInCluster(), noEffects, 'after a crash of the whole cluster');

@@ -161,6 +161,26 @@ t.test('an exclusive file runs after the others, and overlaps with none', async 
   t.equal(readFileSync(join(folder, 'log'), 'utf8'), '<c><a><b>');
 });
 
+t.test('a file that failed under CPU pressure is repeated once, unless it checks safety', async (t) => {
+  const failsOnce = (comment: string) => `import { existsSync, writeFileSync } from 'node:fs'; // ${comment}
+    const mark = new URL(import.meta.url + '.ran');
+    process.exitCode = existsSync(mark) ? 0 : 1;
+    writeFileSync(mark, '');`;
+  const runAt = (pressure: number, source: string) => {
+    const file = relative(root, join(t.testdir({ 'a.mjs': source }), 'a.mjs'));
+    const script = `const { runTests } = await import('${runnerUrl}');
+      const { mayRepeat } = await import('${new URL('repeats.mjs', runnerUrl)}');
+      const options = { jobs: 1, limitSeconds: 60, env: process.env, again: 1 };
+      options.mayRepeat = (result) => result.pressure >= 0 && mayRepeat({ ...result, pressure: ${pressure} });
+      process.exitCode = (await runTests(['${file}'], options)).length;`;
+    return run(process.execPath, ['--input-type=module', '-e', script]);
+  };
+  t.match(await runAt(0.8, failsOnce('')), { code: 0, stdout: /^# FLAKY: \S+ failed under a CPU pressure/m });
+  t.match(await runAt(0.8, 'process.exit(1)'), { code: 1, stdout: /^# not ok 1 .*^not ok 2 /ms });
+  t.match(await runAt(0.2, failsOnce('')), { code: 1, stdout: /^not ok 1 /m });
+  t.match(await runAt(0.8, failsOnce('no acknowledged write is lost')), { code: 1, stdout: /^not ok 1 /m });
+});
+
 t.test('Ctrl-C stops a test, its child and its detached child, and starts no other test', async (t) => {
   const folder = t.testdir({
     'a.mjs': `import { spawn } from 'node:child_process';

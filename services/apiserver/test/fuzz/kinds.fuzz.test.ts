@@ -11,14 +11,14 @@ t.test('a random object is rejected, or can be written back, shown as a Table an
   const server = await startServerWithVersion();
   t.teardown(() => server.stop());
   const { call } = server;
-  let acceptedCount = 0;
+  const acceptedKinds = new Set<KindInfo>();
 
   const checkLifecycle = async (kind: KindInfo, body: Record<string, unknown>) => {
     const path = objectPath(kind, kind.namespaced ? 'default' : undefined);
     const createResponse = await call('POST', path, { body: { metadata: { name: 'fuzz' }, ...body } });
     if (createResponse.code >= 500) throw new Error(`${createResponse.code} ${createResponse.text}`);
     if (createResponse.code !== 201) return;
-    acceptedCount += 1;
+    acceptedKinds.add(kind);
     const samplePath = `${path}/fuzz`;
     const putResponse = await call('PUT', samplePath, { body: createResponse.json });
     if (putResponse.code !== 200)
@@ -55,5 +55,6 @@ t.test('a random object is rejected, or can be written back, shown as a Table an
       `${groupVersionOf(kind)} ${kind.kind} ${failed ? `${errorMessage} ${String(counterexample)}` : ''}`,
     );
   }
-  t.ok(acceptedCount > 100, `${acceptedCount} objects were accepted`);
+  // A random object of the other kinds, such as Pod, is never valid. fuzz-fields.test.ts covers those too.
+  t.ok(acceptedKinds.size >= 30, `objects of ${acceptedKinds.size} kinds were accepted`);
 });

@@ -265,11 +265,7 @@ t.test('proxy and log subresources', async (t) => {
       t.equal(head[':status'], 200);
     }
     client.destroy();
-    await new Promise((resolve) => setTimeout(resolve, 300));
-    t.ok(
-      countSockets() < socketsBefore + 5,
-      `${socketsBefore} connections before, ${countSockets()} afterwards`,
-    );
+    await eventually('the connections are closed', async () => countSockets() < socketsBefore + 5);
   });
 
   t.test('the proxy of a Service reaches only pods of its own namespace', async (t) => {

@@ -424,11 +424,17 @@ t.test('streams', async (t) => {
       /cannot create resource \\"pods\/exec\\"/.test((await readHandshakeError(execAsReader())).text),
     );
     await server.call('PUT', `${rbacPath}/roles/streams`, { body: makeExecRole(['get', 'create']) });
-    await server.world.timers.sleep(200);
-    const ws = execAsReader();
-    await once(ws, 'open');
-    ws.close();
-    t.pass('the WebSocket opens');
+    const opens = () => {
+      const ws = execAsReader();
+      return once(ws, 'open').then(
+        () => {
+          ws.close();
+          return true;
+        },
+        () => false,
+      );
+    };
+    await t.resolves(eventually('the WebSocket opens', opens));
   });
 
   t.test('the proxy subresource relays HTTP requests to a pod through the kubelet', async (t) => {

@@ -130,3 +130,17 @@ const chaosCases = Object.entries(chaosArgsByName).map(
 );
 
 export const faultCases: readonly FaultCase[] = [...containerTypes.flatMap(buildDockerCases), ...chaosCases];
+
+/** One row for each kind of fault. By default, only these run, and the other rows are replayed. */
+export const liveRows: readonly string[] = [
+  'kill-etcd-raft-one',
+  'kill-machine-one',
+  'pause-apiserver-all',
+  'disconnect-endpoint-one',
+  'fault-power-off',
+  'fault-partition-node',
+  'fault-pause-pod-all',
+  'fault-kill-pod-all',
+  'fault-isolate-pod-all',
+  'fault-pod-link',
+];

@@ -1,5 +1,5 @@
 // Checks that the outages in incident reports match what independent clients measure. Each case injects one
-// fault into one type of container. KUBELAB_ROWS selects cases by name.
+// fault into one type of container. KUBELAB_ROWS selects cases by name (README.md).
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,10 +9,11 @@ import { createComposeCluster, waitTimeoutMs } from '../containers/compose-clust
 import { runNextSteps, untilIncidentsClose } from '../containers/next-steps.js';
 import { untilEchoPodsReady } from '../containers/recovery-checks.js';
 import { root } from '../src/cluster.js';
-import { compareWithClient } from '../src/incident-judge.js';
+import { judgeReports, type MeasuredFault } from '../src/incident-judge.js';
 import { sleep, until } from '../src/run.js';
 import { type Client, startClients } from './clients.js';
-import { type FaultCase, faultCases } from './fault-matrix.js';
+import { type FaultCase, faultCases, liveRows } from './fault-matrix.js';
+import { saveRecording } from './recording.js';
 
 const faultDurationMs = 10_000;
 /**
@@ -27,9 +28,13 @@ if (unmatchedFilter !== undefined)
   throw new Error(
     `no row matches ${unmatchedFilter}; the rows are:\n${faultCases.map(({ name }) => name).join('\n')}`,
   );
-const selectedCases = faultCases.filter(
-  ({ name }) => filters.length === 0 || filters.some((filter) => name.includes(filter)),
+const isRecording = filters.length === 0 && process.env.KUBELAB_UPDATE_GOLDEN === '1';
+const selectedCases = faultCases.filter(({ name }) =>
+  filters.length > 0
+    ? filters.some((filter) => name.includes(filter))
+    : isRecording || liveRows.includes(name),
 );
+const measuredFaults: MeasuredFault[] = [];
 const cluster = await createComposeCluster({
   project: 'kubelab-incidents',
   checkout: root,
@@ -48,6 +53,7 @@ t.test('the cluster serves examples/echo.yaml', { bail: true }, async (t) => {
 });
 
 for (const faultCase of selectedCases) t.test(faultCase.name, (t) => runFaultCase(t, faultCase));
+if (isRecording) t.test('the recording is saved', (t) => t.resolves(saveRecording(cluster, measuredFaults)));
 
 async function runFaultCase(t: Test, faultCase: FaultCase): Promise<void> {
   // A cluster that has not recovered from the previous fault would time out in every remaining case.
@@ -67,18 +73,9 @@ async function runFaultCase(t: Test, faultCase: FaultCase): Promise<void> {
   await sleep(settleMs);
   await t.resolves(untilIncidentsClose(cluster, subjects), 'the incidents are resolved');
   const incidents = await fetchIncidentsSince(fromMs);
-  const reportedSubjects = incidents.flatMap((incident) => incident.subjects);
-  t.strictSame(
-    subjects.filter((subject) => !reportedSubjects.includes(subject)),
-    [],
-    `the cause is named: ${incidents.map(({ title }) => title).join('; ')}`,
-  );
-  const timelines = incidents.flatMap(({ effect }) => effect?.timelines ?? []);
-  const serverStalls = incidents.flatMap(({ effect }) => effect?.servers ?? []);
-  for (const client of clients) {
-    const { summary, problems } = compareWithClient(client, timelines, period, serverStalls);
-    t.strictSame(problems, [], summary);
-  }
+  const fault = { name: faultCase.name, subjects, period, clients };
+  measuredFaults.push(fault);
+  for (const { summary, problems } of judgeReports(fault, incidents)) t.strictSame(problems, [], summary);
   if (t.passing()) return;
   const file = join(mkdtempSync(join(tmpdir(), 'kubelab-incidents-')), `${faultCase.name}.json`);
   writeFileSync(file, JSON.stringify({ period, clients, incidents }));

@@ -1,6 +1,7 @@
 // Checks the outages in kubelab's incident reports against the measurements of an independent client.
 
 import type { Interval, StateInterval, Timeline } from '@kubelab/history/availability';
+import type { Incident } from '@kubelab/history/incidents';
 
 /** The measurements of an independent client. Times are milliseconds since the epoch. */
 export interface ClientRecord {
@@ -20,6 +21,20 @@ export interface ClientRecord {
 export interface TimeRange {
   readonly fromMs: number;
   readonly toMs: number;
+}
+
+/** An injected fault, and what the clients measured from its start until they were served again. */
+export interface MeasuredFault {
+  readonly name: string;
+  /** The components or faults that the incident reports must name. */
+  readonly subjects: readonly string[];
+  readonly period: TimeRange;
+  readonly clients: readonly ClientRecord[];
+}
+
+interface Judgement {
+  readonly summary: string;
+  readonly problems: readonly string[];
 }
 
 /** Shorter gaps between responses are latency, not outages. */
@@ -84,7 +99,7 @@ export function compareWithClient(
   timelines: readonly Timeline[],
   period: TimeRange,
   serverStalls: readonly Interval[] = [],
-): { readonly summary: string; readonly problems: readonly string[] } {
+): Judgement {
   const outages = findOutages(client, period);
   const outageMsByState: Record<ReportedState, number> = {
     up: 0,
@@ -118,4 +133,24 @@ export function compareWithClient(
     summary: `${client.target}, ${client.connections}: outage of ${outageMs} ms; reported ${reportedText}`,
     problems,
   };
+}
+
+/** Checks that the incidents of the fault's period name its cause, and agree with each client. */
+export function judgeReports(
+  { subjects, period, clients }: MeasuredFault,
+  allIncidents: readonly Pick<Incident, 'title' | 'subjects' | 'startMs' | 'lastMs' | 'effect'>[],
+): Judgement[] {
+  const incidents = allIncidents.filter(
+    ({ startMs, lastMs }) => lastMs >= period.fromMs && startMs <= period.toMs,
+  );
+  const reportedSubjects = incidents.flatMap((incident) => incident.subjects);
+  const timelines = incidents.flatMap(({ effect }) => effect?.timelines ?? []);
+  const serverStalls = incidents.flatMap(({ effect }) => effect?.servers ?? []);
+  return [
+    {
+      summary: `the cause is named: ${incidents.map(({ title }) => title).join('; ')}`,
+      problems: subjects.filter((subject) => !reportedSubjects.includes(subject)),
+    },
+    ...clients.map((client) => compareWithClient(client, timelines, period, serverStalls)),
+  ];
 }

@@ -94,6 +94,11 @@ export class ProtobufWriter {
     return this.#buffer.subarray(this.#contentStart);
   }
 
+  /** Returns a copy of the `size` bytes that were written last. */
+  copyLatest(size: number): Uint8Array {
+    return new Uint8Array(this.#buffer.subarray(this.#contentStart, this.#contentStart + size));
+  }
+
   /** Returns a copy of the written bytes and empties the writer. */
   take(): Uint8Array {
     const copy = new Uint8Array(this.#buffer.subarray(this.#contentStart));

@@ -22,13 +22,15 @@ export async function protobufListReply(
     ? { kind: 'PartialObjectMetadataList', apiVersion: `meta.k8s.io/${form.version}`, metadata }
     : { kind: kind.listKind, apiVersion: groupVersionOf(kind), metadata };
   const items: Uint8Array[] = [];
+  const prefixes = new Map<number, Uint8Array>();
   let itemsBytes = 0;
   const timeSlice = new TimeSlice(context);
   for (const stored of page) {
     const message = isMetadataOnly
       ? encodeMessage(partialMetadata(stored.object, form.version))
       : cachedProtobufOf(kind, stored);
-    const prefix = itemPrefix(listHead.apiVersion, message.byteLength);
+    const prefix = prefixes.get(message.byteLength) ?? itemPrefix(listHead.apiVersion, message.byteLength);
+    prefixes.set(message.byteLength, prefix);
     items.push(prefix, message);
     itemsBytes += prefix.byteLength + message.byteLength;
     if (timeSlice.isUsedUp) await timeSlice.pause();

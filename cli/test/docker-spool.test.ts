@@ -10,16 +10,17 @@ async function withSpool(
     write: (name: string, text: string) => Promise<void>;
     list: () => Promise<readonly string[]>;
     sent: string[];
-    history: { isDown: boolean };
+    history: { isDown: boolean; rejections: number };
   }) => Promise<void>,
 ) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   const sent: string[] = [];
-  const history = { isDown: false };
+  const history = { isDown: false, rejections: 0 };
   const spool = new DockerSpool(world, async (output) => {
     if (history.isDown) throw new Error('history-0 is down');
-    sent.push(output);
+    history.rejections -= 1;
+    return history.rejections < 0 && sent.push(output) > 0;
   });
   const write = (name: string, text: string) =>
     world.disk.writeFileAtomic(`${dockerSpoolPath}/${name}`, text);
@@ -61,6 +62,17 @@ t.test('a file stays until history-0 has it', (t) =>
     history.isDown = false;
     await spool.forward();
     t.strictSame([sent, await list()], [[`${event(1)}end;`], ['notes.txt']]);
+  }),
+);
+
+t.test('a batch that history-0 did not accept is sent up to three times', (t) =>
+  withSpool(async ({ spool, write, list, sent, history }) => {
+    for (const rejections of [2, 3]) {
+      history.rejections = rejections;
+      await write(`${rejections}.events`, `${event(rejections)}end;\n`);
+      for (let attempt = 0; attempt < 4; attempt += 1) await spool.forward();
+    }
+    t.strictSame([sent, await list()], [[`${event(2)}end;`], []]);
   }),
 );
 

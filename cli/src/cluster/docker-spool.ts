@@ -12,6 +12,8 @@ export const dockerSpoolPath = '/out/docker-events';
 const batchBytesMax = 64 * 2 ** 10;
 const ownRecordTimeoutMs = 3_000;
 const pollMs = 50;
+/** After this many failures, a batch is skipped, so that it cannot hold back the later ones. */
+const attemptsMax = 3;
 const fileNamePattern = /^[\w-]+\.(containers|events)$/;
 const endPattern = /(^|\n)end;\s*$/;
 
@@ -19,11 +21,14 @@ type SpoolWorld = Pick<World, 'clock' | 'timers' | 'disk'>;
 
 export class DockerSpool {
   readonly #world: SpoolWorld;
-  readonly #send: (output: string) => Promise<void>;
+  readonly #send: (output: string) => Promise<boolean>;
+  /** How often history-0 has failed to accept the current batch of each file. */
+  readonly #failureCounts = new Map<string, number>();
   /** For each file, how much was sent, and where the next batch begins. */
   readonly #positions = new Map<string, { readonly sentBytes: number; readonly nextBytes: number }>();
 
-  constructor(world: SpoolWorld, send: (output: string) => Promise<void>) {
+  /** `send` returns whether history-0 has accepted the batch. */
+  constructor(world: SpoolWorld, send: (output: string) => Promise<boolean>) {
     this.#world = world;
     this.#send = send;
   }
@@ -61,7 +66,13 @@ export class DockerSpool {
     const { sentBytes = 0, nextBytes = 0 } = this.#positions.get(name) ?? {};
     const text = (await this.#read(name, nextBytes)) ?? '';
     const batch = text.slice(0, text.lastIndexOf(';') + 1);
-    if (nextBytes + batch.length > sentBytes && /\w /.test(batch)) await this.#send(batch);
+    const isNew = nextBytes + batch.length > sentBytes && /\w /.test(batch);
+    if (isNew && !(await this.#send(batch))) {
+      const failureCount = (this.#failureCounts.get(name) ?? 0) + 1;
+      this.#failureCounts.set(name, failureCount);
+      if (failureCount < attemptsMax) return false;
+    }
+    this.#failureCounts.delete(name);
     // Consecutive batches share an event, which shows history-0 that none is missing between them.
     const overlapIndex = batch.lastIndexOf('event ');
     const advance =

@@ -62,10 +62,14 @@ export async function withHistory<T>(
       ? readyCheck
       : withWaitNotice(host, historySpec.name, readyCheck));
     const dockerSpool = new DockerSpool(host.world, async (output) => {
-      await request('history.dockerEvents', { output }, responseDeadlineMs).catch((error: unknown) => {
+      try {
+        await request('history.dockerEvents', { output }, responseDeadlineMs);
+        return true;
+      } catch (error) {
         if (error instanceof NoHistoryError) throw error;
         host.terminal.progress(`warning: history-0 did not accept Docker's events: ${messageOf(error)}`);
-      });
+        return false;
+      }
     });
     if (host.env.KUBELAB_DOCKER_RECORD) await dockerSpool.waitFor(host.env.KUBELAB_DOCKER_RECORD);
     return work({

@@ -29,7 +29,9 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
     let others = '';
     if (totalDurationMs(sharedStalls, nowMs) >= reactionMs)
       others = markUnattributed(`, and through all apiservers for ${durationText(sharedStalls, nowMs)}`);
-    else if (isFullyObserved && downSpans.length === 0) others = ', while another apiserver kept serving';
+    // During an election, no apiserver can write, even if an idle one has measured no stall.
+    else if (isFullyObserved && downSpans.length === 0 && !graph.has('raft.elected'))
+      others = ', while another apiserver kept serving';
     return { subject, severity: 'degraded', text: serverStalls + others };
   }
   if (downSpans.length > 0) {

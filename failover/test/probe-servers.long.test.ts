@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { listeningPort } from '@kubelab/world/helpers';
-import { onHostNetwork } from '@kubelab/world/needs';
+import { onHostNetwork } from '@kubelab/world/host-network';
 import t, { type Test } from 'tap';
 import { startProbe } from './probe-process.js';
 import { type RealServer, realServers } from './probe-servers.js';

@@ -9,7 +9,7 @@ const prefixArgs = ['--net', 'sh', '-c', setUpScript, 'sh'];
 
 /**
  * Returns the options of `runTests` that give each process a namespace, if this user may create one. For
- * downloads, `onHostNetwork` in packages/world/test/needs.ts returns to the namespace of this process.
+ * downloads, `onHostNetwork` in packages/world/test/host-network.ts returns to the namespace of this process.
  * @type {(env: NodeJS.ProcessEnv) => { env: NodeJS.ProcessEnv, commandPrefix?: string[] }}
  */
 export function withOwnNetworks(env) {

@@ -11,9 +11,3 @@ export function skipFileIf(reason: string | undefined): void {
   t.plan(0, `SKIP ${reason}`);
   process.exit(0);
 }
-
-/** Returns a command that can download files. As root, the test runner cuts tests off from the network. */
-export function onHostNetwork(command: string, args: readonly string[]): [command: string, args: string[]] {
-  const namespace = process.env.KUBELAB_HOST_NETWORK;
-  return namespace ? ['nsenter', [`--net=${namespace}`, command, ...args]] : [command, [...args]];
-}

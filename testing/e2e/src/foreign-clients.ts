@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { onHostNetwork } from '@kubelab/world/needs';
+import { onHostNetwork } from '@kubelab/world/host-network';
 import { root } from './cluster.js';
 import { runNpm } from './npm.js';
 import { mustRun, run } from './run.js';

@@ -1,4 +1,4 @@
-import { onHostNetwork } from '@kubelab/world/needs';
+import { onHostNetwork } from '@kubelab/world/host-network';
 import { mustRun } from './run.js';
 
 /**

@@ -203,11 +203,9 @@ testStep(
       t.rejects(requestDashboard(), /no answer/),
       t.rejects(callApi(firstMachine, '/version'), /no answer/),
     ]);
-    t.match(
-      await firstMachine.runScript(findGuideCommands('kubectl get nodes')),
-      /node-3 +Ready/,
-      'local access still works',
-    );
+    const nodeList = await firstMachine.runScript(findGuideCommands('kubectl get nodes'));
+    t.comment(nodeList);
+    t.match(nodeList, /node-3 +Ready/, 'local access still works');
     await firstMachine.run('iptables', '--flush', 'DOCKER-USER');
   },
 );

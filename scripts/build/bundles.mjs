@@ -141,6 +141,11 @@ function buildLineTable(fileName) {
  * Latin-1. So such characters are escaped, except in licences, which must not change.
  */
 const latin1Options = { charset: 'ascii', comments: { legal: true, annotation: false, jsdoc: false } };
+/**
+ * Short names of variables make that text a fifth smaller. Functions keep their names and statements their
+ * lines, for stack traces.
+ */
+const shortNames = { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: false } };
 const asciiReplacements = { '–': '-', '’': "'", '“': '"', '”': '"' };
 
 function assertLatin1(fileName, code) {
@@ -181,6 +186,7 @@ async function build(name) {
     // Chunks are loaded on demand.
     chunkFileNames: `${name}/[name]-[hash].${isCommonJs ? 'cjs' : 'mjs'}`,
     ...latin1Options,
+    minify: shortNames,
   });
   await bundle.close();
   for (const file of files) {

@@ -1,5 +1,5 @@
 import type { Architecture } from './executable.js';
-import { AT, CLONE_NEW, MS, O, openFlags } from './linux.js';
+import { AT, CLONE_NEW, errno, MS, O, openFlags } from './linux.js';
 import { Plan, type Variable } from './plan.js';
 import {
   createIfMissing,
@@ -119,7 +119,13 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
         restrictMount(plan, at, MS.NODEV);
         break;
       case 'hideFolder':
-        hideFolder(plan, at);
+        // The folder may have been deleted since the plan was built.
+        plan.whenEqual(
+          plan.tryCall('faccessat', AT.FDCWD, at, 0),
+          -errno.NOENT,
+          () => undefined,
+          () => hideFolder(plan, at),
+        );
         break;
       default:
         step satisfies never;

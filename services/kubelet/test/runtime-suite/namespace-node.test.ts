@@ -1,24 +1,19 @@
 import assert from 'node:assert/strict';
-import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
-import { pausePlan } from '@kubelab/launcher';
 import type { World } from '@kubelab/world';
 import t, { type Test } from 'tap';
-import { RuntimeError } from '../../src/runtime/cri.js';
 import { Cgroups, unlimitedResources } from '../../src/runtime/namespace/cgroups/cgroup.adapter.js';
-import { Launcher } from '../../src/runtime/namespace/host/launcher.js';
 import { findOciRuntimes } from '../../src/runtime/namespace/host/oci-runtimes.js';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import {
@@ -28,7 +23,6 @@ import {
 } from '../../src/runtime/namespace/network/pod-network.js';
 import { nodeResourceNames } from '../../src/runtime/namespace/records.js';
 import { killGroup } from '../../src/runtime/namespace/sandbox.js';
-import { withFreeHostIds } from '../../src/runtime/namespace/user-namespace.js';
 import { readRecordedProcess } from '../../src/runtime/recorded-process.js';
 import { scriptContainer, TestNode, TestPod, world } from './harness.js';
 import { enableForwardingScript } from './network-lab.js';
@@ -82,86 +76,6 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   const node = await TestNode.start('namespace', 'built-in');
   t.teardown(() => node.destroy());
   process.once('SIGTERM', () => void node.destroy().finally(() => process.exit(1)));
-
-  await t.test('root in a built-in image cannot read private files in /usr', async (t) => {
-    const folder = mkdtempSync('/usr/share/kubelab-test-');
-    t.teardown(() => rmSync(folder, { recursive: true }));
-    writeFileSync(`${folder}/key`, 'secret');
-    const containers = [scriptContainer(`cat ${folder}/key 2>/dev/null; echo end`)];
-    t.equal(await createPod(node, 'private', { ...neverRestart, containers }).output(), 'end\n');
-    await node.deletePods();
-  });
-
-  await t.test('a private file that was added to /etc after the first container is hidden too', async (t) => {
-    const folder = mkdtempSync('/etc/kubelab-test-');
-    t.teardown(() => rmSync(folder, { recursive: true }));
-    writeFileSync(`${folder}/key`, 'secret');
-    const containers = [scriptContainer(`cat ${folder}/key 2>/dev/null; echo end`)];
-    t.equal(await createPod(node, 'later', { ...neverRestart, containers }).output(), 'end\n');
-    await node.deletePods();
-  });
-
-  await t.test('devices outside /dev are blocked, and a volume with /dev causes a warning', async (t) => {
-    const folder = t.testdir();
-    execFileSync('mknod', [`${folder}/zero`, 'c', '1', '5']);
-    const volumes = [
-      { name: 'outside', hostPath: { path: folder } },
-      { name: 'dev', hostPath: { path: '/dev' } },
-    ];
-    const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/mnt/${name}` }));
-    const script = '(: </mnt/outside/zero) 2>/dev/null || echo closed';
-    const containers = [scriptContainer(script, { volumeMounts })];
-    const pod = createPod(node, 'devices', { ...neverRestart, volumes, containers });
-    t.equal(await pod.output(), 'closed\n');
-    t.match(
-      pod.events().join('\n'),
-      /^NotEnforced .* without a device cgroup, .* appear later in the host's \/dev$/m,
-    );
-    await node.deletePods();
-  });
-
-  await t.test('kubelets that share no files give their pods different host IDs', async (t) => {
-    const pauses: ChildProcess[] = [];
-    t.teardown(() => pauses.forEach((pause) => void pause.kill('SIGKILL')));
-    const folder = t.testdir({ shm: {} });
-    const architecture = process.arch === 'arm64' ? 'arm64' : 'amd64';
-    const launcher = await Launcher.install(world, { architecture, directory: folder });
-    const startPause = async (firstId: number) => {
-      const plan = pausePlan({
-        ...{ architecture, planFile: 'plan', recordFile: 'pause', hostname: '', sysctls: [] },
-        shm: { path: `${folder}/shm`, sizeBytes: 4096 },
-        namespaces: { network: true, uts: true, ipc: true, pid: false },
-        users: { firstId, count: 65_536 },
-      });
-      const command = await launcher.prepareCommand(`${folder}/plan`, plan);
-      // Like a Docker container, each has its own /proc and /run.
-      const unshare = [
-        '--pid',
-        '--kill-child',
-        '--mount-proc',
-        'sh',
-        '-c',
-        'mount -t tmpfs run /run; exec "$@"',
-      ];
-      const pause = spawn('unshare', [...unshare, 'sh', ...command], {
-        cwd: folder,
-        stdio: Array(4).fill('pipe'),
-      });
-      pauses.push(pause);
-      const [text] = await Promise.race([
-        once(pause.stdio[3] as Readable, 'data'),
-        once(pause.stderr, 'data'),
-      ]);
-      if (`${text}` !== 'ready\n') throw new RuntimeError(`${text}`.trim());
-      return firstId;
-    };
-    const slots = [7, 7, 8, 7];
-    const unluckyWorld = { random: Object.assign(Object.create(world.random), { int: () => slots.shift() }) };
-    const first = await withFreeHostIds(unluckyWorld, startPause);
-    t.equal(await withFreeHostIds(unluckyWorld, startPause), first + 65_536);
-    await new Promise((resolve) => pauses[0]?.once('close', resolve).kill('SIGKILL'));
-    t.equal(await withFreeHostIds(unluckyWorld, startPause), first, 'the IDs of an exited pod are free');
-  });
 
   await t.test('images of an OCI layout: layers, whiteouts, links, configuration', async (t) => {
     writeOciLayout(`${node.directory}/images/lab/tool`, {

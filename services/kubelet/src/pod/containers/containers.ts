@@ -41,12 +41,7 @@ import { checkMemoryDecrease } from './memory-decrease.js';
 import { hasNewImage, restartsForNewImage, shouldRestart } from './restart-policy.js';
 import type { PodStopper, PodStopperDependencies } from './stop.js';
 import { trackReadinessDuring } from './stopping-readiness.js';
-import {
-  describeDeviceFolders,
-  describeMissingCapabilities,
-  notEnforcedReason,
-  unenforcedSettings,
-} from './unsupported.js';
+import { describeUnenforced, notEnforcedReason } from './unsupported.js';
 
 const terminationPathDefault = '/dev/termination-log';
 export const failureRetryMs = 5 * dependencyRetryMs;
@@ -312,18 +307,8 @@ export class ContainerManager {
       const config = await this.#buildConfig(context, attempt);
       const id = await pendingOperations.run(() => runtime.CreateContainer(sandbox.id, config));
       recordEvent('Normal', 'Created', `Created container: ${container.name}`);
-      const unenforcedLimits = runtime.UnenforcedPodLimits?.(sandbox.id) ?? [];
-      const unenforcedFeatures = [
-        ...unenforcedSettings(this.#dependencies.world, pod, container, unenforcedLimits),
-        ...describeDeviceFolders((await runtime.UnprotectedDeviceFolders?.(id)) ?? []),
-        ...describeMissingCapabilities(runtime.MissingCapabilities?.(id) ?? []),
-      ];
-      if (unenforcedFeatures.length > 0)
-        recordEvent(
-          'Warning',
-          notEnforcedReason,
-          `Container ${container.name} runs without ${unenforcedFeatures.join(', ')}`,
-        );
+      const warning = await describeUnenforced(this.#dependencies, { pod, container, sandbox, id });
+      if (warning !== undefined) recordEvent('Warning', notEnforcedReason, warning);
       await this.#dependencies.beforeStart?.(pod, id);
       containerState.startedAtMs = this.#dependencies.tracer?.nowMs();
       await pendingOperations.run(() => runtime.StartContainer(id));

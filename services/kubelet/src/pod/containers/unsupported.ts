@@ -6,6 +6,7 @@ import {
   quantityValue,
   type Versioned,
 } from '@kubelab/api';
+import type { ContainerRuntime, PodSandbox } from '../../runtime/cri.js';
 
 const listRequestedSettings = (settings: Readonly<Record<string, boolean>>) =>
   Object.entries(settings).flatMap(([setting, isRequested]) => (isRequested ? [setting] : []));
@@ -25,7 +26,7 @@ export const notEnforcedReason = 'NotEnforced';
  * Returns the container's settings that kubelab ignores, with a warning, while still running the container.
  * `unenforcedLimits` are the resources that its runtime cannot limit for a whole pod. Pure.
  */
-export function unenforcedSettings(
+function unenforcedSettings(
   cluster: Versioned,
   pod: Pod,
   container: Container,
@@ -62,7 +63,7 @@ export function unenforcedSettings(
  * Returns the end of the warning "Container NAME runs without ...": the missing capabilities and how to add
  * them. The list is empty if no capability is missing.
  */
-export function describeMissingCapabilities(capabilityNames: readonly string[]): string[] {
+function describeMissingCapabilities(capabilityNames: readonly string[]): string[] {
   if (capabilityNames.length === 0) return [];
   const capabilityList = capabilityNames.join(', ');
   return [
@@ -70,11 +71,29 @@ export function describeMissingCapabilities(capabilityNames: readonly string[]):
   ];
 }
 
-/** Like describeMissingCapabilities(), for the host folders in which new devices are not blocked. */
-export const describeDeviceFolders = (folders: readonly string[]): string[] =>
-  folders.length === 0
-    ? []
-    : [`a device cgroup, so it can open devices that appear later in the host's ${folders.join(' and ')}`];
+/** Returns the text of the NotEnforced Event for a container that was just created, if it needs one. */
+export async function describeUnenforced(
+  { world, runtime }: { readonly world: Versioned; readonly runtime: ContainerRuntime },
+  created: {
+    readonly pod: Pod;
+    readonly container: Container;
+    readonly sandbox: PodSandbox;
+    readonly id: string;
+  },
+): Promise<string | undefined> {
+  const { pod, container, sandbox, id } = created;
+  const folders = ((await runtime.UnprotectedDeviceFolders?.(id)) ?? []).join(' and ');
+  const features = [
+    ...unenforcedSettings(world, pod, container, runtime.UnenforcedPodLimits?.(sandbox.id) ?? []),
+    ...(folders
+      ? [`a device cgroup, so it can open devices that appear later in the host's ${folders}`]
+      : []),
+    ...describeMissingCapabilities(runtime.MissingCapabilities?.(id) ?? []),
+  ];
+  return features.length === 0
+    ? undefined
+    : `Container ${container.name} runs without ${features.join(', ')}`;
+}
 
 /** Fills in the container's missing limits from the pod-level limits (KEP-2837). */
 export function withPodLimits({ spec }: Pod, container: Container): Container {

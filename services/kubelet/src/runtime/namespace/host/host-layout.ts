@@ -16,7 +16,7 @@ const sharedFolders = ['/bin', '/etc', '/lib', '/lib32', '/lib64', '/libx32', '/
 const localFolder = '/usr/local';
 /** WSL mounts Windows' drivers here, over a slow network file system. */
 const wslFolder = '/usr/lib/wsl';
-/** A search of the programs' folders can take seconds. /etc is small, so it is searched for each container. */
+/** A search of /usr can take seconds. /etc is small, so it is searched for each container. */
 const programSearchMaxAgeMs = 600_000;
 const newPrivateFilesWarning =
   'the host has new private files; running containers of built-in images can read them until they restart';

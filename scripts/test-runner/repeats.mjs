@@ -13,7 +13,7 @@ const pressureFile = '/proc/pressure/cpu';
 const pressureMin = 0.5;
 /** Consensus, storage, stored formats, permissions and secrets. */
 const safetyPath =
-  /^(services\/etcd-raft|packages\/(store|pki)|sim)\/|fuzz|power-loss|backup|verdict|format-1|upgrade\.|auth|redact/;
+  /^(services\/etcd-raft|packages\/(store|pki)|sim)\/|fuzz|power-loss|backup|verdict|format-1|upgrade\.|auth|redact|permission|credential|token|certificate|namespace-host/;
 /** Tests that look for lost writes or leaked secrets, or that generate their cases. */
 const safetySource =
   /acknowledged|lostWrites|lineariz|under-load|secret-redaction|fast-check|createSimulation/i;

@@ -9,6 +9,7 @@ import { type CpuTicks, type CpuUsage, parseCpuTicks, usageBetween } from './cpu
 
 /** From this pressure on, the machine can delay a request by enough to make it time out. */
 export const busyPressure = 0.7;
+const machinePressurePath = '/proc/pressure/cpu';
 const sampleIntervalMs = 1_000;
 /** Two hours. Older samples are dropped. */
 const samplesMax = 7_200;
@@ -24,7 +25,7 @@ interface Waits {
 interface Sample extends Waits {
   readonly timeMs: number;
   readonly ticks: CpuTicks | undefined;
-  /** The waits of this process alone. Absent if it has a low priority itself. */
+  /** The waits of this process alone. Absent if it has a low priority itself, or a CPU quota. */
   readonly own: Waits | undefined;
 }
 
@@ -68,9 +69,10 @@ export class LoadMonitor {
     const own = ranNs > 0 ? { waited: waitedNs, total: ranNs + waitedNs } : undefined;
     // The nice value is the 17th field after the command's name (proc_pid_stat(5)).
     this.#isNiced ??= Number((await this.#read('/proc/self/stat')).split(') ').at(-1)?.split(' ')[16]) > 0;
+    const isComparable = !this.#isNiced && this.#pressurePath === machinePressurePath;
     const waits = stalledUs === undefined ? own : { waited: Number(stalledUs) / 1_000, total };
     if (waits !== undefined)
-      this.#samples.push({ timeMs, ticks, ...waits, own: this.#isNiced ? undefined : own });
+      this.#samples.push({ timeMs, ticks, ...waits, own: isComparable ? own : undefined });
     if (this.#samples.length > samplesMax) this.#samples.shift();
   }
 
@@ -79,7 +81,7 @@ export class LoadMonitor {
    * quota has its own pressure in cgroup v2, which includes the time in which it was throttled.
    */
   async #findPressurePath(): Promise<string> {
-    let tightest = { cpus: Infinity, path: '/proc/pressure/cpu' };
+    let tightest = { cpus: Infinity, path: machinePressurePath };
     const [, ownGroup = '/'] = /^0::(\/.*)/m.exec(await this.#read('/proc/self/cgroup')) ?? [];
     for (let group = ownGroup; ; group = dirname(group)) {
       const folder = join('/sys/fs/cgroup', group);

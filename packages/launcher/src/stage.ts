@@ -58,7 +58,7 @@ export type StageStep =
       readonly name: string;
       readonly allowsDevices: boolean;
     }
-  | { readonly type: 'readOnly' | 'noDevices' | 'hideFolder'; readonly at: string };
+  | { readonly type: 'readOnly' | 'noDevices' | 'hideFolder' | 'hideFile'; readonly at: string };
 
 // OPEN_TREE_CLONE, MOVE_MOUNT_F_EMPTY_PATH and MOUNT_ATTR_IDMAP of `linux/mount.h`.
 const [openTreeClone, moveMountEmptyPath, mountAttrIdmap] = [1, 4, 0x100000];
@@ -119,19 +119,23 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
         restrictMount(plan, at, MS.NODEV);
         break;
       case 'hideFolder':
-        // The folder may have been deleted since the plan was built.
-        plan.whenEqual(
-          plan.tryCall('faccessat', AT.FDCWD, at, 0),
-          -errno.NOENT,
-          () => undefined,
-          () => hideFolder(plan, at),
-        );
+      case 'hideFile':
+        hideIfPresent(plan, at, step.type);
         break;
       default:
         step satisfies never;
     }
   }
   plan.tryCall('close', pinnedDescriptor);
+}
+
+/** The path may have been deleted since the plan was built. */
+function hideIfPresent(plan: Plan, at: string, type: 'hideFolder' | 'hideFile'): void {
+  const hide = () =>
+    type === 'hideFolder'
+      ? hideFolder(plan, at)
+      : plan.call(`hide ${at}`, 'mount', '/dev/null', at, 0, MS.BIND);
+  plan.whenEqual(plan.tryCall('faccessat', AT.FDCWD, at, 0), -errno.NOENT, () => undefined, hide);
 }
 
 function bindMount(

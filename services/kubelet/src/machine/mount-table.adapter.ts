@@ -28,8 +28,8 @@ export const isWithin = (path: string, folder: string): boolean =>
   folder === '/' || `${path}/`.startsWith(`${folder}/`);
 
 /**
- * Returns the options that a read-only bind mount of the path has to repeat, because a user namespace may not
- * drop them (mount_namespaces(7)). Returns an empty list if the path does not exist.
+ * Returns the options that a remount of the path has to repeat. They protect the host, and a user namespace
+ * may not drop them (mount_namespaces(7)). Returns an empty list if the path does not exist.
  */
 export async function findLockedOptions(table: readonly MountEntry[], path: string): Promise<string[]> {
   const resolvedPath = await realpath(path).catch((error) => {
@@ -38,5 +38,5 @@ export async function findLockedOptions(table: readonly MountEntry[], path: stri
   if (resolvedPath === undefined) return [];
   const enclosingMounts = table.filter((mount) => isWithin(resolvedPath, mount.path));
   const { options = [] } = enclosingMounts.sort((a, b) => a.path.length - b.path.length).at(-1) ?? {};
-  return options.filter((option) => ['nosuid', 'nodev', 'noexec'].includes(option));
+  return options.filter((option) => ['ro', 'nosuid', 'nodev', 'noexec'].includes(option));
 }

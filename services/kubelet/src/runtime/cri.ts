@@ -40,8 +40,8 @@ export interface ContainerRuntime {
   /** Returns the capabilities that a container adds and that the node itself lacks. Not in CRI. */
   MissingCapabilities?(containerId: string): readonly string[];
   /**
-   * Returns the host folders among a container's volumes in which it could open a device that appears after
-   * its start. Not in CRI, whose runtimes prevent that with a device cgroup.
+   * Returns the host folders among a container's volumes in which not all devices are blocked.
+   * Not in CRI, whose runtimes prevent that with a device cgroup.
    */
   UnprotectedDeviceFolders?(containerId: string): Promise<readonly string[]>;
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]>;

@@ -54,9 +54,27 @@ t.test('the host’s private files, devices and user IDs', async (t) => {
     t.equal(await pod.output(), 'closed\n');
     t.match(
       pod.events().join('\n'),
-      /^NotEnforced .* without a device cgroup, .* appear later in the host's \/dev$/m,
+      /^NotEnforced .* without a device cgroup, .* blocked in the host's \/dev$/m,
     );
     await node.deletePods();
+  });
+
+  await t.test('a read-only mount of the host stays read-only with crun', async (t) => {
+    const crunNode = await TestNode.start('namespace', 'crun');
+    const folder = t.testdir();
+    execFileSync('mount', ['--bind', '-o', 'ro', folder, folder]);
+    try {
+      const volumeMounts = [{ name: 'host', mountPath: '/mnt/host' }];
+      const containers = [
+        scriptContainer('touch /mnt/host/file 2>/dev/null || echo refused', { volumeMounts }),
+      ];
+      const volumes = [{ name: 'host', hostPath: { path: folder } }];
+      const pod = createPod(crunNode, 'read-only', { ...neverRestart, volumes, containers });
+      t.equal(await pod.output(), 'refused\n');
+    } finally {
+      await crunNode.destroy();
+      execFileSync('umount', [folder]);
+    }
   });
 
   await t.test('kubelets that share no files give their pods different host IDs', async (t) => {

@@ -85,9 +85,7 @@ export async function describeUnenforced(
   const folders = ((await runtime.UnprotectedDeviceFolders?.(id)) ?? []).join(' and ');
   const features = [
     ...unenforcedSettings(world, pod, container, runtime.UnenforcedPodLimits?.(sandbox.id) ?? []),
-    ...(folders
-      ? [`a device cgroup, so it can open devices that appear later in the host's ${folders}`]
-      : []),
+    ...(folders ? [`a device cgroup, so not all devices are blocked in the host's ${folders}`] : []),
     ...describeMissingCapabilities(runtime.MissingCapabilities?.(id) ?? []),
   ];
   return features.length === 0

@@ -112,10 +112,12 @@ function planHostRootfs(options: RootfsOptions): Rootfs {
         ...createFolder(posix.dirname(part.path)),
         ...stepsForPart(part, index),
       ]),
-      ...options.privateFiles.map(({ path, isFolder }): StageStep => {
-        const at = pathInRootfs(path);
-        return isFolder ? { type: 'hideFolder', at } : { type: 'bind', at, source: '/dev/null' };
-      }),
+      ...options.privateFiles.map(
+        ({ path, isFolder }): StageStep => ({
+          type: isFolder ? 'hideFolder' : 'hideFile',
+          at: pathInRootfs(path),
+        }),
+      ),
     ],
     overlayFolders: ['overlay', 'empty'].flatMap(pathsExposedAs),
   };

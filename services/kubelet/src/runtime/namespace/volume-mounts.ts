@@ -126,10 +126,11 @@ function mountOptionsOf({
   lockedMountOptions,
   image,
 }: VolumeMountsOptions['mounts'][number]): string[] {
-  const accessOptions =
-    readonly === true
-      ? ['ro', ...lockedMountOptions, ...(recursiveReadOnly === true ? ['rro'] : [])]
-      : ['rw', ...lockedMountOptions];
+  const accessOptions = [
+    readonly === true || lockedMountOptions.includes('ro') ? 'ro' : 'rw',
+    ...lockedMountOptions.filter((option) => option !== 'ro'),
+    ...(readonly === true && recursiveReadOnly === true ? ['rro'] : []),
+  ];
   if (image !== undefined) accessOptions.push('nodev');
   return [propagation === 'PROPAGATION_HOST_TO_CONTAINER' ? 'rslave' : 'rprivate', ...accessOptions];
 }

@@ -22,7 +22,7 @@ interface Search {
   readonly neededPaths: readonly string[];
   /** A folder through which the kubelets of one machine share the result. */
   readonly sharedFolder?: string | undefined;
-  /** How long a result is reused. */
+  /** An older result is still used, but starts a search in the background. With 0, each call waits for one. */
   readonly maxAgeMs: number;
 }
 
@@ -55,11 +55,18 @@ export function createPrivateFileFinder(
     return files;
   };
   const recentFiles = () => {
-    if (latest !== undefined && clock.monotonicMs() - latest.atMs < search.maxAgeMs) return latest.files;
+    const reusable = search.maxAgeMs > 0 ? latest : undefined;
+    if (reusable !== undefined && clock.monotonicMs() - reusable.atMs < search.maxAgeMs)
+      return reusable.files;
     runningSearch ??= searchAgain().finally(() => {
       runningSearch = undefined;
     });
-    return runningSearch;
+    if (reusable === undefined) return runningSearch;
+    // After a failure, the next call waits for a search, and so reports the error.
+    runningSearch.catch(() => {
+      latest = undefined;
+    });
+    return reusable.files;
   };
   return async () => {
     const files = await recentFiles();

@@ -1,5 +1,5 @@
 import type { StageStep } from '@kubelab/launcher';
-import { isWithin } from '../../../machine/mount-table.adapter.js';
+import { isWithin, readMountTable } from '../../../machine/mount-table.adapter.js';
 import type { ContainerConfig } from '../../cri.js';
 import { resolveFolderInRoot, resolveInRoot } from '../image/rootfs-paths.adapter.js';
 import { listHostDevices, providedDevices } from './host.adapter.js';
@@ -9,28 +9,34 @@ const allowedDevices = [...providedDevices.filter((path) => path !== '/dev/conso
 
 /** Returns the host devices that the container's volumes contain, and that it must not open. */
 export async function findForbiddenDevices(config: ContainerConfig): Promise<string[]> {
-  const sources = await findSourcesWithDevices(config);
-  if (sources.length === 0) return [];
+  const sources = await findRestrictedSources(config);
+  if (!sources.some((source) => source === '/' || isWithin(source, '/dev'))) return [];
   return (await listHostDevices(allowedDevices)).filter((device) =>
     sources.some((source) => isWithin(device, source)),
   );
 }
 
-/** Returns the folders of /dev that an unprivileged container's volumes contain. */
+/**
+ * Returns the volumes' folders in which `nodev` cannot block all devices: those in /dev, where more can
+ * appear, and those that contain further mounts.
+ */
 export async function findDeviceFolders(config: ContainerConfig): Promise<string[]> {
-  const paths = (await findSourcesWithDevices(config)).map((source) => (source === '/' ? '/dev' : source));
-  const folders = await Promise.all(paths.map((path) => resolveFolderInRoot('', path)));
-  // /dev/shm holds no devices.
-  return [
-    ...new Set(paths.filter((path, index) => folders[index] !== undefined && !isWithin(path, '/dev/shm'))),
-  ];
+  const sources = await findRestrictedSources(config);
+  if (sources.length === 0) return [];
+  const mounts = (await readMountTable()).filter(({ options }) => !options.includes('nodev'));
+  const candidates = [...new Set(sources)].filter(
+    (source) =>
+      (isWithin(source, '/dev') && !isWithin(source, '/dev/shm')) ||
+      mounts.some(({ path }) => path !== source && isWithin(path, source)),
+  );
+  const folders = await Promise.all(candidates.map((path) => resolveFolderInRoot('', path)));
+  return candidates.filter((_, index) => folders[index] !== undefined);
 }
 
-async function findSourcesWithDevices({ mounts, linux }: ContainerConfig): Promise<string[]> {
+async function findRestrictedSources({ mounts, linux }: ContainerConfig): Promise<string[]> {
   if (linux?.securityContext.privileged === true) return [];
   const hostMounts = mounts.filter(({ image }) => image === undefined);
-  const sources = await Promise.all(hostMounts.map(({ hostPath }) => resolveInRoot('', hostPath)));
-  return sources.filter((source) => source === '/' || isWithin(source, '/dev'));
+  return Promise.all(hostMounts.map(({ hostPath }) => resolveInRoot('', hostPath)));
 }
 
 /**

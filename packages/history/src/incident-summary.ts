@@ -92,7 +92,10 @@ function statementsOf(incident: Incident): Statement[] {
     ...rank('Impact', effect?.impact ?? [effect?.noticed ?? 'Unknown.'], 0, 1, 3, 6),
     ...rank('Cause', causeTexts(incident), 0),
     ...recoveryStatements(incident),
-    ...rank('Next step', remedies, 0, 2),
+    // The cluster needs every repair. A line that begins with "If" is an alternative.
+    ...remedies.flatMap((text, index) =>
+      rank('Next step', [text], index === 0 ? 0 : text.startsWith('If ') ? 2 : 0.5),
+    ),
     ...rank('Caveats', effect?.caveats ?? [], 1, 5, 7),
     ...rank('Caveats', incompleteNotes, 2, 7),
     ...rank(

@@ -31,7 +31,7 @@ export async function runNextSteps(cluster: ComposeCluster, wanted: readonly str
     if (missing.length > 0) throw new Error(`no open incident is about ${missing.join(', ')}`);
     const commands: string[] = [];
     for (const { id } of incidents) {
-      const { stdout } = await cluster.runKubelabScript(['incidents', String(id)]);
+      const { stdout } = await cluster.runKubelabScript(['incidents', String(id), '--all']);
       const repairs = stdout.match(/(?<= To (?:bring|reconnect|resume|heal) .*, run: ).*/g);
       if (repairs === null) throw new Error(stdout);
       commands.push(...repairs);

@@ -13,8 +13,9 @@ export interface FaultCase {
 interface InjectedFault {
   /** The components or faults that the incident reports must name. */
   readonly subjects: readonly string[];
-  /** Absent if the next steps of the reports have to repair the fault. */
-  readonly heal?: (() => Promise<unknown>) | undefined;
+  /** Whether the next steps of the reports have to repair the fault. */
+  readonly hasNextSteps: boolean;
+  readonly heal: () => Promise<unknown>;
 }
 
 interface ContainerType {
@@ -89,7 +90,7 @@ function buildDockerCases({ kind, services, hasOwnNetwork, role }: ContainerType
         const subjects = targets.map((service) => `component/${service.replace('machine', 'node')}`);
         const heal = await runAction(cluster, targets);
         // There is no report while history-0 is away.
-        return { subjects, heal: kind === 'history' ? heal : undefined };
+        return { subjects, heal, hasNextSteps: kind !== 'history' };
       },
     })),
   );
@@ -123,7 +124,8 @@ const chaosCases = Object.entries(chaosArgsByName).map(
       // A kill does not last, so it has no next step.
       return {
         subjects: [`fault/${id}`],
-        heal: name.startsWith('kill') ? () => kubelab('chaos', 'heal') : undefined,
+        hasNextSteps: !name.startsWith('kill'),
+        heal: () => kubelab('chaos', 'heal'),
       };
     },
   }),

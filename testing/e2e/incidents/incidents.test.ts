@@ -62,11 +62,17 @@ async function runFaultCase(t: Test, faultCase: FaultCase): Promise<void> {
   for (const client of clients) t.teardown(client.stop);
   await untilServed(clients);
   const fromMs = Date.now();
-  const { subjects, heal } = await faultCase.inject(cluster);
+  const { subjects, hasNextSteps, heal } = await faultCase.inject(cluster);
   await sleep(faultDurationMs);
-  if (heal === undefined) t.comment((await runNextSteps(cluster, subjects)).join('; '));
-  else await heal();
-  await cluster.untilReady();
+  try {
+    if (hasNextSteps) t.comment((await runNextSteps(cluster, subjects)).join('; '));
+    else await heal();
+    await cluster.untilReady();
+  } catch (error) {
+    // Lets the remaining rows run. Docker refuses to heal what the next steps have already repaired.
+    await heal().catch((healError) => t.comment(String(healError)));
+    throw error;
+  }
   await untilEchoPodsReady(cluster);
   await untilServed(clients);
   const period = { fromMs, toMs: Date.now() };

@@ -187,7 +187,11 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
   { line: '/dashboard/past/spans', body: { traceIds: [] } },
   { line: '/dashboard/past/incidents', body: {}, ignoredPaths: varyingIncidentFields },
   { line: '/dashboard/past/incident', body: { id: 'last' }, ignoredPaths: varyingIncidentFields },
-  { line: '/dashboard/past/availability', body: {}, ignoredPaths: /^\.(api\.\w+|unexplained)\[\]|\.isPartial$/ },
+  {
+    line: '/dashboard/past/availability',
+    body: {},
+    ignoredPaths: /^\.(api\.\w+|unexplained)\[\]|\.isPartial$/,
+  },
   { line: '/dashboard/past/traffic', body: { service: 'default/web' }, ignoredPaths: /failed|failures/ },
   { line: '/dashboard/past/logs', body: { namespace: 'default' } },
   {

@@ -22,7 +22,7 @@ interface Search {
   readonly neededPaths: readonly string[];
   /** A folder through which the kubelets of one machine share the result. */
   readonly sharedFolder?: string | undefined;
-  /** An older result is still used, but starts a search in the background. With 0, each call waits for one. */
+  /** An older result is still used, but starts a search in the background. With 0, each call waits. */
   readonly maxAgeMs: number;
 }
 

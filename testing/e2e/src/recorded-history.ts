@@ -31,11 +31,20 @@ export const nodeFailureSteps = [
   'proxy.added',
 ];
 
-/** Returns the kinds of an incident's main steps, without the user's command and the machine failure. */
-export const mainStepKindsOf = ({ steps }: Incident): string[] =>
-  steps
-    .filter(({ isMain, kind }) => isMain && kind !== 'command.given' && kind !== 'machine.ended')
-    .map(({ kind }) => kind);
+/**
+ * Returns the kinds of the steps that lead to an incident's last main step, without the user's command and
+ * the machine failure. If clients noticed an outage, the main chain has a further branch that ends it.
+ */
+export function mainStepKindsOf({ steps }: Incident): string[] {
+  const kinds: string[] = [];
+  let step = steps.findLast(({ isMain }) => isMain);
+  while (step?.isMain) {
+    if (step.kind !== 'command.given' && step.kind !== 'machine.ended') kinds.unshift(step.kind);
+    const causeNumber = step.causes[0]?.step;
+    step = steps.find(({ number }) => number === causeNumber);
+  }
+  return kinds;
+}
 
 /**
  * Lists incidents, except unresponsive components and elections after a timeout: a busy machine can cause

@@ -85,7 +85,11 @@ t.test('the host’s private files, devices and user IDs', async (t) => {
     const launcher = await Launcher.install(world, { architecture, directory: folder });
     const startPause = async (firstId: number) => {
       const plan = pausePlan({
-        ...{ architecture, planFile: 'plan', recordFile: 'pause', hostname: '', sysctls: [] },
+        architecture,
+        planFile: 'plan',
+        recordFile: 'pause',
+        hostname: '',
+        sysctls: [],
         shm: { path: `${folder}/shm`, sizeBytes: 4096 },
         namespaces: { network: true, uts: true, ipc: true, pid: false },
         users: { firstId, count: 65_536 },

@@ -127,8 +127,8 @@ export class ApiActions implements SchedulerActions {
     this.#events.record(pod, { reason: 'Preempted', note, related: preemptor.pod });
   }
 
-  clearNomination({ pod }: PodInfo): Promise<void> {
-    return patchPendingStatus(this.#client, pod, () => ({ nominatedNodeName: null }));
+  clearNomination({ pod, key }: PodInfo): Promise<void> {
+    return patchPendingStatus(this.#client, pod, this.#traceOf(key), () => ({ nominatedNodeName: null }));
   }
 
   /**

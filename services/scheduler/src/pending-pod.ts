@@ -1,5 +1,6 @@
 import { type Pod, podKind } from '@kubelab/api';
 import { type Client, isConflict, isNotFound } from '@kubelab/client';
+import type { Traceparent } from '@kubelab/telemetry';
 
 /** After this many conflicts in a row, a status patch fails. */
 const conflictsMax = 3;
@@ -23,10 +24,13 @@ export async function readPendingPod(client: Client, { metadata }: Pod): Promise
 /**
  * Patches the status of a pod only while the pod is pending. The cache may show a pod as pending that has
  * been bound or replaced, so the patch applies only to the version from which `statusOf` computed it.
+ *
+ * Without the pod's `trace`, the apiserver may start a new trace, which the pod's binding would then join.
  */
 export async function patchPendingStatus(
   client: Client,
   cachedPod: Pod,
+  trace: Traceparent | undefined,
   statusOf: (pod: Pod) => object,
 ): Promise<void> {
   let pod: Pod | undefined = cachedPod;
@@ -34,7 +38,9 @@ export async function patchPendingStatus(
     const { namespace, name, uid, resourceVersion } = pod.metadata;
     const patch = { metadata: { uid, resourceVersion }, status: statusOf(pod) };
     try {
-      await client.for<Pod>(podKind).patch({ namespace, name, subresource: 'status' }, 'strategic', patch);
+      await client
+        .for<Pod>(podKind)
+        .patch({ namespace, name, subresource: 'status' }, 'strategic', patch, { trace });
       return;
     } catch (error) {
       if (isNotFound(error)) return;

@@ -1,4 +1,4 @@
-import { isSampled, type Span, type Traceparent, type Tracer } from '@kubelab/telemetry';
+import { isSampled, type Span, type Traceparent, type Tracer, traceIdOf } from '@kubelab/telemetry';
 import type { Profile } from './framework/profile.js';
 import { type PluginTimes, timedProfile } from './framework/timed-profile.js';
 
@@ -11,7 +11,7 @@ const tracesMax = 4_096;
  */
 export class PodTraces {
   readonly #tracer: Tracer | undefined;
-  readonly #tracesByPod = new Map<string, Traceparent>();
+  readonly #tracesByPod = new Map<string, { readonly parent: Traceparent; readonly isOwnSpan: boolean }>();
 
   constructor(tracer: Tracer | undefined) {
     this.#tracer = tracer;
@@ -20,14 +20,17 @@ export class PodTraces {
   /** Records the trace of the latest write to a pod, if that trace is sampled. */
   record(key: string, trace: Traceparent | undefined): void {
     if (!isSampled(trace)) return;
-    this.#tracesByPod.set(key, trace);
+    const stored = this.#tracesByPod.get(key);
+    // The scheduler's own status patch must not become the parent of a binding that has already begun.
+    if (stored?.isOwnSpan && traceIdOf(stored.parent) === traceIdOf(trace)) return;
+    this.#tracesByPod.set(key, { parent: trace, isOwnSpan: false });
     if (this.#tracesByPod.size <= tracesMax) return;
     const [oldest] = this.#tracesByPod.keys();
     if (oldest !== undefined) this.#tracesByPod.delete(oldest);
   }
 
   get(key: string): Traceparent | undefined {
-    return this.#tracesByPod.size === 0 ? undefined : this.#tracesByPod.get(key);
+    return this.#tracesByPod.size === 0 ? undefined : this.#tracesByPod.get(key)?.parent;
   }
 
   forget(key: string): void {
@@ -39,7 +42,7 @@ export class PodTraces {
     const span = this.#tracer?.start(name, 'internal', this.get(key));
     if (span === undefined) return undefined;
     span.set('k8s.object', key);
-    this.#tracesByPod.set(key, span.traceparent);
+    this.#tracesByPod.set(key, { parent: span.traceparent, isOwnSpan: true });
     return span;
   }
 

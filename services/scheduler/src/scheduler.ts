@@ -91,7 +91,8 @@ export class Scheduler {
     this.#traces = new PodTraces(dependencies.tracer);
     this.#informers = new Informers(client, { world, log });
     this.#eventWriter = new EventWriter({ world, log, client, instance: dependencies.name ?? 'scheduler-0' });
-    this.#statusWriter = new StatusWriter({ world, log, client });
+    const traceOf = (pod: string) => this.#traces.get(pod);
+    this.#statusWriter = new StatusWriter({ world, log, client, traceOf });
     const sizes = () => ({
       queue: this.#queue?.sizes,
       cache: { nodes: this.#cache.nodeCount, pods: this.#cache.podCount },
@@ -106,7 +107,7 @@ export class Scheduler {
         client,
         events: this.#eventWriter,
         world,
-        traceOf: (pod) => this.#traces.get(pod),
+        traceOf,
         isLeader: () => !this.#leadership.aborted,
       }),
       random: world.random,

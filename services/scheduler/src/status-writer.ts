@@ -1,6 +1,6 @@
 import { ApiError, conditionPatch, type Pod } from '@kubelab/api';
 import { type Client, keyOf } from '@kubelab/client';
-import type { Logger } from '@kubelab/telemetry';
+import type { Logger, Traceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { truncateMessage } from './framework/fit-error.js';
 import { patchPendingStatus } from './pending-pod.js';
@@ -15,19 +15,26 @@ export interface SchedulingFailure {
   readonly nominatedNode?: string | undefined;
 }
 
+interface StatusWriterDependencies {
+  readonly world: World;
+  readonly log: Logger;
+  readonly client: Client;
+  readonly traceOf: (pod: string) => Traceparent | undefined;
+}
+
 /**
  * Writes the reason why a pod could not be scheduled to its PodScheduled condition, in the background. If a
  * pod has several pending changes, only the latest is written, so the number of pending writes never exceeds
  * the number of pods.
  */
 export class StatusWriter {
-  readonly #dependencies: { readonly world: World; readonly log: Logger; readonly client: Client };
+  readonly #dependencies: StatusWriterDependencies;
   readonly #pendingWrites = new Map<string, { readonly pod: Pod; readonly failure: SchedulingFailure }>();
   /** The latest write in flight for each pod. */
   readonly #inFlightWrites = new Map<string, Promise<void>>();
   #activeWriters = 0;
 
-  constructor(dependencies: { readonly world: World; readonly log: Logger; readonly client: Client }) {
+  constructor(dependencies: StatusWriterDependencies) {
     this.#dependencies = dependencies;
   }
 
@@ -106,9 +113,9 @@ export class StatusWriter {
   }
 
   async #patch(pod: Pod, statusOf: (pod: Pod) => object): Promise<void> {
-    const { client, log } = this.#dependencies;
+    const { client, log, traceOf } = this.#dependencies;
     try {
-      await patchPendingStatus(client, pod, statusOf);
+      await patchPendingStatus(client, pod, traceOf(keyOf(pod)), statusOf);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       log.debug({ pod: keyOf(pod), error: error.message }, "could not update the pod's scheduling status");

@@ -18,7 +18,7 @@ export async function setUp(
 ) {
   const simulation = createSimulation({ seed: 7 });
   const world = { ...simulation.world('scheduler-0'), kubernetesVersion };
-  const { log, journal } = silentTelemetry(world, 'scheduler', 'scheduler-0');
+  const { log, journal, tracer } = silentTelemetry(world, 'scheduler', 'scheduler-0');
   const metrics = new Metrics();
   // The journal is the telemetry buffer from which the history service collects scheduling decisions.
   const journalEntries: unknown[] = [];
@@ -30,6 +30,7 @@ export async function setUp(
     },
     world,
     log,
+    tracer,
     client: new Client(api),
     configuration: parseConfiguration(config),
     metrics,
@@ -65,6 +66,7 @@ export async function setUp(
     putPod,
     metrics,
     journalEntries,
+    tracer,
     loseLeadership: () => leaderAbort.abort(),
   };
 }

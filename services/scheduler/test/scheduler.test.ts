@@ -41,6 +41,27 @@ t.test(
   },
 );
 
+t.test('the writes for a pod that had to wait stay in its trace', async (t) => {
+  const { api, advance, tracer } = await setUp(t);
+  const traceId = 'a'.repeat(32);
+  api.put('pods', makePod('p'), `00-${traceId}-${'b'.repeat(16)}-01`);
+  await advance(500);
+  api.put('nodes', node('a'));
+  await advance(5_000);
+  const [first, second, bind] = tracer.spans(traceId);
+  t.match(
+    api.writes.filter(({ request }) => request.path.includes('/pods/')).map(({ request }) => request.trace),
+    [`${traceId}-${first?.spanId}`, `${traceId}-${bind?.spanId}`],
+  );
+  t.match(
+    [second, bind],
+    [
+      { name: 'scheduling cycle', parentSpanId: first?.spanId },
+      { name: 'bind', parentSpanId: second?.spanId },
+    ],
+  );
+});
+
 t.test('a burst of pods never overfills a node, even before the watch reports the bindings', async (t) => {
   const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));

@@ -205,10 +205,10 @@ async function serveMember(member: StartedMember): Promise<RunningComponent> {
     const leader = member.leader();
     return leader === undefined || leader === record.id ? undefined : peerClients.nameOf(leader);
   };
-  const getClusterView = async () => {
+  const getClusterView = async (isLocal: boolean) => {
     // A new member sends this request right after it was added, and a member that is behind might not have
     // applied that change yet.
-    await node.readIndex();
+    if (!isLocal) await node.readIndex();
     return { clusterId: record.clusterId, members: state.members.list };
   };
   const stopMember = async () => {

@@ -123,6 +123,33 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
   });
 });
 
+t.test('a member that has missed an addition can vote for the new member', async (t) => {
+  const cluster = await startCluster(7);
+  await cluster.run(async () => {
+    const leaderName = cluster.leaderName() ?? '';
+    const [uninformed = '', informed = ''] = memberNames.filter((name) => name !== leaderName);
+    const leader = cluster.leader();
+    cluster.crash(uninformed);
+    const { member } = await leader.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: true }, testCaller());
+    await cluster.start('d', [leaderName, 'd'], { initialClusterState: 'existing' });
+    await cluster.waitUntil(
+      async () =>
+        (await rejectionMessage(leader.memberPromote(member.id, testCaller()))) === 'it was not refused',
+    );
+    await cluster.waitUntil(() => cluster.members.get('d')?.role === 'follower');
+    await listMembers(cluster, cluster.server(informed));
+    // Only d receives this write, so only d can win the next election, and it needs both other votes.
+    cluster.crash(informed);
+    void rejectionMessage(leader.txn(txnOf(put('last', '1')), testCaller()));
+    await cluster.wait(50);
+    cluster.crash(leaderName);
+    await Promise.all([uninformed, informed].map((name) => cluster.start(name, memberNames)));
+    await cluster.waitUntil(() => cluster.leaderName() !== undefined);
+    t.equal(cluster.leaderName(), 'd');
+    t.equal(await readValue(cluster.server(uninformed), 'last'), '1');
+  });
+});
+
 t.test('changes that are invalid, or could lose the quorum, are refused', async (t) => {
   const cluster = await startCluster(3);
   await cluster.run(async () => {

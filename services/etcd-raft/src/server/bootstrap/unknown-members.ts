@@ -16,6 +16,7 @@ const queryIntervalMs = 1_000;
  * Finds the address of a Raft peer that is missing from the local member list, by querying the known members.
  * A follower needs this if it has not yet received the log entry that added its leader: without the leader's
  * address, the follower could not reply and would never catch up (etcd: addRemoteFromRequest).
+ * A voter needs it to respond to a new candidate, so the query must work without a leader.
  */
 export class UnknownMemberResolver {
   readonly #context: WireContext;
@@ -42,16 +43,16 @@ export class UnknownMemberResolver {
 
   async #query(member: MemberId, addresses: readonly Address[]): Promise<void> {
     const { world, telemetry } = this.#context;
-    try {
-      const tls = this.#tls;
-      const { members } = await fetchCluster(this.#context, {
-        addresses,
-        tls,
-        deadlineMs: requestDeadlineMs,
-      });
-      if (members.some(({ id }) => id === member)) this.#onResolved(members);
-    } catch (error) {
-      telemetry.log.debug({ error, member }, 'no peer could identify an unknown member');
+    const options = { tls: this.#tls, deadlineMs: requestDeadlineMs, isLocal: true };
+    for (const address of addresses) {
+      try {
+        const { members } = await fetchCluster(this.#context, { ...options, addresses: [address] });
+        if (!members.some(({ id }) => id === member)) continue;
+        this.#onResolved(members);
+        break;
+      } catch (error) {
+        telemetry.log.debug({ error, member }, 'a peer could not identify an unknown member');
+      }
     }
     await world.timers.sleep(queryIntervalMs);
     this.#isQuerying = false;

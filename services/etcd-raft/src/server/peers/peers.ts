@@ -67,9 +67,12 @@ const peerMethods = {
 
 /**
  * Serves the `LeaderRpcs` on the member's RPC port. `leader` rejects them while this member does not lead.
- * New members may request the member list from any member.
+ * Any member returns the member list. A local list needs no leader, but may be out of date.
  */
-export function peerService(leader: LeaderRpcs, getClusterView: () => Promise<ClusterView>): WireService {
+export function peerService(
+  leader: LeaderRpcs,
+  getClusterView: (isLocal: boolean) => Promise<ClusterView>,
+): WireService {
   const withWireErrors =
     (handle: (request: Message) => Promise<Message>) =>
     async (request: Message): Promise<Message> => {
@@ -100,7 +103,10 @@ export function peerService(leader: LeaderRpcs, getClusterView: () => Promise<Cl
       [peerMethods.changeMembership]: withWireErrors(async ({ head, payload }) =>
         encodeAppliedEntry(await leader.changeMembership(readChanges(head), payload)),
       ),
-      [peerMethods.cluster]: withWireErrors(async () => ({ head: await getClusterView(), payload: noBytes })),
+      [peerMethods.cluster]: withWireErrors(async ({ head }) => ({
+        head: await getClusterView(propertiesOf(head).isLocal === true),
+        payload: noBytes,
+      })),
     },
   };
 }
@@ -225,14 +231,19 @@ export class ClusterUnreachableError extends Error {
  */
 export async function fetchCluster(
   context: WireContext,
-  options: { readonly addresses: readonly Address[]; readonly tls: TlsMaterial; readonly deadlineMs: number },
+  options: {
+    readonly addresses: readonly Address[];
+    readonly tls: TlsMaterial;
+    readonly deadlineMs: number;
+    readonly isLocal?: boolean;
+  },
 ): Promise<ClusterView> {
   const failures: string[] = [];
   for (const address of options.addresses) {
     const to = `${address.host}:${address.port}`;
     const client = dialWire(context, { addresses: [address], tls: options.tls, to });
     try {
-      const request = { head: null, payload: noBytes };
+      const request = { head: options.isLocal ? { isLocal: true } : null, payload: noBytes };
       const { head } = await client.request(peerMethods.cluster, request, { deadlineMs: options.deadlineMs });
       if (isClusterView(head)) return head;
       failures.push(`${to}: not understood`);

@@ -70,7 +70,7 @@ t.test('all kinds of faults can be active at once, and deleting their objects he
   );
   t.match(await kubectl('get', 'faults'), /NAME\s+KIND\s+TARGET\s+PHASE\s+INJECTIONS\s+HITS\s+AGE/);
   t.match(await kubectl('get', 'events', '--field-selector', 'reason=Injected'), /fault\/partition/);
-  t.match(await cluster.kubelab('trace', 'fault/partition'), /status\.phase .*Injected/, 'fault is traced');
+  t.match(await cluster.kubelab('trace', 'fault/partition'), /condition Injected = True/, 'fault is traced');
   const patchArgs = ['patch', 'fault', 'stop', '--type=merge', '-p', '{"spec":{"target":"leader"}}'];
   t.match((await kubectl.result(patchArgs)).stderr, /cannot change/);
   await kubectl('delete', 'faults', '--all', '--timeout=60s');

@@ -19,7 +19,7 @@ const exposingSeeds: Readonly<Record<StoreBug, number>> = {
   followerReadsLocally: 11,
   leaseReadWithoutCheck: 7,
   snapshotWithoutLastEntry: 1,
-  staleMembership: 150,
+  staleMembership: 241,
   applyTwiceAfterRestart: 2,
   leasesLostOnLeaderChange: 1,
   watchGapOnReconnect: 1,

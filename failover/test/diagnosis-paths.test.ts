@@ -276,6 +276,18 @@ const cases: Record<string, readonly [causes: string, fixture: FailureFixture]> 
       client: failsBetween(10, 35, 'timeout', 2),
     },
   ],
+  'reused source ports do not explain a later outage': [
+    'probe-misses-hang@web+ unknown?@',
+    {
+      fault: 'freeze',
+      rule: 'recovers',
+      result: { problems: [failure('accept queue', 'recovers')] },
+      workloads: [makeWorkload('web', { readinessProbe: { tcpSocket: { port: 8080 } } })],
+      pods: [makePod('web-a', '0 ready, 35, 71 ready'), makePod('web-b')],
+      client: (seconds) =>
+        failsBetween(10, 35, 'timeout', 2)?.(seconds) ?? failsBetween(42, 52, 'timeout')?.(seconds),
+    },
+  ],
 };
 
 t.test('a cause needs a path', async (t) => {

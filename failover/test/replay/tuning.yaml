@@ -11,6 +11,7 @@ drops-requests:
   drops-requests-busy: { pod-deletion: [requests-dropped@web] }
 full-accept-queue:
   full-accept-queue-busy: { freeze: [probe-misses-hang@web] }
+  reused-ports-busy: { freeze: [probe-misses-hang@web] }
 gives-up-at-startup:
   gives-up-at-startup-busy: { blackout: [startup-order@web] }
 liveness-checks-api:

@@ -14,7 +14,15 @@ import {
   suggestReadinessProbe,
   suggestRequestProbe,
 } from '../remedies.js';
-import { durationOf, faultAt, successRate, symptomsIn, timestampToleranceMs, widen } from '../row.js';
+import {
+  durationOf,
+  faultAt,
+  nearlyAll,
+  successRate,
+  symptomsIn,
+  timestampToleranceMs,
+  widen,
+} from '../row.js';
 import {
   availablePods,
   endpointPropagationMs,
@@ -32,6 +40,8 @@ import { isHang } from './callers.js';
 
 /** A readiness probe that detects a failure within this time is not reported as too slow. */
 const fastProbeSeconds = 10;
+/** How long conntrack keeps a connection without a response (nf_conntrack_tcp_timeout_syn_sent). */
+const unansweredEntryMs = 120_000;
 
 export function detectUnreadyEndpoint(row: Row, workload: WorkloadRecord): Hypothesis[] {
   if (isSingleStore(row, workload)) return [];
@@ -75,18 +85,45 @@ export function detectFrozenEndpoint(row: Row, workload: WorkloadRecord): Hypoth
       const doOthersServe =
         services.some(({ isHeadless }) => !isHeadless) && (successRate(row, period) ?? 0) > 0.1;
       const errors = symptomsIn(row, { ...period, toMs: period.toMs + endpointPropagationMs });
-      return [
-        {
-          ...defect,
-          support: 'mechanism',
-          certainty: doOthersServe ? 'observed' : 'likely',
-          workload,
-          explains: errors.filter((error) => !isHang(error)),
-          evidence: `${nameOf(pod)} stayed a ready endpoint for ${humanDuration(durationOf(period))} while it was frozen. ${defect.evidence}`,
-        },
-      ];
+      const lateTimeouts = findReusedPortTimeouts(row, workload, pod, period.toMs + endpointPropagationMs);
+      const lateText =
+        lateTimeouts.length === 0
+          ? ''
+          : ' Later connections can still reach the pod if they reuse the source port of one that got no response, as in Kubernetes.';
+      const hypothesis: Hypothesis = {
+        ...defect,
+        support: 'mechanism',
+        certainty: doOthersServe ? 'observed' : 'likely',
+        workload,
+        explains: errors.filter((error) => !isHang(error)),
+        evidence: `${nameOf(pod)} stayed a ready endpoint for ${humanDuration(durationOf(period))} while it was frozen. ${defect.evidence}${lateText}`,
+      };
+      if (lateTimeouts.length === 0) return [hypothesis];
+      return [hypothesis, { ...hypothesis, support: 'timing', certainty: 'likely', explains: lateTimeouts }];
     });
   });
+}
+
+/**
+ * A TCP probe fails once the accept queue is full, so the last connections to the pod got no response.
+ * kube-proxy leaves their conntrack entries, which catch a few of the connections after `fromMs`.
+ */
+function findReusedPortTimeouts(
+  row: Row,
+  workload: WorkloadRecord,
+  pod: PodRecord,
+  fromMs: number,
+): Attempt[] {
+  if (findServingContainer(row, workload).container.readinessProbe?.tcpSocket === undefined) return [];
+  const timeouts = symptomsIn(row, { fromMs, toMs: fromMs + unansweredEntryMs }).filter(
+    (error) =>
+      error.result === 'timeout' &&
+      error.fromMs > fromMs &&
+      !isHang(error) &&
+      isUnresponsive(row, pod, error.fromMs),
+  );
+  const period = { fromMs, toMs: timeouts.at(-1)?.toMs ?? fromMs };
+  return (successRate(row, period) ?? 0) >= nearlyAll ? timeouts : [];
 }
 
 function findProbeDefect(

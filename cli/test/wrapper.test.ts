@@ -320,6 +320,20 @@ t.test('without Docker, the wrapper says where to get Docker', async (t) => {
   t.match(run(home, ['kubelab', 'status']), { status: 127, stderr: /needs Docker with Compose: https:/ });
 });
 
+t.test("without a daemon, Docker's message replaces the traceback of docker-compose 1.29", async (t) => {
+  const { home, run } = createMockMachine(t, ['docker-compose']);
+  const dockerScript = `#!/bin/sh
+echo 'Client: 20.10'
+[ "$1" = version ] && [ -n "$daemon" ] || { echo 'Cannot connect to the Docker daemon' >&2; exit 1; }`;
+  writeFileSync(join(home, 'bin/docker'), dockerScript, { mode: 0o755 });
+  t.has(run(home, ['kubelab', 'backup']), {
+    status: 1,
+    stdout: '',
+    stderr: 'kubelab: Cannot connect to the Docker daemon\n',
+  });
+  t.has(run(home, ['kubelab', 'backup'], { daemon: 'yes', code: '3' }), { status: 3, stdout: 'piped' });
+});
+
 t.test('host paths are translated to container paths', async (t) => {
   const linux = { hostDirectory: '/home/ada/lab', workingDirectory: '/work/examples' };
   const windows = { hostDirectory: 'C:/Users/Ada/lab', workingDirectory: '/work' };

@@ -1,9 +1,7 @@
 // Small components shared by the views that show API objects.
 
 import { formatAge } from '@kubelab/api/names';
-import { messageOf } from '@kubelab/world/helpers';
-import type { ComponentChildren } from 'preact';
-import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ApiError, list } from '../api.js';
 import { pluralize } from '../model/format.js';
 import { DraftInput } from '../ui/draft-input.js';
@@ -98,64 +96,6 @@ export function NamespaceField(props: {
         </select>
       )}
     </label>
-  );
-}
-
-/**
- * Asks for confirmation before an irreversible action. The browser keeps the focus in
- * the dialog, and Escape cancels.
- */
-export function Dialog(props: {
-  readonly title: string;
-  readonly children: ComponentChildren;
-  readonly actionLabel: string;
-  readonly danger?: boolean;
-  readonly disabled?: boolean;
-  readonly onAction: () => Promise<void> | void;
-  readonly onClose: () => void;
-}) {
-  const dialog = useRef<HTMLDialogElement>(null);
-  const titleId = useId();
-  const [error, setError] = useState('');
-  const [isBusy, setBusy] = useState(false);
-  // useEffect would wait for the next frame, and keys pressed until then would miss the dialog.
-  useLayoutEffect(() => {
-    dialog.current?.showModal();
-  }, []);
-  const runAction = async () => {
-    setBusy(true);
-    try {
-      await props.onAction();
-      props.onClose();
-    } catch (failure) {
-      setError(messageOf(failure));
-    } finally {
-      setBusy(false);
-    }
-  };
-  return (
-    <dialog ref={dialog} class="o-dialog" aria-labelledby={titleId} onClose={props.onClose}>
-      <h2 id={titleId}>{props.title}</h2>
-      <div class="o-dialog-body">{props.children}</div>
-      {error === '' ? null : (
-        <p class="o-error" role="alert">
-          {error}
-        </p>
-      )}
-      <div class="o-dialog-foot">
-        <button type="button" class="button" onClick={props.onClose}>
-          Cancel
-        </button>
-        <button
-          type="button"
-          class={`button ${props.danger === true ? 'o-button-bad' : 'button-primary'}`}
-          disabled={isBusy || props.disabled === true}
-          onClick={() => void runAction()}
-        >
-          {props.actionLabel}
-        </button>
-      </div>
-    </dialog>
   );
 }
 

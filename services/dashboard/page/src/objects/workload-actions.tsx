@@ -4,9 +4,9 @@ import { useEffect, useState } from 'preact/hooks';
 import { createSampledTrace, list, requestJson } from '../api.js';
 import { clusterNowMs } from '../cluster-clock.js';
 import { link } from '../router.js';
+import { Dialog } from '../ui/dialog.js';
 import { type Patch, pausePatch, restartPatch, scalePatch, undoPatch } from './model/rollout-patches.js';
 import { canPause, imagesOf, type ReplicaSetInfo, type Workload } from './model/workloads.js';
-import { Dialog } from './parts.js';
 
 const replicasMax = 10_000;
 

@@ -9,3 +9,4 @@ export { compileProfile } from './seccomp.js';
 export * from './spec.js';
 export { type Stage, type StageStep, stagePlan } from './stage.js';
 export { architectures, type SyscallTable } from './syscalls.js';
+export { type ChildrenUsage, finalUsagePlan, parseChildrenUsage, smallPagesPlan } from './usage.js';

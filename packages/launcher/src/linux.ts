@@ -59,6 +59,7 @@ export const PR = {
   SET_SECUREBITS: 28,
   SET_CHILD_SUBREAPER: 36,
   SET_NO_NEW_PRIVS: 38,
+  SET_THP_DISABLE: 41,
 };
 
 export const errno = { PERM: 1, NOENT: 2, AGAIN: 11, EXIST: 17, NOTDIR: 20 };

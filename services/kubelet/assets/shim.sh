@@ -87,5 +87,10 @@ while [ ! -d "$shim_dir/log" ] && [ "$shim_looks" -lt 100 ]; do
   PATH=$shim_path sleep 0.05
   shim_looks=$((shim_looks + 1))
 done
-printf '%s' "$shim_code" >"$shim_exit.tmp" && PATH=$shim_path mv -f "$shim_exit.tmp" "$shim_exit"
+printf '%s' "$shim_code" >"$shim_exit.tmp" || kill -KILL 0
+# A shell cannot read its children's memory peak. This plan records the peak (src/runtime/exit-usage.adapter.ts),
+# and then does the same as the last two lines.
+trap '' TERM USR1
+[ ! -f "$shim_dir/exit.plan" ] || exec "$shim_dir/launcher" "$shim_dir/exit.plan"
+PATH=$shim_path mv -f "$shim_exit.tmp" "$shim_exit"
 kill -KILL 0

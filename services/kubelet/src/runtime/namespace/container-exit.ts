@@ -7,6 +7,7 @@ import { hasSingleUserId } from '../../machine/user-ids.adapter.js';
 import { type ContainerFile, interruptedFile } from '../container-file.js';
 import type { Inventory } from '../inventory.js';
 import { waitForLogDrain } from '../log-writer.js';
+import type { MemoryLimits } from '../memory-limits.js';
 import { killProcessTree } from '../orphans.adapter.js';
 import { killExecs } from '../process/exec.js';
 import { readText } from '../process/files.js';
@@ -31,6 +32,8 @@ export interface ExitDependencies {
   /** The node's sandboxes and containers. */
   readonly inventory: Inventory<SandboxFile>;
   readonly cgroups: Cgroups | undefined;
+  /** Set if there are no cgroups. */
+  readonly memoryLimits: MemoryLimits<SandboxFile> | undefined;
 }
 
 /** Implements ContainerRuntime.StopContainer. */
@@ -72,7 +75,7 @@ export async function stopContainer(
  * the exit.
  */
 export async function observeExit(
-  { world, inventory, cgroups }: ExitDependencies,
+  { world, inventory, cgroups, memoryLimits }: ExitDependencies,
   id: string,
   file: ContainerFile,
 ): Promise<ContainerFile> {
@@ -101,15 +104,17 @@ export async function observeExit(
     exitCode !== 0 &&
     hasSingleUserId() &&
     idErrorPattern.test(await readLogTail(world, `${directory}/log`, logLinesMax));
+  const oomKill = await memoryLimits?.judgeExit(id);
   const currentFile = inventory.findContainer(id) ?? file;
   if (currentFile.exitCode !== undefined) return currentFile; // A concurrent check has already recorded the exit.
   const exitedFile: ContainerFile = {
     ...currentFile,
     exitCode,
-    oomKilled: exitCode !== 0 && (currentFile.oomKilled === true || oomKills > 0),
+    oomKilled: exitCode !== 0 && oomKills > 0,
     finishedAtMs: world.clock.nowMs(),
     interrupted,
     ...(failedOnUnmappedId ? { endMessage: singleIdMessage(config) } : {}),
+    ...oomKill,
   };
   await inventory.saveContainer(id, exitedFile);
   return exitedFile;

@@ -26,7 +26,7 @@ import {
 import { podIpv6Address } from '../dual-stack.js';
 import { deletedFilesWarning, Inventory } from '../inventory.js';
 import { LogWriterProcess, makePipe } from '../log-writer.js';
-import { killOverMemoryLimit } from '../memory-limits.js';
+import { MemoryLimits } from '../memory-limits.js';
 import { attachToContainer } from '../process/attach.js';
 import { killExecs, listExecPids } from '../process/exec.js';
 import type { Image } from '../process/images.js';
@@ -90,6 +90,8 @@ export class NamespaceRuntime implements ContainerRuntime {
   readonly #inventory: Inventory<SandboxFile>;
   readonly #events = new ContainerEvents();
   readonly #logWriter: LogWriterProcess;
+  /** Undefined if the kernel enforces memory limits. */
+  readonly #memoryLimits: MemoryLimits<SandboxFile> | undefined;
 
   private constructor(options: NamespaceRuntimeOptions, dependencies: NodeResources) {
     this.#options = options;
@@ -102,6 +104,11 @@ export class NamespaceRuntime implements ContainerRuntime {
     this.#cgroups = dependencies.nodeContext.cgroups;
     this.ociRuntime = dependencies.nodeContext.ociRuntime.name;
     this.unenforcedLimits = describeUnenforcedLimits(dependencies.cgroups);
+    if (this.#cgroups === undefined)
+      this.#memoryLimits = new MemoryLimits(this.#inventory, {
+        findRootPids: (id, file) => this.#findRootPids(id, file),
+        kill: (id) => this.StopContainer(id, 0),
+      });
   }
 
   /**
@@ -259,9 +266,12 @@ export class NamespaceRuntime implements ContainerRuntime {
     await this.#logWriter.ensureRunning();
     await this.#setLimits(file);
     const notices = new StartupNotices(world, 'ok');
-    const child = await world.processes.spawn({
+    const shim = {
       ...shimCommand({ directory, stdinPipe, logWriterPipe: this.#logWriter.controlPipe }, command),
       env: { PATH: systemPath },
+    };
+    const child = await world.processes.spawn({
+      ...((await this.#memoryLimits?.prepareStart(containerId, shim)) ?? shim),
       workingDirectory: '/',
       outputPath: `${directory}/shim.err`,
       detached: true,
@@ -337,6 +347,10 @@ export class NamespaceRuntime implements ContainerRuntime {
     return this.unenforcedLimits === undefined ? [] : ['cpu'];
   }
 
+  EnforcesCpuLimits(): boolean {
+    return this.unenforcedLimits === undefined;
+  }
+
   MissingCapabilities(containerId: string): readonly string[] {
     const { linux } = this.#inventory.requireContainer(containerId).config;
     return missingCapabilities(linux?.securityContext, this.#nodeContext.capabilities);
@@ -381,9 +395,7 @@ export class NamespaceRuntime implements ContainerRuntime {
 
   /** Kills containers that exceed their memory limit, if the kernel does not. To be called every second. */
   async enforceMemoryLimits(): Promise<void> {
-    if (this.#cgroups !== undefined) return;
-    const findRootPids = (id: string, file: ContainerFile) => this.#findRootPids(id, file);
-    await killOverMemoryLimit(this.#inventory, { findRootPids, kill: (id) => this.StopContainer(id, 0) });
+    await this.#memoryLimits?.enforce();
   }
 
   /** Returns the processes from which all processes of a container descend. */
@@ -413,7 +425,8 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   get #exitDependencies(): ExitDependencies {
-    return { world: this.#options.world, inventory: this.#inventory, cgroups: this.#cgroups };
+    const { world } = this.#options;
+    return { world, inventory: this.#inventory, cgroups: this.#cgroups, memoryLimits: this.#memoryLimits };
   }
 
   ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {

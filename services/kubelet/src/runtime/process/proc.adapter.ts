@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
+import type { MemorySample } from '../memory-peaks.js';
 
 /** The length of a clock tick in /proc. USER_HZ is 100 on every architecture that Node.js supports. */
 const tickNanos = 10_000_000;
@@ -62,6 +63,36 @@ export async function readAnonymousBytes(pids: readonly number[]): Promise<numbe
     }
   }
   return pages * pageBytes;
+}
+
+/** The names of the monitor, and of the OCI runtimes while they start a process. */
+const wrapperNamePattern = /^Name:\t(kubelab-monitor|crun|runc|runc:\[.*)$/m;
+
+/**
+ * Measures the memory of a container's processes, and returns the pids of those that count. The shim and
+ * other wrappers contribute only their page faults.
+ */
+export async function readMemorySample(
+  allPids: readonly number[],
+  shimPid: number | undefined,
+): Promise<{ readonly pids: readonly number[]; readonly sample: MemorySample }> {
+  const pids: number[] = [];
+  const sample = { privateBytes: 0, sharedBytes: 0, peakResidentBytes: 0, pageFaults: 0 };
+  for (const [index, pid] of allPids.entries()) {
+    if (index % batchSize === batchSize - 1) await setImmediate();
+    const status = readProcFile(pid, 'status');
+    const bytesOf = (name: string): number =>
+      Number(new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1] ?? 0) * 1_024;
+    // Fields 10 to 13 are minflt, cminflt, majflt and cmajflt.
+    const fieldAt = parseStatFields(readProcFile(pid, 'stat'));
+    sample.pageFaults += fieldAt(10) + fieldAt(11) + fieldAt(12) + fieldAt(13);
+    if (pid === shimPid || wrapperNamePattern.test(status) || bytesOf('VmHWM') === 0) continue;
+    pids.push(pid);
+    sample.privateBytes += bytesOf('RssAnon');
+    sample.sharedBytes = Math.max(sample.sharedBytes, bytesOf('RssFile') + bytesOf('RssShmem'));
+    sample.peakResidentBytes = Math.max(sample.peakResidentBytes, bytesOf('VmHWM'));
+  }
+  return { pids, sample };
 }
 
 /**

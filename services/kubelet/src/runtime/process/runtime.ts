@@ -18,7 +18,7 @@ import { type ContainerStats, isContainerRequested, type StatsRequest } from '..
 import { copyImageVolumes } from '../image-volume.adapter.js';
 import { deletedFilesWarning, Inventory, type SharedNodeState } from '../inventory.js';
 import { LogWriterProcess, makePipe, waitForLogDrain } from '../log-writer.js';
-import { killOverMemoryLimit } from '../memory-limits.js';
+import { MemoryLimits } from '../memory-limits.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
 import { attachToContainer } from './attach.js';
@@ -84,6 +84,7 @@ export class ProcessRuntime implements ContainerRuntime {
   readonly #events = new ContainerEvents();
   readonly #logWriter: LogWriterProcess;
   readonly #dns: PodDnsSetup;
+  readonly #memoryLimits: MemoryLimits<PodSandbox>;
 
   private constructor(options: ProcessRuntimeOptions) {
     this.#options = options;
@@ -94,6 +95,10 @@ export class ProcessRuntime implements ContainerRuntime {
     this.#logWriter = options.shared?.logWriter ?? new LogWriterProcess(options);
     this.#dns = new PodDnsSetup(options.world, options.dns ?? { serviceIps: [], endpoints: [] });
     this.#inventory = new Inventory(options, (id, file) => this.#refreshContainer(id, file));
+    this.#memoryLimits = new MemoryLimits(this.#inventory, {
+      findRootPids: (id, file) => this.#findRootPids(id, file),
+      kill: (id) => this.StopContainer(id, 0),
+    });
   }
 
   /** Restores the state from the data directory. */
@@ -203,9 +208,9 @@ export class ProcessRuntime implements ContainerRuntime {
     // Remove the marker file that an interrupted start may have left behind.
     await world.disk.remove(`${directory}/${interruptedFile}`);
     await this.#logWriter.ensureRunning();
+    const shim = shimCommand({ directory, stdinPipe, logWriterPipe: this.#logWriter.controlPipe }, command);
     const child = await world.processes.spawn({
-      ...shimCommand({ directory, stdinPipe, logWriterPipe: this.#logWriter.controlPipe }, command),
-      env,
+      ...(await this.#memoryLimits.prepareStart(containerId, { ...shim, env })),
       workingDirectory,
       outputPath: `${directory}/shim.err`,
       detached: true,
@@ -323,6 +328,10 @@ export class ProcessRuntime implements ContainerRuntime {
     return ['cpu'];
   }
 
+  EnforcesCpuLimits(): boolean {
+    return false;
+  }
+
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
     return this.#inventory.statuses(podSandboxId);
   }
@@ -356,20 +365,9 @@ export class ProcessRuntime implements ContainerRuntime {
     });
   }
 
-  /**
-   * Kills containers that exceed their memory limit. To be called every second, because without cgroups the
-   * kernel's OOM killer does not do it. Like the OOM killer with `memory.oom.group`, it kills all processes
-   * of a container if their private memory is above the limit.
-   */
+  /** Kills containers that exceed their memory limit. To be called every second. */
   enforceMemoryLimits(): Promise<void> {
-    return killOverMemoryLimit(this.#inventory, {
-      findRootPids: (id, file) => this.#findRootPids(id, file),
-      kill: async (id, { process: shim }) => {
-        if (shim === undefined) return;
-        await this.#killTerminalSession(id, shim);
-        await this.#options.world.processes.signal(shim, 'SIGKILL', { group: true });
-      },
-    });
+    return this.#memoryLimits.enforce();
   }
 
   async #findRootPids(id: string, { process: shim }: ContainerFile): Promise<number[]> {
@@ -419,6 +417,7 @@ export class ProcessRuntime implements ContainerRuntime {
     const interrupted = await world.disk.exists(
       `${this.#inventory.containerDirectory(id)}/${interruptedFile}`,
     );
+    const oomKill = await this.#memoryLimits.judgeExit(id);
     const currentFile = this.#inventory.findContainer(id) ?? file;
     if (currentFile.exitCode !== undefined) return currentFile; // A concurrent check has already recorded the exit.
     const exitCode = text === undefined || text === '' ? 137 : Number(text);
@@ -427,6 +426,7 @@ export class ProcessRuntime implements ContainerRuntime {
       exitCode,
       finishedAtMs: world.clock.nowMs(),
       interrupted,
+      ...oomKill,
     };
     await this.#inventory.saveContainer(id, exitedFile);
     return exitedFile;

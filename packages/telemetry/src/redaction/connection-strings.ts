@@ -1,7 +1,7 @@
 // Finds the server's address in a connection URL or DSN, so that a redacted error still names the dependency
 // that failed. A value that is ambiguous or has an unknown format has no address, and stays fully masked.
 
-import { mentionsCredential, type Range } from './credentials.js';
+import { findRanges, mentionsCredential, type Range } from './credentials.js';
 
 export interface ConnectionString {
   /** The scheme, hosts and ports. */
@@ -92,11 +92,4 @@ export function createAddressFilter(
     for (const { start, end } of findRanges(text, pattern)) flags.fill(' ', start, end);
     return findRanges(flags.join(''), /\*+/g);
   };
-}
-
-function findRanges(text: string, pattern: RegExp): Range[] {
-  return Array.from(text.matchAll(pattern), (match) => ({
-    start: match.index,
-    end: match.index + match[0].length,
-  }));
 }

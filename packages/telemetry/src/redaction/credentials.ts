@@ -63,7 +63,12 @@ export function resemblesCredential(text: string): boolean {
 
 /** Masks unmistakable credentials. It leaves object names, images and selectors in a sentence intact. */
 export function redactText(text: string): string {
-  return maskRanges(text, findCredentialRanges(text));
+  return redactSentence(text, []);
+}
+
+/** Like redactText, but also masks the ranges in `knownRanges`. */
+export function redactSentence(text: string, knownRanges: readonly Range[]): string {
+  return maskRanges(text, [...knownRanges, ...findCredentialRanges(text)]);
 }
 
 export interface Range {
@@ -108,9 +113,27 @@ function findNamedValues(text: string, namePattern: RegExp): Range[] {
 function maskRanges(text: string, ranges: readonly Range[]): string {
   let result = '';
   let maskedUntil = 0;
-  for (const { start, end } of ranges.toSorted((a, b) => a.start - b.start)) {
-    if (result === '' || start > maskedUntil) result += `${text.slice(maskedUntil, start)}${hiddenValue}`;
-    maskedUntil = Math.max(maskedUntil, end);
+  for (const { start, end } of mergeRanges(ranges)) {
+    result += `${text.slice(maskedUntil, start)}${hiddenValue}`;
+    maskedUntil = end;
   }
   return result + text.slice(maskedUntil);
+}
+
+/** Sorts the ranges, and joins those that overlap or touch. */
+export function mergeRanges(ranges: readonly Range[]): Range[] {
+  const merged: { start: number; end: number }[] = [];
+  for (const { start, end } of ranges.toSorted((a, b) => a.start - b.start)) {
+    const last = merged.at(-1);
+    if (last !== undefined && start <= last.end) last.end = Math.max(last.end, end);
+    else merged.push({ start, end });
+  }
+  return merged;
+}
+
+export function findRanges(text: string, pattern: RegExp): Range[] {
+  return Array.from(text.matchAll(pattern), (match) => ({
+    start: match.index,
+    end: match.index + match[0].length,
+  }));
 }

@@ -8,8 +8,9 @@
  */
 export { hiddenValue, redactFreeText, redactText } from './credentials.js';
 export { hiddenPlaceholder, withoutSecrets } from './live-messages.js';
-export { redactMessage, redactMessages } from './object-messages.js';
-export { type OutputSource, secretNames } from './pod-secrets.js';
+export { mayContainOutput, redactMessage, redactMessages } from './object-messages.js';
+export { credentialVariables, type OutputSource, secretNames } from './pod-secrets.js';
 export { createOutputRedactor, redactOutput } from './program-output.js';
 export { isHiddenInReports } from './report-fields.js';
+export { SecretMask } from './secret-mask.js';
 export { redactSetting, withoutCredentials } from './stored-objects.js';

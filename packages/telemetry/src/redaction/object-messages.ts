@@ -47,8 +47,13 @@ function redactNested(value: unknown, parentField: string, source: OutputSource)
 
 /** Redacts the message of a waiting container or an Event. The kubelet's own messages stay readable. */
 export function redactMessage(message: string, reason: unknown, source: OutputSource): string {
-  const mayContainOutput =
+  return mayContainOutput(message, reason) ? redactOutput(message, source) : redactText(message);
+}
+
+/** Whether the message of a waiting container or an Event may quote a program or its command line. */
+export function mayContainOutput(message: string, reason: unknown): boolean {
+  return (
     programOutputReasons.test(String(reason)) ||
-    (containerCreationReasons.test(String(reason)) && !podSpecErrors.test(message));
-  return mayContainOutput ? redactOutput(message, source) : redactText(message);
+    (containerCreationReasons.test(String(reason)) && !podSpecErrors.test(message))
+  );
 }

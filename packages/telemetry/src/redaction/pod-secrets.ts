@@ -39,13 +39,22 @@ export function secretNames(pod: unknown): string[] {
 /** Returns every credential that the pod was given, or undefined if some are unknown. */
 export function podCredentials({ pod, secretValues }: OutputSource): string[] | undefined {
   if (!isRecord(pod) || (secretValues === undefined && secretNames(pod).length > 0)) return undefined;
-  const credentials = [...(secretValues ?? [])];
-  for (const variable of podContainers(pod).flatMap((container) => listAt(container, 'env'))) {
-    const { name, value, valueFrom } = propertiesOf(variable);
-    if (!isCredentialName(String(name))) continue;
-    // The value of a credential from a ConfigMap or a file is not available here.
-    if (valueAt(valueFrom, 'configMapKeyRef') ?? valueAt(valueFrom, 'fileKeyRef')) return undefined;
-    if (typeof value === 'string' && !/^(true|false|yes|no|0|1)$/i.test(value)) credentials.push(value);
-  }
-  return credentials;
+  const { values, sources } = credentialVariables(pod);
+  // The value of a credential from a ConfigMap or a file is not available here.
+  if (sources.some((source) => valueAt(source, 'configMapKeyRef') ?? valueAt(source, 'fileKeyRef')))
+    return undefined;
+  return [...(secretValues ?? []), ...values];
+}
+
+/** Returns the `value` and `valueFrom` fields of the variables that are named like a credential. */
+export function credentialVariables(pod: unknown): { values: string[]; sources: unknown[] } {
+  const variables = podContainers(pod)
+    .flatMap((container) => listAt(container, 'env').map(propertiesOf))
+    .filter(({ name }) => isCredentialName(String(name)));
+  return {
+    values: variables.flatMap(({ value }) =>
+      typeof value === 'string' && !/^(true|false|yes|no|0|1)$/i.test(value) ? value : [],
+    ),
+    sources: variables.flatMap(({ valueFrom }) => valueFrom ?? []),
+  };
 }

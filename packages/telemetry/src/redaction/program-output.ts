@@ -1,5 +1,5 @@
 import { createAddressFilter, parseConnectionString } from './connection-strings.js';
-import { hiddenValue, type Range, redactFreeText } from './credentials.js';
+import { findRanges, hiddenValue, type Range, redactFreeText } from './credentials.js';
 import { listAt, type OutputSource, podContainers, podCredentials } from './pod-secrets.js';
 import { SecretIndex } from './value-index.js';
 import { findSecretRanges } from './value-search.js';
@@ -52,7 +52,9 @@ export function redactOutput(text: string, source: OutputSource): string {
 
 /** Like redactOutput, but indexes the credentials once for many texts. */
 export function createOutputRedactor(source: OutputSource): (text: string) => string {
-  const findCredentials = createCredentialFinder(podCredentials(source));
+  const credentials = podCredentials(source);
+  const isSearchable = credentials !== undefined && credentials.join('').length <= credentialsLengthMax;
+  const findCredentials = isSearchable ? createCredentialFinder(credentials) : () => undefined;
   return (text) => {
     const prefix = kubeletPrefix.exec(text)?.[0] ?? '';
     const output = text.slice(prefix.length);
@@ -63,10 +65,10 @@ export function createOutputRedactor(source: OutputSource): (text: string) => st
   };
 }
 
-function createCredentialFinder(
-  credentials: readonly string[] | undefined,
+/** The returned function yields the ranges to mask, or undefined if a text is too ambiguous to search. */
+export function createCredentialFinder(
+  credentials: readonly string[],
 ): (text: string) => Range[] | undefined {
-  if (credentials === undefined || credentials.join('').length > credentialsLengthMax) return () => undefined;
   if (credentials.length === 0) return () => [];
   const index = new SecretIndex(credentials);
   const connections = credentials.map(parseConnectionString);
@@ -82,6 +84,14 @@ function createCredentialFinder(
     if (ranges === undefined) return undefined;
     return findSecretRanges(text, passwordIndex)?.concat(withoutAddresses(text, ranges));
   };
+}
+
+/** Returns the parts of a text that the kubelet, the kernel or a runtime has worded. */
+export function findSystemPhrases(text: string): Range[] {
+  return [
+    { start: 0, end: kubeletPrefix.exec(text)?.[0].length ?? 0 },
+    ...findRanges(text, new RegExp(systemPhrases, 'gi')),
+  ];
 }
 
 function keepSystemPhrases(output: string, pod: unknown): string {

@@ -1,5 +1,5 @@
 import type { Architecture } from './executable.js';
-import { AT, CLONE_NEW, errno, MS, O, openFlags } from './linux.js';
+import { AT, CLONE_NEW, MS, O, openFlags } from './linux.js';
 import { Plan, type Variable } from './plan.js';
 import {
   createIfMissing,
@@ -24,10 +24,9 @@ export interface Stage {
   readonly users?: { readonly namespace: string; readonly firstId: number } | undefined;
 }
 
-/** One directory, symlink or mount to set up. `at` is the destination path. */
+/** One directory or mount to set up. `at` is the destination path. */
 export type StageStep =
-  | { readonly type: 'folder'; readonly at: string; readonly mode?: number | undefined }
-  | { readonly type: 'link'; readonly at: string; readonly target: string }
+  | { readonly type: 'folder'; readonly at: string }
   /** Creates the mount point if it is missing. */
   | {
       readonly type: 'bind';
@@ -37,11 +36,8 @@ export type StageStep =
        * A path in the source. It must not pass through a symlink, which another container may have created.
        */
       readonly subPath?: string | undefined;
-      /**
-       * An idmapped mount: files keep their on-disk ids inside the pod's user namespace. With `ifSupported`,
-       * a file system that cannot map ids is mounted unmapped, so its files belong to `nobody` in the pod.
-       */
-      readonly mapsIds?: boolean | 'ifSupported';
+      /** An idmapped mount: files keep their on-disk ids inside the pod's user namespace. */
+      readonly mapsIds?: boolean;
     }
   /** Binds a folder of another mount namespace. */
   | { readonly type: 'borrow'; readonly at: string; readonly source: string; readonly namespace: string }
@@ -58,7 +54,7 @@ export type StageStep =
       readonly name: string;
       readonly allowsDevices: boolean;
     }
-  | { readonly type: 'readOnly' | 'noDevices' | 'hideFolder' | 'hideFile'; readonly at: string };
+  | { readonly type: 'readOnly' | 'noDevices' | 'hideFolder'; readonly at: string };
 
 // OPEN_TREE_CLONE, MOVE_MOUNT_F_EMPTY_PATH and MOUNT_ATTR_IDMAP of `linux/mount.h`.
 const [openTreeClone, moveMountEmptyPath, mountAttrIdmap] = [1, 4, 0x100000];
@@ -87,14 +83,8 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
   for (const step of steps) {
     const { at } = step;
     switch (step.type) {
-      case 'folder': {
+      case 'folder':
         createIfMissing(plan, at, 'folder');
-        chown(at);
-        if (step.mode !== undefined) plan.call(`chmod ${at}`, 'fchmodat', AT.FDCWD, at, step.mode);
-        break;
-      }
-      case 'link':
-        plan.call(`symlink ${at}`, 'symlinkat', step.target, AT.FDCWD, at);
         chown(at);
         break;
       case 'bind':
@@ -119,23 +109,13 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
         restrictMount(plan, at, MS.NODEV);
         break;
       case 'hideFolder':
-      case 'hideFile':
-        hideIfPresent(plan, at, step.type);
+        hideFolder(plan, at);
         break;
       default:
         step satisfies never;
     }
   }
   plan.tryCall('close', pinnedDescriptor);
-}
-
-/** The path may have been deleted since the plan was built. */
-function hideIfPresent(plan: Plan, at: string, type: 'hideFolder' | 'hideFile'): void {
-  const hide = () =>
-    type === 'hideFolder'
-      ? hideFolder(plan, at)
-      : plan.call(`hide ${at}`, 'mount', '/dev/null', at, 0, MS.BIND);
-  plan.whenEqual(plan.tryCall('faccessat', AT.FDCWD, at, 0), -errno.NOENT, () => undefined, hide);
 }
 
 function bindMount(
@@ -179,9 +159,7 @@ function bindMount(
   // A 32-byte `struct mount_attr`, whose `userns_fd` field is at offset 24.
   const attributes = plan.allocateWords(mountAttrIdmap, 0, 0, 0);
   plan.set({ address: attributes + 24 }, namespace);
-  const setattrArguments = [mountTree, '', AT.EMPTY_PATH, attributes, 32] as const;
-  if (step.mapsIds === 'ifSupported') plan.tryCall('mount_setattr', ...setattrArguments);
-  else plan.call(errorContext, 'mount_setattr', ...setattrArguments);
+  plan.call(errorContext, 'mount_setattr', mountTree, '', AT.EMPTY_PATH, attributes, 32);
   plan.tryCall('close', namespace);
   attachMountTree(plan, mountTree, at);
 }

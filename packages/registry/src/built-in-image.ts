@@ -1,14 +1,6 @@
-import { parseJsonText, parseUserFile, readUserBytes, type World } from '@kubelab/world';
-import { propertiesOf } from '@kubelab/world/helpers';
+import type { World } from '@kubelab/world';
 
-/**
- * Whether the built-in image in this folder takes precedence over a pulled image of the same name. That is
- * true for an OCI layout, and for an image.json that does not set `standIn`, which marks a substitute for the
- * real image.
- */
+/** Whether this folder has a built-in image, which takes precedence over a pulled image of the same name. */
 export async function shadowsPulledImage({ disk }: World, folder: string): Promise<boolean> {
-  if (await disk.exists(`${folder}/oci-layout`)) return true;
-  if (!(await disk.exists(`${folder}/image.json`))) return false;
-  const path = `${folder}/image.json`;
-  return propertiesOf(parseUserFile(path, await readUserBytes(disk, path), parseJsonText)).standIn !== true;
+  return (await disk.exists(`${folder}/oci-layout`)) || disk.exists(`${folder}/image.json`);
 }

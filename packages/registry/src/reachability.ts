@@ -12,17 +12,12 @@ import type { PullOptions } from './pull.js';
 import type { ImageReference } from './reference.js';
 
 /**
- * The default response timeout, needed because a firewall may drop packets silently. The timeout is longer
+ * The response timeout, needed because a firewall may drop packets silently. The timeout is longer
  * than the 5 s after which a DNS resolver tries its next server.
  */
-const defaultResponseTimeoutMs = 6_000;
+const responseTimeoutMs = 6_000;
 
-export interface ReachabilityOptions
-  extends RegistryFolders,
-    Pick<PullOptions, 'world' | 'http' | 'credentials'> {
-  /** The time that each server has for its response. Default: 6 s. */
-  readonly responseTimeoutMs?: number | undefined;
-}
+export type ReachabilityOptions = RegistryFolders & Pick<PullOptions, 'world' | 'http' | 'credentials'>;
 
 /**
  * Checks connectivity to an image's mirrors and registry, and returns the reason if none can be used. Returns
@@ -51,7 +46,7 @@ export async function whyUnreachable(
 }
 
 async function probeHost(
-  { world, http, credentials, responseTimeoutMs = defaultResponseTimeoutMs }: ReachabilityOptions,
+  { world, http, credentials }: ReachabilityOptions,
   reference: ImageReference,
   { host, isMirror }: { readonly host: RegistryHost; readonly isMirror: boolean },
 ): Promise<string | undefined> {

@@ -11,8 +11,7 @@ const indexType = 'application/vnd.oci.image.index.v1+json';
 
 /**
  * Prevents a test cluster from contacting Docker Hub, unless its data directory has a hosts.toml for
- * docker.io. Pulls go to a closed port of this machine, so `busybox` and `node` fall back to kubelab's
- * built-in substitute images.
+ * docker.io. Pulls go to a closed port of this machine.
  */
 export function blockDockerHub(dataDirectory: string): void {
   const folder = `${dataDirectory}/certs.d/docker.io`;

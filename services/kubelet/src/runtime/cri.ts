@@ -37,6 +37,8 @@ export interface ContainerRuntime {
    * CRI, where the kubelet creates the pod's cgroup. Absent in simulated runtimes.
    */
   UnenforcedPodLimits?(podSandboxId: string): readonly string[];
+  /** Whether CPU limits have an effect. Not in CRI. Absent if they always do, or if simulated. */
+  EnforcesCpuLimits?(podSandboxId: string): boolean;
   /** Returns the capabilities that a container adds and that the node itself lacks. Not in CRI. */
   MissingCapabilities?(containerId: string): readonly string[];
   /**
@@ -74,8 +76,8 @@ export interface ContainerRuntime {
   /** Opens a TCP connection to a port of the sandbox. */
   PortForward(podSandboxId: string, port: number): Promise<TcpStreams>;
   /**
-   * Returns the image if it is on this machine, or a substitute made of the machine's own programs
-   * (`isStandIn`). Rejects with RuntimeError if the image is corrupt. `runtimeHandler` is that of the pod
+   * Returns the image if it is on this machine.
+   * Rejects with RuntimeError if the image is corrupt. `runtimeHandler` is that of the pod
    * (CRI's ImageSpec.runtime_handler), because runtimes of one node have different images.
    */
   ImageStatus(image: string, runtimeHandler?: string): Promise<Image | undefined>;
@@ -113,8 +115,8 @@ export interface PodSandboxConfig {
   readonly hostNetwork: boolean;
   readonly annotations: Readonly<Record<string, string>>;
   /**
-   * The handler of the pod's RuntimeClass, which selects one of the node's runtimes (by-handler.ts). It is
-   * RunPodSandboxRequest.runtime_handler in CRI. Absent or '': the node's default runtime.
+   * The handler of the pod's RuntimeClass. It is RunPodSandboxRequest.runtime_handler in CRI. Absent or '':
+   * the default.
    */
   readonly runtimeHandler?: string;
   /** Settings that need namespaces. Each runtime checks in RunPodSandbox whether it supports them. */
@@ -207,6 +209,8 @@ export interface LinuxContainerConfig {
   readonly resources: LinuxContainerResources;
   /** The CPU shares of the whole pod, and the limits that its containers share (KEP-2837). */
   readonly podResources?: LinuxContainerResources | undefined;
+  /** True if a probe or a lifecycle hook runs a command. Not in CRI. */
+  readonly hasExecHandler?: boolean;
   readonly securityContext: {
     readonly privileged: boolean;
     /** undefined: use the image's user. */
@@ -226,6 +230,10 @@ export interface LinuxContainerConfig {
     readonly apparmorLocalhost?: string;
     /** True if the runtime must not apply its default AppArmor profile (type Unconfined). */
     readonly apparmorUnconfined?: boolean;
+    /** True if the pod asks for the runtime's default AppArmor profile (type RuntimeDefault). */
+    readonly apparmorDefault?: boolean;
+    /** The volumes for which the pod's author has set `readOnly`. */
+    readonly readOnlyVolumes?: readonly string[];
     /** True for procMount: Unmasked: no path of /proc and /sys is hidden or read-only. */
     readonly unmaskedProc?: boolean;
     /** The id of a running container whose pid namespace this one joins (`targetContainerName`). */

@@ -19,11 +19,10 @@ export async function resolveImageVolumeFolder(
   image: Image | undefined,
 ): Promise<string> {
   if (image === undefined) throw mountError(reference, 'the image was removed from the node');
-  // An unpacked OCI image has `rootfs`, and a built-in image has `folder`. A stand-in, which runs this
-  // machine's programs in place of the image, has no files.
+  // The process runtime's `busybox` and `node` have neither.
   const imageRoot = image.rootfs ?? image.folder;
   if (imageRoot === undefined)
-    throw mountError(reference, 'the image was not pulled, and its stand-in has no files to mount');
+    throw mountError(reference, 'the process runtime does not have the files of this image');
   const resolvedPath = await hostPathInRoot(
     await realpath(imageRoot),
     Buffer.from(subPath).toString('latin1'),

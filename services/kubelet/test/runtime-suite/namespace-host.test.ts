@@ -22,7 +22,7 @@ function makeFolder(t: Test): string {
   return folder;
 }
 
-t.test('the host’s private files, devices and user IDs', async (t) => {
+t.test('the host’s files, devices and user IDs', async (t) => {
   const missing = await findNamespaceRuntimeProblems(world);
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   // `built-in` selects kubelab's OCI runtime instead of runc or crun.
@@ -30,21 +30,22 @@ t.test('the host’s private files, devices and user IDs', async (t) => {
   t.teardown(() => node.destroy());
   process.once('SIGTERM', () => void node.destroy().finally(() => process.exit(1)));
 
-  await t.test('root in a built-in image cannot read private files in /usr', async (t) => {
-    const folder = mkdtempSync('/usr/share/kubelab-test-');
-    t.teardown(() => rmSync(folder, { recursive: true }));
-    writeFileSync(`${folder}/key`, 'secret');
-    const containers = [scriptContainer(`cat ${folder}/key 2>/dev/null; echo end`)];
-    t.equal(await createPod(node, 'private', { ...neverRestart, containers }).output(), 'end\n');
-    await node.deletePods();
-  });
-
-  await t.test('a private file that was added to /etc after the first container is hidden too', async (t) => {
-    const folder = mkdtempSync('/etc/kubelab-test-');
-    t.teardown(() => rmSync(folder, { recursive: true }));
-    writeFileSync(`${folder}/key`, 'secret');
-    const containers = [scriptContainer(`cat ${folder}/key 2>/dev/null; echo end`)];
-    t.equal(await createPod(node, 'later', { ...neverRestart, containers }).output(), 'end\n');
+  await t.test('a built-in image has no files of the host, whenever they were created', async (t) => {
+    const pod = createPod(node, 'minimal', { containers: [scriptContainer('exec sleep 300')] });
+    const folders = ['/etc', '/usr/share', '/usr/lib'].map((parent) =>
+      mkdtempSync(`${parent}/kubelab-test-`),
+    );
+    t.teardown(() => folders.forEach((folder) => void rmSync(folder, { recursive: true })));
+    const writeFiles = (name: string, mode: number) =>
+      folders.forEach((folder) => void writeFileSync(`${folder}/${name}`, 'secret', { mode }));
+    writeFiles('public', 0o644);
+    await pod.untilReady();
+    writeFiles('key', 0o600);
+    t.equal(await pod.exec('sh', '-c', `cat ${folders.join('/* ')}/* 2>/dev/null; echo end`), 'end\n');
+    t.equal(await pod.exec('cut', '-d:', '-f1', '/etc/passwd'), 'root\nnobody\n');
+    const script = 'dns.promises.lookup("localhost", 4).then(({ address }) => console.log(address))';
+    t.equal(await pod.exec('node', '-e', `new Response(""); ${script}`), '127.0.0.1\n');
+    t.equal(await pod.exec('sh', '-c', 'test -w "$(command -v node)" || echo read-only'), 'read-only\n');
     await node.deletePods();
   });
 

@@ -162,58 +162,43 @@ t.test('all nodes of a machine share images', async (t) => {
     t.ok(await nodeB.pull('mine:1', undefined), 'a loaded image needs no registry');
   });
 
-  await t.test('a built-in stand-in image is used only if the registry is unreachable', async (t) => {
-    // A stand-in is a local substitute that kubelab ships for a public image, such as busybox. `unreachable`
-    // in a pull result is the registry error that caused the fallback.
+  await t.test('an image that cannot be pulled is never replaced by a built-in one', async (t) => {
     const certsDirectory = join(directory, 'certs.d');
     const setHosts = (text: string) => writeFileSync(join(certsDirectory, 'docker.io/hosts.toml'), text);
     mkdirSync(join(certsDirectory, 'docker.io'), { recursive: true });
     const [unreachableUrl, registryUrl] = ['"http://127.0.0.1:1"', `"http://${registry.host}"`];
-    const createDockerHubImages = (responseTimeoutMs = 6_000) =>
+    const createDockerHubImages = () =>
       new NamespaceImages({
         ...options,
         imageDirectory: fileURLToPath(new URL('../../../../../images', import.meta.url)),
-        registries: { ...registries, hostsFolders: [certsDirectory], responseTimeoutMs },
+        registries: { ...registries, hostsFolders: [certsDirectory] },
         nodePath: process.execPath,
         architecture: 'amd64',
       });
     const pull = (name: string) => createDockerHubImages().pull(name, undefined);
     const { digest } = registry.addImage('library/busybox', '1.36', [gzipLayer({ name: 'real' })]);
-    registry.addImage('library/node', '18', [gzipLayer({ name: 'node' })]);
 
     setHosts(`server = ${unreachableUrl}`);
-    for (const name of ['busybox:1.36', `busybox@${digest}`])
-      t.match(await pull(name), { isStandIn: true, unreachable: /connection refused/ });
-    await t.rejects(pull('nginx'), /connection refused/);
-    t.notOk((await pull('kubelab/echo')).unreachable, 'a built-in image needs no registry');
+    for (const name of ['busybox:1.36', `busybox@${digest}`, 'node:14-alpine']) {
+      await t.rejects(
+        pull(name),
+        /connection refused.*; the built-in image kubelab\/(busybox|node) needs no/,
+      );
+      t.equal(await createDockerHubImages().findLocal(name), undefined);
+    }
+    await t.rejects(pull('nginx'), /connection refused(?!.*built-in)/);
+    t.ok((await pull('kubelab/busybox')).folder, 'a built-in image needs no registry');
 
     setHosts(`server = ${unreachableUrl}\n[host.${registryUrl}]`);
     t.strictSame(readdirSync((await pull('busybox:1.36')).rootfs ?? ''), ['real'], 'from a mirror');
-    t.match(await pull('busybox:2'), { isStandIn: true, unreachable: /not found; .*connection refused/ });
+    await t.rejects(pull('busybox:2'), /connection refused/);
 
     setHosts(`server = ${registryUrl}`);
     t.match(await pull(`busybox@${digest}`), { imageRef: `docker.io/library/busybox@${digest}` });
     await t.rejects(pull('busybox:2'), /not found/);
     registry.intercept = (_, response) => response.writeHead(403).end() !== undefined;
     await t.rejects(pull('busybox:2'), /access denied/);
-
-    registry.intercept = () => true; // The registry stops responding.
-    const shortTimeoutImages = createDockerHubImages(300);
-    const timeoutResult = { unreachable: /did not respond within 0.3 s/ };
-    t.match(
-      await shortTimeoutImages.pull('busybox:1.36', undefined),
-      { ...timeoutResult, rootfs: String },
-      'falls back to the stored image',
-    );
     registry.intercept = () => false;
-    t.match(
-      await shortTimeoutImages.pull('node:18', undefined),
-      { ...timeoutResult, isStandIn: true },
-      'the registry is remembered as unreachable',
-    );
-    while ((await shortTimeoutImages.pull('node:18', undefined)).isStandIn === true)
-      await world.timers.sleep(10);
-    t.match(await shortTimeoutImages.findLocal('node:18'), { rootfs: String }, 'the registry is back');
   });
 
   await t.test('an image with missing layers is pulled again', async (t) => {

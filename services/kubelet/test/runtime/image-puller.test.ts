@@ -61,36 +61,6 @@ t.test('a slow pull reports its progress, and does not delay the deletion of its
   kubelet.stop();
 });
 
-t.test('a built-in stand-in image is used only after a pull was tried, and an event says so', async (t) => {
-  const kubelet = virtualKubelet();
-  // A stand-in is a substitute for a public image that uses the host's programs. `unreachable` is the
-  // registry error that caused a fallback.
-  const standInImage = { entrypoint: [], env: {}, workingDir: '', isStandIn: true };
-  kubelet.runtime.ImageStatus = async () => standInImage;
-  Object.assign(kubelet.runtime, {
-    PullImage: async (name: string) => {
-      if (name === 'busybox:none') throw new RuntimeError('not found');
-      return { ...standInImage, isStandIn: name !== 'busybox:stored', unreachable: 'no such host' };
-    },
-  });
-  const pinnedImage = `busybox@sha256:${'0'.repeat(64)}`;
-  kubelet.addPod('pinned', specWithImage(pinnedImage));
-  kubelet.addPod('never', specWithImage('busybox:1', { imagePullPolicy: 'Never' }));
-  kubelet.addPod('stored', specWithImage('busybox:stored'));
-  kubelet.addPod('none', specWithImage('busybox:none'));
-  await kubelet.advanceTime(3_000);
-  t.match(mainContainerStatus(kubelet.pod('pinned')), { ready: true, imageID: /^kubelab:..busybox$/ });
-  t.ok(mainContainerStatus(kubelet.pod('never'))?.ready);
-  t.match(waitingState(kubelet, 'none'), { reason: /ErrImagePull|ImagePullBackOff/ });
-  const events = kubelet.events().filter((event) => /^(Image|Pulled)/.test(event));
-  t.strictSame(events.sort(), [
-    'ImageNotUpdated: Using the cached image "busybox:stored", because its registry cannot be reached: no such host',
-    'ImageStandIn: Programs of this machine stand in for image "busybox:1", because it is not on this machine, and the pull policy is Never',
-    `ImageStandIn: Programs of this machine stand in for image "${pinnedImage}", because its registry cannot be reached: no such host`,
-  ]);
-  kubelet.stop();
-});
-
 t.test('all matching credentials are tried; a missing Secret is reported', async (t) => {
   const { kubelet, pullUsernames } = setUp(async (_, auth) => {
     if (auth?.username !== 'new') throw new RuntimeError('denied');

@@ -1,19 +1,18 @@
 // Unit tests for helpers of the namespace runtime that need no running container.
 
-import { spawnSync } from 'node:child_process';
-import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { Pod } from '@kubelab/api';
+import { ImageStore } from '@kubelab/registry';
 import t from 'tap';
 import { mapsSingleId } from '../../src/machine/user-ids.adapter.js';
 import { toLinuxContainerConfig, toLinuxSandboxConfig } from '../../src/pod/containers/linux-config.js';
-import { planInstallationParts } from '../../src/runtime/namespace/host/host-layout.js';
-import { createPrivateFileFinder } from '../../src/runtime/namespace/host/private-files.js';
+import { externalBuiltinsOf } from '../../src/runtime/namespace/image/built-in-files.js';
+import { BuiltInRoot } from '../../src/runtime/namespace/image/built-in-root.js';
 import { chooseManifest, imageTag } from '../../src/runtime/namespace/image/oci.js';
 import { nodeResourceNames } from '../../src/runtime/namespace/records.js';
-import { scriptPath } from '../../src/runtime/namespace/shell.js';
 import { resolveIdentity } from '../../src/runtime/namespace/user.js';
 import { findUserNamespaceProblem, firstHostIdOf } from '../../src/runtime/namespace/user-namespace.js';
-import { freshDirectory, shellPod, world } from '../cluster.js';
+import { shellPod, world } from '../cluster.js';
 
 const container = { name: 'main', image: 'busybox' };
 
@@ -85,96 +84,25 @@ t.test('references select a manifest of an OCI layout', async (t) => {
   t.strictSame(['a/b:1', 'host:5000/a', 'a', 'a:1@sha256:00'].map(imageTag), ['1', 'latest', 'latest', '1']);
 });
 
-const createFinder = (
-  search: Omit<Parameters<typeof createPrivateFileFinder>[1], 'maxAgeMs'>,
-  onNewPaths = (_paths: unknown) => {},
-) => createPrivateFileFinder(world, { maxAgeMs: 600_000, ...search }, onNewPaths);
-
-t.test('a later search hides a new private file, and reports it once', async (t) => {
-  const root = t.testdir({ old: '', new: '' });
-  chmodSync(`${root}/old`, 0o600);
-  const reported: unknown[] = [];
-  const search = { roots: [root], skippedFolder: '/none', neededPaths: [], maxAgeMs: 0 };
-  const find = createFinder(search, (paths) => reported.push(paths));
-  t.equal((await find()).length, 1);
-  chmodSync(`${root}/new`, 0o600);
-  t.strictSame([(await find()).length, (await find()).length], [2, 2]);
-  t.strictSame(reported, [[`${root}/new`]]);
+t.test('the root of built-in images is shared, and replaced when one of its files changes', async (t) => {
+  const directory = t.testdir({ node: '', store: { 'built-in': { 'earlier-boot': {} } } });
+  const options = { store: new ImageStore(world, `${directory}/store`), nodePath: `${directory}/node` };
+  const root = new BuiltInRoot(world, options);
+  const { path } = await root.ensure();
+  t.notOk(existsSync(`${directory}/store/built-in/earlier-boot`));
+  t.equal((await new BuiltInRoot(world, options).ensure()).path, path, 'another node reuses it');
+  writeFileSync(options.nodePath, 'upgraded');
+  const upgraded = await root.ensure();
+  t.equal(readFileSync(`${upgraded.path}${options.nodePath}`, 'utf8'), 'upgraded');
+  t.ok(existsSync(`${path}/etc/passwd`), 'running containers keep their files');
+  rmSync(`${upgraded.path}/etc/passwd`);
+  t.ok(existsSync(`${(await root.ensure()).path}/etc/passwd`));
 });
 
-t.test('files that other users cannot read are hidden, except those that containers need', async (t) => {
-  const root = t.testdir({
-    etc: {
-      public: '',
-      'a key': '',
-      link: t.fixture('symlink', 'a key'),
-      ssl: { key: '' },
-      node: { bin: {} },
-    },
-    usr: { closed: { key: '' }, local: { key: '' } },
-  });
-  for (const path of ['etc/a key', 'etc/ssl', 'etc/node', 'usr/local/key'])
-    chmodSync(`${root}/${path}`, 0o700);
-  chmodSync(`${root}/usr/closed`, 0o744);
-  const find = createFinder({
-    roots: [`${root}/etc`, `${root}/usr`],
-    skippedFolder: `${root}/usr/local`,
-    neededPaths: [`${root}/etc/node/bin`],
-  });
-  const hiddenPaths = async () =>
-    (await find()).map(({ path, isFolder }) => path.slice(root.length) + (isFolder ? '/' : '')).sort();
-  t.strictSame(await hiddenPaths(), ['/etc/a key', '/etc/ssl/', '/usr/closed/']);
-  rmSync(`${root}/etc/ssl`, { recursive: true });
-  t.strictSame(await hiddenPaths(), ['/etc/a key', '/usr/closed/'], 'a deleted folder is no mount point');
-});
-
-t.test('kubelets share one search for private files, but a restarted kubelet searches again', async (t) => {
-  const root = t.testdir({ etc: { first: '', second: '' } });
-  const startKubelet = async () => {
-    const search = { roots: [`${root}/etc`], skippedFolder: '/none', neededPaths: [] };
-    const find = createFinder({ ...search, sharedFolder: `${root}/shared` });
-    await world.timers.sleep(5);
-    return async () => (await find()).length;
-  };
-  const [countFirst, countSecond] = [await startKubelet(), await startKubelet()];
-  chmodSync(`${root}/etc/first`, 0o600);
-  t.equal(await countFirst(), 1);
-  chmodSync(`${root}/etc/second`, 0o600);
-  t.equal(await countSecond(), 1);
-  t.equal(await (await startKubelet())(), 2);
-});
-
-t.test('an incomplete list of private files is an error, until their folder is private', async (t) => {
-  const names = Array.from({ length: 400 }, (_, index) => String(index).padEnd(200, 'x'));
-  const root = t.testdir({ keys: Object.fromEntries(names.map((name) => [name, ''])) });
-  for (const name of names) chmodSync(`${root}/keys/${name}`, 0o600);
-  const find = createFinder({ roots: [root], skippedFolder: '/none', neededPaths: [] });
-  await t.rejects(find(), /too many private files .* such as \S+\/keys\/\d+x+;/);
-  chmodSync(`${root}/keys`, 0o700);
-  t.strictSame(await find(), [{ path: `${root}/keys`, isFolder: true }]);
-});
-
-t.test('containers see only Node.js and the built-in images in /opt and /usr/local', async (t) => {
-  const link = 'link /usr/local/bin/node';
-  const cases = [
-    ['/usr/bin/node', '/usr/lib/k/images', [link]],
-    ['/srv/node', '/opt/k/images', ['readOnly /opt/k/images', 'readOnly /srv/node', link]],
-    ['/opt/bin/node', '/usr/k/images', ['readOnly /opt/bin/node', link]],
-    ['/opt/node/bin/node', '/opt/node/lib/k/images', ['readOnly /opt/node', link]],
-    [
-      '/usr/local/bin/node',
-      '/usr/local/k/images',
-      ['readOnly /usr/local/k/images', 'readOnly /usr/local/bin/node'],
-    ],
-  ] as const;
-  for (const [nodePath, imageDirectory, expected] of cases) {
-    const machine = { npmFolder: undefined, libraries: ['/usr/lib/libc.so.6'], hasLocalFolder: true };
-    const parts = planInstallationParts({ nodePath, imageDirectory, ...machine });
-    t.strictSame(
-      parts.map(({ exposure, path }) => `${exposure} ${path}`),
-      ['empty /usr/local', ...expected],
-    );
-  }
+t.test("the external builtins of a distribution's Node.js are found", async (t) => {
+  const path = '/usr/share/nodejs/undici/undici-fetch.js';
+  const defines = ['NODE_OPENSSL_CERT_STORE', `NODE_SHARED_BUILTIN_UNDICI_UNDICI_PATH=${path}`];
+  t.strictSame(externalBuiltinsOf(defines), [path]);
 });
 
 t.test('each node has distinct interface and cgroup names', async (t) => {
@@ -195,7 +123,7 @@ t.test('the user of a container is resolved from passwd and group in its image',
       shellPod('p', 'true', { securityContext }),
       container,
     );
-    return resolveIdentity(world, { context, imageUser, rootfs, container: 'main' });
+    return resolveIdentity({ context, imageUser, rootfs, container: 'main' });
   };
   t.match(await resolveUser({ supplementalGroups: [9, 103] }), {
     uid: 101,
@@ -246,36 +174,4 @@ t.test('a user namespace needs 65,536 ids for each pod', async (t) => {
   // In older records, the last two octets of the pod IP give the range number: 1 * 256 + 2 = 258.
   t.equal(firstHostIdOf({ ...makeSandboxConfig({}), ip: '10.244.1.2' }), 258 * 65_536);
   t.equal(firstHostIdOf({ ...makeSandboxConfig({ hostUsers: true }), ip: '10.244.1.2' }), undefined);
-});
-
-t.test('an ordinary user has a copy of /etc without its private files', async (t) => {
-  const target = freshDirectory();
-  mkdirSync(target);
-  t.teardown(() => rmSync(target, { recursive: true, force: true }));
-  const copyScript = readFileSync(scriptPath('copy-rootfs.sh'), 'utf8');
-  const isRoot = process.getuid?.() === 0;
-  if (isRoot) chownSync(target, 65_534, 65_534);
-  const runAsNobodyArgs = isRoot ? ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups'] : [];
-  const [program = '', ...args] = [
-    ...runAsNobodyArgs,
-    'unshare',
-    '--user',
-    '--map-root-user',
-    '--',
-    '/bin/sh',
-    '-ec',
-  ];
-  const { status, stderr } = spawnSync(
-    program,
-    [...args, `echo made >&2\n${copyScript}`, 'copy', '/etc', target],
-    {
-      encoding: 'utf8',
-    },
-  );
-  // The shell prints `made` only if the user namespace could be created.
-  if (!stderr.includes('made'))
-    return void t.pass(t.name, { skip: `needs user namespaces: ${stderr.trim()}` });
-  t.equal(status, 0, stderr);
-  t.equal(readFileSync(`${target}/passwd`, 'utf8'), readFileSync('/etc/passwd', 'utf8'));
-  t.notOk(existsSync(`${target}/shadow`));
 });

@@ -58,7 +58,6 @@ function makeOciSpec(overrides: Partial<SpecInput> = {}, config: Partial<SpecInp
     capabilities: [],
     seccomp: undefined,
     volumes: [],
-    overlayFolders: [],
     devices: [],
     cgroups: {},
     cgroupsPath: undefined,

@@ -97,6 +97,7 @@ const imageDefinitions: ReadonlyMap<string, ImageDefinition> = new Map(
     'kubelab/echo': nodeScriptImage({ 'server.mjs': echoServer, 'get.mjs': httpGetScript }),
     'kubelab/web': nodeScriptImage({ 'server.mjs': webServer }),
     'kubelab/webhook': nodeScriptImage({ 'server.mjs': webhookServer }),
+    'kubelab/busybox': shellImage,
     'kubelab/node': nodeImage,
     node: nodeImage,
     nginx: nginxImage(80),

@@ -73,10 +73,6 @@ export async function ensureImage(
     recordEvent('Normal', 'Pulled', `Container image "${image}" already present on machine`);
     return undefined;
   }
-  if (presence === 'standIn' && policy === 'Never') {
-    reportStandIn(dependencies, image, 'it is not on this machine, and the pull policy is Never');
-    return undefined;
-  }
   if (policy === 'Never') {
     const message = `Container image "${image}" is not present with pull policy of Never`;
     if (containerState.waiting?.reason !== 'ErrImageNeverPull') {
@@ -148,23 +144,19 @@ function parseImageName(
   }
 }
 
-/**
- * Checks whether the node has the image. `standIn` means that programs installed on the machine substitute
- * for it.
- */
 async function checkImagePresence(
   dependencies: ImagePullerDependencies,
   image: string,
   containerState: ContainerSyncState,
   policy: string,
-): Promise<'present' | 'standIn' | 'absent' | 'damaged' | 'unpacking'> {
+): Promise<'present' | 'absent' | 'damaged' | 'unpacking'> {
   const { recordEvent } = dependencies;
   try {
     const imageStatus = await inspectImage(dependencies, image, containerState);
     if (imageStatus === 'unpacking') return imageStatus;
     if (imageStatus === undefined) return 'absent';
     if (policy !== 'Always' && !(await mayUseCachedImage(dependencies, image, imageStatus))) return 'absent';
-    return imageStatus.isStandIn === true ? 'standIn' : 'present';
+    return 'present';
   } catch (error) {
     if (!(error instanceof RuntimeError)) throw error;
     const message = `Failed to inspect image "${image}": ${error.message}`;
@@ -351,32 +343,11 @@ function reportPull(
   image: Image,
   durationMs: number,
 ): void {
-  // `unreachable` is the error message if the registry could not be reached and a local image was used
-  // instead.
-  const { sizeBytes, unreachable, isStandIn } = image;
-  if (unreachable === undefined) {
-    const durationText = formatDuration(durationMs);
-    const sizeSuffix = sizeBytes === undefined ? '' : `. Image size: ${sizeBytes} bytes.`;
-    const message = `Successfully pulled image "${name}" in ${durationText} (${durationText} including waiting)${sizeSuffix}`;
-    dependencies.recordEvent('Normal', 'Pulled', message);
-    return;
-  }
-  const detail = `its registry cannot be reached: ${unreachable}`;
-  if (isStandIn === true) reportStandIn(dependencies, name, detail);
-  else
-    dependencies.recordEvent(
-      'Warning',
-      'ImageNotUpdated',
-      `Using the cached image "${name}", because ${detail}`,
-    );
-}
-
-function reportStandIn({ recordEvent }: ImagePullerDependencies, name: string, detail: string): void {
-  recordEvent(
-    'Warning',
-    'ImageStandIn',
-    `Programs of this machine stand in for image "${name}", because ${detail}`,
-  );
+  const { sizeBytes } = image;
+  const durationText = formatDuration(durationMs);
+  const sizeSuffix = sizeBytes === undefined ? '' : `. Image size: ${sizeBytes} bytes.`;
+  const message = `Successfully pulled image "${name}" in ${durationText} (${durationText} including waiting)${sizeSuffix}`;
+  dependencies.recordEvent('Normal', 'Pulled', message);
 }
 
 async function reportProgress(

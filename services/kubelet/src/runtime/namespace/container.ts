@@ -11,9 +11,9 @@ import type { Image } from '../process/images.js';
 import { readRecordedProcess } from '../recorded-process.js';
 import type { Cgroups } from './cgroups/cgroup.adapter.js';
 import { listHostDevices } from './host/host.adapter.js';
-import type { HostLayout } from './host/host-layout.js';
 import type { OciRuntime } from './host/oci-runtimes.js';
 import { findForbiddenDevices, planDeviceBlocking } from './host/volume-devices.js';
+import type { HostMount } from './image/built-in-tree.adapter.js';
 import { protectCache } from './image/cache-protection.js';
 import type { NamespaceImages } from './image/images.js';
 import { assertMountPoints, resolveFolderInRoot, resolveInRoot } from './image/rootfs-paths.adapter.js';
@@ -23,7 +23,13 @@ import { planRootfs, rootfsName } from './rootfs.js';
 import { shmPathOf } from './sandbox.js';
 import { loadSeccompProfile } from './seccomp.js';
 import { runScriptFile } from './shell.js';
-import { buildOciSpec, capabilitiesOf, needsNestedUserNamespace, userNamespacePath } from './spec.js';
+import {
+  buildOciSpec,
+  capabilitiesOf,
+  needsNestedUserNamespace,
+  type SpecInput,
+  userNamespacePath,
+} from './spec.js';
 import { assertIdsExist, resolveIdentity } from './user.js';
 import { firstHostIdOf } from './user-namespace.js';
 import { planVolumeMounts, podFileNames } from './volume-mounts.js';
@@ -38,7 +44,8 @@ export const startupFiles = [...Object.values(monitorFiles), rootfsName, 'layers
 
 /** The node-wide dependencies that the namespace runtime needs to prepare a container. */
 export interface NodeContext extends MonitorDependencies {
-  readonly host: HostLayout;
+  /** Further options for overlayfs; undefined if the data directory cannot hold writable layers. */
+  readonly overlayOptions: string | undefined;
   readonly images: NamespaceImages;
   readonly ociRuntime: OciRuntime;
   readonly cgroups: Cgroups | undefined;
@@ -47,6 +54,8 @@ export interface NodeContext extends MonitorDependencies {
   /** The folder of localhost seccomp profiles. */
   readonly profilesDirectory: string;
 }
+
+type ImageWithRootfs = Image & { readonly rootfs: string };
 
 interface ContainerTarget {
   readonly config: ContainerConfig;
@@ -80,28 +89,24 @@ export async function prepareContainer(
   node: NodeContext,
   target: ContainerTarget,
 ): Promise<{ readonly command: string[]; readonly imageRef: string | undefined }> {
-  const { world, host } = node;
+  const { world, overlayOptions } = node;
   const { config, directory, sandbox, pause } = target;
-  const image = await node.images.findLocal(config.image);
-  if (image === undefined)
+  const localImage = await node.images.findLocal(config.image);
+  if (localImage === undefined)
     throw new RuntimeError(`image "${config.image}" was removed from the node before the container started`);
-  if (image.rootfs !== undefined) {
-    await node.images.unpackedImages.markInUse(image.rootfs, directory);
-    await assertMountPoints(image.rootfs);
-  }
+  const { image, hostMounts } = await withRootfs(node, localImage, directory);
   const firstId = firstHostIdOf(sandbox);
   const usesUserNamespace = firstId !== undefined;
-  if (usesUserNamespace && host.overlayOptions === undefined)
+  if (usesUserNamespace && overlayOptions === undefined)
     throw new RuntimeError(
       'hostUsers: false needs overlayfs, which cannot be mounted in the data directory; use a file system such as ext4 or XFS',
     );
   const allowsDevices = config.linux?.securityContext.privileged === true;
-  const privateFiles = image.rootfs === undefined ? await host.findPrivateFiles() : [];
   const rootfs = planRootfs({
     directory,
-    host,
+    overlayOptions,
     image: image.rootfs,
-    privateFiles,
+    hostMounts,
     allowsDevices,
     usesUserNamespace,
   });
@@ -118,11 +123,7 @@ export async function prepareContainer(
     return isWithin(source, '/dev') ? forbiddenDevices.includes(source) : blocksAllDevices;
   };
   const volumes = await prepareVolumes({ ...target, config: { ...config, mounts } }, image, needsNodev);
-  const bundle = await buildBundle(node, target, {
-    image,
-    volumes: volumes.mounts,
-    overlayFolders: rootfs.overlayFolders,
-  });
+  const bundle = await buildBundle(node, target, { image, volumes: volumes.mounts });
   const { spec, runtime, cgroups } = bundle;
   const stopSignal = sandbox.annotations?.[stopSignalAnnotation] ?? image.stopSignal ?? '';
   const runtimeFile: RuntimeFile = { runtime, cgroups, stopSignal };
@@ -141,6 +142,23 @@ export async function prepareContainer(
     ),
   ]);
   return { command, imageRef: image.imageRef };
+}
+
+/** Finds the files of a container's image, and keeps them as long as the container's `directory` exists. */
+async function withRootfs(
+  { images }: NodeContext,
+  image: Image,
+  directory: string,
+): Promise<{ readonly image: ImageWithRootfs; readonly hostMounts: readonly HostMount[] }> {
+  const { rootfs, folder } = image;
+  if (rootfs !== undefined) {
+    await images.unpackedImages.markInUse(rootfs, directory);
+    await assertMountPoints(rootfs);
+    return { image: { ...image, rootfs }, hostMounts: [] };
+  }
+  const { path, hostMounts } = await images.builtInRoot.ensure();
+  const ownFiles = folder === undefined ? [] : [{ source: folder, path: folder }];
+  return { image: { rootfs: path, ...image }, hostMounts: [...hostMounts, ...ownFiles] };
 }
 
 /** Returns the first process of the container in this folder; undefined if it has none. */
@@ -172,7 +190,7 @@ async function withImageFolder({ images }: NodeContext, mount: Mount, directory:
 
 async function prepareVolumes(
   { config, directory, sandbox, pause }: ContainerTarget,
-  { rootfs = '', volumes = [] }: Image,
+  { rootfs, volumes = [] }: ImageWithRootfs,
   needsNodev: (hostPath: string) => Promise<boolean>,
 ) {
   const hostMounts = await readMountTable();
@@ -193,11 +211,7 @@ async function prepareVolumes(
     ...Object.keys(podFileNames),
     ...volumes,
   ];
-  // If the image has no root filesystem of its own, resolve only paths in /etc. The container has the host's
-  // symlinks there, and they may dangle.
-  const pathsToResolve = paths
-    .map((path) => posix.resolve('/', path))
-    .filter((path) => rootfs !== '' || isWithin(path, '/etc'));
+  const pathsToResolve = paths.map((path) => posix.resolve('/', path));
   const resolvedPaths = await Promise.all(
     pathsToResolve.map(async (path) => [path, await resolveInRoot(rootfs, path)] as const),
   );
@@ -216,12 +230,12 @@ async function prepareVolumes(
 async function buildBundle(
   node: NodeContext,
   { config, directory, sandbox, pause, targetPid }: ContainerTarget,
-  filesystem: Pick<Parameters<typeof buildOciSpec>[0], 'image' | 'volumes' | 'overlayFolders'>,
+  filesystem: Pick<SpecInput, 'volumes'> & { readonly image: ImageWithRootfs },
 ): Promise<Bundle> {
   const { world, cgroups } = node;
-  const { user: imageUser = '', rootfs = '' } = filesystem.image;
+  const { user: imageUser = '', rootfs } = filesystem.image;
   const securityContext = config.linux?.securityContext;
-  const identity = await resolveIdentity(world, {
+  const identity = await resolveIdentity({
     context: securityContext,
     imageUser,
     rootfs,

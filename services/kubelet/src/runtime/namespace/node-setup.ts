@@ -7,9 +7,9 @@ import { writeRecord } from '../process/files.js';
 import { Cgroups } from './cgroups/cgroup.adapter.js';
 import type { NodeContext } from './container.js';
 import { isFilePresent, readBoundingCapabilities } from './host/host.adapter.js';
-import { inspectHostLayout } from './host/host-layout.js';
 import { Launcher } from './host/launcher.js';
 import { chooseOciRuntime } from './host/oci-runtimes.js';
+import { tryOverlay } from './host/overlay.js';
 import { isPivotRootForbidden } from './host/preflight.js';
 import { copyTools } from './host/tools.js';
 import { NamespaceImages, type RegistrySettings } from './image/images.js';
@@ -77,15 +77,8 @@ export async function setUpNode(options: NamespaceRuntimeOptions): Promise<NodeR
   const launcher = await installFiles();
   const sleep = (ms: number) => world.timers.sleep(ms);
   const ociRuntime = await chooseOciRuntime(world, options.ociRuntime);
-  const [host, cgroups, toolsDirectory, capabilities, withoutPivotRoot] = await Promise.all([
-    inspectHostLayout(world, {
-      scratchFolder: `${dataDirectory}/overlay-probe`,
-      launcher,
-      log: options.log,
-      imageDirectory: options.imageDirectory,
-      nodePath: options.nodePath,
-      searchFolder: options.separateNode === undefined ? `${options.imageStore}/private-files` : undefined,
-    }),
+  const [overlayOptions, cgroups, toolsDirectory, capabilities, withoutPivotRoot] = await Promise.all([
+    tryOverlay(world, launcher, `${dataDirectory}/overlay-probe`),
     Cgroups.open({ name: resourceNames.cgroup, parent: cgroupRoot, sleep }),
     copyTools(world, `${dataDirectory}/tools`),
     readBoundingCapabilities(),
@@ -96,7 +89,7 @@ export async function setUpNode(options: NamespaceRuntimeOptions): Promise<NodeR
     world,
     launcher,
     ociRuntime,
-    host,
+    overlayOptions,
     capabilities,
     withoutPivotRoot,
     images: new NamespaceImages({ ...options, toolsDirectory }),

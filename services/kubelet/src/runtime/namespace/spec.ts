@@ -53,8 +53,6 @@ export interface SpecInput {
   readonly seccomp: SeccompProfile | undefined;
   /** The bind mounts from planVolumeMounts(). */
   readonly volumes: readonly Mount[];
-  /** Folders with a writable layer of their own, besides the root directory. */
-  readonly overlayFolders: readonly string[];
   /** The machine's devices that the container gets. */
   readonly devices: readonly string[];
   /** The folders of the container's cgroups, by the path at which it sees them. */
@@ -105,10 +103,7 @@ export function buildOciSpec(input: SpecInput): Spec {
       ...mappings,
       rootfsPropagation: 'rslave',
       maskedPaths: masksProcPaths ? maskedPaths : [],
-      readonlyPaths: [
-        ...(masksProcPaths ? readonlyPaths : []),
-        ...(readonly ? input.overlayFolders.filter((path) => !isVolume(path)) : []),
-      ],
+      readonlyPaths: masksProcPaths ? readonlyPaths : [],
       ...(seccomp === undefined ? {} : { seccomp }),
       ...(cgroupsPath === undefined
         ? {}

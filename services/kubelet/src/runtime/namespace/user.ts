@@ -1,7 +1,5 @@
-import type { World } from '@kubelab/world';
 import { groupIdCount, hasSingleUserId, userIdCount } from '../../machine/user-ids.adapter.js';
 import { type ContainerConfig, type LinuxContainerConfig, type PodSandbox, RuntimeError } from '../cri.js';
-import { readText } from '../process/files.js';
 import { readTextInRoot } from './image/rootfs-paths.adapter.js';
 import { firstHostIdOf, idsPerPod } from './user-namespace.js';
 
@@ -32,20 +30,15 @@ const parseId = (text: string) => (/^\d+$/.test(text) ? Number(text) : undefined
  * group (CRI: run_as_username). Rejects with RuntimeError for an unknown name, and for root if the pod
  * forbids it.
  */
-export async function resolveIdentity(
-  world: World,
-  options: {
-    readonly context: LinuxContainerConfig['securityContext'] | undefined;
-    readonly imageUser: string;
-    /** The root directory that contains /etc/passwd, or '' for this machine's. */
-    readonly rootfs: string;
-    readonly container: string;
-  },
-): Promise<Identity> {
+export async function resolveIdentity(options: {
+  readonly context: LinuxContainerConfig['securityContext'] | undefined;
+  readonly imageUser: string;
+  /** The root directory that contains /etc/passwd. */
+  readonly rootfs: string;
+  readonly container: string;
+}): Promise<Identity> {
   const { context, imageUser, rootfs, container } = options;
-  const readRootfsFile = async (path: string) =>
-    rootfs === '' ? ((await readText(world, path)) ?? '') : readTextInRoot(rootfs, path);
-  const passwdEntries = parseEntries(await readRootfsFile('/etc/passwd'));
+  const passwdEntries = parseEntries(await readTextInRoot(rootfs, '/etc/passwd'));
   // runAsUser replaces the image's group too.
   const [userText = '', groupText = ''] = context?.runAsUser === undefined ? imageUser.split(':') : [];
   const findUser = (text: string) => passwdEntries.find(([name]) => name === text);
@@ -73,27 +66,24 @@ export async function resolveIdentity(
     );
   }
   const passwdEntry = passwdEntries.find(([, , id]) => id === String(uid));
-  const groupEntries = parseEntries(await readRootfsFile('/etc/group'));
+  const groupEntries = parseEntries(await readTextInRoot(rootfs, '/etc/group'));
   let gid = context?.runAsGroup ?? parseId(groupText);
   if (gid === undefined && groupText !== '') {
     gid = parseId(groupEntries.find(([name]) => name === groupText)?.[2] ?? '');
     if (gid === undefined)
       throw new RuntimeError(`unable to find group ${groupText}: no matching entries in group file`);
   }
-  // With supplementalGroupsPolicy Merge (the default), the user's groups in the image count too. The groups
-  // of this machine do not apply to containers.
-  const mergesImageGroups = context?.strictGroups !== true && rootfs !== '' && passwdEntry !== undefined;
+  // With supplementalGroupsPolicy Merge (the default), the user's groups in the image count too.
+  const mergesImageGroups = context?.strictGroups !== true && passwdEntry !== undefined;
   const imageGroups = groupEntries.flatMap(([, , id = '', members = '']) =>
     mergesImageGroups && members.split(',').includes(passwdEntry[0] ?? '') ? [parseId(id) ?? []].flat() : [],
   );
   gid ??= Number(passwdEntry?.[3] ?? 0);
-  // Containers do not use the home directories of this machine.
-  const home = rootfs === '' ? undefined : passwdEntry?.[5];
   return {
     uid,
     gid,
     groups: [...new Set([gid, ...(context?.supplementalGroups ?? []), ...imageGroups])],
-    home: home || (uid === 0 ? '/root' : '/'),
+    home: passwdEntry?.[5] || (uid === 0 ? '/root' : '/'),
   };
 }
 

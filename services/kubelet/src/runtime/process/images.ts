@@ -23,7 +23,7 @@ export interface Image {
   readonly user?: string;
   /** Only for OCI images: the path of the unpacked root filesystem. */
   readonly rootfs?: string;
-  /** Only for images of the catalogue that are not stand-ins: the folder with their files. */
+  /** Only for built-in images under their own names: the folder with their files. */
   readonly folder?: string;
   /** The image's STOPSIGNAL, such as `SIGQUIT`, `QUIT` or `3`. */
   readonly stopSignal?: string;
@@ -38,19 +38,6 @@ export interface Image {
   readonly pulledWith?: readonly string[];
   /** The compressed size of its layers. */
   readonly sizeBytes?: number;
-  /**
-   * True if programs of this machine substitute for the named image. They are used only if it cannot be
-   * pulled.
-   */
-  readonly isStandIn?: boolean;
-  /** Set by a pull that fell back to a local image: the reason why the registry was unreachable. */
-  readonly unreachable?: string;
-}
-
-export interface CatalogueEntry {
-  readonly image: Image;
-  /** `standIn` in image.json: a registry has an image of this name, which runtimes with registries prefer. */
-  readonly isStandIn: boolean;
 }
 
 /** `docker.io/library/busybox:1.36` -> `busybox`. The catalogue has neither registries nor tags. */
@@ -60,6 +47,12 @@ export function imageName(reference: string): string {
   const colonIndex = withoutDigest.indexOf(':', lastSlash + 1);
   const name = colonIndex < 0 ? withoutDigest : withoutDigest.slice(0, colonIndex);
   return name.replace(/^(docker\.io|index\.docker\.io)\//, '').replace(/^library\//, '');
+}
+
+/** Returns the built-in image that resembles a registry's image, if there is one. Pure. */
+export function builtInAlternativeOf(reference: string): string | undefined {
+  const name = imageName(reference);
+  return name === 'busybox' || name === 'node' ? `kubelab/${name}` : undefined;
 }
 
 /**
@@ -77,10 +70,7 @@ export function commandOf(
   return { fromImage: startsWithOption ? (image.optionsTo ?? []) : image.entrypoint, fromSpec: args };
 }
 
-/**
- * Looks up kubelab's built-in images, which run programs of this machine instead of bringing a root
- * filesystem.
- */
+/** Looks up kubelab's built-in images, which run programs of this machine. */
 export class ImageCatalogue {
   readonly #world: World;
   readonly #directory: string;
@@ -92,13 +82,22 @@ export class ImageCatalogue {
     this.#nodePath = options.node;
   }
 
-  /** Returns undefined if there is no image of that name. Rejects if its description cannot be read. */
+  /**
+   * Like `findBuiltIn`, but also accepts `busybox` and `node`. This is for the process runtime, where every
+   * container is a program of this machine.
+   */
   async find(reference: string): Promise<Image | undefined> {
-    return (await this.findEntry(reference))?.image;
+    const image = await this.findBuiltIn(reference);
+    const alternativeName = builtInAlternativeOf(reference);
+    if (image !== undefined || alternativeName === undefined) return image;
+    const alternative = await this.findBuiltIn(alternativeName);
+    if (alternative === undefined) return undefined;
+    const { folder: _, ...withoutFiles } = alternative;
+    return withoutFiles;
   }
 
-  /** Like `find`, but also tells whether the image is a stand-in. */
-  async findEntry(reference: string): Promise<CatalogueEntry | undefined> {
+  /** Returns undefined if there is no image of that name. Rejects if its description cannot be read. */
+  async findBuiltIn(reference: string): Promise<Image | undefined> {
     const name = imageName(reference);
     if (!/^[a-z0-9]+([._/-][a-z0-9]+)*$/.test(name)) return undefined;
     const folder = `${this.#directory}/${name}`;
@@ -113,9 +112,7 @@ export class ImageCatalogue {
     }
     const expandPlaceholders = (value: string) =>
       value.replace(/\$\{IMAGE_DIR\}/g, folder).replace(/\$\{NODE\}/g, this.#nodePath);
-    const image = parseImage(description, path, expandPlaceholders);
-    const isStandIn = propertiesOf(description).standIn === true;
-    return { image: isStandIn ? image : { folder, ...image }, isStandIn };
+    return { folder, ...parseImage(description, path, expandPlaceholders) };
   }
 }
 

@@ -1,5 +1,5 @@
 import { constants, existsSync } from 'node:fs';
-import { open, readdir, readFile, readlink, stat } from 'node:fs/promises';
+import { open, readdir, readFile } from 'node:fs/promises';
 import { constants as system } from 'node:os';
 import { kill } from 'node:process';
 import { capabilityNames, defaultDevices } from '@kubelab/launcher';
@@ -15,32 +15,6 @@ export const isFilePresent = (path: string): boolean => existsSync(path);
 export async function readBoundingCapabilities(): Promise<string[]> {
   const [, hexMask = '0'] = /^CapBnd:\s+(\w+)$/m.exec(await readFile('/proc/self/status', 'utf8')) ?? [];
   return capabilityNames.filter((_, bitIndex) => ((BigInt(`0x${hexMask}`) >> BigInt(bitIndex)) & 1n) === 1n);
-}
-
-/** Returns the paths of the shared libraries that this process has loaded. */
-export async function listLoadedLibraries(): Promise<string[]> {
-  return (await readFile('/proc/self/maps', 'utf8')).match(/\/.*\.so[.\d]*$/gm) ?? [];
-}
-
-/** In a user namespace, the files of the host's root belong to `nobody`. */
-export const isOwnedByRoot = async (path: string): Promise<boolean> => (await stat(path)).uid === 0;
-
-export interface FolderEntry {
-  readonly path: string;
-  readonly type: 'folder' | 'link' | 'other';
-  /** The symlink's target. Empty for other entries. */
-  readonly target: string;
-}
-
-export async function listFolderEntries(folder: string): Promise<FolderEntry[]> {
-  const entries = await readdir(folder, { withFileTypes: true });
-  return Promise.all(
-    entries.map(async (entry): Promise<FolderEntry> => {
-      const path = `${folder === '/' ? '' : folder}/${entry.name}`;
-      if (entry.isSymbolicLink()) return { path, type: 'link', target: await readlink(path) };
-      return { path, type: entry.isDirectory() ? 'folder' : 'other', target: '' };
-    }),
-  );
 }
 
 /** Entries of /dev that each container gets for itself instead of from the host. */

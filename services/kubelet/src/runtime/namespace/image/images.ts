@@ -14,16 +14,15 @@ import {
   RegistryError,
   type RegistryFolders,
   type StoredImage,
-  whyUnreachable,
 } from '@kubelab/registry';
 import { DiskError, type World } from '@kubelab/world';
 import { RuntimeError } from '../../cri.js';
-import { type Image, ImageCatalogue } from '../../process/images.js';
+import { builtInAlternativeOf, type Image, ImageCatalogue } from '../../process/images.js';
 import { recordPull, withPullRecords } from '../../pull-records.js';
+import { BuiltInRoot } from './built-in-root.js';
 import { MissingIdsError } from './layer.adapter.js';
 import type { Layer } from './layer-archive.adapter.js';
 import { type ImageFiles, layersOf, OciLayouts } from './oci.js';
-import { RegistryOutages } from './outages.js';
 import type { TreeIntegrityOptions } from './tree-integrity.js';
 import { UnpackedImages } from './unpacked.js';
 
@@ -37,8 +36,6 @@ const gcAgeMsMin = 120_000;
 export interface RegistrySettings extends RegistryFolders {
   readonly proxies: ProxySettings;
   readonly egressSocket: string | undefined;
-  /** The time after which an unresponsive registry counts as unreachable. Default: 6 s. */
-  readonly responseTimeoutMs?: number;
 }
 
 export interface NamespaceImagesOptions extends Omit<TreeIntegrityOptions, 'store'> {
@@ -59,16 +56,15 @@ export interface NamespaceImagesOptions extends Omit<TreeIntegrityOptions, 'stor
 
 /**
  * Finds, pulls and garbage-collects images for the namespace runtime. The catalogue is kubelab's folder of
- * built-in images, which run programs of this machine. Some of them are stand-ins: offline substitutes for
- * registry images. The lookup order is: images loaded from a file, catalogue images, OCI image layouts in the
- * catalogue's folder, pulled images, stand-ins.
+ * built-in images, which run programs of this machine. The lookup order is: images loaded from a file,
+ * catalogue images, OCI image layouts in the catalogue's folder, pulled images.
  */
 export class NamespaceImages {
   readonly #options: NamespaceImagesOptions;
   readonly #catalogue: ImageCatalogue;
   readonly #layouts: OciLayouts;
   readonly #store: ImageStore;
-  readonly #outages: RegistryOutages;
+  readonly builtInRoot: BuiltInRoot;
   readonly unpackedImages: UnpackedImages;
 
   constructor(options: NamespaceImagesOptions) {
@@ -77,37 +73,30 @@ export class NamespaceImages {
     this.#catalogue = new ImageCatalogue(world, { directory, node });
     this.#layouts = new OciLayouts(world, { directory, architecture });
     this.#store = new ImageStore(world, options.imageStore);
-    this.#outages = new RegistryOutages(world.clock);
+    this.builtInRoot = new BuiltInRoot(world, { store: this.#store, nodePath: node });
     this.unpackedImages = new UnpackedImages(world, { store: this.#store, ...options });
   }
 
   /**
-   * Returns the image if it is on this machine, or else its stand-in. Unpacks it if needed, so that it can
-   * run. Rejects with RuntimeError if it is damaged.
+   * Returns the image if it is on this machine. Unpacks it if needed, so that it can run. Rejects with
+   * RuntimeError if it is damaged.
    */
   async findLocal(reference: string): Promise<Image | undefined> {
     return this.#withRuntimeErrors(async () => {
       const [storeEntry, catalogueImage] = await Promise.all([
         this.#store.find(qualifiedNameOf(reference)),
-        this.#findInCatalogue(reference),
+        this.#catalogue.findBuiltIn(reference),
       ]);
       // An image that was removed manually is pulled again.
       const storedImage =
         storeEntry && (await this.#store.hasBlob(storeEntry.manifest.digest)) ? storeEntry : undefined;
       if (storedImage?.source !== 'file') {
-        if (catalogueImage !== undefined && catalogueImage.isStandIn !== true) return catalogueImage;
+        if (catalogueImage !== undefined) return catalogueImage;
         const files = await this.#layouts.find(reference);
         if (files !== undefined) return this.#toRunnableImage(files);
       }
-      return (storedImage && (await this.#loadFromStore(storedImage))) ?? catalogueImage;
+      return storedImage && this.#loadFromStore(storedImage);
     });
-  }
-
-  /** Returns the catalogue's image. If registries are disabled, it does not count as a stand-in. */
-  async #findInCatalogue(reference: string): Promise<Image | undefined> {
-    const entry = await this.#catalogue.findEntry(reference);
-    if (entry?.isStandIn !== true || this.#options.registries === undefined) return entry?.image;
-    return { ...entry.image, isStandIn: true };
   }
 
   /** Returns undefined if blobs are missing and a pull can fetch them again. */
@@ -160,51 +149,29 @@ export class NamespaceImages {
 
   /**
    * Fetches the image from its registry, unless it comes from this machine. Queries the registry even if the
-   * image is present. If the name has a stand-in and the registry cannot be reached, returns the local image
-   * or the stand-in, with the reason in `unreachable`. Rejects with RuntimeError.
+   * image is present. Rejects with RuntimeError.
    */
   async pull(reference: string, credentials: Credentials | undefined): Promise<Image> {
     const errorPrefix = `failed to pull and unpack image "${qualifiedNameOf(reference)}"`;
-    const catalogueImage = await this.#findInCatalogue(reference);
-    const hasStandIn = catalogueImage?.isStandIn === true;
+    const alternative = builtInAlternativeOf(reference);
+    const advice = alternative === undefined ? '' : `; the built-in image ${alternative} needs no registry`;
     const isLocal =
-      (catalogueImage !== undefined && !hasStandIn) ||
+      (await this.#catalogue.findBuiltIn(reference)) !== undefined ||
       (await this.#layouts.find(reference)) !== undefined ||
       (await this.#store.find(qualifiedNameOf(reference)))?.source === 'file';
     const { registries } = this.#options;
     try {
-      let unreachableReason: string | undefined;
-      if (!isLocal && registries !== undefined) {
-        if (hasStandIn)
-          unreachableReason = await this.#findUnreachableReason(reference, credentials, registries);
-        if (unreachableReason === undefined) await this.#fetch(reference, credentials, registries);
-      }
+      if (!isLocal && registries !== undefined) await this.#fetch(reference, credentials, registries);
       const image = await this.findLocal(reference);
-      if (image !== undefined)
-        return unreachableReason === undefined ? image : { ...image, unreachable: unreachableReason };
+      if (image !== undefined) return image;
     } catch (error) {
       const isExpected = [RuntimeError, RegistryError, DiskError].some((type) => error instanceof type);
       if (!isExpected || !(error instanceof Error)) throw error;
-      throw new RuntimeError(`${errorPrefix}: ${error.message}`, { cause: error });
+      throw new RuntimeError(`${errorPrefix}: ${error.message}${advice}`, { cause: error });
     }
     throw new RuntimeError(
-      `${errorPrefix}: failed to resolve reference "${reference}": ${reference}: not found`,
+      `${errorPrefix}: failed to resolve reference "${reference}": ${reference}: not found${advice}`,
     );
-  }
-
-  #findUnreachableReason(name: string, credentials: Credentials | undefined, registries: RegistrySettings) {
-    const reference = parseReference(name);
-    return this.#outages.unreachableReason(reference.registry, async () => {
-      const http = createHttp(registries);
-      try {
-        return await whyUnreachable(
-          { ...registries, world: this.#options.world, http, credentials },
-          reference,
-        );
-      } finally {
-        http.close();
-      }
-    });
   }
 
   async #fetch(reference: string, credentials: Credentials | undefined, registries: RegistrySettings) {

@@ -5,5 +5,5 @@ metadata:
 spec:
   containers:
     - name: crash
-      image: busybox
+      image: kubelab/busybox
       command: ["sh", "-c", "echo about to fail; exit 1"]

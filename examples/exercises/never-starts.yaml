@@ -43,7 +43,7 @@ right:
 wrong:
   - |
     kubectl -n exercise delete deployment web
-    kubectl -n exercise create deployment web --replicas=2 --image=busybox -- sleep 3600
+    kubectl -n exercise create deployment web --replicas=2 --image=kubelab/busybox -- sleep 3600
   - kubectl -n exercise set image deployment/web app=kubelab/app:2
 explanation: |
   The image name was `kubelab/ap`. The apiserver does not check whether an image exists, so the mistake shows only

@@ -24,7 +24,7 @@ const buildPodSpec = (script, cpu = '20m') => ({
   containers: [
     {
       name: 'main',
-      image: 'busybox',
+      image: 'kubelab/busybox',
       args: ['-c', script],
       resources: { requests: { cpu, memory: '16Mi' } },
     },

@@ -22,6 +22,14 @@ export interface RequestTarget {
   readonly query?: CallOptions['query'];
 }
 
+/** What all checks of a run share. */
+export interface LabSettings {
+  readonly connection: Connection;
+  readonly webhooks: WebhookServer;
+  /** Creates objects with `kubelab/busybox` and `kubelab/node` in place of the registry's images. */
+  readonly usesBuiltInImages?: boolean | undefined;
+}
+
 const defaultTimeoutMs = 30_000;
 const pollMsMin = 30;
 const pollMsMax = 500;
@@ -35,11 +43,13 @@ export class Lab {
   readonly id: string;
   readonly connection: Connection;
   readonly webhooks: WebhookServer;
+  readonly #usesBuiltInImages: boolean;
   readonly #cleanUps: (() => Promise<unknown>)[] = [];
   readonly #customResources = new Map<string, Resource>();
   #serviceAccountReady: Promise<unknown> | undefined;
 
-  constructor({ connection, webhooks }: Pick<Lab, 'connection' | 'webhooks'>, id: string) {
+  constructor({ connection, webhooks, usesBuiltInImages = false }: LabSettings, id: string) {
+    this.#usesBuiltInImages = usesBuiltInImages;
     this.connection = connection;
     this.webhooks = webhooks;
     this.id = id;
@@ -88,7 +98,7 @@ export class Lab {
   async create(plural: string, manifest: Manifest, target: RequestTarget = {}): Promise<ApiObject> {
     const { apiVersion, kind, namespaced } = this.#findResource(plural);
     if (plural === 'pods') await this.#untilServiceAccount(target.namespace ?? this.id);
-    const { metadata = {}, ...rest } = manifest;
+    const { metadata = {}, ...rest } = this.#usesBuiltInImages ? withBuiltInImages(manifest) : manifest;
     const name = metadata.generateName === undefined ? { name: this.id } : {};
     const body = { apiVersion, kind, metadata: { ...name, ...metadata }, ...rest };
     const createdObject = asApiObject(
@@ -294,6 +304,12 @@ export class Lab {
     this.#serviceAccountReady ??= waitForAccount();
     return this.#serviceAccountReady;
   }
+}
+
+function withBuiltInImages(manifest: Manifest): Manifest {
+  return JSON.parse(JSON.stringify(manifest), (key, value) =>
+    key === 'image' && /^(busybox|node)(:|$)/.test(String(value)) ? `kubelab/${value}` : value,
+  );
 }
 
 function asApiObject(value: unknown): ApiObject {

@@ -157,16 +157,22 @@ async function runInContainers(checks: readonly ConformanceCheck[]): Promise<rea
     process.stderr.write(`could not start a cluster with containers:\n${messageOf(error)}\n`);
     return [];
   }
-  return (await runChecks(cluster.kubeconfig, checks).finally(() => cluster.remove())).outcomes;
+  const result = runChecks(cluster.kubeconfig, checks, { usesBuiltInImages: true });
+  return (await result.finally(() => cluster.remove())).outcomes;
 }
 
-async function runChecks(kubeconfigPath: string, checks: readonly ConformanceCheck[]): Promise<RunResult> {
+async function runChecks(
+  kubeconfigPath: string,
+  checks: readonly ConformanceCheck[],
+  { usesBuiltInImages = false } = {},
+): Promise<RunResult> {
   const connection = await Connection.open(kubeconfigPath);
   const facts = await detectClusterFacts(connection, flags);
   if (!printsJson) print(`${checks.length} checks, ${connection.server.href} (${facts.version})`);
   const previousOutcomes = readRecordedOutcomes();
   const outcomes = await runConformanceChecks(connection, facts, checks, {
     jobs,
+    usesBuiltInImages,
     runId: randomBytes(3).toString('hex'),
     report: (outcome) => printsJson || printOutcome(outcome),
     onRetry: (outcome) =>

@@ -2,11 +2,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from '@kubelab/e2e/connection';
 import { messageOf } from '@kubelab/world/helpers';
 import type { ConformanceCheck, Outcome } from './contract.js';
-import { Lab } from './lab.js';
+import { Lab, type LabSettings } from './lab.js';
 import type { ClusterFacts } from './needs.js';
 import { WebhookServer } from './webhook-server.js';
 
-export interface RunOptions {
+export interface RunOptions extends Pick<LabSettings, 'usesBuiltInImages'> {
   readonly jobs: number;
   /** Distinguishes the namespaces of this run from those of other runs. */
   readonly runId: string;
@@ -31,14 +31,14 @@ export async function runConformanceChecks(
   connection: Connection,
   facts: ClusterFacts,
   checks: readonly ConformanceCheck[],
-  { jobs, runId, report, onRetry, isKnownFailure = () => false }: RunOptions,
+  { jobs, runId, usesBuiltInImages, report, onRetry, isKnownFailure = () => false }: RunOptions,
 ): Promise<Outcome[]> {
   const outcomes = new Map<ConformanceCheck, Outcome>();
-  const servers = { connection, webhooks: await WebhookServer.start() };
+  const settings = { connection, usesBuiltInImages, webhooks: await WebhookServer.start() };
   let attemptCount = 0;
   const runAttempt = async (check: ConformanceCheck) => {
     attemptCount += 1;
-    const latestOutcome = await runCheck(servers, facts, check, `conformance-${runId}-${attemptCount}`);
+    const latestOutcome = await runCheck(settings, facts, check, `conformance-${runId}-${attemptCount}`);
     const outcome = mergeAttempts(outcomes.get(check), latestOutcome);
     outcomes.set(check, outcome);
     return outcome;
@@ -56,7 +56,7 @@ export async function runConformanceChecks(
   };
   await Promise.all(Array.from({ length: jobs }, runWorker));
   for (const check of retryQueue) report(await runAttempt(check));
-  servers.webhooks.stop();
+  settings.webhooks.stop();
   return checks.flatMap((check) => outcomes.get(check) ?? []);
 }
 
@@ -67,7 +67,7 @@ export function mergeAttempts(firstOutcome: Outcome | undefined, latestOutcome: 
 }
 
 async function runCheck(
-  servers: Pick<Lab, 'connection' | 'webhooks'>,
+  settings: LabSettings,
   facts: ClusterFacts,
   { area, title, needs, sinceMinorVersion, limitMs, run }: ConformanceCheck,
   id: string,
@@ -76,7 +76,7 @@ async function runCheck(
   if (skipReason !== undefined) return { area, title, state: 'not run', note: skipReason, tookMs: 0 };
   const startedAtMs = performance.now();
   // A `Lab` gives the check an API client and a namespace with the name `id`.
-  const lab = new Lab(servers, id);
+  const lab = new Lab(settings, id);
   const timerAbort = new AbortController();
   const needsNewerVersion = sinceMinorVersion > facts.minorVersion;
   const checkTimeoutMs = needsNewerVersion ? Math.min(limitMs, newerVersionTimeoutMs) : limitMs;

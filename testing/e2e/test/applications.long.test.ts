@@ -133,7 +133,7 @@ t.test('the guestbook finds the Redis leader and followers by Service name', asy
     ...serviceAndDeployment('redis-leader', 6_379, 1, { image: 'redis' }),
     ...serviceAndDeployment('redis-follower', 6_379, 2, { image: 'redis', args: followerArgs }),
     ...serviceAndDeployment(
-      ...(['frontend', 80, 3, { image: 'node', args: ['-e', frontEndScript] }] as const),
+      ...(['frontend', 80, 3, { image: 'kubelab/node', args: ['-e', frontEndScript] }] as const),
       {
         type: 'NodePort',
         ports: [{ port: 80, nodePort }],

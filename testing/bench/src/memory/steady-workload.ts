@@ -80,7 +80,7 @@ export class SteadyWorkload {
   async #runJob(namespace: string): Promise<void> {
     const namespaces = this.#client.for(namespaceKind);
     const jobs = this.#client.for<Job>(jobKind);
-    const containers = [{ name: 'main', image: 'busybox', command: ['echo', 'done'] }];
+    const containers = [{ name: 'main', image: 'kubelab/busybox', command: ['echo', 'done'] }];
     await namespaces.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
     try {
       await jobs.create({

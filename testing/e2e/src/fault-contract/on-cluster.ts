@@ -31,8 +31,7 @@ const sidecarProbes = [
   { name: 'with-tcp', type: 'tcpSocket', handler: { port: 7_001 } },
   { name: 'with-exec', type: 'exec', handler: { command: ['true'] } },
 ] as const;
-/** With this pull policy, the kubelet uses its own Node.js, whatever a registry would respond. */
-const localNodeImage = { image: 'node', imagePullPolicy: 'Never' };
+const image = 'kubelab/node';
 const labels = { test: 'fault-contract' };
 
 /** Starts a server with a Service, unless it exists. Returns the addresses of the pod and the Service. */
@@ -45,7 +44,7 @@ export async function startServer(
   const probe = { httpGet: { port: 7_001 }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 4 };
   const container = {
     name: 'server',
-    ...localNodeImage,
+    image,
     args: [...peerArgs, 'server', '/state/started'],
     volumeMounts: [{ name: 'state', mountPath: '/state' }],
     startupProbe: { ...probe, failureThreshold: 60 },
@@ -54,7 +53,7 @@ export async function startServer(
   };
   const sidecars = sidecarProbes.map(({ name, type, handler }) => ({
     name,
-    ...localNodeImage,
+    image,
     command: ['sleep', '3600'],
     readinessProbe: { ...probe, httpGet: undefined, [type]: handler },
   }));

@@ -23,7 +23,7 @@ t.test('the state of the first release is read, and its file becomes private', a
 
 t.test('a newer format and a damaged file each have their own error message', async (t) => {
   const directory = t.testdir();
-  writeFileSync(`${directory}/cluster.json`, '{"format":4,"port":6443,"nodes":2}');
+  writeFileSync(`${directory}/cluster.json`, '{"format":5,"port":6443,"nodes":2}');
   await t.rejects(readCluster(world, directory), {
     name: 'UsageError',
     message: /written by a newer version/,

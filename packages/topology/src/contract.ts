@@ -99,6 +99,16 @@ export interface NodeSettings {
   readonly labels?: Readonly<Record<string, string>>;
   /** `KEY=VALUE:EFFECT` or `KEY:EFFECT`. */
   readonly taints?: readonly string[];
+  readonly extraMounts?: readonly ExtraMount[];
+}
+
+/** A file or folder of the user's machine that a node's hostPath volumes can reach. The names are kind's. */
+export interface ExtraMount {
+  /** The path on the user's machine. */
+  readonly hostPath: string;
+  /** The path on the node: absolute and normalized. */
+  readonly containerPath: string;
+  readonly readOnly?: true;
 }
 
 export interface Program {
@@ -227,6 +237,8 @@ export interface Settings {
   readonly registryConfig?: string | undefined;
   /** The path of `registryConfig` on the user's machine, if it differs. */
   readonly registryConfigName?: string | undefined;
+  /** Paths of this machine that every node has under the same name. */
+  readonly sharedHostPaths?: readonly string[] | undefined;
   /** The folder of persistent volumes. */
   readonly volumeDirectory: string;
   /** The folder of disks, which all nodes and cloud-controller-managers share. Swarm has none. */

@@ -1,6 +1,7 @@
 export * from './command-line.js';
 export * from './containers.js';
 export type * from './contract.js';
+export { extraMountPathOf, parseExtraMounts } from './extra-mounts.js';
 export { groups } from './groups.js';
 export * from './instances.js';
 export * from './kinds.js';

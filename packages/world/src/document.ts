@@ -34,12 +34,14 @@ export function encodeDocument(format: number, value: object, indent?: number): 
 
 /**
  * Returns the fields of a document without its format. `documentName` names the document in messages;
- * `format` is the newest format that the caller can read. Throws NewerFormatError or DamagedDocumentError.
+ * `format` is the newest format that the caller can read. `convert` is applied to the fields of an earlier
+ * format. Throws NewerFormatError or DamagedDocumentError.
  */
 export function decodeDocument(
   documentName: string,
   data: Uint8Array | string,
   format: number,
+  convert = (fields: Record<string, unknown>) => fields,
 ): Record<string, unknown> {
   const { format: foundFormat = 1, ...fields } = parseJsonObject(
     documentName,
@@ -51,7 +53,7 @@ export function decodeDocument(
     );
   if (foundFormat > format)
     throw new NewerFormatError(documentName, { foundFormat, supportedFormat: format });
-  return fields;
+  return foundFormat < format ? convert(fields) : fields;
 }
 
 function parseJsonObject(documentName: string, text: string): Record<string, unknown> {

@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { FlagError, runComponent } from '@kubelab/component';
 import { proxySettings, registryFolders } from '@kubelab/registry';
-import { ociRuntimeNames, runtimeNames } from '@kubelab/topology';
+import { ociRuntimeNames, parseExtraMounts, runtimeNames } from '@kubelab/topology';
 import { messageOf } from '@kubelab/world/helpers';
 import { closeInheritedDescriptors } from './machine/inherited-descriptors.adapter.js';
 import { parseThresholds } from './node/eviction.js';
@@ -17,6 +17,14 @@ function readThresholds(text: string) {
     return parseThresholds(text);
   } catch (error) {
     throw new FlagError(`--eviction-hard: ${messageOf(error)}`);
+  }
+}
+
+function readExtraMounts(text: string) {
+  try {
+    return parseExtraMounts(JSON.parse(text));
+  } catch (error) {
+    throw new FlagError(`--extra-mounts: ${messageOf(error)}`);
   }
 }
 
@@ -124,6 +132,12 @@ void runComponent({
       description: "the cloud-controller-manager's directory of the same name (docs/tasks/volumes.md)",
       default: '',
     },
+    'extra-mounts': {
+      kind: 'string',
+      description:
+        'folders that hostPath volumes can reach: a JSON list of {hostPath, containerPath, readOnly}',
+      default: '[]',
+    },
     'image-dir': { kind: 'path', description: 'directory with images', default: 'images' },
     'image-store': {
       kind: 'path',
@@ -226,6 +240,7 @@ void runComponent({
       dataDirectory: resolve(flags['data-dir']),
       localVolumeDirectory: flags['local-volume-dir'] === '' ? undefined : resolve(flags['local-volume-dir']),
       diskDirectory: flags['disk-dir'] === '' ? undefined : resolve(flags['disk-dir']),
+      extraMounts: readExtraMounts(flags['extra-mounts']),
       imageDirectory: resolve(flags['image-dir']),
       imageStore: flags['image-store'] === '' ? undefined : resolve(flags['image-store']),
       registries: {

@@ -10,7 +10,7 @@ import {
 import { nodeRequestService } from '@kubelab/component/send-service-request';
 import { ImageStore, manageImages } from '@kubelab/registry';
 import type { Logger } from '@kubelab/telemetry';
-import type { OciRuntimeName, RuntimeName } from '@kubelab/topology';
+import type { ExtraMount, OciRuntimeName, RuntimeName } from '@kubelab/topology';
 import {
   type MaybeLive,
   serveWire,
@@ -37,10 +37,12 @@ import { MasqueradeReconciler } from './node/masquerade.js';
 import type { NodeOverrides } from './node/node-flags.js';
 import { NodeRoutes, type NodeRoutesOptions } from './node/routes.js';
 import { createNodeShutdown, type ShutdownPeriods } from './node/shutdown.js';
+import { openNodeMounts } from './node-mounts.js';
 import { Backoff } from './pod/containers/backoff.js';
 import { buildPodDns, type ClusterDns } from './pod/sources/dns.js';
 import { PodCertificates } from './pod/sources/pod-certificates.js';
 import { PodSyncLoop } from './pod/sync-loop.js';
+import type { NodeMounts } from './pod/volumes/node-files.adapter.js';
 import type { ContainerRuntime } from './runtime/cri.js';
 import type { NodeIpv6Config } from './runtime/dual-stack.js';
 import type { RegistrySettings } from './runtime/namespace/image/images.js';
@@ -96,6 +98,8 @@ export interface KubeletConfig extends ComponentConfig {
    * disks.
    */
   readonly diskDirectory?: string | undefined;
+  /** The folders of this machine that a hostPath can reach. */
+  readonly extraMounts?: readonly ExtraMount[];
   /** An absolute path. */
   readonly imageDirectory: string;
   /** Only for the namespace runtime: the folder of images from registries. An absolute path. */
@@ -139,6 +143,10 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const { log } = telemetry;
   const context = { world, telemetry, links };
   const machine = readMachine();
+  const nodeMounts = await openNodeMounts(world, {
+    ...config,
+    isInContainer: config.network === 'interface',
+  });
   const { runtime, podNetwork, faults, ...runtimeInfo } = await openNodeRuntime(world, config, machine);
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
@@ -149,6 +157,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     machine,
     runtime,
     runtimeHandlers: runtimeInfo.handlers,
+    nodeMounts,
     faults,
     events,
     isShuttingDown: (): boolean => shutdown.hasStarted,
@@ -219,6 +228,7 @@ interface PodLayerDependencies {
   readonly machine: Machine;
   readonly runtime: OpenedRuntime['runtime'];
   readonly runtimeHandlers: OpenedRuntime['handlers'];
+  readonly nodeMounts: NodeMounts;
   readonly faults: NodeFaults;
   readonly events: EventRecorder;
   readonly isShuttingDown: () => boolean;
@@ -264,6 +274,7 @@ function createPodLayer(
     manifestDirectory: config.podManifestPath,
     runtimeHandlers,
     localVolumeDirectory: config.localVolumeDirectory,
+    nodeMounts: dependencies.nodeMounts,
     csi,
     powerLoss: faults.powerLoss,
     certificates: new PodCertificates({ world, client, events }),

@@ -86,6 +86,10 @@ export async function startKubeletWithRuntime<R extends ContainerRuntime>(
     nodeIp: '127.0.0.1',
     allocatable: { cpu: '2' },
     manifestDirectory: `${directory}/manifests`,
+    nodeMounts: {
+      extraMounts: [{ hostPath: `${directory}/shared`, containerPath: '/mnt/shared', readOnly: true }],
+      kubeletFolders: [directory],
+    },
     metrics,
     dnsOf: async (pod) =>
       buildPodDns(

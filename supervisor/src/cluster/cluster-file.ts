@@ -1,11 +1,4 @@
-import {
-  minorOf,
-  oldestVersion,
-  parseVersion,
-  type Versioned,
-  versionRange,
-  versionText,
-} from '@kubelab/api/version';
+import { parseVersion, type Versioned, versionRange, versionText } from '@kubelab/api/version';
 import { UsageError } from '@kubelab/terminal';
 import { ociRuntimeNames, runtimeNames } from '@kubelab/topology';
 import {
@@ -23,11 +16,10 @@ import { placements } from './placement.js';
 import { parseStoredTopology } from './stored-topology.js';
 
 /**
- * The newest format version of cluster.json. Format 2 adds instance numbers (`numbers`) and per-instance
- * settings (`own`), and format 3 allows a `kubernetesVersion` above 1.34. A cluster is written in the lowest
- * format that describes it.
+ * The format version of cluster.json. Format 2 adds instance numbers (`numbers`) and per-instance settings
+ * (`own`), and format 3 allows a `kubernetesVersion` above 1.34. In format 4, a hostPath belongs to its node.
  */
-const latestFormat = 3;
+const latestFormat = 4;
 
 /** Returns the paths of a cluster's files, which are all in its data directory. */
 export function clusterPaths(dataDirectory: string) {
@@ -103,6 +95,7 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
     ...(typeof document.electOnDisconnect === 'boolean'
       ? { electOnDisconnect: document.electOnDisconnect }
       : {}),
+    ...(Array.isArray(document.sharedHostPaths) && { sharedHostPaths: document.sharedHostPaths.map(String) }),
     ...(proxyMode === undefined ? {} : { proxyMode }),
     ...(ociRuntime === undefined ? {} : { ociRuntime }),
     ...(placement === undefined ? {} : { placement }),
@@ -132,9 +125,21 @@ type ClusterFileContent = ClusterDocument | DamagedDocumentError | undefined;
 const isIntact = (content: ClusterFileContent): content is ClusterDocument =>
   content !== undefined && !(content instanceof DamagedDocumentError);
 
+/** Converts the fields of a cluster.json of an earlier format. */
+function convertToLatest(fields: Record<string, unknown>): Record<string, unknown> {
+  return fields.containers === true || fields.byHand === true
+    ? fields
+    : { ...fields, sharedHostPaths: ['/'] };
+}
+
 async function readClusterFile({ disk }: World, path: string): Promise<ClusterFileContent> {
   try {
-    const { port, nodes, ...rest } = decodeDocument(path, await disk.readFile(path), latestFormat);
+    const { port, nodes, ...rest } = decodeDocument(
+      path,
+      await disk.readFile(path),
+      latestFormat,
+      convertToLatest,
+    );
     if (typeof port === 'number' && typeof nodes === 'number') return { ...rest, port, nodes };
     return new DamagedDocumentError('the port or the number of nodes is missing');
   } catch (error) {
@@ -197,10 +202,8 @@ export async function writeCluster(world: World, cluster: ClusterOptions): Promi
     hasRoutableDns: _dns,
     ...storedOptions
   } = cluster;
-  const topologyFormat = storedOptions.numbers === undefined && storedOptions.own === undefined ? 1 : 2;
-  const requiredFormat = minorOf(cluster) > oldestVersion.minor ? latestFormat : topologyFormat;
   const kubernetesVersion = cluster.kubernetesVersion && versionText(cluster.kubernetesVersion);
-  const text = encodeDocument(requiredFormat, { ...storedOptions, kubernetesVersion }, 2);
+  const text = encodeDocument(latestFormat, { ...storedOptions, kubernetesVersion }, 2);
   const { clusterFile, clusterFileCopy } = clusterPaths(dataDirectory);
   await world.disk.writeFileAtomic(clusterFile, text);
   // The host's file of a Compose cluster is itself a copy.

@@ -79,6 +79,11 @@ export interface ClusterOptions {
   readonly endpointDelay?: string | undefined;
   /** Absent in clusters of earlier releases, which have 1.34. */
   readonly kubernetesVersion?: KubernetesVersion | undefined;
+  /**
+   * Paths of this machine that all nodes share, because the cluster used them when a hostPath was a path of
+   * the machine. It is ['/'] until the first `kubelab up` has looked for those paths.
+   */
+  readonly sharedHostPaths?: readonly string[] | undefined;
   /** The absolute path of an audit Policy. */
   readonly auditPolicyFile?: string | undefined;
   /**

@@ -1,4 +1,4 @@
-import type { InstanceSettings, Topology } from '@kubelab/topology';
+import { type InstanceSettings, parseExtraMounts, type Topology } from '@kubelab/topology';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -26,7 +26,7 @@ export function parseStoredTopology({ numbers, own }: Fields): Pick<Topology, 'n
 export function parseInstanceSettings(value: unknown): InstanceSettings {
   // `phase` marks an unfinished add, remove or replace. `joins` marks an etcd member that joins an existing
   // cluster. `program` is a user's replacement for the built-in component.
-  const { phase, joins, cpu, memory, labels, taints, program } = fieldsOf(value);
+  const { phase, joins, cpu, memory, labels, taints, extraMounts, program } = fieldsOf(value);
   const { path, args } = fieldsOf(program);
   return {
     ...(phase === 'joining' || phase === 'leaving' || phase === 'replacing' ? { phase } : {}),
@@ -35,6 +35,7 @@ export function parseInstanceSettings(value: unknown): InstanceSettings {
     ...(typeof memory === 'string' ? { memory } : {}),
     ...(labels === undefined ? {} : { labels: mapValues(labels, String) }),
     ...(taints === undefined ? {} : { taints: toStrings(taints) }),
+    ...(extraMounts === undefined ? {} : { extraMounts: parseExtraMounts(extraMounts) }),
     ...(typeof path === 'string' ? { program: { path, args: toStrings(args) } } : {}),
   };
 }

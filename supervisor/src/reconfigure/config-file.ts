@@ -1,6 +1,6 @@
-import { dirname, resolve } from 'node:path';
+import { dirname, join, posix, resolve, win32 } from 'node:path';
 import { parseYamlNodes, type YamlMap, type YamlNode } from '@kubelab/api';
-import type { InstanceSettings } from '@kubelab/topology';
+import type { ExtraMount, InstanceSettings } from '@kubelab/topology';
 import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { optionalKinds, type ScalableKind, scalableKinds } from './kinds.js';
 import { validateNodeSettings } from './node-settings.js';
@@ -98,12 +98,12 @@ function parseInstances(
   }
   if (!isList) return Array.from({ length: count }, () => ({}));
   return node.items.map((item) =>
-    settingsType === 'node' ? parseNodeSettings(item) : parseProgramSettings(item, folder),
+    settingsType === 'node' ? parseNodeSettings(item, folder) : parseProgramSettings(item, folder),
   );
 }
 
-function parseNodeSettings(node: YamlNode): InstanceSettings {
-  const fields = fieldsOf(node, 'a node', ['cpu', 'memory', 'zone', 'labels', 'taints']);
+function parseNodeSettings(node: YamlNode, folder: string): InstanceSettings {
+  const fields = fieldsOf(node, 'a node', ['cpu', 'memory', 'zone', 'labels', 'taints', 'extraMounts']);
   const fieldText = (name: string) => {
     const field = fields.get(name);
     return field && textOf(field.node, name);
@@ -117,9 +117,37 @@ function parseNodeSettings(node: YamlNode): InstanceSettings {
     labels: Object.fromEntries(labels.map(([key, field]) => [key, labelValueOf(field.node, key)])),
     taints: itemsOf(fields.get('taints')?.node, 'taints').map((item) => textOf(item, 'a taint')),
   };
-  return validateNodeSettings(settings, (name, reason) =>
-    errorAt(fields.get(name) ?? node, `${name}: ${reason}`),
+  const extraMounts = itemsOf(fields.get('extraMounts')?.node, 'extraMounts').map((item) =>
+    parseExtraMount(item, folder),
   );
+  return {
+    ...validateNodeSettings(settings, (name, reason) =>
+      errorAt(fields.get(name) ?? node, `${name}: ${reason}`),
+    ),
+    ...(extraMounts.length > 0 && { extraMounts }),
+  };
+}
+
+function parseExtraMount(node: YamlNode, folder: string): ExtraMount {
+  const fields = fieldsOf(node, 'an extra mount', ['hostPath', 'containerPath', 'readOnly']);
+  const pathOf = (name: string) => {
+    const field = fields.get(name);
+    const path = field === undefined ? '' : textOf(field.node, name);
+    if (path === '') throw errorAt(node, `an extra mount needs a ${name}`);
+    return path;
+  };
+  const [hostPath, containerPath] = [pathOf('hostPath'), pathOf('containerPath')];
+  if (hostPath.startsWith('~')) throw errorAt(node, 'hostPath cannot begin with ~; write the whole path');
+  if (!containerPath.startsWith('/')) throw errorAt(node, 'containerPath must be an absolute path');
+  const readOnly = fields.get('readOnly')?.node;
+  if (readOnly !== undefined && (readOnly.is !== 'scalar' || typeof readOnly.value !== 'boolean'))
+    throw errorAt(readOnly, 'readOnly must be true or false');
+  return {
+    // A Compose file may be meant for Windows, whose rule accepts the absolute paths of Linux too.
+    hostPath: win32.isAbsolute(hostPath) ? hostPath : join(folder, hostPath),
+    containerPath: posix.resolve(containerPath),
+    ...(readOnly?.value === true && { readOnly: true }),
+  };
 }
 
 function labelValueOf(node: YamlNode, key: string): string {

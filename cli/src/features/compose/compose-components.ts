@@ -1,3 +1,4 @@
+import { win32 } from 'node:path';
 import {
   composeLayoutOf,
   fixedIp,
@@ -9,6 +10,8 @@ import {
 import {
   type ClusterLayout,
   descriptions,
+  type ExtraMount,
+  extraMountPathOf,
   flagsOf,
   hostNodeOf,
   type Instance,
@@ -85,10 +88,10 @@ function buildComponentService(layout: ClusterLayout, instance: Instance): Compo
   const { hasDataVolume, capabilities, envVariables } = description.container;
   const machineNumber = hostNodeOf(instance);
   // `own` holds per-instance settings. `program` is a user's executable that replaces kubelab's component.
-  const program = layout.topology.own?.[name]?.program;
-  const volumes = [`pki-${name}:/pki:ro`, ...(hasDataVolume ? [`${name}:/data`] : [])];
+  const { program, extraMounts = [] } = layout.topology.own?.[name] ?? {};
+  const volumes: unknown[] = [`pki-${name}:/pki:ro`, ...(hasDataVolume ? [`${name}:/data`] : [])];
   if (program !== undefined) volumes.push(`./${program.path}:${mountedPathOf(program)}:ro`);
-  volumes.push(`${nodesVolume}:ro`);
+  volumes.push(`${nodesVolume}:ro`, ...extraMounts.map(buildBindMount));
   const flags = flagsOf(layout, instance).map(([flag, value]) =>
     value === true ? `--${flag}` : `--${flag}=${value}`,
   );
@@ -112,6 +115,12 @@ function buildComponentService(layout: ClusterLayout, instance: Instance): Compo
       depends_on: { 'set-up': '*completed' },
     },
   };
+}
+
+/** Uses the long syntax, in which a path may contain colons. */
+function buildBindMount({ hostPath, readOnly }: ExtraMount, index: number) {
+  const source = (win32.isAbsolute(hostPath) ? hostPath : `./${hostPath}`).split('$').join('$$');
+  return { type: 'bind', source, target: extraMountPathOf(index), read_only: readOnly === true };
 }
 
 function buildEnvironment(variables: readonly string[]): Record<string, string> {

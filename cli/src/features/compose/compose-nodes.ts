@@ -99,7 +99,7 @@ export function machineService(nodeNumber: number, networkFields: ComposeService
 export function fieldsOnMachine(
   nodeNumber: number,
   { name, description }: Instance,
-  volumes: readonly string[],
+  volumes: readonly unknown[],
 ) {
   const machineWrapper = [`${scriptsFolder}/on-machine.sh`, lockPathOf(nodeNumber)];
   const commonFields = {

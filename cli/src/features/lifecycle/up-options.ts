@@ -26,6 +26,7 @@ import { chooseIpFamilies } from '../settings/ip-families.js';
 import { type ContainerSupport, resolveRuntime } from '../settings/runtime-choice.js';
 import { chooseTuning, type TuningFlags } from '../settings/tuning.js';
 import { chooseVersion, readVersion } from '../settings/version-choice.js';
+import { chooseSharedHostPaths } from './shared-host-paths.js';
 
 export interface UpFlags extends TuningFlags, TopologyFlags {
   /**
@@ -93,6 +94,7 @@ export async function clusterOf(
         (await pendingBackupVersion(world, dataDirectory)) ??
         (await versionInPeersFiles(world, clusterPaths(dataDirectory).pki)),
     ),
+    sharedHostPaths: await chooseSharedHostPaths(host, previousOptions),
     ...chooseTuning(flags, previousOptions),
     ...chooseIpFamilies(flags, previousOptions),
   };

@@ -1,4 +1,5 @@
 import { addressList, defineComponent } from '../define-component.js';
+import { formatExtraMounts } from '../extra-mounts.js';
 import { groups } from '../groups.js';
 
 /**
@@ -53,6 +54,7 @@ export const kubelet = defineComponent({
     'cluster-dns': network.dnsService,
     'container-runtime-endpoint': settings.containerRuntimeEndpoint,
     'data-dir': dataDirectory,
+    'extra-mounts': formatExtraMounts(instanceSettings, { settings, topology }),
     'image-dir': 'images',
     timings: settings.timings,
     strict: settings.strict,

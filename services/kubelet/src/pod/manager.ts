@@ -49,6 +49,7 @@ import { containerStatesFromStatus, isTerminal, type PodSyncState } from './sync
 import type { CsiVolumes } from './volumes/csi-contract.js';
 import { hasMemoryVolumes, removeMemoryVolumes } from './volumes/empty-dir.adapter.js';
 import { VolumeMounter, type VolumeMounterDependencies } from './volumes/mounter.js';
+import type { NodeMounts } from './volumes/node-files.adapter.js';
 import { prefetchVolumeSources } from './volumes/prefetch.js';
 import { readVolumeText } from './volumes/volume-text.adapter.js';
 import { tearDownVolumes } from './volumes/volumes.js';
@@ -77,6 +78,7 @@ export interface PodManagerOptions
   readonly runtimeHandlers?: readonly NodeRuntimeHandler[];
   /** The folder of the local provisioner's volumes. */
   readonly localVolumeDirectory?: string | undefined;
+  readonly nodeMounts?: NodeMounts | undefined;
   /** Undefined on nodes without processes. */
   readonly csi?: CsiVolumes | undefined;
   readonly envWatches?: EnvWatches;

@@ -23,6 +23,7 @@ import type { Allocatable } from './sources/env.js';
 import { EnvWatches } from './sources/env-watches.js';
 import { StaticPods } from './static/static-pods.js';
 import type { CsiVolumes } from './volumes/csi-contract.js';
+import type { NodeMounts } from './volumes/node-files.adapter.js';
 import { collectsLogs, createFirstLogFile, NodeLogs } from './volumes/node-logs.adapter.js';
 
 /**
@@ -63,6 +64,7 @@ export interface PodSyncLoopOptions
   /** See PodManagerOptions. */
   readonly runtimeHandlers?: readonly NodeRuntimeHandler[];
   readonly localVolumeDirectory?: string | undefined;
+  readonly nodeMounts?: NodeMounts | undefined;
   readonly csi?: CsiVolumes;
   readonly powerLoss?: PowerLossVolumes;
   readonly dnsOf?: (pod: Pod) => Promise<PodDns>;

@@ -1,5 +1,5 @@
 import { DiskError, type World } from '@kubelab/world';
-import { podLogFolders } from '../pod/volumes/node-logs.adapter.js';
+import { podLogFolders } from '../pod/volumes/node-root.adapter.js';
 import type { VarLogReader } from './http-endpoints.js';
 
 /** A response is a single message of at most 8 MiB, so only the tail of a longer file is returned. */

@@ -1,9 +1,7 @@
 // Tests strict mode, in which the kubelet follows Kubernetes more closely. The third argument of
 // `virtualKubelet` enables it.
 
-import { existsSync } from 'node:fs';
 import t from 'tap';
-import { redirectHostPath } from '../../src/pod/volumes/host-path.adapter.js';
 import { virtualKubelet } from '../virtual-kubelet.js';
 
 t.test("probes follow Kubernetes' schedule in a strict cluster", async (t) => {
@@ -57,15 +55,6 @@ t.test('a liveness probe keeps its schedule when the container restarts', async 
     [4, 'CrashLoopBackOff'],
   );
   kubelet.stop();
-});
-
-t.test('each node has a separate directory for a new hostPath', async (t) => {
-  const root = t.testdir({ existing: {} });
-  const perNodePath = await redirectHostPath(`${root}/data`, 'DirectoryOrCreate', `${root}/node-1`);
-  t.equal(perNodePath, `${root}/node-1/host-paths${root}/data`);
-  t.strictSame([existsSync(perNodePath), existsSync(`${root}/data`)], [true, false]);
-  t.equal(await redirectHostPath(`${root}/existing`, '', `${root}/node-1`), `${root}/existing`);
-  t.equal(await redirectHostPath(`${root}/data`, 'Directory', `${root}/node-1`), `${root}/data`);
 });
 
 t.test('a pod with a forbidden sysctl fails', async (t) => {

@@ -16,7 +16,6 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import type { EnvSources } from '../../src/pod/sources/env.js';
 import { mountsOf } from '../../src/pod/spec.js';
-import { ensureUntypedHostPath } from '../../src/pod/volumes/host-path.adapter.js';
 import { findNewestLogFiles, NodeLogs } from '../../src/pod/volumes/node-logs.adapter.js';
 import { setUpVolume } from '../../src/pod/volumes/volumes.js';
 import { createVarLogReader } from '../../src/streaming/var-log.js';
@@ -59,8 +58,11 @@ class FakeSources implements EnvSources {
  * its host path.
  */
 async function setUp(t: { teardown(containerRun: () => unknown): void }) {
-  const directory = await mkdtemp(`${tmpdir()}/kubelab-volumes-`);
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const nodeDirectory = await mkdtemp(`${tmpdir()}/kubelab-volumes-`);
+  t.teardown(() => rm(nodeDirectory, { recursive: true, force: true }));
+  const directory = `${nodeDirectory}/pods/u`;
+  await mkdir(directory, { recursive: true });
+  const nodeMounts = { extraMounts: [], kubeletFolders: [nodeDirectory] };
   const sources = new FakeSources();
   const sandbox = {
     id: 'u',
@@ -81,7 +83,7 @@ async function setUp(t: { teardown(containerRun: () => unknown): void }) {
       metadata: { name: 'web', namespace: 'default', uid: 'u', labels },
       spec: { containers: [{ name: 'main', ...limits }], volumes: [volume] },
     };
-    return setUpVolume(volume, { world, pod, sandbox, sources });
+    return setUpVolume(volume, { world, pod, sandbox, sources, nodeMounts });
   };
   return { directory, sources, sandbox, mount };
 }
@@ -257,9 +259,6 @@ t.test('a hostPath is checked or created according to its type', async (t) => {
   t.equal(await mountHostPath('file'), `${directory}/file`, 'without a type the path is not checked');
   t.equal(await mountHostPath('new/deep'), `${directory}/new/deep`);
   t.ok((await stat(`${directory}/new/deep`)).isDirectory(), 'without a type a missing path is created');
-  const fallback = await ensureUntypedHostPath('/proc/kubelab/data', directory);
-  t.equal(fallback, `${directory}/host-paths/proc/kubelab/data`, 'or redirected, if it cannot be created');
-  t.ok((await stat(fallback)).isDirectory());
   const invalidCases = [
     ['absent', 'Directory', 'is not a directory'],
     ['file', 'Directory', 'is not a directory'],
@@ -279,7 +278,10 @@ t.test('a hostPath is checked or created according to its type', async (t) => {
     message: /ENOTDIR.* mkdir /,
   });
   const procVolume = { name: 'h', hostPath: { path: '/proc/kubelab/data', type: 'DirectoryOrCreate' } };
-  await t.rejects(mount(procVolume), { name: 'ConfigError', message: / mkdir / });
+  await t.rejects(mount(procVolume), { name: 'ConfigError', message: /is not a directory/ });
+  await t.rejects(mount({ name: 'h', hostPath: { path: process.cwd(), type: 'Directory' } }), {
+    message: /is not a directory. The node keeps this path in .*host-paths.* add extraMounts/,
+  });
   await mountHostPath('made/deep', 'DirectoryOrCreate');
   t.ok((await stat(`${directory}/made/deep`)).isDirectory());
   await mountHostPath('touched', 'FileOrCreate');

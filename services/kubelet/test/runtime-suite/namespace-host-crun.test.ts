@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
 import t from 'tap';
 import { findOciRuntimes } from '../../src/runtime/namespace/host/oci-runtimes.js';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
@@ -9,7 +10,8 @@ t.test('a read-only mount of the host stays read-only with crun', async (t) => {
   const missing = [...(await findNamespaceRuntimeProblems(world)), ...(hasCrun ? [] : ['crun'])];
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const node = await TestNode.start('namespace', 'crun');
-  const folder = t.testdir();
+  const folder = `${node.directory}/read-only`;
+  mkdirSync(folder);
   execFileSync('mount', ['--bind', '-o', 'ro', folder, folder]);
   try {
     const volumeMounts = [{ name: 'host', mountPath: '/mnt/host' }];
@@ -20,7 +22,7 @@ t.test('a read-only mount of the host stays read-only with crun', async (t) => {
     const pod = TestPod.create(node, 'read-only', { restartPolicy: 'Never', volumes, containers });
     t.equal(await pod.output(), 'refused\n');
   } finally {
+    execFileSync('umount', ['--lazy', folder]);
     await node.destroy();
-    execFileSync('umount', [folder]);
   }
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import type { Behaviour } from './behaviour.js';
 import { scriptContainer, TestPod, uniqueName, world } from './harness.js';
 
@@ -111,10 +111,7 @@ export const nodeFacilities: readonly Behaviour[] = [
       await collector.untilReady();
       const readLogs = () => collector.exec('sh', '-c', `cat ${logFiles.join(' ')}`);
       await eventually(async () => /^(\S+ stdout F collect me\n){3}$/.test(await readLogs()));
-      const visibleEntries = (await collector.exec('ls', '-A', '/host')).split('\n');
-      for (const entry of await readdir('/var/log', { withFileTypes: true }))
-        if (entry.isDirectory())
-          assert.ok(visibleEntries.includes(entry.name), `the machine’s ${entry.name}`);
+      assert.equal((await collector.exec('ls', '-A', '/host')).trim(), 'containers\npods');
       await loggingPod.delete(0);
       await eventually(
         async () => !(await collector.exec('ls', '/containers', '/host/pods')).includes('talker'),

@@ -29,7 +29,7 @@ import { containersOf, formatGoDuration, graceMsOf, mountsOf } from '../spec.js'
 import type { StatusReporter } from '../status/report.js';
 import { terminationLogPathOf } from '../status/termination-message.js';
 import type { ContainerSyncState, PodSyncState } from '../sync-state.js';
-import { withMachineLogs } from '../volumes/node-logs.adapter.js';
+import { type NodeMounts, withNodeMounts } from '../volumes/node-files.adapter.js';
 import { makeSubPaths } from '../volumes/sub-path.adapter.js';
 import { makeTerminationLog } from '../volumes/volume-owner.adapter.js';
 import type { Backoff } from './backoff.js';
@@ -52,6 +52,7 @@ export interface ContainerManagerDependencies {
   readonly tracer?: Tracer;
   readonly runtime: ContainerRuntime;
   readonly probeClient?: ProbeClient;
+  readonly nodeMounts?: NodeMounts | undefined;
   readonly queue: WorkQueue;
   readonly backoff: Backoff;
   /** Tracks the runtime calls in progress that create, start or remove containers. */
@@ -392,7 +393,13 @@ export class ContainerManager {
     const mounts = mountsOf(container, pod.spec?.volumes ?? [], volumes, envs, handler?.features);
     const hostPath = terminationLogPathOf(sandbox, container.name, attempt);
     if (hostPath === undefined) return mounts;
-    const preparedMounts = await withMachineLogs(await makeSubPaths(container, mounts, volumes), sandbox);
+    const preparedMounts = await withNodeMounts(await makeSubPaths(container, mounts, volumes), {
+      container,
+      sandbox,
+      volumes: pod.spec?.volumes ?? [],
+      nodeMounts: this.#dependencies.nodeMounts,
+      hasRecursiveReadOnly: handler?.features?.recursiveReadOnlyMounts === true,
+    });
     await makeTerminationLog(hostPath);
     return [
       ...preparedMounts,

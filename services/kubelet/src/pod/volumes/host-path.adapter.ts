@@ -3,18 +3,25 @@ import { dirname, join } from 'node:path';
 import { changeOwner, makeFolder, systemCodeOf, type VolumeOwner } from './volume-owner.adapter.js';
 
 /**
- * Checks the path against hostPath's `type`, and creates it if the type says so. Returns Kubernetes' error
- * message, or undefined if the path is valid. Rejects with the system's error if the path cannot be created.
+ * Checks the file against hostPath's `type`, and creates it if the type says so. A missing path without a
+ * type becomes a directory, as with containerd. Returns what the file should be, such as 'a directory', if it
+ * is something else. Rejects with the system's error if the file cannot be created.
  */
-export async function checkHostPath(path: string, type: string): Promise<string | undefined> {
+export async function checkHostPath(
+  path: string,
+  { type, mayCreate }: { readonly type: string; readonly mayCreate: boolean },
+): Promise<string | undefined> {
   let stats = await stat(path).catch(ignoreMissing);
-  if (stats === undefined && type === 'DirectoryOrCreate') await makeFolder(path);
-  if (stats === undefined && type === 'FileOrCreate') {
-    await writeFile(path, '', { flag: 'a' });
-    await chmod(path, 0o644);
+  if (stats === undefined && mayCreate) {
+    if (type === '' || type === 'DirectoryOrCreate') await makeFolder(path);
+    if (type === 'FileOrCreate') {
+      await writeFile(path, '', { flag: 'a' });
+      await chmod(path, 0o644);
+    }
+    stats = await stat(path).catch(ignoreMissing);
   }
-  stats ??= await stat(path).catch(ignoreMissing);
   const checksByType: Readonly<Record<string, readonly [string, boolean | undefined]>> = {
+    '': ['a file or directory', stats !== undefined],
     DirectoryOrCreate: ['a directory', stats?.isDirectory()],
     Directory: ['a directory', stats?.isDirectory()],
     FileOrCreate: ['a file', stats?.isFile()],
@@ -24,37 +31,19 @@ export async function checkHostPath(path: string, type: string): Promise<string 
     BlockDevice: ['a block device', stats?.isBlockDevice()],
   };
   const [expectedType, matchesType] = checksByType[type] ?? ['of a known type', false];
-  return matchesType === true ? undefined : `hostPath type check failed: ${path} is not ${expectedType}`;
+  return matchesType === true ? undefined : expectedType;
 }
 
-/**
- * Redirects a hostPath that does not exist on this machine to a directory under the node's data directory.
- * Otherwise all nodes on the machine would share the new directory, and a pod would see the same data on
- * every node.
- */
-export async function redirectHostPath(path: string, type: string, nodeDirectory: string): Promise<string> {
-  if (!['', 'DirectoryOrCreate'].includes(type) || (await stat(path).catch(ignoreMissing))) return path;
-  const root = join(nodeDirectory, 'host-paths');
-  const nodePath = join(root, join('/', path));
-  await makeFolder(root, 0o700);
-  await makeFolder(nodePath);
-  return nodePath;
-}
-
-/**
- * Creates a missing hostPath without a type as a directory, as containerd does. Returns the path to mount.
- * A kubelet that may not create it, such as a rootless one, uses a directory of its node instead.
- */
-export async function ensureUntypedHostPath(path: string, nodeDirectory: string): Promise<string> {
-  const isMissing = await lstat(path).then(
-    () => false,
-    (error) => systemCodeOf(error) === 'ENOENT',
-  );
-  if (!isMissing) return path;
-  return makeFolder(path).then(
-    () => path,
-    () => redirectHostPath(path, '', nodeDirectory),
-  );
+/** Creates a file or folder on which `source` can be mounted. Returns false if either is still missing. */
+export async function makeMountPoint(
+  path: string,
+  { source, mayCreate }: { readonly source: string; readonly mayCreate: boolean },
+): Promise<boolean> {
+  const stats = await stat(source).catch(ignoreMissing);
+  if (stats === undefined) return false;
+  if (mayCreate) await makeFolder(dirname(path));
+  const type = stats.isDirectory() ? 'DirectoryOrCreate' : 'FileOrCreate';
+  return (await checkHostPath(path, { type, mayCreate })) === undefined;
 }
 
 /**

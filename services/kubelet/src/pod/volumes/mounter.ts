@@ -20,7 +20,7 @@ import {
 
 export interface VolumeMounterDependencies
   extends VolumeAccessDependencies,
-    Pick<VolumeOptions, 'localVolumeDirectory' | 'csi' | 'powerLoss'> {
+    Pick<VolumeOptions, 'localVolumeDirectory' | 'nodeMounts' | 'csi' | 'powerLoss'> {
   readonly world: World;
   readonly runtime: Pick<ContainerRuntime, 'ListPodSandbox' | 'ListContainers'>;
   readonly tokens: ServiceAccountTokens;
@@ -110,7 +110,7 @@ export class VolumeMounter {
     volume: Volume,
     { pod, podState, sandbox, sources }: MountContext,
   ): Promise<string | undefined> {
-    const { world, localVolumeDirectory, csi, powerLoss, simulatedVolumes } = this.#dependencies;
+    const { world, localVolumeDirectory, nodeMounts, csi, powerLoss, simulatedVolumes } = this.#dependencies;
     if (simulatedVolumes !== undefined) {
       const spec = { containers: [], ...pod.spec, volumes: [volume] };
       return (await simulatedVolumes({ ...pod, spec }, sources)).get(volume.name);
@@ -120,7 +120,7 @@ export class VolumeMounter {
       if (podState.mountedVolumes === undefined)
         this.#dependencies.recordWarning(pod, notEnforcedReason, message);
     };
-    const options = { isInUse, localVolumeDirectory, csi, powerLoss, warn };
+    const options = { isInUse, localVolumeDirectory, nodeMounts, csi, powerLoss, warn };
     return setUpVolume(volume, { world, pod, sandbox, sources, ...options });
   }
 

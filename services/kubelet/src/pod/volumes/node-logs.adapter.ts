@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { link, lstat, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, posix } from 'node:path';
 import type { Pod } from '@kubelab/api';
-import type { ContainerStatus, Mount, PodSandbox } from '../../runtime/cri.js';
+import type { ContainerStatus, PodSandbox } from '../../runtime/cri.js';
+import { nodeDirectoryOf, podLogFolders, varLogOf } from './node-root.adapter.js';
 import { makeFolder, systemCodeOf } from './volume-owner.adapter.js';
 
 /*
@@ -16,53 +17,11 @@ import { makeFolder, systemCodeOf } from './volume-owner.adapter.js';
 
 type LoggedContainer = Pick<ContainerStatus, 'id' | 'podSandboxId' | 'name' | 'attempt' | 'logPath'>;
 
-const varLog = '/var/log';
-export const podLogFolders = ['pods', 'containers'];
-
-/** A sandbox's folder is `pods/UID` in the node's data directory. */
-const varLogOf = ({ directory }: PodSandbox) => `${dirname(dirname(directory))}/var/log`;
-
-/** Returns the part after /var/log, or undefined if the path is not one of the node's logs. */
-function varLogSuffixOf(path: string): string | undefined {
-  const match = /^\/var\/log(\/(?:pods|containers)(?:\/.*)?)?$/.exec(posix.resolve('/', path));
-  return match === null ? undefined : (match[1] ?? '');
-}
-
 export function collectsLogs({ spec }: Pod): boolean {
+  const logPathPattern = /^\/var\/log(\/(pods|containers)(\/.*)?)?$/;
   return (spec?.volumes ?? []).some(
-    ({ hostPath }) => hostPath && varLogSuffixOf(hostPath.path) !== undefined,
+    ({ hostPath }) => hostPath && logPathPattern.test(posix.resolve('/', hostPath.path)),
   );
-}
-
-/**
- * Maps a hostPath for pod logs to the node's private /var/log, which is created if needed. Other paths are
- * returned unchanged.
- */
-export async function redirectLogPath(path: string, sandbox: PodSandbox): Promise<string> {
-  const suffix = varLogSuffixOf(path);
-  if (suffix === undefined) return path;
-  const root = varLogOf(sandbox);
-  await makeFolder(dirname(root), 0o700);
-  for (const name of podLogFolders) await makeFolder(`${root}/${name}`);
-  return `${root}${suffix}`;
-}
-
-/** Adds the machine's own logs, such as its journal, to each mount of the node's whole /var/log. */
-export async function withMachineLogs(mounts: readonly Mount[], sandbox: PodSandbox): Promise<Mount[]> {
-  const root = varLogOf(sandbox);
-  const allMounts = [...mounts];
-  for (const mount of mounts.filter(({ hostPath }) => hostPath === root))
-    for (const entry of await listEntries(varLog)) {
-      const containerPath = posix.join(mount.containerPath, entry.name);
-      const isAlreadyMounted = mounts.some((other) => posix.resolve(other.containerPath) === containerPath);
-      if (isAlreadyMounted || podLogFolders.includes(entry.name) || !(entry.isDirectory() || entry.isFile()))
-        continue;
-      // The mount point must exist, because the volume may be read-only.
-      if (entry.isDirectory()) await makeFolder(`${root}/${entry.name}`);
-      else await writeFile(`${root}/${entry.name}`, '', { flag: 'a' });
-      allMounts.push({ ...mount, containerPath, hostPath: `${varLog}/${entry.name}` });
-    }
-  return allMounts;
 }
 
 /** Creates the file to which the log writer will append, so that it can be linked in advance. */
@@ -87,7 +46,7 @@ export class NodeLogs {
     containers: readonly LoggedContainer[],
   ): Promise<void> {
     const [anySandbox] = sandboxes;
-    if (anySandbox !== undefined) this.#root ??= varLogOf(anySandbox);
+    if (anySandbox !== undefined) this.#root ??= varLogOf(nodeDirectoryOf(anySandbox));
     if (this.#root === undefined) return;
     const desiredLinks = new Map<string, string>();
     if (pods.some(collectsLogs))

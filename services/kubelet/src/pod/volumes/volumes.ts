@@ -17,13 +17,8 @@ import { isWrittenByKubelet } from '../spec.js';
 import { writeVolumeFiles } from './atomic-writer.adapter.js';
 import type { CsiRequest, CsiVolumes } from './csi-contract.js';
 import { emptyDirPathOf, memoryVolumeBytes, mountMemoryVolume } from './empty-dir.adapter.js';
-import {
-  checkHostPath,
-  ensureUntypedHostPath,
-  makeProvisionedFolder,
-  redirectHostPath,
-} from './host-path.adapter.js';
-import { redirectLogPath } from './node-logs.adapter.js';
+import { checkHostPath, makeProvisionedFolder } from './host-path.adapter.js';
+import { findNodeFile, type NodeFile, type NodeMounts } from './node-files.adapter.js';
 import { buildVolumeFiles } from './volume-files.js';
 import {
   applyFsGroup,
@@ -52,6 +47,7 @@ export interface VolumeOptions {
   /** Whether containers of any pod may already use this folder. Default: no. */
   readonly isInUse?: (path: string) => Promise<boolean>;
   readonly localVolumeDirectory?: string | undefined;
+  readonly nodeMounts?: NodeMounts | undefined;
   readonly csi?: CsiVolumes | undefined;
   readonly powerLoss?: PowerLossVolumes | undefined;
   /** Reports a setting that has no effect. */
@@ -113,8 +109,7 @@ async function setUpByType(volume: Volume, context: VolumeContext): Promise<stri
   const { world, pod, sandbox, fail } = context;
   const directory = volumeDirectoryOf(sandbox, volume);
   const { hostPath, emptyDir, persistentVolumeClaim, ephemeral } = volume;
-  if (hostPath !== undefined)
-    return setUpHostPath(await redirectLogPath(hostPath.path, sandbox), hostPath.type ?? '', context);
+  if (hostPath !== undefined) return (await setUpHostPath(hostPath, context)).realPath;
   if (persistentVolumeClaim !== undefined || ephemeral !== undefined) return setUpClaim(volume, context);
   if (volume.csi !== undefined) return setUpCsi({ volume }, context);
   if (emptyDir !== undefined) return setUpEmptyDir(volume, context);
@@ -196,16 +191,18 @@ async function makeNestedMountPoints(
 
 const hasSubPath = ({ subPath = '', subPathExpr = '' }: VolumeMount) => subPath + subPathExpr !== '';
 
-async function setUpHostPath(requestedPath: string, type: string, context: VolumeContext): Promise<string> {
-  const { world, sandbox, fail } = context;
-  // In strict mode, each node gets a private folder for a hostPath that does not exist. The node's data
-  // directory is two levels above the sandbox's (`pods/UID`).
-  const nodeDirectory = `${sandbox.directory}/../..`;
-  const path = world.isStrict ? await redirectHostPath(requestedPath, type, nodeDirectory) : requestedPath;
-  if (type === '') return ensureUntypedHostPath(path, nodeDirectory);
-  const problem = await checkHostPath(path, type);
-  if (problem !== undefined) throw fail(problem);
-  return path;
+async function setUpHostPath(
+  { path, type = '' }: NonNullable<Volume['hostPath']>,
+  context: VolumeContext,
+): Promise<NodeFile> {
+  const file = await findNodeFile(path, context);
+  const expectedType = await checkHostPath(file.realPath, { type, mayCreate: !file.isReadOnly });
+  if (expectedType === undefined) return file;
+  const hint =
+    file.realPath === path
+      ? ''
+      : `. The node keeps this path in ${file.realPath}; to share a folder of your machine, add extraMounts to the node (docs/tasks/volumes.md#hostpath-volumes)`;
+  throw context.fail(`hostPath type check failed: ${path} is not ${expectedType}${hint}`);
 }
 
 /** Returns the PVC of a pod's volume. Rejects with ConfigError unless it is bound. */
@@ -262,16 +259,20 @@ async function setUpPersistentVolume(
     throw fail('the mount option ro is not supported; set readOnly next to claimName');
   if (mountOptions.length > 0) context.warn?.(`Volume ${podVolume.name} is mounted without its mountOptions`);
   const owner = effectiveOwner(volumeOwnerOf(pod));
-  // fsGroup does not apply to a hostPath, as in Kubernetes.
-  if (hostPath !== undefined) {
-    if (!isLocallyProvisioned(volume))
-      return setUpHostPath(hostPath.path, hostPath.type ?? 'DirectoryOrCreate', context);
+  if (hostPath !== undefined && isLocallyProvisioned(volume)) {
     const folder = await localVolumeFolder(volume, context.localVolumeDirectory, context.world.disk);
     await makeProvisionedFolder(folder, owner);
-    return setUpHostPath(folder, 'Directory', context);
+    return folder;
   }
-  if (local === undefined) throw fail(`volume "${volume.metadata.name}" is neither local nor a hostPath`);
-  const path = await setUpHostPath(local.path, 'Directory', context);
+  const source = local
+    ? { path: local.path, type: 'Directory' }
+    : hostPath && { type: 'DirectoryOrCreate', ...hostPath };
+  if (source === undefined) throw fail(`volume "${volume.metadata.name}" is neither local nor a hostPath`);
+  const { realPath: path, isReadOnly } = await setUpHostPath(source, context);
+  if (isReadOnly && persistentVolumeClaim?.readOnly !== true)
+    throw fail(`${source.path} is read-only on this node; set readOnly next to claimName`);
+  // fsGroup does not apply to a hostPath, as in Kubernetes.
+  if (hostPath !== undefined) return path;
   // Apply fsGroup only before the first use: programs such as postgres tighten their files' permissions
   // afterwards.
   if (owner.gid !== undefined && persistentVolumeClaim?.readOnly !== true && !(await isInUse?.(path)))

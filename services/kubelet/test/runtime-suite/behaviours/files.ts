@@ -185,6 +185,29 @@ export const fileBehaviours: readonly Behaviour[] = [
     },
   },
   {
+    name: 'hostPath / shows the node’s files and its extraMounts, but not the machine’s files',
+    unsupportedBy: { process: 'containers use the host’s file system' },
+    run: async (node) => {
+      await world.disk.makeDirectory(`${node.directory}/shared`);
+      await world.disk.writeFileAtomic(`${node.directory}/shared/file`, 'shared\n');
+      const script = `cd /host; cat mnt/shared/file; touch mnt/shared/new 2>/dev/null || echo read-only
+        ls -A home; ls -A tmp; ls var/log; test -c dev/null && test -e /dev/null && echo devices`;
+      const volumeMounts = [
+        { name: 'root', mountPath: '/host' },
+        { name: 'dev', mountPath: '/dev' },
+      ];
+      const pod = createPod(node, 'node-root', {
+        ...neverRestart,
+        volumes: [
+          { name: 'root', hostPath: { path: '/' } },
+          { name: 'dev', hostPath: { path: '/dev' } },
+        ],
+        containers: [scriptContainer(script, { volumeMounts })],
+      });
+      assert.equal(await pod.output(), 'shared\nread-only\ncontainers\npods\ndevices\n');
+    },
+  },
+  {
     name: 'hostPath, and subPath of a volume',
     run: async (node) => {
       const hostDirectory = `${node.directory}/host`;

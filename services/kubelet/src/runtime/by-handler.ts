@@ -120,6 +120,10 @@ export class RuntimeByHandler implements LocalRuntime {
     return this.#runtimeOfSandbox(podSandboxId).UnenforcedPodLimits?.(podSandboxId) ?? [];
   }
 
+  EnforcesCpuLimits(podSandboxId: string): boolean {
+    return this.#runtimeOfSandbox(podSandboxId).EnforcesCpuLimits?.(podSandboxId) ?? true;
+  }
+
   MissingCapabilities(containerId: string): readonly string[] {
     return this.#runtimeOfContainer(containerId).MissingCapabilities?.(containerId) ?? [];
   }

@@ -83,7 +83,10 @@ export async function describeUnenforced(
 ): Promise<string | undefined> {
   const { pod, container, sandbox, id } = created;
   const folders = ((await runtime.UnprotectedDeviceFolders?.(id)) ?? []).join(' and ');
+  const cpuLimit = container.resources?.limits?.cpu ?? pod.spec?.resources?.limits?.cpu;
+  const ignoresCpuLimit = quantityValue(cpuLimit) > 0 && runtime.EnforcesCpuLimits?.(sandbox.id) === false;
   const features = [
+    ...(ignoresCpuLimit ? [`its CPU limit of ${cpuLimit}`] : []),
     ...unenforcedSettings(world, pod, container, runtime.UnenforcedPodLimits?.(sandbox.id) ?? []),
     ...(folders ? [`a device cgroup, so not all devices are blocked in the host's ${folders}`] : []),
     ...describeMissingCapabilities(runtime.MissingCapabilities?.(id) ?? []),

@@ -182,6 +182,30 @@ schedulerConfig: s.yaml`);
   t.strictSame(config.options, [{ name: 'schedulerConfig', text: '/home/s.yaml', line: 6 }]);
 });
 
+t.test('extraMounts reach only the kubelet of their node', async (t) => {
+  const parseMount = (text: string) => parseConfig(`nodes: [{extraMounts: [${text}]}, {}]`);
+  const config = parseMount('{hostPath: ./site, containerPath: /srv/site/, readOnly: true}');
+  const cluster = withConfig(baseCluster, config, false);
+  t.strictSame(JSON.parse(flagOf(cluster, 'node-1', '--extra-mounts') ?? ''), [
+    { hostPath: '/home/site', containerPath: '/srv/site', readOnly: true },
+  ]);
+  t.notMatch(
+    components(cluster)
+      .find(({ name }) => name === 'node-2')
+      ?.args.join(),
+    'extra-mounts',
+  );
+  for (const [text, message] of [
+    ['{hostPath: /a}', /needs a containerPath/],
+    ['{hostPath: "", containerPath: /a}', /needs a hostPath/],
+    ['{hostPath: /a, containerPath: a}', /must be an absolute path/],
+    ['{hostPath: ~/a, containerPath: /a}', /cannot begin with ~/],
+    ['{hostPath: /a, containerPath: /a, readOnly: "true"}', /true or false/],
+    ['{hostPath: /a, containerPath: /a, readonly: true}', /has no field 'readonly'/],
+  ] as const)
+    t.throws(() => parseMount(text), message, text);
+});
+
 t.test('in an existing cluster, --config marks etcd members and nodes as joining or leaving', async (t) => {
   const grownCluster = withConfig(
     withoutKinds(baseCluster, ['dns']),

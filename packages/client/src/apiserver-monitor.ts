@@ -18,6 +18,8 @@ export const releaseClientsMethod = 'health.release';
 const serverName = 'kubernetes';
 /** Releases are repeated for clients that arrive later. The pause doubles up to this limit. */
 const releasePauseMaxMs = 4_000;
+/** How long `whenConnected` waits for an apiserver that has returned. */
+const reconnectMsMax = 250;
 
 export interface ApiserverMonitorOptions {
   /** The HTTPS addresses. An apiserver that is not serving is still monitored after it has left this list. */
@@ -45,6 +47,7 @@ export class ApiserverMonitor {
   readonly #options: ApiserverMonitorOptions;
   readonly #servers = new Map<string, Monitored>();
   readonly #unsubscribe: () => void;
+  #hasEverConnected = false;
 
   constructor({ world, telemetry }: Omit<WireContext, 'links'>, options: ApiserverMonitorOptions) {
     // Link faults do not affect the HTTPS clients, so they must not affect their health checks.
@@ -62,6 +65,25 @@ export class ApiserverMonitor {
       const probe = probeOf(address);
       return probe?.client.connected === true && !probe.isNotServing;
     });
+  }
+
+  /** Returns the addresses to which the monitor has a connection. It closes when the apiserver exits. */
+  connected<T extends Address>(addresses: readonly T[]): readonly T[] {
+    return addresses.filter((address) => this.#servers.get(addressKeyOf(address))?.probe.client.connected);
+  }
+
+  /**
+   * Calls `callback` when `connected` is up to date. After the monitor has lost all apiservers, it first
+   * dials them again, because one may have returned since the last attempt.
+   */
+  whenConnected(callback: () => void): void {
+    const probes = [...this.#servers.values()].map(({ probe }) => probe);
+    if (!this.#hasEverConnected || probes.length < 2 || probes.some(({ client }) => client.connected)) {
+      callback();
+      return;
+    }
+    for (const { client } of probes) client.redial?.();
+    void Promise.race(probes.map((probe) => probe.check(reconnectMsMax))).then(callback);
   }
 
   stop(): void {
@@ -93,6 +115,7 @@ export class ApiserverMonitor {
     const server = this.#servers.get(key);
     if (server === undefined) return;
     const { probe } = server;
+    this.#hasEverConnected ||= probe.client.connected;
     if (probe.isNotServing && probe.client.connected) {
       if (server.releases !== undefined) return;
       server.releases = new AbortController();

@@ -73,10 +73,7 @@ export interface ConnectionCount {
   readonly fromMs: number;
   readonly toMs: number;
   readonly succeeded: number;
-  /**
-   * Connections that reached no pod. A connection that succeeds on retry with another pod does not count as
-   * failed.
-   */
+  /** Connections that reached no pod. */
   readonly failed: number;
   /** How many succeeded only because the proxy avoided a failing pod. Kubernetes would have failed them. */
   readonly retried?: number | undefined;

@@ -113,17 +113,6 @@ t.test(
   },
 );
 
-t.test('a connection that is retried and denied on two nodes is reported only once', async (t) => {
-  const joiner = new ConnectionJoiner();
-  joiner.add(hopRecord('a', 'load-balancer', { outcome: 'refused', abandoned: ['l:1'], upstream: 'l:2' }), 0);
-  for (const source of ['l:1', 'l:2'])
-    joiner.add(hopRecord(source, 'kube-proxy', { outcome: 'denied', source }), 0);
-  t.strictSame(
-    takeConnections(joiner, 3_000).map(({ id, outcome }) => `${id} ${outcome}`),
-    ['l:2 denied'],
-  );
-});
-
 t.test('a DNS query belongs to the next connection of the same client to that Service', async (t) => {
   const joiner = new ConnectionJoiner();
   joiner.add(

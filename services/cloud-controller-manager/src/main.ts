@@ -75,9 +75,6 @@ void runComponent({
           : { world, directory: resolve(flags['disk-dir']), instance: config.name },
       ingressHost: flags['ingress-host'],
       ingressNodePorts: parseNodePorts(flags['ingress-node-ports']),
-      // Node health checks are needed only if each node has a separate network, and can therefore be
-      // partitioned.
-      checksNodes: network === 'interface',
       hasStandby: flags['has-standby'],
     });
   },

@@ -7,7 +7,6 @@ import {
   monitorInformers,
   QueueMetrics,
   runControllers,
-  wireProbes,
 } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { currentValueOf, type MaybeLive, onChange, serveWire } from '@kubelab/wire';
@@ -27,8 +26,6 @@ export interface CloudControllerManagerConfig extends ComponentConfig, MachineOp
   readonly ingressHost: string;
   /** Default: Ingresses have no NodePorts. */
   readonly ingressNodePorts?: IngressNodePorts | undefined;
-  /** Ingresses avoid the pods of `nodes` whose kubelet does not respond. Default: false. */
-  readonly checksNodes?: boolean;
   /** Whether another instance can take over. Default: false. */
   readonly hasStandby?: MaybeLive<boolean>;
 }
@@ -67,10 +64,6 @@ export async function startCloudControllerManager(
     host: config.ingressHost,
     certificate: tls.certPem === '' ? undefined : { cert: tls.certPem, key: tls.keyPem },
     telemetry,
-    checkedNodes:
-      config.checksNodes === true
-        ? { names: config.nodes ?? [], openProbe: wireProbes(context, tls) }
-        : undefined,
     nodePorts: config.ingressNodePorts,
     onServingChanged: (isServing) => {
       servesIngresses = isServing;

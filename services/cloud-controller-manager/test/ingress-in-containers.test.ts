@@ -1,21 +1,13 @@
-// Tests the Ingress features for clusters whose nodes are containers: fixed NodePorts, fast leader failover
-// and node health checks.
+// Tests the Ingress features for clusters whose nodes are containers: fixed NodePorts and fast leader
+// failover.
 
-import {
-  type EndpointSlice,
-  endpointSliceKind,
-  type Ingress,
-  type Node,
-  type Service,
-  serviceKind,
-} from '@kubelab/api';
+import { type EndpointSlice, endpointSliceKind, type Ingress, type Service, serviceKind } from '@kubelab/api';
 import { Client, electionTimes, LeaderElector } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { createRealWorld, waitForAbort } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import t from 'tap';
 import { ingressController } from '../src/controllers/ingress.js';
 import { ingressKind } from '../src/ingress/kinds.js';
-import { NodeChecks } from '../src/ingress/node-checks.js';
 import type { IngressNodePorts } from '../src/ingress/service.js';
 import { CloudCluster, controllerUser } from './harness.js';
 
@@ -102,28 +94,4 @@ t.test('while Ingresses are served, an unresponsive leader is replaced within fi
   await cluster.advance(5_000);
   t.ok(secondElector.isLeader);
   await cluster.runUntilDone(() => secondElector.stop());
-});
-
-t.test('requests avoid the pods of an unresponsive node, unless there are no other pods', async (t) => {
-  const makeNode = (node: string): Node => ({
-    apiVersion: 'v1',
-    kind: 'Node',
-    metadata: { name: node },
-    status: {
-      addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
-      daemonEndpoints: { kubeletEndpoint: { Port: 10_250 } },
-    },
-  });
-  const checks = new NodeChecks(
-    createRealWorld({ host: 'test' }),
-    { get: makeNode },
-    {
-      names: ['node-1', 'node-2'],
-      openProbe: (target) => ({ check: async () => target.name === 'node-1', close: () => {} }),
-    },
-  );
-  await new Promise<void>((resolve) => checks.whenHealthKnown(resolve));
-  const backendOn = (nodeName: string) => ({ host: '10.244.0.2', port: 80, nodeName });
-  t.strictSame(checks.healthyBackends([backendOn('node-1'), backendOn('node-2')]), [backendOn('node-1')]);
-  t.strictSame(checks.healthyBackends([backendOn('node-2')]), [backendOn('node-2')]);
 });

@@ -23,13 +23,12 @@ const echoRequest: RequestListener = async (request, response) => {
 };
 
 /**
- * Starts an Ingress server with one working backend, and returns the HTTP port. The path `/retry` has an
+ * Starts an Ingress server with one working backend, and returns the HTTP port. The path `/dead` has an
  * additional backend, which comes first and refuses connections.
  */
 async function startIngress(
   t: { teardown(cleanUp: () => void): void },
   backendHandler = echoRequest,
-  isStrict = false,
 ): Promise<number> {
   const backend = createServer({ maxHeaderSize }, backendHandler);
   await new Promise<void>((resolve) => backend.listen(0, host, resolve));
@@ -39,12 +38,11 @@ async function startIngress(
     defaultCertificate: undefined,
     findCertificate: () => undefined,
     reports,
-    isStrict,
     onInvalidCertificate: () => {},
     findRoute: (_host, rule) => {
       const liveBackend = { host, port, name: 'web-1' };
       const routesByPath: Record<string, Partial<Route>> = {
-        '/retry': { backends: [{ host: '127.64.9.9', port, name: 'web-0' }, liveBackend] },
+        '/dead': { backends: [{ host: '127.64.9.9', port, name: 'web-0' }, liveBackend] },
         '/two': { backends: [liveBackend, liveBackend] },
         '/empty': { backends: [] },
         '/denied': { backends: [], deniedBackend: liveBackend },
@@ -65,16 +63,17 @@ async function startIngress(
   return (await server.listen()).http;
 }
 
-t.test('each request is counted for its Service, and recorded with its attempts', async (t) => {
+t.test('each request is counted for its Service, and recorded with its backend', async (t) => {
   const port = await startIngress(t);
-  for (const path of ['/retry', '/empty', '/denied']) {
+  for (const path of ['/dead', '/dead', '/empty', '/denied']) {
     const client = connect({ host, port });
     client.write(`GET ${path}?token=secret HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n`);
     await text(client);
   }
   const hops = telemetry.messages.recent().map(({ hop }) => hop);
   t.match(hops, [
-    { outcome: 'ok', status: 200, sentBytes: 64, attempts: [{ result: 'refused' }, { name: 'web-1' }] },
+    { outcome: 'refused', status: 502, attempts: [{ name: 'web-0', result: 'refused' }] },
+    { outcome: 'ok', status: 200, sentBytes: 63, attempts: [{ name: 'web-1' }] },
     { outcome: 'refused', status: 503, reason: /no ready endpoint/ },
     { outcome: 'denied', status: 502, ingress: 'default/shop' },
   ]);
@@ -86,7 +85,7 @@ t.test('each request is counted for its Service, and recorded with its attempts'
     counts.reduce((sum, count) => sum + (count[field] ?? 0), 0),
   );
   // The denied request also counts as failed.
-  t.strictSame(totals, [1, 2, 1]);
+  t.strictSame(totals, [1, 3, 1]);
 });
 
 t.test('a request that offers HTTP/2 is served with HTTP/1.1', async (t) => {
@@ -149,13 +148,7 @@ t.test('the server keeps serving after accept() errors', async (t) => {
   t.match(await text(client), /GET \/a/);
 });
 
-t.test('in strict mode, a refused connection is not retried on another backend', async (t) => {
-  const url = `http://${host}:${await startIngress(t, echoRequest, true)}/retry`;
-  const fetchStatus = async () => (await fetch(url, { method: 'HEAD' })).status;
-  t.strictSame([await fetchStatus(), await fetchStatus()], [502, 200]);
-});
-
-t.test('a POST is retried only if it was not delivered', async (t) => {
+t.test('a request whose backend fails is not sent to another backend', async (t) => {
   const receivedMethods: unknown[] = [];
   const port = await startIngress(t, ({ method, socket }) => {
     receivedMethods.push(method);
@@ -163,6 +156,5 @@ t.test('a POST is retried only if it was not delivered', async (t) => {
   });
   for (const method of ['POST', 'GET'])
     t.equal((await fetch(`http://${host}:${port}/two`, { method })).status, 502);
-  t.strictSame(receivedMethods, ['POST', 'GET', 'GET']);
-  t.equal((await fetch(`http://${host}:${await startIngress(t)}/retry`, { method: 'POST' })).status, 200);
+  t.strictSame(receivedMethods, ['POST', 'GET']);
 });

@@ -239,20 +239,15 @@ t.test('a connection is drawn through its visible hops, and a failed attempt sto
   );
 });
 
-t.test('a failed connection is unresolved until the client reaches every pod that it tried', async (t) => {
+t.test('a failed connection is unresolved until the client reaches the same pod', async (t) => {
   const connectionTo = (...pods: string[]): Connection => ({
     ...connection,
     hops: [buildHop('kube-proxy', 'kube-proxy-1', ...pods)],
   });
-  const [refusedConnection, reroutedConnection] = [
-    { ...connectionTo(), outcome: 'refused' } as const,
-    connectionTo('a', 'b'),
-  ];
-  t.strictSame(unresolvedFailures([connectionTo('a'), refusedConnection]), [refusedConnection]);
-  t.strictSame(unresolvedFailures([refusedConnection, reroutedConnection, connectionTo('b')]), [
-    reroutedConnection,
-  ]);
-  t.strictSame(unresolvedFailures([reroutedConnection, connectionTo('b'), connectionTo('a')]), []);
+  const refused = (...pods: string[]): Connection => ({ ...connectionTo(...pods), outcome: 'refused' });
+  t.strictSame(unresolvedFailures([connectionTo('a'), refused()]), [refused()]);
+  t.strictSame(unresolvedFailures([refused(), refused('a'), connectionTo('b')]), [refused('a')]);
+  t.strictSame(unresolvedFailures([refused('a'), connectionTo('b'), connectionTo('a')]), []);
 });
 
 t.test("load balancer and API endpoint hops count as messages on the topology's links", async (t) => {

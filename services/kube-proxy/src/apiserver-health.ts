@@ -17,7 +17,7 @@ interface ApiserverHealthOptions {
   readonly log: Logger;
   readonly connect: ConnectStream;
   readonly meter: HandshakeMeter;
-  readonly monitor: Pick<ApiserverMonitor, 'serving'>;
+  readonly monitor: Pick<ApiserverMonitor, 'serving' | 'connected' | 'whenConnected'>;
 }
 
 interface Suspect {
@@ -29,11 +29,11 @@ interface Suspect {
 const keyOf = ({ host, port }: Backend): string => `${host}:${port}`;
 
 /**
- * Keeps new connections away from an apiserver that has lost etcd, or has stopped responding. The kernel
- * still accepts connections for a paused process, so the balancer does not notice such a failure.
+ * The health checks of the API endpoint. They keep new connections away from an apiserver that is down, has
+ * lost etcd, or has stopped responding. The monitor's connections show the first two.
  *
- * The clients' handshakes serve as health checks, so an idle cluster pays nothing. Once an apiserver gets no
- * more clients, the endpoint checks it: it connects, sends a FIN, and waits for the process to close too.
+ * The clients' handshakes show the third sooner. Once such an apiserver gets no more clients, the endpoint
+ * checks it: it connects, sends a FIN, and waits for the process to close too.
  */
 export class ApiserverHealth implements BackendHealth {
   readonly #options: ApiserverHealthOptions;
@@ -45,7 +45,7 @@ export class ApiserverHealth implements BackendHealth {
   }
 
   whenKnown(callback: () => void): void {
-    callback();
+    this.#options.monitor.whenConnected(callback);
   }
 
   /**
@@ -56,8 +56,14 @@ export class ApiserverHealth implements BackendHealth {
     const responsive = listener.backends.filter(
       (backend) => !this.#suspects.get(keyOf(backend))?.isUnresponsive,
     );
-    const serving = this.#options.monitor.serving(responsive);
-    return { preferred: { backends: serving.length > 0 ? serving : responsive }, ...listener };
+    const { monitor } = this.#options;
+    const choices = [
+      monitor.connected(monitor.serving(responsive)),
+      monitor.connected(responsive),
+      monitor.connected(listener.backends),
+      responsive,
+    ];
+    return { ...listener, backends: choices.find((backends) => backends.length > 0) ?? listener.backends };
   }
 
   /** Implements `TcpConnectionOptions.beginResponseWait`. */
@@ -78,6 +84,8 @@ export class ApiserverHealth implements BackendHealth {
     return (hasResponse) => {
       endWait(hasResponse);
       if (hasResponse) this.#clear(backend);
+      // The attempt to connect has timed out.
+      else if (firstBytes === undefined && !this.#suspects.has(keyOf(backend))) this.#check(backend);
     };
   }
 
@@ -90,7 +98,7 @@ export class ApiserverHealth implements BackendHealth {
     this.#suspects.delete(keyOf(backend));
   }
 
-  /** The checks also end if they cannot connect, because the balancer avoids such an apiserver by itself. */
+  /** The checks also end if they cannot connect, because the monitor notices such an apiserver. */
   #check(backend: Backend): void {
     const { connect, meter, timers } = this.#options;
     // The meter times the checks too. Otherwise, a stall would seem to end with its last client.

@@ -21,7 +21,7 @@ void runComponent({
     },
     'load-balancer-ip': {
       kind: 'list',
-      description: "addresses of load balancers whose connections to NodePorts go to this node's pods first",
+      description: 'addresses of load balancers, so that traces do not take them for clients',
       default: '',
     },
     'meeting-address': {

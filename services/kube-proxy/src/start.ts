@@ -39,7 +39,7 @@ export interface KubeProxyConfig extends ComponentConfig {
   readonly network: 'loopback' | 'interface';
   /** How connections to Services get to their endpoints (README.md). Default: userspace. */
   readonly proxyMode?: 'userspace' | 'nftables' | undefined;
-  /** The connections of these load balancers to NodePorts go to this node's pods first. */
+  /** The addresses of load balancers, whose connections are traced as relayed. */
   readonly loadBalancerIps?: readonly string[];
   /**
    * Set if several kube-proxies share the addresses of Services: a local TCP address through which they
@@ -348,10 +348,8 @@ function localNodeInput(node: Node | undefined, config: KubeProxyConfig) {
   const topology = node === undefined ? undefined : topologyOf(node);
   const { internalIps } = nodeHosts(config);
   const isShared = config.network === 'loopback';
-  const { loadBalancerIps = [] } = config;
   return {
     zone: topology?.zone,
-    balancerSources: loadBalancerIps.length === 0 ? undefined : hostCidrs(loadBalancerIps),
     unsharedHosts: isShared ? internalIps : undefined,
     localSources: [...(topology?.sources ?? []), ...(isShared ? [] : hostCidrs(internalIps))],
   };

@@ -1,8 +1,7 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { createTelemetry, silentTelemetry } from '@kubelab/telemetry';
+import { createTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { Balancer } from '../src/proxy/balancer.js';
 import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
 import type { Backend } from '../src/rules/endpoints.js';
 import type { DesiredListener } from '../src/rules/rules.js';
@@ -144,30 +143,21 @@ t.test('a client with session affinity stays with its backend', async (t) => {
   t.not(await backendNameAt(port), firstBackend, 'the client moves when its backend is removed');
 });
 
-t.test('connections skip a backend that refuses them, and are reset if all backends refuse', async (t) => {
+t.test('a backend that refuses connections keeps its share, and its clients are reset', async (t) => {
   const liveBackend = await startBackend(t, 'alive');
   const deadBackend = { host: '127.0.0.1', port: 1, name: 'dead' };
   const { proxy } = startProxy(t);
   const port = await findFreePort();
-  proxy.apply([createListener(port, [deadBackend, liveBackend, { ...deadBackend, port: 2 }])]);
+  const connectFourTimes = async () => {
+    const results: string[] = [];
+    for (let index = 0; index < 4; index += 1) results.push(await backendNameAt(port));
+    return results;
+  };
+  proxy.apply([createListener(port, [deadBackend, liveBackend])]);
   await proxy.whenBindAttempted();
-  const backendNames = await Promise.all(Array.from({ length: 12 }, () => backendNameAt(port)));
-  t.strictSame(new Set(backendNames), new Set(['alive']));
-  proxy.apply([createListener(port, [deadBackend])]);
-  t.equal(await backendNameAt(port), 'ECONNRESET', 'when all backends refuse, the client is reset');
-});
-
-t.test('a backend that refused a connection is tried last for a second', async (t) => {
-  const dead = { host: '127.0.0.1', port: 1, name: 'dead' };
-  const alive = { host: '127.0.0.1', port: 2, name: 'alive' };
-  const listener = createListener(80, [dead, alive]);
-  const balancer = new Balancer();
-  const chooseAt = (nowMs: number, ...refusedBackends: Backend[]) =>
-    balancer.choose(listener, { client: '127.0.0.1', nowMs, refusedBackends })?.name;
-  balancer.markFailed(dead, 0);
-  t.strictSame([chooseAt(0), chooseAt(500), chooseAt(999)], ['alive', 'alive', 'alive']);
-  t.equal(chooseAt(999, alive), 'dead', 'it is still tried if all others refuse');
-  t.strictSame([chooseAt(1_000), chooseAt(1_000)], ['dead', 'alive']);
+  t.strictSame(await connectFourTimes(), ['ECONNRESET', 'alive', 'ECONNRESET', 'alive']);
+  proxy.apply([createListener(port, [deadBackend, liveBackend], 60_000)]);
+  t.strictSame(await connectFourTimes(), Array(4).fill('ECONNRESET'), 'session affinity keeps the backend');
 });
 
 t.test('changed endpoints apply to new connections; existing ones continue', async (t) => {
@@ -225,26 +215,6 @@ t.test('a connection outlives its Service, and keeps its address in use', async 
   proxy.stop();
   t.equal(await existingClient.readLine(), 'end');
   t.strictSame(proxy.hostsInUse(), []);
-});
-
-t.test('connections that plain round robin would have sent to a dead backend count as retried', async (t) => {
-  const outcomes: string[] = [];
-  const telemetry = silentTelemetry(world, 'kube-proxy', 'test');
-  // With a stopped clock, the dead backend is tried once and then avoided.
-  const frozenWorld = { ...world, clock: { ...world.clock, monotonicMs: () => 0 } };
-  const proxy = new TcpProxy({
-    world: frozenWorld,
-    telemetry,
-    counter: { add: (_port, outcome) => outcomes.push(outcome) },
-  });
-  t.teardown(() => proxy.stop());
-  const port = await findFreePort();
-  proxy.apply([
-    createListener(port, [{ host: '127.0.0.1', port: 1, name: 'dead' }, await startBackend(t, 'a')]),
-  ]);
-  await proxy.whenBindAttempted();
-  for (let index = 0; index < 4; index += 1) await backendNameAt(port);
-  t.strictSame(outcomes, ['retried', 'succeeded', 'retried', 'succeeded'], 'one of two endpoints is dead');
 });
 
 t.test('a NodePort that another process uses is logged once, and served when it is free', async (t) => {

@@ -17,11 +17,9 @@ import {
   publishStatusOf,
 } from '../src/load-balancer/published-annotation.js';
 import { parsePublishedPorts } from '../src/load-balancer/published-ports.js';
-import { hostCidrs } from '../src/node-hosts.js';
-import { Balancer } from '../src/proxy/balancer.js';
 import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
 import type { Backend } from '../src/rules/endpoints.js';
-import { type DesiredListener, desiredListeners } from '../src/rules/rules.js';
+import type { DesiredListener } from '../src/rules/rules.js';
 
 const world = createRealWorld({ host: 'load-balancer-test' });
 const publishedPorts = parsePublishedPorts(['30080-30099=127.0.0.1:50080', '31080=127.0.0.1:51080']);
@@ -59,10 +57,9 @@ function listenerOf(spec: Service['spec'], slice: EndpointSlice): DesiredListene
 
 const joinNames = (backends: readonly Backend[] = []) => backends.map(({ name }) => name).join(' ');
 
-t.test('a published NodePort forwards to the nodes that serve it, preferring nodes with pods', async (t) => {
+t.test('a published NodePort forwards to the nodes that serve it', async (t) => {
   const clusterPolicyListener = listenerOf({}, sliceWithPodsOn(1, 1, 3));
   t.equal(joinNames(clusterPolicyListener?.backends), 'node-1 node-2 node-3');
-  t.equal(joinNames(clusterPolicyListener?.preferred?.backends), 'node-1 node-1 node-3');
   t.equal(joinNames(listenerOf({ externalTrafficPolicy: 'Local' }, sliceWithPodsOn(2))?.backends), 'node-2');
   t.strictSame(listenerOf({}, sliceWithPodsOn())?.backends, [], 'no backends without pods');
   t.equal(listenerOf({ ports: [{ port: 80, nodePort: 30_100 }] }, sliceWithPodsOn(1)), undefined);
@@ -85,23 +82,6 @@ t.test('nodes that are excluded or created manually get no connections', async (
     ['node-1', 'node-2'],
   );
   t.strictSame(targets, [{ name: 'node-1', host: '10.0.0.1' }]);
-});
-
-t.test('kube-proxy sends load balancer connections to pods on its node, unless they refuse', async (t) => {
-  const [, listener] = desiredListeners({
-    services: [createService()],
-    slices: [sliceWithPodsOn(1, 2)],
-    nodeName: 'node-2',
-    nodePortHosts: ['0.0.0.0'],
-    balancerSources: hostCidrs(['172.30.64.15']),
-  }).toSorted((a, b) => a.port - b.port);
-  if (listener === undefined) throw new Error('the NodePort has no listener');
-  const balancer = new Balancer();
-  const chooseTwice = (client: string, refusedBackends: readonly Backend[] = []) =>
-    [1, 2].map(() => balancer.choose(listener, { client, nowMs: 0, refusedBackends })?.nodeName).toSorted();
-  t.strictSame(chooseTwice('172.30.64.15'), ['node-2', 'node-2']);
-  t.strictSame(chooseTwice('172.30.64.15', listener.preferred?.backends), ['node-1', 'node-1']);
-  t.strictSame(chooseTwice('172.30.64.1'), ['node-1', 'node-2']);
 });
 
 t.test('nodes that fail health checks are avoided, even if they accept connections', async (t) => {
@@ -135,10 +115,7 @@ t.test('nodes that fail health checks are avoided, even if they accept connectio
   const proxy = new TcpProxy({ world, health, telemetry: silentTelemetry(world, 'load-balancer', 'test') });
   t.teardown(() => proxy.stop());
   const applyBackends = (to: readonly Backend[]) => {
-    const preferred = { backends: backends.slice(0, 2) };
-    proxy.apply([
-      { ...frontend, key: 'front', service: 'web', backends: to, preferred, affinityMs: undefined },
-    ]);
+    proxy.apply([{ ...frontend, key: 'front', service: 'web', backends: to, affinityMs: undefined }]);
   };
   applyBackends(backends);
   await proxy.whenBindAttempted();
@@ -150,17 +127,17 @@ t.test('nodes that fail health checks are avoided, even if they accept connectio
     return [...new Set(responses)].toSorted().join(' ');
   };
   t.equal(checkCount, 0, 'without connections there are no checks');
-  t.equal(await reachedNodes(), 'node-1 node-2');
+  t.equal(await reachedNodes(), 'node-1 node-2 node-3');
   // Without sharing, each of the 4 connections would check 3 kubelets and 3 kube-proxies.
   t.ok(checkCount < 4 * 6, 'connections share a round of checks');
   failureStates.set('node-2', 'dead');
-  t.equal(await reachedNodes(), 'node-1', 'a node whose kubelet is dead is avoided');
+  t.equal(await reachedNodes(), 'node-1 node-3', 'a node whose kubelet is dead is avoided');
   failureStates.clear();
-  t.equal(await reachedNodes(), 'node-1 node-2', 'the node is back');
+  t.equal(await reachedNodes(), 'node-1 node-2 node-3', 'the node is back');
   for (const { name } of nodes) failureStates.set(`kube-proxy of ${name}`, 'dead');
-  t.equal(await reachedNodes(), 'node-1 node-2', 'if all checks fail, they are ignored');
+  t.equal(await reachedNodes(), 'node-1 node-2 node-3', 'if all checks fail, they are ignored');
   failureStates.delete('kube-proxy of node-3');
-  t.equal(await reachedNodes(), 'node-3', 'a node without pods is used if it is the only healthy node');
+  t.equal(await reachedNodes(), 'node-3', 'the only healthy node gets all connections');
   applyBackends(backends.slice(0, 2));
   t.equal(await reachedNodes(), 'refused', 'with the policy Local, a node without pods is not used');
   failureStates.clear();

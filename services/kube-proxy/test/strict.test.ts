@@ -1,5 +1,4 @@
-// Tests kube-proxy's strict mode, in which a connection to a dead endpoint is not retried on another
-// endpoint.
+// Tests the random choice of a strict cluster, and that a SYN keeps its endpoint in nftables mode.
 
 import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -21,18 +20,16 @@ const listener = {
   affinityMs: undefined,
 };
 
-t.test('a strict proxy chooses at random, never retries, and ignores failures', async (t) => {
+t.test('a strict proxy chooses at random', async (t) => {
   const balancer = new Balancer({ ...createSimulation({ seed: 1 }).world('proxy'), isStrict: true });
-  const choiceInput = { client: '10.244.1.2', nowMs: 0, refusedBackends: [] };
+  const client = '10.244.1.2';
   const sampleChoices = (affinityMs?: number) =>
-    Array.from({ length: 400 }, () => balancer.choose({ ...listener, affinityMs }, choiceInput)?.name);
-  balancer.markFailed(deadBackend, 0);
-  // The dead backend still gets about half of the 400 connections.
+    Array.from({ length: 400 }, () => balancer.choose({ ...listener, affinityMs }, client, 0)?.name);
+  // Each backend gets about half of the 400 connections.
   t.ok(Math.abs(sampleChoices().filter((name) => name === 'dead').length - 200) < 40);
   // Round robin would never choose the same backend three times in a row.
   t.match(sampleChoices().join(), 'dead,dead,dead');
-  t.equal(balancer.choose(listener, { ...choiceInput, refusedBackends: [deadBackend] }), undefined);
-  t.equal(balancer.choose({ ...listener, backends: [] }, choiceInput), undefined);
+  t.equal(balancer.choose({ ...listener, backends: [] }, client, 0), undefined);
   t.equal(new Set(sampleChoices(1_000)).size, 1, 'session affinity still applies');
 });
 

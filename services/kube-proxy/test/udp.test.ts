@@ -123,20 +123,20 @@ t.test('each UDP client keeps its backend, and gets its own responses', async (t
   );
 });
 
-t.test('a datagram that an endpoint refuses is sent to another one', async (t) => {
+t.test('a flow keeps an endpoint that refuses its datagrams, until the endpoint is removed', async (t) => {
   const [a, b] = await Promise.all([startBackend(t, 'a'), startBackend(t, 'b')]);
-  const { port, setBackends, proxy } = await startProxy(t);
+  const { port, setBackends } = await startProxy(t);
   a.stop();
   await setBackends([a, b]);
-  const request = await connectClient(t, port);
-  t.equal(await request('1'), 'b:1', 'the first datagram of a flow');
-  const c = await startBackend(t, 'c');
-  await setBackends([b, c]);
-  b.stop();
-  t.equal(await request('2'), 'c:2', 'a later datagram');
-  c.stop();
-  t.equal(await request('3'), 'silence', 'if all endpoints refuse, the datagram is lost');
-  t.equal(proxy.flowCount(), 0);
+  const [request, otherRequest] = [await connectClient(t, port), await connectClient(t, port)];
+  t.equal(await request('1'), 'silence');
+  t.equal(await otherRequest('2'), 'b:2');
+  const restarted = await bindSocket(t, a.host, a.port);
+  restarted.on('message', (data, from) => restarted.send(`a:${data}`, from.port, from.address));
+  t.equal(await request('3'), 'a:3');
+  await setBackends([b]);
+  t.equal(await request('4'), 'b:4');
+  t.strictSame(b.received, ['2', '4'], 'no datagram is sent again');
 });
 
 t.test('a removed endpoint gets no further datagrams', async (t) => {
@@ -152,29 +152,6 @@ t.test('a removed endpoint gets no further datagrams', async (t) => {
   t.equal(await request('3'), 'ECONNREFUSED', 'a Service without endpoints refuses datagrams');
   await setBackends([b]);
   t.equal(await request('4'), 'b:4');
-});
-
-t.test('unanswered datagrams are resent to another endpoint when their endpoint is removed', async (t) => {
-  const stallingBackend = await bindSocket(t, '127.0.0.1');
-  const received: string[] = [];
-  stallingBackend.on('message', (data, { port, address }) => {
-    received.push(data.toString());
-    // Answer only the first of the two queries, once both have arrived.
-    if (received.length === 2) stallingBackend.send(`silent:${received[0]}`, port, address);
-  });
-  const b = await startBackend(t, 'b');
-  const { port, setBackends } = await startProxy(t);
-  await setBackends([{ host: '127.0.0.1', port: stallingBackend.address().port, name: 'silent' }]);
-  const socket = createSocket('udp4');
-  t.teardown(() => socket.close());
-  await new Promise<void>((resolve) => socket.connect(port, host, resolve));
-  const responses: string[] = [];
-  socket.on('message', (data) => responses.push(data.toString()));
-  for (const text of ['A', 'AAAA']) socket.send(text);
-  while (responses.length < 1) await world.timers.sleep(1);
-  await setBackends([b]);
-  while (responses.length < 2) await world.timers.sleep(10);
-  t.strictSame(responses, ['silent:A', 'b:AAAA']);
 });
 
 t.test('the number of UDP flows is limited: the flow that was idle longest is closed', async (t) => {

@@ -11,11 +11,6 @@ export function forwardDatagrams(world: World, socket: Socket, target: Address):
   // An error concerns a single datagram, for example one to a client that has gone away.
   socket.on('error', () => undefined);
   const backend = { ...target, name: `${target.host}:${target.port}` };
-  const server = new UdpServer(socket, {
-    world,
-    // If nothing listens at the target yet, the flow closes, and the client's next datagram starts a new
-    // flow.
-    chooseBackend: (_client, failedBackends) => (failedBackends.length === 0 ? backend : undefined),
-  });
+  const server = new UdpServer(socket, { world, chooseBackend: () => backend });
   return () => server.close();
 }

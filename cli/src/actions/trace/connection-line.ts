@@ -56,7 +56,7 @@ export function formatConnection(
     `${protocol.toLowerCase()}${service === '' ? '' : ` service/${shortKey(service)}`}`,
     styled(
       terminal,
-      hasFailed(connection) ? 'red' : result === 'rerouted' || result === 'stalled' ? 'yellow' : 'green',
+      hasFailed(connection) ? 'red' : result === 'stalled' ? 'yellow' : 'green',
       status ? `${result} ${status}` : result,
     ),
     isBrief ? duration : `${sentBytes} B sent, ${receivedBytes} B received, ${duration}`,

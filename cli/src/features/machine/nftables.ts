@@ -48,9 +48,9 @@ async function loadRules(world: World, rules: string): Promise<RulesSupport> {
 }
 
 /** Whether kube-proxy's nftables mode works on this machine. */
-export async function tryServiceRules(world: World, isStrict: boolean): Promise<RulesSupport> {
+export async function tryServiceRules(world: World, _isStrict?: boolean): Promise<RulesSupport> {
   const { sampleServiceRules } = await import('@kubelab/kube-proxy');
-  return tryRules(world, sampleServiceRules(isStrict));
+  return tryRules(world, sampleServiceRules());
 }
 
 export async function tryFeature(world: World, feature: KernelFeature): Promise<RulesSupport> {

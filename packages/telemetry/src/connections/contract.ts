@@ -7,10 +7,7 @@
 /** `reset`: the connection broke after a backend had accepted it. `denied`: a NetworkPolicy forbids it. */
 export type Outcome = 'open' | 'ok' | 'refused' | 'reset' | 'denied';
 
-/**
- * `unhealthy`: the backend was left out, because it fails its health checks. `removed`: the backend left the
- * Service before it answered a datagram.
- */
+/** Only stored records of earlier releases have `unhealthy` and `removed`. */
 export type AttemptResult =
   | 'connected'
   | 'refused'
@@ -72,11 +69,10 @@ export interface Hop extends HopStart, HopClient {
   readonly by: string;
   readonly startMs: number;
   readonly durationMs: number;
+  /** A proxy makes at most one attempt. Stored records of earlier releases can have more. */
   readonly attempts: readonly Attempt[];
   /** `HOST:PORT` of the socket to the backend, which is the `source` of the next hop. */
   readonly upstream?: string | undefined;
-  /** The sockets of earlier attempts. */
-  readonly abandoned?: readonly string[] | undefined;
   readonly sentBytes: number;
   readonly receivedBytes: number;
   /** The status of an HTTP response. */

@@ -3,12 +3,8 @@ import type { Journal } from '../journal.js';
 
 const periodMs = 1_000;
 
-/**
- * - `retried`: the proxy skipped a failing endpoint, which Kubernetes' kube-proxy would not do. The
- *   connection counts as succeeded, too.
- * - `denied`: a NetworkPolicy forbids the connection. It counts as failed, too.
- */
-export type CountedOutcome = 'succeeded' | 'retried' | 'failed' | 'denied';
+/** `denied`: a NetworkPolicy forbids the connection. It counts as failed, too. */
+export type CountedOutcome = 'succeeded' | 'failed' | 'denied';
 
 /** The totals for one Service port in one period. packages/history reads them as a ConnectionCount. */
 interface PortCount {
@@ -16,7 +12,6 @@ interface PortCount {
   toMs: number;
   succeeded: number;
   failed: number;
-  retried?: number;
   denied?: number;
   failedFromMs?: number;
   failedToMs?: number;
@@ -49,8 +44,7 @@ export class ConnectionCounter {
     }
     count.fromMs = Math.min(count.fromMs, openedAtMs);
     count.toMs = Math.max(count.toMs, openedAtMs);
-    if (outcome === 'retried') count.retried = (count.retried ?? 0) + 1;
-    if (outcome === 'succeeded' || outcome === 'retried') {
+    if (outcome === 'succeeded') {
       count.succeeded += 1;
       return;
     }

@@ -30,10 +30,6 @@ export function hasFailed({ outcome }: Pick<Hop, 'outcome'>): boolean {
   return outcome !== 'ok' && outcome !== 'open';
 }
 
-export function failedAttempts({ hops }: Connection): Attempt[] {
-  return hops.flatMap(({ attempts }) => attempts.filter(({ result }) => result !== 'connected'));
-}
-
 export function lastHop({ hops }: Pick<Connection, 'hops'>): Hop {
   return hops.at(-1) ?? hops[0];
 }
@@ -53,7 +49,7 @@ export function shortKey(key: string): string {
   return key.replace(/^default\//, '');
 }
 
-/** Returns the names from the client to the last backend that was tried. */
+/** Returns the names from the client to the backend. */
 export function routeNamesOf(connection: Connection): string[] {
   const { hops } = connection;
   const proxyNames = hops.map(({ by, ingress }) =>
@@ -64,30 +60,23 @@ export function routeNamesOf(connection: Connection): string[] {
 }
 
 /**
- * Returns why the connection failed, stalled or was retried, or why its backend pod is unknown. Returns '' if
- * there is nothing to explain.
+ * Returns why the connection failed or stalled, or why its backend pod is unknown. Returns '' if there is
+ * nothing to explain.
  */
 export function explainConnection(connection: Connection): string {
   if (hasFailed(connection)) return connection.reason;
   const { outcome, reason, stall } = lastHop(connection);
   if (stall !== undefined) return stall.detail;
   if (outcome === 'ok' && reason !== '') return reason;
-  const [firstFailure, ...otherFailures] = failedAttempts(connection);
-  if (firstFailure !== undefined)
-    return (
-      describeAttempt(firstFailure) + (otherFailures.length > 0 ? `, and ${otherFailures.length} more` : '')
-    );
   return hasNextHop(lastHop(connection))
     ? 'the pod is unknown: the next hop left no record, as with nftables, where the kernel chooses'
     : '';
 }
 
-/** Like the outcome, but a success after a failed attempt is `rerouted`, and `open` may be `stalled`. */
-export function resultOf(connection: Connection): Connection['outcome'] | 'rerouted' | 'stalled' {
-  if (connection.outcome === 'open' && lastHop(connection).stall?.cause !== undefined) return 'stalled';
-  return connection.outcome === 'ok' && failedAttempts(connection).length > 0
-    ? 'rerouted'
-    : connection.outcome;
+/** Like the outcome, but `open` may be `stalled`. */
+export function resultOf(connection: Connection): Connection['outcome'] | 'stalled' {
+  const isStalled = connection.outcome === 'open' && lastHop(connection).stall?.cause !== undefined;
+  return isStalled ? 'stalled' : connection.outcome;
 }
 
 /** False for connections to the API, and for DNS queries that were answered. */

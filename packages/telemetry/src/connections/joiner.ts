@@ -48,8 +48,7 @@ export class ConnectionJoiner {
     const receivedAtMs =
       (hop.outcome === 'open' ? this.#pendingHops.get(hop.id)?.receivedAtMs : undefined) ?? nowMs;
     setBounded(this.#pendingHops, hop.id, { record: { ...record, hop }, receivedAtMs });
-    for (const socket of [hop.upstream ?? [], hop.abandoned ?? []].flat())
-      setBounded(this.#hopsByUpstream, socket, hop);
+    if (hop.upstream !== undefined) setBounded(this.#hopsByUpstream, hop.upstream, hop);
     return true;
   }
 
@@ -99,8 +98,6 @@ export class ConnectionJoiner {
   /** Returns undefined if another hop reports the connection. */
   #buildConnection(hops: Connection['hops']): Connection | undefined {
     const hop = lastHop({ hops });
-    // `abandoned` lists the sockets of attempts that the previous proxy gave up.
-    if (hops.at(-2)?.abandoned?.includes(hop.source)) return undefined;
     const { id, startMs, durationMs, sentBytes, receivedBytes, outcome, reason } = hop;
     const resultFields = { durationMs, sentBytes, receivedBytes, outcome, reason };
     const reportedConnection = this.#connectionsByHopId.get(id);

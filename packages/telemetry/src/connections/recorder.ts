@@ -131,14 +131,13 @@ export class HopTrace {
   readonly #createHeader: CreateHopHeader;
   #header: HopHeader | undefined;
   #client: HopClient | Promise<HopClient> = {};
-  #attempts: readonly Attempt[] = [];
-  #abandonedSockets: readonly string[] | undefined;
+  #attempt: Attempt | undefined;
   #sentBytes = 0;
   #receivedBytes = 0;
   #timer: Timer | undefined;
   #hasEnded = false;
   #stalledAtMs: number | undefined;
-  /** The NetworkPolicy verdict for the backend that is being tried. */
+  /** The NetworkPolicy verdict for the chosen backend. */
   policy: string | undefined;
   upstream: string | undefined;
   status: number | undefined;
@@ -162,18 +161,14 @@ export class HopTrace {
     return this.#sentBytes > 0 && this.#receivedBytes === 0;
   }
 
-  /** Records the local socket of a new attempt to connect to a backend. */
+  /** Records the local socket of the connection to the backend. */
   recordDial(socket: string): void {
-    if (this.upstream !== undefined)
-      this.#abandonedSockets = [...(this.#abandonedSockets ?? []), this.upstream];
     this.upstream = socket;
   }
 
   recordAttempt({ host, port, name = host, nodeName: node }: BackendTarget, result: AttemptResult): void {
     const address = socketText({ address: host, port });
-    const attempt = { name, address, node, result, afterMs: this.#elapsedMs(), policy: this.policy };
-    this.#attempts = [...this.#attempts, attempt];
-    this.policy = undefined;
+    this.#attempt = { name, address, node, result, afterMs: this.#elapsedMs(), policy: this.policy };
   }
 
   /** Counts bytes from and to the client. */
@@ -199,16 +194,14 @@ export class HopTrace {
 
   /** Ends the hop as refused or denied, because no backend accepted the connection. */
   giveUp(noEndpointReason = 'the Service has no ready endpoint for this client'): void {
-    const lastAttempt = this.#attempts.at(-1);
-    if (lastAttempt === undefined) this.end('refused', noEndpointReason);
-    else if (lastAttempt.result === 'denied') this.end('denied', describeAttempt(lastAttempt));
-    else if (this.#attempts.length === 1) this.end('refused', describeAttempt(lastAttempt));
-    else this.end('refused', `all ${this.#attempts.length} attempts failed; ${describeAttempt(lastAttempt)}`);
+    const attempt = this.#attempt;
+    if (attempt === undefined) this.end('refused', noEndpointReason);
+    else this.end(attempt.result === 'denied' ? 'denied' : 'refused', describeAttempt(attempt));
   }
 
   /** `action` completes a sentence that begins with the backend's name. */
   recordBackendFailure(action: string): void {
-    this.end('reset', `${this.#attempts.at(-1)?.name ?? 'the backend'} ${action}`);
+    this.end('reset', `${this.#attempt?.name ?? 'the backend'} ${action}`);
   }
 
   end(outcome: Exclude<Outcome, 'open'>, reason = ''): void {
@@ -249,9 +242,8 @@ export class HopTrace {
       role,
       by: instance,
       durationMs: this.#elapsedMs(),
-      attempts: this.#attempts,
+      attempts: this.#attempt === undefined ? [] : [this.#attempt],
       upstream: this.upstream,
-      abandoned: this.#abandonedSockets,
       sentBytes: this.#sentBytes,
       receivedBytes: this.#receivedBytes,
       status: this.status,

@@ -2,8 +2,6 @@ import {
   type EndpointSlice,
   endpointSliceKind,
   type Ingress,
-  type Node,
-  nodeKind,
   type Pod,
   type Secret,
   type Service,
@@ -23,7 +21,6 @@ import { waitForAbort } from '@kubelab/world';
 import { type Backend, type Route, resolveBackends } from './backends.js';
 import { type Certificate, collectCertificates, selectCertificate } from './certificates.js';
 import { DelayedSlices } from './delayed-slices.js';
-import { type CheckedNodes, NodeChecks } from './node-checks.js';
 import { RequestReporter } from './request-report.adapter.js';
 import { RouteTable } from './routes.js';
 import { IngressServer } from './server.adapter.js';
@@ -35,8 +32,6 @@ export interface IngressProxyOptions {
   /** The default certificate, for hosts that have no TLS Secret. */
   readonly certificate: Certificate | undefined;
   readonly telemetry: Telemetry;
-  /** The nodes to health-check, so that requests avoid pods on unresponsive nodes. Default: none. */
-  readonly checkedNodes?: CheckedNodes | undefined;
   readonly onSecretsChanged?: () => void;
 }
 
@@ -53,7 +48,6 @@ export class IngressProxy {
   readonly #slicesByService: DelayedSlices;
   readonly #secrets: Informer<Secret>;
   readonly #policies: PolicyFeed;
-  readonly #nodeChecks: NodeChecks | undefined;
   /** The pod that NetworkPolicies treat as the source of the connections to backends. */
   readonly #controllerPod: Pod;
   #ingresses: readonly Ingress[] = [];
@@ -79,20 +73,13 @@ export class IngressProxy {
       slices: this.#slices,
       watchesNodes: false,
     });
-    // Strict mode disables the node health checks, because common Ingress controllers learn of a dead node
-    // only through its endpoints.
-    const checkedNodes = world.isStrict ? undefined : options.checkedNodes;
-    const nodeChecks = checkedNodes && new NodeChecks(world, context.informer<Node>(nodeKind), checkedNodes);
-    this.#nodeChecks = nodeChecks;
     this.#reports = new RequestReporter(world.timers, options.telemetry);
     this.#server = new IngressServer({
       host: options.host,
       defaultCertificate: options.certificate,
-      whenRoutesReady: nodeChecks && ((callback) => nodeChecks.whenHealthKnown(callback)),
       findRoute: (host, path) => this.#findRoute(host, path),
       findCertificate: (host) => this.#findCertificate(host),
       reports: this.#reports,
-      isStrict: world.isStrict,
       onInvalidCertificate: (host, reason) =>
         log.warn({ host, reason }, 'the certificate of an Ingress cannot be used'),
     });
@@ -141,7 +128,6 @@ export class IngressProxy {
     this.#slicesByService.stop();
     this.#secrets.stop();
     this.#policies.stop();
-    this.#nodeChecks?.stop();
     this.#context.releaseInformer(endpointSliceKind);
   }
 
@@ -152,12 +138,11 @@ export class IngressProxy {
     const service = this.#context.informer<Service>(serviceKind).get(key);
     const allBackends = resolveBackends(service, this.#slicesByService.get(key), target.port);
     const allowedBackends = allBackends.filter((backend) => this.#evaluatePolicies(backend)?.allowed ?? true);
-    const backends = this.#nodeChecks?.healthyBackends(allowedBackends) ?? allowedBackends;
     return {
       service: key,
       ingress: target.ingress,
       rule: target.rule,
-      backends,
+      backends: allowedBackends,
       deniedBackend: allowedBackends.length === 0 ? allBackends[0] : undefined,
       describePolicy: (backend) => verdictText(this.#evaluatePolicies(backend)),
     };

@@ -5,11 +5,11 @@ const servicesMax = 10_000;
 export class RoundRobin {
   readonly #nextIndexes = new Map<string, number>();
 
-  /** Returns the backends in the order in which the Service's next request tries them. */
-  next<T>(service: string, backends: readonly T[]): T[] {
+  /** Returns the backend for the Service's next request. */
+  next<T>(service: string, backends: readonly T[]): T | undefined {
     if (this.#nextIndexes.size >= servicesMax && !this.#nextIndexes.has(service)) this.#nextIndexes.clear();
     const index = (this.#nextIndexes.get(service) ?? 0) % Math.max(1, backends.length);
     this.#nextIndexes.set(service, index + 1);
-    return [...backends.slice(index), ...backends.slice(0, index)];
+    return backends[index];
   }
 }

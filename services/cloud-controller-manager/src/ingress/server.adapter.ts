@@ -11,7 +11,6 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { type Address, rejectUnreadableRequests } from '@kubelab/world';
-import { propertiesOf } from '@kubelab/world/helpers';
 import { createProxyServer } from 'httpxy';
 import type { Route } from './backends.js';
 import type { Certificate } from './certificates.js';
@@ -20,8 +19,6 @@ import { RoundRobin } from './round-robin.js';
 
 /** The maximum number of connections per port. The server closes any further connection. */
 const connectionsMax = 4_096;
-/** The maximum number of backends that are tried for one request. */
-const attemptsMax = 4;
 /** The timeout for a backend's response headers, and for pauses in its body. */
 const backendTimeoutMs = 120_000;
 
@@ -34,27 +31,24 @@ const maxHeaderSize = 64 * 1024;
 /** The headers with which a client requests a protocol upgrade. */
 const upgradeHeaders: ReadonlySet<string> = new Set(['connection', 'upgrade', 'http2-settings']);
 
-const idempotentMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE']);
-
 export interface IngressServerOptions {
   /** The address at which both ports listen. */
   readonly host: string;
   /** For clients that name no host, and for hosts without a certificate. */
   readonly defaultCertificate: Certificate | undefined;
-  /** Runs the callback as soon as `findRoute` has current data. By default, the callback runs immediately. */
-  readonly whenRoutesReady?: ((callback: () => void) => void) | undefined;
   /** Returns undefined if no rule matches. */
   readonly findRoute: (host: string, path: string) => Route | undefined;
   /** Selects the certificate for the client's SNI name. Returns undefined to use the default certificate. */
   readonly findCertificate: (host: string) => Certificate | undefined;
   readonly reports: RequestReporter;
-  /** If true, a failed request is never retried on another backend. */
-  readonly isStrict?: boolean | undefined;
   /** Called once for each certificate that OpenSSL refuses. */
   readonly onInvalidCertificate: (host: string, reason: string) => void;
 }
 
-/** Serves HTTP and HTTPS, each on a free port, and passes requests and WebSockets on to the backends. */
+/**
+ * Serves HTTP and HTTPS, each on a free port, and passes each request or WebSocket on to one backend. If that
+ * backend fails, so does the request.
+ */
 export class IngressServer {
   readonly #options: IngressServerOptions;
   readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: 64 });
@@ -113,7 +107,6 @@ export class IngressServer {
   }
 
   #configureServer(server: Server): void {
-    const { whenRoutesReady = (callback) => callback() } = this.#options;
     rejectUnreadableRequests(server);
     server.maxConnections = connectionsMax;
     server.requestTimeout = 0; // No time limit for uploads. The headers timeout still applies.
@@ -123,12 +116,12 @@ export class IngressServer {
     });
     server.on('request', (request, response) => {
       this.#latestResponses.set(request.socket, response);
-      whenRoutesReady(() => void this.#proxyRequest(request, response));
+      void this.#proxyRequest(request, response);
     });
     server.on('upgrade', (request, socket, head) => {
       if (isWebSocket(request)) {
         socket.on('error', () => socket.destroy());
-        whenRoutesReady(() => void this.#proxyWebSocket(request, socket, head));
+        void this.#proxyWebSocket(request, socket, head);
         return;
       }
       const serveAsHttp = () => serveWithoutUpgrade(server, request, { socket, head });
@@ -150,35 +143,30 @@ export class IngressServer {
     const errorResponse = findRoutingError(route);
     const report = this.#options.reports.start(request, route);
     response.once('close', () => report.responseClosed(response.writableFinished));
-    if (route === undefined || errorResponse !== undefined) {
+    const backend = route && this.#roundRobin.next(route.service, route.backends);
+    if (errorResponse !== undefined || backend === undefined) {
       report.requestRejected((errorResponse ?? notFound).code);
       sendError(response, errorResponse ?? notFound);
       return;
     }
-    // Do not retry a request with a body, because the body can be streamed only once.
-    const attemptLimit = hasBody(request) || this.#options.isStrict ? 1 : attemptsMax;
-    for (const backend of this.#roundRobin.next(route.service, route.backends).slice(0, attemptLimit)) {
-      this.#statusListeners.set(request, (status) => report.backendResponded(backend, status));
-      try {
-        await this.#proxy.web(request, response, proxyOptionsFor(backend));
+    this.#statusListeners.set(request, (status) => report.backendResponded(backend, status));
+    try {
+      await this.#proxy.web(request, response, proxyOptionsFor(backend));
+    } catch (error) {
+      if (response.headersSent || response.destroyed) {
+        response.destroy();
         return;
-      } catch (error) {
-        if (response.headersSent || response.destroyed) {
-          response.destroy();
-          return;
-        }
-        report.backendFailed(backend, error);
-        if (!mayRetry(request, error)) break;
       }
+      report.backendFailed(backend, error);
+      report.requestRejected(badGateway.code);
+      sendError(response, badGateway);
     }
-    report.requestRejected(badGateway.code);
-    sendError(response, badGateway);
   }
 
   async #proxyWebSocket(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     const route = this.#routeRequest(request);
     const errorResponse = findRoutingError(route);
-    const [target] = route === undefined ? [] : this.#roundRobin.next(route.service, route.backends);
+    const target = route && this.#roundRobin.next(route.service, route.backends);
     const report = this.#options.reports.start(request, route);
     socket.once('close', () => report.responseClosed(true));
     if (errorResponse !== undefined || target === undefined) {
@@ -291,11 +279,6 @@ function sendError(response: ServerResponse, { code, text, reason }: ErrorRespon
 
 function hasBody({ headers }: IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || (headers['content-length'] ?? '0') !== '0';
-}
-
-/** Once connected, the backend may have executed the request, so only idempotent ones are sent again. */
-function mayRetry({ method = '' }: IncomingMessage, error: unknown): boolean {
-  return idempotentMethods.has(method) || propertiesOf(error).syscall === 'connect';
 }
 
 function tryCreateTlsContext(certificate: Certificate): SecureContext | Error {

@@ -32,8 +32,7 @@ export interface ListenersInput {
 
 /**
  * Returns a listener for each published NodePort of a Service. Its backends are the nodes that serve the
- * port. A node is listed in `preferred` once for each of its endpoints, so that connections are spread evenly
- * over the pods.
+ * port.
  */
 export function buildBalancerListeners(input: ListenersInput): DesiredListener[] {
   const { host, nodes, publishedPorts } = input;
@@ -46,7 +45,6 @@ export function buildBalancerListeners(input: ListenersInput): DesiredListener[]
       const serviceSlices = slices.get(`${metadata.namespace}/${metadata.name}`) ?? [];
       const isLocal = spec?.externalTrafficPolicy === 'Local';
       const backends: Backend[] = [];
-      const preferred: Backend[] = [];
       for (const { name, host: nodeHost } of nodes) {
         const backend = { name, host: nodeHost, port: nodePort };
         const { cluster, local } = selectPortEndpoints(serviceSlices, port, {
@@ -54,7 +52,6 @@ export function buildBalancerListeners(input: ListenersInput): DesiredListener[]
           addressType: 'IPv4',
         });
         if ((isLocal ? local : cluster).length > 0) backends.push(backend);
-        for (const { nodeName } of cluster) if (nodeName === name) preferred.push(backend);
       }
       return [
         {
@@ -63,7 +60,6 @@ export function buildBalancerListeners(input: ListenersInput): DesiredListener[]
           port: nodePort,
           service: portName(service, port),
           backends,
-          preferred: { backends: preferred },
           affinityMs: affinityMsOf(service),
         },
       ];

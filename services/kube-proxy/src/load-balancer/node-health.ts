@@ -48,15 +48,12 @@ export class NodeHealth implements BackendHealth {
     // If no node responds, the checks themselves may be broken, for example by an expired certificate, so
     // keep all backends.
     if (this.#nodes.every(hasProxyHealth('down'))) return listener;
-    const healthyBackends = listener.backends.filter(hasProxyHealth('well'));
-    const preferredBackends = (listener.preferred?.backends ?? [])
-      .filter(hasProxyHealth('well'))
-      .filter(({ name }) => checks.healthOf(name) === 'well');
-    return {
-      ...listener,
-      backends:
-        healthyBackends.length > 0 ? healthyBackends : listener.backends.filter(hasProxyHealth('slow')),
-      preferred: { backends: preferredBackends },
-    };
+    const responsive = listener.backends.filter(hasProxyHealth('well'));
+    const choices = [
+      responsive.filter(({ name }) => checks.healthOf(name) === 'well'),
+      responsive,
+      listener.backends.filter(hasProxyHealth('slow')),
+    ];
+    return { ...listener, backends: choices.find((backends) => backends.length > 0) ?? [] };
   }
 }

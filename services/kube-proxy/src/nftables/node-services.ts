@@ -113,7 +113,8 @@ export class NodeServices {
       await kernelServices.apply({
         nodeName,
         nodeIp,
-        pinsSynRetransmits: this.#options.world.isStrict,
+        // Only the nftables mode checks beforehand that the kernel accepts these rules.
+        pinsSynRetransmits: isExternalOnly !== true,
         skipsLocalAddresses: isExternalOnly,
         listeners: [...hostPorts, ...this.#kernelListeners(listeners)].filter(
           ({ host }) => isOfFamily(host) && isServed(host),

@@ -1,27 +1,8 @@
 import type { Metrics } from '@kubelab/telemetry';
-import type { ConnectionCounter } from '@kubelab/telemetry/connections';
 
 export interface ConnectionCounts {
   accepted: number;
   closed: number;
-}
-
-/** Returns a counter that also adds retried connections to a metric. */
-export function withRetryMetric(
-  counter: ConnectionCounter,
-  metrics: Metrics,
-): Pick<ConnectionCounter, 'add'> {
-  const retryCounter = metrics.counter(
-    'kubelab_proxy_retried_connections_total',
-    'Connections that succeeded only because the proxy avoided a failing endpoint. Kubernetes fails them.',
-    ['service'],
-  );
-  return {
-    add: (servicePort, outcome, openedMs) => {
-      if (outcome === 'retried') retryCounter.add({ service: servicePort.replace(/:.*/, '') });
-      counter.add(servicePort, outcome, openedMs);
-    },
-  };
 }
 
 /**

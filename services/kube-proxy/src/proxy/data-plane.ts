@@ -7,7 +7,6 @@ import type { ProxySpans } from '../proxy-spans.js';
 import { withFallbackPorts } from '../rules/fallback-ports.js';
 import type { HealthCheck } from '../rules/health-checks.js';
 import type { DesiredListener } from '../rules/rules.js';
-import { withRetryMetric } from './connection-metrics.js';
 import { HealthCheckServer } from './health-check-server.adapter.js';
 import type { OpenLink } from './link.js';
 import { LocalNeighbours } from './neighbours.adapter.js';
@@ -59,8 +58,7 @@ export class DataPlane {
     this.#counter = new ConnectionCounter(world.timers, telemetry.journal);
     this.#stallCounter = new StallCounter(world.timers, telemetry);
     this.#stallPropagator = new StallPropagator(world.timers, telemetry.log);
-    const counter = withRetryMetric(this.#counter, telemetry.metrics);
-    const proxyOptions = { ...options, counter, neighbours: this.#neighbours };
+    const proxyOptions = { ...options, counter: this.#counter, neighbours: this.#neighbours };
     this.#tcpProxy = new TcpProxy({
       ...proxyOptions,
       stallPropagator: this.#stallPropagator,

@@ -18,8 +18,6 @@ export class FlowReport {
   trace: HopTrace | undefined;
   /** The backend that gets the datagrams. */
   backend: Backend | undefined;
-  /** Whether the proxy switched from a failing backend, or avoided one. */
-  isRetried = false;
 
   constructor(timers: Timers, trace: HopTrace | undefined, onSettled: (outcome: CountedOutcome) => void) {
     this.trace = trace;
@@ -32,9 +30,9 @@ export class FlowReport {
     this.settle('succeeded', 'no answer');
   }
 
-  /** Called when a partition has dropped a datagram or its response. */
-  onPartitioned(): void {
-    if (this.backend !== undefined) this.trace?.recordAttempt(this.backend, 'partitioned');
+  /** Called when the backend has refused a datagram, or a partition has dropped it or its response. */
+  onLost(result: 'refused' | 'partitioned'): void {
+    if (this.backend !== undefined) this.trace?.recordAttempt(this.backend, result);
     this.settle('failed');
   }
 
@@ -42,7 +40,7 @@ export class FlowReport {
   settle(outcome: CountedOutcome, reason = ''): void {
     if (this.#onSettled === undefined) return;
     this.#timer.cancel();
-    this.#onSettled(outcome === 'succeeded' && this.isRetried ? 'retried' : outcome);
+    this.#onSettled(outcome);
     this.#onSettled = undefined;
     if (outcome === 'succeeded' && this.backend !== undefined) {
       this.trace?.recordAttempt(this.backend, 'connected');

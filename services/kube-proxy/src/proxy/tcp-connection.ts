@@ -31,27 +31,16 @@ export interface TcpConnectionOptions {
    * up.
    */
   readonly shouldKeepConnecting?: (connection: TcpConnection) => boolean;
-  /**
-   * Whether the balancer skipped a failing backend that plain round robin would have chosen for this client.
-   */
-  readonly avoidedFailure?: (client: TcpStream) => boolean;
   /** Called repeatedly while an open connection cannot reach its backend. */
   readonly onStalled?: (backend: Backend) => void;
-  /**
-   * Returns the backend to try next. `refusedBackends` lists the backends that did not accept the connection.
-   * The client is reset if the result is undefined, or `denied` because of a NetworkPolicy.
-   */
-  readonly chooseBackend: (
-    client: TcpStream,
-    refusedBackends: readonly Backend[],
-    trace: HopTrace | undefined,
-  ) => Backend | 'denied' | undefined;
+  /** The client is reset if the result is undefined, or `denied` because of a NetworkPolicy. */
+  readonly chooseBackend: (client: TcpStream, trace: HopTrace | undefined) => Backend | 'denied' | undefined;
   /** Called once, when the connection has reached a backend or is given up. */
   readonly onOutcome: (outcome: CountedOutcome, openedAtMs: number) => void;
   /** A backend has accepted the connection. Returns a function to call when it sends its first byte. */
-  readonly onConnected: (client: TcpStream, backend: Backend) => (() => void) | undefined;
+  readonly onConnected: (backend: Backend) => (() => void) | undefined;
   /**
-   * For protocols in which the client sends first. Called for each attempt to connect, and at the client's
+   * For protocols in which the client sends first. Called for the attempt to connect, and at the client's
    * first bytes. The returned function is called at most once: when the attempt fails, at the backend's first
    * bytes, or when either side closes before them. A backend that refuses or closes has responded.
    */
@@ -75,7 +64,6 @@ export class TcpConnection implements MonitoredConnection {
   readonly #client: TcpStream;
   /** The timestamp that the connection counter records for this connection. */
   #openedAtMs: number;
-  readonly #refusedBackends: Backend[] = [];
   #target: Backend | undefined;
   #backendStream: TcpStream | undefined;
   #timeout: Pick<Timer, 'cancel'> | undefined;
@@ -94,23 +82,26 @@ export class TcpConnection implements MonitoredConnection {
     options.stallPropagator?.add(this, client);
   }
 
-  /** Connects to a backend. If it does not accept the connection, tries the next one. */
+  /** Connects to a backend. If it does not accept the connection, resets the client. */
   dial(): void {
     const client = this.#client;
-    const target = this.#options.chooseBackend(client, this.#refusedBackends, this.trace);
+    const target = this.#options.chooseBackend(client, this.trace);
     if (target === undefined || target === 'denied') {
-      this.#options.onOutcome(target ?? 'failed', this.#openedAtMs);
-      this.trace?.giveUp();
-      client.reset(); // The client notices the rejection immediately, as with a packet filter.
-      this.destroy();
+      this.#reject(target ?? 'failed');
       return;
     }
     this.#target = target;
     this.#describeConnection = () => describeConnection(client, target);
-    this.#link = undefined;
     const link = this.getLink();
     if (link === undefined) this.#connect(target);
     else this.#connectAfterPartition(target, link, link.monotonicMs() + partitionedMsMax);
+  }
+
+  #reject(outcome: CountedOutcome): void {
+    this.#options.onOutcome(outcome, this.#openedAtMs);
+    this.trace?.giveUp();
+    this.#client.reset(); // The client notices the rejection immediately, as with a packet filter.
+    this.destroy();
   }
 
   /**
@@ -168,9 +159,7 @@ export class TcpConnection implements MonitoredConnection {
         return;
       }
       endWait?.(failure === 'refused');
-      backend.close();
-      this.#refusedBackends.push(target);
-      this.dial();
+      this.#reject('failed');
     };
     const onTimeout = () => {
       if (this.#options.shouldKeepConnecting?.(this))
@@ -196,7 +185,7 @@ export class TcpConnection implements MonitoredConnection {
 
   #relay(backend: TcpStream, target: Backend): void {
     const client = this.#client;
-    const onFirstByte = this.#options.onConnected(client, target);
+    const onFirstByte = this.#options.onConnected(target);
     const onRequest = (firstBytes: Uint8Array): void => {
       this.#onResponse = this.#options.beginResponseWait?.(target, firstBytes);
     };
@@ -204,11 +193,9 @@ export class TcpConnection implements MonitoredConnection {
       onFirstByte?.();
       this.#endResponseWait(true);
     };
-    const isRetried = this.#refusedBackends.length > 0 || this.#options.avoidedFailure?.(client) === true;
-    const successOutcome = isRetried ? 'retried' : 'succeeded';
     // Under a reset fault, the connection is reset before it has carried a request and a response.
     const willBeReset = this.#link?.shouldReset('toBackend') || this.#link?.shouldReset('toClient');
-    this.#options.onOutcome(willBeReset ? 'failed' : successOutcome, this.#openedAtMs);
+    this.#options.onOutcome(willBeReset ? 'failed' : 'succeeded', this.#openedAtMs);
     this.#options.stallPropagator?.add(this, backend);
     const toClient = new Pipe(this, {
       direction: 'toClient',

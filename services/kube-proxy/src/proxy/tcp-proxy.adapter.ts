@@ -23,7 +23,6 @@ import { describeConnection, TcpConnection, type TcpConnectionOptions } from './
 import type { TcpStream } from './tcp-stream.js';
 import { acceptStreams, connectStream } from './tcp-streams.adapter.js';
 
-const backendAttemptsMax = 8;
 /** Limit of concurrent connections per listener. Further ones are reset. */
 const connectionsMax = 4_096;
 /** The length of the kernel's accept queue. */
@@ -70,10 +69,10 @@ export interface TcpProxyOptions {
 }
 
 /**
- * Forwards TCP connections to backends. apply() takes the complete list of listeners, and opens or closes
- * only those that changed. Connections outlive their listener and changes of its backends, as with nftables.
- * Nothing listens at an address without backends. If an address is in use, binding is retried until it is
- * free.
+ * Forwards each TCP connection to one backend. If that backend fails, so does the connection. apply() takes
+ * the complete list of listeners, and opens or closes only those that changed. Connections outlive their
+ * listener and changes of its backends, as with nftables. Nothing listens at an address without backends. If
+ * an address is in use, binding is retried until it is free.
  */
 export class TcpProxy {
   readonly #options: TcpProxyOptions;
@@ -155,21 +154,14 @@ class ProxyListener {
       openLink: options.openLink,
       stallPropagator: options.stallPropagator,
       beginResponseWait: options.beginResponseWait,
-      shouldKeepConnecting: (connection) =>
-        options.world.isStrict === true && !options.stallPropagator?.hasClientClosed(connection),
-      avoidedFailure: (client) =>
-        this.#balancer.avoidsFailure(
-          this.#spec,
-          client.remoteAddress().address,
-          options.world.clock.monotonicMs(),
-        ),
+      shouldKeepConnecting: (connection) => options.stallPropagator?.hasClientClosed(connection) === false,
       onStalled: (backend) => {
         const { service, backends, isHostPort } = this.#spec;
         const isCurrent = this.isListening && backends.some(({ host }) => host === backend.host);
         if (isCurrent && isHostPort !== true) options.onStalled?.(service, backend);
       },
-      chooseBackend: (client, refusedBackends, trace) => this.#chooseBackend(client, refusedBackends, trace),
-      onConnected: (client, backend) => this.#onConnected(client.remoteAddress().address, backend),
+      chooseBackend: (client, trace) => this.#chooseBackend(client, trace),
+      onConnected: (backend) => this.#onConnected(backend),
       onOutcome: (outcome, openedAtMs) => {
         if (this.#spec.isHostPort !== true) options.counter?.add(this.#spec.service, outcome, openedAtMs);
       },
@@ -271,28 +263,15 @@ class ProxyListener {
     else health.whenKnown(() => this.#connections.has(connection) && connection.dial());
   }
 
-  /** Returns the backend to try next, or undefined if none is left. */
-  #chooseBackend(
-    client: TcpStream,
-    refusedBackends: readonly Backend[],
-    trace?: HopTrace,
-  ): Backend | 'denied' | undefined {
-    const nowMs = this.#options.world.clock.monotonicMs();
-    const lastRefused = refusedBackends.at(-1);
-    if (lastRefused !== undefined) this.#balancer.markFailed(lastRefused, nowMs);
-    if (refusedBackends.length >= backendAttemptsMax) return undefined;
-    const choice = { client: client.remoteAddress().address, nowMs, refusedBackends };
-    const healthySpec = this.#options.health?.withHealthyBackends(this.#spec) ?? this.#spec;
-    if (trace !== undefined && lastRefused === undefined)
-      for (const preferredBackend of new Set(this.#spec.preferred?.backends))
-        if (!healthySpec.preferred?.backends.includes(preferredBackend))
-          trace.recordAttempt(preferredBackend, 'unhealthy');
-    const backend = this.#balancer.choose(healthySpec, choice);
+  #chooseBackend(client: TcpStream, trace: HopTrace | undefined): Backend | 'denied' | undefined {
+    const { world, health } = this.#options;
+    const healthySpec = health?.withHealthyBackends(this.#spec) ?? this.#spec;
+    const { address } = client.remoteAddress();
+    const backend = this.#balancer.choose(healthySpec, address, world.clock.monotonicMs());
     return backend === undefined || this.#isPermitted(client, backend, trace) ? backend : 'denied';
   }
 
-  #onConnected(clientAddress: string, backend: Backend): (() => void) | undefined {
-    this.#balancer.markConnected(this.#spec, clientAddress, backend, this.#options.world.clock.monotonicMs());
+  #onConnected(backend: Backend): (() => void) | undefined {
     const onFirstByte = this.#options.spans?.traceConnection(this.#spec.service);
     return onFirstByte === undefined ? undefined : () => onFirstByte(backend.name);
   }

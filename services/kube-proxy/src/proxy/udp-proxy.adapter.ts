@@ -16,8 +16,6 @@ import type { Neighbours } from './neighbours.js';
 import type { Client } from './udp-flow.adapter.js';
 import { UdpServer } from './udp-server.adapter.js';
 
-const backendAttemptsMax = 8;
-
 export interface UdpProxyOptions {
   readonly world: World;
   readonly telemetry: Telemetry;
@@ -43,9 +41,8 @@ export interface UdpProxyOptions {
  * socket, so that responses reach the right client. Flows end after a time without datagrams
  * (UdpFlow.isIdle).
  *
- * apply() opens or closes only the listeners that changed. When a backend is removed, its flows move to
- * another backend, and recent datagrams without a response are resent. Nothing listens at a Service without
- * backends, so the system refuses its datagrams like Kubernetes does.
+ * apply() opens or closes only the listeners that changed. When a backend is removed, its flows are closed.
+ * Nothing listens at a Service without backends, so the system refuses its datagrams like Kubernetes does.
  */
 export class UdpProxy {
   readonly #options: UdpProxyOptions;
@@ -163,8 +160,7 @@ class UdpListener {
     return new UdpServer(socket, {
       world,
       flowsMax,
-      chooseBackend: (client, refusedBackends, report) =>
-        this.#chooseBackend(client, refusedBackends, report),
+      chooseBackend: (client, report) => this.#chooseBackend(client, report),
       createReport: (client) => this.#startReport(client),
       openLink: (client, backend) => openLink?.(() => ({ client, service, backend, protocol: 'UDP' })),
       onFlowStarted: () => {
@@ -189,18 +185,9 @@ class UdpListener {
     });
   }
 
-  #chooseBackend(
-    client: Client,
-    refusedBackends: readonly Backend[],
-    report: FlowReport | undefined,
-  ): Backend | undefined {
+  #chooseBackend(client: Client, report: FlowReport | undefined): Backend | undefined {
     const { world, permits } = this.#options;
-    const { address } = client;
-    const nowMs = world.clock.monotonicMs();
-    const lastRefused = refusedBackends.at(-1);
-    if (lastRefused !== undefined) this.#balancer.markFailed(lastRefused, nowMs);
-    if (refusedBackends.length >= backendAttemptsMax) return undefined;
-    const backend = this.#balancer.choose(this.#spec, { client: address, nowMs, refusedBackends });
+    const backend = this.#balancer.choose(this.#spec, client.address, world.clock.monotonicMs());
     if (backend === undefined) return undefined;
     const { host, port } = this.#spec;
     const service = { address: host, port };
@@ -209,12 +196,7 @@ class UdpListener {
       report?.settle('denied');
       return undefined;
     }
-    if (report !== undefined) {
-      report.backend = backend;
-      report.isRetried =
-        lastRefused !== undefined || this.#balancer.avoidsFailure(this.#spec, address, nowMs);
-    }
-    this.#balancer.recordAffinity(this.#spec, address, backend, nowMs);
+    if (report !== undefined) report.backend = backend;
     return backend;
   }
 }

@@ -14,15 +14,8 @@ const sweepIntervalMs = 5_000;
 export interface UdpServerOptions {
   readonly world: World;
   readonly flowsMax?: number | undefined;
-  /**
-   * Returns the backend for a client. `refusedBackends` lists the backends that rejected the client's latest
-   * datagrams.
-   */
-  readonly chooseBackend: (
-    client: Client,
-    refusedBackends: readonly Backend[],
-    report?: FlowReport,
-  ) => Backend | undefined;
+  /** Returns the backend of a new flow. Without one, the datagram is dropped. */
+  readonly chooseBackend: (client: Client, report?: FlowReport) => Backend | undefined;
   /** Creates the object that records a new flow's outcome in counters and traces. */
   readonly createReport?: (client: Client) => FlowReport;
   /** Applies injected network faults to a flow. */
@@ -56,15 +49,9 @@ export class UdpServer {
     return this.#flows.size;
   }
 
-  /**
-   * Closes the flows of backends that no longer serve. Flows with unanswered datagrams move to another
-   * backend.
-   */
+  /** Closes the flows of backends that no longer serve. */
   pruneFlows(isServing: (backend: Backend) => boolean): void {
-    for (const flow of this.#flows.values()) {
-      const isRetained = flow.backend !== undefined && isServing(flow.backend);
-      if (!isRetained && !flow.failOver()) this.#closeFlow(flow);
-    }
+    for (const flow of this.#flows.values()) if (!isServing(flow.backend)) this.#closeFlow(flow);
   }
 
   close(): void {
@@ -78,36 +65,39 @@ export class UdpServer {
     const nowMs = this.#options.world.clock.monotonicMs();
     const key = keyOf(client);
     const flow = this.#flows.get(key) ?? this.#openFlow(client);
+    if (flow === undefined) return;
     this.#flows.delete(key); // Reinserts the flow at the end, because a Map keeps the order of insertion.
     this.#flows.set(key, flow);
     flow.send(data, nowMs);
   }
 
-  #openFlow(client: Client): UdpFlow {
+  #openFlow(client: Client): UdpFlow | undefined {
     const { world, chooseBackend, onFlowStarted, flowsMax = flowsMaxDefault } = this.#options;
+    const report = this.#options.createReport?.(client);
+    const backend = chooseBackend(client, report);
+    if (backend === undefined) {
+      report?.settle('failed');
+      return undefined;
+    }
     const [oldest] = this.#flows.values();
     if (this.#flows.size >= flowsMax && oldest !== undefined) this.#closeFlow(oldest);
     this.#sweepTimer ??= world.timers.setInterval(() => this.#closeIdleFlows(), sweepIntervalMs);
     const onFirstResponse = onFlowStarted?.();
-    const report = this.#options.createReport?.(client);
     return new UdpFlow({
       report,
       client,
       clock: world.clock,
       openLink: this.#options.openLink,
-      chooseBackend: (refusedBackends) => chooseBackend(client, refusedBackends, report),
-      sendResponse: (data, { hasResponse, backend }) => {
-        if (!hasResponse && backend !== undefined) onFirstResponse?.(backend);
+      backend,
+      sendResponse: (data, { hasResponse }) => {
+        if (!hasResponse) onFirstResponse?.(backend);
         report?.trace?.countBytes('received', data.byteLength);
         report?.settle('succeeded');
         // send() would throw for port 0. Errors from a client that has gone away are ignored.
         if (client.port !== 0 && !this.#isClosed)
           this.#socket.send(data, client.port, client.address, () => undefined);
       },
-      onFailed: (flow) => {
-        report?.settle('failed');
-        this.#closeFlow(flow);
-      },
+      onFailed: (flow) => this.#closeFlow(flow),
     });
   }
 

@@ -13,12 +13,6 @@ export function backendsFor(listener: DesiredListener, client: string): readonly
   return bySource?.find(({ sources }) => isWithin(sources, client))?.backends ?? backends;
 }
 
-/** Returns the backends that the proxy tries first for this client. */
-export function preferredBackendsFor({ preferred }: DesiredListener, client: string): readonly Backend[] {
-  if (preferred === undefined) return [];
-  return preferred.sources === undefined || isWithin(preferred.sources, client) ? preferred.backends : [];
-}
-
 /** Whether any client has a backend. If not, the proxy need not open the listener's socket. */
 export function hasBackends({ backends, bySource = [] }: DesiredListener): boolean {
   return (

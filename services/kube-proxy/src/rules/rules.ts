@@ -50,10 +50,6 @@ export interface DesiredListener {
    * Overrides `backends` for clients with certain source addresses. The first match counts.
    */
   readonly bySource?: readonly SourceBackends[] | undefined;
-  /** Backends that are tried before the others, for clients in `sources` (default: all). Only for TCP. */
-  readonly preferred?:
-    | { readonly backends: readonly Backend[]; readonly sources?: readonly Cidr[] }
-    | undefined;
   /** Clients with other addresses are refused. Default: all may connect. */
   readonly sourceRanges?: readonly Cidr[] | undefined;
   /**
@@ -87,11 +83,6 @@ export interface RulesInput extends NodeTopology {
   readonly servesExternalIp?: (address: string) => boolean;
   /** The addresses of this node and its pods. externalTrafficPolicy Local does not restrict them. */
   readonly localSources?: readonly Cidr[];
-  /**
-   * The source addresses of kubelab's load balancer. Its connections prefer this node's pods, because it has
-   * already chosen a healthy node.
-   */
-  readonly balancerSources?: readonly Cidr[] | undefined;
 }
 
 const affinitySecondsDefault = 10_800;
@@ -236,7 +227,7 @@ interface BackendsInput {
 function backendsAt(
   { host, kind }: ServiceAddress,
   { spec, input, clientNodes, endpointsOf }: BackendsInput,
-): Pick<DesiredListener, 'backends' | 'bySource' | 'preferred' | 'sourceRanges'> {
+): Pick<DesiredListener, 'backends' | 'bySource' | 'sourceRanges'> {
   const { cluster, local } = endpointsOf(input);
   const isShared = input.unsharedHosts !== undefined && !input.unsharedHosts.includes(host);
   const isLocalOnly = kind === 'cluster' && spec.internalTrafficPolicy === 'Local';
@@ -250,14 +241,6 @@ function backendsAt(
   const ranges = kind === 'balancer' ? (spec.loadBalancerSourceRanges ?? []) : [];
   const sourceRanges =
     ranges.length === 0 ? undefined : ranges.flatMap((text) => parseCidr(canonicalCidr(text.trim())) ?? []);
-  if (kind === 'node' && spec.externalTrafficPolicy !== 'Local' && input.balancerSources !== undefined) {
-    const localEndpoints = cluster.filter(({ nodeName }) => nodeName === input.nodeName);
-    return {
-      backends: cluster,
-      bySource,
-      preferred: { sources: input.balancerSources, backends: localEndpoints },
-    };
-  }
   if (spec.externalTrafficPolicy !== 'Local' || isShared)
     return { backends: cluster, bySource, sourceRanges };
   const sources = [

@@ -1,5 +1,4 @@
 import {
-  type Backend,
   Balancer,
   type DataPlaneOptions,
   type DesiredListener,
@@ -50,7 +49,8 @@ export class SimulatedDataPlane implements ServiceDataPlane {
   apply(rules: readonly DesiredListener[]): void {
     const toListenerEntry = (rule: DesiredListener): [string, Listener] => {
       const key = keyOf({ ...rule, host: rule.host === wildcardAddress ? this.#nodeIp : rule.host });
-      return [key, { rule, balancer: this.#listeners.get(key)?.balancer ?? new Balancer() }];
+      const balancer = this.#listeners.get(key)?.balancer ?? new Balancer(this.#options.world);
+      return [key, { rule, balancer }];
     };
     this.#options.spans.traceRuleUpdate(() => {
       this.#listeners = new Map(rules.map(toListenerEntry));
@@ -71,10 +71,7 @@ export class SimulatedDataPlane implements ServiceDataPlane {
     return [...this.#listeners.values()].some(({ rule }) => rule.host === host);
   }
 
-  /**
-   * Connects a client to an endpoint of a Service. If an endpoint refuses the connection, tries the next
-   * endpoint.
-   */
+  /** Connects a client to one endpoint of a Service. If that endpoint refuses, the connection fails. */
   async forward(
     client: string,
     target: Target,
@@ -86,8 +83,6 @@ export class SimulatedDataPlane implements ServiceDataPlane {
     const listener = this.#listeners.get(keyOf(target));
     if (listener === undefined) throw new ConnectError('refused', target);
     const { rule, balancer } = listener;
-    const nowMs = world.clock.monotonicMs();
-    const refusedBackends: Backend[] = [];
     const openedAtMs = this.#options.telemetry.tracer.nowMs();
     const counter = rule.isHostPort ? undefined : this.#counter;
     this.#connectionCount += 1;
@@ -99,39 +94,34 @@ export class SimulatedDataPlane implements ServiceDataPlane {
       source: `${client}:${clientPort}`,
       destination: `${target.host}:${target.port}`,
     }));
-    for (;;) {
-      const backend = balancer.choose(rule, { client, nowMs, refusedBackends });
-      if (backend === undefined) {
-        trace?.giveUp();
-        counter?.add(rule.service, 'failed', openedAtMs);
-        throw new ConnectError(refusedBackends.length === 0 ? 'refused' : 'reset', target);
-      }
-      const endpoint = { ...target, host: backend.host, port: backend.port };
-      const getConnection = () => connectionOf(client, rule, endpoint);
-      if (!permits(getConnection, trace)) {
-        trace?.recordAttempt(backend, 'denied');
-        trace?.giveUp();
-        counter?.add(rule.service, 'denied', openedAtMs);
-        if (target.protocol === 'UDP') return neverRespond();
-        throw new ConnectError('reset', target);
-      }
-      await awaitLinkDelay(openLink(getConnection), target, () => {
-        trace?.recordAttempt(backend, 'partitioned');
-        trace?.giveUp();
-      });
-      const server = serverAt(endpoint);
-      trace?.recordAttempt(backend, server === undefined ? 'refused' : 'connected');
-      if (server !== undefined) {
-        counter?.add(rule.service, 'succeeded', openedAtMs);
-        balancer.markConnected(rule, client, backend, nowMs);
-        spans.traceConnection(rule.service)?.(backend.name);
-        if (trace === undefined) return server;
-        trace.recordDial(`${this.#nodeIp}:${clientPort}`);
-        return createTracedServer({ pod: backend.name, ...server }, trace, world.timers);
-      }
-      balancer.markFailed(backend, nowMs);
-      refusedBackends.push(backend);
+    const fail = (reason: 'refused' | 'reset'): ConnectError => {
+      trace?.giveUp();
+      counter?.add(rule.service, 'failed', openedAtMs);
+      return new ConnectError(reason, target);
+    };
+    const backend = balancer.choose(rule, client, world.clock.monotonicMs());
+    if (backend === undefined) throw fail('refused');
+    const endpoint = { ...target, host: backend.host, port: backend.port };
+    const getConnection = () => connectionOf(client, rule, endpoint);
+    if (!permits(getConnection, trace)) {
+      trace?.recordAttempt(backend, 'denied');
+      trace?.giveUp();
+      counter?.add(rule.service, 'denied', openedAtMs);
+      if (target.protocol === 'UDP') return neverRespond();
+      throw new ConnectError('reset', target);
     }
+    await awaitLinkDelay(openLink(getConnection), target, () => {
+      trace?.recordAttempt(backend, 'partitioned');
+      trace?.giveUp();
+    });
+    const server = serverAt(endpoint);
+    trace?.recordAttempt(backend, server === undefined ? 'refused' : 'connected');
+    if (server === undefined) throw fail('reset');
+    counter?.add(rule.service, 'succeeded', openedAtMs);
+    spans.traceConnection(rule.service)?.(backend.name);
+    if (trace === undefined) return server;
+    trace.recordDial(`${this.#nodeIp}:${clientPort}`);
+    return createTracedServer({ pod: backend.name, ...server }, trace, world.timers);
   }
 
   /**

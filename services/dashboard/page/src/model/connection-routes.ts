@@ -39,7 +39,7 @@ type Waypoint =
   | { readonly kind: 'head'; readonly box: PlacedHeader }
   | { readonly kind: 'pod'; readonly box: PlacedPod };
 
-/** Returns the route of a connection, and a route for each failed attempt. Hidden parts are left out. */
+/** Returns the route of a connection, if it can be drawn. Hidden parts are left out. */
 export function connectionRoutes(connection: Connection, chart: Chart): ConnectionRoute[] {
   const { hops, service } = connection;
   const serviceHeader = findHeaderWaypoint(chart, 'service', service);

@@ -1,11 +1,11 @@
-import { type Connection, failedAttempts, hasFailed, resultOf } from '@kubelab/telemetry/connections';
+import { type Connection, hasFailed, resultOf } from '@kubelab/telemetry/connections';
 
 /** Failed and stalled connections have a separate limit, so that successful ones do not evict them. */
 const connectionsMax = { good: 1_000, troubled: 300 };
 
-/** Whether the connection has failed or stalled, or a proxy's attempt to reach a backend has failed. */
+/** Whether the connection has failed or stalled. */
 export function hasProblem(connection: Connection): boolean {
-  return hasFailed(connection) || resultOf(connection) === 'stalled' || failedAttempts(connection).length > 0;
+  return hasFailed(connection) || resultOf(connection) === 'stalled';
 }
 
 export function lastSeenMs({ startMs, durationMs }: Connection): number {
@@ -13,8 +13,8 @@ export function lastSeenMs({ startMs, durationMs }: Connection): number {
 }
 
 /**
- * Returns the unresolved failures, oldest first. A failure is resolved when its client later reaches each
- * backend that it tried, or any backend if it tried none.
+ * Returns the unresolved failures, oldest first. A failure is resolved when its client later reaches the
+ * same backend, or any backend if it had none.
  */
 export function unresolvedFailures(oldestFirst: readonly Connection[]): Connection[] {
   const reachedKeys = new Set<string>();

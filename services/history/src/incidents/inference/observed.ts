@@ -4,7 +4,7 @@ import type { MeasuredService, Measurements } from '../availability/measure.js';
 import { pointsIn, type ReadyEndpointCounts, readyEndpointCountsIn } from '../availability/readiness.js';
 import { clipStates, spansWithState, type TargetStates } from '../availability/states.js';
 import type { ClusterModel } from '../model/cluster-model.js';
-import { type BoundedSpan, clipSpans, covers, mergeSpans, overlap, type Span } from '../model/spans.js';
+import { type BoundedSpan, clipSpans, mergeSpans, overlap, type Span } from '../model/spans.js';
 import { sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import { markApiBounds } from './api-impact.js';
 
@@ -28,8 +28,6 @@ export interface ObservedService extends Pick<MeasuredService, 'service' | 'port
   /** The outages that overlap the incident, in their full length. */
   readonly outages: readonly Span[];
   readonly extent: Extent;
-  /** Connections that succeeded only because kube-proxy tried another pod. */
-  readonly retried: number;
 }
 
 export function clipMeasurements(
@@ -51,16 +49,7 @@ export function clipMeasurements(
 }
 
 function clipServiceMeasurements(measuredService: MeasuredService, period: Span): ObservedService {
-  const {
-    service,
-    ports,
-    connections,
-    samples,
-    clientServed,
-    disturbed,
-    empty,
-    backends = [],
-  } = measuredService;
+  const { service, ports, samples, clientServed, disturbed, empty, backends = [] } = measuredService;
   const outages = outagesIn(ports, period);
   return {
     service,
@@ -75,10 +64,6 @@ function clipServiceMeasurements(measuredService: MeasuredService, period: Span)
     hasTraffic: samples.some((sample) => overlap(sample, period)),
     outages,
     extent: extentOf(outages, measuredService),
-    retried: connections.reduce(
-      (sum, { toMs, retried = 0 }) => sum + (covers(period, toMs) ? retried : 0),
-      0,
-    ),
   };
 }
 

@@ -239,7 +239,6 @@ export function serviceCaveats(assessment: Assessment, nowMs: number): string[] 
   const userServices = observed.services.filter(({ service }) => !(service in builtInNames));
   const unaffectedServices = userServices.filter(({ outages }) => outages.length === 0);
   const idleServices = unaffectedServices.flatMap(({ service, hasTraffic }) => (hasTraffic ? [] : service));
-  const retryCount = observed.services.reduce((sum, service) => sum + service.retried, 0);
   const probeTexts = services
     .filter(({ possiblyDown }) => totalDurationMs(possiblyDown, nowMs) >= 2 * simultaneousMs)
     .slice(0, probeCaveatsMax)
@@ -249,8 +248,6 @@ export function serviceCaveats(assessment: Assessment, nowMs: number): string[] 
     });
   return [
     ...probeTexts,
-    retryCount > 0 &&
-      `kube-proxy retried ${pluralize(retryCount, 'connection')} that Kubernetes would have failed`,
     idleServices.length > 0 && `No traffic to ${servicesText(idleServices)} was observed`,
     userServices.length + services.length + failedChecks.length === 0 && 'No Service traffic was observed',
     unaffectedServices.some(({ hasTraffic, isClientServed }) => hasTraffic && !isClientServed) &&

@@ -5,7 +5,7 @@ import { isAbout, roleOf } from '../model/events.js';
 import type { Evidence } from '../model/evidence.js';
 import { Multimap } from '../model/multimap.js';
 import { covers, forever, mergeSpans, overlap, type Span, widenSpan } from '../model/spans.js';
-import { recurrenceMs, sampleGapMs, simultaneousMs, timingErrorMs } from '../model/tolerances.js';
+import { recurrenceMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 
 /*
  * Incident analysis resumes from a checkpoint instead of rereading the whole history. This file selects the
@@ -184,9 +184,6 @@ function findNeededSamples(
     trackedIncidents.flatMap(({ assessment }) => assessment.services),
     ({ measured }) => [measured.service],
   );
-  const exposures = mergeSpans(
-    trackedIncidents.map(({ assessment }) => widenSpan(assessment.progress.exposure, 0, timingErrorMs)),
-  );
   return measurements.services.flatMap(({ service, samples }) => {
     const serviceImpacts = impacts.list(service);
     const outages = mergeSpans(
@@ -198,7 +195,6 @@ function findNeededSamples(
     return [
       ...serviceImpacts.flatMap(({ failures }) => failures),
       ...successes.filter((sample) => outages.some((span) => overlap(span, sample))),
-      ...samples.filter(({ retried, toMs }) => retried && exposures.some((span) => covers(span, toMs))),
       ...latestSuccesses.values(),
       // Retain one success per incident, because its report says whether the Service had any traffic.
       ...trackedIncidents.flatMap(

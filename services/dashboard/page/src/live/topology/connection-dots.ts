@@ -10,8 +10,6 @@ const dotsMax = 120;
 const connectionsPerReportMax = 7;
 /** The start times of dots that are added together are staggered over this period. */
 const staggerMs = 100;
-/** The dot of a retry starts this long after the dot of the previous attempt. */
-const retryOffsetMs = 150;
 const pixelsPerMs = 0.55;
 const travelMs = { min: 700, max: 1_800 };
 
@@ -44,13 +42,11 @@ export class ConnectionDots {
     if (matchMedia('(prefers-reduced-motion: reduce)').matches) return;
     const sample = connections.slice(-connectionsPerReportMax);
     for (const [index, connection] of sample.entries())
-      for (const [attempt, { route, isFailed }] of routesOf(connection)
-        .slice(0, dotsMax - this.#dots.size)
-        .entries()) {
+      for (const { route, isFailed } of routesOf(connection).slice(0, dotsMax - this.#dots.size)) {
         const element = this.#parent.appendChild(document.createElement('span'));
         element.className = `way-dot ${isFailed ? 'way-failed' : 'way-good'}`;
         element.addEventListener('pointerdown', () => this.#onOpen(connection));
-        const startMs = animationNowMs() + (index / sample.length) * staggerMs + attempt * retryOffsetMs;
+        const startMs = animationNowMs() + (index / sample.length) * staggerMs;
         this.#dots.add({ element, track: buildTrack(route), startMs });
       }
     this.#animate();

@@ -16,7 +16,6 @@ const rowsMax = 40;
 const toneByResult = {
   ok: 'good',
   open: 'good',
-  rerouted: 'warn',
   stalled: 'bad',
   refused: 'bad',
   reset: 'bad',

@@ -1,10 +1,4 @@
-import {
-  explainConnection,
-  failedAttempts,
-  lastHop,
-  resultOf,
-  shortKey,
-} from '@kubelab/telemetry/connections';
+import { explainConnection, lastHop, shortKey } from '@kubelab/telemetry/connections';
 import { buildConnectionSteps } from '../../model/connection-steps.js';
 import { bytesText, clockText, durationText } from '../../model/format.js';
 import { hasProblem } from '../../model/recent-connections.js';
@@ -30,8 +24,9 @@ export function ConnectionPanel(props: {
   const { service, startMs, durationMs, sentBytes, receivedBytes } = connection;
   const { protocol, status } = lastHop(connection);
   const explanation = explainConnection(connection);
-  const failedNodes = failedAttempts(connection)
-    .filter(({ result }) => result !== 'denied')
+  const failedNodes = connection.hops
+    .flatMap(({ attempts }) => attempts)
+    .filter(({ result }) => result !== 'connected' && result !== 'denied')
     .map(({ name, node }) => node ?? name);
   const unresponsiveNode = components.value.find(
     ({ name, state, sinceMs }) =>
@@ -55,9 +50,6 @@ export function ConnectionPanel(props: {
           node is marked NotReady.
         </p>
       )}
-      {resultOf(connection) === 'rerouted' ? (
-        <p class="side-text">A retry succeeded, so the client saw no error.</p>
-      ) : null}
       <ol class="connection-steps">
         {buildConnectionSteps(connection).map(({ afterMs, actor, text, isFailed }, index) => (
           <li key={index} class={isFailed ? 'is-failed' : ''}>

@@ -21,9 +21,6 @@ export function ConnectionsStrip({ select }: { readonly select: (selection: stri
       : latestConnection;
   const totalRate = [...connectionRates().values()].reduce((sum, count) => sum + count, 0);
   const isBad = hasProblem(shownConnection);
-  // A connection that had a problem but is now open is shown as rerouted.
-  const result = isBad && resultOf(shownConnection) === 'open' ? 'rerouted' : resultOf(shownConnection);
-  const problemLabel = result === 'rerouted' ? 'Last retry' : 'Last failure';
   return (
     <section class="connections-strip" aria-label="Connections">
       <button type="button" class="badge number topology-links" onClick={() => select('connections')}>
@@ -35,10 +32,10 @@ export function ConnectionsStrip({ select }: { readonly select: (selection: stri
         onClick={() => select(`connection/${shownConnection.id}`)}
       >
         <span class="muted">
-          {isBad ? problemLabel : 'Latest'}, {clockText(shownConnection.startMs).slice(0, 8)}
+          {isBad ? 'Last failure' : 'Latest'}, {clockText(shownConnection.startMs).slice(0, 8)}
         </span>{' '}
         <strong>
-          {shortKey(shownConnection.service)} {result}:
+          {shortKey(shownConnection.service)} {resultOf(shownConnection)}:
         </strong>{' '}
         {isBad ? explainConnection(shownConnection) : routeText(shownConnection)}
       </button>

@@ -8,8 +8,10 @@ import { createLinks, LiveValue } from '@kubelab/wire';
 import { type Address, createSimulation } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t, { type Test } from 'tap';
+import { ApiserverHealth } from '../src/apiserver-health.js';
 import { type Forward, startEndpoint } from '../src/endpoint.js';
 import { HandshakeMeter } from '../src/handshake-meter.js';
+import { connectStream } from '../src/proxy/tcp-streams.adapter.js';
 
 const host = '127.0.0.1';
 /** A TLS handshake record with one byte of content. */
@@ -135,8 +137,31 @@ t.test('an apiserver that leaves a handshake unanswered gets no clients until it
   t.strictSame(await requestTwice(), ['other', 'paused']);
 
   other.close();
+  forwards.set([{ from: frontend.address, to: [paused] }]);
   await stall();
   t.strictSame(await requestTwice(), ['paused', 'paused'], 'it is the last resort');
+});
+
+t.test('an apiserver whose health connection has closed gets no clients, unless all have', async (t) => {
+  const world = createSimulation({ seed: 1 }).world('endpoint-0');
+  const { log, tracer } = silentTelemetry(world, 'endpoint', 'endpoint-0');
+  const backends = [1, 2].map((port) => ({ host, port, name: `apiserver-${port}` }));
+  const chosenPorts = (...connectedPorts: number[]) => {
+    const health = new ApiserverHealth({
+      timers: world.timers,
+      log,
+      connect: connectStream,
+      meter: new HandshakeMeter(world.timers, tracer),
+      monitor: {
+        serving: (addresses) => addresses,
+        connected: (addresses) => addresses.filter(({ port }) => connectedPorts.includes(port)),
+        whenConnected: (callback) => callback(),
+      },
+    });
+    const listener = { key: 'api', host, port: 3, service: 'apiserver', backends, affinityMs: undefined };
+    return health.withHealthyBackends(listener).backends.map(({ port }) => port);
+  };
+  t.strictSame([chosenPorts(1, 2), chosenPorts(2), chosenPorts()], [[1, 2], [2], [1, 2]]);
 });
 
 /** A connection waits from one second to another, and then gets a response, or its client leaves. */

@@ -1,4 +1,4 @@
-import type { ApiTransport } from '@kubelab/client';
+import type { ApiRequest, ApiTransport } from '@kubelab/client';
 import type { WireContext } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
 import type { Tty } from './pods/system/tty.js';
@@ -30,6 +30,9 @@ export interface ShellContext {
   readonly files: Map<string, string>;
 }
 
+/** These folders of the user's machine are on a disk of their own, which the dashboard's editor lacks. */
+export const hiddenFolders = ['/.kube', '/tmp'];
+
 export interface CommandIo {
   stdout(text: string): void;
   stderr(text: string): void;
@@ -39,6 +42,8 @@ export interface CommandIo {
   readonly signal: AbortSignal;
   /** Opens the editor. Returns the saved text, or undefined if the user cancels. */
   edit(name: string, text: string): Promise<string | undefined>;
+  /** Reports each request of kubectl before it is sent. */
+  readonly onApiRequest?: (request: ApiRequest) => void;
 }
 
 export interface Shell {

@@ -212,3 +212,45 @@ t.test('invalid inputs are refused by the cluster, and a wrong hash is reported'
   t.match(dashboard.phases.at(-1), { type: 'ready', notice: /produced different messages/ });
   t.match(dashboard.output, /node-1 +Ready/);
 });
+
+t.test('the editor replaces only a text that the user has seen, and never a folder', async (t) => {
+  const dashboard = openDashboard(t);
+  const save = (name: string, seenText: string | null = null) =>
+    dashboard.call('saveFile', { name, text: 'new' }, seenText);
+  await dashboard.call('run', 'echo old > a.yaml; mkdir empty; echo done');
+  await eventually(() => dashboard.output.includes('done'));
+  await t.rejects(save('a.yaml'), /has just changed/);
+  await t.rejects(save('a.yaml', 'older\n'), /has just changed/);
+  for (const name of ['examples', 'empty', 'other/']) await t.rejects(save(name), /is a folder/);
+  await t.rejects(save('empty/../a.yaml'), /as a.yaml/);
+  await t.rejects(save('a.yaml/b'), /a.yaml is a file/);
+  await t.rejects(save('tmp/a.yaml'), /cannot save files in \/tmp/);
+  await t.rejects(save('a b'), /only letters/);
+  t.equal(dashboard.inputLabels.length, 1, 'a refused save is not an input');
+  await save('a.yaml', 'old\n');
+  const files = await dashboard.call('files');
+  t.strictSame(
+    files.filter(({ name }) => !name.startsWith('examples/')),
+    [{ name: 'a.yaml', text: 'new' }],
+  );
+});
+
+t.test('a link names the commands that wrote a Secret, also after a replay', async (t) => {
+  const dashboard = openDashboard(t);
+  await dashboard.call('setSpeed', 100);
+  await dashboard.call(
+    'run',
+    'kind=Secret; echo "{apiVersion: v1, kind: $kind, metadata: {name: a}}" > a; echo done',
+  );
+  await eventually(() => dashboard.output.includes('done'));
+  t.strictSame((await dashboard.call('momentToShare')).secretInputs, []);
+  await dashboard.call('run', 'kubectl apply -f a');
+  await eventually(() => dashboard.output.includes('secret/a created'));
+  await dashboard.call('run', 'kubectl get secrets');
+  await eventually(() => dashboard.output.includes('Opaque'));
+  const { moment, secretInputs } = await dashboard.call('momentToShare');
+  t.strictSame(secretInputs, ['kubectl apply -f a']);
+  t.strictSame((await openDashboard(t, moment).call('momentToShare')).secretInputs, secretInputs);
+  await dashboard.call('checkLink', moment);
+  await t.rejects(dashboard.call('checkLink', moment.slice(0, -20)), /damaged/);
+});

@@ -4,13 +4,14 @@
 import { randomBytes } from 'node:crypto';
 import { deflateRawSync } from 'node:zlib';
 import t from 'tap';
-import { runLimits } from '../src/run/inputs.js';
+import { type Input, runLimits } from '../src/run/inputs.js';
 import {
   decodeReplayPoint,
   encodeReplayPoint,
   linkLengthMax,
   type ReplayPoint,
 } from '../src/run/replay-point.js';
+import { declaresSecret } from '../src/run/secret-inputs.js';
 
 const replayPoint: ReplayPoint = {
   version: '1.2.3',
@@ -77,4 +78,35 @@ t.test('a link that exceeds a limit gets an error that names the limit', async (
     /4 hours/,
   );
   t.throws(() => decodeReplayPoint('2~anything'), /newer version/);
+});
+
+t.test('an input counts as a Secret by what it declares, and never by its values', async (t) => {
+  const command = (line: string): Input => ({ type: 'command', line });
+  const request = (method: 'PATCH' | 'DELETE', url: string): Input => ({
+    type: 'request',
+    method,
+    url,
+    headers: {},
+  });
+  const withSecret: Input[] = [
+    command('k -n shop create \\\n secret generic a --from-literal=b=c --dry-run=client -o yaml > a.yaml'),
+    command(`kubectl patch secret/a -p '{"stringData":{"b":"c"}}'`),
+    command('cat > a.yaml <<EOF\napiVersion: v1\nkind: Secret\nEOF'),
+    command('echo "{\\"kind\\": \\"Secret\\"}" > a.json'),
+    { type: 'file', name: 'a.yaml', text: 'kind: ConfigMap\n---\nkind: "Secret"' },
+    { type: 'file', name: 'scenario.yaml', text: 'steps:\n  - patch:\n      object: secret/a' },
+    { type: 'edited', of: 0, text: 'kind: Secret\n' },
+    { type: 'typed', of: 0, text: 'kind: Secret\n' },
+    request('PATCH', '/api/v1/namespaces/default/secrets/a?fieldManager=b'),
+    { type: 'stream', component: 'chaos-0', method: 'scenario.run', head: { scenario: 'kind: Secret' } },
+  ];
+  const withoutSecret: Input[] = [
+    command('kubectl create configmap a --from-literal=password=secret'),
+    command('kubectl create namespace a; kubectl get secrets'),
+    { type: 'file', name: 'secret.yaml', text: 'kind: Pod\nvolumes:\n  - secret: { secretName: a }' },
+    { type: 'file', name: 'a.yaml', text: 'kind: SecretStore' },
+    request('DELETE', '/api/v1/namespaces/default/secrets/a'),
+    request('PATCH', '/api/v1/namespaces/secrets/configmaps/secrets'),
+  ];
+  t.strictSame([...withSecret, ...withoutSecret].filter(declaresSecret), withSecret);
 });

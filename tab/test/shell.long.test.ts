@@ -137,3 +137,30 @@ t.test('kubectl fails immediately if no apiserver listens', async (t) => {
     /Unable to connect to the server: nothing is listening/,
   );
 });
+
+t.test('an edit that could not be applied is kept in a file', async (t) => {
+  await sh('kubectl create configmap kept-edit');
+  const edit = startCommand('kubectl edit configmap kept-edit', [(text) => `${text}data: [my work]\n`]);
+  t.equal(await edit.waitForExit(), 1);
+  t.match(edit.output(), 'kept in /tmp/configmap-kept-edit.yaml');
+  t.match(await sh('cat /tmp/configmap-kept-edit.yaml'), 'my work');
+});
+
+t.test('a hostPath belongs to its node', async (t) => {
+  const runOn = (nodeName: string, name: string, script: string) => {
+    const container = {
+      name,
+      image: 'busybox',
+      command: ['sh', '-c', script],
+      volumeMounts: [{ name: 'data', mountPath: '/data' }],
+    };
+    const volumes = [{ name: 'data', hostPath: { path: '/srv/data', type: 'DirectoryOrCreate' } }];
+    const spec = { nodeName, restartPolicy: 'Never', containers: [container], volumes };
+    const pod = JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec });
+    return sh(`echo '${pod}' | k create -f - > /dev/null; sleep 10; k logs ${name}`);
+  };
+  await runOn('node-1', 'writer', 'echo written > /data/file');
+  t.equal(await runOn('node-1', 'near', 'cat /data/file'), 'written\n');
+  t.match(await runOn('node-2', 'far', 'cat /data/file'), 'No such file');
+  t.match(await sh('cat /srv/data/file'), 'No such file');
+});

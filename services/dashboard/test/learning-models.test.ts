@@ -13,6 +13,7 @@ import {
 import { stopwatchText } from '../page/src/model/format.js';
 import type { ShellEvent } from '../page/src/tab/contract.js';
 import { describeMessage } from '../page/src/workbench/model/describe-message.js';
+import { draftOf, findConflict, refreshDraft } from '../page/src/workbench/model/draft.js';
 import {
   applyCompletion,
   applyShellEvent,
@@ -112,6 +113,20 @@ t.test('the transcript keeps the latest commands and the end of long output', as
     [[outputLengthMax, 'end']],
   );
   t.equal(oldestRun?.edit, undefined, 'an interrupted command closes its editor');
+});
+
+t.test('the editor follows its file, and detects a text that saving would overwrite', async (t) => {
+  const opened = draftOf('web.yaml', 'first');
+  const edited = { ...opened, text: 'mine' };
+  const filesWith = (text: string) => new Map(Object.entries({ 'web.yaml': text, 'other.yaml': 'first' }));
+  t.strictSame(refreshDraft(opened, filesWith('second')), draftOf('web.yaml', 'second'));
+  t.equal(refreshDraft(opened, new Map()), opened, 'the text of a deleted file stays');
+  t.equal(refreshDraft(edited, filesWith('second')), edited, 'changes stay');
+  t.strictSame(refreshDraft(edited, filesWith('mine')), draftOf('web.yaml', 'mine'));
+  t.equal(findConflict(edited, filesWith('first')), undefined);
+  t.equal(findConflict(edited, filesWith('second')), 'changed');
+  t.equal(findConflict({ ...edited, name: 'other.yaml' }, filesWith('first')), 'exists');
+  t.equal(findConflict({ ...edited, name: 'new.yaml' }, filesWith('second')), undefined);
 });
 
 t.test('the prompt completes words, and detects watches and unfinished commands', async (t) => {

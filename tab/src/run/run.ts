@@ -12,6 +12,7 @@ import { type Input, isInput, labelOf, runLimits, TabError, type TimedInput } fr
 import { MessageTracker } from './messages.js';
 import { type ReplayPoint, replayPointBefore } from './replay-point.js';
 import type { Replier } from './replies.js';
+import { declaresSecret } from './secret-inputs.js';
 import { SimulatedUser } from './user.js';
 
 const startTimeoutUs = 60e6;
@@ -125,6 +126,17 @@ export class SimulationRun {
   /** Returns the time and label of each input, which the dashboard offers as rewind points. */
   recordedActions(): RecordedUserAction[] {
     return this.#inputs.map(toRecordedAction);
+  }
+
+  lastAction(): RecordedUserAction | undefined {
+    return this.#inputs.slice(-1).map(toRecordedAction)[0];
+  }
+
+  /** Returns the inputs that would put a Secret into a link. */
+  actionsWithSecrets(): RecordedUserAction[] {
+    return this.#inputs
+      .filter(({ input }, id) => this.user.hasWrittenSecret(id) || declaresSecret(input))
+      .map(toRecordedAction);
   }
 
   /** Whether this run can reach the given replay point by continuing, without starting over. */

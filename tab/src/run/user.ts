@@ -2,10 +2,11 @@ import { type ComponentClients, createComponentClients, relay } from '@kubelab/d
 import type { OpenStream, Reply, ShellEvent } from '@kubelab/dashboard/tab';
 import { wireAddressesOf } from '@kubelab/sim/control-plane';
 import { chaosHost } from '../cluster/components.js';
-import type { Shell, ShellContext } from '../contract.js';
+import type { CommandIo, Shell, ShellContext } from '../contract.js';
 import { controlKeys, Tty } from '../pods/system/tty.js';
 import type { Input } from './inputs.js';
 import { type Replier, replyJson, replyToWrite } from './replies.js';
+import { isSecretWrite } from './secret-inputs.js';
 
 /** Replies of a stream that are kept for a dashboard that attaches later. Further replies are dropped. */
 const retainedRepliesMax = 2_000;
@@ -32,6 +33,7 @@ export class SimulatedUser {
   readonly #editResolvers = new Map<number, (text: string | undefined) => void>();
   readonly #ttys = new Map<number, Tty>();
   readonly #streams = new Map<number, Stream>();
+  readonly #secretWriters = new Set<number>();
 
   constructor(context: ShellContext, shell: Shell, emitEvent: (event: ShellEvent) => void) {
     this.#context = context;
@@ -78,6 +80,11 @@ export class SimulatedUser {
     return this.#cancelHandlers.has(id);
   }
 
+  /** Whether this command has tried to write a Secret. */
+  hasWrittenSecret(id: number): boolean {
+    return this.#secretWriters.has(id);
+  }
+
   unattachedStreams(): OpenStream[] {
     return [...this.#streams.values()].flatMap(({ request, reader }) =>
       reader === undefined ? [request] : [],
@@ -118,12 +125,15 @@ export class SimulatedUser {
         this.#emitEvent({ id, type: 'edit', name, text });
       });
     this.#emitEvent({ id, type: 'command', line });
-    const io = {
+    const io: CommandIo = {
       stdin,
       stdout: createWriter('stdout'),
       stderr: createWriter('stderr'),
       signal: interruptController.signal,
       edit,
+      onApiRequest: (request) => {
+        if (isSecretWrite(request)) this.#secretWriters.add(id);
+      },
     };
     const code = await this.#shell.run(line, io).catch((error: unknown) => {
       io.stderr(`${String(error)}\n`);

@@ -1,4 +1,4 @@
-import { type ApiTransport, connectApiserver } from '@kubelab/client';
+import { type ApiRequest, type ApiTransport, connectApiserver } from '@kubelab/client';
 import { ConnectionError } from '@kubelab/kubectl';
 import type { WireContext } from '@kubelab/wire';
 import { type Address, NetworkError, type TlsMaterial } from '@kubelab/world';
@@ -14,6 +14,7 @@ export function createApiTransport(
   wire: WireContext,
   addresses: readonly Address[],
   tls: TlsMaterial,
+  onRequest?: (request: ApiRequest) => void,
 ): ApiTransport {
   const openTransport = async () => {
     const failureMessages: string[] = [];
@@ -35,13 +36,14 @@ export function createApiTransport(
     throw new ConnectionError(`Unable to connect to the server: ${failureMessages.join('; ')}`);
   };
   let cachedTransport: Promise<ApiTransport> | undefined;
-  const getTransport = () => {
+  const transportFor = (request: ApiRequest) => {
+    onRequest?.(request);
     cachedTransport ??= openTransport();
     return cachedTransport;
   };
   return {
-    request: async (request) => (await getTransport()).request(request),
-    stream: async (request) => (await getTransport()).stream(request),
+    request: async (request) => (await transportFor(request)).request(request),
+    stream: async (request) => (await transportFor(request)).stream(request),
     close: async () => (await cachedTransport)?.close(),
   };
 }

@@ -8,7 +8,6 @@ import {
 import type { Terminal } from '@kubelab/terminal';
 import { dialWire, type WireContext } from '@kubelab/wire';
 import { waitForAbort } from '@kubelab/world';
-import type { ShellContext } from '../contract.js';
 import type { Task } from '../pods/system/contract.js';
 import { ProgramError } from '../pods/system/errors.js';
 import { fork, onAbort, resolvePath, runKillable, sigtermExitCode } from '../pods/system/task.js';
@@ -127,10 +126,11 @@ async function runKubectl(
   );
   const { world, exit } = createCommandWorld(context.wire.world, task.system.files);
   const removeAbortListener = onAbort(task.signal, exit);
+  let savedEdit: SavedEdit | undefined;
   const environment = {
     connectionTo: (server: string | undefined) =>
       createServerConnection(
-        context,
+        session,
         { ...context.wire, world },
         task,
         verb === 'config' ? undefined : server,
@@ -146,19 +146,36 @@ async function runKubectl(
     readStdin: () => readStdinBytes(task),
     edit: async (name: string, text: string) => {
       const savedText = await io.edit(name, text);
-      return savedText === undefined ? undefined : Buffer.from(savedText);
+      if (savedText === undefined) return undefined;
+      savedEdit = { name, text: savedText };
+      return Buffer.from(savedText);
     },
   };
   try {
-    return await builtInKubectl(environment, [...flags, ...args], verbs);
+    const exitCode = await builtInKubectl(environment, [...flags, ...args], verbs);
+    if (exitCode !== 0 && savedEdit !== undefined) keepFailedEdit(task, savedEdit);
+    return exitCode;
   } finally {
     removeAbortListener();
     exit();
   }
 }
 
+interface SavedEdit {
+  readonly name: string;
+  readonly text: string;
+}
+
+/** Like kubectl, keeps the text of an edit that could not be applied. */
+function keepFailedEdit({ system: { files }, stderr }: Task, { name, text }: SavedEdit): void {
+  let path = `/tmp/${name}`;
+  for (let copy = 2; files.exists(path); copy += 1) path = `/tmp/${copy}-${name}`;
+  files.write(path, text);
+  stderr(`Your changes are kept in ${path}.\n`);
+}
+
 function createServerConnection(
-  { components, tls }: ShellContext,
+  { context: { components, tls }, io }: Session,
   wire: WireContext,
   task: Task,
   server: string | undefined,
@@ -171,7 +188,7 @@ function createServerConnection(
   if (addresses.length === 0)
     throw new KubectlError('in a browser tab, --server takes a URL such as https://apiserver-0');
   return {
-    transport: createApiTransport(wire, addresses, tls),
+    transport: createApiTransport(wire, addresses, tls, io.onApiRequest),
     server: server ?? defaultServer,
     inputIsTerminal: task.stdin instanceof Tty,
     openStream: (request) =>

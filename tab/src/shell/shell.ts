@@ -1,4 +1,4 @@
-import type { CommandIo, Shell } from '../contract.js';
+import { type CommandIo, hiddenFolders, type Shell } from '../contract.js';
 import { commonPrograms } from '../pods/programs/index.js';
 import { readContinuationLines } from '../pods/sh/interactive.js';
 import { Interpreter } from '../pods/sh/interpreter.js';
@@ -67,10 +67,9 @@ export function startShell(context: ShellEnvironment): Shell {
   );
   const settings = { namespace: 'default' };
   const ports = new LocalPorts();
-  // These folders are on a disk of their own, which the dashboard's editor does not list.
   const hiddenMounts = {
     disk: new Map([['.kube/config', defaultKubeconfig]]),
-    mounts: ['/.kube', '/tmp'].map((path) => ({ containerPath: path, hostPath: path })),
+    mounts: hiddenFolders.map((path) => ({ containerPath: path, hostPath: path })),
   };
   const history: string[] = [];
   const baseSystem = {

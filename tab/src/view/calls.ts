@@ -1,6 +1,7 @@
 import type { WorkerCalls } from '@kubelab/dashboard/tab';
 import { type Input, TabError } from '../run/inputs.js';
 import { encodeReplayPoint } from '../run/replay-point.js';
+import { checkSave, listFiles } from './editor-files.js';
 import type { ActiveRun } from './routes.js';
 
 /**
@@ -9,7 +10,11 @@ import type { ActiveRun } from './routes.js';
  * of the command that it refers to. A "moment" is the encoded point in the run that a shareable link replays
  * to.
  */
-export function createWorkerCalls({ run, player, viewer }: ActiveRun): Omit<WorkerCalls, 'stopReplay'> {
+export function createWorkerCalls({
+  run,
+  player,
+  viewer,
+}: ActiveRun): Omit<WorkerCalls, 'stopReplay' | 'checkLink'> {
   const applyInput = (input: Input) => player.runExclusive(async () => void (await run.applyInput(input)));
   return {
     pause: () => player.updateSettings({ paused: true }),
@@ -31,9 +36,18 @@ export function createWorkerCalls({ run, player, viewer }: ActiveRun): Omit<Work
     type: (id, text) => applyInput({ type: 'typed', of: id, text }),
     finishEdit: (id, text) => applyInput({ type: 'edited', of: id, text }),
     complete: (line) => run.shell.complete(line, viewer.api),
-    files: async () => [...run.cluster.user.files].map(([name, text]) => ({ name, text })),
-    saveFile: (name, text) => applyInput({ type: 'file', name, text }),
+    files: async () => listFiles(run.cluster.user.files),
+    saveFile: ({ name, text }, seenText) =>
+      player.runExclusive(async () => {
+        checkSave(run.cluster.user.files, name, seenText);
+        await run.applyInput({ type: 'file', name, text });
+      }),
     openStreams: async () => run.user.unattachedStreams(),
+    momentToShare: () =>
+      player.runExclusive(() => ({
+        moment: encodeReplayPoint(run.currentReplayPoint()),
+        secretInputs: run.actionsWithSecrets().map(({ label }) => label),
+      })),
     moment: (atMs) =>
       player.runExclusive(() =>
         encodeReplayPoint(

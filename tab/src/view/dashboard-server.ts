@@ -1,4 +1,11 @@
-import type { FromWorker, InitialState, Phase, ToWorker, WebsiteAssets } from '@kubelab/dashboard/tab';
+import type {
+  FromWorker,
+  InitialState,
+  Phase,
+  ToWorker,
+  WebsiteAssets,
+  WorkerCalls,
+} from '@kubelab/dashboard/tab';
 import { realClock, realTimers } from '@kubelab/world';
 import { runLimits, TabError } from '../run/inputs.js';
 import { Player } from '../run/player.js';
@@ -94,17 +101,10 @@ export class DashboardServer {
   }
 
   async #serve(message: DashboardMessage, exchange: Exchange): Promise<void> {
-    if (message.type === 'call' && message.name === 'stopReplay') this.#shouldContinueReplay = false;
+    if (message.type === 'call')
+      return exchange.reply({ type: 'end', value: await this.#call(message.name, message.args) });
     const activeRun = await this.#activeRun;
     switch (message.type) {
-      case 'call': {
-        const { name, args } = message;
-        const value =
-          name === 'stopReplay'
-            ? undefined
-            : await Reflect.apply(createWorkerCalls(activeRun)[name], undefined, args);
-        return exchange.reply({ type: 'end', value });
-      }
       case 'request':
         return serveRequest(activeRun, message.request, exchange);
       case 'socket':
@@ -114,6 +114,15 @@ export class DashboardServer {
       case 'close':
         return exchange.reply({ type: 'end' });
     }
+  }
+
+  async #call(name: keyof WorkerCalls, args: readonly unknown[]): Promise<unknown> {
+    if (name === 'checkLink') return void decodeReplayPoint(String(args[0]));
+    if (name === 'stopReplay') this.#shouldContinueReplay = false;
+    const activeRun = await this.#activeRun;
+    return name === 'stopReplay'
+      ? undefined
+      : Reflect.apply(createWorkerCalls(activeRun)[name], undefined, args);
   }
 
   async #startRun(
@@ -129,7 +138,13 @@ export class DashboardServer {
     this.#streamHistory(startedRun);
     const player = new Player({ clock: realClock, timers: realTimers }, run, {
       onTimeChanged: (time, rate) =>
-        this.#post({ type: 'time', time, rate, moment: encodeReplayPoint(run.currentReplayPoint()) }),
+        this.#post({
+          type: 'time',
+          time,
+          rate,
+          moment: encodeReplayPoint(run.currentReplayPoint()),
+          lastAction: run.lastAction()?.label,
+        }),
       onTimeLimit: () => this.#setPhase({ type: 'ready', notice: timeLimitNotice }),
       onError: (error) => this.#fail(error),
     });
@@ -167,7 +182,7 @@ export class DashboardServer {
         hash === replayPoint.hash
           ? 'The replay produced the same cluster.'
           : 'The recorded actions were replayed, but the cluster may differ from the original.';
-      return `This link is from another version (kubelab ${replayPoint.version}, build ${replayPoint.build}). This site has kubelab ${version}, build ${build}. ${outcome}`;
+      return `This run is from another version (kubelab ${replayPoint.version}, build ${replayPoint.build}). This site has kubelab ${version}, build ${build}. ${outcome}`;
     }
     if (!this.#shouldContinueReplay || replayPoint.hash === '' || replayPoint.hash === hash) return undefined;
     return 'Replaying the recorded actions produced different messages. The cluster may differ.';

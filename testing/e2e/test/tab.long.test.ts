@@ -3,8 +3,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { advanceTime, callComponent, replayLinkOf, runShell, startSimulation } from '@kubelab/tab/testing';
-import type { Page } from 'playwright-core';
-import t from 'tap';
+import type { BrowserContext, Page } from 'playwright-core';
+import t, { type Test } from 'tap';
 import { launchChromium } from '../src/browser.js';
 import { openInFirefox } from '../src/firefox.js';
 import { serveSite } from '../src/site-server.js';
@@ -120,6 +120,172 @@ t.test('Chromium replays a link, rewinds, and keeps the cluster across a reload'
     staticServer.requests.filter((request) => request.bytes === 0),
     [],
   );
+});
+
+/** One tab of a browser. The tabs of a context share their storage. */
+async function openTab(t: Test, context: BrowserContext, hash = '#/') {
+  const page = await context.newPage();
+  page.setDefaultTimeout(waitTimeoutMs);
+  page.on('pageerror', (error) => t.fail(error.message));
+  await page.goto(staticServer.url + hash);
+  const click = (name: string) => page.getByRole('button', { name, exact: true }).click();
+  const showPane = async (name: string) => {
+    const button = page.getByRole('button', { name, exact: true });
+    if ((await button.getAttribute('aria-expanded')) === 'false') await button.click();
+  };
+  const enter = async (line: string) => {
+    await showPane('Terminal');
+    await page.getByLabel('Command', { exact: true }).fill(line);
+    await page.keyboard.press('Enter');
+  };
+  return {
+    page,
+    click,
+    showPane,
+    enter,
+    /** Returns the command's output. The line must differ from the earlier ones. */
+    run: async (line: string) => {
+      await enter(line);
+      return page.locator('.transcript-run[data-code]', { hasText: line }).locator('pre').textContent();
+    },
+    paste: (newHash: string) => page.evaluate(`location.hash = '${newHash}'`),
+    answer: (title: string, name: string) =>
+      page.getByRole('dialog', { name: title }).getByRole('button', { name, exact: true }).click(),
+    asksBeforeClosing: () => page.evaluate("!dispatchEvent(new Event('beforeunload', { cancelable: true }))"),
+  };
+}
+
+async function openContext(t: Test): Promise<BrowserContext> {
+  const browser = await launchChromium();
+  t.teardown(() => browser.close());
+  return browser.newContext({ reducedMotion: 'reduce' });
+}
+
+t.test('the editor shows the file as it is, and asks before a text is lost', async (t) => {
+  const { page, click, showPane, enter, run, answer, asksBeforeClosing } = await openTab(
+    t,
+    await openContext(t),
+  );
+  const manifest = page.getByLabel('Manifest');
+  const saveAs = async (name: string) => {
+    await page.getByLabel('Name of the file').fill(name);
+    await click('Save');
+  };
+  await showPane('Editor');
+  await click('Save');
+  await page.getByRole('button', { name: 'Saved' }).waitFor();
+  await run("sed -i 's/replicas: 2/replicas: 1/' hello.yaml");
+  await showPane('Editor');
+  await page.locator('.code-lines', { hasText: 'replicas: 1' }).waitFor();
+  t.equal(await asksBeforeClosing(), false);
+
+  await manifest.fill('mine');
+  t.equal(await asksBeforeClosing(), true, 'closing the tab would lose the draft');
+  await run('echo theirs > hello.yaml');
+  await showPane('Editor');
+  await page.getByText('hello.yaml has changed since you opened it').waitFor();
+  await click('Apply');
+  await answer('Overwrite hello.yaml?', 'Cancel');
+  await saveAs('examples');
+  await page.getByText('examples is a folder').waitFor();
+  await saveAs('examples/echo.yaml');
+  await answer('Overwrite examples/echo.yaml?', 'Cancel');
+  t.equal(await run('cat hello.yaml; grep -c ^mine examples/echo.yaml'), 'theirs\n0\n');
+  await showPane('Editor');
+  await saveAs('hello.yaml');
+  await answer('Overwrite hello.yaml?', 'Overwrite');
+  await page.getByRole('button', { name: 'Saved' }).waitFor();
+  t.equal(await run('head hello.yaml').then((text) => text?.trim()), 'mine');
+
+  await enter('vi notes');
+  await page.getByRole('button', { name: 'Save and close' }).waitFor();
+  await manifest.fill('unsaved');
+  await click('Cancel');
+  await answer('Discard your changes?', 'Cancel');
+  await page.reload();
+  await page.getByRole('button', { name: 'Save and close' }).waitFor();
+  t.equal(await manifest.inputValue(), 'unsaved', "a command's draft survives a reload");
+});
+
+t.test('a run is replaced only after a question, and is resumed after its tab was closed', async (t) => {
+  const context = await openContext(t);
+  const first = await openTab(t, context);
+  await first.run('echo first > work');
+  await first.click('Copy a link');
+  const link = new URL(await first.page.getByLabel('The link').inputValue());
+  await first.click('Close');
+  await first.run('kubectl create secret generic login --from-literal=word=tulip');
+  await first.click('Copy a link');
+  await first.page.getByText('Make a link that contains a Secret?').waitFor();
+  t.equal(await first.page.getByLabel('The link', { exact: true }).count(), 0);
+  await first.click('Make the link');
+  t.match(await first.page.getByLabel('The link').inputValue(), 'moment=');
+  await first.click('Close');
+  t.equal(first.page.url(), `${staticServer.url}#/`, 'the address bar gets no inputs');
+
+  for (const hash of [link.hash, '#/?seed=7']) {
+    await first.paste(hash);
+    await first.answer('Replace the run in this tab?', 'Cancel');
+    await first.page.waitForURL(`${staticServer.url}#/`);
+  }
+  await first.page.goto('about:blank');
+  await first.page.goto(`${staticServer.url}#/?seed=7`);
+  await first.answer('Replace the run in this tab?', 'Cancel');
+  t.match(await first.run('kubectl get secrets'), 'login');
+
+  const second = await openTab(t, context);
+  await second.click('Resume');
+  t.equal(await second.run('cat work; echo second > work'), 'first\n');
+  await second.page.close();
+  await first.paste(link.hash);
+  await first.answer('Replace the run in this tab?', 'Open the link');
+  await first.page.locator('.time-bar-paused').waitFor();
+  t.strictSame(await first.page.locator('.transcript-line').allTextContents(), ['echo first > work']);
+  await first.click('Start over');
+  await first.click('Start a new cluster');
+  await first.page.waitForURL(/#\/start/);
+  await first.page.close();
+
+  const third = await openTab(t, context, '#/?moment=damaged');
+  const savedRuns = third.page.locator('.saved-runs li');
+  await third.page.getByText('This link is damaged').waitFor();
+  t.strictSame(
+    (await savedRuns.locator('code').allTextContents()).sort(),
+    ['cat work; echo second > work', 'kubectl get secrets'],
+    'each tab has saved its own run, and Start over has deleted only the current one',
+  );
+  await savedRuns.filter({ hasText: 'get secrets' }).getByRole('button', { name: 'Delete' }).click();
+  await third.answer('Delete this run?', 'Delete the run');
+  await savedRuns.nth(1).waitFor({ state: 'detached' });
+  await third.click('Resume');
+  t.equal(await third.run('head work'), 'second\n');
+});
+
+const storageFailures = {
+  full: "Storage.prototype.setItem = () => { throw new DOMException('', 'QuotaExceededError'); }",
+  blocked: `for (const name of ['localStorage', 'sessionStorage'])
+    Object.defineProperty(window, name, { get() { throw new DOMException('', 'SecurityError'); } })`,
+};
+for (const [state, script] of Object.entries(storageFailures))
+  t.test(`if the storage is ${state}, the user is told, and asked before the run is lost`, async (t) => {
+    const context = await openContext(t);
+    await context.addInitScript(script);
+    const { page, run, paste, asksBeforeClosing } = await openTab(t, context);
+    await run('echo work');
+    await page.getByText('This run is not saved').waitFor();
+    t.equal(await asksBeforeClosing(), true);
+    await paste('#/?seed=7');
+    t.match(await page.getByRole('dialog').textContent(), 'will be lost');
+  });
+
+t.test('a run that an earlier release has stored for a reload opens', async (t) => {
+  const context = await openContext(t);
+  const stored = JSON.stringify({ moment: replayLink, paused: true, speed: 1 });
+  await context.addInitScript(`sessionStorage.setItem('kubelab-moment:/courses/autumn/', '${stored}')`);
+  const { page, answer } = await openTab(t, context, '#/?seed=7');
+  await answer('Replace the run in this tab?', 'Cancel');
+  await page.locator('.time-bar-paused').waitFor();
+  t.equal(await readReplayLink(page), replayLink);
 });
 
 t.test('Firefox replays a link to the same hash as Node.js', async (t) => {

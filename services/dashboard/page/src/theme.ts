@@ -1,4 +1,5 @@
 import { signal } from '@preact/signals';
+import { originStorage } from './ui/storage.js';
 
 export type Theme = 'system' | 'light' | 'dark';
 
@@ -6,7 +7,7 @@ const storageKey = 'kubelab-theme';
 const prefersDark = matchMedia('(prefers-color-scheme: dark)');
 
 function readStoredTheme(): Theme {
-  const value = localStorage.getItem(storageKey);
+  const value = originStorage.read(storageKey);
   return value === 'light' || value === 'dark' ? value : 'system';
 }
 
@@ -25,7 +26,7 @@ export function startTheme(): void {
 }
 
 export function setTheme(newTheme: Theme): void {
-  if (newTheme === 'system') localStorage.removeItem(storageKey);
-  else localStorage.setItem(storageKey, newTheme);
+  if (newTheme === 'system') originStorage.remove(storageKey);
+  else originStorage.write(storageKey, newTheme);
   theme.value = newTheme;
 }

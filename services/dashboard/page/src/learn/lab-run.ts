@@ -4,6 +4,7 @@ import { type Grantor, grantTemporarily, type LabSummary, type ScenarioEvent } f
 import { computed, signal } from '@preact/signals';
 import { callComponent, followStream, request } from '../api.js';
 import { browserCluster, onClusterRewind } from '../tab/browser-cluster.js';
+import { tabStorage } from '../ui/storage.js';
 import { storedList } from '../ui/stored-list.js';
 import { announcedLab } from './lab-notice.js';
 import { requestErrorMessage } from './material-loader.js';
@@ -24,7 +25,7 @@ runningLab.subscribe((lab) => {
 /** The index of the slide that is shown. */
 export const labSlideIndex = signal(0);
 
-const storedSlideIndex = storedList(sessionStorage, 'kubelab-lab-page');
+const storedSlideIndex = storedList(tabStorage, 'kubelab-lab-page');
 /** After a reload: the slide to restore once enough of the lab's events have been replayed. Otherwise 0. */
 let slideToRestore = 0;
 labSlideIndex.subscribe((slideIndex) => {

@@ -1,5 +1,6 @@
 import { computed } from '@preact/signals';
 import { navigate, route } from '../router.js';
+import { tabStorage } from '../ui/storage.js';
 import { storedList } from '../ui/stored-list.js';
 
 /**
@@ -15,8 +16,10 @@ const listRoutePattern = /^\/(labs|course|exercises)\/?$/;
  * and exercises, without the course or the first steps.
  */
 export const hasOnlyCustomMaterial = document.querySelector('meta[name=kubelab-only-own]') !== null;
+/** The page with which a cluster in a tab opens. */
+export const firstPage = hasOnlyCustomMaterial ? '#/exercises' : '#/start';
 
-const storedPath = storedList(sessionStorage, 'kubelab-guide');
+const storedPath = storedList(tabStorage, 'kubelab-guide');
 
 /** The path of the open guide, such as `/course/scheduler/2`. */
 export const guidePath = computed(() => storedPath.value[0]);

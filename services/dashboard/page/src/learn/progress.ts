@@ -1,10 +1,11 @@
+import { originStorage } from '../ui/storage.js';
 import { storedList } from '../ui/stored-list.js';
 
 /** The learner's progress, stored in localStorage. */
 type ProgressKind = 'lab' | 'chapter' | 'exercise';
 
 const completedItemsMax = 2_000;
-const completedItems = storedList(localStorage, 'kubelab-progress');
+const completedItems = storedList(originStorage, 'kubelab-progress');
 
 export function isCompleted(kind: ProgressKind, name: string): boolean {
   return completedItems.value.includes(`${kind}/${name}`);

@@ -3,6 +3,7 @@
 
 import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import { computed, type ReadonlySignal, signal } from '@preact/signals';
+import { tabStorage } from '../ui/storage.js';
 import { storedList } from '../ui/stored-list.js';
 import { type CommandRun, commandsMax, runsUntilInterrupted } from '../workbench/model/transcript.js';
 
@@ -33,7 +34,7 @@ export const clickedSteps = new Set<Step>();
  * Each entry ties a command of the transcript to its step, because several steps may have the same command
  * line.
  */
-const attemptKeys = storedList(sessionStorage, 'kubelab-steps');
+const attemptKeys = storedList(tabStorage, 'kubelab-steps');
 
 function attemptKey({ page, text }: Step, { id, line }: CommandRun): string {
   return [id, line, page, text].join('\n');

@@ -20,12 +20,14 @@ export interface TimeState {
 }
 
 export type Phase =
+  /** No run has begun, because the user first chooses between saved runs and a new one. */
+  | { readonly type: 'choosing' }
   | { readonly type: 'starting' }
   /** The user's recorded inputs are being replayed, after a reload, a rewind, or opening a shared link. */
   | { readonly type: 'replaying'; readonly doneMs: number; readonly totalMs: number }
   /** `notice` is for the user, for example that a link is from another version. */
   | { readonly type: 'ready'; readonly notice?: string }
-  /** The shared link is invalid, or the worker has failed. The user can start over. */
+  /** The shared link is invalid, or the worker has failed. The user can choose another run. */
   | { readonly type: 'failed'; readonly message: string };
 
 /**
@@ -120,8 +122,11 @@ export interface BrowserClusterCalls {
   /** Returns the words that can replace the last word of the line. */
   complete(line: string): Promise<readonly string[]>;
   files(): Promise<readonly { readonly name: string; readonly text: string }[]>;
-  /** `null` removes the file. */
-  saveFile(name: string, text: string | null): Promise<void>;
+  /**
+   * Rejects if the name is invalid or a folder's, or if the file's text is not `seenText`, which is null for
+   * a new file.
+   */
+  saveFile(file: { readonly name: string; readonly text: string }, seenText: string | null): Promise<void>;
 
   /**
    * Returns the open streams. To reconnect to a stream after a replay, call `followStream` of api.ts with its

@@ -42,6 +42,10 @@ export type InitialState =
 export interface WorkerCalls extends BrowserClusterCalls {
   /** Encodes the run up to `atMs`, or up to now by default. */
   moment(atMs?: number): Promise<string>;
+  /** Encodes the run up to now, and lists the labels of its inputs that write or declare a Secret. */
+  momentToShare(): Promise<{ readonly moment: string; readonly secretInputs: readonly string[] }>;
+  /** Rejects if the moment of a link cannot be read. It does not wait for a replay. */
+  checkLink(moment: string): Promise<void>;
   /** The cluster's clock is paused while the tab is hidden. */
   setHidden(isHidden: boolean): Promise<void>;
 }
@@ -76,7 +80,14 @@ export type Reply =
 export type FromWorker =
   | { readonly type: 'reply'; readonly id: number; readonly reply: Reply }
   | { readonly type: 'phase'; readonly phase: Phase }
-  /** `rate` is the simulation speed actually achieved. The dashboard stores `moment` for a reload. */
-  | { readonly type: 'time'; readonly time: TimeState; readonly rate: number; readonly moment: string }
+  /** `rate` is the simulation speed actually achieved. The dashboard saves `moment`. */
+  | {
+      readonly type: 'time';
+      readonly time: TimeState;
+      readonly rate: number;
+      readonly moment: string;
+      /** The label of the run's last input, if it has any. */
+      readonly lastAction: string | undefined;
+    }
   | { readonly type: 'input'; readonly mark: RecordedUserAction }
   | { readonly type: 'shell'; readonly event: ShellEvent };

@@ -1,9 +1,9 @@
 import { signal } from '@preact/signals';
 import { setClusterClock } from '../cluster-clock.js';
 import { spareWorkerTimes } from '../model/spare-worker-times.js';
-import { route, setQuery } from '../router.js';
 import { replaceTransport } from '../transport.js';
-import { announceRewind, type BrowserCluster, browserCluster } from './browser-cluster.js';
+import { buildShareUrl, clearRequestedRun } from './address.js';
+import { announceRewind, type BrowserCluster, browserCluster, type RunChoices } from './browser-cluster.js';
 import { workersOutliveReloads } from './cluster-worker.js';
 import type {
   FromWorker,
@@ -13,30 +13,36 @@ import type {
   TimeState,
   WebsiteAssets,
 } from './protocol.js';
-import { buildShareUrl, chooseInitialState, saveHandover, saveState, startOver } from './saved-moment.js';
+import { chooseRuns } from './run-choice.js';
+import { readTabRun, saveHandover, saveRun, takeHandover } from './saved-runs.js';
 import { Transcript } from './transcript.js';
 import { WorkerTransport } from './worker-transport.js';
 import { Workers } from './workers.js';
 
-const phase = signal<Phase>({ type: 'starting' });
+const phase = signal<Phase>({ type: 'choosing' });
 const time = signal<TimeState>({ startMs: 0, elapsedMs: 0, readyAtMs: 0, paused: true, speed: 1, hash: '' });
 const inputs = signal<readonly RecordedUserAction[]>([]);
 let transcript = new Transcript();
+/** Sends the requests that guides have made while the user was choosing a run. */
+const heldMessages: (() => void)[] = [];
 
 /**
  * Starts the in-browser cluster in a Web Worker, and resolves when the cluster is ready. `buildHash` is the
  * hash in the names of the static website's asset files.
  */
 export function startBrowserCluster(buildHash: string): Promise<void> {
+  const tabRun = readTabRun();
   // After a page reload, `handover` names the running workers to reconnect to.
-  const { initialState, handover } = chooseInitialState();
+  const handover = takeHandover();
   // A `WebsiteAssets` contains the labs, exercises and manifests that the worker needs before it can start.
-  const sitePromise = loadSite(buildHash).catch((error: unknown) =>
-    markFailed(`The labs could not be loaded: ${String(error)}`),
-  );
+  const sitePromise = loadSite(buildHash);
   const whenSiteLoaded = (send: (loadedSite: WebsiteAssets) => void) =>
-    void sitePromise.then((loadedSite) => loadedSite && send(loadedSite));
-  const transport = new WorkerTransport((message) => whenSiteLoaded(() => workers.active.post(message)));
+    void sitePromise.then(send, (error: unknown) =>
+      markFailed(`The labs could not be loaded: ${String(error)}. Reload the page.`),
+    );
+  const transport = new WorkerTransport((message) =>
+    whenChosen(() => whenSiteLoaded(() => workers.active.post(message))),
+  );
   const listener = (message: FromWorker) => {
     handleWorkerMessage(transport, message);
     if (message.type !== 'time' || phase.peek().type !== 'ready') return;
@@ -45,7 +51,7 @@ export function startBrowserCluster(buildHash: string): Promise<void> {
     const spareTimesMs = spareWorkerTimes(inputs.peek(), message.time.elapsedMs);
     whenSiteLoaded((loadedSite) => workers.positionSpares(loadedSite, message.moment, spareTimesMs));
   };
-  const workers: Workers = new Workers(`assets/worker-${buildHash}.js`, listener, handover);
+  const workers: Workers = new Workers(`assets/worker-${buildHash}.js`, listener, tabRun && handover);
   // Errors are ignored: the call fails only if the cluster has failed or is rewound, and `phase` reports
   // both.
   const reportVisibility = () =>
@@ -58,23 +64,28 @@ export function startBrowserCluster(buildHash: string): Promise<void> {
     const moment = await transport.remoteMethod('moment')(toMs);
     workers.rewind(toMs);
     startCluster({ moment, paused: true, speed: time.peek().speed });
-    resetForRewind(transport, toMs);
+    resetPage(transport, { type: 'replaying', doneMs: 0, totalMs: toMs });
     reportVisibility();
   };
-  startCluster(initialState);
-  reportVisibility();
+  const begin = (initialState: InitialState) => {
+    const isFirstRun = phase.peek().type === 'choosing';
+    if (!isFirstRun) workers.restart();
+    startCluster(initialState);
+    if (isFirstRun) phase.value = { type: 'starting' };
+    else resetPage(transport, { type: 'starting' });
+    for (const send of heldMessages.splice(0)) send();
+    reportVisibility();
+  };
+  // Without a working cluster, a damaged link is reported when it is opened.
+  const checkLink = async (moment: string) => {
+    if (!['choosing', 'failed'].includes(phase.peek().type))
+      await transport.remoteMethod('checkLink')(moment);
+  };
   replaceTransport(transport);
-  browserCluster.value = createClusterHandle(transport, rewind);
+  browserCluster.value = createClusterHandle(transport, rewind, chooseRuns({ begin, checkLink }, tabRun));
   document.addEventListener('visibilitychange', reportVisibility);
   if (workersOutliveReloads) keepWorkersAcrossReload(workers);
-  addEventListener('hashchange', () => {
-    // The user has pasted a shared link into the address bar. Reload to replay that run.
-    if (route.peek().query.has('moment')) location.reload();
-  });
-  return whenReady().then(() => {
-    // Remove the shared link's parameters, so that a reload restores the user's current state.
-    if (location.hash !== '') setQuery({ moment: undefined, seed: undefined });
-  });
+  return whenReady();
 }
 
 function keepWorkersAcrossReload(workers: Workers): void {
@@ -86,8 +97,8 @@ function keepWorkersAcrossReload(workers: Workers): void {
   addEventListener('pageshow', ({ persisted }) => persisted && location.reload());
 }
 
-function resetForRewind(transport: WorkerTransport, toMs: number): void {
-  phase.value = { type: 'replaying', doneMs: 0, totalMs: toMs };
+function resetPage(transport: WorkerTransport, nextPhase: Phase): void {
+  phase.value = nextPhase;
   inputs.value = [];
   transcript = new Transcript();
   transport.failAll();
@@ -100,11 +111,17 @@ async function loadSite(buildHash: string): Promise<WebsiteAssets> {
   return response.json();
 }
 
+/** A worker serves only the messages that come after the beginning of its run. */
+function whenChosen(send: () => void): void {
+  if (phase.peek().type === 'choosing') heldMessages.push(send);
+  else send();
+}
+
 function whenReady(): Promise<void> {
   return new Promise((resolve) => phase.subscribe(({ type }) => type === 'ready' && resolve()));
 }
 
-function markFailed(message: string): undefined {
+function markFailed(message: string): void {
   phase.value = { type: 'failed', message };
 }
 
@@ -115,12 +132,21 @@ function handleWorkerMessage(transport: WorkerTransport, message: FromWorker): v
       break;
     case 'phase':
       phase.value = message.phase;
+      if (message.phase.type === 'ready') clearRequestedRun();
       break;
     case 'time': {
       const { startMs, elapsedMs, paused, speed } = message.time;
       setClusterClock({ nowMs: startMs + elapsedMs, speed: message.rate });
       time.value = message.time;
-      saveState({ moment: message.moment, paused, speed });
+      const { moment, lastAction } = message;
+      saveRun({
+        moment,
+        paused,
+        speed,
+        elapsedMs,
+        hasInputs: lastAction !== undefined,
+        lastAction: lastAction ?? '',
+      });
       break;
     }
     case 'input':
@@ -131,9 +157,13 @@ function handleWorkerMessage(transport: WorkerTransport, message: FromWorker): v
   }
 }
 
-function createClusterHandle(transport: WorkerTransport, rewind: BrowserCluster['rewind']): BrowserCluster {
-  const encodeMoment = transport.remoteMethod('moment');
+function createClusterHandle(
+  transport: WorkerTransport,
+  rewind: BrowserCluster['rewind'],
+  choices: RunChoices,
+): BrowserCluster {
   return {
+    ...choices,
     phase,
     time,
     inputs,
@@ -153,8 +183,10 @@ function createClusterHandle(transport: WorkerTransport, rewind: BrowserCluster[
     saveFile: transport.remoteMethod('saveFile'),
     openStreams: transport.remoteMethod('openStreams'),
     followShell: (listener) => transcript.subscribe(listener),
-    createShareLink: async () => buildShareUrl(await encodeMoment()),
+    createShareLink: async () => {
+      const { moment, secretInputs } = await transport.remoteMethod('momentToShare')();
+      return { url: buildShareUrl(moment), secretInputs };
+    },
     rewind,
-    startOver,
   };
 }

@@ -65,6 +65,13 @@ export class Workers {
     }
   }
 
+  /** Replaces all workers with a new one, for another run. */
+  restart(): void {
+    for (const { worker } of this.#spares.splice(0)) worker.terminate();
+    this.active.terminate();
+    this.active = this.#openWorker();
+  }
+
   createHandover(): Handover {
     const spares = this.#spares.map(({ worker, atMs }) => ({ name: worker.name, atMs }));
     return { active: this.active.name, spares };

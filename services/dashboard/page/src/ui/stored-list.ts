@@ -1,31 +1,22 @@
 import { type Signal, signal } from '@preact/signals';
+import type { BrowserStorage } from './storage.js';
 
 /**
  * Returns a signal whose list of strings is persisted in `storage`. If the browser refuses to store it, the
  * list is kept only in memory.
  */
-export function storedList(storage: Storage, key: string): Signal<readonly string[]> {
-  const list = signal(parseList(storage.getItem(key)));
+export function storedList(storage: BrowserStorage, key: string): Signal<readonly string[]> {
+  const readList = (): readonly string[] => {
+    const value = storage.readJson(key);
+    return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
+  };
+  const list = signal(readList());
   list.subscribe((texts) => {
-    try {
-      if (texts.length === 0) storage.removeItem(key);
-      else storage.setItem(key, JSON.stringify(texts));
-    } catch (error) {
-      if (!(error instanceof DOMException)) throw error;
-    }
+    if (texts.length === 0) storage.remove(key);
+    else storage.write(key, JSON.stringify(texts));
   });
-  addEventListener('storage', (event) => {
-    if (event.key === key && event.storageArea === storage) list.value = parseList(event.newValue);
+  storage.onChange((changedKey) => {
+    if (changedKey === key) list.value = readList();
   });
   return list;
-}
-
-function parseList(text: string | null): readonly string[] {
-  try {
-    const value: unknown = JSON.parse(text ?? '[]');
-    return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
-  } catch (error) {
-    if (error instanceof SyntaxError) return [];
-    throw error;
-  }
 }

@@ -3,8 +3,12 @@
 import { messageOf } from '@kubelab/world/helpers';
 import { signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { firstPage } from '../learn/open-guide.js';
 import { stopwatchText } from '../model/format.js';
+import { navigate } from '../router.js';
+import type { ShareLink as Link } from '../tab/browser-cluster.js';
 import { copyText } from '../ui/clipboard.js';
+import { SavedRuns } from './saved-runs.js';
 import { SimulationNotice } from './simulation-notice.js';
 import { getCluster, showErrorOnFailure } from './state.js';
 
@@ -77,52 +81,83 @@ function Rewind() {
 }
 
 function ShareLink() {
-  const [url, setUrl] = useState('');
+  const [link, setLink] = useState<Link>();
+  const [error, setError] = useState('');
+  const [isAgreed, setAgreed] = useState(false);
+  useEffect(() => {
+    getCluster()
+      .createShareLink()
+      .then(setLink, (failure: unknown) => setError(messageOf(failure)));
+  }, []);
+  if (link === undefined) return <p role="status">{error}</p>;
+  if (isAgreed || link.secretInputs.length === 0) return <CopiedLink url={link.url} />;
+  return (
+    <>
+      <p class="callout callout-warn" role="alert">
+        <strong>Make a link that contains a Secret?</strong> Anyone with the link can read what you entered:
+      </p>
+      <ul class="secret-inputs">
+        {link.secretInputs.map((label, index) => (
+          <li key={index}>
+            <code>{label}</code>
+          </li>
+        ))}
+      </ul>
+      <p>To share the cluster without the Secret, first rewind to before you entered it.</p>
+      <p class="tab-dialog-buttons">
+        <button type="button" class="button" onClick={() => (activeDialog.value = undefined)}>
+          Cancel
+        </button>
+        <button type="button" class="button button-primary button-danger" onClick={() => setAgreed(true)}>
+          Make the link
+        </button>
+      </p>
+    </>
+  );
+}
+
+function CopiedLink({ url }: { readonly url: string }) {
   const [statusMessage, setStatusMessage] = useState('');
   useEffect(() => {
-    const copyLink = async () => {
-      const link = await getCluster().createShareLink();
-      setUrl(link);
-      setStatusMessage((await copyText(link)) ? 'The link is copied.' : 'Copy the link from this field.');
-    };
-    copyLink().catch((error: unknown) => setStatusMessage(messageOf(error)));
-  }, []);
+    const copyLink = async () =>
+      setStatusMessage((await copyText(url)) ? 'The link is copied.' : 'Copy the link from this field.');
+    showErrorOnFailure(copyLink());
+  }, [url]);
   return (
     <>
       <p role="status">
         <strong>{statusMessage}</strong>
       </p>
-      {url === '' ? null : (
-        <input
-          class="input mono"
-          aria-label="The link"
-          readOnly
-          value={url}
-          onFocus={(event) => event.currentTarget.select()}
-        />
-      )}
+      <input
+        class="input mono"
+        aria-label="The link"
+        readOnly
+        value={url}
+        onFocus={(event) => event.currentTarget.select()}
+      />
       <p>
         The link replays everything that you did, and pauses at the same moment. It contains your commands and
-        files, including Secrets.
+        files.
       </p>
     </>
   );
 }
 
 function StartOver() {
+  const startOver = () => {
+    getCluster().startOver();
+    navigate(firstPage);
+  };
   return (
     <>
       <p>
         This replaces the cluster with a new one. Its objects and files are lost unless you copy a link first.
         Your progress in the course and exercises is kept.
       </p>
-      <button
-        type="button"
-        class="button button-primary button-danger"
-        onClick={() => getCluster().startOver()}
-      >
+      <button type="button" class="button button-primary button-danger" onClick={startOver}>
         Start a new cluster
       </button>
+      <SavedRuns />
     </>
   );
 }

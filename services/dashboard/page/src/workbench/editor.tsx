@@ -1,8 +1,28 @@
+import { computed } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
+import { ask } from '../tab/question.js';
+import { tabStorage } from '../ui/storage.js';
 import { storedList } from '../ui/stored-list.js';
+import { guardUnload } from '../ui/unload-guard.js';
 import { CodeField } from './code-field.js';
+import {
+  askToDiscard,
+  clearEditedText,
+  discardEdit,
+  type Edit,
+  editedText,
+  setEditedText,
+} from './command-draft.js';
+import {
+  type Draft,
+  draftOf,
+  type FileTexts,
+  findConflict,
+  hasChanges,
+  refreshDraft,
+} from './model/draft.js';
 import { runCommand, runningCommand } from './shell.js';
-import { getCluster, showErrorOnFailure } from './state.js';
+import { getCluster, showErrorOnFailure, workbenchError } from './state.js';
 
 const exampleManifest = `apiVersion: apps/v1
 kind: Deployment
@@ -23,11 +43,38 @@ spec:
           image: nginx
 `;
 
-/** Valid file names. They need no quotes in a command. */
-const fileNamePattern = /^\w[\w./-]*$/;
+/** Commands and background jobs can change a file at any time. */
+const refreshEveryMs = 1_000;
 
-/** Three strings: the file name, the current text, and the text when it was last opened or saved. */
-const draft = storedList(sessionStorage, 'kubelab-draft');
+const storedDraft = storedList(tabStorage, 'kubelab-draft');
+const draft = computed((): Draft => {
+  const [name = 'hello.yaml', text = exampleManifest, baseText = exampleManifest, baseName = name] =
+    storedDraft.value;
+  return { name, text, base: { name: baseName, text: baseText } };
+});
+
+function updateDraft(changes: Partial<Draft>): void {
+  const { name, text, base } = { ...draft.peek(), ...changes };
+  storedDraft.value = [name, text, base.text, base.name];
+}
+
+guardUnload(() => hasChanges(draft.peek()));
+
+async function readFiles(): Promise<FileTexts> {
+  return new Map((await getCluster().files()).map(({ name, text }) => [name, text]));
+}
+
+async function mayOverwrite(newFile: Draft, files: FileTexts): Promise<boolean> {
+  const conflict = findConflict(newFile, files);
+  if (conflict === undefined) return true;
+  const reason =
+    conflict === 'exists' ? 'A file with this name exists' : 'The file has changed since you opened it';
+  return ask({
+    title: `Overwrite ${newFile.name}?`,
+    text: `${reason}. Its text will be replaced with yours.`,
+    actionLabel: 'Overwrite',
+  });
+}
 
 /**
  * The editor pane. While a command such as `kubectl edit` is waiting for an editor, shows that command's
@@ -42,58 +89,100 @@ export function Editor() {
   );
 }
 
-/** Unsaved text of `kubectl edit` and the like. Kept outside the component to survive a change of pane. */
-const unsavedEdits = new WeakMap<object, string>();
-
-function CommandEditor(props: {
+function CommandEditor({
+  id,
+  line,
+  edit,
+}: {
   readonly id: number;
   readonly line: string;
-  readonly edit: { readonly text: string };
+  readonly edit: Edit;
 }) {
-  const [text, setText] = useState(unsavedEdits.get(props.edit) ?? props.edit.text);
-  const updateText = (newText: string) => {
-    unsavedEdits.set(props.edit, newText);
-    setText(newText);
+  const text = editedText(edit);
+  const cancel = async () => {
+    if (await discardEdit(edit)) await getCluster().finishEdit(id, null);
   };
-  const finishEdit = (result: string | null) => showErrorOnFailure(getCluster().finishEdit(props.id, result));
+  const save = async () => {
+    if (!(await mayOverwrite({ name: edit.name, text, base: edit }, await readFiles()))) return;
+    await getCluster().finishEdit(id, text);
+    clearEditedText();
+  };
   return (
     <>
       <div class="editor-bar">
-        <code class="editor-title">{props.line}</code>
-        <button type="button" class="button" onClick={() => finishEdit(null)}>
+        <code class="editor-title">{line}</code>
+        <button type="button" class="button" onClick={() => showErrorOnFailure(cancel())}>
           Cancel
         </button>
-        <button type="button" class="button button-primary" title="Ctrl+S" onClick={() => finishEdit(text)}>
+        <button
+          type="button"
+          class="button button-primary"
+          title="Ctrl+S"
+          onClick={() => showErrorOnFailure(save())}
+        >
           Save and close
         </button>
       </div>
-      <CodeField text={text} onText={updateText} onSave={() => finishEdit(text)} />
+      <CodeField
+        text={text}
+        onText={(newText) => setEditedText(edit, newText)}
+        onSave={() => showErrorOnFailure(save())}
+      />
     </>
   );
 }
 
+/** Returns the user's files, and a function that reads them again. Keeps the draft up to date with them. */
+function useFiles(): [FileTexts, () => Promise<FileTexts>] {
+  const [files, setFiles] = useState<FileTexts>(new Map());
+  const refresh = async () => {
+    const newFiles = await readFiles();
+    setFiles(newFiles);
+    const newDraft = refreshDraft(draft.peek(), newFiles);
+    if (newDraft !== draft.peek()) updateDraft(newDraft);
+    return newFiles;
+  };
+  useEffect(() => {
+    // The call fails only if the cluster has failed or is rewound, which closes the editor.
+    const poll = () => void Promise.allSettled([refresh()]);
+    const timer = setInterval(poll, refreshEveryMs);
+    poll();
+    return () => clearInterval(timer);
+  }, []);
+  return [files, refresh];
+}
+
+/** Returns false if the user declines to overwrite a file. */
+async function saveDraft(files: FileTexts): Promise<boolean> {
+  const { name, text, base } = draft.peek();
+  if (!(await mayOverwrite({ name, text, base }, files))) return false;
+  if (files.get(name) !== text) await getCluster().saveFile({ name, text }, files.get(name) ?? null);
+  updateDraft({ base: { name, text } });
+  workbenchError.value = '';
+  return true;
+}
+
+async function openFile(name: string): Promise<void> {
+  if (hasChanges(draft.peek()) && !(await askToDiscard(draft.peek().name))) return;
+  const text = (await readFiles()).get(name);
+  if (text === undefined) throw new Error(`${name} no longer exists.`);
+  updateDraft(draftOf(name, text));
+}
+
 function FileEditor() {
-  const [name = 'hello.yaml', text = exampleManifest, savedText = exampleManifest] = draft.value;
-  const [files, setFiles] = useState<ReadonlyMap<string, string>>(new Map());
-  const loadFiles = async () =>
-    setFiles(new Map((await getCluster().files()).map((file) => [file.name, file.text])));
-  useEffect(() => showErrorOnFailure(loadFiles()), []);
+  const { name, text } = draft.value;
+  const [files, refreshFiles] = useFiles();
   const isSaved = files.get(name) === text;
   const save = async () => {
-    if (!fileNamePattern.test(name))
-      throw new Error('A file name may contain only letters, digits and . / - _');
-    if (!isSaved) await getCluster().saveFile(name, text);
-    draft.value = [name, text, text];
-    await loadFiles();
+    const wasSaved = await saveDraft(await refreshFiles());
+    await refreshFiles();
+    return wasSaved;
   };
   const apply = async () => {
-    await save();
-    runCommand(`kubectl apply -f ${name}`);
+    if (await save()) runCommand(`kubectl apply -f ${draft.peek().base.name}`);
   };
   const openSelectedFile = (fileSelect: HTMLSelectElement) => {
-    const content = files.get(fileSelect.value) ?? '';
-    if (text === savedText || confirm(`Discard the changes to ${name}?`))
-      draft.value = [fileSelect.value, content, content];
+    showErrorOnFailure(openFile(fileSelect.value));
     fileSelect.value = '';
   };
   return (
@@ -116,7 +205,7 @@ function FileEditor() {
           spellcheck={false}
           autocapitalize="off"
           value={name}
-          onInput={(event) => (draft.value = [event.currentTarget.value, text, savedText])}
+          onInput={(event) => updateDraft({ name: event.currentTarget.value })}
         />
         <button
           type="button"
@@ -136,9 +225,21 @@ function FileEditor() {
           Apply
         </button>
       </div>
+      {findConflict(draft.value, files) === 'changed' ? (
+        <p class="tab-banner" role="status">
+          <span>{name} has changed since you opened it.</span>
+          <button
+            type="button"
+            class="button button-small"
+            onClick={() => showErrorOnFailure(openFile(name))}
+          >
+            Load the file
+          </button>
+        </p>
+      ) : null}
       <CodeField
         text={text}
-        onText={(newText) => (draft.value = [name, newText, savedText])}
+        onText={(newText) => updateDraft({ text: newText })}
         onSave={() => showErrorOnFailure(save())}
       />
     </>

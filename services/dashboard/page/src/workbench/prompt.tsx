@@ -1,4 +1,5 @@
 import { signal } from '@preact/signals';
+import { guardUnload } from '../ui/unload-guard.js';
 import { applyCompletion, needsContinuationLine } from './model/transcript.js';
 import { clearTranscript, commandHistory, endInput, enterLine, interrupt, runningCommand } from './shell.js';
 import { getCluster, showErrorOnFailure } from './state.js';
@@ -13,6 +14,9 @@ const completions = signal<readonly string[]>([]);
  * pressing the up arrow.
  */
 let historyCursor = { stepsBack: 0, typedText: '' };
+
+// A command with several lines is usually a manifest in a here-document.
+guardUnload(() => line.peek().trim().includes('\n'));
 
 export function focusPrompt(): void {
   document.getElementById(fieldId)?.focus();

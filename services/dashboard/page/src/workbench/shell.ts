@@ -1,7 +1,10 @@
 // The state of the in-browser terminal: the transcript, the command queue and the command history.
 
 import { computed, signal } from '@preact/signals';
+import { tabStorage } from '../ui/storage.js';
 import { storedList } from '../ui/stored-list.js';
+import { guardUnload } from '../ui/unload-guard.js';
+import { discardEdit, isEdited } from './command-draft.js';
 import { applyShellEvent, type CommandRun, isAtPrompt, runsUntilInterrupted } from './model/transcript.js';
 import { getCluster, showErrorOnFailure, showPane, workbenchError } from './state.js';
 
@@ -14,9 +17,11 @@ export const runningCommand = computed(() =>
 );
 /** Commands that wait for the running command to exit. */
 export const queuedCommands = signal<readonly string[]>([]);
-export const commandHistory = storedList(sessionStorage, 'kubelab-commands');
+export const commandHistory = storedList(tabStorage, 'kubelab-commands');
 
 let isStarting = false;
+
+guardUnload(() => isEdited(runningCommand.peek()?.edit));
 
 export function followShell(): () => void {
   return getCluster().followShell((event) => {
@@ -69,8 +74,7 @@ async function startNext(): Promise<void> {
   if (line === undefined || isStarting) return;
   if (runningCommand.value !== undefined) {
     if (isAtPrompt(runningCommand.value)) endInput();
-    else if (runsUntilInterrupted(runningCommand.value.line))
-      await getCluster().interrupt(runningCommand.value.id);
+    else if (runsUntilInterrupted(runningCommand.value.line)) await interruptCommand(runningCommand.value);
     return;
   }
   queuedCommands.value = remainingCommands;
@@ -85,7 +89,11 @@ async function startNext(): Promise<void> {
 
 export function interrupt(): void {
   queuedCommands.value = [];
-  if (runningCommand.value !== undefined) showErrorOnFailure(getCluster().interrupt(runningCommand.value.id));
+  if (runningCommand.value !== undefined) showErrorOnFailure(interruptCommand(runningCommand.value));
+}
+
+async function interruptCommand({ id, edit }: CommandRun): Promise<void> {
+  if (edit === undefined || (await discardEdit(edit))) await getCluster().interrupt(id);
 }
 
 export function clearTranscript(): void {

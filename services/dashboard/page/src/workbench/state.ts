@@ -3,6 +3,7 @@
 import { messageOf } from '@kubelab/world/helpers';
 import { computed, signal } from '@preact/signals';
 import { type BrowserCluster, browserCluster } from '../tab/browser-cluster.js';
+import { tabStorage } from '../ui/storage.js';
 import { storedList } from '../ui/stored-list.js';
 
 /** Returns the in-browser cluster. The workbench is loaded only when that cluster exists. */
@@ -16,7 +17,7 @@ export const isPaused = computed(() => getCluster().time.value.paused);
 export const panes = ['Terminal', 'Editor', 'Messages'] as const;
 type Pane = (typeof panes)[number];
 
-const storedPane = storedList(sessionStorage, 'kubelab-pane');
+const storedPane = storedList(tabStorage, 'kubelab-pane');
 
 /** The pane that is open below the view. */
 export const openPane = computed(() => panes.find((name) => name === storedPane.value[0]));

@@ -1,12 +1,14 @@
 import { useEffect, useState } from 'preact/hooks';
 import { probedService } from '../live/probe/probed-service.js';
 import { onClusterRewind } from '../tab/browser-cluster.js';
+import { isWorkUnsaved } from '../tab/saved-runs.js';
 import '../ui/prose.css';
 import './workbench.css';
 import { registerTools } from '../learn/steps.js';
 import { activeDialog, Dialog } from './dialogs.js';
 import { Dock } from './dock.js';
 import { guideTools } from './guide-tools.js';
+import { QuestionDialog } from './question-dialog.js';
 import { followShell, queuedCommands, transcript } from './shell.js';
 import { getCluster, showErrorOnFailure, workbenchError } from './state.js';
 import { trackNextMessage } from './stepping.js';
@@ -29,6 +31,7 @@ export default function Workbench() {
       </div>
       <Dock />
       <Dialog />
+      <QuestionDialog />
     </>
   );
 }
@@ -48,13 +51,21 @@ async function resumeAfterReload(): Promise<void> {
   }
 }
 
+const storageNotice =
+  'This run is not saved, because the browser’s storage is full or blocked. Copy a link to keep it, or delete saved runs under “Start over”.';
+
 function Banners() {
+  const [isStorageNoticeDismissed, setStorageNoticeDismissed] = useState(false);
   const [dismissedNotice, setDismissedNotice] = useState('');
   const phase = getCluster().phase.value;
   const notice = phase.type === 'ready' ? (phase.notice ?? '') : '';
   return (
     <>
       <Banner text={notice === dismissedNotice ? '' : notice} dismiss={() => setDismissedNotice(notice)} />
+      <Banner
+        text={isWorkUnsaved.value && !isStorageNoticeDismissed ? storageNotice : ''}
+        dismiss={() => setStorageNoticeDismissed(true)}
+      />
       <Banner text={workbenchError.value} dismiss={() => (workbenchError.value = '')} />
     </>
   );
@@ -76,4 +87,5 @@ onClusterRewind(() => {
   transcript.value = [];
   queuedCommands.value = [];
   activeDialog.value = undefined;
+  workbenchError.value = '';
 });

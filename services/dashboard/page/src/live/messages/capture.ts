@@ -1,6 +1,7 @@
 import { computed, effect, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { runLater } from '../../objects/clock.js';
+import { originStorage } from '../../ui/storage.js';
 import { storedList } from '../../ui/stored-list.js';
 import { setContentCapture } from '../live.js';
 
@@ -10,7 +11,7 @@ import { setContentCapture } from '../live.js';
  */
 const lingerMs = 300_000;
 
-const storedOptOut = storedList(localStorage, 'kubelab-no-contents');
+const storedOptOut = storedList(originStorage, 'kubelab-no-contents');
 const openViewCount = signal(0);
 
 export const isCaptureAllowed = computed(() => storedOptOut.value.length === 0);

@@ -56,7 +56,7 @@ async function readStates(
 }
 
 const linesOf = ({ states }: Awaited<ReturnType<typeof readStates>>, spans: SpanRecord[] = []) =>
-  formatObjectHistory(terminal, describeRevisions(states, spans, false), 0).map((line) =>
+  formatObjectHistory(terminal, describeRevisions(states, spans), 0).map((line) =>
     line.trim().replace(/ +/g, ' '),
   );
 

@@ -218,8 +218,9 @@ t.test('a saved selection replays like the original', async (t) => {
   const path = `${folder}/saved.gz`;
   await replay({ incident: 'last', save: path });
   t.equal(await replay({ path, incident: 'last' }), (await replay({ incident: 'last' })).split('\nlater')[0]);
-  await replay({ kind: 'Heartbeat', save: path });
-  t.match(await replay({ path }), 'Heartbeat');
+  await t.rejects(replay({ kind: 'Heartbeat', save: path }), { message: /already exists/ });
+  await replay({ kind: 'Heartbeat', save: `${folder}/heartbeats.gz` });
+  t.match(await replay({ path: `${folder}/heartbeats.gz` }), 'Heartbeat');
   await t.rejects(replay({ kind: 'nothing', save: path }), { message: /^nothing to save/ });
 });
 

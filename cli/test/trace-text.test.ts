@@ -242,7 +242,7 @@ t.test("an object's history shows the time, author, change and cause of each rev
       },
     },
   ];
-  t.strictSame(formatObjectHistory(terminal, describeRevisions(states, spans, false), 0), [
+  t.strictSame(formatObjectHistory(terminal, describeRevisions(states, spans), 0), [
     '2026-01-01',
     '      7  00:00:00.010  kubectl  created',
     '                       apiserver-0: PATCH pods by kubernetes-admin',

@@ -130,7 +130,7 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
   },
   command: {
     change: patchContainer({ command: ['no-such-program'] }),
-    expectedTexts: ['command: (not set) -> ["no-such-program"]'],
+    expectedTexts: ['command: (not set) -> (not kept)'],
   },
   crash: {
     change: patchContainer({
@@ -138,7 +138,7 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
       imagePullPolicy: 'IfNotPresent',
       command: ['sh', '-c', 'exit 3'],
     }),
-    expectedTexts: ['exit code 3', '"exit 3"]'],
+    expectedTexts: ['exit code 3', 'command: (not set) -> (not kept)'],
   },
   probe: {
     change: patchContainer({ readinessProbe: { tcpSocket: { port: 81 }, periodSeconds: 2 } }),

@@ -131,7 +131,7 @@ t.test('no traced message reveals a Secret value, in any encoding', async (t) =>
     [],
   );
   t.notMatch(output, /skipped: there were|could not be decoded/);
-  t.ok(output.includes('data.pin (hidden) -> (hidden, new value)'));
+  t.ok(output.includes('data.pin changed'));
   const redactedKinds = parseMessages(output)
     .filter(({ body }) => JSON.stringify(body).includes('"pin":"(hidden)"'))
     .map(({ kind }) => kind);

@@ -309,7 +309,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     setUp: callChainSetUp,
     change: [`K patch configmap settings -p '{"data":{"UPSTREAM":"http://bd"}}'`],
     whyArgs: 'deployment/web',
-    expectedOutput: /Configuration change.*ConfigMap.*-> "http:..bd".*1 pod started before/s,
+    expectedOutput: /Configuration change.*ConfigMap.*data.UPSTREAM: changed.*1 pod started before/s,
     forbiddenOutput: /dependency|To undo/,
     isHealthy: true,
   },

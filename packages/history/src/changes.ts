@@ -40,6 +40,11 @@ export interface Change extends ObjectLocation {
   readonly trace?: string | undefined;
   /** The keys of a Secret or ConfigMap whose values changed. The values themselves are not recorded. */
   readonly changedKeys?: readonly string[] | undefined;
+  /**
+   * The variables and arguments of a rollout whose change the recorded object does not show, because it has
+   * no credentials: `spec.template.spec.containers[web].env[DB_PASSWORD].value`.
+   */
+  readonly changedFields?: readonly string[] | undefined;
   /** A Deployment, StatefulSet or DaemonSet got a new template. */
   readonly isRollout?: true | undefined;
 }

@@ -1,14 +1,17 @@
-import { redactText } from '@kubelab/telemetry/redaction';
+import { toSharedText } from '@kubelab/telemetry/redaction';
 import { element, htmlOf, type Markup } from './incident-markup.js';
 import { incidentStyles, standaloneFileStyles } from './incident-styles.js';
 import { headingMarkup, incidentMarkup } from './incident-view.js';
 import type { Incident } from './incidents.js';
 import { timelineRows } from './timeline.js';
 
+/** Every saved incident has this text near its beginning. */
+export const incidentFileSignature = '<main class="incident-report">';
+
 /**
  * Renders an incident report as a standalone HTML file, which needs no cluster, network or scripts. With
  * `all`, repeated timeline entries are not collapsed. The file contains the descriptions and times of the
- * incident's steps (timeline entries), but no objects, log lines or credentials.
+ * incident's steps (timeline entries), but no objects, variable values or program output.
  */
 export function renderIncidentHtml(recordedIncident: Incident, options: { readonly all: boolean }): string {
   const incident = redactIncident(recordedIncident);
@@ -23,12 +26,12 @@ export function renderIncidentHtml(recordedIncident: Incident, options: { readon
 }
 
 /**
- * Removes credentials from every string in the incident. Redaction at recording time does not cover titles,
- * remedies or steps from earlier releases.
+ * Returns the form of an incident that can be shared. Every string loses its credentials, and the output of
+ * programs and webhooks that it quotes.
  */
 export function redactIncident(recordedIncident: Incident): Incident {
   return JSON.parse(JSON.stringify(recordedIncident), (_key, value: unknown) =>
-    typeof value === 'string' ? redactText(value) : value,
+    typeof value === 'string' ? toSharedText(value) : value,
   );
 }
 

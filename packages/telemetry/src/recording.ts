@@ -1,6 +1,7 @@
 import { isRecord } from '@kubelab/world/helpers';
 import type { MessageRecord, SpanRecord } from './contract.js';
 import { entryValidators, formatValue, isListOf, truncate, validateIncident } from './recording-shapes.js';
+import { withoutValues } from './recording-values.js';
 
 /**
  * A recording contains the messages and states of a real or simulated cluster as lines of JSON. `kubelab
@@ -183,7 +184,7 @@ export class RecordingError extends Error {
 
 /* ---------------------------------------------------------------- writing */
 
-/** Converts entries to lines, up to the size limit. `write` receives whole lines. */
+/** Converts entries to lines that can be shared, up to the size limit. `write` receives whole lines. */
 export class RecordingWriter {
   readonly #write: (text: string) => void;
   readonly #bytesMax: number;
@@ -213,7 +214,7 @@ export class RecordingWriter {
   }
 
   #tryWriteEntry(entry: RecordingEntry): boolean {
-    const line = toJsonLine({ ...entry, t: Math.round(entry.t * 1_000) / 1_000 });
+    const line = toJsonLine({ ...withoutValues(entry), t: Math.round(entry.t * 1_000) / 1_000 });
     const bytes = this.#encoder.encode(line).byteLength;
     if (bytes > lineBytesMax) return false;
     if (this.#bytes + bytes + finalNoteBytes > this.#bytesMax) {

@@ -86,7 +86,7 @@ t.test('secret values appear in no captured request, response or event', async (
 t.test('ordinary values are shown', async (t) => {
   const event = {
     type: 'ADDED',
-    object: { metadata: { resourceVersion: '7' }, data: { colour: 'dark blue' } },
+    object: { metadata: { resourceVersion: '7', labels: { colour: 'blue' } } },
   };
   t.strictSame(watchContent(`${namespacePath}/configmaps`, toJsonBytes(event)), {
     body: event,

@@ -46,10 +46,32 @@ t.test(
   },
 );
 
-t.test('with hideValues, changed fields are listed without their values', async (t) => {
-  t.strictSame(describeChanges({ data: { a: 'c2VjcmV0' } }, { data: { a: 'bmV3', b: 'eA==' } }, true), [
-    'data.a ... -> ...',
-    'data.b = ...',
+t.test('variables, arguments, annotations and keys are named without their values', async (t) => {
+  const stateWith = (text: string) => ({
+    metadata: { annotations: { name: text } },
+    data: { image: text, [text === 'old' ? 'a' : 'b']: text },
+    spec: { containers: [{ name: 'a', env: [{ name: 'LOGIN', value: text }], args: ['--login', text] }] },
+  });
+  t.strictSame(describeChanges(stateWith('old'), stateWith('new')), [
+    'metadata.annotations.name changed',
+    'data.image changed',
+    'data.a removed',
+    'data.b added',
+    'spec.containers[a].env[LOGIN].value changed',
+    'spec.containers[a].args[1] changed',
+  ]);
+});
+
+t.test('a custom resource shows only numbers, booleans and conventional fields', async (t) => {
+  const stateWith = (text: string, size: number) => ({
+    apiVersion: 'example.com/v1',
+    spec: { size, secret: text },
+    status: { phase: text },
+  });
+  t.strictSame(describeChanges(stateWith('old', 1), stateWith('new', 2)), [
+    'spec.size 1 -> 2',
+    'spec.secret changed',
+    'status.phase old -> new',
   ]);
 });
 

@@ -49,7 +49,9 @@ async function findBlamedFields(...records: ChangeRecord[]): Promise<string[]> {
 
 t.test('an edit is blamed only if no pod was ready since, and no revision is missing', async (t) => {
   const earlierChanges = [createChange(1, 'a'), createChange(2, 'a', 1), createChange(3, 'b')];
-  t.strictSame(await findBlamedFields(...earlierChanges, createChange(4, 'b', 0)), ['spec.args: "a" -> "b"']);
+  t.strictSame(await findBlamedFields(...earlierChanges, createChange(4, 'b', 0)), [
+    'spec.args: changed (the values are hidden)',
+  ]);
   t.strictSame(
     await findBlamedFields(...earlierChanges, createChange(4, 'b', 1), createChange(5, 'b', 0)),
     [],
@@ -65,20 +67,4 @@ t.test('an edit is blamed only if no pod was ready since, and no revision is mis
     [],
     'the last edit is lost',
   );
-});
-
-t.test('values that may contain a password are redacted entirely', async (t) => {
-  for (const text of [
-    'pg://ann:x@db',
-    '--password="x"',
-    'password: "x"',
-    '{"password":"x"}',
-    'password = x',
-    'SECRET_KEY=x',
-  ])
-    t.strictSame(
-      await findBlamedFields(createChange(1, 'a'), createChange(2, text)),
-      ['spec.args: (not kept) -> (not kept)'],
-      text,
-    );
 });

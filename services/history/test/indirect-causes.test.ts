@@ -161,7 +161,7 @@ function diagnoseConfigMapPorts(
 
 t.test('a ConfigMap is blamed for the port on which a pod listens', async (t) => {
   const finding = await diagnoseConfigMapPorts([0, '8080'], [changedAtMs, '9090'], [nowMs, '8080']);
-  t.strictSame(changedFieldsOf(finding), ['data.PORT: "8080" -> "9090"']);
+  t.strictSame(changedFieldsOf(finding), ['data.PORT: changed (the values are hidden)']);
   t.strictSame(
     changedFieldsOf(await diagnoseConfigMapPorts([0, '8080'], [changedAtMs, '19090'])),
     [],

@@ -1,10 +1,12 @@
 import { dirname } from 'node:path';
 import { freshnessWarnings } from '@kubelab/history/freshness';
-import { renderIncidentHtml } from '@kubelab/history/incident-file';
+import { incidentFileSignature, redactIncident, renderIncidentHtml } from '@kubelab/history/incident-file';
 import type { Freshness, Incident, IncidentList } from '@kubelab/history/incidents';
 import { isOverloadEpisode, overloadEpisodesText } from '@kubelab/history/overload-episodes';
 import { withoutRuleNames } from '@kubelab/history/timeline';
+import { toSharedText } from '@kubelab/telemetry/redaction';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
+import { requireReplaceableFile } from '@kubelab/world/ownership';
 import { createAdviceAdapter, kubelabCommandFor } from '../../cluster/data-directory.js';
 import { type HistoryClient, waitWhileBusy, withHistory } from '../../cluster/history-client.js';
 import { followIncident, waitForIncident } from '../../features/incidents/follow.js';
@@ -43,6 +45,7 @@ export async function incidents(
   const savePath = options.save === undefined ? undefined : host.resolvePath(options.save);
   if (savePath !== undefined && !(await host.world.disk.exists(dirname(savePath))))
     throw new UsageError(`cannot save ${savePath}: there is no folder ${dirname(savePath)}`);
+  if (savePath !== undefined) await requireReplaceableFile(host.world.disk, savePath, incidentFileSignature);
   const queryAndPrint = async (history: HistoryClient): Promise<void> => {
     if (id === undefined && !follow) return listIncidents(host, history, options);
     const initialIncident = await history.query<Incident>('incident', {
@@ -60,7 +63,7 @@ export async function incidents(
       );
     }
     if (output === 'json') {
-      if (!follow) terminal.print(JSON.stringify(incident, null, 2));
+      if (!follow) terminal.print(JSON.stringify(redactIncident(incident), null, 2));
       return;
     }
     if (savePath !== undefined && !follow) return;
@@ -127,7 +130,9 @@ function printLive(
   return followIncident(host, history, initialIncident, (row) => {
     const step = all ? row.step : withoutRuleNames(row.step);
     const lines =
-      output === 'json' ? [JSON.stringify(row.step)] : stepLines(terminal, initialIncident, { ...row, step });
+      output === 'json'
+        ? [JSON.stringify({ ...row.step, text: toSharedText(row.step.text) })]
+        : stepLines(terminal, initialIncident, { ...row, step });
     for (const line of lines) terminal.print(line);
   });
 }

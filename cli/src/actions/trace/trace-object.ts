@@ -44,12 +44,7 @@ export async function traceObject(
     );
     return readTimeline({ host, cluster, options, history: undefined });
   });
-  // The last argument hides the values of a Secret.
-  const revisions = describeRevisions(
-    states,
-    spans,
-    location.group === '' && location.resource === 'secrets',
-  );
+  const revisions = describeRevisions(states, spans);
   const traces = traceIdsOf(states)
     .slice(0, tracesMax)
     .map((id) => spans.filter(({ traceId }) => traceId === id));

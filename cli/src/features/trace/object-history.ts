@@ -45,7 +45,6 @@ export interface ObjectRevision {
 export function describeRevisions(
   states: readonly StoredState[],
   spans: readonly SpanRecord[],
-  hideValues: boolean,
 ): ObjectRevision[] {
   const spansById = new Map(spans.map((span) => [span.spanId, span]));
   return states.map((state, index) => {
@@ -63,7 +62,7 @@ export function describeRevisions(
       managers: (change === undefined ? inferredWriter.entries : [change]).map(managerText),
       user: user === undefined ? undefined : String(user),
       timeMs: change?.timeMs ?? writeSpan?.startMs ?? inferredWriter.timeMs,
-      changes: previousState === undefined ? [] : differences(previousState, state, hideValues),
+      changes: previousState === undefined ? [] : differences(previousState, state),
       because: reasonOf(causes),
       firstCause: firstCauseOf(causes),
       traceId: traceIdOf(trace),
@@ -93,13 +92,18 @@ export function writeSpanOf(
   return writes.find(wroteRevision) ?? writes[0];
 }
 
-function differences(previousState: StoredState, state: StoredState, hideValues: boolean): string[] {
+function differences(previousState: StoredState, state: StoredState): string[] {
   const change = state.change ?? previousState.change;
   // Masks credentials in a state from the store, as the history does, so that both can be compared.
   const toComparable = ({ object }: StoredState): unknown =>
     change === undefined ? object : JSON.parse(withoutCredentials(change, JSON.stringify(object)));
   const keyChanges = (state.change?.changedKeys ?? []).map((key) => `data[${key}] changed`);
-  return [...keyChanges, ...describeChanges(toComparable(previousState), toComparable(state), hideValues)];
+  const fieldChanges = (state.change?.changedFields ?? []).map((field) => `${field} changed`);
+  return [
+    ...keyChanges,
+    ...fieldChanges,
+    ...describeChanges(toComparable(previousState), toComparable(state)),
+  ];
 }
 
 /**

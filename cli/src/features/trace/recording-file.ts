@@ -2,6 +2,7 @@ import { constants, createGunzip, createGzip } from 'node:zlib';
 import { type Recording, RecordingError, RecordingReader, recordingBytesMax } from '@kubelab/telemetry';
 import { UsageError } from '@kubelab/terminal';
 import type { Disk, DiskFile } from '@kubelab/world';
+import { requireReplaceableFile } from '@kubelab/world/ownership';
 
 const chunkBytes = 2 ** 20;
 /**
@@ -22,7 +23,9 @@ export interface RecordingFile {
   close(): Promise<void>;
 }
 
+/** Rejects with UserFileError if the file exists, because a recording cannot be made again. */
 export async function createRecordingFile(disk: Disk, path: string): Promise<RecordingFile> {
+  await requireReplaceableFile(disk, path);
   const file = await disk.open(path, { create: true, truncate: true });
   return path.endsWith('.gz') ? createGzipWriter(file) : createPlainWriter(file);
 }

@@ -4,6 +4,7 @@
 import { isRecord, propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { MessageContent } from '../contract.js';
 import { hiddenPlaceholder, type Resource, withoutSecrets } from '../redaction/live-messages.js';
+import { withoutProxiedPath } from '../redaction/shared-texts.js';
 import { type BodyParser, decodeForDisplay, type Fields } from './values.js';
 
 /**
@@ -18,8 +19,6 @@ const objectPathPattern = new RegExp(
     String.raw`(?:/\w[\w.:-]*(?:/(?:status|scale|binding|eviction|finalize|resize|ephemeralcontainers))?)?$`,
   ].join(''),
 );
-/** The path below `proxy` belongs to an application, so it is hidden. */
-const proxiedPathPattern = /(\/(?:pods|services|nodes)\/[^/]+\/proxy\/).+/;
 const shownParameters =
   /^(watch|limit|resourceVersion|(label|field)Selector|fieldManager|force|dryRun|timeoutSeconds)$/;
 const eventsMax = 20;
@@ -56,7 +55,7 @@ export function apiRequestContent(
   const parameters = Object.entries(query).flatMap(([name, value]) =>
     isShownResource && value !== undefined && shownParameters.test(name) ? [`${name}=${value}`] : [],
   );
-  const shownPath = path.replace(proxiedPathPattern, `$1${hiddenPlaceholder}`);
+  const shownPath = withoutProxiedPath(path);
   const request = `${method} ${shownPath}${parameters.length === 0 ? '' : `?${parameters.join('&')}`}`;
   const contentType = isShownResource ? headers['content-type'] : undefined;
   return { body: { request, contentType, body: decodeBody(path, bytes, parse) } };

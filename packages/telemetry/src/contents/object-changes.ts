@@ -1,4 +1,5 @@
-import { isRecord } from '@kubelab/world/helpers';
+import { isRecord, listOf, valueAt } from '@kubelab/world/helpers';
+import { areParallelArguments, isShownValue } from '../redaction/shown-fields.js';
 import type { Fields } from './values.js';
 
 /** Fields that change with every write, or that repeat another field's information. */
@@ -12,20 +13,21 @@ const listedFieldsMax = 3;
 /** A field in two states of an object. Undefined means that it is absent. */
 interface Change {
   readonly path: string;
+  /** The parts of `path`, without list items. */
+  readonly names: readonly string[];
   readonly before: unknown;
   readonly after: unknown;
 }
 
 /**
  * Returns one line for each difference between two states of an object, such as `spec.replicas 1 -> 3` or
- * `condition Ready False -> True`.
+ * `condition Ready False -> True`. A field whose value may not be shown is only named: `data.colour changed`.
  */
-export function describeChanges(before: unknown, after: unknown, hideValues = false): string[] {
-  const valueText = hideValues ? () => '...' : truncateValue;
-  return splitChange({ path: '', before, after }).flatMap((change) =>
+export function describeChanges(before: unknown, after: unknown): string[] {
+  return splitChange({ path: '', names: [], before, after }).flatMap((change) =>
     change.path === 'spec.taints'
       ? taintChanges(change.before, change.after)
-      : formatChange(change, valueText),
+      : formatChange(change, valueAt(after, 'apiVersion')),
   );
 }
 
@@ -36,11 +38,23 @@ function splitChange(change: Change): Change[] {
 }
 
 /** Returns undefined if the change is printed as a whole. */
-function partsOf({ path, before, after }: Change): Change[] | undefined {
+function partsOf({ path, names, before, after }: Change): Change[] | undefined {
   if (path === 'spec.taints') return undefined;
+  if (areParallelArguments(names, before, after))
+    return listOf(after).map((item, index) => ({
+      path: `${path}[${index}]`,
+      names,
+      before: listOf(before)[index],
+      after: item,
+    }));
   if (path.startsWith('status.conditions[') && isRecord(after))
     return [
-      { path: labelOf(path), before: isRecord(before) ? before.status : undefined, after: after.status },
+      {
+        path: labelOf(path),
+        names: [...names, 'status'],
+        before: isRecord(before) ? before.status : undefined,
+        after: after.status,
+      },
     ];
   const [oldFields, newFields] = [fieldsOf(before), fieldsOf(after)];
   if (newFields === undefined) return undefined;
@@ -50,16 +64,19 @@ function partsOf({ path, before, after }: Change): Change[] | undefined {
     .filter((name) => !ignoredFields.test(name))
     .map((name) => ({
       path: childPath(path, name),
+      names: Array.isArray(after) ? names : [...names, name],
       before: oldFields?.[name] ?? undefined,
       after: newFields[name] ?? undefined,
     }));
 }
 
-function formatChange({ path, before, after }: Change, valueText: (value: unknown) => string): string {
+function formatChange({ path, names, before, after }: Change, apiVersion: unknown): string {
   const label = labelOf(path);
   if (after === undefined) return `${label} removed`;
-  if (before !== undefined) return `${label} ${valueText(before)} -> ${valueText(after)}`;
-  return fieldsOf(after) === undefined ? `${label} = ${valueText(after)}` : `${label} added`;
+  const isShown = isShownValue(names, [before, after], apiVersion);
+  if (before === undefined)
+    return isShown && fieldsOf(after) === undefined ? `${label} = ${truncateValue(after)}` : `${label} added`;
+  return isShown ? `${label} ${truncateValue(before)} -> ${truncateValue(after)}` : `${label} changed`;
 }
 
 function labelOf(path: string): string {

@@ -1,8 +1,9 @@
 // Redacts the API objects in messages between components, before a user who inspects live traffic sees them.
 
 import { isRecord, valueAt } from '@kubelab/world/helpers';
-import { mentionsCredential, resemblesCredential } from './credentials.js';
+import { resemblesCredential } from './credentials.js';
 import { classifyField, type FieldPath } from './field-classes.js';
+import { isShownAnnotation } from './shown-fields.js';
 
 export const hiddenPlaceholder = '(hidden)';
 const changedPlaceholder = '(hidden, new value)';
@@ -42,16 +43,12 @@ const visibleResources = new Map(
 
 const identityPaths =
   /^(items\.\d+\.)?(apiVersion|kind|metadata\.(name|namespace|uid|resourceVersion|creationTimestamp))$/;
-const harmlessAnnotations =
-  /^(deployment\.kubernetes\.io\/(revision|\w+-replicas)|kubectl\.kubernetes\.io\/restartedAt)$/;
 /**
  * A `message` is shown only if its reason is listed here. Other messages may quote a container's output, a
  * probe's response or a refused value.
  */
 const harmlessReasons =
   /^(Scheduled|FailedScheduling|Unschedulable|ScalingReplicaSet|Successful(Create|Delete)|Kubelet\w+)$/;
-/** The settings of a ConfigMap that are shown: one short line of short words. */
-const plainSettingPattern = /^(?!.*[\w-]{16})[\w .,:/!-]{0,40}$/;
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -103,11 +100,10 @@ function isHarmless(value: unknown, path: FieldPath, parent: Fields): boolean {
   if (text.length > textLengthMax || resemblesCredential(text)) return false;
   switch (classifyField(path)) {
     case 'freeText':
-      return harmlessAnnotations.test(name);
+      return isShownAnnotation(name);
     case 'variable':
-      return false;
     case 'setting':
-      return plainSettingPattern.test(text) && !mentionsCredential(`${name} ${text}`);
+      return false;
     case 'message':
       return harmlessReasons.test(String(parent.reason));
     case 'structure':

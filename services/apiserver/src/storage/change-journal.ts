@@ -10,7 +10,7 @@ import {
 import type { Change, ChangeRecord } from '@kubelab/history/changes';
 import type { Telemetry } from '@kubelab/telemetry';
 import { redactSetting, withoutCredentials } from '@kubelab/telemetry/redaction';
-import { valueAt } from '@kubelab/world/helpers';
+import { listOf, valueAt } from '@kubelab/world/helpers';
 import type { AcceptedWrite, RequestScope } from '../request/scope.js';
 import { storedText } from './stored-object.js';
 
@@ -94,6 +94,7 @@ function lazyJournalLine(
 function changeOf(write: Write, instance: string): Change {
   const { kind, scope, before, object } = write;
   const type = write.value === undefined ? 'deleted' : before === undefined ? 'created' : 'updated';
+  const startsRollout = isRollout(write);
   return {
     revision: write.revision,
     previous: kind === leaseKind ? undefined : Number(before?.metadata.resourceVersion ?? 0),
@@ -112,7 +113,8 @@ function changeOf(write: Write, instance: string): Change {
     instance,
     trace: scope.trace,
     changedKeys: type === 'updated' ? redactedChangedKeys(write) : undefined,
-    isRollout: isRollout(write) ? true : undefined,
+    changedFields: startsRollout && type === 'updated' ? redactedChangedFields(write) : undefined,
+    isRollout: startsRollout ? true : undefined,
   };
 }
 
@@ -126,6 +128,37 @@ function redactedChangedKeys({ kind, before, object }: Write): string[] | undefi
     (key) => redactedValue(before, key) === redactedValue(object, key),
   );
   return keys.length > 0 ? keys : undefined;
+}
+
+/** The variables and arguments whose change cannot be seen in the redacted workload. */
+function redactedChangedFields({ kind, before, object }: Write): string[] | undefined {
+  const [oldValues, newValues] = [programSettingsOf(before), programSettingsOf(object)];
+  const changed = changedKeys(oldValues, newValues);
+  if (changed.length === 0) return undefined;
+  const [oldRedacted, newRedacted] = [before, object].map((state) =>
+    programSettingsOf(JSON.parse(withoutCredentials(kind, JSON.stringify({ spec: state?.spec })))),
+  );
+  const fields = changed.filter((field) => oldRedacted?.[field] === newRedacted?.[field]);
+  return fields.length > 0 ? fields : undefined;
+}
+
+/** Returns the values of a workload's variables and arguments, by field. */
+function programSettingsOf(workload: unknown): Record<string, unknown> {
+  const entries = ['containers', 'initContainers'].flatMap((list) =>
+    listOf(valueAt(workload, 'spec', 'template', 'spec', list)).flatMap((container) => {
+      const prefix = `spec.template.spec.${list}[${valueAt(container, 'name')}]`;
+      return [
+        ...listOf(valueAt(container, 'env')).map((variable) => [
+          `${prefix}.env[${valueAt(variable, 'name')}].value`,
+          valueAt(variable, 'value'),
+        ]),
+        ...['command', 'args'].flatMap((field) =>
+          listOf(valueAt(container, field)).map((item, index) => [`${prefix}.${field}[${index}]`, item]),
+        ),
+      ];
+    }),
+  );
+  return Object.fromEntries(entries);
 }
 
 function changedKeys(before: unknown, after: unknown): string[] {

@@ -206,3 +206,19 @@ t.test('changedKeys names the redacted ConfigMap keys whose values changed', asy
   await mergePatch(`${namespacePath}/configmaps/mixed`, { data: { DB_PW: 'b', colour: 'b' } });
   t.strictSame(recordsOf('mixed')[1]?.changedKeys, ['DB_PW']);
 });
+
+t.test('changedFields names the redacted variables and arguments that a rollout changed', async (t) => {
+  const labels = { app: 'rotated' };
+  const specWith = (value: string) => {
+    const env = ['DB_PASSWORD', 'COLOUR'].map((name) => ({ name, value }));
+    const containers = [{ name: 'web', image: 'web', env, args: ['--password', value] }];
+    return { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } };
+  };
+  const path = '/apis/apps/v1/namespaces/default/deployments';
+  await call('POST', path, { body: { metadata: { name: 'rotated' }, spec: specWith('a') } });
+  await mergePatch(`${path}/rotated`, { spec: specWith('b') });
+  t.strictSame(recordsOf('rotated')[1]?.changedFields, [
+    'spec.template.spec.containers[web].env[DB_PASSWORD].value',
+    'spec.template.spec.containers[web].args[1]',
+  ]);
+});

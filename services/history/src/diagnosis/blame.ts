@@ -2,7 +2,7 @@
 
 import { isKubeObject, type KubeObject } from '@kubelab/api';
 import type { Edit } from '@kubelab/history/changes';
-import { changedFields } from './changed-fields.js';
+import { actualValuesOf, changedFields } from './changed-fields.js';
 import type { Evidence, FieldChange, ObjectChange, Scope } from './contract.js';
 
 const fieldsMax = 4;
@@ -84,8 +84,9 @@ export function markCircumstantial(
 }
 
 /** Whether a program's output names the changed variable or key, or quotes its new value. */
-export function mentionsChange(output: string, { field, new: value = '' }: FieldChange): boolean {
-  const [, variable, key] = /\.env\[([^\]]+)\]|^data\.(.+)/.exec(field) ?? [];
+export function mentionsChange(output: string, change: FieldChange): boolean {
+  const { new: value = '' } = actualValuesOf(change);
+  const [, variable, key] = /\.env\[([^\]]+)\]|^data\.(.+)/.exec(change.field) ?? [];
   const text = value.startsWith('"') ? value.slice(1, -1) : '';
   const normalizeWords = (line: string) => ` ${line.replace(/\W+/g, ' ').trim()} `;
   // Short values, booleans and log levels occur in many log lines by chance.

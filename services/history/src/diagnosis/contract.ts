@@ -134,7 +134,10 @@ export interface Evidence {
   secretType(secret: Ref): Promise<{ readonly type?: string } | undefined>;
 }
 
-/** Values are shortened JSON. An absent value means that the field did not exist. */
+/**
+ * Values are shortened JSON, or `(not kept)` if they may not be shown. An absent value means that the field
+ * did not exist.
+ */
 export interface FieldChange {
   readonly field: string;
   readonly old?: string | undefined;

@@ -1,5 +1,6 @@
 // Formats objects, changes and suggested fixes for the text of a diagnosis.
 
+import { hiddenChange, hiddenValue } from '@kubelab/telemetry/redaction';
 import type { FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 
 const verbs = { created: 'create', updated: 'change', deleted: 'delete' } as const;
@@ -29,11 +30,11 @@ export function formatAction(change: ObjectChange, tense: 'present' | 'past' = '
 }
 
 /** Returns one line per changed field, such as `spec.replicas: 3 -> 0`. */
-export function formatFieldChanges({ kind, type, fields }: ObjectChange): string[] {
+export function formatFieldChanges({ type, fields }: ObjectChange): string[] {
   const oldValuePrefix = ({ old = '(not set)' }: FieldChange) => (type === 'created' ? '' : `${old} -> `);
   return fields.map((change) =>
-    kind === 'Secret' && change.old === change.new
-      ? `${change.field}: changed (the values are hidden)`
+    change.old === hiddenValue && change.new === hiddenValue
+      ? `${change.field}: ${hiddenChange}`
       : `${change.field}: ${oldValuePrefix(change)}${change.new ?? '(not set)'}`,
   );
 }

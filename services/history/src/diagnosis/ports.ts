@@ -5,6 +5,7 @@
 import type { KubeObject, Pod, Service, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { findSuspectedChanges, markCircumstantial, type Suspect } from './blame.js';
+import { actualValuesOf } from './changed-fields.js';
 import { configEditSuspects } from './config-edit-suspects.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
 import { conditionOf, createFinding, parseTimestampMs, prependSymptom, refOf } from './findings.js';
@@ -199,7 +200,9 @@ async function diagnoseSockets(portInput: PortDiagnosisInput): Promise<Finding |
   );
   const objectChanges = markCircumstantial(
     suspectChanges.slice(-1),
-    (change) => !change.field.includes('.env') || actualValues.some((part) => change.new?.includes(part)),
+    (change) =>
+      !change.field.includes('.env') ||
+      actualValues.some((part) => actualValuesOf(change).new?.includes(part)),
   );
   const isExplained = objectChanges.some(
     ({ type, isCircumstantial }) => type === 'updated' && !isCircumstantial,
@@ -239,8 +242,10 @@ async function findConfigEdit(
       .replaceAll('\\n', ' ')
       .split(/[^\w.]+/)
       .includes(value);
-  const matchesField: Suspect['matchesField'] = (change) =>
-    values.some((value) => containsWord(change.new, value) && !containsWord(change.old, value));
+  const matchesField: Suspect['matchesField'] = (change) => {
+    const actual = actualValuesOf(change);
+    return values.some((value) => containsWord(actual.new, value) && !containsWord(actual.old, value));
+  };
   const suspects = (pod.spec?.containers ?? []).flatMap((container) => configEditSuspects(pod, container));
   const untilMs = readySinceMs(pod) + timingToleranceMs;
   return (

@@ -1,4 +1,5 @@
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
+import { withoutChangedValues } from '@kubelab/telemetry/redaction';
 import type { World } from '@kubelab/world';
 import { decodeBlocks, encodeBlock } from '../storage/block.js';
 import type { Part } from '../storage/data-folder.js';
@@ -117,9 +118,18 @@ export class IncidentArchive implements Part {
 
   async read(id: number): Promise<StoredIncident | undefined> {
     const entry = this.#entries.get(id);
-    if (entry === undefined || entry.unsaved !== undefined) return entry?.unsaved;
-    const [block] = decodeBlocks(await this.#world.disk.readFile(this.#pathOf(id)));
-    return block && { ...entry.summary, ...JSON.parse(block.body.toString()) };
+    const incident = entry && (entry.unsaved ?? (await this.#readFile(entry.summary)));
+    if (incident === undefined) return undefined;
+    // Earlier releases stored steps with the values of changed variables.
+    const steps = incident.steps.map((step) =>
+      step.kind === 'app.changed' ? { ...step, text: withoutChangedValues(step.text) } : step,
+    );
+    return { ...incident, steps };
+  }
+
+  async #readFile(summary: IncidentSummary): Promise<StoredIncident | undefined> {
+    const [block] = decodeBlocks(await this.#world.disk.readFile(this.#pathOf(summary.id)));
+    return block && { ...summary, ...JSON.parse(block.body.toString()) };
   }
 
   /** Adds or replaces an incident in memory. The file is written by save(). */

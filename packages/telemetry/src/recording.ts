@@ -1,7 +1,7 @@
 import { isRecord } from '@kubelab/world/helpers';
 import type { MessageRecord, SpanRecord } from './contract.js';
 import { entryValidators, formatValue, isListOf, truncate, validateIncident } from './recording-shapes.js';
-import { withoutValues } from './recording-values.js';
+import { toSharedError, toSharedText, withoutProxiedPath } from './redaction/shared-texts.js';
 
 /**
  * A recording contains the messages and states of a real or simulated cluster as lines of JSON. `kubelab
@@ -248,6 +248,39 @@ export class RecordingWriter {
     this.#bytes += this.#encoder.encode(line).byteLength;
     this.#write(line);
   }
+}
+
+/**
+ * Returns an entry as a recording stores it. Entries have no message bodies or objects, so a user's values
+ * could appear only in errors, in the paths of proxied requests, and in the sentences of incidents.
+ */
+function withoutValues(entry: RecordingEntry): RecordingEntry {
+  if ('message' in entry) {
+    const { message } = entry;
+    const [kind, key] = [withoutProxiedPath(message.kind), withoutProxiedPath(message.key)];
+    return { ...entry, message: { ...message, kind, key } };
+  }
+  if ('span' in entry) {
+    const { span } = entry;
+    const path = span.attributes['url.path'];
+    const attributes =
+      typeof path === 'string'
+        ? { ...span.attributes, 'url.path': withoutProxiedPath(path) }
+        : span.attributes;
+    return { ...entry, span: { ...span, attributes, error: toSharedError(span.error) } };
+  }
+  if (!('note' in entry)) return entry;
+  const { note, incident } = entry;
+  return { ...entry, note: toSharedText(note), ...(incident && { incident: toSharedIncident(incident) }) };
+}
+
+function toSharedIncident(incident: RecordedIncident): RecordedIncident {
+  return {
+    ...incident,
+    title: toSharedText(incident.title),
+    outcome: incident.outcome && toSharedText(incident.outcome),
+    events: incident.events.map((event) => ({ ...event, text: toSharedText(event.text) })),
+  };
 }
 
 function toJsonLine(value: object): string {

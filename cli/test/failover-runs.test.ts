@@ -1,62 +1,18 @@
-// Tests the parts of `kubelab test` that need no cluster: the default of --jobs, and the files between runs.
+// Tests the parts of `kubelab test` that need no cluster: flags, and the files between runs.
 import { spawnSync } from 'node:child_process';
-import { chownSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { chownSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { countJobsMax, readCgroupLimits } from '../src/features/failover/capacity.adapter.js';
-import { ReportFolder } from '../src/features/failover/report-folder.js';
 import { parseRate } from '../src/features/failover/run-flags.js';
 import { OwnerRecords } from '../src/host/owner.adapter.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const gib = 2 ** 30;
-
-t.test('the highest number of jobs follows the scarcer resource', async (t) => {
-  t.equal(countJobsMax({ cpus: 0.2, memoryBytes: 16 * gib }, 15 * gib), 1, 'a small CPU quota');
-  t.equal(countJobsMax({ cpus: 32, memoryBytes: 16 * gib }, 10 * gib), 2, 'a large application');
-  t.equal(countJobsMax({ cpus: 32, memoryBytes: 64 * gib }, 63 * gib), 8);
-});
 
 t.test('--rate takes a number in the range of client.rate', async (t) => {
   t.strictSame(['0.1', '.5', '200'].map(parseRate), [0.1, 0.5, 200]);
   for (const text of ['', '0', '201', '-1', '1e1', '0,5', '5/s'])
     t.throws(() => parseRate(text), /from 0.1 to 200/);
-});
-
-t.test('the limits of a parent cgroup count, in both versions', async (t) => {
-  const limited = {
-    'cpu.max': '150000 100000\n',
-    'memory.max': '1000\n',
-    'memory.stat': 'anon 300\nfile 600\n',
-  };
-  const v1 = {
-    'cpu,cpuacct': { 'cpu.cfs_quota_us': '150000\n', 'cpu.cfs_period_us': '100000\n' },
-    memory: { 'memory.limit_in_bytes': '1000\n', 'memory.stat': 'total_rss 300\n' },
-  };
-  const v2 = { a: { ...limited, b: { 'cpu.max': 'max 100000\n', 'memory.max': 'max\n' } } };
-  const folder = t.testdir({
-    v1: { proc: { self: { cgroup: '2:cpu,cpuacct:/a\n1:memory:/a\n' } }, sys: { fs: { cgroup: v1 } } },
-    v2: { proc: { self: { cgroup: '0::/a/b\n' } }, sys: { fs: { cgroup: v2 } } },
-  });
-  for (const version of ['v1', 'v2'])
-    t.strictSame(readCgroupLimits(join(folder, version)), { cpus: 1.5, memoryBytes: 700 });
-});
-
-t.test("the report folder ends with the last update, and keeps the user's files", async (t) => {
-  const path = t.testdir({ mine: '' });
-  const folder = new ReportFolder(createRealWorld({ host: 'test' }).disk, (name) => join(path, name));
-  await Promise.all([
-    folder.write(
-      new Map([
-        ['a', '1'],
-        ['b', '1'],
-      ]),
-    ),
-    folder.write(new Map([['a', '2']])),
-  ]);
-  t.strictSame([readdirSync(path), readFileSync(join(path, 'a'), 'utf8')], [['a', 'mine'], '2']);
 });
 
 t.test('reports of shards are merged, and their rows are remembered', async (t) => {

@@ -101,7 +101,7 @@ export interface ClientSpec {
 
 export interface Expectations {
   readonly limits: Limits;
-  /** An explicit limit has replaced the strict rule that the client sees no errors. */
+  /** An explicit limit has replaced the rule that the client sees no errors. */
   readonly allowsErrors: boolean;
 }
 
@@ -123,7 +123,7 @@ export interface SuiteCase extends CommonCase {
   readonly leader: readonly string[] | undefined;
   /** How many replicas of each workload are hit, one after another. */
   readonly replicasMax: number;
-  /** How long the fault lasts. A strict test holds the fault longer if its rules need that. */
+  /** How long the fault lasts. The test holds the fault longer if its rules need that. */
   readonly durationMs: number;
 }
 
@@ -164,7 +164,7 @@ interface StorageChoice {
 
 export interface FailoverTest {
   readonly title: string;
-  /** The strict rules decide the verdicts, and the cluster must behave like Kubernetes. */
+  /** The cluster must have Kubernetes' timing. The rules are the same without it. */
   readonly isStrict: boolean;
   /** The settings of a temporary cluster, in the format of `kubelab up --config`. */
   readonly cluster: Readonly<Record<string, unknown>>;
@@ -199,7 +199,7 @@ export interface FailoverTest {
   readonly hasDefaultTimeout?: boolean;
   /** How long the first client may take to become healthy. Default: `timeoutMs`. */
   readonly firstHealthMs?: number | undefined;
-  /** Replaces `timeoutMs` and the shorter waits of a strict test during the installation. */
+  /** Replaces `timeoutMs` and the shorter waits during the installation. */
   readonly setupTimeoutMs?: number | undefined;
   readonly skipsUnknownKinds?: boolean;
   /** The rows of a custom resource that owns no pod do not apply. */
@@ -344,8 +344,6 @@ export interface CaseResult extends Period {
   /** The combined verdict of `problems`, unless the row did not run. */
   readonly verdict: Verdict | 'skipped';
   readonly problems: readonly Problem[];
-  /** In a test without `strict`: the further problems that a strict test would have. */
-  readonly strictProblems?: readonly Problem[] | undefined;
   readonly notes: readonly string[];
   readonly limits: Limits;
   readonly faults: readonly FaultPeriod[];

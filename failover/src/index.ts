@@ -1,5 +1,5 @@
 export { unusedComponents } from './cluster/components.js';
-export { buildStrictConfig, withOverrides } from './cluster/config.js';
+export { buildClusterConfig, withOverrides } from './cluster/config.js';
 export { exitCodes, type FailoverTest, type TestCase, type TestReport } from './contract.js';
 export { EvidenceArchive } from './evidence/archive.js';
 export { withAllowedDowntime } from './file/cases.js';

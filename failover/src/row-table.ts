@@ -3,10 +3,10 @@
  * scheduler, the faults, the rules, the diagnosis and the verification of patches.
  */
 
-/** Decides which strict rule applies (rules/judge.ts). All but `planned` and `crash` last until healed. */
+/** Decides which rule applies (rules/judge.ts). All but `planned` and `crash` last until healed. */
 export type FaultKind = 'planned' | 'api' | 'crash' | 'unresponsive' | 'node' | 'outage';
 
-/** The flag that adds a row, if it is not `standard`. A test with any other row is strict. */
+/** The flag that adds a row, if it is not `standard`. A test with any other row needs a strict cluster. */
 type RowGroup = 'standard' | '--extended' | '--upgrade-from' | '--split-brain';
 
 /** The aspect of a workload that a patch changes (fixes/effects.ts). */

@@ -1,4 +1,4 @@
-import { ApiError } from '@kubelab/api';
+import { ApiError, type KubeObject } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { UsageError } from '@kubelab/terminal';
 import { type WireClient, WireError } from '@kubelab/wire';
@@ -9,6 +9,14 @@ import type { ProbeTiming } from './scope/contract.js';
 
 export const pollMs = 500;
 const noticeIntervalMs = 15_000;
+
+/** The values that the test masks in its output (secrets.ts). */
+interface Secrets {
+  add(object: KubeObject): void;
+  watch<T>(session: Session, work: () => Promise<T>): Promise<T>;
+  readonly maskOutput: (text: string) => string;
+  mask<T>(data: T): T;
+}
 
 /** The context of a running failover test: its definition, its cluster connections and its output. */
 export interface Session {
@@ -25,6 +33,8 @@ export interface Session {
   /** All jobs share this object. The first installation sets how long it took, without image pulls. */
   readonly startup?: { durationMs?: number };
   readonly load: LoadMonitor;
+  /** All jobs share this object. */
+  readonly secrets: Secrets;
   /** Aborted by Ctrl-C. Pending waits reject when that happens. */
   readonly signal: AbortSignal;
   readonly progress: (text: string) => void;

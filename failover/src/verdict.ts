@@ -6,14 +6,14 @@
 /** `undecided`: the evidence shows neither that the application tolerates the fault, nor that it does not. */
 export type Verdict = 'passed' | 'failed' | 'undecided';
 
-/** The pass criteria of a strict test, which also uses Kubernetes' timeouts (rules/judge.ts). */
+/** The pass criteria of a test (rules/judge.ts). */
 export type RuleName = 'no-errors' | 'recovers' | 'stays-up' | 'survives' | 'keeps-data' | 'completes';
 
 /** A reason why something did not pass. */
 export interface Problem {
   readonly verdict: Exclude<Verdict, 'passed'>;
   readonly text: string;
-  /** The strict rule that was broken. Absent for an exceeded limit, a broken client, and if undecided. */
+  /** The rule that was broken. Absent for an exceeded limit, a broken client, and if undecided. */
   readonly rule?: RuleName | undefined;
   /** In a row: the workload whose direct probe had the problem. */
   readonly tier?: string | undefined;

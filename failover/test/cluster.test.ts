@@ -1,4 +1,4 @@
-// Tests how a strict failover test derives its temporary cluster (nodes, labels, StorageClasses) from the
+// Tests how a failover test derives its temporary cluster (nodes, labels, StorageClasses) from the
 // application's manifests.
 
 import { createRealWorld } from '@kubelab/world';
@@ -6,7 +6,7 @@ import { listOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { clientNode, excludeClientNode } from '../src/cluster/client-node.js';
 import { unusedComponents } from '../src/cluster/components.js';
-import { buildStrictConfig, withOverrides } from '../src/cluster/config.js';
+import { buildClusterConfig, withOverrides } from '../src/cluster/config.js';
 import { describeDifferences, requireStrict } from '../src/cluster/fidelity.js';
 import { describeAssumedDisks, planStorage } from '../src/cluster/storage-plan.js';
 import { clientLabelKey } from '../src/contract.js';
@@ -18,7 +18,6 @@ const [hostnameKey, zoneKey] = ['kubernetes.io/hostname', 'topology.kubernetes.i
 
 const readTest = (manifests: readonly object[], fields: object = {}) => {
   const scenario = {
-    strict: true,
     manifests,
     workload: 'deploy/web',
     client: { http: 'http://web/' },
@@ -57,7 +56,7 @@ const withNodeAffinity = (key: string, operator: string, values: readonly string
 });
 /** Returns the planned nodes, without the last node, which is reserved for the test client. */
 const planWorkers = async (...manifests: object[]) =>
-  listOf(buildStrictConfig(await readTest(manifests), machine).nodes).slice(0, -1);
+  listOf(buildClusterConfig(await readTest(manifests), machine).nodes).slice(0, -1);
 
 t.test('a temporary cluster has the nodes that the placement rules need, and a spare', async (t) => {
   /**
@@ -90,7 +89,7 @@ t.test('a temporary cluster has the nodes that the placement rules need, and a s
     t.equal((await planWorkers(...manifests)).length, count, name);
   for (const nodes of [1, [{}, clientNode]])
     t.strictSame(
-      buildStrictConfig(await readTest([makeWorkload(3)], { cluster: { nodes } }), machine).nodes,
+      buildClusterConfig(await readTest([makeWorkload(3)], { cluster: { nodes } }), machine).nodes,
       [{}, clientNode],
     );
 });
@@ -158,7 +157,10 @@ t.test('a substitute StorageClass is planned for each class name that the manife
   });
   const existingClasses = ['standard', 'mine'].map((name) => makeStorageClass(name, 'kubelab.dev/local'));
   const planStorageFor = async (manifests: object[], fields?: object) =>
-    planStorage(await readTest(manifests, fields), existingClasses, true);
+    planStorage(await readTest(manifests, fields), existingClasses, {
+      nodesShareFiles: true,
+      isTemporary: true,
+    });
   const classSummary = async (manifests: object[], fields?: object) =>
     (await planStorageFor(manifests, fields)).classes
       .map(({ metadata, provisioner }) => `${metadata.name}=${/disk|local/.exec(provisioner)}`)
@@ -210,19 +212,22 @@ t.test('a substitute StorageClass is planned for each class name that the manife
   t.match(await assumed(), 'Volumes of the default StorageClass and StorageClass gp3 can move');
   t.equal(await assumed({ storage: { default: 'disk', classes: { gp3: 'local' } } }), undefined);
   t.equal(await modeOf('ReadWriteOnce', 'k8s.io/minikube-hostpath'), 'WaitForFirstConsumer');
-  t.strictSame(await planStorageFor([makePvc(), makePvc('gp3'), makePvc('standard')], { strict: false }), {
-    classes: [],
-    missingClasses: ['gp3'],
-    sharedClasses: [],
-  });
+  t.strictSame(
+    planStorage(await readTest([makePvc('standard')]), existingClasses, {
+      nodesShareFiles: true,
+      isTemporary: false,
+    }).classes,
+    [],
+    'an existing cluster keeps its class standard',
+  );
 });
 
 t.test('settings that contradict strict mode are refused', async (t) => {
-  await t.rejects(readTest([], { cluster: { timings: 'kubelab' } }), /Kubernetes' timings/);
-  await t.rejects(readTest([], { cluster: { strict: false } }), /needs a strict cluster/);
+  await t.rejects(readTest([], { strict: true, cluster: { timings: 'kubelab' } }), /Kubernetes' timings/);
+  await t.rejects(readTest([], { strict: true, cluster: { strict: false } }), /needs a strict cluster/);
   await t.rejects(readTest([], { cluster: { endpointDelay: '2m' } }), /at most 60s/);
   await t.rejects(readTest([], { storage: { default: 'gp3' } }), /disk, local/);
-  const test = await readTest([]);
+  const test = await readTest([], { strict: true });
   t.throws(() => withOverrides(test, { timings: 'kubelab' }), { message: /omit --timings/, exitCode: 2 });
 });
 
@@ -259,4 +264,12 @@ t.test('a temporary cluster omits the components that the test cannot use', asyn
   ])
     t.strictSame(await unusedBy([user]), ['dashboard'], user.kind);
   t.strictSame(await unusedBy([], { cluster: { without: ['dns'] } }, true), ['dns'], '--keep');
+});
+
+t.test("a node's extraMounts are relative to the scenario file", async (t) => {
+  const nodes = [{}, { extraMounts: [{ hostPath: 'data', containerPath: '/data' }] }];
+  t.strictSame((await readTest([], { cluster: { nodes } })).cluster.nodes, [
+    {},
+    { extraMounts: [{ hostPath: '/data', containerPath: '/data' }] },
+  ]);
 });

@@ -382,3 +382,34 @@ t.test("lost writes are attributed to a node's store, with the store's own setti
   });
   t.match(causes, [{ id: 'data-not-persistent', workload: { name: 'redis' }, advice: /appendonly yes/ }]);
 });
+
+t.test('errors on a busy machine get no patch from a cause that is only likely', async (t) => {
+  const fixture = {
+    ...rolloutFailure,
+    pods: rolloutPods(15.3),
+    workloads: [makeWorkload('web', { readinessProbe: undefined })],
+    client: failsBetween(10.5, 18, 'status 503', 2),
+  };
+  const summarize = (busyPeriods: typeof alwaysBusy) =>
+    diagnoseFixture({ ...fixture, busyPeriods }).causes?.map(({ id, changes, mayBeFromLoad }) => [
+      id,
+      changes.length,
+      mayBeFromLoad,
+    ]);
+  t.strictSame(summarize([]), [['no-readiness-probe', 1, undefined]]);
+  t.strictSame(summarize(alwaysBusy), [['no-readiness-probe', 0, true]]);
+});
+
+t.test('a late socket sample does not contradict a probe that has connected to the port', async (t) => {
+  const sockets = [socketSample(10_000), socketSample(17_000, 8080)];
+  const pods = rolloutPods(15.3).map((pod) => ({ ...pod, sockets }));
+  const { causes = [] } = diagnoseFixture({
+    ...rolloutFailure,
+    pods,
+    client: failsBetween(10.5, 18, 'status 503', 2),
+  });
+  t.strictSame(
+    causes.map(({ id, certainty }) => [id, certainty]),
+    [['ready-too-early', 'likely']],
+  );
+});

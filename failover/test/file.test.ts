@@ -17,14 +17,16 @@ const probeYaml = 'client: { http: "http://web/" }\n';
 const readTest = (text: string) => readFailoverTest(disk, { path, text }, { isNewCluster: true });
 const catchError = (pendingRead: Promise<unknown>) => pendingRead.catch((error: unknown) => error);
 
-t.test('a minimal file runs all suite faults, each for longer than its outage limit', async (t) => {
+t.test('a minimal file runs all suite faults, with the same rows as a strict one', async (t) => {
   const { cases } = await readTest(`${applicationYaml}${probeYaml}expect: { freeze: { outage: 2m } }`);
   t.strictSame(
     cases.map(({ name }) => name),
     faultsOf('standard'),
   );
-  t.has(cases[0], { limits: { outage: 30_000 }, durationMs: 60_000 });
-  t.has(cases[3], { limits: { outage: 120_000 }, durationMs: 130_000 });
+  t.strictSame(
+    cases,
+    (await readTest(`strict: true\n${applicationYaml}${probeYaml}expect: { freeze: { outage: 2m } }`)).cases,
+  );
   t.equal(await isFailoverTest({ path, text: 'steps: [{ sleep: 1s }]' }), false);
 });
 

@@ -15,6 +15,7 @@ import { TestImages } from '../src/install/images.js';
 import { awaitSetup } from '../src/install/setup-wait.js';
 import { Installation } from '../src/run/installation.js';
 import { LoadMonitor } from '../src/schedule/load.js';
+import { ApplicationSecrets } from '../src/secrets.js';
 import type { Session } from '../src/session.js';
 import { makeManifest, makeTier } from './applications.js';
 import { simulatedHost, unreachableCluster } from './host.js';
@@ -94,6 +95,7 @@ async function inSession<T>(
     signal: new AbortController().signal,
     access: unreachableCluster,
     probe: {},
+    secrets: new ApplicationSecrets(),
     load: new LoadMonitor(world),
     api,
     engine: {} as WireClient,
@@ -136,7 +138,6 @@ t.test('hooks complete in the order of their weights, in every installation', (t
       events.length = 0;
       await installation.install();
       const expectedEvents = [
-        'PATCH namespaces/default',
         ...['PATCH jobs/b', 'GET jobs/b', 'PATCH jobs/a', 'GET jobs/a', 'DELETE jobs/a'],
         ...['PATCH secrets/web', 'PATCH services/web'],
         'These objects were skipped, because the cluster lacks their CRDs: Certificate web.',

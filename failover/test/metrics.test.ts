@@ -258,7 +258,7 @@ t.test("the client's output is escaped in HTML and XML", async (t) => {
   t.match(junitReport(report), 'tests="2" failures="1" errors="1" skipped="0" time="7.000"');
 });
 
-t.test('the strict rules reject lost, refused and unwritten values, but allow duplicates', async (t) => {
+t.test('the rules reject lost, refused and unwritten values, but allow duplicates', async (t) => {
   const violatedRules = (...reads: string[]) => {
     const log = buildLog('1 ok write=a', '2 fail write=b', '3 unknown write=c', ...reads);
     const metrics = computeClientMetrics(log, [fault], 99_000);

@@ -143,7 +143,6 @@ t.test("a direct probe uses the address of the tier's callers", async (t) => {
 t.test('fields that do not fit together are rejected', async (t) => {
   const { disk } = createHost(t, {}).world;
   const cases = [
-    ['probeTiers: true', /needs strict/],
     ['client: { tcp: "a:1", protocol: redis, send: a }', /either protocol or send/],
     ['client: { tcp: "a:1", also: [b] }', /either http or tcp/],
     [`client: { tcp: "a:1", also: [${'{ tcp: "b:1" },'.repeat(8)}] }`, /at most 7/],

@@ -10,6 +10,7 @@ import type { TestHost } from '../src/host.js';
 import { TestImages } from '../src/install/images.js';
 import { createRenderer } from '../src/install/renderer.js';
 import { LoadMonitor } from '../src/schedule/load.js';
+import { ApplicationSecrets } from '../src/secrets.js';
 import type { Session } from '../src/session.js';
 import { unreachableCluster } from './host.js';
 
@@ -40,6 +41,7 @@ export async function createRelease(setup: ReleaseSetup): Promise<Release> {
     engine: {} as WireClient,
     hasLocalImages: true,
     probe: {},
+    secrets: new ApplicationSecrets(),
     load: new LoadMonitor(host.world),
     signal: new AbortController().signal,
     progress: () => {},

@@ -3,9 +3,12 @@
 
 import type { KubeObject, Pod } from '@kubelab/api';
 import type { IncidentState } from '@kubelab/history/incidents';
+import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import t from 'tap';
 import { findService } from '../src/client/observation-feed.js';
+import { ClusterSetup } from '../src/cluster/setup.js';
 import { readSettledIncidents } from '../src/run/history.js';
+import { Installation } from '../src/run/installation.js';
 import { SetupJobs } from '../src/run/jobs.js';
 import { Targets } from '../src/run/targets.js';
 import { labels, makeObject, makePod, makeShopObjects, runCase, withFakeSession } from './session.js';
@@ -140,3 +143,59 @@ t.test('the report waits for history-0 only while records may be missing', async
   t.equal(await measureWaitMs(5_000, 'resolved', 'recovered'), 2_000);
   t.equal(await measureWaitMs(5_000), 2_000);
 });
+
+t.test(
+  'in an existing cluster, the setup fails before any change if one of its objects exists',
+  async (t) => {
+    const prepare = (existing: string, fields: object) =>
+      withFakeSession(
+        {
+          objects: [makeObject(existing)],
+          testYaml: `${killStepYaml}\n${Object.entries(fields)
+            .map(([name, value]) => `${name}: ${JSON.stringify(value)}`)
+            .join('\n')}`,
+        },
+        async (session, writes) => {
+          const access = { ...session.access, read: async () => ({ cluster: {} }) as KnownCluster };
+          const setup = new ClusterSetup({ ...session, access }, { isTemporary: false, command: '' });
+          const message = await setup.prepare().then(
+            () => '',
+            (error: Error) => error.message,
+          );
+          return [/already exist: (.*?)\. /.exec(message)?.[1] ?? message, ...writes];
+        },
+      );
+    const manifestsOf = (apiVersion: string, kind: string, spec?: object) => ({
+      manifests: [{ apiVersion, kind, metadata: { name: 'db' }, spec }],
+    });
+    t.strictSame(await prepare('Secret/db', manifestsOf('v1', 'Secret')), ['Secret default/db']);
+    t.strictSame(await prepare('Secret/other', manifestsOf('v1', 'Secret')), ['']);
+    t.strictSame(await prepare('Namespace/db', manifestsOf('v1', 'Namespace')), ['Namespace db']);
+    t.strictSame(
+      await prepare(
+        'CustomResourceDefinition/db',
+        manifestsOf('apiextensions.k8s.io/v1', 'CustomResourceDefinition'),
+      ),
+      ['CustomResourceDefinition db'],
+    );
+    const spec = {
+      volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'] } }],
+    };
+    t.strictSame(
+      await prepare('PersistentVolumeClaim/data-db-0', manifestsOf('apps/v1', 'StatefulSet', spec)),
+      ['PersistentVolumeClaim default/data-db-0'],
+    );
+    t.strictSame(await prepare('StorageClass/fast', { storage: { classes: { fast: 'disk' } } }), [
+      'StorageClass fast',
+    ]);
+  },
+);
+
+t.test('a namespace that the manifests only use is neither changed nor deleted if it exists', (t) =>
+  withFakeSession({ objects: [makeObject('Namespace/default')] }, async (session, writes) => {
+    const installation = new Installation(session);
+    await installation.applyMissing([{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } }]);
+    await installation.remove();
+    t.strictSame(writes, []);
+  }),
+);

@@ -7,8 +7,6 @@ import { classifyError } from '../src/client/errors.js';
 import type { CaseResult, FailoverTest, Patch, SuiteCase } from '../src/contract.js';
 import type { Cause } from '../src/diagnosis/contract.js';
 import { WrongClusterError } from '../src/install/helm-target.js';
-import { usesHostDirectory } from '../src/install/objects.js';
-import { type Admission, admitAll } from '../src/schedule/admission.js';
 import { expectedDurationMs, orderRows } from '../src/schedule/durations.js';
 import { type Attempt, type Job, runJobs } from '../src/schedule/jobs.js';
 import { mergeReports, type ShardReport } from '../src/schedule/merge.js';
@@ -50,7 +48,7 @@ type Outcome = Partial<Attempt> & { fails?: boolean; isStuck?: boolean };
 /** `runs` lists each attempt with the number of clusters that existed. */
 async function simulate(
   outcomeOf: (id: string, isRepeat: boolean, isFirstJob: boolean) => Outcome,
-  { jobs = 3, failsFast = false, canStart = true, surveyed = Promise.resolve(), admission = admitAll } = {},
+  { jobs = 3, failsFast = false, canStart = true, surveyed = Promise.resolve() } = {},
 ) {
   const queue = new RowQueue(test, { failsFast, nowMs: () => 0 });
   const state = { clusters: 1, running: 0, runningMax: 0, isAborted: false };
@@ -85,9 +83,7 @@ async function simulate(
   };
   const error = await runJobs({
     queue,
-    isStrict: true,
     first: createJob(true),
-    admission,
     others: Array(jobs - 1).fill(withJob),
     surveyed,
     abort: () => Object.assign(state, { isAborted: true }),
@@ -102,34 +98,9 @@ t.test('jobs run each row once, and the results keep the order of the test', asy
   t.strictSame([runs.length, runningMax, results.map(({ id }) => id)], [6, 3, ids]);
 });
 
-t.test('without room for another cluster, the first job runs all rows', async (t) => {
-  const admit: Admission['admit'] = async (work, isWanted) => {
-    while (work === 'cluster' && isWanted(0)) await tick();
-    return admitAll.admit(work, isWanted);
-  };
-  const { runs } = await simulate(() => ({}), { admission: { admit } });
-  t.strictSame(
-    runs,
-    ids.map((id) => `${id}@1`),
-  );
-});
-
-t.test('a cluster that gets no row is removed, and starts again when there is room', async (t) => {
-  const counts = { row: 0, cluster: 0, released: 0 };
-  let isBusy = true;
-  const admit: Admission['admit'] = async (work, isWanted) => {
-    // Only a further job gives up after a wait.
-    if (work === 'row' && isBusy && !isWanted(60_000)) isBusy = false;
-    else if (isWanted(0)) {
-      counts[work] += 1;
-      return () => {
-        counts.released += 1;
-      };
-    }
-    return undefined;
-  };
-  const { results, clusters } = await simulate(() => ({}), { jobs: 2, admission: { admit } });
-  t.strictSame([results.length, clusters, counts], [6, 1, { row: 6, cluster: 2, released: 8 }]);
+t.test('one job runs one row at a time, and starts no other cluster', async (t) => {
+  const { runs, runningMax } = await simulate(() => ({}), { jobs: 1 });
+  t.strictSame([runs, runningMax], [ids.map((id) => `${id}@1`), 1]);
 });
 
 t.test('a row is repeated once, after the other clusters are gone', async (t) => {
@@ -164,23 +135,14 @@ t.test("a broken job's row runs in another job", async (t) => {
 });
 
 t.test('the other jobs take over the rows and second attempts of a broken first job', async (t) => {
-  const neverAdmitsClusters: Admission['admit'] = async (work, isWanted) => {
-    while (work === 'cluster' && isWanted(0)) await tick();
-    return admitAll.admit(work, isWanted);
-  };
-  for (const admission of [admitAll, { admit: neverAdmitsClusters }]) {
-    for (const breaks of ['at once', 'with an error', 'in the second attempt']) {
-      const { results, error, clusters } = await simulate(
-        (id, isRepeat, isFirstJob) => {
-          if (isFirstJob && breaks === 'with an error') throw new UsageError('not ready after 3 min');
-          if (isFirstJob && (breaks === 'at once' || isRepeat)) return { isStuck: true };
-          return id === 'drain' && !isRepeat ? { fails: true, mayBeOverload: true } : {};
-        },
-        { admission },
-      );
-      const verdicts = results.map(({ verdict }) => verdict);
-      t.strictSame([verdicts, error, clusters], [ids.map(() => 'passed'), undefined, 1], breaks);
-    }
+  for (const breaks of ['at once', 'with an error', 'in the second attempt']) {
+    const { results, error, clusters } = await simulate((id, isRepeat, isFirstJob) => {
+      if (isFirstJob && breaks === 'with an error') throw new UsageError('not ready after 3 min');
+      if (isFirstJob && (breaks === 'at once' || isRepeat)) return { isStuck: true };
+      return id === 'drain' && !isRepeat ? { fails: true, mayBeOverload: true } : {};
+    });
+    const verdicts = results.map(({ verdict }) => verdict);
+    t.strictSame([verdicts, error, clusters], [ids.map(() => 'passed'), undefined, 1], breaks);
   }
 });
 
@@ -249,15 +211,6 @@ t.test('only a failure without a known cause is attributed to a busy machine', a
   t.notOk(repeats({ causes: [cause('saturated', 'likely')] }));
   t.notOk(repeats({ causes: [overload, cause('single-replica', 'observed')] }));
   t.notOk(repeats({ causes: [overload], problems: [failure('', 'keeps-data')] }));
-});
-
-t.test('a custom resource can name a directory of the host, but its definition cannot', async (t) => {
-  const spec = { podTemplate: { volumes: [{ hostPath: { path: '/data' } }] } };
-  const uses = (kind: string, fields: object) =>
-    usesHostDirectory({ apiVersion: 'v1', kind, metadata: { name: 'db' }, ...fields });
-  t.ok(uses('Database', { spec }));
-  t.notOk(uses('CustomResourceDefinition', { spec }));
-  t.notOk(uses('ConfigMap', { data: spec }));
 });
 
 t.test('one job runs short rows first, and several jobs run long rows first', async (t) => {

@@ -18,6 +18,7 @@ import { valueAt } from '@kubelab/world/helpers';
 import { readFailoverTest } from '../src/file/read.js';
 import { CaseRun } from '../src/run/case.js';
 import { LoadMonitor } from '../src/schedule/load.js';
+import { ApplicationSecrets } from '../src/secrets.js';
 import type { Session } from '../src/session.js';
 import { describeProblem } from '../src/verdict.js';
 import { simulatedHost, unreachableCluster } from './host.js';
@@ -156,11 +157,19 @@ export async function withFakeSession<T>(
         ? { terminated: { exitCode: 0 } }
         : { running: {} };
       const spec = { nodeName: /"nodeName":"(.*?)"/.exec(writes.join())?.[1], containers: [] };
-      return [200, makeObject('Pod/kubelab-client', { spec, status: { containerStatuses: [{ state }] } })];
+      return [
+        200,
+        makeObject('Pod/kubelab-client', {
+          spec,
+          status: { ...readyStatus, containerStatuses: [{ state }] },
+        }),
+      ];
     }
     const [resource, name] = path.replace(/^.*v1\/(namespaces\/\w+\/)?/, '').split('/');
     const currentObjects = setup.objectsAt?.((world.clock.nowMs() - startMs) / 100) ?? objects;
-    const items = currentObjects.filter(({ kind }) => `${kind.toLowerCase()}s` === resource);
+    const items = currentObjects.filter(
+      ({ kind }) => kind.toLowerCase().replace(/s$/, 'se').concat('s') === resource,
+    );
     if (name === undefined) return [200, { metadata: {}, items }];
     const found = items.find(({ metadata }) => metadata.name === name);
     return found ? [200, found] : [404, statusErrors.notFound(podKind, name).status];
@@ -191,6 +200,7 @@ export async function withFakeSession<T>(
     host: simulatedHost(context),
     access: unreachableCluster,
     probe: {},
+    secrets: new ApplicationSecrets(),
     load: new LoadMonitor(world),
     api,
     test,

@@ -1,4 +1,4 @@
-// Runs strict failover test cases in virtual time, against simple models of how an application reacts to a
+// Runs failover test cases in virtual time, against simple models of how an application reacts to a
 // fault.
 import t from 'tap';
 import { resultTableCells } from '../src/report/summary.js';
@@ -74,7 +74,6 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
     }),
   ];
   const fields = {
-    strict: true,
     client: { image: 'app' },
     suite: { faults: [fault], ...model.suite },
     ...model.testFields,
@@ -91,7 +90,7 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
     ...result,
     outcome: [
       resultTableCells({ ...result, incidents: [], rerun: '' }).at(-1),
-      ...new Set([...result.problems, ...(result.strictProblems ?? [])].flatMap(({ rule }) => rule ?? [])),
+      ...new Set(result.problems.flatMap(({ rule }) => rule ?? [])),
     ].join(' '),
     tested: result.replicas.flatMap(({ tested }) => tested).join(),
     faultDurationsSeconds: injections.map(({ fromTick, toTick }) => Math.round((toTick - fromTick) / 50) * 5),
@@ -125,16 +124,16 @@ const verdictCases: readonly [name: string, fault: string, model: ApplicationMod
     'FAILED recovers',
   ],
   [
-    'a non-strict test passes, but reports that it would fail with --strict',
+    'the rules are the same with strict',
     'freeze',
-    { failsWhen: whileActive, testFields: { strict: false } },
-    'passed (--strict: fails) recovers',
+    { failsWhen: whileActive, testFields: { strict: true } },
+    'FAILED recovers',
   ],
   [
-    'a short fault in a non-strict test leaves the strict verdict undecided',
+    'a client that prints no operations is judged by its exit code',
     'freeze',
-    { failsWhen: whileActive, suite: { duration: '10s' }, testFields: { strict: false } },
-    'passed (--strict: undecided)',
+    { testFields: { client: { image: 'app', operations: false } } },
+    'passed',
   ],
   ['a recovery after 80 s fails the test', 'freeze', { failsWhen: forSeconds(80) }, 'FAILED recovers'],
   [

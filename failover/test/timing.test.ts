@@ -5,7 +5,7 @@ import t, { type Test } from 'tap';
 import { explainSlowness } from '../src/client/health.js';
 import { ClientLog } from '../src/client/log.js';
 import { isHealthy } from '../src/client/metrics.js';
-import { type Calibration, chooseTiming, readCalibration, slowdownOf } from '../src/client/timing.js';
+import { type Calibration, chooseTiming, readCalibration } from '../src/client/timing.js';
 import { scopeLines } from '../src/report/scope.js';
 import { judgeOperations } from '../src/rules/judge.js';
 import { CaseRun } from '../src/run/case.js';
@@ -139,18 +139,6 @@ t.test('the scope shows the timing, and says which races a low rate misses', (t)
     t.notMatch(describe(fast), /race|stall/);
   }),
 );
-
-t.test('a probe reports how much of its timeout it has recently lost', async (t) => {
-  const { operations } = toLog(
-    [...Array(10).fill('kubelab ok ms=5'), ...Array(5).fill('kubelab ok ms=505')],
-    1_000,
-  );
-  const timing = chooseTiming(auto, fast);
-  t.strictSame(
-    [slowdownOf(operations.slice(0, 10), timing, 10_000), slowdownOf(operations, timing, 15_000)],
-    [0, 0.25],
-  );
-});
 
 t.test('a busy machine and a saturated application each get their own remedy', async (t) => {
   const explain = (error: string, pressure: number, timing?: ProbeTiming, isDerived = true) =>

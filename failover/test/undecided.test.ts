@@ -5,7 +5,9 @@ import { exitCodes, type TestReport } from '../src/contract.js';
 import { fromReportJson, toReportJson } from '../src/report/json.js';
 import { junitReport } from '../src/report/junit.js';
 import { markdownReport } from '../src/report/markdown.js';
+import { withUnenforcedSettings } from '../src/run/unenforced.js';
 import { combineVerdicts, failure, undecided } from '../src/verdict.js';
+import { makeObject, makeShopObjects, withFakeSession } from './session.js';
 import { makeRow, shopReport } from './shop-report.js';
 
 t.test('a failure outweighs an undecided result, which outweighs a pass', async (t) => {
@@ -62,7 +64,7 @@ const report: TestReport = {
   verdict: 'undecided',
   cases: [
     undecidedRow,
-    makeRow('crash', false, { strictProblems: [failure('slow', 'recovers')], firstAttempt: undecidedRow }),
+    makeRow('crash', false, { firstAttempt: undecidedRow }),
     makeRow('freeze', true, { problems: [failure('above the limit'), undecided('no read')] }),
     ...shopReport.cases,
   ],
@@ -85,7 +87,7 @@ t.test('report.json, JUnit and the exit code count an undecided row as failed', 
     verdict: 'failed',
     cases: [
       expected,
-      { verdict: 'passed', violations: [{ rule: 'recovers', text: 'slow' }], firstAttempt: expected },
+      { verdict: 'passed', firstAttempt: expected },
       { failures: ['above the limit', 'no read'], violations: [{ rule: 'decided', text: 'no read' }] },
     ],
     fixes: { reruns: [expected], masked: [expected], otherRuns: [{ result: expected }] },
@@ -102,6 +104,29 @@ t.test('a report that is read from report.json has the same rows', async (t) => 
   const text = JSON.stringify(toReportJson(report));
   const copy = fromReportJson(JSON.parse(text));
   t.equal(markdownReport(copy), markdownReport(report));
-  t.match(markdownReport(copy), /\(1 undecided\).*UNDECIDED.*--strict: fails.*FAILED \(direct probe\)/s);
+  t.match(markdownReport(copy), /\(1 undecided\).*UNDECIDED.*second attempt.*FAILED \(direct probe\)/s);
   t.strictSame(JSON.parse(JSON.stringify(toReportJson(copy))), JSON.parse(text));
 });
+
+t.test(
+  'a setting that is not enforced is listed, and makes the rows that depend on it undecided',
+  async (t) => {
+    const judge = (message: string, fails: boolean, pod = 'web-0') => {
+      const event = makeObject('Event/a', { involvedObject: { kind: 'Pod', uid: `Pod/${pod}` }, message });
+      return withFakeSession({ objects: [...makeShopObjects(), event] }, async (session) => {
+        const notes: string[] = [];
+        const row = await withUnenforcedSettings(
+          { ...session, warn: (text) => notes.push(text) },
+          makeRow('crash', fails),
+        );
+        return [row.verdict, ...notes];
+      });
+    };
+    const capability = 'Container web runs without NET_ADMIN, which its node lacks';
+    const note = `Not enforced for ReplicaSet web-abc: ${capability}.`;
+    t.strictSame(await judge(capability, true), ['undecided', note]);
+    t.strictSame(await judge(capability, false), ['passed', note]);
+    t.strictSame(await judge(capability, true, 'mailer-0'), ['failed'], 'another application');
+    t.match(await judge('Container web runs without SELinux options', true), ['failed', /SELinux/]);
+  },
+);

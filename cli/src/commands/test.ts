@@ -62,7 +62,7 @@ export const addTestCommand: AddCommand = (program, host, _getDataDirectory, wit
   addClusterFlags(addFailoverOptions(testCommand))
     .option(
       '-j, --jobs <count>',
-      'run this many rows at once, each in its own cluster; by default, the number follows the load and the free memory',
+      'run this many rows at once, each in its own cluster; by default, rows run one after another',
       numberWithin({ min: 1, max: jobsMax }),
     )
     .option(

@@ -34,7 +34,7 @@ export function addFailoverOptions(command: Command): Command {
       '--plan <file>',
       'with --app: save the plan as a scenario file, or print it with -, instead of running it',
     )
-    .option('--strict', 'judge a failover test by the strict rules, as with strict: true in its file')
+    .option('--strict', "run a failover test with Kubernetes' timing, as with strict: true in its file")
     .option(
       '--allow-downtime <workload>',
       'accept errors while this workload is down, such as statefulset/postgres; can be repeated',

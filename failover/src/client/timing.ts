@@ -5,8 +5,8 @@
 import { humanDuration } from '@kubelab/chaos';
 import type { ClientSpec, TimingChoice } from '../contract.js';
 import type { ProbeTiming } from '../scope/contract.js';
-import type { ClientLog, Operation } from './log.js';
-import { sortedLatencies, stallThresholdMs } from './metrics.js';
+import type { ClientLog } from './log.js';
+import { stallThresholdMs } from './metrics.js';
 
 /** Operations per second. */
 export const rateRange = { min: 0.1, max: 200 };
@@ -20,7 +20,6 @@ export const autoTimeoutMs = { min: 2_000, max: 20_000 };
 /** The loss of one of two replicas then leaves the other one half idle. */
 const capacityShare = 1 / 4;
 const timeoutPerLatency = 5;
-const slowdownWindowMs = 5_000;
 /** The share of operations that may hang until their timeout before the probe skips further ones. */
 const pendingShare = 3 / 4;
 
@@ -103,19 +102,6 @@ export function withTiming(client: ClientSpec, timing: ProbeTiming | undefined):
 /** Escapes `$`, because the kubelet would expand $(NAME) and $$ in an argument. */
 export function probeArgument(settings: object): string {
   return JSON.stringify(settings).replaceAll('$', '\\u0024');
-}
-
-/** How much longer than a single request the slowest tenth of recent successes took, per timeout. */
-export function slowdownOf(
-  operations: readonly Operation[],
-  { latencyMs, timeoutMs }: ProbeTiming,
-  nowMs: number,
-): number {
-  const recent = operations.slice(
-    operations.findLastIndex(({ timeMs }) => timeMs < nowMs - slowdownWindowMs) + 1,
-  );
-  const latenciesMs = sortedLatencies(recent);
-  return Math.max(0, (latenciesMs[Math.floor(0.9 * latenciesMs.length)] ?? 0) - latencyMs) / timeoutMs;
 }
 
 /** Returns whole sentences. */

@@ -1,7 +1,6 @@
 /**
- * In a strict failover test, which uses Kubernetes' timeouts, the temporary cluster has an extra, tainted
- * node for the client pod that generates traffic. These helpers keep that node from affecting where the
- * application is scheduled.
+ * A temporary cluster has an extra, tainted node for the client pod that generates traffic. These helpers
+ * keep that node from affecting where the application is scheduled.
  */
 import { type KubeObject, type Node, nodeKind, tolerates } from '@kubelab/api';
 import { clientLabelKey } from '../contract.js';

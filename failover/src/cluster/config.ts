@@ -1,5 +1,4 @@
-// Builds the configuration of a failover test's temporary cluster. In a strict test, the cluster uses
-// Kubernetes' timeouts and proxy behaviour.
+// Builds the configuration of a failover test's temporary cluster.
 
 import { nodesMax } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
@@ -22,25 +21,18 @@ export function withOverrides(test: FailoverTest, overrides: ClusterConfig): Fai
   return { ...test, cluster: { ...cluster, ...overrides } };
 }
 
-/**
- * Turns on strict mode, plans worker nodes that fit the application, and adds a dedicated node for the test's
- * client pod.
- */
-export function buildStrictConfig(test: FailoverTest, machine: Machine): ClusterConfig {
-  const config = test.cluster;
+/** For a test with a client, plans worker nodes that fit the application, and adds the client's own node. */
+export function buildClusterConfig(test: FailoverTest, machine: Machine): ClusterConfig {
+  const config: ClusterConfig = { ...test.cluster, ...(test.isStrict && { strict: true }) };
+  if (test.client === undefined) return config;
   const requestedNodes =
     config.nodes ?? planNodes(podGroupsOf(test.objects, test.namespace), machine, minimumWorkerCount(test));
   const nodes = typeof requestedNodes === 'number' ? Array(requestedNodes).fill({}) : listOf(requestedNodes);
-  if (
-    test.client === undefined ||
-    nodes.some((node) => valueAt(node, 'labels', clientLabelKey) !== undefined)
-  )
-    return { ...config, strict: true, nodes };
+  if (nodes.some((node) => valueAt(node, 'labels', clientLabelKey) !== undefined))
+    return { ...config, nodes };
   if (nodes.length >= nodesMax)
-    throw new UsageError(
-      `a strict test adds a node for its client; set cluster.nodes to ${nodesMax - 1} or less`,
-    );
-  return { ...config, strict: true, nodes: [...nodes, clientNode] };
+    throw new UsageError(`the test adds a node for its client; set cluster.nodes to ${nodesMax - 1} or less`);
+  return { ...config, nodes: [...nodes, clientNode] };
 }
 
 function minimumWorkerCount({ objects, cases }: FailoverTest): number {

@@ -31,13 +31,13 @@ const selectWithStrictMode = (components: readonly Component[]): Component[] =>
 export function requireStrict(components: readonly Component[], restartCommand: string): string | undefined {
   const unconfirmedComponents = selectWithStrictMode(components).filter(({ strict }) => !strict);
   const joinNames = (list: readonly Component[]) => list.map(({ name }) => name).join(', ');
-  const lenientComponents = unconfirmedComponents.filter(({ state }) => state === 'running');
-  if (lenientComponents.length === 0)
+  const otherComponents = unconfirmedComponents.filter(({ state }) => state === 'running');
+  if (otherComponents.length === 0)
     return unconfirmedComponents.length === 0
       ? undefined
       : `no response from ${joinNames(unconfirmedComponents)}`;
   const detail = components.some(({ strict }) => strict)
-    ? ` (not strict: ${joinNames(lenientComponents)})`
+    ? ` (not strict: ${joinNames(otherComponents)})`
     : '';
   throw new UsageError(`a strict test needs a strict cluster${detail}. Run: ${restartCommand}`);
 }
@@ -60,11 +60,9 @@ export function describeDifferences(components: readonly Component[], { containe
     ...(isStrict
       ? []
       : [
-          'the cluster is not strict, so it can hide errors through faster endpoint updates, shorter timeouts and proxy retries',
+          'the cluster is not strict, so it can hide errors through faster endpoint updates and shorter timeouts',
         ]),
-    ...(isStrict && isUserspace
-      ? ['kube-proxy accepts connections to dead pods, so connect timeouts never expire']
-      : []),
+    ...(isUserspace ? ['kube-proxy accepts connections to dead pods, so connect timeouts never expire'] : []),
     ...(containers ? [] : ['DNS and the Ingress controller survive node failures']),
     'a power-off preserves unsynced writes, except in blackout and with dropUnsynced',
     'disks attach immediately, in any zone',

@@ -1,8 +1,9 @@
-import { type KubeObject, knownKind, type Pod, podKind, type StorageClass } from '@kubelab/api';
+import { type KubeObject, knownKind, type Pod, podKind } from '@kubelab/api';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { type ComponentStatus, connectSupervisor } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import { valueAt } from '@kubelab/world/helpers';
+import { requireAbsent } from '../install/existing-objects.js';
 import { allObjectsOf, mapVersions } from '../install/objects.js';
 import {
   isSetupError,
@@ -13,7 +14,7 @@ import {
 } from '../session.js';
 import { excludeClientNode, hideFromTopology } from './client-node.js';
 import { describeDifferences, hasShortTolerations, requireStrict } from './fidelity.js';
-import { isStorageClass, planStorage, storageRemedy, withVolumeParameters } from './storage-plan.js';
+import { isStorageClass, planStorage, withVolumeParameters } from './storage-plan.js';
 
 const storageClassKind = knownKind('storage.k8s.io', 'v1', 'StorageClass');
 const storageKinds = [
@@ -36,9 +37,7 @@ interface SetupOptions {
 export class ClusterSetup {
   readonly #session: Session;
   readonly #options: SetupOptions;
-  /** The StorageClasses that the test provides, each with the class that it replaced. */
-  readonly #originalClasses = new Map<string, StorageClass | undefined>();
-  #missingClassesHint: string | undefined;
+  readonly #createdClasses = new Set<string>();
 
   constructor(session: Session, options: SetupOptions) {
     this.#session = session;
@@ -77,39 +76,31 @@ export class ClusterSetup {
       );
     if (test.isStrict && !this.#options.isTemporary) await this.#warnOfShortTolerations();
     const command = this.#options.command.replace(' --timings kubelab', '');
-    const advice = `For Kubernetes' behaviour and the strict rules, run: ${command} --strict`;
+    const advice = `For Kubernetes' timing, run: ${command} --strict`;
     return [describeDifferences(components, cluster), ...(test.isStrict ? [] : [advice])];
   }
 
-  /** Returns the test to install. In an existing cluster, call restore() even if this rejects. */
+  /**
+   * Returns the test to install. In an existing cluster, rejects with UsageError before any change if one of
+   * the test's objects exists. Call removeClasses() there even if this rejects.
+   */
   async prepare(): Promise<Session['test']> {
     const { test } = this.#session;
     await this.#provideClasses();
     // The node that is reserved for the test's client must not affect where the application is scheduled.
-    const hasClientNode = test.isStrict && this.#options.isTemporary;
+    const hasClientNode = test.client !== undefined && this.#options.isTemporary;
     if (hasClientNode) await hideFromTopology(this.#session);
     const adapt = (objects: readonly KubeObject[]): KubeObject[] =>
       objects
-        .filter((object) => !isStorageClass(object) || !this.#originalClasses.has(object.metadata.name))
+        .filter((object) => !isStorageClass(object) || !this.#createdClasses.has(object.metadata.name))
         .map((object) => (hasClientNode ? excludeClientNode(object) : object));
     return { ...test, objects: adapt(test.objects), versions: mapVersions(test.versions, adapt) };
   }
 
-  /**
-   * Rethrows an installation error with a hint about missing StorageClasses, which the scheduler's messages
-   * do not mention.
-   */
-  rethrowWithHint(error: unknown): never {
-    if (this.#missingClassesHint === undefined || !(error instanceof UsageError)) throw error;
-    if (error.message.includes('needs StorageClass')) throw error;
-    throw new UsageError(`${error.message.replace(/\.$/, '')}. ${this.#missingClassesHint}`);
-  }
-
-  /** Restores the cluster's StorageClasses. Returns an error message if that fails. */
-  restore(): Promise<string | undefined> {
+  /** Deletes the StorageClasses that the test created. Returns an error message if that fails. */
+  removeClasses(): Promise<string | undefined> {
     return pollUntilClear(withoutInterrupts(this.#session), async () => {
-      for (const [name, originalClass] of this.#originalClasses)
-        await this.#replaceClass(name, originalClass);
+      for (const name of this.#createdClasses) await this.#deleteClass(name);
       return undefined;
     });
   }
@@ -142,36 +133,28 @@ export class ClusterSetup {
         );
       });
     }
-    const { classes, missingClasses, sharedClasses } = planStorage(
-      { ...test, objects: allObjectsOf(test) },
-      existingObjects,
-      !isCompose,
-    );
+    const { isTemporary } = this.#options;
+    const objects = allObjectsOf(test);
+    const { classes, sharedClasses } = planStorage({ ...test, objects }, existingObjects, {
+      nodesShareFiles: !isCompose,
+      isTemporary,
+    });
+    if (!isTemporary) await requireAbsent(this.#session, [...objects, ...classes]);
     for (const storageClass of classes.map((item) => withVolumeParameters(item, test))) {
       const { name } = storageClass.metadata;
-      this.#originalClasses.set(
-        name,
-        existingObjects.filter(isStorageClass).find(({ metadata }) => metadata.name === name),
-      );
-      await retryWhileUnavailable(this.#session, () => this.#replaceClass(name, storageClass));
+      this.#createdClasses.add(name);
+      await retryWhileUnavailable(this.#session, async () => {
+        // A temporary cluster starts with the class `standard`, and a provisioner is immutable.
+        await this.#deleteClass(name);
+        await api.for(storageClassKind).create(storageClass);
+      });
       progress(`created StorageClass ${name} with the provisioner ${storageClass.provisioner}`);
     }
     for (const name of isCompose ? sharedClasses : [])
       warn(`In Compose, pods that share a PVC of StorageClass ${name} have to run on the same node.`);
-    if (missingClasses.length === 0) return;
-    this.#missingClassesHint = `The cluster has no StorageClass ${missingClasses.join(', ')}. ${storageRemedy(missingClasses, test)}.`;
-    warn(this.#missingClassesHint);
   }
 
-  /**
-   * Deletes and recreates the StorageClass, because its provisioner is immutable. Deleting a class does not
-   * affect its volumes.
-   */
-  async #replaceClass(name: string, newClass: StorageClass | undefined): Promise<void> {
-    const classes = this.#session.api.for<StorageClass>(storageClassKind);
-    await classes.delete({ name }).catch(ignoreNotFound);
-    if (newClass === undefined) return;
-    const { labels, annotations } = newClass.metadata;
-    await classes.create({ ...newClass, metadata: { name, labels, annotations } });
+  async #deleteClass(name: string): Promise<void> {
+    await this.#session.api.for(storageClassKind).delete({ name }).catch(ignoreNotFound);
   }
 }

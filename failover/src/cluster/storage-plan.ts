@@ -21,13 +21,8 @@ interface PvcRequest {
 }
 
 export interface StoragePlan {
-  /**
-   * The StorageClasses to create. They replace the classes of the same names in the manifests and in the
-   * cluster.
-   */
+  /** The StorageClasses to create. They replace the classes of the same names in the manifests. */
   readonly classes: readonly StorageClass[];
-  /** Classes that PVCs refer to, but that neither the manifests nor the cluster define. */
-  readonly missingClasses: readonly string[];
   /** Classes used by ReadWriteMany or ReadOnlyMany PVCs, which kubelab's single-node disks cannot serve. */
   readonly sharedClasses: readonly string[];
 }
@@ -40,9 +35,9 @@ export const isStorageClass = (object: KubeObject): object is KubeObject & Stora
  * `existingObjects` has the cluster's StorageClasses, CSIDrivers and unclaimed PersistentVolumes.
  */
 export function planStorage(
-  { objects, isStrict, storage }: Pick<FailoverTest, 'objects' | 'isStrict' | 'storage'>,
+  { objects, storage }: Pick<FailoverTest, 'objects' | 'storage'>,
   existingObjects: readonly KubeObject[],
-  nodesShareFiles: boolean,
+  { nodesShareFiles, isTemporary }: Record<'nodesShareFiles' | 'isTemporary', boolean>,
 ): StoragePlan {
   const allObjects = [...objects, ...existingObjects];
   const manifestClasses = objects.filter(isStorageClass);
@@ -59,21 +54,15 @@ export function planStorage(
     // An operator may create PVCs.
     ...(objects.some((object) => builtInKind(object) === undefined) ? [defaultName] : []),
   ]);
-  const missingClasses: string[] = [];
   const sharedClasses: string[] = [];
   for (const name of classNames) {
     if (name === '' || typeByClass.has(name) || hasStaticVolume(name, allObjects)) continue;
     const hasThisName = ({ metadata }: KubeObject) => metadata.name === name;
     const definition = manifestClasses.find(hasThisName);
-    const existsInCluster = existingObjects.filter(isStorageClass).some(hasThisName);
-    // Only a test with `--strict` substitutes classes automatically. Other tests just report the missing
-    // classes.
-    if (!isStrict) {
-      if (definition === undefined && !existsInCluster && name !== defaultClass) missingClasses.push(name);
-      continue;
-    }
     // `standard` is node-local in kubelab, but a disk in the clouds that use this name.
-    if (definition ? canProvision(definition, allObjects) : existsInCluster && name !== 'standard') continue;
+    const isReplaceable = isTemporary && name === 'standard';
+    const usesExisting = !isReplaceable && existingObjects.filter(isStorageClass).some(hasThisName);
+    if (definition ? canProvision(definition, allObjects) : usesExisting) continue;
     const isShared = claims.some((claim) => claim.isShared && (claim.className ?? defaultName) === name);
     if (isShared) sharedClasses.push(name);
     typeByClass.set(
@@ -93,19 +82,16 @@ export function planStorage(
         ...(isShared && { parameters: { shared: 'true' } }),
       };
     }),
-    missingClasses,
     sharedClasses,
   };
 }
 
 /** Names the substitute classes whose volumes can move, although the scenario does not say that they can. */
-export function describeAssumedDisks(
-  test: Pick<FailoverTest, 'objects' | 'isStrict' | 'storage'>,
-): string | undefined {
+export function describeAssumedDisks(test: Pick<FailoverTest, 'objects' | 'storage'>): string | undefined {
   if (!test.objects.some((object) => pvcRequestsOf(object).length > 0)) return undefined;
   const isChosen = ({ metadata: { name, annotations } }: StorageClass): boolean =>
     (annotations?.[defaultAnnotation] ? test.storage?.default : test.storage?.classes[name]) !== undefined;
-  const names = planStorage(test, [], true)
+  const names = planStorage(test, [], { nodesShareFiles: true, isTemporary: true })
     .classes.filter((item) => item.provisioner === diskDriver && !isChosen(item))
     .map(({ metadata: { name } }) =>
       name === defaultClass ? 'the default StorageClass' : `StorageClass ${name}`,
@@ -131,14 +117,6 @@ export function withVolumeParameters(
     ...(dropsUnsynced && storageClass.parameters?.shared === undefined && { powerLoss: 'true' }),
   };
   return Object.keys(parameters).length === 0 ? storageClass : { ...storageClass, parameters };
-}
-
-export function storageRemedy(
-  classNames: readonly string[],
-  { isStrict }: Pick<FailoverTest, 'isStrict'>,
-): string {
-  const mapping = classNames.map((name) => `${name}: disk`).join(', ');
-  return `${isStrict ? 'Add' : 'Use --strict, or add'} 'storage: { classes: { ${mapping} } }' to the scenario`;
 }
 
 function hasStaticVolume(className: string, allObjects: readonly KubeObject[]): boolean {

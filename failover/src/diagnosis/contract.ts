@@ -87,6 +87,8 @@ export interface Cause {
   readonly symptom: string;
   readonly evidence: string;
   readonly advice: string;
+  /** A busy machine can explain the same errors. Such a cause has no `changes`. */
+  readonly mayBeFromLoad?: true;
   /** Empty if no change of a manifest is known to help. */
   readonly changes: readonly Change[];
 }

@@ -43,6 +43,7 @@ export function diagnose(
 function toCause(row: Row, hypothesis: Hypothesis): Cause {
   const { id, workload, dependency, candidates, symptom, evidence, advice, explains = [] } = hypothesis;
   const observer = row.tier === undefined ? '' : `Direct probe of ${row.tier}: `;
+  const isDoubtful = mayBeFromLoad(row, hypothesis);
   return {
     id,
     certainty: certaintyOf(hypothesis),
@@ -50,10 +51,11 @@ function toCause(row: Row, hypothesis: Hypothesis): Cause {
     ...(dependency && { dependency: identify(dependency) }),
     ...(candidates && { candidates }),
     symptom: symptom ?? `${observer}${describeSymptom(row, explains)}`,
-    evidence: mayBeFromLoad(row, hypothesis) ? `${evidence} ${busyMachineCaveat}` : evidence,
+    evidence: isDoubtful && id !== 'overload' ? `${evidence} ${busyMachineCaveat}` : evidence,
     advice,
+    ...(isDoubtful && { mayBeFromLoad: true }),
     // After a rollback, the evidence has the previous version's specs, which a patch must not copy.
-    changes: row.result.name === 'rollback' ? [] : (hypothesis.changes ?? []),
+    changes: isDoubtful || row.result.name === 'rollback' ? [] : (hypothesis.changes ?? []),
   };
 }
 
@@ -61,7 +63,8 @@ function toCause(row: Row, hypothesis: Hypothesis): Cause {
 function mayBeFromLoad(row: Row, hypothesis: Hypothesis): boolean {
   const { id, explains = [] } = hypothesis;
   const [first, last] = [explains[0], explains.at(-1)];
-  if (id === 'overload' || certaintyOf(hypothesis) !== 'likely' || !first || !last) return false;
+  if (id === 'overload') return true;
+  if (certaintyOf(hypothesis) !== 'likely' || !first || !last) return false;
   return wasMachineBusy(row, { fromMs: first.fromMs, toMs: last.toMs });
 }
 

@@ -94,7 +94,7 @@ export function isBrokenOff({ error }: Attempt): boolean {
 
 /**
  * Returns the periods whose errors need an explanation. Errors right after an unplanned failure are excluded,
- * because a strict test tolerates them.
+ * because the rules tolerate them.
  */
 function failedPeriods(result: CaseResult, endMs: number): Period[] {
   const { faults, problems, name, figures } = result;
@@ -123,8 +123,8 @@ function failedPeriods(result: CaseResult, endMs: number): Period[] {
   });
 }
 
-export function violates({ problems, strictProblems = [] }: CaseResult, ...rules: RuleName[]): boolean {
-  return [...problems, ...strictProblems].some(({ rule }) => rule !== undefined && rules.includes(rule));
+export function violates({ problems }: CaseResult, ...rules: RuleName[]): boolean {
+  return problems.some(({ rule }) => rule !== undefined && rules.includes(rule));
 }
 
 export function overlaps(a: Period, b: Period): boolean {

@@ -9,13 +9,7 @@ import { builtInKind, hooksOf } from '../file/manifests.js';
 import type { VersionSources } from '../install/contract.js';
 import { WrongClusterError } from '../install/helm-target.js';
 import type { TestImages } from '../install/images.js';
-import {
-  allObjectsOf,
-  findCounterpart,
-  objectKey,
-  titleOf,
-  withDefaultNamespace,
-} from '../install/objects.js';
+import { findCounterpart, objectKey, titleOf, withDefaultNamespace } from '../install/objects.js';
 import { groupIntoPhases } from '../install/order.js';
 import { checkProbe } from '../install/probe-check.js';
 import { awaitSetup } from '../install/setup-wait.js';
@@ -124,7 +118,12 @@ export class Release {
     const { session, installation } = this;
     const { namespace, objects: next } = this.#test;
     const isLeftOut = (object: KubeObject): boolean => this.#isChartCrd(object) || helm?.has(object) === true;
-    const { first, preHooks, main, postHooks } = groupIntoPhases(next, namespace, operation, isLeftOut);
+    const { namespaces, first, preHooks, main, postHooks } = groupIntoPhases(
+      next,
+      namespace,
+      operation,
+      isLeftOut,
+    );
     const jobs = new SetupJobs(session);
     for (const crd of operation === 'upgrade' ? next.filter((object) => this.#isChartCrd(object)) : []) {
       if (!isUnchanged(this.#versions.previous, crd, namespace))
@@ -132,6 +131,7 @@ export class Release {
           `Helm does not upgrade ${titleOf(crd)}, because it is in a crds folder. If you apply it yourself, add it to the manifests.`,
         );
     }
+    await installation.applyMissing(namespaces);
     for (const object of first.filter((item) => !this.#isFromChart(item))) await installation.apply(object);
     await this.#requireServedKinds(main.filter((object) => this.#isFromChart(object)));
     for (const object of first.filter((item) => this.#isFromChart(item))) await installation.apply(object);
@@ -230,24 +230,5 @@ export class Release {
       if (await isCrashLooping(session, [...firstSeen.values()])) throw new UsageError(obstacle);
       return obstacle;
     });
-  }
-}
-
-/** Rejects with UsageError if an upgrade row would put the previous version over the user's own objects. */
-export async function requireNotInstalled({ api, test }: Session): Promise<void> {
-  for (const object of allObjectsOf(test)) {
-    if (['Namespace', 'StorageClass', 'ServiceAccount'].includes(object.kind)) continue;
-    const { name, namespace = test.namespace } = object.metadata;
-    const kind = await resolveKind(api, object).catch(ignoreNotFound);
-    const existing =
-      kind &&
-      (await api
-        .for(kind)
-        .get(kind.namespaced ? namespace : undefined, name)
-        .catch(ignoreNotFound));
-    if (existing !== undefined && existing.metadata.deletionTimestamp === undefined)
-      throw new UsageError(
-        `${titleOf(object)} already exists, and the test would replace it with the previous version; use another namespace, or a temporary cluster`,
-      );
   }
 }

@@ -33,20 +33,19 @@ import { builtInKind } from './manifests.js';
 import { fieldError, mapOf, stringOf } from './values.js';
 import { resolveWorkload } from './workload-names.js';
 
-const defaultLimits: Limits = { outage: 30_000 };
-/** Longer than the 40 to 55 s after which an unresponsive node becomes NotReady. */
-const defaultDurationMs = 60_000;
-/** By default a fault outlasts the limits by this much, so that healing it cannot make the test pass. */
-const durationMarginMs = 10_000;
 /**
- * A strict test applies fixed pass criteria and Kubernetes' timeouts. By default, it disrupts up to this many
- * replicas of each workload.
+ * For a fault whose end the client's recovery cannot decide. Longer than the 40 to 55 s after which an
+ * unresponsive node becomes NotReady.
  */
-const strictReplicasMax = 5;
-/** How long a strict test keeps observing the application after it has recovered. */
+const defaultDurationMs = 60_000;
+/** By default such a fault outlasts the limits by this much, so that healing it cannot make the test pass. */
+const durationMarginMs = 10_000;
+/** By default, a row disrupts up to this many replicas of each workload. */
+const defaultReplicasMax = 5;
+/** How long a row keeps observing the application after it has recovered. */
 const observationDurationsMs = { afterFailure: 20_000, otherwise: 5_000 };
 
-type TestSettings = Pick<FailoverTest, 'isStrict' | 'workloads' | 'client' | 'namespace' | 'objects'>;
+type TestSettings = Pick<FailoverTest, 'workloads' | 'client' | 'namespace' | 'objects'>;
 type Row = Pick<SuiteCase | ExtendedCase, 'name' | 'id' | 'workloads'>;
 
 const needsOperations = 'needs a client that prints its operations';
@@ -56,7 +55,6 @@ export function buildSuiteCases(
   test: TestSettings,
   faults: readonly BuiltInFault[] = faultsOf('standard'),
 ): (SuiteCase | ExtendedCase)[] {
-  const { isStrict, client } = test;
   const suite = testFormat.read(root, 'suite');
   const expect = testFormat.read(root, 'expect');
   const sharedLimits = readCommonLimits(root, expect, test);
@@ -79,7 +77,6 @@ export function buildSuiteCases(
     const { kind } = rowTypeOf(row.name);
     const { lostWrites, duplicates } = sharedLimits;
     const limits = {
-      ...(client?.printsOperations && !isStrict && defaultLimits),
       // Requests may fail in an outage, so of the shared limits, only those about data apply.
       ...(kind === 'outage' ? definedLimits({ lostWrites, duplicates }) : sharedLimits),
       ...specificLimits,
@@ -109,10 +106,13 @@ export function buildSuiteCases(
       ...expectations,
       target: readTargetSelector(suite),
       leader: suiteFormat.read(suite, 'leader'),
-      replicasMax: suiteFormat.read(suite, 'replicas') ?? (isStrict ? strictReplicasMax : 1),
-      observationMs: chosenObservationMs ?? (isStrict ? observationMs : 0),
+      replicasMax: suiteFormat.read(suite, 'replicas') ?? defaultReplicasMax,
+      observationMs: chosenObservationMs ?? observationMs,
       durationMs:
-        chosenDurationMs ?? (isStrict && isUnplannedFailure ? 0 : Math.max(defaultDurationMs, durationMsMin)),
+        chosenDurationMs ??
+        (isUnplannedFailure && test.client?.printsOperations
+          ? 0
+          : Math.max(defaultDurationMs, durationMsMin)),
     };
   });
   return faults.flatMap((name) => allCases.filter((suiteCase) => suiteCase.name === name));
@@ -181,7 +181,7 @@ function casesForFault(
   test: TestSettings,
   suite: YamlMap,
 ): Pick<SuiteCase, 'id' | 'workloads'>[] {
-  const { workloads, isStrict } = test;
+  const { workloads } = test;
   const { hits } = rowTypeOf(name);
   if (hits === 'dependency')
     return possibleDependencies(test).map((workload, _, all) => ({
@@ -194,8 +194,7 @@ function casesForFault(
       workloads: [workload],
     }));
   const evictableWorkloads = workloads.filter(({ kind }) => kind.kind !== 'DaemonSet');
-  const skipsDaemonSets =
-    name === 'drain' && (evictableWorkloads.length > 0 || (isStrict && !suite.fields.has('faults')));
+  const skipsDaemonSets = name === 'drain' && (evictableWorkloads.length > 0 || !suite.fields.has('faults'));
   const [first, ...others] = skipsDaemonSets ? evictableWorkloads : workloads;
   return first === undefined ? [] : [{ id: name, workloads: [first, ...others] }];
 }
@@ -236,7 +235,7 @@ function allowsErrors({ errorRate, outage, recovery }: Limits): boolean {
 }
 
 export function buildStepsCase(root: YamlMap, file: ScenarioFile, test: TestSettings): StepsCase {
-  const { client, isStrict } = test;
+  const { client } = test;
   if (root.fields.has('suite')) throw fieldError(root, 'suite', 'a test has either steps or a suite');
   const explicitLimits = readCommonLimits(root, mapOf(root, 'expect', limitsFormat.names), test);
   const { steps } = file.scenario;
@@ -266,9 +265,9 @@ export function buildStepsCase(root: YamlMap, file: ScenarioFile, test: TestSett
     name: 'steps',
     id: 'steps',
     allowedDowntime: readAllowedDowntime(root, test),
-    limits: { ...(client?.printsOperations && !isStrict && defaultLimits), ...explicitLimits },
+    limits: explicitLimits,
     allowsErrors: allowsErrors(explicitLimits),
-    observationMs: isStrict ? observationDurationsMs.afterFailure : 0,
+    observationMs: observationDurationsMs.afterFailure,
   };
 }
 
@@ -300,9 +299,8 @@ function isOpenEnded(step: Step): boolean {
   return step.do === 'fault' && lastsUntilHealed(step.fault) && step.fault.durationMs === undefined;
 }
 
-function readCommonLimits(root: YamlMap, expect: YamlMap, { client, isStrict }: TestSettings): Limits {
+function readCommonLimits(root: YamlMap, expect: YamlMap, { client }: TestSettings): Limits {
   if (client?.printsOperations) return readLimits(expect);
-  if (isStrict) throw fieldError(root, 'client', 'the strict rules need a client that prints its operations');
   if (root.fields.has('expect')) throw fieldError(root, 'expect', `expect ${needsOperations}`);
   return {};
 }

@@ -1,9 +1,8 @@
 import type { YamlMap } from '@kubelab/api';
 import { toPlainValue } from '@kubelab/chaos-engine/scenario';
-import { endpointDelayMsMax, nodesMax } from '@kubelab/supervisor/cluster';
+import { endpointDelayMsMax } from '@kubelab/supervisor/cluster';
 import { parseClusterNode } from '@kubelab/supervisor/config-file';
-import { listOf, propertiesOf } from '@kubelab/world/helpers';
-import { clientNode } from '../cluster/client-node.js';
+import { propertiesOf } from '@kubelab/world/helpers';
 import type { FailoverTest } from '../contract.js';
 import { clusterFormat, storageFormat, testFormat } from './format.js';
 import { fieldError } from './values.js';
@@ -13,7 +12,6 @@ import { fieldError } from './values.js';
  * replica of each component is enough.
  */
 const minimalControlPlane = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
-const defaultNodeCount = 3;
 
 /**
  * Converts the `cluster` section of a failover test file into a configuration for `kubelab up --config`.
@@ -37,21 +35,18 @@ export function clusterOf(root: YamlMap, folder: string, isStrict: boolean): Fai
       'cluster',
       "start a cluster that has your own components with 'kubelab up', then use 'kubelab scenario run'",
     );
-  const hasClient = root.fields.has('client');
-  const cluster: Record<string, unknown> = {
-    ...(hasClient && minimalControlPlane),
-    ...propertiesOf(toPlainValue(map)),
+  const settings = propertiesOf(toPlainValue(map));
+  const withResolvedMounts = (node: unknown, index: number): unknown => {
+    const extraMounts = instances.kubelet?.[index]?.extraMounts;
+    return extraMounts === undefined ? node : { ...propertiesOf(node), extraMounts };
+  };
+  return {
+    ...(root.fields.has('client') && minimalControlPlane),
+    ...settings,
     ...Object.fromEntries(options.map(({ name, text }) => [name, text])),
+    ...(Array.isArray(settings.nodes) && { nodes: settings.nodes.map(withResolvedMounts) }),
     runtime: 'namespace',
   };
-  // cluster/config.ts chooses the nodes of a strict test (one that runs with `--strict`).
-  if (!hasClient || isStrict) return cluster;
-  cluster.nodes ??= defaultNodeCount;
-  const nodes = typeof cluster.nodes === 'number' ? Array(cluster.nodes).fill({}) : listOf(cluster.nodes);
-  // Built-in faults pick their target first, so the client can run on another node. Custom steps may hit any
-  // node, so the client needs a dedicated node.
-  const needsClientNode = root.fields.has('steps') || nodes.length === 1;
-  return needsClientNode && nodes.length < nodesMax ? { ...cluster, nodes: [...nodes, clientNode] } : cluster;
 }
 
 function validateTimingSettings(map: YamlMap, isStrictTest: boolean): void {

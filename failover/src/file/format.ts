@@ -154,7 +154,9 @@ export const clientFormat = section({
 });
 
 /** The parser of `kubelab up --config` checks the unparsed fields. */
-const nodeFormat = section(fromKeys(['zone', 'cpu', 'memory', 'labels', 'taints'], unparsedField()));
+const nodeFormat = section(
+  fromKeys(['zone', 'cpu', 'memory', 'labels', 'taints', 'extraMounts'], unparsedField()),
+);
 export const clusterFormat = section({
   ...fromKeys(
     [
@@ -171,7 +173,7 @@ export const clusterFormat = section({
   timings: oneOf(timingsNames),
   proxyMode: oneOf(proxyModes),
   ipFamilies: oneOf(ipFamilyChoices),
-  strict: booleanField('Behave like Kubernetes. A strict test implies this.'),
+  strict: booleanField("Use Kubernetes' timing. The top-level strict implies this."),
   endpointDelay: duration('Additional time until Services and Ingresses apply an endpoint change.', {
     minMs: 0,
   }),
@@ -197,11 +199,11 @@ export const suiteFormat = section({
     textOrList('A command that runs in each pod, and exits with 0 only in the leader.').schema,
     parseLeader,
   ),
-  replicas: count('How many replicas to test at most. Default: 5 in a strict test, otherwise 1.', {
+  replicas: count('How many replicas to test at most. Default: 5.', {
     min: 1,
     max: 100,
   }),
-  duration: duration('How long each fault lasts. A strict test holds it longer if necessary.', {
+  duration: duration('How long each fault lasts. The test holds it longer if necessary.', {
     minMs: 1_000,
   }),
   observation: duration('How long the application must stay up after it has recovered.', { minMs: 3_000 }),
@@ -209,13 +211,10 @@ export const suiteFormat = section({
 
 export const testFormat = section({
   title: text('The name in reports.'),
-  strict: withDefault(
-    booleanField('Apply the strict rules, in a cluster that behaves like Kubernetes.'),
-    false,
-  ),
+  strict: withDefault(booleanField("Run in a strict cluster, which has Kubernetes' timing."), false),
   probeTiers: withDefault(
     booleanField(
-      'Tiers that the client does not reach are probed directly or are undecided. Autoscalers are held at their minimum. Needs strict.',
+      'Tiers that the client does not reach are probed directly or are undecided. Autoscalers are held at their minimum.',
     ),
     false,
   ),
@@ -223,10 +222,7 @@ export const testFormat = section({
     schema: clusterFormat.schema('The temporary cluster, as for kubelab up --config.'),
     read: mapOf,
   },
-  storage: nested(
-    'Whether volumes move between nodes (disk) or not (local). Default in a strict test: disk.',
-    storageFormat,
-  ),
+  storage: nested('Whether volumes move between nodes (disk) or not (local). Default: disk.', storageFormat),
   images: list('Image archives or OCI layouts to load.', {
     anyOf: [{ type: 'string' }, imageFormat.schema('An image.')],
   }),

@@ -128,14 +128,12 @@ async function readSetup(folder: TestFolder, root: YamlMap, file: string, option
     testFormat.read(root, 'strict') ||
     options.isStrict === true ||
     faults.some((name) => rowTypeOf(name).group !== 'standard');
-  const probesTiers = testFormat.read(root, 'probeTiers');
-  if (probesTiers && !isStrict) throw fieldError(root, 'probeTiers', 'probeTiers needs strict: true');
   return {
     faults,
     isExtended,
     ...(faults.some(isVersionFault) && (await readVersions(manifests, namespace, readList))),
     isStrict,
-    probesTiers,
+    probesTiers: testFormat.read(root, 'probeTiers'),
     cluster: clusterOf(root, folder.path, isStrict),
     storage: readStorage(root),
     images: await readImages(folder, root),

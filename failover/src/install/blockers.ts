@@ -12,7 +12,6 @@ import { diskDriver } from '@kubelab/api/machine-disks';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { valueAt } from '@kubelab/world/helpers';
 import { resolveKind } from 'kubelab/for-commands';
-import { storageRemedy } from '../cluster/storage-plan.js';
 import { hooksOf } from '../file/manifests.js';
 import { hasFinished, jobObstacle, rolloutObstacle } from '../readiness.js';
 import type { Session } from '../session.js';
@@ -145,7 +144,7 @@ async function findStorageNeed(session: Session, pvc: KubeObject): Promise<Need 
     return volumeNeed(`PersistentVolume ${volumeName} does not exist. Add it, or remove volumeName`);
   if (name === '')
     return volumeNeed('it has no StorageClass. Set storageClassName, or add a PersistentVolume');
-  const remedy = storageRemedy([name], session.test);
+  const remedy = `Add 'storage: { classes: { ${name}: disk } }' to the scenario`;
   const storageClass = await read(session, { kind: 'StorageClass', name }, undefined);
   if (storageClass === undefined)
     return { kind: 'StorageClass', name, text: `StorageClass ${name}, which does not exist. ${remedy}` };

@@ -12,7 +12,7 @@ const progressIntervalMs = 10_000;
  * The context of a failover test before its cluster runs, without the clients for the API and the chaos
  * engine.
  */
-export type ImageSession = Omit<Session, 'access' | 'api' | 'engine' | 'probe' | 'load'>;
+export type ImageSession = Omit<Session, 'access' | 'api' | 'engine' | 'probe' | 'load' | 'secrets'>;
 
 /** Loads the images of a test from its archives, and from the user's Docker or Podman. */
 export class LocalImages {

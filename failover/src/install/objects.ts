@@ -81,10 +81,3 @@ export function findCounterpart(
 ): KubeObject | undefined {
   return objects.find((item) => objectKey(item, namespace) === objectKey(object, namespace));
 }
-
-/** Clusters on one machine share such directories. A custom resource can name them in any field. */
-export function usesHostDirectory(object: KubeObject): boolean {
-  if (object.kind === 'CustomResourceDefinition') return false;
-  const spec = valueAt(object, 'spec');
-  return valueAt(spec, 'local') !== undefined || /"\w*hostPath\w*":/i.test(JSON.stringify(spec ?? {}));
-}

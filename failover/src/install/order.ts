@@ -13,10 +13,12 @@ const supportKinds = [
   'Secret ConfigMap PersistentVolume PersistentVolumeClaim ClusterRole ClusterRoleBinding Role RoleBinding Service',
 ].flatMap((line) => line.split(' '));
 
-export type Phases = Readonly<Record<'first' | 'preHooks' | 'main' | 'postHooks', readonly KubeObject[]>>;
+export type Phases = Readonly<
+  Record<'namespaces' | 'first' | 'preHooks' | 'main' | 'postHooks', readonly KubeObject[]>
+>;
 
 /**
- * Groups the objects into installation phases. Also adds the namespaces that the objects use but do not
+ * Groups the objects into installation phases. `namespaces` has those that the objects use but do not
  * define. Omits the objects that `isLeftOut` selects.
  */
 export function groupIntoPhases(
@@ -39,10 +41,8 @@ export function groupIntoPhases(
   const hooksForPhase = (name: string): KubeObject[] =>
     laterObjects.filter((object) => hooksOf(object).includes(name)).sort(compareHooks);
   return {
-    first: [
-      ...missingNamespaces,
-      ...objects.filter((object) => isInFirstPhase(object) && !isLeftOut(object)),
-    ],
+    namespaces: missingNamespaces,
+    first: objects.filter((object) => isInFirstPhase(object) && !isLeftOut(object)),
     preHooks: hooksForPhase(`pre-${operation}`),
     main: laterObjects.filter(
       (object) =>

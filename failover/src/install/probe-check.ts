@@ -32,10 +32,7 @@ const waitMs = { wrongRequest: 5_000, withReadinessProbes: 20_000, otherwise: 55
 /** Covers each stage of the calibration, with requests that time out. */
 const calibrationMsMax = 5 * autoTimeoutMs.max;
 
-/**
- * Does nothing in a test without `strict`, unless the timing needs a measurement. Rejects with UsageError if
- * no request succeeds.
- */
+/** Rejects with UsageError if no request succeeds. */
 export async function checkProbe(session: Session): Promise<void> {
   const { test, probe, host } = session;
   const { client: spec, isDerived } = test;
@@ -45,7 +42,6 @@ export async function checkProbe(session: Session): Promise<void> {
     probe: { url },
   } = spec;
   const isFirstCheck = probe.timing === undefined;
-  if (!test.isStrict && !isAutomatic(choice) && Number(choice.rate) >= 1) return;
   const calibration = {
     timeoutMs: Math.max(autoTimeoutMs.max, Number(choice.timeoutMs) || 0),
     ramps: isFirstCheck && isAutomatic(choice),

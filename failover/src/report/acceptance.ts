@@ -34,11 +34,8 @@ function acceptableWorkloads(row: CaseResult, { id, workload, changes }: Cause):
   return row.downtimes?.some((item) => item.workload === tier) ? [] : [tier];
 }
 
-function isAcceptable({ problems, strictProblems = [], figures }: CaseResult): boolean {
-  return (
-    figures !== null &&
-    ![...problems, ...strictProblems].some(({ rule }) => rule === 'keeps-data' || rule === 'completes')
-  );
+function isAcceptable({ problems, figures }: CaseResult): boolean {
+  return figures !== null && !problems.some(({ rule }) => rule === 'keeps-data' || rule === 'completes');
 }
 
 function allowanceText(row: CaseResult, workloads: readonly string[]): string {

@@ -186,11 +186,6 @@ export function patchRerunSummary({ cases, fixes }: TestReport): string[] {
   ];
 }
 
-/** Warnings for rule violations that did not fail the row, but would with `--strict`. */
-export function strictWarnings({ strictProblems = [] }: CaseResult): string[] {
-  return strictProblems.map(({ text }) => `with --strict: ${text}`);
-}
-
 export function patchAdvice({ fixes }: TestReport): string[] {
   return (fixes?.patches ?? []).flatMap(({ file, advice, trial }) =>
     advice && trial?.status !== 'harmful' && trial?.status !== 'unneeded' ? `${file}: ${advice}` : [],

@@ -14,7 +14,6 @@ import {
   firstAttemptLines,
   patchAdvice,
   patchRerunSummary,
-  strictWarnings,
 } from './causes.js';
 import { chartMarkup } from './chart.js';
 import { graphMarkup, graphStyles } from './graph.js';
@@ -243,7 +242,6 @@ function caseMarkup(result: CaseResult): Markup {
     ...renderParagraphs(faults.map(({ text }) => text)),
     ...renderParagraphs(problemLines(result), 'verdict-failed'),
     ...renderParagraphs([...causes.map(causeTitle), ...acceptingLines(result), ...acceptedLines(result)]),
-    ...renderParagraphs(strictWarnings(result), 'case-note'),
     ...renderParagraphs(result.sideEffects ?? [], 'case-note'),
     ...chartsMarkup(result),
     ...renderParagraphs([...detailsOf(result), ...(limits === '' ? [] : [`Limits: ${limits}`])]),

@@ -1,22 +1,19 @@
 /**
  * Converts between a report and report.json, whose format is released. That format has no verdict
  * `undecided` for rows and tests: they are `failed`, and violate the rule `decided`. Each observer has the
- * texts of its problems in `failures`, and those that break a strict rule in `violations`.
+ * texts of its problems in `failures`, and those that break a rule in `violations`.
  */
 import type { CaseResult, Fixes, Observation, TestReport, TierResult } from '../contract.js';
 import { describeProblem, failure, type Problem, type RuleName, undecided, verdictOf } from '../verdict.js';
 
 interface ProblemsJson {
   readonly failures: readonly string[];
-  /** Without `strict`, this list also has the rules that did not count. */
   readonly violations: readonly { readonly rule: RuleName | 'decided'; readonly text: string }[];
 }
 
 type ObservationJson = Omit<Observation, 'problems'> & ProblemsJson;
 
-interface RowJson
-  extends Omit<CaseResult, 'verdict' | 'problems' | 'strictProblems' | 'tiers' | 'firstAttempt'>,
-    ProblemsJson {
+interface RowJson extends Omit<CaseResult, 'verdict' | 'problems' | 'tiers' | 'firstAttempt'>, ProblemsJson {
   readonly verdict: Exclude<CaseResult['verdict'], 'undecided'>;
   readonly tiers?:
     | readonly (Omit<TierResult, 'direct'> & { direct?: ObservationJson | undefined })[]
@@ -58,7 +55,7 @@ function mapRows<From, To>(fixes: Fixes<From>, convert: (row: From) => To): Fixe
   };
 }
 
-function toRowJson({ problems, strictProblems, ...row }: CaseResult): RowJson {
+function toRowJson({ problems, ...row }: CaseResult): RowJson {
   const toObservationJson = ({ problems: own, ...rest }: Observation) => ({
     ...toProblemsJson(own),
     ...rest,
@@ -66,16 +63,16 @@ function toRowJson({ problems, strictProblems, ...row }: CaseResult): RowJson {
   return {
     ...row,
     verdict: row.verdict === 'undecided' ? 'failed' : row.verdict,
-    ...toProblemsJson(problems, strictProblems),
+    ...toProblemsJson(problems),
     tiers: row.tiers?.map((tier) => ({ ...tier, direct: tier.direct && toObservationJson(tier.direct) })),
     firstAttempt: row.firstAttempt && toRowJson(row.firstAttempt),
   };
 }
 
-function toProblemsJson(problems: readonly Problem[], strictProblems: readonly Problem[] = []): ProblemsJson {
+function toProblemsJson(problems: readonly Problem[]): ProblemsJson {
   return {
     failures: problems.map(describeProblem),
-    violations: [...problems, ...strictProblems].flatMap((problem) => {
+    violations: problems.flatMap((problem) => {
       const rule = problem.verdict === 'undecided' ? 'decided' : problem.rule;
       return rule === undefined ? [] : { rule, text: describeProblem(problem) };
     }),
@@ -102,9 +99,6 @@ function fromRowJson({ failures, violations, ...row }: RowJson): CaseResult {
     ...row,
     verdict: row.verdict === 'failed' && verdictOf(problems) === 'undecided' ? 'undecided' : row.verdict,
     problems,
-    strictProblems: violations.flatMap(({ text }) =>
-      failures.includes(text) ? [] : toProblem(text, violations),
-    ),
     tiers,
     firstAttempt: row.firstAttempt && fromRowJson(row.firstAttempt),
   };

@@ -2,7 +2,7 @@ import { element, htmlOf, type Markup } from '@kubelab/history/incident-markup';
 import type { CaseResult, TestReport } from '../contract.js';
 import { describeProblem } from '../verdict.js';
 import { acceptanceSummary, acceptingLines } from './acceptance.js';
-import { causeSections, causeTitle, firstAttemptLines, patchAdvice, strictWarnings } from './causes.js';
+import { causeSections, causeTitle, firstAttemptLines, patchAdvice } from './causes.js';
 import { scopeLines, scopeSections } from './scope.js';
 import {
   acceptedLines,
@@ -80,7 +80,6 @@ function renderTestCase(report: TestReport, result: CaseResult): Markup {
         ...acceptedLines(result),
         ...firstAttemptLines(result),
         ...footnoteLines(result),
-        ...strictWarnings(result),
         ...notes,
         ...report.notes,
         `Rerun: ${rerun}`,

@@ -8,7 +8,6 @@ import {
   firstAttemptLines,
   patchAdvice,
   patchRerunSummary,
-  strictWarnings,
 } from './causes.js';
 import { scopeSections } from './scope.js';
 import {
@@ -23,9 +22,7 @@ import {
 export function markdownReport(report: TestReport): string {
   const { title, cases, error, notes, fixes, scope } = report;
   const details = cases.flatMap((row) =>
-    [...problemLines(row), ...strictWarnings(row), ...acceptedLines(row), ...row.notes].map(
-      (text) => `${row.id}: ${text}`,
-    ),
+    [...problemLines(row), ...acceptedLines(row), ...row.notes].map((text) => `${row.id}: ${text}`),
   );
   const blocks = [
     `## ${escapeMarkdown(title)}: ${formatTotals(report)}`,

@@ -69,7 +69,7 @@ export function observerCells(row: CaseResult, tier: TierResult | undefined): st
 }
 
 function verdictText(
-  { verdict, strictProblems = [], tiers = [], accepted, firstAttempt, notApplicable }: CaseResult,
+  { verdict, tiers = [], accepted, firstAttempt, notApplicable }: CaseResult,
   probedTier: TierResult | undefined,
 ): string {
   if (notApplicable !== undefined) return 'does not apply';
@@ -90,8 +90,6 @@ function verdictText(
     ),
     ...(firstAttempt ? ['second attempt'] : []),
   ];
-  if (verdict === 'passed' && strictProblems.length > 0)
-    remarks.push(`--strict: ${verdictOf(strictProblems) === 'undecided' ? 'undecided' : 'fails'}`);
   const passedWord = accepted ? 'accepted' : 'passed';
   const word = { failed: 'FAILED', undecided: 'UNDECIDED', passed: passedWord, skipped: 'skipped' }[verdict];
   return remarks.length === 0 ? word : `${word} (${remarks.join('; ')})`;

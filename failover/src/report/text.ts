@@ -10,7 +10,6 @@ import {
   firstAttemptLines,
   patchAdvice,
   patchRerunSummary,
-  strictWarnings,
 } from './causes.js';
 import { scopeLabelWidth, scopeLines } from './scope.js';
 import {
@@ -117,7 +116,6 @@ function formatCaseLines(result: CaseResult): string[] {
     ...(problems.length > 0 && needsOutput ? [...detailsOf(result), ...excerpt] : []).map(
       (line) => `  ${line}`,
     ),
-    ...(verdict === 'passed' ? strictWarnings(result).slice(0, 1) : []).map((text) => `${id}, ${text}`),
     ...(isExplained ? [] : notes).map((note) => `${id}: ${note}`),
   ];
 }

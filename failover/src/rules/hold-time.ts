@@ -1,5 +1,5 @@
 /**
- * Decides how long a failover test with `--strict` holds a fault (keeps it active), and how often the test
+ * Decides how long a failover test holds a fault (keeps it active), and how often the test
  * repeats a rollout.
  */
 import type { Container, Lease, Pod, Probe } from '@kubelab/api';

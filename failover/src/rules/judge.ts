@@ -1,5 +1,5 @@
 /**
- * Checks the test client's recorded operations against the rules of a strict failover test
+ * Checks the test client's recorded operations against the rules of a failover test
  * (docs/reference/failover-rules.md). A gap is the time between two successes, and a disturbance is a gap
  * with an error or a stall. The rules about pods are checked during the test, in run/recovery.ts.
  */
@@ -219,7 +219,7 @@ function detectedAtMs({ kind, fromMs, detectedMs }: FaultPeriod): number {
   return detectedMs ?? fromMs + (kind === 'node' ? nodeDetectionMs : 0);
 }
 
-/** The rest of the rule `keeps-data`. Lost writes have a limit, which also applies without `strict`. */
+/** The rest of the rule `keeps-data`. Lost writes have a limit. */
 export function judgeData({ refusedValues, unwrittenValues }: ClientMetrics): Problem[] {
   const texts = [
     ...(refusedValues ? [`values that were read although their write had failed: ${refusedValues}`] : []),
@@ -242,7 +242,7 @@ export function detectionNotes({
     const errors = kind === 'node' ? countErrors(operations, { fromMs, toMs }) : 0;
     if (errors === 0) return [];
     const event = detectedMs === undefined ? 'can notice a dead node' : `marked ${node} NotReady`;
-    return `${operationsText(errors)} failed in the ${humanDuration(toMs - fromMs)} before Kubernetes ${event}. The strict rules allow that; only client retries avoid it.`;
+    return `${operationsText(errors)} failed in the ${humanDuration(toMs - fromMs)} before Kubernetes ${event}. The rules allow that; only client retries avoid it.`;
   });
 }
 

@@ -1,6 +1,5 @@
 import { ApiError, type Pod } from '@kubelab/api';
 import { formatDuration } from '@kubelab/chaos';
-import { redactText } from '@kubelab/telemetry/redaction';
 import { DirectProbes } from '../client/direct-probes.js';
 import { countEntryFailures, listingFailures } from '../client/entry-points.js';
 import { explainSlowness } from '../client/health.js';
@@ -14,9 +13,9 @@ import {
   isHealthy,
 } from '../client/metrics.js';
 import { findService, ObservationFeed } from '../client/observation-feed.js';
-import { createRedactor, excerptOf, type Redact, redactLines, truncateLine } from '../client/output.js';
+import { excerptOf, type Redact, redactLines, truncateLine } from '../client/output.js';
 import { RunningClient } from '../client/running-client.js';
-import { slowdownOf, withTiming } from '../client/timing.js';
+import { withTiming } from '../client/timing.js';
 import type {
   CaseResult,
   ClientMetrics,
@@ -107,7 +106,7 @@ export class CaseRun {
 
   /** Rejects if the setup fails, and after Ctrl-C. Without `changes`, no downtime is observed or excused. */
   async run(changes?: ExtendedTools['changes']): Promise<RowResult> {
-    const { client, probesTiers, isStrict } = this.#session.test;
+    const { client, probesTiers } = this.#session.test;
     const fromMs = this.#nowMs();
     const { allowedDowntime = [] } = this.#case;
     this.#changes = changes ?? this.#changes;
@@ -148,7 +147,6 @@ export class CaseRun {
       leaders: this.#findings.leaders,
       notes: [...new Set(this.#findings.notes)],
       problems,
-      strictProblems: isStrict ? [] : redactProblems(this.#findings.strictProblems),
       limits: effectiveLimits(this.#measurements.figures, this.#case.limits),
       ...this.#measurements,
       output: excerptOf(this.log),
@@ -158,10 +156,9 @@ export class CaseRun {
 
   /** Includes the failures that concern the application as a whole, such as a pod that never became ready. */
   get clientObservation(): Observation {
-    const problems = redactProblems([
+    const problems = distinctProblems([
       ...this.#unmetLimits,
       ...this.#findings.problems,
-      ...(this.#session.test.isStrict ? this.#findings.strictProblems : []),
       ...unnoticedMisses(this.#findings.missedFaults, this.#gapsBetweenSuccesses),
     ]);
     return { ...this.#measurements, problems };
@@ -201,6 +198,7 @@ export class CaseRun {
 
   /** False if the client or the application did not work even before the fault. */
   get hasStarted(): boolean {
+    if (this.#session.test.client === undefined) return true;
     return this.#faultPhase !== undefined || this.#findings.notApplicable !== undefined;
   }
 
@@ -253,15 +251,8 @@ export class CaseRun {
     await awaitLivenessProbes(this.#session, testCase);
     await this.#survey?.measureWithoutClient();
     const client = new RunningClient(this.#session, spec, await chooseClientNode(this.#session, isAtRisk));
-    const {
-      load,
-      probe: { timing },
-    } = this.#session;
-    const readSlowdown = (): number =>
-      timing ? slowdownOf(client.log.operations, timing, this.#nowMs()) : 0;
-    load.slowdowns.add(readSlowdown);
     try {
-      const redact = await createRedactor(this.#session.api, client.pod);
+      const redact = this.#session.secrets.maskOutput;
       // Both must settle before the cleanup, which could otherwise miss a pod.
       const starts = [client.start(), this.#survey?.isComplete && this.#startProbes(client)];
       await Promise.allSettled(starts);
@@ -276,7 +267,6 @@ export class CaseRun {
       this.log = redactLines(client.log.lines, redact);
       if (spec.printsOperations) this.#measure(client, redact);
     } finally {
-      load.slowdowns.delete(readSlowdown);
       // DeadlineExceeded means that the test stopped the client, which was therefore running until
       // `endedAtMs`.
       const feedError = await this.#observationFeed?.close(
@@ -391,7 +381,7 @@ export class CaseRun {
   }
 
   #measure({ log, loss, endedAtMs = this.#nowMs() }: RunningClient, redact: Redact): void {
-    const { faults, notes, strictProblems } = this.#findings;
+    const { faults, notes, problems } = this.#findings;
     const neverRecovered = this.#faultPhase?.neverRecovered;
     let metrics =
       faults.length === 0 || log.isFull
@@ -422,13 +412,11 @@ export class CaseRun {
     this.#unmetLimits = judgeExcusedLimits(metrics, { ...recording, excuses }, limits);
     if (excuses?.length && [...judgeOperations(recording), ...judgeLimits(metrics, limits)].length > 0)
       this.#needsAllowance = true;
-    strictProblems.push(...judgeOperations({ ...recording, excuses }), ...judgeData(metrics));
+    problems.push(...judgeOperations({ ...recording, excuses }), ...judgeData(metrics));
     notes.push(
       ...unexpectedValueNotes(metrics),
       ...leadershipNotes({ ...this.#case, ...this.#findings, figures: metrics }),
-      ...(this.#session.test.isStrict
-        ? detectionNotes({ faults, operations: applyExcuses(log.operations, excuses ?? [], endedAtMs) })
-        : []),
+      ...detectionNotes({ faults, operations: applyExcuses(log.operations, excuses ?? [], endedAtMs) }),
     );
   }
 
@@ -437,10 +425,9 @@ export class CaseRun {
   }
 }
 
-/** Also removes repetitions, such as the same problem in several rounds. */
-function redactProblems(problems: readonly Problem[]): Problem[] {
-  const distinct = new Map(problems.map((problem) => [problem.text, problem]));
-  return [...distinct.values()].map((problem) => ({ ...problem, text: redactText(problem.text) }));
+/** Removes repetitions, such as the same problem in several rounds. */
+function distinctProblems(problems: readonly Problem[]): Problem[] {
+  return [...new Map(problems.map((problem) => [problem.text, problem])).values()];
 }
 
 function redactMetrics(metrics: ClientMetrics, redact: Redact): ClientMetrics {

@@ -99,8 +99,7 @@ export class FaultPhase {
     if (testCase.name !== 'steps' && !isVersionFault(testCase.name))
       this.#podCounts = await countOperatedPods(this.#session);
     // Another version may listen on other ports.
-    if (testCase.observationMs > 0 && !isVersionFault(testCase.name))
-      this.#servedPorts = await readServedPorts(this.#session);
+    if (!isVersionFault(testCase.name)) this.#servedPorts = await readServedPorts(this.#session);
     if (isExtendedCase(testCase)) return this.#runExtended(testCase);
     // A 'steps' case runs the user's own scenario, which may take down any node.
     if (testCase.name === 'steps') {
@@ -143,11 +142,9 @@ export class FaultPhase {
         isStable = isVersionFault(row.name) || !this.#wasDisturbedSince(fromMs);
       }
     } finally {
-      findings.strictProblems.push(...findKills());
+      findings.problems.push(...findKills());
       if (this.#tools.changes.isTruncated && findings.faults.some(({ callers }) => callers?.length))
-        findings.strictProblems.push(
-          undecided('there were too many changes to see whether a caller was killed'),
-        );
+        findings.problems.push(undecided('there were too many changes to see whether a caller was killed'));
     }
   }
 
@@ -159,7 +156,7 @@ export class FaultPhase {
     const targets = new Targets(session, suiteCase);
     const { kind, hits, disablesNode } = rowTypeOf(name);
     const clientNodeToAvoid = disablesNode ? this.#client.pod.spec?.nodeName : undefined;
-    const rolloutsMin = name === 'rolling-restart' && session.test.isStrict ? rolloutCount(operations) : 0;
+    const rolloutsMin = name === 'rolling-restart' ? rolloutCount(operations) : 0;
     let victim = await targets.chooseNext(clientNodeToAvoid);
     while (victim !== undefined) {
       this.hasRecovered = false;
@@ -240,15 +237,14 @@ export class FaultPhase {
         readySinceMs === undefined
           ? notReadyReason
           : ((await this.#client.whyUnhealthy(readySinceMs)) ?? this.#probes.whyUnhealthy(readySinceMs));
-      if (currentObstacle !== undefined && session.test.isStrict && (await shouldGiveUp()))
+      if (currentObstacle !== undefined && (await shouldGiveUp()))
         throw this.#recoveryFailure(currentObstacle, startedAtMs);
       return currentObstacle;
     };
     const outage = this.#findings.faults.findLast(({ kind }) => kind === 'outage');
-    const recoveryAllowanceMs = session.test.isStrict
-      ? (outage ? recoveryDeadlineMs(outage, this.#case) - startedAtMs : (this.#case.limits.recovery ?? 0)) +
-        2 * healthyAfterMs
-      : 0;
+    const recoveryAllowanceMs =
+      (outage ? recoveryDeadlineMs(outage, this.#case) - startedAtMs : (this.#case.limits.recovery ?? 0)) +
+      2 * healthyAfterMs;
     const obstacle = await pollUntilClear(
       session,
       findObstacle,
@@ -272,7 +268,7 @@ export class FaultPhase {
 
   async #observeStability(): Promise<void> {
     const { observationMs } = this.#case;
-    if (observationMs === 0 || this.#hasFailed()) return;
+    if (this.#hasFailed()) return;
     // `#awaitRecovery` has already observed the first `healthyAfterMs` of the period.
     const remainingMs = observationMs - healthyAfterMs;
     const fromMs = this.#nowMs();
@@ -298,7 +294,7 @@ export class FaultPhase {
         excuses: this.#allowance?.excusesFor(name, operations),
         endMs: operations.at(-1)?.timeMs ?? 0,
       }).length > 0;
-    return this.#session.test.isStrict && [...this.#observers].some(breaksRule);
+    return [...this.#observers].some(breaksRule);
   }
 
   /** Excused errors may have masked those of another tier, whose other replicas must then be tested too. */

@@ -32,8 +32,6 @@ export interface Findings {
   /** The faults that hit only pods outside the application. Their `text` says so. */
   readonly missedFaults: FaultPeriod[];
   readonly problems: Problem[];
-  /** These count only in a strict test. */
-  readonly strictProblems: Problem[];
   readonly notes: string[];
   readonly observations: Period[];
   readonly freezes: Freeze[];
@@ -54,7 +52,6 @@ export function emptyFindings(): Findings {
     lastingFaults: [],
     missedFaults: [],
     problems: [],
-    strictProblems: [],
     notes: [],
     observations: [],
     freezes: [],
@@ -186,7 +183,7 @@ export function needsHealing({ fault, nodes = [] }: Pick<FaultRecord, 'fault' | 
   return lastsUntilHealed(fault) || (fault.kind === 'kill' && nodes.length > 0);
 }
 
-/** Classifies a step's fault. A strict test chooses its pass criteria by this kind. */
+/** Classifies a step's fault. The test chooses its pass criteria by this kind. */
 export function stepFaultKind(record: Pick<FaultRecord, 'fault' | 'nodes' | 'targets'>): FaultKind {
   const { nodes = [], targets } = record;
   if (nodes.length > 0) return 'node';

@@ -1,8 +1,4 @@
-/**
- * Adds incidents and kube-proxy retry counts from the history service (history-0) to the results of a
- * failover test.
- */
-import type { Availability } from '@kubelab/history/availability';
+/** Adds incidents from the history service (history-0) to the results of a failover test. */
 import { redactIncident } from '@kubelab/history/incident-file';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import type { StepKind } from '@kubelab/telemetry';
@@ -33,13 +29,12 @@ export async function withIncidents(
     const incidents = (await queryIncidents(history, result)).map((incident) =>
       willBeRemoved ? { ...incident, remedies: [] } : incident,
     );
-    const notes = [...(await retryNotes(history, result)), ...timingNotes(incidents)];
-    return { ...result, incidents, notes: [...result.notes, ...notes] };
+    return { ...result, incidents, notes: [...result.notes, ...timingNotes(incidents)] };
   };
   try {
     return await access.withHistory(addHistory);
   } catch (error) {
-    const note = `Incidents and kube-proxy retries could not be read: ${describeFailure(error)}`;
+    const note = `Incidents could not be read: ${describeFailure(error)}`;
     return { ...result, notes: [...result.notes, note] };
   }
 }
@@ -80,16 +75,6 @@ async function queryIncidents(
       .slice(0, incidentsPerCaseMax)
       .map(({ id }) => history.query<Incident>('incident', { id }).then(redactIncident)),
   );
-}
-
-async function retryNotes(history: HistoryClient, { fromMs, toMs }: CaseResult): Promise<string[]> {
-  const { services } = await history.query<Availability>('availability', { sinceMs: fromMs, untilMs: toMs });
-  return services.flatMap(({ service, connections }) => {
-    const retryCount = connections.reduce((sum, { retried = 0 }) => sum + retried, 0);
-    return retryCount === 0
-      ? []
-      : `kube-proxy diverted ${retryCount} of the connections to ${service} from a failing pod. Kubernetes does not do that.`;
-  });
 }
 
 /** Names the timers that ran out during the incidents, and whose values are not those of Kubernetes. */

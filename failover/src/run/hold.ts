@@ -1,6 +1,6 @@
 /**
- * Injects one fault of a failover test and keeps it active for its duration or, in a strict test, until the
- * verdict is certain. Then heals the fault.
+ * Injects one fault of a failover test and keeps it active until the verdict is certain. Then heals the
+ * fault.
  */
 import { type Lease, leaseKind, type Pod, podKind } from '@kubelab/api';
 import { humanDuration } from '@kubelab/chaos';
@@ -36,8 +36,9 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
   const { api, host, test, signal } = session;
   const { clock, timers } = host.world;
   const { items: pods } = await api.for<Pod>(podKind).list();
-  const minMs = Math.max(round.durationMs, test.isStrict ? await strictDurationMsMin(round) : 0);
-  const endsAtVerdict = test.isStrict && period.kind !== 'api';
+  const minMs = Math.max(round.durationMs, await readDurationMsMin(round));
+  // The client's recovery can be observed only in its operations, and only through the API.
+  const endsAtVerdict = test.client?.printsOperations && period.kind !== 'api';
   const recoveryBudgetMs = recoveryDeadlineMs(period, round) - period.fromMs;
   // Always set a duration, so that the fault expires even if this command is killed.
   const durationMs = endsAtVerdict
@@ -60,7 +61,7 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
     if ((record.healedAtMs ?? holdEndMs) < holdEndMs - clockToleranceMs)
       throw new TestFailure(undecided(`fault ${id} was healed early`));
     period.healedMs = holdEndMs;
-    if (test.isStrict) period.text += ` for ${humanDuration(holdEndMs - injectedAtMs)}`;
+    period.text += ` for ${humanDuration(holdEndMs - injectedAtMs)}`;
     findings.lastingFaults.push({ fromMs: injectedAtMs, toMs: holdEndMs });
     findings.notes.push(...(record.warnings ?? []));
     const defect = findFaultDefect({ ...record, error }, pods, test);
@@ -75,8 +76,7 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
  */
 export async function awaitLivenessProbes(session: Session, { name }: TestCase): Promise<void> {
   const type = rowTypeOf(name);
-  if (!session.test.isStrict || type?.group !== 'standard' || ['planned', 'crash'].includes(type.kind))
-    return;
+  if (type?.group !== 'standard' || ['planned', 'crash'].includes(type.kind)) return;
   const pods = await listApplicationPods(session);
   const delayMs = livenessDelayMs(pods, session.host.world.clock.nowMs(), ({ tcpSocket }) => !tcpSocket);
   // The client has to be healthy for this long before the fault.
@@ -85,7 +85,7 @@ export async function awaitLivenessProbes(session: Session, { name }: TestCase):
   await pollUntilClear(session, async () => obstacle, delayMs - healthyAfterMs);
 }
 
-export async function strictDurationMsMin({ session, period }: Round): Promise<number> {
+export async function readDurationMsMin({ session, period }: Round): Promise<number> {
   const leases = await session.api.for<Lease>(leaseKind).list({ namespace: session.test.namespace });
   return delayedEffectsMs(period.kind, await listApplicationPods(session), leases.items);
 }
@@ -110,8 +110,9 @@ async function waitForOutcome(
     if (period.kind === 'unresponsive') await recordReactions(session, freeze);
     const state = currentRecoveryState(round);
     // An allowance never makes the fault last longer, except to complete `suite.duration`.
-    const strictState = round.allowance ? currentRecoveryState({ ...round, allowance: undefined }) : state;
-    if (state === 'overdue' || (strictState === 'overdue' && elapsedMs >= round.durationMs)) return undefined;
+    const unexcusedState = round.allowance ? currentRecoveryState({ ...round, allowance: undefined }) : state;
+    if (state === 'overdue' || (unexcusedState === 'overdue' && elapsedMs >= round.durationMs))
+      return undefined;
     if (period.kind === 'node') {
       const isNodeReady = (await listReadyNodes(session)).some(
         ({ metadata }) => metadata.name === period.node,
@@ -123,7 +124,7 @@ async function waitForOutcome(
       if (clock.nowMs() < period.detectedMs + holdAfterDetectionMs(podsOnNode))
         return `${period.node} is NotReady`;
     }
-    if (state === 'pending' && strictState !== 'recovered') return 'requests have not recovered yet';
+    if (state === 'pending' && unexcusedState !== 'recovered') return 'requests have not recovered yet';
     const awaitsRestart =
       period.kind === 'unresponsive' &&
       elapsedMs < livenessRestartMs(victim) &&

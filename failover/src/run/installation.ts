@@ -1,13 +1,13 @@
-import { findResourceByName, type KindInfo, type KubeObject, type Pod, podKind } from '@kubelab/api';
+import { type KubeObject, type Pod, podKind } from '@kubelab/api';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
-import { listOf, valueAt } from '@kubelab/world/helpers';
 import { ManifestError } from 'kubelab';
-import { applyAll, resolveKind } from 'kubelab/for-commands';
+import { applyAll } from 'kubelab/for-commands';
 import { isOperated } from '../contract.js';
 import { ownerOf } from '../evidence/records.js';
 import { builtInKind } from '../file/manifests.js';
 import { atMinimumScale } from '../install/autoscalers.js';
+import { findTarget, type ObjectRef, readObject, statefulSetPvcs } from '../install/existing-objects.js';
 import { TestImages } from '../install/images.js';
 import { substituteClasses } from '../install/ingress.js';
 import { podTemplateOf, titleOf } from '../install/objects.js';
@@ -29,17 +29,9 @@ import {
 import { createBackOffSkipper } from './back-offs.js';
 import { hookPodObstacle, SetupJobs } from './jobs.js';
 
-/** More pods than the largest cluster can run. */
-const replicasMax = 2_200;
 const jobDeferralMsMax = 60_000;
 const garbageCollectionMsMax = 10_000;
 const garbageCollectionPollMs = 200;
-
-interface ObjectRef {
-  readonly kind: KindInfo;
-  readonly namespace: string | undefined;
-  readonly name: string;
-}
 
 /** The objects that the user's Helm applies. */
 export interface HelmPart {
@@ -49,9 +41,9 @@ export interface HelmPart {
 }
 
 /**
- * Installs and removes the application of a failover test, possibly several times. Objects that existed
- * before are updated. They are never removed, except for the Jobs and Pods of Helm hooks, which have to run
- * again.
+ * Installs and removes the application of a failover test, possibly several times. In an existing cluster,
+ * `requireAbsent` must have accepted the objects. Those that Kubernetes creates first, such as a namespace's
+ * default ServiceAccount, are updated but not removed.
  */
 export class Installation {
   readonly images: TestImages;
@@ -59,8 +51,6 @@ export class Installation {
   installedPods: readonly Pod[] = [];
   readonly #session: Session;
   readonly #createdObjects: ObjectRef[] = [];
-  /** The original manifests of the ResourceQuotas that were raised to make room for the probe pod. */
-  readonly #raisedQuotas = new Map<ObjectRef, KubeObject>();
   readonly #skippedObjectNames = new Set<string>();
 
   readonly #isTemporary: boolean;
@@ -81,7 +71,7 @@ export class Installation {
    * may keep volumes, and a Job may fail if it finds the data of its earlier run.
    */
   get isPerRow(): boolean {
-    const { isStrict, probesTiers, objects, workloads } = this.#session.test;
+    const { probesTiers, objects, workloads } = this.#session.test;
     const has = (kind: string): boolean => objects.some((object) => object.kind === kind);
     const keepsData =
       has('PersistentVolume') ||
@@ -89,10 +79,9 @@ export class Installation {
     if (has('CustomResourceDefinition') || (keepsData && has('Job'))) return false;
 
     return (
-      isStrict &&
-      (this.#isTemporary ||
-        (probesTiers === true &&
-          workloads.every((item) => !isOperated(item) && this.#isCreated({ ...item, kind: kindInfo(item) }))))
+      this.#isTemporary ||
+      (probesTiers === true &&
+        workloads.every((item) => !isOperated(item) && this.#isCreated({ ...item, kind: kindInfo(item) })))
     );
   }
 
@@ -102,21 +91,21 @@ export class Installation {
     );
   }
 
-  /** Begins to delete one object, unless it existed before the test. */
+  /** Begins to delete one object, if the test created it. */
   async discard(object: KubeObject): Promise<void> {
-    const target = await this.#findTarget(object);
+    const target = await findTarget(this.#session, object);
     if (target !== undefined && this.#isCreated(target)) await this.#beginDeletion(target);
   }
 
   /** Prepares for Helm to apply the object. */
   async reserve(object: KubeObject): Promise<void> {
-    const target = await this.#findTarget(object);
+    const target = await findTarget(this.#session, object);
     if (target !== undefined) await this.#reserve(target, object);
   }
 
   /** Includes an object that Helm has created in the removal. */
   async adopt(object: KubeObject): Promise<void> {
-    const target = await this.#findTarget(object);
+    const target = await findTarget(this.#session, object);
     if (target === undefined) return;
     const pvcs = statefulSetPvcs(object, target.namespace);
     this.#createdObjects.push(...[...pvcs, target].filter((item) => !this.#isCreated(item)));
@@ -133,6 +122,7 @@ export class Installation {
     const readClockMs = (): number => clock.monotonicMs() - this.images.transferMs;
     const startedAtMs = readClockMs();
     try {
+      await this.applyMissing(phases.namespaces);
       for (const object of phases.first) await this.apply(object);
       await this.runHooks(phases.preHooks, async () => true);
       if (test.client?.entries?.some(({ usesIngress }) => usesIngress)) await this.#addIngressClasses();
@@ -181,12 +171,8 @@ export class Installation {
     jobs: SetupJobs,
     helm: HelmPart | undefined,
   ): Promise<void> {
-    for (const object of objects.filter(builtInKind)) {
-      const adjustedObject = withProbeQuota(object, this.#session.test);
-      await this.apply(adjustedObject, jobs);
-      const quota = adjustedObject === object ? undefined : await this.#resolveTarget(object);
-      if (quota !== undefined) this.#raisedQuotas.set(quota, object);
-    }
+    for (const object of objects.filter(builtInKind))
+      await this.apply(withProbeQuota(object, this.#session.test), jobs);
     await helm?.deploy(jobs);
     for (const object of objects.filter((item) => !builtInKind(item))) await this.apply(object);
   }
@@ -203,13 +189,10 @@ export class Installation {
       for (const target of this.#createdObjects.toReversed()) {
         await this.#beginDeletion(target);
         const mustAwaitDeletion = target.kind.group !== '' || target.kind.kind === 'Namespace';
-        if (mustAwaitDeletion && (await this.#read(target)) !== undefined)
+        if (mustAwaitDeletion && (await readObject(this.#session, target)) !== undefined)
           return `${target.kind.kind} ${target.name} is still being deleted`;
         this.#createdObjects.pop();
       }
-      for (const [target, { spec }] of this.#raisedQuotas)
-        await session.api.for(target.kind).patch(target, 'merge', { spec }).catch(ignoreNotFound);
-      this.#raisedQuotas.clear();
       return undefined;
     });
   }
@@ -249,7 +232,7 @@ export class Installation {
   }
 
   async #beginDeletion(target: ObjectRef): Promise<void> {
-    const object = await this.#read(target);
+    const object = await readObject(this.#session, target);
     if (object === undefined || object.metadata.deletionTimestamp !== undefined) return;
     const propagationPolicy = ['apps', 'batch'].includes(target.kind.group) ? 'Foreground' : 'Background';
     await this.#session.api.for(target.kind).delete(target, { propagationPolicy }).catch(ignoreNotFound);
@@ -270,13 +253,12 @@ export class Installation {
         session.warn(`The hook ${titleOf(hook)} was skipped, because the cluster lacks its CRD.`);
         continue;
       }
-      const isJobOrPod = hook.kind === 'Job' || hook.kind === 'Pod';
-      if (this.#isCreated(target) ? hasDeletePolicy(hook, 'before-hook-creation') : isJobOrPod)
+      if (this.#isCreated(target) && hasDeletePolicy(hook, 'before-hook-creation'))
         await this.#delete(target);
       const jobs = new SetupJobs(session);
       await this.apply(hook, jobs);
       if (hasDeletePolicy(hook, 'hook-succeeded') && this.#isCreated(target)) hooksToDelete.push(target);
-      if (!isJobOrPod) continue;
+      if (hook.kind !== 'Job' && hook.kind !== 'Pod') continue;
       session.progress(`running the hook ${titleOf(hook)}`);
       await awaitSetup(session, this.images, async () =>
         hook.kind === 'Pod'
@@ -300,51 +282,51 @@ export class Installation {
     const obstacle = await pollUntilClear(
       this.#session,
       async () =>
-        (await this.#read(target))?.metadata.deletionTimestamp &&
+        (await readObject(this.#session, target))?.metadata.deletionTimestamp &&
         `${target.kind.kind} ${target.name} is still being deleted`,
     );
     if (obstacle !== undefined) throw new UsageError(obstacle);
   }
 
   async #addIngressClasses(): Promise<void> {
-    for (const object of substituteClasses(this.#session.test.objects)) {
-      const target = await this.#resolveTarget(object);
-      if (target === undefined || (await this.#read(target)) !== undefined) continue;
-      await this.apply(object);
+    for (const { metadata } of await this.applyMissing(substituteClasses(this.#session.test.objects)))
       this.#session.warn(
-        `kubelab's ingress controller serves the class ${target.name}, and ignores the annotations of Ingresses.`,
+        `kubelab's ingress controller serves the class ${metadata.name}, and ignores the annotations of Ingresses.`,
       );
-    }
   }
 
-  /** Returns undefined if the cluster does not serve the object's kind. */
-  async #findTarget(object: KubeObject): Promise<ObjectRef | undefined> {
-    const { api, test } = this.#session;
-    const { name, namespace } = object.metadata;
-    const kind = await resolveKind(api, object).catch(ignoreNotFound);
-    return kind && { kind, name, namespace: kind.namespaced ? namespace || test.namespace : undefined };
+  /** For objects that the manifests only refer to. Returns those that it has created. */
+  async applyMissing(objects: readonly KubeObject[]): Promise<KubeObject[]> {
+    const createdObjects: KubeObject[] = [];
+    for (const object of objects) {
+      const target = await this.#resolveTarget(object);
+      const existing = target && (await readObject(this.#session, target));
+      if (existing !== undefined && existing.metadata.deletionTimestamp === undefined) continue;
+      await this.apply(object);
+      createdObjects.push(object);
+    }
+    return createdObjects;
   }
 
   /** Returns undefined if the object is skipped. */
   async #resolveTarget(object: KubeObject): Promise<ObjectRef | undefined> {
-    const target = await this.#findTarget(object);
+    const target = await findTarget(this.#session, object);
     if (target === undefined) requireSkippable(this.#session.test, object);
     return target;
   }
 
-  /** Notes what has to be removed later. Returns false if the object existed before the test. */
-  async #reserve(target: ObjectRef, manifest: KubeObject): Promise<boolean> {
+  /** Notes what has to be removed later. */
+  async #reserve(target: ObjectRef, manifest: KubeObject): Promise<void> {
     const pvcs = statefulSetPvcs(atMinimumScale(manifest, this.#session.test), target.namespace);
     const missingObjects: ObjectRef[] = [];
     for (const reference of [...pvcs, target]) {
-      const object = await this.#read(reference);
+      const object = await readObject(this.#session, reference);
       // An object of an earlier installation may still be terminating. An update would not stop its deletion.
       if (object?.metadata.deletionTimestamp !== undefined) await this.#awaitDeletion(reference);
       if (object === undefined || object.metadata.deletionTimestamp) missingObjects.push(reference);
     }
-    if (!missingObjects.includes(target) && !this.#isCreated(target)) return false;
+    if (!missingObjects.includes(target) && !this.#isCreated(target)) return;
     this.#createdObjects.push(...missingObjects.filter((item) => !this.#isCreated(item)));
-    return true;
   }
 
   async apply(manifest: KubeObject, jobs?: SetupJobs): Promise<void> {
@@ -354,10 +336,9 @@ export class Installation {
       this.#skippedObjectNames.add(titleOf(manifest));
       return;
     }
-    const isOwn = await this.#reserve(target, manifest);
+    await this.#reserve(target, manifest);
     const namespacedObject = { ...manifest, metadata: { ...manifest.metadata, namespace: target.namespace } };
-    // Changes to an existing object would outlast the test.
-    const scaledObject = isOwn ? atMinimumScale(namespacedObject, this.#session.test) : namespacedObject;
+    const scaledObject = atMinimumScale(namespacedObject, this.#session.test);
     const object = jobs?.track(scaledObject) ?? scaledObject;
     const until = async (description: string, condition: () => Promise<boolean>) => {
       const obstacle = await pollUntilClear(this.#session, async () =>
@@ -379,28 +360,4 @@ export class Installation {
     });
     if (applyError !== undefined) throw new UsageError(applyError);
   }
-
-  #read({ kind, namespace, name }: ObjectRef): Promise<KubeObject | undefined> {
-    return this.#session.api.for(kind).get(namespace, name).catch(ignoreNotFound);
-  }
-}
-
-/**
- * Lists the PVCs of a StatefulSet for cleanup. They outlive the StatefulSet, and would otherwise pass their
- * data on to the next run.
- */
-function statefulSetPvcs(
-  { kind: ownerKind, metadata, spec }: KubeObject,
-  namespace: string | undefined,
-): ObjectRef[] {
-  const kind = findResourceByName('persistentvolumeclaims');
-  if (ownerKind !== 'StatefulSet' || kind === undefined) return [];
-  const firstOrdinal = Number(valueAt(spec, 'ordinals', 'start') ?? 0);
-  return listOf(valueAt(spec, 'volumeClaimTemplates')).flatMap((template) =>
-    Array.from({ length: Math.min(Number(valueAt(spec, 'replicas') ?? 1), replicasMax) }, (_, index) => ({
-      kind,
-      namespace,
-      name: `${valueAt(template, 'metadata', 'name')}-${metadata.name}-${firstOrdinal + index}`,
-    })),
-  );
 }

@@ -10,7 +10,7 @@ import { jobFailure, jobObstacle, kindInfo } from '../readiness.js';
 import { retryWhileUnavailable, type Session, withoutInterrupts } from '../session.js';
 
 const jobKind = kindInfo({ kind: { group: 'batch', version: 'v1', kind: 'Job' } });
-/** With the default backoffLimit, a Job retries for over ten minutes. A strict test gives up earlier. */
+/** With the default backoffLimit, a Job retries for over ten minutes. The test gives up earlier. */
 const attemptsMax = 3;
 
 export class SetupJobs {
@@ -67,7 +67,7 @@ export class SetupJobs {
     if (!areWorkloadsReady) this.#earlyFailures.set(trackedJob, failedAttempts);
     const keepsFailing =
       failedAttempts >= attemptsMax && failedAttempts > (this.#earlyFailures.get(trackedJob) ?? 0) + 1;
-    const givesUp = keepsFailing && test.isStrict && test.setupTimeoutMs === undefined;
+    const givesUp = keepsFailing && test.setupTimeoutMs === undefined;
     const failure =
       jobFailure(job) ??
       (givesUp ? `${failedAttempts} attempts failed (to wait for more, set setupTimeout)` : undefined);

@@ -14,7 +14,7 @@ import { listRunningWorkloads, podsIn, type RunningWorkload } from '../scope/run
 import { pollUntilClear, type Session } from '../session.js';
 import { undecided } from '../verdict.js';
 import { podKey } from './findings.js';
-import { strictDurationMsMin } from './hold.js';
+import { readDurationMsMin } from './hold.js';
 import { withFaults } from './injection.js';
 import { runLeaderCheck } from './leader.adapter.js';
 import { LeaderWatch } from './leader-watch.js';
@@ -118,7 +118,7 @@ async function holdThroughElection(
 ): Promise<FaultRecord[]> {
   const { session, period, findings, leaders, victim } = round;
   const { clock } = session.host.world;
-  const minMs = Math.max(effectMs, round.durationMs, await strictDurationMsMin(round));
+  const minMs = Math.max(effectMs, round.durationMs, await readDurationMsMin(round));
   const maxMs = Math.max(minMs, round.durationMs || electionMsMax);
   const wasLeader = leaders?.currentPods('leads').includes(podKey(victim.metadata));
   const successors = () => (leaders && wasLeader ? successorsOf(leaders.claims, period) : []);

@@ -83,7 +83,7 @@ export async function restoreApplication(
 ): Promise<boolean> {
   try {
     if (installation.isPerRow || !row.hasRecovered) await reinstall(session, installation, row);
-    if (!installation.isPerRow && session.test.isStrict) {
+    if (!installation.isPerRow) {
       const pods = await listApplicationPods(session);
       await replacePods(
         session,
@@ -101,8 +101,8 @@ export async function restoreApplication(
 }
 
 /**
- * Installs the objects that the test created again. In workloads that existed before the test, a strict test
- * deletes the pods that are not ready or that the last fault hit.
+ * Installs the objects that the test created again. In workloads that existed before the test, it deletes
+ * the pods that are not ready or that the last fault hit.
  */
 async function reinstall(
   session: Session,
@@ -114,7 +114,7 @@ async function reinstall(
   const failure = await installation.remove();
   if (failure !== undefined) throw new UsageError(failure);
   const affectedPods = rollBack === undefined ? (faults.at(-1)?.pods ?? []) : [];
-  for (const pod of session.test.isStrict ? await listApplicationPods(session) : []) {
+  for (const pod of await listApplicationPods(session)) {
     if (!isReady(pod) || affectedPods.includes(podKey(pod.metadata)))
       await session.api.for(podKind).delete(pod.metadata).catch(ignoreNotFound);
   }

@@ -3,7 +3,7 @@
  * and fails if the fault affected nothing.
  */
 import { ApiError, nodeKind, type Pod, podKind } from '@kubelab/api';
-import { chaosMethods, formatDuration } from '@kubelab/chaos';
+import { chaosMethods } from '@kubelab/chaos';
 import { callChaos } from '@kubelab/chaos-engine/caller';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { valueAt } from '@kubelab/world/helpers';
@@ -36,11 +36,11 @@ const restartAnnotation = 'kubectl.kubernetes.io/restartedAt';
 
 type FaultPlan = [text: string, run: (round: Round) => Promise<void>];
 
-function planFault({ name, victim, workloads, session, durationMs }: Omit<Round, 'period'>): FaultPlan {
+function planFault({ name, victim, workloads }: Omit<Round, 'period'>): FaultPlan {
   const podTarget = `pod/${podKey(victim.metadata)}`;
   const node = victim.spec?.nodeName ?? '';
   const planLastingFault = (text: string, fault: { kind: string; target: string }): FaultPlan => [
-    session.test.isStrict ? text : `${text} for ${formatDuration(durationMs)}`,
+    text,
     (round) => holdFault(round, fault),
   ];
   const plans: Record<SuiteFault, FaultPlan> = {
@@ -144,7 +144,7 @@ async function killContainers(round: Round, target: string): Promise<void> {
 /** Evicts the pods that a controller will replace. As in kubectl, evictions run in parallel. */
 async function drain(round: Round, node: string): Promise<void> {
   const { session, victim } = round;
-  const cordonMsMax = Math.max(round.durationMs, session.test.isStrict ? recoveryWindowMs : 0);
+  const cordonMsMax = Math.max(round.durationMs, recoveryWindowMs);
   const nodes = session.api.for(nodeKind);
   const pods = session.api.for<Pod>(podKind);
   const { items } = await pods.list({ fieldSelector: `spec.nodeName=${node}` });
@@ -203,7 +203,7 @@ async function evict(round: Round, pod: Pod): Promise<void> {
   await waitForDeletion(round, pod);
 }
 
-/** In a strict test, an operation is blocked if no pod in the namespace starts or stops for some time. */
+/** An operation is blocked if no pod in the namespace starts or stops for some time. */
 function createStallDetector({ session }: Round, { metadata }: Pod, extraMs: number): () => Promise<boolean> {
   const { clock } = session.host.world;
   const isSettled = (pod: Pod): boolean =>
@@ -211,7 +211,6 @@ function createStallDetector({ session }: Round, { metadata }: Pod, extraMs: num
     (isReady(pod) || hasFinished(pod) || describePodState(pod).startsWith('Unschedulable'));
   let changedAtMs = clock.monotonicMs();
   return async () => {
-    if (!session.test.isStrict) return false;
     const { items } = await session.api.for<Pod>(podKind).list({ namespace: metadata.namespace });
     if (!items.every(isSettled)) changedAtMs = clock.monotonicMs();
     return clock.monotonicMs() - changedAtMs > blockedMsMax + extraMs;

@@ -83,7 +83,7 @@ export class Targets {
       ({ remainingCount }) => remainingCount > 0,
     );
     const untestedCandidates = incompleteCoverage.flatMap(untestedPods);
-    const leaseHolders = this.#session.test.isStrict ? await this.#leaseHolders() : [];
+    const leaseHolders = await this.#leaseHolders();
     const priorityOf = ({ metadata, spec }: Pod): number =>
       countPodsOnNode(untestedCandidates, spec?.nodeName) +
       (leaseHolders.includes(metadata.name) ? untestedCandidates.length : 0);

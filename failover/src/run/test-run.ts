@@ -1,15 +1,13 @@
-import { redactText } from '@kubelab/telemetry/redaction';
 import type { CaseResult, FailoverTest, Fixes, Shard, TestCase, TestReport } from '../contract.js';
 import { isExtendedCase } from '../contract.js';
 import { contrastRows } from '../diagnosis/contrast.js';
 import { EvidenceArchive } from '../evidence/archive.js';
 import { suggestFixes, tryFixes } from '../fixes/trial.js';
 import type { ClusterAccess } from '../host.js';
-import { usesHostDirectory } from '../install/objects.js';
 import { requireKnownKinds } from '../install/unknown-kinds.js';
 import { rowProgressLines } from '../report/progress.js';
 import { reachLines } from '../report/scope.js';
-import { admitAll, LoadAdmission } from '../schedule/admission.js';
+import { withDoubt } from '../rules/doubt.js';
 import { type Job, runJobs } from '../schedule/jobs.js';
 import { LoadMonitor } from '../schedule/load.js';
 import { mayBeOverload } from '../schedule/overload.js';
@@ -18,6 +16,7 @@ import { otherShardsPrefix, selectShard } from '../schedule/selection.js';
 import type { Scope } from '../scope/contract.js';
 import { describeScope } from '../scope/statements.js';
 import { Survey } from '../scope/survey.js';
+import { ApplicationSecrets } from '../secrets.js';
 import { isSetupError, type Session } from '../session.js';
 import { readSettledIncidents, withIncidents } from './history.js';
 import { readLiveObjects, setAside, skippedResult, verdictOfRows } from './rows.js';
@@ -36,10 +35,10 @@ interface RunOptions extends Pick<Session, 'host' | 'test' | 'signal' | 'progres
   readonly shard?: Pick<Shard, 'index' | 'count'> | undefined;
   readonly jobs?: {
     /**
-     * Called when the application runs in the first cluster, so that its size is known. With `cpus`, the
-     * number of jobs follows the load, and `count` is its maximum.
+     * How many rows run at once. This is 1 unless the user asks for more: any row may start pods at any time,
+     * and the delay that this causes in another row can change its verdict.
      */
-    plan(rows: { areIndependent: boolean }): { count: number; cpus?: number };
+    readonly count: number;
     /** Starts another cluster, and removes it after `work`. */
     withCluster(output: Output, work: (access: ClusterAccess) => Promise<void>): Promise<void>;
   };
@@ -54,6 +53,7 @@ export class TestRun {
   /** The client's output in each case. */
   readonly logs = new Map<string, readonly string[]>();
   readonly evidence = new EvidenceArchive();
+  readonly secrets: ApplicationSecrets;
   readonly #options: RunOptions;
   /** Has only the rows of this shard. */
   readonly #test: FailoverTest;
@@ -71,9 +71,11 @@ export class TestRun {
   #reinstalls = true;
 
   constructor(options: RunOptions) {
-    const { host, test, shard, failsFast, signal, progress } = options;
+    const { host, test, shard, failsFast, signal } = options;
+    this.secrets = new ApplicationSecrets(test);
+    const progress = (text: string): void => options.progress(this.secrets.mask(text));
     const selection = shard && selectShard(test, shard);
-    this.#options = options;
+    this.#options = { ...options, progress };
     this.#load = new LoadMonitor(host.world);
     this.#test = selection?.test ?? test;
     this.#shard = selection?.shard;
@@ -109,7 +111,7 @@ export class TestRun {
     } catch (error) {
       if (signal.aborted) return this.#buildReport('interrupted', 'the test was interrupted');
       if (!isSetupError(error)) throw error;
-      return this.#buildReport('setup-failed', `the setup failed: ${redactText(error.message)}`);
+      return this.#buildReport('setup-failed', `the setup failed: ${error.message}`);
     } finally {
       end.abort();
       await monitoring;
@@ -144,6 +146,7 @@ export class TestRun {
         ...job,
         test: this.#test,
         load: this.#load,
+        secrets: this.secrets,
         probe: this.#probe,
         startup: this.#startup,
         createContext,
@@ -154,31 +157,21 @@ export class TestRun {
   }
 
   async #runRows(testbed: Testbed): Promise<void> {
-    const { host, jobs, isTemporary, triesFixes, progress } = this.#options;
+    const { jobs, isTemporary, triesFixes, progress } = this.#options;
     const { context, installation } = testbed;
-    const { cases, isStrict } = this.#test;
+    const { cases } = this.#test;
     const queue = this.#queue;
     this.#reinstalls = installation.isPerRow;
-    // Each row of a strict test can run alone, even if it cannot get a new installation in a used cluster.
-    const areIndependent = isStrict && !this.#test.objects.some(usesHostDirectory);
-    const { count: countMax = 1, cpus } = jobs?.plan({ areIndependent }) ?? {};
-    const count = Math.min(cases.length, countMax);
-    const followsLoad = cpus !== undefined && count > 1;
+    const count = Math.min(cases.length, jobs?.count ?? 1);
     // Rows that share an installation may depend on the order that their scenario gives.
     if (installation.isPerRow || count > 1)
       queue.reorder(count, { sharesInstallation: !installation.isPerRow });
-    if (jobs && cases.length > 1)
-      progress(
-        `running ${cases.length} rows, ${followsLoad ? `up to ${count} at a time as the load allows` : `${count} at a time`} (--jobs)`,
-      );
+    if (jobs && cases.length > 1) progress(`running ${cases.length} rows, ${count} at a time (--jobs)`);
     await runJobs({
       queue,
-      isStrict,
       first: this.#jobOf(testbed),
-      admission: followsLoad ? new LoadAdmission(host.world, this.#load, cpus) : admitAll,
       others: Array.from({ length: count - 1 }, (_, index) => async (work, cancellation) => {
         const output = { ...this.#output, signal: AbortSignal.any([this.#failure.signal, cancellation]) };
-        if (followsLoad) progress('the machine has room for another cluster');
         await jobs?.withCluster(output, (access) =>
           this.#withTestbed({ ...output, access, setupName: `setup-${index + 2}` }, (other) =>
             work(this.#jobOf(other)),
@@ -189,7 +182,7 @@ export class TestRun {
         this.#onSurveyed = resolve;
       }),
       abort: (reason) => this.#failure.abort(reason),
-      warn: (text) => this.#warn(redactText(text)),
+      warn: (text) => this.#warn(text),
       onResult: (result, { isProvisional }) => {
         const remark = (result.accepted && 'accepted') ?? (result.notApplicable && 'does not apply');
         progress(`${result.id}: ${remark ?? result.verdict} (${queue.describeProgress()})`);
@@ -219,11 +212,17 @@ export class TestRun {
         if (attempt === undefined) return undefined;
         // The user's own steps may need the application's initial state.
         const isRepeatable =
-          session.test.isStrict && (installation.isPerRow || (row.name !== 'steps' && attempt.hasStarted));
+          session.test.client?.printsOperations === true &&
+          (installation.isPerRow || (row.name !== 'steps' && attempt.hasStarted));
+        const result = { ...attempt.result, ...(firstAttempt && { firstAttempt }) };
+        const isSuspect = mayBeOverload(result, this.#load.busyPeriods() ?? []);
+        const isUndecided = isSuspect && result.causes?.some(({ mayBeFromLoad }) => mayBeFromLoad);
         return {
           ...attempt,
-          result: { ...attempt.result, ...(firstAttempt && { firstAttempt }) },
-          mayBeOverload: isRepeatable && mayBeOverload(attempt.result, this.#load.busyPeriods() ?? []),
+          result: isUndecided
+            ? withDoubt(result, 'the machine was so busy that it can have caused the errors')
+            : result,
+          mayBeOverload: isRepeatable && isSuspect,
         };
       },
       settle: (result) =>
@@ -260,7 +259,7 @@ export class TestRun {
 
   #rerunCommand({ name, id }: TestCase): string {
     const { command, test } = this.#options;
-    // Another selected row may be what gave this one strict rules and cloud-like disks.
+    // Another selected row may be what gave this one a strict cluster and cloud-like disks.
     const lacksFlag = test.isExtended && !isExtendedCase({ name }) && !command.includes(' --extended');
     return name === 'steps' ? command : `${command}${lacksFlag ? ' --extended' : ''} --only ${id}`;
   }
@@ -274,7 +273,7 @@ export class TestRun {
       results.find(({ id }) => id === row.id) ?? skippedResult(row, { atMs, rerun: this.#rerunCommand(row) });
     const cases = test.cases.map(resultOf);
     const verdict = abnormalEnd ?? verdictOfRows(cases);
-    return {
+    return this.secrets.mask<TestReport>({
       format: 1,
       strict: test.isStrict,
       title: test.title,
@@ -286,6 +285,6 @@ export class TestRun {
       cases,
       fixes: this.#fixes ?? suggestFixes(test, results),
       notes: [...this.#notes],
-    };
+    });
   }
 }

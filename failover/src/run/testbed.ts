@@ -4,7 +4,7 @@ import { UsageError } from '@kubelab/terminal';
 import { ClusterSetup } from '../cluster/setup.js';
 import type { CaseResult, FailoverTest, TestCase } from '../contract.js';
 import { isVersionFault } from '../contract.js';
-import { Release, requireNotInstalled } from '../extended/release.js';
+import { Release } from '../extended/release.js';
 import { withPatchedObjects } from '../extended/versions.js';
 import type { TrialCluster } from '../fixes/trial.js';
 import { checkProbe } from '../install/probe-check.js';
@@ -14,6 +14,7 @@ import type { CaseRun } from './case.js';
 import { Installation } from './installation.js';
 import { ReadCache } from './read-cache.js';
 import { runTestCase, type TestCaseContext } from './rows.js';
+import { withUnenforcedSettings } from './unenforced.js';
 
 interface TestbedOptions extends Omit<Session, 'api' | 'engine'> {
   readonly command: string;
@@ -65,7 +66,7 @@ export class Testbed {
       context.evidence.entries.delete(name);
       return this.run(row, { name, mayReuse: false });
     }
-    return { result, hasStarted: run.hasStarted };
+    return { result: await withUnenforcedSettings(context.session, result), hasStarted: run.hasStarted };
   }
 
   async #runVersionRow(row: TestCase, name: string): Promise<{ result: CaseResult; hasStarted: boolean }> {
@@ -91,7 +92,7 @@ export class Testbed {
       if (!context.survey.isComplete) context.survey.reach = survey.reach;
     });
     const { run, result } = await runTestCase({ ...context, session, survey }, row, name, release);
-    return { result, hasStarted: run.hasStarted };
+    return { result: await withUnenforcedSettings(session, result), hasStarted: run.hasStarted };
   }
 
   /** Removes the installed version. Returns the reason if some objects remain. */
@@ -152,10 +153,10 @@ export async function withTestbed(
       const session = { ...options, api: new Client(cache), engine };
       const setup = new ClusterSetup(session, options);
       try {
-        await withApplication(session, setup, work);
+        await session.secrets.watch(session, () => withApplication(session, setup, work));
       } finally {
-        const failure = isTemporary ? undefined : await setup.restore();
-        if (failure !== undefined) note(`The StorageClasses were not restored: ${failure}`);
+        const failure = isTemporary ? undefined : await setup.removeClasses();
+        if (failure !== undefined) note(`The StorageClasses were not removed: ${failure}`);
         await cache.close();
       }
     }),
@@ -169,15 +170,12 @@ async function withApplication(
 ): Promise<void> {
   const { test, note } = session;
   const differences = await setup.check();
-  if (!session.isTemporary && test.cases.some(({ name }) => isVersionFault(name)))
-    await requireNotInstalled(session);
-
   const testbed = new Testbed(session.createContext(session), await setup.prepare());
   const { installation, context } = testbed;
   if (test.client?.warning !== undefined) session.warn(test.client.warning);
   try {
     await context.evidence.record(session, session.setupName, async () => {
-      await installation.install().catch((error) => setup.rethrowWithHint(error));
+      await installation.install();
       await checkProbe(session);
     });
     for (const text of differences) note(text);

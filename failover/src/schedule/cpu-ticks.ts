@@ -9,12 +9,6 @@ export interface CpuTicks {
   readonly total: number;
 }
 
-/** In CPUs. */
-export interface CpuUsage {
-  readonly used: number;
-  readonly idle: number;
-}
-
 /** Takes the texts of /proc/stat and /proc/self/status (proc(5)). */
 export function parseCpuTicks({ stat, status }: Record<'stat' | 'status', string>): CpuTicks | undefined {
   const ranges = /^Cpus_allowed_list:\s*(\S+)/m.exec(status)?.[1]?.split(',') ?? [];
@@ -35,10 +29,4 @@ export function parseCpuTicks({ stat, status }: Record<'stat' | 'status', string
     sum.total += ticks.reduce((a, b) => a + b, 0);
   }
   return sum.cpus > 0 ? sum : undefined;
-}
-
-export function usageBetween(first: CpuTicks, last: CpuTicks): CpuUsage | undefined {
-  if (first.cpus !== last.cpus || last.total <= first.total) return undefined;
-  const idle = (last.cpus * (last.idle - first.idle)) / (last.total - first.total);
-  return { used: last.cpus - idle, idle };
 }

@@ -4,11 +4,7 @@ import type { CaseResult, TestCase } from '../contract.js';
 import { WrongClusterError } from '../install/helm-target.js';
 import { isSetupError } from '../session.js';
 import { describeProblem } from '../verdict.js';
-import type { Admission } from './admission.js';
 import type { RowQueue } from './queue.js';
-
-/** A further cluster that has had no room for a row for this long is removed, until there is room again. */
-const idleMsMax = 60_000;
 
 export interface Job {
   /** Returns undefined if the application could not be restored after the job's previous row. */
@@ -26,9 +22,7 @@ export interface Attempt {
 
 export interface Schedule {
   readonly queue: RowQueue;
-  readonly isStrict: boolean;
   readonly first: Job;
-  readonly admission: Admission;
   /** Each function starts another job, runs `work`, and removes its cluster. `signal` cancels the start. */
   readonly others: readonly ((work: (job: Job) => Promise<void>, signal: AbortSignal) => Promise<void>)[];
   /** Resolves when the first row has measured the call graph, which all other rows need. */
@@ -48,12 +42,6 @@ class UnhealthyError extends UsageError {}
  */
 export function runJobs(schedule: Schedule): Promise<void> {
   return new JobRunner(schedule).run();
-}
-
-/** A job's next row, if any, and the function to call when that row has ended. */
-interface Turn {
-  readonly row: TestCase | undefined;
-  readonly release?: (() => void) | undefined;
 }
 
 class JobRunner {
@@ -82,12 +70,10 @@ class JobRunner {
 
   async run(): Promise<void> {
     const { first, others } = this.#schedule;
-    this.#firstRun = this.#runFirst(() => this.#work(first, Infinity));
+    this.#firstRun = this.#runFirst(() => this.#work(first));
     await Promise.all([
       this.#firstRun,
-      ...others.map(async (withJob, index) => {
-        for (let isIntact = true; isIntact; ) isIntact = await this.#runOther(withJob, index + 2);
-      }),
+      ...others.map((withJob, index) => this.#runOther(withJob, index + 2)),
     ]);
     if (this.#errors.length === 0 && this.#firstState === 'finished')
       await this.#runFirst(() => this.#drainAlone(first));
@@ -126,67 +112,43 @@ class JobRunner {
     return this.#schedule.queue.hasWaitingRows && (this.#firstState === 'running' || this.#canReplaceFirst);
   }
 
-  /** Returns whether the job ended only because it had no room or no rows. */
-  async #runOther(withJob: Schedule['others'][number], number: number): Promise<boolean> {
-    const { admission, surveyed, warn } = this.#schedule;
-    let release = await admission.admit('cluster', () => this.#needsClusters && !this.#lacksJob);
-    // If no job is left, a cluster replaces the broken one whatever the load is.
-    if (release === undefined && !(this.#needsClusters && this.#lacksJob)) return this.#needsClusters;
+  async #runOther(withJob: Schedule['others'][number], number: number): Promise<void> {
+    const { surveyed, warn } = this.#schedule;
+    if (!this.#needsClusters) return;
     const start = new AbortController();
-    const endStart = (): void => {
-      this.#startingJobs.delete(start);
-      release?.();
-      release = undefined;
-    };
     this.#startingJobs.add(start);
     let isIntact = false;
     try {
       await withJob(async (job) => {
-        endStart();
+        this.#startingJobs.delete(start);
         await Promise.race([surveyed, this.#firstRun]);
         if (this.#firstState === 'broken' && !this.#canReplaceFirst) return;
-        isIntact = await this.#work(job, idleMsMax);
+        isIntact = await this.#work(job);
       }, start.signal);
     } catch (error) {
-      if (start.signal.aborted || this.#errors.length > 0) return false;
+      if (start.signal.aborted || this.#errors.length > 0) return;
       if (endsOnlyJob(error)) warn(`The test continued without job ${number}: ${error.message}`);
       else this.#fail(error);
     } finally {
-      endStart();
+      this.#startingJobs.delete(start);
     }
     if (!isIntact) this.#brokenJobs.add(number);
-    return isIntact;
-  }
-
-  get #lacksJob(): boolean {
-    return this.#firstState === 'broken' && this.#activeJobs.size + this.#startingJobs.size === 0;
   }
 
   /** If the first job is broken, the last of the other jobs takes over its second attempts. */
-  async #work(job: Job, waitMsMax: number): Promise<boolean> {
+  async #work(job: Job): Promise<boolean> {
     this.#activeJobs.add(job);
-    const isSuccessor = (): boolean => this.#firstState === 'broken' && this.#activeJobs.size === 1;
     try {
-      if (!(await this.#drain(job, () => this.#takeAdmitted(waitMsMax, isSuccessor)))) return false;
-      return isSuccessor() ? await this.#drainAlone(job) : true;
+      if (!(await this.#drain(job, () => this.#take()))) return false;
+      const isSuccessor = this.#firstState === 'broken' && this.#activeJobs.size === 1;
+      return isSuccessor ? await this.#drainAlone(job) : true;
     } finally {
       this.#activeJobs.delete(job);
     }
   }
 
   #drainAlone(job: Job): Promise<boolean> {
-    return this.#drain(job, async () => ({ row: this.#takeAny() }));
-  }
-
-  async #takeAdmitted(waitMsMax: number, isAlone: () => boolean): Promise<Turn> {
-    const { queue, admission } = this.#schedule;
-    const release = await admission.admit(
-      'row',
-      (waitedMs) => queue.hasWaitingRows && waitedMs < waitMsMax && !isAlone(),
-    );
-    const row = release && this.#take();
-    if (row === undefined) release?.();
-    return { row, release };
+    return this.#drain(job, () => this.#takeAny());
   }
 
   #takeAny(): TestCase | undefined {
@@ -204,15 +166,14 @@ class JobRunner {
   }
 
   /** Returns false if the job cannot run further rows. */
-  async #drain(job: Job, take: () => Promise<Turn>): Promise<boolean> {
-    const { queue, first, isStrict, onResult } = this.#schedule;
+  async #drain(job: Job, take: () => TestCase | undefined): Promise<boolean> {
+    const { queue, first, onResult } = this.#schedule;
     const passed: CaseResult[] = [];
     let isIntact = true;
-    for (;;) {
-      const { row, release } = await take();
-      if (row === undefined) break;
+    for (let row = take(); row !== undefined; row = take()) {
       const isFirstRow = job === first && queue.results.length === 0;
-      const firstAttempt = queue.results.find(({ id }) => id === row.id);
+      const { id } = row;
+      const firstAttempt = queue.results.find((result) => result.id === id);
       let attempt: Attempt | undefined;
       try {
         attempt = await job.run(row, firstAttempt);
@@ -220,7 +181,6 @@ class JobRunner {
         this.#suspectRows.add(row);
         throw error;
       } finally {
-        release?.();
         if (attempt === undefined) queue.putBack(row);
       }
       if (attempt === undefined) {
@@ -230,7 +190,7 @@ class JobRunner {
       const { result } = attempt;
       const isProvisional = attempt.mayBeOverload && firstAttempt === undefined;
       queue.finish(row, result, { isProvisional });
-      if (isStrict && isFirstRow && !attempt.hasStarted)
+      if (isFirstRow && !attempt.hasStarted)
         throw new UnhealthyError(result.problems.map(describeProblem).join('; '));
       if (result.verdict === 'passed') passed.push(result);
       await onResult(result, { isProvisional });

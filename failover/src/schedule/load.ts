@@ -5,7 +5,7 @@
 import { dirname, join } from 'node:path';
 import { DiskError, type World } from '@kubelab/world';
 import type { Period } from '../contract.js';
-import { type CpuTicks, type CpuUsage, parseCpuTicks, usageBetween } from './cpu-ticks.js';
+import { type CpuTicks, parseCpuTicks } from './cpu-ticks.js';
 
 /** From this pressure on, the machine can delay a request by enough to make it time out. */
 export const busyPressure = 0.7;
@@ -35,8 +35,6 @@ interface MonitorWorld extends Pick<World, 'timers'> {
 }
 
 export class LoadMonitor {
-  /** Each running probe says how much of its timeout its recent requests lost to delays, as a fraction. */
-  readonly slowdowns = new Set<() => number>();
   readonly #world: MonitorWorld;
   readonly #samples: Sample[] = [];
   #status: string | undefined;
@@ -95,22 +93,10 @@ export class LoadMonitor {
   }
 
   /** From 0 to 1. Undefined if nothing was measured in the period. */
-  pressure(period: Period): number | undefined {
-    const [first, last] = this.#samplesAround(period);
+  pressure({ fromMs, toMs }: Period): number | undefined {
+    const first = this.#samples.findLast(({ timeMs }) => timeMs <= fromMs) ?? this.#samples[0];
+    const last = this.#samples.find(({ timeMs }) => timeMs >= toMs) ?? this.#samples.at(-1);
     return first && last && pressureBetween(first, last);
-  }
-
-  /** Undefined if nothing was measured in the period. */
-  usage(period: Period): CpuUsage | undefined {
-    const [first, last] = this.#samplesAround(period);
-    return first?.ticks && last?.ticks && usageBetween(first.ticks, last.ticks);
-  }
-
-  #samplesAround({ fromMs, toMs }: Period): [first: Sample | undefined, last: Sample | undefined] {
-    return [
-      this.#samples.findLast(({ timeMs }) => timeMs <= fromMs) ?? this.#samples[0],
-      this.#samples.find(({ timeMs }) => timeMs >= toMs) ?? this.#samples.at(-1),
-    ];
   }
 
   /** The times in which the machine was busy. Undefined if nothing was measured. */

@@ -7,7 +7,7 @@ const persistentMs = 20_000;
 
 /**
  * Whether a row may have failed only because the machine was busy. A second attempt could hide a race, so an
- * observed cause, a cause with a patch or damaged data rules it out, as do errors that persist while other
+ * observed cause, a patch or damaged data rules it out, as do errors that persist while other
  * requests are fast. Unless the diagnosis itself suspects overload, so do a saturated application, and errors
  * without slowness at a time when the machine was busy.
  */

@@ -46,8 +46,8 @@ function describeClient({ client }: FailoverTest): string[] {
 }
 
 function listAssumptions(test: FailoverTest, { isTemporary, reinstalls }: RunFacts): string[] {
-  const { objects, cluster, isStrict, probesTiers, cases } = test;
-  const plansNodes = isTemporary && isStrict && cluster.nodes === undefined;
+  const { objects, cluster, client, probesTiers, cases } = test;
+  const plansNodes = isTemporary && client !== undefined && cluster.nodes === undefined;
   const domainKeys = new Set(
     objects
       .filter(isWorkload)
@@ -60,7 +60,7 @@ function listAssumptions(test: FailoverTest, { isTemporary, reinstalls }: RunFac
   const groups = plansNodes ? podGroupsOf(objects, test.namespace) : [];
   const clusterSentences = [
     ...groups.map((group) => describeNeededNodes(group, groups)),
-    isTemporary && isStrict ? describeAssumedDisks(test) : undefined,
+    isTemporary ? describeAssumedDisks(test) : undefined,
   ];
   return sentencesThatApply([
     [plansNodes, 'The cluster has a spare node for new and evicted pods.'],
@@ -71,7 +71,7 @@ function listAssumptions(test: FailoverTest, { isTemporary, reinstalls }: RunFac
     ],
     [autoscalers.length > 0, `Autoscalers stay at their minimum (${autoscalers.join(', ')}).`],
     [
-      isStrict && routesOf(test).length > 0 && cluster.endpointDelay === undefined,
+      routesOf(test).length > 0 && cluster.endpointDelay === undefined,
       'Endpoint changes take effect within 1 s. ingress-nginx can take over 4 s; set cluster.endpointDelay to test that.',
     ],
     [
@@ -135,6 +135,10 @@ function listOmissions(test: FailoverTest, { reach, results, fixes, timing }: Ru
       isSuite && untargeted.length > 0,
       `Pod faults in ${untargeted.join(', ')}. Restarts and downtime there are reported in the other rows.`,
     ],
+    [
+      client?.printsOperations === false,
+      'Failed and stalled operations, because the client prints none. Only its exit code is judged.',
+    ],
     [writingRows.length === 0, 'Lost writes, because no client wrote values and read them back.'],
     [
       unreadRows.length > 0,
@@ -142,7 +146,7 @@ function listOmissions(test: FailoverTest, { reach, results, fixes, timing }: Ru
     ],
     [
       rate < raceRateMin,
-      `Errors that last for less than ${humanDuration(1_000 / rate)}, such as a race at a pod's shutdown, because they can fall between two requests.${test.isStrict && cases.some(({ name }) => name === 'rolling-restart') ? ' Only rollouts are repeated to catch them.' : ''}`,
+      `Errors that last for less than ${humanDuration(1_000 / rate)}, such as a race at a pod's shutdown, because they can fall between two requests.${cases.some(({ name }) => name === 'rolling-restart') ? ' Only rollouts are repeated to catch them.' : ''}`,
     ],
     [
       unrolledRows.length > 0,

@@ -43,21 +43,32 @@ const cases: readonly (readonly [name: string, fields: object, code: number, out
     /1 passed/,
   ],
   [
+    'manifests with an object that exists',
+    { manifests: [join(failoverExamples, 'web/naive-app.yaml')] },
+    3,
+    /already exist: .*Deployment default\/web/,
+  ],
+  ['a probe that never succeeds', { client: { http: 'http://web/missing' } }, 3, /every request.*status 404/],
+  [
     'a client that never becomes healthy',
-    { client: { http: 'http://web/missing' } },
-    1,
+    {
+      client: scriptContainer(
+        `setInterval(() => console.log('kubelab fail status 404'), 100); ${exitOnSigterm(0)}`,
+      ),
+    },
+    3,
     /not healthy before.*status 404/s,
   ],
   [
     'a client that reports nothing',
     { client: scriptContainer(`setInterval(() => {}, 100); ${exitOnSigterm(0)}`) },
-    1,
+    3,
     /reported nothing/,
   ],
   [
     'a client that exits early',
     { client: scriptContainer("console.log('goodbye')") },
-    1,
+    3,
     /exited with code 0 before.*goodbye/s,
   ],
   [

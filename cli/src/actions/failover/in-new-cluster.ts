@@ -12,7 +12,6 @@ import {
 } from '@kubelab/failover';
 import { UsageError } from '@kubelab/terminal';
 import { waitForAbort } from '@kubelab/world';
-import { countJobsMax, readCapacity, readFreeBytes } from '../../features/failover/capacity.adapter.js';
 import { accessCluster } from '../../features/failover/cluster-access.js';
 import { canPrepareImages } from '../../features/failover/image-preparation.adapter.js';
 import { TemporaryCluster } from '../../features/failover/temporary-cluster.adapter.js';
@@ -75,7 +74,7 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
   });
   const parent = host.resolvePath(flags.directory ?? (host.env.TMPDIR || defaultDirectory));
   const cache = cacheSettings(host);
-  const planJobs = createJobPlanner(configuredTest, flags);
+  const jobCount = countJobs(configuredTest, flags);
   const progress = createProgressPrinter(host);
   const remove = async (cluster: TemporaryCluster): Promise<void> => {
     const failure = await cluster.remove();
@@ -97,7 +96,7 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
       hasLocalImages: canPrepareImages(test),
       triesFixes: flags.tryFixes,
       jobs: {
-        plan: planJobs,
+        count: jobCount,
         withCluster: async (output, work) => {
           const other = new TemporaryCluster(host);
           try {
@@ -134,25 +133,15 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
   });
 }
 
-function createJobPlanner(
-  { cluster, cases }: FailoverTest,
-  { jobs, keep }: NewClusterFlags,
-): (rows: { areIndependent: boolean }) => { count: number; cpus?: number } {
+function countJobs({ cluster }: FailoverTest, { jobs = 1, keep }: NewClusterFlags): number {
   const exclusiveSetting = ['port', 'containerRuntimeEndpoint'].find((name) => cluster[name] !== undefined);
-  if (exclusiveSetting !== undefined && (jobs ?? 1) > 1)
+  if (exclusiveSetting !== undefined && jobs > 1)
     throw new UsageError(
       `each job has its own cluster, so --jobs cannot be combined with the cluster setting ${exclusiveSetting}`,
       exitCodes.invalid,
     );
-  if (keep && (jobs ?? 1) > 1)
-    throw new UsageError('--keep keeps only one cluster; omit --jobs', exitCodes.invalid);
-  if (jobs !== undefined || exclusiveSetting !== undefined || keep || cases.length === 1)
-    return () => ({ count: jobs ?? 1 });
-  const capacity = readCapacity();
-  return ({ areIndependent }) => ({
-    count: areIndependent ? countJobsMax(capacity, readFreeBytes()) : 1,
-    cpus: capacity.cpus,
-  });
+  if (keep && jobs > 1) throw new UsageError('--keep keeps only one cluster; omit --jobs', exitCodes.invalid);
+  return jobs;
 }
 
 async function readTest(host: CommandHost, flags: NewClusterFlags): Promise<FailoverTest> {

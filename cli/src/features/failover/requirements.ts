@@ -50,15 +50,12 @@ type Host = Pick<CommandHost, 'world' | 'uid'>;
  */
 export async function checkMachineRequirements(
   host: Host,
-  { cases, cluster, isStrict }: Pick<FailoverTest, 'cases' | 'cluster' | 'isStrict'>,
+  { cases, cluster }: Pick<FailoverTest, 'cases' | 'cluster'>,
 ): Promise<void> {
   if (!(await host.world.disk.exists('/proc/self/ns')))
     throw new UsageError("a temporary cluster needs Linux; in Docker Compose, use './kubelab scenario run'");
-  // Unless the test runs with `--strict`, pod network faults do not require nftables. Without nftables, these
-  // faults affect only Service traffic, and print a warning.
   const requirements = cases
     .flatMap(kernelRequirementsOf)
-    .filter(({ fault }) => isStrict || !podNetworkFaults.includes(fault))
     .filter((requirement) => cluster.proxyMode === 'nftables' || !isRowDelay(requirement));
   const reasonsForNft = [
     ...requirements.map(({ fault }) => fault),
@@ -86,7 +83,7 @@ export async function chooseProxyMode(
   world: Host['world'],
   { cases }: Pick<FailoverTest, 'cases'>,
 ): Promise<{ readonly proxyMode?: 'nftables'; readonly reason?: string }> {
-  const support = await tryServiceRules(world, true);
+  const support = await tryServiceRules(world);
   if (support.is === 'unknown') return {};
   if (support.is !== 'supported')
     return { reason: 'reason' in support ? support.reason : 'nft is not installed' };

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import type { FailoverTest, Session } from '@kubelab/failover';
-import { buildStrictConfig } from '@kubelab/failover';
+import { buildClusterConfig } from '@kubelab/failover';
 import { nodeLabels, readMachine } from '@kubelab/kubelet';
 import type { CacheSettings } from '@kubelab/registry';
 import { portSpan, subnetOf } from '@kubelab/supervisor/cluster';
@@ -57,7 +57,7 @@ export class TemporaryCluster {
     const { parent, cache, warn } = options;
     requireSupportedOs(this.#host);
     await checkMachineRequirements(this.#host, test);
-    const config = test.isStrict ? await this.#strictConfig(test, warn) : test.cluster;
+    const config = await this.#buildConfig(test, warn);
     try {
       await mkdir(parent, { recursive: true });
       this.#folder = await mkdtemp(join(parent, 'kubelab-'));
@@ -116,13 +116,13 @@ export class TemporaryCluster {
   }
 
   /**
-   * Prefers the nftables mode, in which clients see connection refusals and timeouts from the kernel rather
-   * than from a userspace proxy.
+   * Prefers the nftables mode for a client, which then sees connection refusals and timeouts from the kernel
+   * rather than from a userspace proxy.
    */
-  async #strictConfig(test: FailoverTest, warn: (text: string) => void): Promise<FailoverTest['cluster']> {
+  async #buildConfig(test: FailoverTest, warn: (text: string) => void): Promise<FailoverTest['cluster']> {
     const machine = readMachine();
-    const config = buildStrictConfig(test, { ...machine, labels: nodeLabels('', machine) });
-    if (config.proxyMode !== undefined) return config;
+    const config = buildClusterConfig(test, { ...machine, labels: nodeLabels('', machine) });
+    if (config.proxyMode !== undefined || test.client === undefined) return config;
     const { reason, ...mode } = await chooseProxyMode(this.#host.world, test);
     if (reason !== undefined) warn(`kube-proxy runs in userspace mode: ${reason}.`);
     return { ...config, ...mode };

@@ -165,6 +165,10 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Hyp
   if (servicesOf(row, workload).length === 0 || isSingleStore(row, workload)) return [];
   const { container, port } = findServingContainer(row, workload);
   const probe = container.readinessProbe;
+  // On a busy machine the socket samples are late, but a probe that connected has seen the port open.
+  const probedPort = (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port;
+  const isPortProbed =
+    port === (container.ports?.find(({ name }) => name && name === probedPort)?.containerPort ?? probedPort);
   const fitsStartup = (error: Attempt, hasLoggedError: boolean): boolean => {
     if (probe === undefined && isConnectionFailure(error, workload)) return true;
     // The replicas of a store also fail requests whenever their membership changes.
@@ -190,9 +194,8 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Hyp
       // The errors of a start stop by themselves, and do not begin before the pod is ready.
       const hasStopped = Boolean(successRate(row, laterPeriod));
       if (probe && !logExcerpt && (successRate(row, earlierPeriod) ?? 0) < 1) return [];
-      // Requires a longer delay if the pod has a probe, because a passing probe suggests that the port was
-      // already open.
-      const isPortLate = closedMs > (probe ? socketSampleIntervalMs : 500);
+      // Requires a longer delay if the pod has a probe, which suggests that the port was already open.
+      const isPortLate = !isPortProbed && closedMs > (probe ? socketSampleIntervalMs : 500);
       const startErrors = hasStopped ? errorBurst : [];
       if (!isPortLate && !startErrors.some((error) => fitsStartup(error, logExcerpt !== ''))) return [];
       const closedPeriod = { fromMs: readyAtMs, toMs: firstOpenSample?.timeMs ?? readyAtMs };

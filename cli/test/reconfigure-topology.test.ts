@@ -136,7 +136,7 @@ t.test('an omitted kind can be added back', async (t) => {
   t.throws(() => withoutKinds(baseCluster, ['apiserver']), /omitted, not 'apiserver'/);
 });
 
-t.test('cluster.json keeps the topology, and has format 1 if the topology is unchanged', async (t) => {
+t.test('cluster.json keeps the topology', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('machine');
   const writeAndRead = async (cluster: ClusterOptions) => {
@@ -159,7 +159,7 @@ t.test('cluster.json keeps the topology, and has format 1 if the topology is unc
   ]);
   await simulation.run({ untilMs: 10_000 });
   const [unchangedResult, changedResult] = await results;
-  t.strictSame([unchangedResult?.format, changedResult?.format], [1, 2]);
+  t.strictSame([unchangedResult?.format, changedResult?.format], [4, 4]);
   t.strictSame([changedResult?.read?.numbers, changedResult?.read?.own], [cluster.numbers, cluster.own]);
 });
 

@@ -18,13 +18,13 @@ inputs:
   args:
     description: More arguments for `kubelab test`, one per line and without quotes, such as `--only=crash,drain`.
   prepare-runner:
-    description: Whether to install packages with apt, allow user namespaces, and unload MySQL's AppArmor profile. This uses sudo.
-    default: "true"
+    description: Whether to install packages with apt, allow user namespaces, and unload MySQL's AppArmor profile. This uses sudo, and affects the whole machine. With `auto`, only GitHub-hosted runners are prepared.
+    default: auto
 runs:
   using: composite
   steps:
     - name: Prepare the runner
-      if: inputs.prepare-runner == 'true' && inputs.merge-reports == ''
+      if: (inputs.prepare-runner == 'true' || (inputs.prepare-runner == 'auto' && runner.environment == 'github-hosted')) && inputs.merge-reports == ''
       shell: bash
       run: |
         sudo apt-get update -qq

@@ -14,20 +14,22 @@ t.test('the runtime comes from the flags or the existing cluster, and conflicts 
     [{}, undefined, { runtime: undefined }],
     [{ runtime: 'namespace' }, undefined, { runtime: 'namespace' }],
     [{ containerRuntimeEndpoint }, undefined, externalCri],
-    [{}, {}, { runtime: 'process' }],
+    [{}, { runtime: 'restricted' }, { runtime: undefined }],
+    [{}, { runtime: 'process' }, { runtime: 'process' }],
     [{}, { runtime: 'namespace' }, { runtime: 'namespace' }],
     [{}, externalCri, externalCri],
     [{ runtime: 'namespace' }, externalCri, externalCri],
     [{ containerRuntimeEndpoint: otherCriEndpoint.containerRuntimeEndpoint }, externalCri, otherCriEndpoint],
     [{ runtime: 'process', containerRuntimeEndpoint }, undefined, /cannot be used with/],
     [{ ociRuntime: 'runc' }, undefined, { runtime: 'namespace' }],
-    [{ ociRuntime: 'runc' }, {}, /created with --runtime process/],
+    [{ ociRuntime: 'runc' }, { runtime: 'restricted' }, { runtime: 'namespace' }],
     [{ ociRuntime: 'runc', runtime: 'process' }, undefined, /cannot be used with --runtime process/],
     [{ ociRuntime: 'runc' }, externalCri, /cannot be used with --container-runtime-endpoint/],
-    [{ runtime: 'namespace' }, {}, /created with --runtime process/],
-    [{ runtime: 'process' }, { runtime: 'namespace' }, /created with --runtime namespace/],
-    [{ containerRuntimeEndpoint }, { runtime: 'namespace' }, /created with --runtime namespace/],
-    [{ containerRuntimeEndpoint }, { runtime: 'process' }, /created with --runtime process/],
+    [{ runtime: 'namespace' }, { runtime: 'process' }, { runtime: 'namespace' }],
+    [{ runtime: 'process' }, { runtime: 'restricted' }, { runtime: 'process' }],
+    [{ runtime: 'process' }, { runtime: 'namespace' }, { runtime: 'process' }],
+    [{ containerRuntimeEndpoint }, { runtime: 'namespace' }, /created without --container-runtime/],
+    [{ containerRuntimeEndpoint }, { runtime: 'process' }, /created without --container-runtime/],
   ] as const;
   for (const [flags, previousOptions, expected] of cases) {
     const name = JSON.stringify([flags, previousOptions]);
@@ -36,7 +38,7 @@ t.test('the runtime comes from the flags or the existing cluster, and conflicts 
   }
 });
 
-t.test('a new cluster runs pods as containers if possible, and otherwise as processes', async (t) => {
+t.test('pods run as containers if possible, and as host processes only by choice', async (t) => {
   const unavailableFeatures: string[] = [];
   const containerSupport = { placement: 'namespaces', ociRuntime: 'runc' } as const;
   const choose = (
@@ -54,20 +56,20 @@ t.test('a new cluster runs pods as containers if possible, and otherwise as proc
     );
   t.strictSame(await choose({}, {}), { runtime: 'namespace', ...containerSupport });
   t.strictSame(await choose({ runtime: 'process' }, {}), { runtime: 'process' });
+  const restricted = { runtime: 'restricted' } as const;
   t.strictSame(
-    await choose({}, { previousOptions: {} }),
-    { runtime: 'process' },
-    'old clusters keep processes',
+    await choose({}, { previousOptions: restricted }),
+    { runtime: 'namespace', ...containerSupport },
+    'a later start uses containers',
   );
-  t.strictSame(await choose({}, { nodes: 0 }), { runtime: 'process' }, 'no node runs pods');
+  t.strictSame(await choose({ prepared: true }, { previousOptions: restricted }), restricted);
+  t.strictSame(await choose({}, { nodes: 0 }), restricted, 'no node runs pods');
   t.strictSame(unavailableFeatures, []);
-  t.strictSame(await choose({}, {}, 'a setting', 'a program'), { runtime: 'process' });
-  t.strictSame(unavailableFeatures, ['containers (pods run as host processes)']);
+  t.strictSame(await choose({}, {}, 'a setting', 'a program'), restricted);
+  t.strictSame(unavailableFeatures, ["containers (only the built-in images' own programs run)"]);
   for (const previousOptions of [undefined, { runtime: 'namespace' }] as const)
     await t.rejects(
       choose(previousOptions === undefined ? { runtime: 'namespace' } : {}, { previousOptions }, 'a setting'),
-      previousOptions === undefined
-        ? /needs a setting. --runtime process works/
-        : /needs a setting. A new cluster with --runtime process works/,
+      /needs a setting. --runtime process works/,
     );
 });

@@ -79,7 +79,16 @@ t.test('after SIGKILL, the command, its daemons, the pods and the cluster are re
   const spec = { containers: [{ name: 'c', image: 'busybox', imagePullPolicy: 'Never', command }] };
   const manifest = JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec });
   const script = 'setsid sleep 600 & until grep -s . "$TMPDIR/pid"; do sleep 0.1; done; exec sleep 600';
-  const flags = ['--nodes', '1', '--ready-timeout', '5m', '--manifests', `${t.testdirName}/pod.json`];
+  const flags = [
+    '--nodes',
+    '1',
+    '--runtime',
+    'process',
+    '--ready-timeout',
+    '5m',
+    '--manifests',
+    `${t.testdirName}/pod.json`,
+  ];
   const { child, waitForOutput, closed } = startCommand(
     t,
     [...kubelabCommand, 'test', ...flags, '--', 'sh', '-c', script],

@@ -352,7 +352,7 @@ async function startNodes(
   const dns = await startDnsServer(nodeOptions);
   startup.runningComponents.push(dns);
   for (let index = 1; index <= nodes; index += 1) {
-    const node = await startNode({ ...nodeOptions, dns }, index);
+    const node = await startNode({ ...nodeOptions, dns, runtime: startup.options.runtime }, index);
     startup.runningComponents.push(node);
     startup.proxies.push(node.faults);
   }

@@ -9,9 +9,12 @@ import { startKubelet, stopAllPods } from '@kubelab/kubelet';
 import { groups } from '@kubelab/pki';
 import type { Address, TlsMaterial, World } from '@kubelab/world';
 import type { Credentials } from './credentials.js';
+import type { CheckedOptions } from './options.js';
 import type { Subnet } from './subnets.js';
 
 const containerRestartBackoffMs = 1_000;
+const restrictionRemedies =
+  "For containers, use a cluster of 'kubelab up'. To run pods as host processes that can change your files, add --runtime process, or pass runtime: 'process' to startCluster()";
 
 /** Returns the configuration with which a component starts. `host` defaults to the component's name. */
 export type ComponentConfigFactory = (
@@ -56,7 +59,7 @@ export function startDnsServer({
 
 /** Starts a kubelet and a kube-proxy. stop() also kills the pods' processes. */
 export async function startNode(
-  options: NodeOptions & { readonly dns: RunningDns },
+  options: NodeOptions & { readonly dns: RunningDns } & Pick<CheckedOptions, 'runtime'>,
   index: number,
 ): Promise<RunningComponent & Pick<RunningKubeProxy, 'faults'>> {
   const { world, credentials, componentConfig, subnet, imageDirectory } = options;
@@ -72,6 +75,8 @@ export async function startNode(
       nodeIp,
     ),
     ...sharedConfig,
+    runtime: options.runtime,
+    restrictionRemedies,
     podCidr: subnet.podCidr(index),
     dataDirectory,
     imageDirectory,

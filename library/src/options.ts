@@ -15,10 +15,15 @@ export interface StartOptions {
   /** The version of Kubernetes, such as `'1.37'` (docs/reference/versions.md). Default: 1.34. */
   readonly kubernetesVersion?: string | undefined;
   /**
-   * The number of nodes with a kubelet and a kube-proxy, 0 to 20. Their pods run as processes of this
-   * machine. Default: 0, so pods are stored but stay Pending.
+   * The number of nodes with a kubelet and a kube-proxy, 0 to 20. Default: 0, so pods are stored but stay
+   * Pending.
    */
   readonly nodes?: number | undefined;
+  /**
+   * With `'process'`, the pods of `nodes` can run any command, as processes of this machine that can change
+   * your files. By default, only the built-in images' own programs run.
+   */
+  readonly runtime?: 'process' | undefined;
   /**
    * The number of simulated nodes, 0 to 1,000. Their pods become ready without images and processes. If
    * `nodes` is set too, simulated nodes only get pods that tolerate the taint `hollow.kubelab.dev/node`.
@@ -75,6 +80,7 @@ export interface CheckedOptions {
   readonly name: string;
   readonly kubernetesVersion: { readonly minor: number; readonly isStrict: boolean };
   readonly nodes: number;
+  readonly runtime: 'process' | 'restricted';
   readonly simulatedNodes: number;
   /** The rules are checked when the simulated nodes have started. */
   readonly podRules: StartOptions['podRules'];
@@ -99,6 +105,7 @@ type KnownOptions = { readonly [K in keyof Required<StartOptions>]: true };
 const knownOptions: KnownOptions = {
   name: true,
   nodes: true,
+  runtime: true,
   simulatedNodes: true,
   podRules: true,
   controllers: true,
@@ -136,8 +143,11 @@ export function checkOptions(options: StartOptions, controllerNames: readonly st
     throw invalidOption('logLevel', `one of ${logLevels.join(', ')}`, logLevel);
   if (typeof scheduler !== 'boolean') throw invalidOption('scheduler', 'true or false', scheduler);
   if (typeof faultObjects !== 'boolean') throw invalidOption('faultObjects', 'true or false', faultObjects);
+  const { runtime } = options;
+  if (runtime !== undefined && runtime !== 'process') throw invalidOption('runtime', "'process'", runtime);
   return {
     name,
+    runtime: runtime ?? 'restricted',
     kubernetesVersion: checkVersion(options.kubernetesVersion),
     logLevel,
     scheduler,

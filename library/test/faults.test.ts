@@ -15,7 +15,7 @@ udp.on('message', (data, from) => udp.send(data, from.port, from.address)).bind(
 net.createServer({ allowHalfOpen: true }, (socket) => socket.on('error', () => {}).pipe(socket)).listen(${port}, host);`;
 
 t.test('faults can be injected into an in-process cluster', async (t) => {
-  const cluster = await startCluster({ nodes: 1 });
+  const cluster = await startCluster({ nodes: 1, runtime: 'process' });
   t.teardown(() => cluster.stop());
   const config = new KubeConfig();
   config.loadFromString(cluster.kubeconfig.text);

@@ -235,6 +235,7 @@ t.test('a node runs pods; stop() kills their processes', async (t) => {
 const invalidOptions: readonly (readonly [object, RegExp])[] = [
   [{ nodes: -1 }, /^nodes must be a whole number from 0 to 20, not -1$/],
   [{ nodes: 21 }, /^nodes must be a whole number from 0 to 20, not 21$/],
+  [{ runtime: 'namespace' }, /^runtime must be 'process', not 'namespace'$/],
   [{ nodes: 1.5 }, /^nodes must be/],
   [{ nodes: '1' }, /^nodes must be a whole number from 0 to 20, not '1'$/],
   [{ port: 65_536 }, /^port must be a whole number from 0 to 65535, not 65536$/],

@@ -15,10 +15,27 @@ t.test('the state of the first release is read, and its file becomes private', a
   const directory = t.testdir();
   copyFileSync(format1Fixture, `${directory}/cluster.json`);
   const cluster = await readCluster(world, directory);
-  t.match(cluster, { port: 26443, nodes: 1, hollowNodes: 0, runtime: 'process', dataDirectory: directory });
+  t.match(cluster, {
+    port: 26443,
+    nodes: 1,
+    hollowNodes: 0,
+    runtime: 'restricted',
+    dataDirectory: directory,
+  });
   if (cluster !== undefined) await writeCluster(world, cluster);
   t.strictSame(await readCluster(world, directory), cluster);
   t.equal(statSync(`${directory}/cluster.json`).mode & 0o777, 0o600);
+});
+
+t.test('the runtime `process` of an earlier release does not count as a choice', async (t) => {
+  const directory = t.testdir();
+  const readRuntime = async (format: number, runtime: string) => {
+    writeFileSync(`${directory}/cluster.json`, JSON.stringify({ format, port: 6443, nodes: 1, runtime }));
+    return (await readCluster(world, directory))?.runtime;
+  };
+  t.equal(await readRuntime(3, 'process'), 'restricted');
+  t.equal(await readRuntime(3, 'namespace'), 'namespace');
+  t.equal(await readRuntime(4, 'process'), 'process');
 });
 
 t.test('a newer format and a damaged file each have their own error message', async (t) => {

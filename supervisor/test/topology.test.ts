@@ -41,7 +41,7 @@ t.test('pods with their own namespaces have addresses outside of the loopback ne
     argsOf('namespace'),
     /--pod-cidr 10\.64\.2\.0\/24 --runtime namespace --service-cidr 10\.96\.0\.0\/16/,
   );
-  t.notMatch(argsOf('process'), /--runtime/);
+  t.match(argsOf('process'), /--runtime process/);
 });
 
 t.test("components that need the host network get the egress proxy's socket", async (t) => {

@@ -5,7 +5,7 @@ import {
   ociRuntimeNames,
   placements,
   proxyModes,
-  runtimeNames,
+  runtimeChoices,
 } from '@kubelab/supervisor/cluster';
 import { optionalKinds } from '@kubelab/supervisor/kinds';
 import { UsageError } from '@kubelab/terminal';
@@ -108,8 +108,8 @@ function addPodOptions(command: Command): void {
     .addOption(
       new Option(
         '--runtime <name>',
-        'how pods run: `namespace` runs containers from images (the default, if this machine supports it); `process` runs host processes',
-      ).choices(runtimeNames),
+        'how pods run: `namespace` runs containers from images (the default, if this machine supports it); `process` runs host processes, which can change your files',
+      ).choices(runtimeChoices),
     )
     .addOption(
       new Option(

@@ -22,8 +22,14 @@ export function addClusterFlags(command: Command): Command {
     .option('--pod-rules <file>', 'YAML file that defines how pods on simulated nodes behave')
     .option(
       '--nodes <n>',
-      'number of nodes whose pods run as host processes (default: 0)',
+      "number of nodes that run the built-in images' own programs (default: 0)",
       numberWithin({ min: 0, max: nodesMax }),
+    )
+    .addOption(
+      new Option(
+        '--runtime <name>',
+        'let the pods of --nodes run any command, as host processes that can change your files',
+      ).choices(['process']),
     )
     .option(
       '--controllers <names>',

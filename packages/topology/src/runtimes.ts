@@ -1,5 +1,10 @@
-/** The ways in which a node runs pods (docs/tasks/runtimes.md). */
-export const runtimeNames = ['process', 'namespace'] as const;
+/** The runtimes that a user can choose (docs/tasks/runtimes.md). */
+export const runtimeChoices = ['process', 'namespace'] as const;
+/**
+ * The ways in which a node runs pods. `restricted` applies if there are no containers and the user has not
+ * chosen `process`. It runs only the built-in images' own programs, as host processes.
+ */
+export const runtimeNames = [...runtimeChoices, 'restricted'] as const;
 export type RuntimeName = (typeof runtimeNames)[number];
 
 /** The programs that can run a container's OCI bundle, in the order of preference. */

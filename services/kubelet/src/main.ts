@@ -86,8 +86,8 @@ void runComponent({
     network: { kind: 'string', description: 'loopback or interface', default: 'loopback' },
     runtime: {
       kind: 'string',
-      description: 'process or namespace (docs/tasks/runtimes.md)',
-      default: 'process',
+      description: 'namespace, process or restricted (docs/tasks/runtimes.md)',
+      default: 'restricted',
     },
     'oci-runtime': {
       kind: 'string',
@@ -205,7 +205,7 @@ void runComponent({
       throw new FlagError(`--network must be loopback or interface, not '${network}'`);
     const runtime = runtimeNames.find((name) => name === flags.runtime);
     if (runtime === undefined)
-      throw new FlagError(`--runtime must be ${runtimeNames.join(' or ')}, not '${flags.runtime}'`);
+      throw new FlagError(`--runtime must be one of ${runtimeNames.join(', ')}, not '${flags.runtime}'`);
     const endpoint = flags['container-runtime-endpoint'];
     const runtimeSocket = endpoint === '' ? undefined : parseSocketPath(endpoint);
     if (endpoint !== '' && runtimeSocket === undefined)

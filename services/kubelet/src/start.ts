@@ -73,8 +73,10 @@ export interface KubeletConfig extends ComponentConfig {
   /** The node's IPv6 addresses, in a cluster with both IP families. Needs the namespace runtime. */
   readonly ipv6?: NodeIpv6Config | undefined;
   readonly network: NetworkMode;
-  /** Default: `process`. */
+  /** Default: `restricted`. */
   readonly runtime?: RuntimeName;
+  /** Tells the user how to run the pods that the runtime `restricted` refuses. */
+  readonly restrictionRemedies?: string;
   /**
    * The program that runs the containers of the namespace runtime. Defaults to the first available of crun,
    * runc and the built-in runtime.
@@ -347,7 +349,7 @@ async function openNodeRuntime(
 ): Promise<OpenedRuntime & { readonly faults: NodeFaults }> {
   const problem = await finishPowerOff(world, config);
   if (problem !== undefined) config.telemetry.log.warn({}, problem);
-  const { runtime = 'process', serviceCidr = '', clusterDns = noClusterDns } = config;
+  const { runtime = 'restricted', serviceCidr = '', clusterDns = noClusterDns } = config;
   const openedRuntime = await openRuntime({
     ...config,
     world,

@@ -167,7 +167,7 @@ t.test('a new pause process increments the attempt of its sandbox', async (t) =>
   const dataDirectory = freshDirectory();
   t.teardown(() => world.disk.remove(dataDirectory));
   await world.disk.makeDirectory(dataDirectory);
-  const options = { world, dataDirectory, podCidr: '10.0.0.0/24' };
+  const options = { world, dataDirectory, podCidr: '10.0.0.0/24', nodeIp: '10.0.0.1' };
   const inventory = new Inventory<PodSandbox & { pause?: ProcessReference }>(
     options,
     async (_id, file) => file,
@@ -193,7 +193,8 @@ t.test('after each boot of the node, pods get addresses that none of them had be
   const dataDirectory = freshDirectory();
   t.teardown(() => world.disk.remove(dataDirectory));
   const boot = async (podCidr = '10.0.0.0/24') => {
-    const inventory = new Inventory<PodSandbox>({ world, dataDirectory, podCidr }, async (_id, file) => file);
+    const options = { world, dataDirectory, podCidr, nodeIp: '10.0.0.1' };
+    const inventory = new Inventory<PodSandbox>(options, async (_id, file) => file);
     await world.disk.makeDirectory(inventory.podsDirectory);
     await inventory.loadFromDisk({ container: async () => {} });
     return inventory;

@@ -28,7 +28,10 @@ function copyFixtureTo(dataDirectory: string, editRecord = (text: string) => tex
 }
 
 const createInventory = (dataDirectory: string) =>
-  new Inventory<PodSandbox>({ world, dataDirectory, podCidr: '127.90.1.0/24' }, async (_id, file) => file);
+  new Inventory<PodSandbox>(
+    { world, dataDirectory, podCidr: '127.90.1.0/24', nodeIp: '127.90.1.1' },
+    async (_id, file) => file,
+  );
 
 t.test('a kubelet finds the pods that a kubelet of the first release left running', async (t) => {
   const dataDirectory = t.testdir();

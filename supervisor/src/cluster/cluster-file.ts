@@ -57,7 +57,7 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
   const hollowNodes = typeof document.hollowNodes === 'number' ? document.hollowNodes : 0;
   const schedulerConfig = typeof document.schedulerConfig === 'string' ? document.schedulerConfig : undefined;
   const dnsUpstream = typeof document.dnsUpstream === 'string' ? document.dnsUpstream : undefined;
-  const runtime = runtimeNames.find((name) => name === document.runtime) ?? 'process';
+  const runtime = runtimeNames.find((name) => name === document.runtime) ?? 'restricted';
   const proxyMode = proxyModes.find((name) => name === document.proxyMode);
   const ociRuntime = ociRuntimeNames.find((name) => name === document.ociRuntime);
   const placement = placements.find((name) => name === document.placement);
@@ -127,9 +127,11 @@ const isIntact = (content: ClusterFileContent): content is ClusterDocument =>
 
 /** Converts the fields of a cluster.json of an earlier format. */
 function convertToLatest(fields: Record<string, unknown>): Record<string, unknown> {
+  // `process` was also the fallback for machines without containers, so it does not count as a choice.
+  const converted = fields.runtime === 'process' ? { ...fields, runtime: 'restricted' } : fields;
   return fields.containers === true || fields.byHand === true
-    ? fields
-    : { ...fields, sharedHostPaths: ['/'] };
+    ? converted
+    : { ...converted, sharedHostPaths: ['/'] };
 }
 
 async function readClusterFile({ disk }: World, path: string): Promise<ClusterFileContent> {

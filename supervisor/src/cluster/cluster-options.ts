@@ -30,7 +30,7 @@ export interface ClusterOptions {
   readonly schedulerConfig?: string | undefined;
   /** The absolute path of the directory with the cluster's data. */
   readonly dataDirectory: string;
-  /** How nodes run pods (docs/tasks/runtimes.md). Default: `process`. */
+  /** How nodes run pods (docs/tasks/runtimes.md). Default: `restricted`. */
   readonly runtime?: RuntimeName;
   /**
    * The address of containerd or CRI-O, which runs the pods of the nodes. Only with the runtime `namespace`.

@@ -5,7 +5,7 @@ export {
   type OciRuntimeName,
   ociRuntimeNames,
   type RuntimeName,
-  runtimeNames,
+  runtimeChoices,
 } from '@kubelab/topology';
 export { addressText, local, networkOf, ports, subnetOf } from './addresses.js';
 export { type Renewal, startCertificateRenewal } from './certificate-renewal.js';

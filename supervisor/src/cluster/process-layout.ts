@@ -95,7 +95,7 @@ function runtimeSettingsOf(options: ClusterOptions): Partial<Settings> {
     const dnsAddresses = Array.from({ length: dnsServers }, (_, index) =>
       networkLayoutOf(options).dnsListen(index),
     );
-    return { dnsEndpoints: dnsAddresses.join(',') };
+    return { runtime: options.runtime, dnsEndpoints: dnsAddresses.join(',') };
   }
   return {
     runtime: 'namespace',

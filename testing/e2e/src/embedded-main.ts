@@ -4,7 +4,11 @@ import type * as Library from 'kubelab';
 // Imports the published bundle. Loading the individual modules would take more time than the cluster's start.
 const bundle = new URL('../../../../dist/library.mjs', import.meta.url);
 const { startCluster }: typeof Library = await import(bundle.href);
-const cluster = await startCluster({ nodes: Number(process.argv[2]), readyTimeoutMs: 120_000 });
+const cluster = await startCluster({
+  nodes: Number(process.argv[2]),
+  runtime: 'process',
+  readyTimeoutMs: 120_000,
+});
 const stop = () => void cluster.stop().then(() => process.exit());
 // The test disconnects to stop the cluster. The same happens when the test is killed.
 process.once('disconnect', stop);

@@ -22,7 +22,7 @@ t.test('a cluster starts, runs workloads, and leaves nothing behind after `down`
   try {
     const startupWarnings = await session.up();
     t.comment(startupWarnings);
-    assert.doesNotMatch(startupWarnings, /pods run as host processes/);
+    assert.doesNotMatch(startupWarnings, /only the built-in images/);
     await assertBasicWorkflow(t, session);
     if (system.runsApplications) await runApplications(t, session);
   } catch (error) {

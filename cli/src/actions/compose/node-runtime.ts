@@ -14,9 +14,10 @@ export async function chooseRuntime(
   { runtime: requestedRuntime, proxyMode, nodesFolder }: NodeOptions,
 ): Promise<RuntimeName> {
   const recordedRuntime = (await readClusterIfIntact(world, dataDirectory))?.runtime;
-  // `nodesFolder` is unset with Docker Swarm, where pods run as processes by default.
+  const earlierChoice = recordedRuntime === 'restricted' ? undefined : recordedRuntime;
+  // `nodesFolder` is unset with Docker Swarm, whose nodes lack the privileges for containers by default.
   const runtime =
-    requestedRuntime || recordedRuntime || (nodesFolder === undefined ? 'process' : 'namespace');
+    requestedRuntime || earlierChoice || (nodesFolder === undefined ? 'restricted' : 'namespace');
   if (proxyMode === 'nftables' && runtime !== 'namespace')
     throw new UsageError(
       'KUBELAB_PROXY_MODE=nftables needs KUBELAB_RUNTIME=namespace, because pods need a network of their own (docs/tasks/runtimes.md). Without KUBELAB_PROXY_MODE, Services work with both runtimes',

@@ -53,7 +53,7 @@ export async function printJoinCommand(
       );
     if (cluster.containers !== true && cluster.runtime !== 'namespace')
       terminal.progress(
-        `warning: with --runtime process, pods and Services have loopback addresses. The new node's pods will run, but cannot reach any Service, including the API and DNS. Unless you started this cluster as root, keep traffic for the new node's pods from leaving this machine: sudo ip route replace unreachable ${joinNetwork.joinedPodRange}`,
+        `warning: without containers, pods and Services have loopback addresses. The new node's pods will run, but cannot reach any Service, including the API and DNS. Unless you started this cluster as root, keep traffic for the new node's pods from leaving this machine: sudo ip route replace unreachable ${joinNetwork.joinedPodRange}`,
       );
     const { items: nodes } = await client.for<Node>(nodeKind).list();
     const steps = buildJoinSteps(joinNetwork, { token, caPem: tls.caPem, nodes });

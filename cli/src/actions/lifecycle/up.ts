@@ -6,8 +6,10 @@ import {
   type KnownCluster,
   keepDamagedClusterFile,
   loadOperatorTls,
+  networkOf,
   placementOf,
   preparePki,
+  readClusterIfIntact,
   writeCluster,
 } from '@kubelab/supervisor/cluster';
 import { connectSupervisor } from '@kubelab/supervisor/control';
@@ -173,9 +175,14 @@ async function prepareStart(
   // Takes the command lock, because a `kubelab restore` can outlive a killed supervisor and still be writing
   // to the etcd data directories.
   if (!prepared)
-    await withCommandLock(host, { target: dataDirectory, command: 'up' }, () =>
-      restorePendingBackup(host, cluster, tls.caPem),
-    );
+    await withCommandLock(host, { target: dataDirectory, command: 'up' }, async () => {
+      const previous = await readClusterIfIntact(world, dataDirectory);
+      if (previous !== undefined && networkOf(previous).podRange !== networkOf(cluster).podRange) {
+        const { changeRuntime } = await import('../../features/backup/runtime-change.js');
+        await changeRuntime(host, { previous, cluster, caPem: tls.caPem });
+      }
+      await restorePendingBackup(host, cluster, tls.caPem);
+    });
   const subnetReservation = await reserveSubnet(world, cluster, tls);
   if (
     subnetReservation === undefined &&
@@ -234,7 +241,7 @@ export async function upDetached(
   const { untilExitOf, startedAtMs } = options;
   const { world } = host;
   const { tls, release } = await prepareStart(host, cluster, options);
-  // The background process reads the components from cluster.json.
+  // The background process reads the components and the runtime from cluster.json.
   await writeCluster(world, cluster);
   // Releases the folder and the addresses. The background process claims them before it writes anything.
   await release();
@@ -256,8 +263,6 @@ export async function upDetached(
       dataDirectory,
       '--hollow-nodes',
       String(hollowNodes),
-      '--runtime',
-      cluster.runtime ?? 'process',
       '--ip-families',
       cluster.ipFamilies ?? 'ipv4',
       ...(endpoint === undefined ? [] : ['--container-runtime-endpoint', endpoint]),

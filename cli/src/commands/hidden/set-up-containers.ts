@@ -1,4 +1,4 @@
-import { defaultMembers, defaultNodes, proxyModes, runtimeNames } from '@kubelab/supervisor/cluster';
+import { defaultMembers, defaultNodes, proxyModes, runtimeChoices } from '@kubelab/supervisor/cluster';
 import { Option } from 'commander';
 import type { ContainerOptions } from '../../features/compose/set-up-files.js';
 import type { AddCommand } from '../../flags/add-command.js';
@@ -35,7 +35,7 @@ export const addSetUpContainersCommand: AddCommand = (program, host, getDataDire
     .option('--any-address', 'for the Swarm stack, whose containers have no fixed addresses', false)
     .addOption(
       new Option('--runtime <name>', 'how nodes run pods (default: unchanged)').choices([
-        ...runtimeNames,
+        ...runtimeChoices,
         '',
       ]),
     )

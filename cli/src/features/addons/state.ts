@@ -76,11 +76,11 @@ function describePodProblem({ metadata: { namespace, name }, spec, status }: Pod
 /** Returns why the nodes cannot run images, with the remedy, or undefined if they can. */
 export function explainNoImageSupport(nodes: readonly Node[], inContainers: boolean): string | undefined {
   const runtimes = nodes.map(({ status }) => status?.nodeInfo?.containerRuntimeVersion.split(':')[0]);
-  // The runtime 'process' runs pods as host processes, and 'hollow' only simulates them.
-  if (runtimes.some((runtime) => runtime !== 'process' && runtime !== 'hollow')) return undefined;
-  if (!runtimes.includes('process')) return "add-ons need a node that runs pods: 'kubelab add node'";
+  const realRuntimes = runtimes.filter((runtime) => runtime !== 'hollow');
+  if (realRuntimes.some((runtime) => runtime !== 'process' && runtime !== 'restricted')) return undefined;
+  if (realRuntimes.length === 0) return "add-ons need a node that runs pods: 'kubelab add node'";
   const remedy = inContainers
     ? "set KUBELAB_RUNTIME=namespace, and run 'docker compose up' again"
-    : "start one with 'kubelab --name NAME up --runtime namespace'; 'kubelab doctor' lists the requirements";
+    : "restart it with 'kubelab up --runtime namespace'; 'kubelab doctor' lists the requirements";
   return `add-ons are container images, but this cluster runs pods as processes. They need a cluster with containers: ${remedy}`;
 }

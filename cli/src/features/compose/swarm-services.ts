@@ -25,7 +25,7 @@ const caSigning = { file: 'ca.key', flags: /^cluster-signing-/ };
 
 const settings = {
   ...tuningExpressions,
-  runtime: `\${KUBELAB_RUNTIME:-process}`,
+  runtime: `\${KUBELAB_RUNTIME:-restricted}`,
   clusterCidr: containerRanges.clusterCidr,
 };
 

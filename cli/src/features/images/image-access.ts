@@ -126,7 +126,7 @@ function requireImageStore({ runtime, containers, containerRuntimeEndpoint }: Cl
     throw new UsageError(
       containers === true
         ? "this cluster runs pods as processes, so it has no images; to run containers, use 'KUBELAB_RUNTIME=namespace docker compose up'"
-        : 'this cluster runs pods as host processes, so it has no images; to create a cluster with containers, run: kubelab up --name containers --runtime namespace',
+        : 'this cluster runs pods as host processes, so it has no images; to run containers, restart it with --runtime namespace',
     );
   if (containerRuntimeEndpoint !== undefined)
     throw new UsageError(

@@ -38,7 +38,11 @@ function containerRuntimeFinding(
   const subject = 'containers';
   if (runtime !== 'namespace') {
     const advice = ["add KUBELAB_RUNTIME=namespace to .env, and run 'docker compose up -d' again"];
-    return { subject, ok: false, text: 'are disabled, so pods run as processes on their nodes', advice };
+    const effect =
+      runtime === 'process'
+        ? 'pods run as processes on their nodes'
+        : "only the built-in images' own programs run";
+    return { subject, ok: false, text: `are disabled, so ${effect}`, advice };
   }
   // A ready kubelet proves that containers work, because it would not start without the privileges for them.
   if (components.some(({ kind, ready }) => kind === 'kubelet' && ready))

@@ -18,7 +18,7 @@ import { selfTest } from './self-test.adapter.js';
 import { readOutcomes, writeOutcomes } from './self-test-cache.js';
 
 export interface ContainerRequirements {
-  /** The options of the cluster's last start, if the cluster runs pods as containers. */
+  /** The options of the cluster's last start. */
   readonly previousOptions: ClusterOptions | undefined;
   /** The OCI runtime that the user requested, if any. */
   readonly ociRuntime: OciRuntimeName | undefined;
@@ -51,10 +51,10 @@ export async function detectContainerSupport(
     selfTest,
     prefersOwnNetwork,
   };
-  const mayChoosePlacement = host.uid === 0 && previousOptions === undefined;
+  const mayChoosePlacement = host.uid === 0 && previousOptions?.runtime !== 'namespace';
   return findWorkingRuntime(
     checks,
-    mayChoosePlacement ? undefined : placementOf(host, previousOptions ?? { runtime: 'namespace' }),
+    mayChoosePlacement ? undefined : placementOf(host, { ...previousOptions, runtime: 'namespace' }),
   );
 }
 

@@ -27,7 +27,7 @@ export type MachineFacts =
   | { readonly unsupported: string }
   | {
       readonly containers: ContainerFacts | UnmetRequirements;
-      /** The existing cluster was made with the process runtime. */
+      /** The user has chosen the process runtime for the existing cluster. */
       readonly usesProcessRuntime: boolean;
       /** Whether this user may listen on ports below 1024. */
       readonly canUseLowPorts: boolean;

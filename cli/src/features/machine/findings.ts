@@ -40,7 +40,9 @@ export function findingsOf(facts: MachineFacts): Finding[] {
       ? [
           failedCheck(
             'containers',
-            'do not work, so pods run as host processes. Containers need:',
+            usesProcessRuntime
+              ? 'do not work, and this cluster runs pods as host processes. Containers need:'
+              : "do not work, so only the built-in images' own programs run. Containers need:",
             ...containers.missing,
           ),
         ]
@@ -53,8 +55,8 @@ export function findingsOf(facts: MachineFacts): Finding[] {
             ? [
                 failedCheck(
                   'this cluster',
-                  'was created to run pods as host processes',
-                  "delete it with 'kubelab down --wipe'; a new cluster will use containers",
+                  'runs pods as host processes',
+                  'to use containers, restart it with --runtime namespace',
                 ),
               ]
             : []),

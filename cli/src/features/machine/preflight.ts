@@ -77,16 +77,13 @@ export async function requireCompatibleRuntime(world: World, cluster: ClusterOpt
   if (cluster.proxyMode === 'nftables') await requireNftablesSupport(world, cluster);
 }
 
-async function requireNftablesSupport(
-  world: World,
-  { runtime, strict = false }: ClusterOptions,
-): Promise<void> {
+async function requireNftablesSupport(world: World, { runtime }: ClusterOptions): Promise<void> {
   if (runtime !== 'namespace')
     throw new UsageError(
       '--proxy-mode nftables needs --runtime namespace: without a network of their own, pods have loopback addresses, which the kernel does not translate. --proxy-mode userspace works with both',
       2,
     );
-  const support = await tryServiceRules(world, strict);
+  const support = await tryServiceRules(world);
   if (support.is === 'not-installed')
     throw new UsageError(
       '--proxy-mode nftables needs the program nft (Debian: nftables). --proxy-mode userspace works without it',

@@ -10,12 +10,12 @@ export type ContainerSupport =
   | { readonly missing: readonly string[] };
 
 /**
- * Returns the runtime for `kubelab up`. A new cluster runs pods as containers (the `namespace` runtime) if
- * this machine supports that, and otherwise as host processes. Rejects with UsageError if the user asked for
- * something that is not possible.
+ * Returns the runtime for `kubelab up`. Unless the user has chosen a runtime, pods run as containers (the
+ * `namespace` runtime) if this machine supports that. Otherwise the runtime is `restricted`, and the next
+ * start tries again. Rejects with UsageError if containers are needed but not available.
  */
 export async function resolveRuntime(
-  flags: RuntimeOptions,
+  flags: RuntimeOptions & { readonly prepared?: boolean },
   cluster: { readonly previousOptions: RuntimeOptions | undefined; readonly nodes: number },
   machine: {
     checkContainers(runtimeChoice: RuntimeOptions): Promise<ContainerSupport>;
@@ -24,27 +24,24 @@ export async function resolveRuntime(
 ): Promise<ResolvedRuntime> {
   const chosen = chooseRuntime(flags, cluster.previousOptions);
   if (chosen.runtime === 'process') return { runtime: 'process' };
-  // A cluster with only hollow nodes runs no pods, so it needs no containers.
-  if (chosen.runtime === undefined && cluster.nodes === 0) return { runtime: 'process' };
+  // Hollow nodes need no containers. With `prepared`, the parent process has already looked for them.
+  if (chosen.runtime === undefined && (cluster.nodes === 0 || flags.prepared))
+    return { runtime: 'restricted' };
   const containerSupport = await machine.checkContainers(chosen);
   if (!('missing' in containerSupport)) return { ...chosen, ...containerSupport, runtime: 'namespace' };
-  const missingText = containerSupport.missing.join('; ');
-  const alternative =
-    cluster.previousOptions === undefined ? '--runtime process' : 'A new cluster with --runtime process';
   if (chosen.runtime !== undefined)
     throw new UsageError(
-      `--runtime namespace needs ${missingText}. ${alternative} works without it (docs/tasks/runtimes.md)`,
+      `--runtime namespace needs ${containerSupport.missing.join('; ')}. --runtime process works without it (docs/tasks/runtimes.md)`,
     );
-  machine.onUnavailable('containers (pods run as host processes)');
-  return { runtime: 'process' };
+  machine.onUnavailable("containers (only the built-in images' own programs run)");
+  return { runtime: 'restricted' };
 }
 
 /**
  * Returns the runtime that the flags and the cluster determine, or an undefined runtime if the choice depends
- * on what this machine supports. `previousOptions` are the options of the cluster's last start. The runtime
- * of an existing cluster cannot change, because addresses differ between runtimes and are part of
- * certificates and stored Services. A cluster that uses containerd or CRI-O counts as `namespace`, because
- * its pods also have their own network namespaces.
+ * on what this machine supports. `previousOptions` are the options of the cluster's last start. A cluster
+ * that uses containerd or CRI-O counts as `namespace`, because its pods also have their own network
+ * namespaces.
  */
 export function chooseRuntime(
   flags: RuntimeOptions,
@@ -58,27 +55,13 @@ export function chooseRuntime(
       `--oci-runtime cannot be used with ${endpoint === undefined ? '--runtime process' : '--container-runtime-endpoint'}`,
       2,
     );
-  const needsContainers = endpoint !== undefined || flags.ociRuntime !== undefined;
-  const runtime = flags.runtime ?? (needsContainers ? 'namespace' : undefined);
-  const existingRuntime = previousOptions === undefined ? undefined : (previousOptions.runtime ?? 'process');
-  const changesRuntime =
-    existingRuntime !== undefined && runtime !== undefined && runtime !== existingRuntime;
-  if (
-    changesRuntime ||
-    (existingRuntime !== undefined &&
-      endpoint !== previousOptions?.containerRuntimeEndpoint &&
-      !hasEndpoint(previousOptions))
-  )
+  // A cluster may change its endpoint, but cannot add one: its pods' records belong to kubelab's runtimes.
+  if (endpoint !== undefined && previousOptions && previousOptions.containerRuntimeEndpoint === undefined)
     throw new UsageError(
-      `this cluster was created with --runtime ${existingRuntime}; delete it with 'kubelab down --wipe', or start another one with --name NAME`,
+      "this cluster was created without --container-runtime-endpoint; delete it with 'kubelab down --wipe', or start another one with --name NAME",
       2,
     );
-  const runtimeChoice = runtime ?? existingRuntime;
-  return endpoint === undefined
-    ? { runtime: runtimeChoice }
-    : { runtime: runtimeChoice, containerRuntimeEndpoint: endpoint };
+  if (endpoint !== undefined) return { runtime: 'namespace', containerRuntimeEndpoint: endpoint };
+  const runtime = flags.runtime ?? (flags.ociRuntime === undefined ? previousOptions?.runtime : 'namespace');
+  return { runtime: runtime === 'restricted' ? undefined : runtime };
 }
-
-/** A cluster that was made with a CRI endpoint may change that endpoint. Other clusters cannot add one. */
-const hasEndpoint = (previousOptions: RuntimeOptions | undefined) =>
-  previousOptions?.containerRuntimeEndpoint !== undefined;

@@ -16,6 +16,7 @@ export interface ClusterFlags {
   readonly simulatedNodes?: number;
   readonly podRules?: string;
   readonly nodes?: number;
+  readonly runtime?: 'process';
   readonly controllers?: boolean | readonly string[];
   readonly scheduler?: boolean;
   /** Only `kubelab test` has this flag. */
@@ -41,6 +42,7 @@ export function startOptionsOf(flags: ClusterFlags, resolvePath: (path: string) 
     simulatedNodes: flags.simulatedNodes,
     podRules: optionalPath(flags.podRules),
     nodes: flags.nodes,
+    runtime: flags.runtime,
     controllers: flags.controllers,
     scheduler: flags.scheduler,
     faultObjects: flags.faultObjects,

@@ -28,15 +28,6 @@ function priorityClass(name: string, value: number, description: string): readon
   ];
 }
 
-/**
- * Builds a RuntimeClass, with which a pod selects one of the kubelet's container runtimes
- * (docs/tasks/runtimes.md). The handler has the same name.
- */
-function runtimeClass(name: string): readonly [KindInfo, KubeObject] {
-  const metadata = { name };
-  return [runtimeClassKind, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata, handler: name }];
-}
-
 /** Admission needs these PriorityClasses, so they are created before the server becomes ready. */
 export const systemPriorityClasses: DesiredObjects = [
   priorityClass('system-cluster-critical', 2_000_000_000, 'For what the cluster needs, on any of its nodes.'),
@@ -44,12 +35,19 @@ export const systemPriorityClasses: DesiredObjects = [
 ];
 
 /**
- * Objects that kube-apiserver does not create: kubelab's RuntimeClasses, and the default ServiceAccounts, so
+ * Objects that kube-apiserver does not create: kubelab's RuntimeClass, and the default ServiceAccounts, so
  * that the first pods need not wait for the service account controller.
  */
 export const objectsForPods: DesiredObjects = [
-  runtimeClass('process'),
-  runtimeClass('namespace'),
+  [
+    runtimeClassKind,
+    {
+      apiVersion: 'node.k8s.io/v1',
+      kind: 'RuntimeClass',
+      metadata: { name: 'namespace' },
+      handler: 'namespace',
+    },
+  ],
   ...systemNamespaces.map((namespace): readonly [KindInfo, KubeObject] => [
     serviceAccountKind,
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } },

@@ -56,7 +56,7 @@ const pruneEveryMs = 60_000;
 
 /**
  * The objects that a cluster gets beyond those of kube-apiserver: the `roles` of kubelab's components, or
- * `all`, which adds a StorageClass, RuntimeClasses and the service accounts of the system namespaces.
+ * `all`, which adds a StorageClass, a RuntimeClass and the service accounts of the system namespaces.
  */
 export type ExtraObjects = 'none' | 'roles' | 'all';
 
@@ -263,6 +263,7 @@ export class Bootstrap {
     for (const [kind, desiredObjects] of rbacObjects)
       await this.#systemObjects.ensureAll(kind, desiredObjects.filter(isWanted));
     await this.#systemObjects.removeRevokedSubjects();
+    await this.#systemObjects.removeProcessRuntimeClass();
     await this.#systemObjects.createMissing([
       ...systemPriorityClasses,
       ...(extraObjects === 'all' ? objectsForPods : []),

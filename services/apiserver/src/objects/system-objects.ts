@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { flowSchemaKind } from '../admission/kinds.js';
+import { flowSchemaKind, runtimeClassKind } from '../admission/kinds.js';
 import { revokedRules, revokedSubjects } from '../auth/bootstrap.js';
 import { grantsPermissions } from '../auth/rbac.js';
 import { type RequestScope, serverScope } from '../request/scope.js';
@@ -158,6 +158,16 @@ export class SystemObjects {
       if (next !== existing)
         await this.#replaceOrDelete({ kind: clusterRoleBindingKind, namespace: '', name }, next);
     }
+  }
+
+  /** Deletes the RuntimeClass `process` that earlier releases created. A user's class of that name stays. */
+  async removeProcessRuntimeClass(): Promise<void> {
+    const ref = { kind: runtimeClassKind, namespace: '', name: 'process' };
+    const existing = await this.find(ref.kind, ref.namespace, ref.name);
+    if (existing === undefined || existing === 'undecodable') return;
+    const { fieldManager } = this.#createScope();
+    if (existing.metadata.managedFields?.some(({ manager }) => manager === fieldManager))
+      await this.delete(ref);
   }
 
   /** Deletes the object if `next` is undefined. */

@@ -242,6 +242,7 @@ t.test('admission', async (t) => {
       codeAndMessage(await call('POST', podsPath(), { body: makePod('x', { runtimeClassName: 'none' }) })),
       '403 pods "x" is forbidden: pod rejected: RuntimeClass "none" not found',
     );
+    t.equal((await call('GET', `${runtimeClassesPath}/process`)).code, 404, 'no class runs host processes');
   });
 
   t.test('PodSecurity rejects and warns as configured by the labels of the namespace', async (t) => {
@@ -256,12 +257,6 @@ t.test('admission', async (t) => {
     t.equal(
       codeAndMessage(rejectedResponse),
       '403 pods "x" is forbidden: violates PodSecurity "baseline:latest": host namespaces (hostNetwork=true, hostPID=true), privileged (container "c" must not set securityContext.privileged=true)',
-    );
-    t.equal(
-      codeAndMessage(
-        await call('POST', podsPath('strict'), { body: makePod('x', { runtimeClassName: 'process' }) }),
-      ),
-      '403 pods "x" is forbidden: violates PodSecurity "baseline:latest": host process (pod must not use the RuntimeClass "process", which runs it as a process of the node)',
     );
     const warnedResponse = await call('POST', podsPath('strict'), { body: makePod('y') });
     t.equal(warnedResponse.code, 201);

@@ -96,7 +96,15 @@ t.test('permissions that an earlier release granted are revoked, and no others',
     });
   const labels = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };
   t.equal((await createBinding({ metadata: { name: 'admin', labels }, subjects: [chaosSubject] })).code, 201);
+  const classesPath = '/apis/node.k8s.io/v1/runtimeclasses';
+  const createProcessClass = (fieldManager: string) =>
+    firstServer.call('POST', classesPath, {
+      body: { metadata: { name: 'process' }, handler: 'process' },
+      query: { fieldManager },
+    });
+  t.equal((await createProcessClass('kube-apiserver')).code, 201);
   const secondServer = await startReadyServer(store, 'apiserver-1');
+  t.equal((await createProcessClass('kubectl')).code, 201, "an earlier release's RuntimeClass is deleted");
   const getBinding = async (name: string) =>
     secondServer.call('GET', `${rbacPath}/clusterrolebindings/${name}`);
   t.equal((await getBinding('admin')).code, 404, 'the default binding for chaos-0 is deleted');
@@ -108,6 +116,7 @@ t.test('permissions that an earlier release granted are revoked, and no others',
   );
   const thirdServer = await startReadyServer(store, 'apiserver-2');
   t.strictSame((await getBinding('admin')).at('subjects'), [annSubject]);
+  t.equal((await thirdServer.call('GET', `${classesPath}/process`)).code, 200, "a user's class stays");
   for (const server of [thirdServer, secondServer, firstServer]) await server.stop();
 });
 

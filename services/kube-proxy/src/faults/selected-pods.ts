@@ -79,14 +79,9 @@ export class SelectedPods {
       return ['the selected pods were deleted, and the fault does not affect their replacements'];
     if (this.#pods.length === 0)
       return [`no pod matches ${namespace}/${name ?? selector ?? '*'} at the moment`];
-    const warnings: string[] = [];
-    if (!this.#pods.every(hasOwnNetwork))
-      warnings.push('pods with hostNetwork are not affected, because they have the address of their node');
-    if (this.#pods.some(({ spec }) => spec?.runtimeClassName === 'process'))
-      warnings.push(
-        'for pods of the RuntimeClass process, only connections that kube-proxy passes on are affected',
-      );
-    return warnings;
+    return this.#pods.every(hasOwnNetwork)
+      ? []
+      : ['pods with hostNetwork are not affected, because they have the address of their node'];
   }
 }
 

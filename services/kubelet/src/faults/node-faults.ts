@@ -262,8 +262,8 @@ export class NodeFaults implements FaultableNode {
       : 'freezing pods needs Linux';
   }
 
-  #hasOwnNetwork({ hostNetwork, runtimeHandler }: PodSandbox): boolean {
-    return !hostNetwork && this.#options.runtimeKind !== 'process' && runtimeHandler !== 'process';
+  #hasOwnNetwork({ hostNetwork }: PodSandbox): boolean {
+    return !hostNetwork && this.#options.runtimeKind !== 'process';
   }
 
   #requireNotFrozen(containerId: string): string {

@@ -27,7 +27,8 @@ export async function openNodeFaults(
   config: NodeConfig,
   runtime: ContainerRuntime,
 ): Promise<NodeFaults> {
-  const runtimeKind = config.runtimeSocket === undefined ? (config.runtime ?? 'process') : 'remote';
+  const localKind = config.runtime === 'namespace' ? 'namespace' : 'process';
+  const runtimeKind = config.runtimeSocket === undefined ? localKind : 'remote';
   const powerLoss = await NodeVolumes.open({
     world: withoutDiskFaults(world),
     dataDirectory: config.dataDirectory,

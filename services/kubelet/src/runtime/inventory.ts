@@ -7,7 +7,7 @@ import {
   toContainerStatus,
 } from './container-file.js';
 import { type ContainerConfig, type ContainerStatus, type PodSandbox, RuntimeError } from './cri.js';
-import { isLogWriterAlive, type LogWriterProcess } from './log-writer.js';
+import { isLogWriterAlive } from './log-writer.js';
 import { killUnrecordedProcesses } from './orphans.adapter.js';
 import { PodAddresses } from './pod-addresses.js';
 import { readRecord, writeRecord } from './process/files.js';
@@ -17,13 +17,7 @@ import { hasSandboxRecord, hasUserNamespace, readSandbox, writeSandbox } from '.
 export const deletedFilesWarning =
   "the pod's files were deleted from the node's data directory; restarting the pod";
 
-/** State that is shared when a node has several container runtimes. */
-export interface SharedNodeState {
-  readonly addresses: PodAddresses;
-  readonly logWriter: LogWriterProcess;
-  /** Whether a sandbox of the data directory belongs to this runtime. */
-  readonly ownsSandbox: (sandbox: PodSandbox) => boolean;
-}
+export type SharedNodeState = never;
 
 interface StoredSandbox extends PodSandbox {
   /** The process that holds the pod's namespaces, in runtimes that have one. */
@@ -35,8 +29,7 @@ export interface InventoryOptions {
   /** An absolute path. */
   readonly dataDirectory: string;
   readonly podCidr: string;
-  /** Omitted if the node has a single runtime, to which all sandboxes belong. */
-  readonly shared?: SharedNodeState | undefined;
+  readonly nodeIp: string;
 }
 
 /**
@@ -58,8 +51,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
   ) {
     this.#options = options;
     this.#observeExit = observeExit;
-    this.#addresses = options.shared?.addresses ?? new PodAddresses(options.podCidr);
-    this.#addresses.register(() => this.sandboxes().map(({ ip }) => ip));
+    this.#addresses = new PodAddresses(options.podCidr, () => this.sandboxes().map(({ ip }) => ip));
   }
 
   get podsDirectory(): string {
@@ -77,17 +69,16 @@ export class Inventory<Sandbox extends StoredSandbox> {
     readonly container: (file: ContainerFile, directory: string) => Promise<void>;
     readonly newAddress?: (sandbox: Sandbox, oldIp: string) => Promise<void>;
   }): Promise<void> {
-    const { world, shared, dataDirectory } = this.#options;
+    const { world, dataDirectory, nodeIp } = this.#options;
     // The log writer process survives kubelet restarts, so its absence means that the whole node was down.
     const wasNodeDown = !(await isLogWriterAlive(world, dataDirectory));
     await killUnrecordedProcesses(world, dataDirectory);
     const stoppedSandboxes: Sandbox[] = [];
-    // Includes the addresses of the node's other runtime, which may not be open yet.
     const recordedAddresses: string[] = [];
     for (const uid of await world.disk.list(this.podsDirectory)) {
       const sandbox = await readSandbox<Sandbox>(world, `${this.podsDirectory}/${uid}`);
-      if (sandbox !== undefined) recordedAddresses.push(sandbox.ip, ...(sandbox.formerIps ?? []));
-      if (sandbox === undefined || shared?.ownsSandbox(sandbox) === false) continue;
+      if (sandbox === undefined) continue;
+      recordedAddresses.push(sandbox.ip, ...(sandbox.formerIps ?? []));
       this.#sandboxes.set(uid, sandbox);
       if (hasUserNamespace(sandbox)) await writeSandbox(world, sandbox); // Migrates the file name of kubelab 0.4.0.
       await callbacks.sandbox?.(sandbox);
@@ -105,7 +96,9 @@ export class Inventory<Sandbox extends StoredSandbox> {
       const { ip: oldIp, additionalIps = [], hostNetwork, attempt = 0 } = sandbox;
       // If the range is full, the pod keeps its address.
       const ip = hostNetwork ? undefined : this.#addresses.nextFreeAddressExcept(recordedAddresses);
-      const addresses = ip && { ip, additionalIps: [], formerIps: [oldIp, ...additionalIps] };
+      // The node's own addresses change with its runtime.
+      const formerIps = this.#addresses.includes(oldIp) ? [oldIp, ...additionalIps] : [];
+      const addresses = hostNetwork ? { ip: nodeIp } : ip && { ip, additionalIps: [], formerIps };
       const savedSandbox = await this.saveSandbox({ ...sandbox, ...addresses, attempt: attempt + 1 });
       if (ip !== undefined) await callbacks.newAddress?.(savedSandbox, oldIp);
     }

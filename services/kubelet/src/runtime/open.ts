@@ -7,21 +7,27 @@ import type { World } from '@kubelab/world';
 import { lowestAllowedPort } from '@kubelab/world/low-ports';
 import type { Machine } from '../machine/machine.adapter.js';
 import { userIdCount } from '../machine/user-ids.adapter.js';
-import { type LocalRuntime, RuntimeByHandler } from './by-handler.js';
-import type { PodSandbox } from './cri.js';
+import { type ContainerRuntime, RuntimeError } from './cri.js';
 import type { NodeIpv6Config } from './dual-stack.js';
-import { LogWriterProcess } from './log-writer.js';
 import type { RegistrySettings } from './namespace/image/images.js';
 import { findPacketFilterProblem } from './namespace/network/packet-filter.js';
 import type { PodNetwork } from './namespace/network/pod-network.js';
 import { nodeResourceNames } from './namespace/records.js';
 import { NamespaceRuntime } from './namespace/runtime.js';
 import { hasIdsForPods } from './namespace/user-namespace.js';
-import { PodAddresses } from './pod-addresses.js';
 import type { NetworkMode } from './process/network.js';
 import type { DnsServers } from './process/pod-dns.js';
-import { ProcessRuntime, type ProcessRuntimeOptions } from './process/runtime.js';
+import { describeRestriction, restrictToBuiltInPrograms } from './process/restricted.js';
+import { ProcessRuntime } from './process/runtime.js';
 import { openRemoteNode } from './remote/node.js';
+import { withOverrides } from './with-overrides.js';
+
+/** A runtime, with the checks that the kubelet calls every second. */
+export type LocalRuntime = ContainerRuntime & {
+  /** Kills containers that exceed their memory limit. Only needed where cgroups do not enforce the limits. */
+  readonly enforceMemoryLimits?: () => Promise<void>;
+  readonly ensureLogWriter?: () => Promise<void>;
+};
 
 export interface RuntimeOptions {
   readonly world: World;
@@ -50,7 +56,9 @@ export interface RuntimeOptions {
    * and the built-in runtime.
    */
   readonly ociRuntime?: OciRuntimeName | undefined;
-  /** For runtime `process`. */
+  /** For runtime `restricted`: tells the user how to run other pods. The default depends on `network`. */
+  readonly restrictionRemedies?: string | undefined;
+  /** For the runtimes `process` and `restricted`. */
   readonly dns?: DnsServers | undefined;
   /** The Unix socket of a runtime that implements CRI, which then replaces `runtime`. */
   readonly runtimeSocket?: string | undefined;
@@ -75,7 +83,17 @@ export interface OpenedRuntime {
   readonly podNetwork?: PodNetwork;
 }
 
-const cannotPullMessage =
+/**
+ * The remedies for a pod that the runtime `restricted` refuses. With `interface`, the node runs in Docker.
+ */
+const defaultRemedies: Readonly<Record<NetworkMode, string>> = {
+  loopback:
+    "To enable containers, follow the advice of 'kubelab doctor', and restart the cluster. To run pods as host processes that can change your files, restart it with --runtime process",
+  interface:
+    "To enable containers, deploy the cluster with KUBELAB_RUNTIME=namespace (docs/tasks/swarm.md). To run pods as processes in their node's container, use KUBELAB_RUNTIME=process",
+};
+
+const cannotPullInDockerMessage =
   "this cluster runs pods as processes and cannot pull images; to run containers, use 'KUBELAB_RUNTIME=namespace docker compose up'";
 
 /**
@@ -100,21 +118,18 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenedRuntim
     };
   }
   const version = `${name}://0.1.0`;
-  if (name === 'process') {
-    const runtime = await openProcessRuntime({
-      ...options,
-      cannotPullMessage: options.network === 'interface' ? cannotPullMessage : undefined,
-    });
+  const handlerNames = ['', name, defaultHandler];
+  if (name !== 'namespace')
     return {
-      runtime: await RuntimeByHandler.open(
-        new Map(['', name, defaultHandler].map((handler) => [handler, runtime])),
-      ),
-      handlers: [describeHandler(''), describeHandler(name), describeHandler(defaultHandler)],
+      runtime: withHandlers(await openProcessRuntime(options), handlerNames),
+      handlers: handlerNames.map((handler) => describeHandler(handler)),
       version,
       conditions: [],
     };
-  }
-  const { runtime, unenforcedLimits, ociRuntime } = await openBothRuntimes(options);
+  const { architecture, nodePath } = options.machine;
+  const { registries, imageStore = `${dataDirectory}/images` } = options;
+  const runtime = await NamespaceRuntime.open({ ...options, architecture, nodePath, imageStore, registries });
+  const { unenforcedLimits, ociRuntime } = runtime;
   const conditions = [
     buildLimitsCondition(unenforcedLimits, options.log),
     buildPolicyCondition(await findPacketFilterProblem(options.world), options.log),
@@ -123,10 +138,9 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenedRuntim
     userNamespaces: hasIdsForPods(userIdCount()),
     recursiveReadOnlyMounts: hasRecursiveReadOnlyMounts(options.machine),
   };
-  const containerHandlers = ['', name, defaultHandler].map((handler) => describeHandler(handler, features));
   return {
-    runtime,
-    handlers: [...containerHandlers, describeHandler('process')],
+    runtime: withHandlers(runtime, handlerNames),
+    handlers: handlerNames.map((handler) => describeHandler(handler, features)),
     version: `${version}+${ociRuntime}`,
     conditions,
     podNetwork,
@@ -147,58 +161,32 @@ function hasRecursiveReadOnlyMounts({ kernelVersion }: Machine): boolean {
   return major > 5 || (major === 5 && minor >= 12);
 }
 
-function openProcessRuntime(
-  options: RuntimeOptions & Pick<ProcessRuntimeOptions, 'shared' | 'addressDevice' | 'cannotPullMessage'>,
-): Promise<ProcessRuntime> {
+/** Rejects pods whose RuntimeClass has another handler, with the same message as containerd. */
+function withHandlers(runtime: LocalRuntime, handlerNames: readonly string[]): LocalRuntime {
+  return withOverrides(runtime, {
+    RunPodSandbox: async (config) => {
+      const { runtimeHandler = '' } = config;
+      if (handlerNames.includes(runtimeHandler)) return runtime.RunPodSandbox(config);
+      const reason = `failed to get sandbox runtime: no runtime for "${runtimeHandler}" is configured`;
+      throw new RuntimeError(`rpc error: code = Unknown desc = ${reason}`);
+    },
+  });
+}
+
+async function openProcessRuntime(options: RuntimeOptions): Promise<LocalRuntime> {
   const preloadPath = fileURLToPath(
     lowestAllowedPort() > 0
       ? new URL('../../../assets/fallback-ports.cjs', import.meta.url)
       : new URL('../../../assets/bind-pod-address.cjs', import.meta.url),
   );
   const { path, nodePath } = options.machine;
-  return ProcessRuntime.open({ ...options, path, nodePath, preloadPath });
-}
-
-/**
- * Opens the namespace runtime and the process runtime on one data directory. Pods run in namespaces unless
- * their RuntimeClass has the handler `process`. The IPs of process pods are set on the node's own interface,
- * and disappear with it.
- */
-async function openBothRuntimes(
-  options: RuntimeOptions,
-): Promise<
-  { readonly runtime: RuntimeByHandler } & Pick<NamespaceRuntime, 'unenforcedLimits' | 'ociRuntime'>
-> {
-  const { architecture, nodePath } = options.machine;
-  const { dataDirectory, podCidr, registries, imageStore = `${dataDirectory}/images` } = options;
-  const sharedState = {
-    addresses: new PodAddresses(podCidr),
-    logWriter: new LogWriterProcess({ ...options, nodePath }),
-  };
-  const isProcessPod = ({ runtimeHandler }: PodSandbox) => runtimeHandler === 'process';
-  const namespaceRuntime = await NamespaceRuntime.open({
-    ...options,
-    architecture,
-    nodePath,
-    imageStore,
-    registries,
-    shared: { ...sharedState, ownsSandbox: (sandbox) => !isProcessPod(sandbox) },
-  });
-  const processRuntime = await openProcessRuntime({
-    ...options,
-    shared: { ...sharedState, ownsSandbox: isProcessPod },
-    addressDevice: nodeResourceNames(dataDirectory).bridge,
-    cannotPullMessage:
-      'the pod runs as a host process and cannot pull images; remove its runtimeClassName to run it in a container',
-  });
-  const handlers = new Map<string, LocalRuntime>([
-    ['', namespaceRuntime],
-    ['namespace', namespaceRuntime],
-    [defaultHandler, namespaceRuntime],
-    ['process', processRuntime],
-  ]);
-  const { unenforcedLimits, ociRuntime } = namespaceRuntime;
-  return { runtime: await RuntimeByHandler.open(handlers), unenforcedLimits, ociRuntime };
+  const open = (cannotPullMessage: string | undefined) =>
+    ProcessRuntime.open({ ...options, path, nodePath, preloadPath, cannotPullMessage });
+  const { network, dataDirectory, restrictionRemedies: remedies = defaultRemedies[network] } = options;
+  if (options.runtime === 'process')
+    return open(network === 'interface' ? cannotPullInDockerMessage : undefined);
+  const runtime = await open(describeRestriction('an image from a registry', remedies));
+  return restrictToBuiltInPrograms(runtime, { podsDirectory: `${dataDirectory}/pods`, remedies });
 }
 
 /** Reports whether NetworkPolicies apply to connections between pods. kube-proxy reads it. */

@@ -1,19 +1,21 @@
+import { containsIp, parseCidr, parseIp } from '@kubelab/api';
 import { RuntimeError } from './cri.js';
 import { addressAt, nextFreeAddressIndex } from './process/network.js';
 
-/** Picks pod IPs from a node's pod CIDR. All runtimes of the node share one instance. */
+/** Picks pod IPs from a node's pod CIDR. */
 export class PodAddresses {
   readonly #podCidr: string;
-  readonly #usedAddressSources: (() => readonly string[])[] = [];
+  readonly #listUsedAddresses: () => readonly string[];
   #lastIndex = 1;
 
-  constructor(podCidr: string) {
+  constructor(podCidr: string, listUsedAddresses: () => readonly string[]) {
     this.#podCidr = podCidr;
+    this.#listUsedAddresses = listUsedAddresses;
   }
 
-  /** Registers a runtime. `listUsedAddresses` returns the addresses of its sandboxes. */
-  register(listUsedAddresses: () => readonly string[]): void {
-    this.#usedAddressSources.push(listUsedAddresses);
+  includes(address: string): boolean {
+    const [range, ip] = [parseCidr(this.#podCidr), parseIp(address)];
+    return range !== undefined && ip !== undefined && containsIp(range, ip);
   }
 
   /**
@@ -29,8 +31,7 @@ export class PodAddresses {
 
   /** Like nextFreeAddress(), but returns undefined if the range is exhausted. */
   nextFreeAddressExcept(excludedAddresses: readonly string[]): string | undefined {
-    const usedAddresses = this.#usedAddressSources.flatMap((listUsedAddresses) => listUsedAddresses());
-    const unavailable = new Set([...usedAddresses, ...excludedAddresses]);
+    const unavailable = new Set([...this.#listUsedAddresses(), ...excludedAddresses]);
     const index = nextFreeAddressIndex(this.#podCidr, unavailable, this.#lastIndex);
     if (index === undefined) return undefined;
     this.#lastIndex = index;

@@ -35,11 +35,18 @@ export function everyFieldPods(api: PodApi, options: FixtureOptions): Record<str
       nodeName: 'source',
       hostNetwork: true,
       volumes,
-      securityContext: { fsGroup: 2000, ...createSecurityProfiles() },
+      securityContext: createSecurityProfiles(),
       dnsConfig: { options: [{ name: 'ndots' }] },
       hostAliases: [{ ip: '127.0.0.1' }],
       containers: [{ ...mainContainer(options), volumeMounts }, ...probedContainers(options)],
       ephemeralContainers: [{ name: 'debug', image, command: sleepCommand }],
+    },
+    // The process runtime refuses fsGroup, but only after the kubelet has applied it to the volumes.
+    owned: {
+      nodeName: 'source',
+      volumes,
+      securityContext: { fsGroup: 2000 },
+      containers: [{ name: 'main', image, command: sleepCommand, volumeMounts }],
     },
     gated: {
       readinessGates: [{ conditionType: 'example.com/gate' }],

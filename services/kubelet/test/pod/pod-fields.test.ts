@@ -93,6 +93,14 @@ const unenforcedFields: Readonly<Record<string, readonly [Partial<PodSpec>, stri
     'resource claims',
   ],
   'Lifecycle.stopSignal': [specWithContainer({ lifecycle: { stopSignal: 'SIGINT' } }), 'stopSignal'],
+};
+
+/**
+ * Fields that prevent a pod from starting, including their subfields. Each has an example pod and the
+ * expected Event text.
+ */
+const rejectedFields: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
+  'PodSpec.os': [{ os: { name: 'windows' } }, 'PodOSNotSupported'],
   'PodSecurityContext.seLinuxOptions': [{ securityContext: { seLinuxOptions: { level: 's0' } } }, 'SELinux'],
   'SecurityContext.seLinuxOptions': [
     specWithContainer({ securityContext: { seLinuxOptions: { type: 't' } } }),
@@ -102,14 +110,6 @@ const unenforcedFields: Readonly<Record<string, readonly [Partial<PodSpec>, stri
     { securityContext: { windowsOptions: { hostProcess: true } } },
     'hostProcess',
   ],
-};
-
-/**
- * Fields that prevent a pod from starting, including their subfields. Each has an example pod and the
- * expected Event text.
- */
-const rejectedFields: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
-  'PodSpec.os': [{ os: { name: 'windows' } }, 'PodOSNotSupported'],
   'Container.volumeDevices': [
     specWithContainer({ volumeDevices: [{ name: 'v', devicePath: '/d' }] }),
     'block devices',

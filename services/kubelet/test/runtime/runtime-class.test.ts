@@ -1,13 +1,13 @@
-// Tests RuntimeClass handlers. The process runtime runs containers as plain host processes, and the namespace
-// runtime isolates them with Linux namespaces. The handler '' is the node's default.
+// Tests which pods the runtime of a node accepts: by the handler of their RuntimeClass ('' is the default),
+// and by their program if the runtime is `restricted`.
 
-import { readlinkSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import type { Container } from '@kubelab/api';
 import type { RuntimeName } from '@kubelab/topology';
-import t, { type Test } from 'tap';
+import t from 'tap';
 import { stopAllPods } from '../../src/cleanup.js';
 import { readMachine } from '../../src/machine/machine.adapter.js';
-import type { ContainerRuntime, ContainerStatus } from '../../src/runtime/cri.js';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import { openRuntime } from '../../src/runtime/open.js';
 import { readRecordedProcess } from '../../src/runtime/recorded-process.js';
@@ -29,9 +29,12 @@ const subnetOctet = 1 + world.random.int(250);
  * Returns a function that opens a node's runtime as the kubelet does, and records its RuntimeClass handlers
  * in `handlers` and `recursiveReadOnlyHandlers`.
  */
-const runtimeOpener = (runtime: RuntimeName) => async (directory: string) => {
-  const ipPrefix = runtime === 'process' ? '127.94' : '10.94';
-  const nodeDirectories = { dataDirectory: `${directory}/node`, imageDirectory: `${directory}/images` };
+const runtimeOpener = (runtime: RuntimeName, images?: string) => async (directory: string) => {
+  const ipPrefix = runtime === 'namespace' ? '10.94' : '127.94';
+  const nodeDirectories = {
+    dataDirectory: `${directory}/node`,
+    imageDirectory: images ?? `${directory}/images`,
+  };
   const openedRuntime = await openRuntime({
     world,
     log,
@@ -94,85 +97,87 @@ t.test(
   },
 );
 
-/** The test server's connection handler. It ignores errors, because TCP probes reset their connections. */
-const connectionHandler = '(s) => s.on("error", () => {}).end("hello")';
-const serverScript = `require("net").createServer(${connectionHandler}).listen(8080, process.env.POD_IP)`;
-
-/** Checks exec, stats, logs and port-forward for the pods of both runtimes. */
-async function checkPodAccess(t: Test, runtime: ContainerRuntime): Promise<void> {
-  const hostNamespace = readlinkSync('/proc/self/ns/pid');
-  const stats = await runtime.ListContainerStats();
-  for (const { id, podSandboxId, logPath } of await runtime.ListContainers()) {
-    const isProcess = podSandboxId === 'uid-process';
-    const { output } = await runtime.ExecSync(id, ['readlink', '/proc/self/ns/pid'], 10_000);
-    t.equal(output.trim() === hostNamespace, isProcess, `exec in ${podSandboxId}: ${output.trim()}`);
-    t.ok((stats.find((entry) => entry.id === id)?.memoryBytes ?? 0) > 0, `the memory of ${podSandboxId}`);
-    t.ok(await world.disk.exists(logPath), `the log of ${podSandboxId}`);
-    const connection = await runtime.PortForward(podSandboxId, 8080);
-    let text = '';
-    for await (const chunk of connection.data) text += new TextDecoder().decode(chunk);
-    t.equal(text, 'hello', `port-forward to ${podSandboxId}`);
-  }
-}
-
 t.test(
-  'a node with the namespace runtime runs pods with the handler `process` as host processes',
+  'a node with containers kills and refuses a host process of the former RuntimeClass `process`',
   async (t) => {
     const missing = await findNamespaceRuntimeProblems(world);
     if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
     const directory = freshDirectory();
     const api = createApiWithClasses('process', 'namespace');
-    let kubelet = await startKubeletWithRuntime(runtimeOpener('namespace'), directory, api);
+    let kubelet = await startKubeletWithRuntime(runtimeOpener('process'), directory, api);
     t.teardown(async () => {
       await kubelet.stop();
       await stopAllPods(world, { dataDirectory: `${directory}/node` });
       await world.disk.remove(directory);
     });
-    t.strictSame(handlers, ['', 'namespace', 'runc', 'process']);
-    t.strictSame(recursiveReadOnlyHandlers, ['', 'namespace', 'runc']);
-    const podNames = ['default', 'namespace', 'process'];
-    for (const name of podNames) {
-      const spec = name === 'default' ? {} : { runtimeClassName: name };
-      const container = { readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 } };
-      api.putPod(shellPod(name, `exec '${process.execPath}' -e '${serverScript}'`, spec, container));
-    }
-    for (const name of podNames)
-      await eventually(`${name} is ready`, () => mainContainerStatus(api.pod(name))?.ready);
-
-    await checkPodAccess(t, kubelet.runtime);
-    t.equal(
-      new Set(podNames.map((name) => api.pod(name)?.status?.podIP)).size,
-      3,
-      'each pod has a distinct IP',
-    );
+    api.putPod(shellPod('old', 'exec sleep 600', { runtimeClassName: 'process' }));
+    await eventually('the pod runs as a process', isRunning(api, 'old'));
+    const [{ logPath = '' } = {}] = await kubelet.runtime.ListContainers();
+    const shim = await readRecordedProcess(world, logPath.replace(/log$/, 'shim'));
+    t.ok(shim && (await world.processes.isAlive(shim)));
 
     await kubelet.stop();
     kubelet = await startKubeletWithRuntime(runtimeOpener('namespace'), directory, api);
-    await checkPodAccess(t, kubelet.runtime);
-    api.putPod(shellPod('later', 'exec sleep 600', { runtimeClassName: 'process' }));
-    await eventually('a later pod runs', isRunning(api, 'later'));
-    const podIps = [...podNames, 'later'].map((name) => api.pod(name)?.status?.podIP);
-    t.equal(new Set(podIps).size, 4, 'a new pod reuses no IP of either runtime');
-    t.strictSame(
-      podNames.map((name) => mainContainerStatus(api.pod(name))?.restartCount),
-      [0, 0, 0],
-      'a restarted kubelet keeps the pods of both runtimes',
-    );
-
-    const shimOf = ({ logPath }: ContainerStatus) =>
-      readRecordedProcess(world, logPath.replace(/log$/, 'shim'));
-    const shims = await Promise.all((await kubelet.runtime.ListContainers()).map(shimOf));
-    t.equal(shims.filter((shim) => shim !== undefined).length, 4);
-    await kubelet.stop();
-    await stopAllPods(world, { dataDirectory: `${directory}/node` });
-    for (const shim of shims)
-      t.notOk(shim && (await world.processes.isAlive(shim)), 'the container has exited');
-    const hostAddresses = Object.values(networkInterfaces()).flatMap(
-      (all) => all?.map(({ address }) => address) ?? [],
-    );
-    t.notOk(
-      hostAddresses.some((address) => podIps.includes(address)),
-      'no address of a pod is left',
-    );
+    t.strictSame(handlers, ['', 'namespace', 'runc']);
+    t.strictSame(recursiveReadOnlyHandlers, handlers);
+    t.notOk(shim && (await world.processes.isAlive(shim)), 'the process is killed');
+    await eventually('an event', () => /no runtime for "process"/.test(eventsOf(api, 'old').join()));
+    await eventually('the status shows the exit', () => !isRunning(api, 'old')());
   },
 );
+
+const dataMount = { volumeMounts: [{ name: 'data', mountPath: '/data' }] };
+const execHandler = { exec: { command: ['true'] } };
+/** Containers that the runtime `restricted` refuses, with the subject of the message. */
+const refusedContainers: readonly (readonly [Partial<Container>, string])[] = [
+  [{ image: 'kubelab/busybox' }, 'the image "kubelab/busybox"'],
+  [{ image: 'kubelab/node', args: ['-e', '1'] }, 'the image "kubelab/node"'],
+  [{ image: 'nginx' }, 'an image from a registry'],
+  [{ command: ['true'] }, 'a command'],
+  [{ args: ['x'] }, 'an argument'],
+  [{ workingDir: '/' }, 'a workingDir'],
+  [{ env: [{ name: 'NODE_OPTIONS', value: '--version' }] }, 'the variable NODE_OPTIONS'],
+  [{ livenessProbe: execHandler }, 'an exec probe or hook'],
+  [{ lifecycle: { preStop: execHandler } }, 'an exec probe or hook'],
+  [{ image: 'kubelab/web', env: [{ name: 'WEB_ROOT', value: '/etc' }] }, 'emptyDir volumes'],
+  [{ image: 'kubelab/web', args: ['/etc'] }, 'emptyDir volumes'],
+  [{ image: 'kubelab/web', args: ['/data/../../..'], ...dataMount }, 'emptyDir volumes'],
+];
+
+t.test('without containers, only the own programs of built-in images run', async (t) => {
+  const api = new PodApi();
+  const imageDirectory = fileURLToPath(new URL('../../../../../images', import.meta.url));
+  const directory = freshDirectory();
+  const kubelet = await startKubeletWithRuntime(runtimeOpener('restricted', imageDirectory), directory, api);
+  t.teardown(() => kubelet.destroy());
+  const addPod = (name: string, container: Partial<Container>) =>
+    api.putPod(
+      shellPod(name, '', {
+        volumes: [{ name: 'data', emptyDir: {} }],
+        containers: [{ name: 'main', image: 'kubelab/echo', ...container }],
+      }),
+    );
+  for (const [index, [container]] of refusedContainers.entries()) addPod(`refused-${index}`, container);
+  for (const [index, [, subject]] of refusedContainers.entries()) {
+    const name = `refused-${index}`;
+    const event = await eventually(subject, () => eventsOf(api, name).find((text) => text.includes(subject)));
+    t.match(event, /is not allowed: .*'kubelab doctor'.*--runtime process/);
+  }
+  t.strictSame(await kubelet.runtime.ListContainers(), []);
+
+  const env = ['BASH_ENV', 'TOKEN'].map((name) => ({ name, value: '/absent' }));
+  const readinessProbe = { tcpSocket: { port: 8080 }, periodSeconds: 1 };
+  addPod('app', {
+    image: 'kubelab/app',
+    env: [...env, { name: 'REQUIRED_ENV', value: 'TOKEN' }],
+    readinessProbe,
+  });
+  addPod('web', { image: 'kubelab/web', args: ['/data'], ...dataMount, readinessProbe });
+  for (const name of ['app', 'web'])
+    await eventually(`${name} is ready`, () => mainContainerStatus(api.pod(name))?.ready);
+  const [{ id = '', logPath = '' } = {}] = await kubelet.runtime.ListContainers('uid-app');
+  const shim = await readRecordedProcess(world, logPath.replace(/log$/, 'shim'));
+  t.notMatch(readFileSync(`/proc/${shim?.pid}/environ`, 'utf8'), /BASH_ENV/, 'unknown variables are omitted');
+  await t.rejects(kubelet.runtime.ExecSync(id, ['true'], 1_000), /exec is not allowed/);
+  await t.rejects(kubelet.runtime.Exec(id, ['true'], { tty: false }), /exec is not allowed/);
+});

@@ -2,7 +2,7 @@
 import { startCluster } from 'kubelab';
 import type { AdminCredentials } from './requests.js';
 
-const cluster = await startCluster({ nodes: 2, readyTimeoutMs: 120_000 });
+const cluster = await startCluster({ nodes: 2, runtime: 'process', readyTimeoutMs: 120_000 });
 const [user] = cluster.kubeconfig.object.users;
 const decodeBase64 = (data: string | undefined) => Buffer.from(data ?? '', 'base64').toString();
 const credentials: AdminCredentials = {

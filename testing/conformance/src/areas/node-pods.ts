@@ -125,7 +125,7 @@ const runtimeClassChecks: readonly ConformanceCheck[] = [
       `a pod with a RuntimeClass ${overhead === undefined ? 'without' : 'with'} overhead is scheduled`,
       async (lab) => {
         await lab.create('runtimeclasses', {
-          handler: 'process',
+          handler: 'runc',
           ...(overhead === undefined ? {} : { overhead }),
         });
         await lab.sleep(500);

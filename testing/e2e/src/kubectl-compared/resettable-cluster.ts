@@ -81,7 +81,12 @@ export class ResettableCluster {
       new URL('../../../../../dist/library.mjs', import.meta.url).href
     );
     const fixture = new ResettableCluster(
-      await startCluster({ ...options, crds: parseManifests(widgetDefinition), readyTimeoutMs: 120_000 }),
+      await startCluster({
+        runtime: 'process',
+        ...options,
+        crds: parseManifests(widgetDefinition),
+        readyTimeoutMs: 120_000,
+      }),
       manifests,
     );
     for (const kind of fixture.#kinds)

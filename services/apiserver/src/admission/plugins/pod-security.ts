@@ -7,20 +7,16 @@ import {
   type Pod,
   type PodSpec,
   podKind,
-  type RuntimeClass,
   statusErrors,
 } from '@kubelab/api';
 import { CachedObjectReader } from '../../storage/cached-object-reader.js';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
-import { runtimeClassKind } from '../kinds.js';
-import type { Violation } from '../pod-security/checks.js';
 import {
   describeViolations,
   evaluatePodSecurity,
   labelErrors,
   labelPrefix,
   mayBeStricter,
-  type Policy,
   policyOf,
 } from '../pod-security/evaluate.js';
 
@@ -60,7 +56,7 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
       const labels = await getNamespaceLabels(object.metadata.namespace ?? '');
       if (scope.annotate !== undefined) {
         const policy = policyOf(labels, 'audit');
-        const podViolations = await findViolations(lookup, policy, pod);
+        const podViolations = evaluatePodSecurity(policy, pod, minorOf(lookup));
         if (podViolations.length > 0)
           scope.annotate(
             `${labelPrefix}audit-violations`,
@@ -70,7 +66,7 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
       if (kind === podKind) {
         const policy = policyOf(labels, 'enforce');
         scope.annotate?.(`${labelPrefix}enforce-policy`, `${policy.level}:${policy.version}`);
-        const podViolations = await findViolations(lookup, policy, pod);
+        const podViolations = evaluatePodSecurity(policy, pod, minorOf(lookup));
         if (podViolations.length > 0)
           throw statusErrors.forbidden(
             kind,
@@ -79,29 +75,10 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
           );
       }
       const policy = policyOf(labels, 'warn');
-      const warnViolations = await findViolations(lookup, policy, pod);
+      const warnViolations = evaluatePodSecurity(policy, pod, minorOf(lookup));
       if (warnViolations.length > 0) scope.warn(describeViolations('would violate', policy, warnViolations));
     },
   };
-}
-
-/**
- * Evaluates the policy, plus one kubelab-specific rule: only the level `privileged` allows a RuntimeClass
- * that runs the pod as a process of the node, with the kubelet's user and files. Kubernetes has the same rule
- * for Windows HostProcess pods.
- */
-async function findViolations(
-  lookup: CachedObjectReader,
-  policy: Policy,
-  pod: { readonly metadata: Partial<Pod['metadata']>; readonly spec: PodSpec },
-): Promise<Violation[]> {
-  const podViolations = evaluatePodSecurity(policy, pod, minorOf(lookup));
-  const name = pod.spec.runtimeClassName ?? '';
-  if (policy.level === 'privileged' || name === '') return podViolations;
-  const runtimeClass = await lookup.get<RuntimeClass>(runtimeClassKind, '', name);
-  if (runtimeClass?.handler !== 'process') return podViolations;
-  const detail = `pod must not use the RuntimeClass "${name}", which runs it as a process of the node`;
-  return [...podViolations, { reason: 'host process', detail }];
 }
 
 /** A pod or pod template, already decoded and validated. */
@@ -152,7 +129,11 @@ async function validateNamespaceLabels(
   const podsByViolation = new Map<string, string[]>();
   for (const pod of pods) {
     if (pod.spec === undefined) continue;
-    const podViolations = await findViolations(lookup, policy, { metadata: pod.metadata, spec: pod.spec });
+    const podViolations = evaluatePodSecurity(
+      policy,
+      { metadata: pod.metadata, spec: pod.spec },
+      minorOf(lookup),
+    );
     if (podViolations.length === 0) continue;
     const reasons = podViolations.map(({ reason }) => reason).join(', ');
     podsByViolation.set(reasons, [...(podsByViolation.get(reasons) ?? []), pod.metadata.name]);

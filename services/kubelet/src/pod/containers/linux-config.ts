@@ -21,6 +21,8 @@ const cpuQuotaMinMicros = 1_000;
 const cpuSharesMin = 2;
 const cpuSharesMax = 262_144;
 
+const serviceAccountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
+
 /** The kernel's limit. */
 const hostnameLengthMax = 64;
 
@@ -87,9 +89,11 @@ export function toLinuxContainerConfig(
   const { securityContext: containerContext } = container;
   const podContext = pod.spec?.securityContext ?? {};
   const seccomp = containerContext?.seccompProfile ?? podContext.seccompProfile;
+  const readOnlyVolumes = listReadOnlyVolumes(pod, container);
   return {
     resources: toLinuxResources(withPodLimits(pod, container)),
     podResources: pod.spec && toLinuxPodResources(pod.spec),
+    ...(hasExecHandler(container) ? { hasExecHandler: true } : {}),
     securityContext: {
       privileged: containerContext?.privileged === true,
       runAsUser: containerContext?.runAsUser ?? podContext.runAsUser,
@@ -109,9 +113,26 @@ export function toLinuxContainerConfig(
       ...(pidTarget === undefined ? {} : { pidTarget }),
       addCapabilities: containerContext?.capabilities?.add ?? [],
       dropCapabilities: containerContext?.capabilities?.drop ?? [],
-      unsupported: unsupportedSettings(container),
+      unsupported: unsupportedSettings(pod, container),
+      ...(readOnlyVolumes.length > 0 ? { readOnlyVolumes } : {}),
     },
   };
+}
+
+function hasExecHandler({ startupProbe, livenessProbe, readinessProbe, lifecycle }: Container): boolean {
+  return [startupProbe, livenessProbe, readinessProbe, lifecycle?.postStart, lifecycle?.preStop].some(
+    (handler) => handler?.exec !== undefined,
+  );
+}
+
+/** Returns the names of the container's read-only volumes, except the token volume that admission adds. */
+function listReadOnlyVolumes({ spec }: Pod, { volumeMounts = [] }: Container): string[] {
+  const readOnlyMounts = volumeMounts.filter(({ name, mountPath, readOnly }) => {
+    const volume = spec?.volumes?.find((candidate) => candidate.name === name);
+    if (volume?.projected !== undefined && mountPath === serviceAccountPath) return false;
+    return readOnly === true || (volume?.persistentVolumeClaim ?? volume?.csi)?.readOnly === true;
+  });
+  return [...new Set(readOnlyMounts.map(({ name }) => name))];
 }
 
 /**
@@ -127,6 +148,7 @@ function apparmorOf({ metadata, spec }: Pod, { name, securityContext }: Containe
       : parseAppArmorAnnotation(annotation)) ??
     {};
   if (type === 'Localhost') return { apparmorLocalhost: localhostProfile };
+  if (type === 'RuntimeDefault') return { apparmorDefault: true };
   return type === 'Unconfined' ? { apparmorUnconfined: true } : {};
 }
 

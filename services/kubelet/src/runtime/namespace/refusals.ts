@@ -8,6 +8,8 @@ import type { ContainerConfig } from '../cri.js';
 export function findContainerProblem({ linux, mounts }: ContainerConfig): string | undefined {
   const [unsupportedFeature] = linux?.securityContext.unsupported ?? [];
   if (unsupportedFeature !== undefined) return `this runtime does not support ${unsupportedFeature}`;
+  if (linux?.securityContext.apparmorDefault)
+    return 'appArmorProfile RuntimeDefault is not supported: this runtime has no default AppArmor profile';
   if (mounts.some(({ containerPath }) => posix.resolve('/', containerPath) === '/'))
     return 'a volume cannot be mounted at /';
   return mounts.some(({ propagation }) => propagation === 'PROPAGATION_BIDIRECTIONAL')

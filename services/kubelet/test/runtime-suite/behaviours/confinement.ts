@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { stat } from 'node:fs/promises';
 import type { Behaviour } from '../behaviour.js';
 import { scriptContainer, TestPod, world } from '../harness.js';
+import { refusedByProcess } from '../refusals.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
@@ -56,7 +57,9 @@ export const confinement: readonly Behaviour[] = [
   },
   {
     name: 'seccompProfile RuntimeDefault: system calls are filtered, and capabilities allow more of them',
-    unsupportedBy: { process: 'the process runtime sets no filters' },
+    ...refusedByProcess('seccompProfile', {
+      securityContext: { seccompProfile: { type: 'RuntimeDefault' } },
+    }),
     run: async (node) => {
       const checkScript = 'grep -w Seccomp /proc/self/status; unshare --uts true && echo unshared; true';
       const withSeccomp = (type: string, addedCapabilities: readonly string[]) => ({
@@ -86,7 +89,9 @@ export const confinement: readonly Behaviour[] = [
   },
   {
     name: 'RuntimeDefault returns ENOSYS for unknown system calls, so that programs fall back to older ones',
-    unsupportedBy: { process: 'the process runtime sets no filters' },
+    ...refusedByProcess('seccompProfile', {
+      securityContext: { seccompProfile: { type: 'RuntimeDefault' } },
+    }),
     run: async (node) => {
       const securityContext = { seccompProfile: { type: 'RuntimeDefault' } };
       const command = ['perl', '-e', 'syscall(999); print $! + 0'];
@@ -100,7 +105,7 @@ export const confinement: readonly Behaviour[] = [
   },
   {
     name: 'a Localhost seccomp profile is loaded from the node’s file',
-    rejectedBy: { process: /seccomp profile "strict.json" is not supported/ },
+    rejectedBy: { process: /cannot enforce seccompProfile/ },
     createRejectedPod: (node, name) =>
       createPod(node, name, { containers: [scriptContainer('true', withLocalhostProfile)] }),
     run: async (node) => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { KubeObject } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
 import { readText, scriptContainer, type TestNode, TestPod, uniqueName, world } from '../harness.js';
+import { refusedByProcess } from '../refusals.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
@@ -171,7 +172,7 @@ export const fileBehaviours: readonly Behaviour[] = [
               args: ['/etc/conf/a.conf', '/about/labels', '/both'],
               volumeMounts: [
                 { name: 'config', mountPath: '/etc/conf' },
-                { name: 'secret', mountPath: '/secret', readOnly: true },
+                { name: 'secret', mountPath: '/secret' },
                 { name: 'both', mountPath: '/both' },
                 { name: 'about', mountPath: '/about' },
               ],
@@ -290,7 +291,11 @@ export const fileBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'readOnly mounts cannot be written to',
-    unsupportedBy: { process: 'a mount is only another path to the same directory' },
+    ...refusedByProcess(
+      'readOnly for the volume "data"',
+      { volumeMounts: [{ name: 'data', mountPath: '/data', readOnly: true }] },
+      { volumes: [{ name: 'data', emptyDir: {} }] },
+    ),
     run: async (node) => {
       const pod = createPod(node, 'read-only', {
         ...neverRestart,

@@ -3,11 +3,11 @@ import { readlink } from 'node:fs/promises';
 import { get } from 'node:http';
 import type { Behaviour } from '../behaviour.js';
 import { readText, scriptContainer, type TestNode, TestPod, uniqueName, world } from '../harness.js';
+import { refusedByProcess } from '../refusals.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
 const sharedNamespacesReason = 'pods share the host’s namespaces';
-const kubeletUserReason = 'everything runs as the kubelet’s user';
 const serverScript = (response: string, listenArgs = '') =>
   `require('node:http').createServer((q, r) => r.end(${JSON.stringify(response)})).listen(8080${listenArgs})`;
 
@@ -299,7 +299,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'readOnlyRootFilesystem, with writable volumes',
-    unsupportedBy: { process: 'containers use the host’s file system' },
+    ...refusedByProcess('readOnlyRootFilesystem', { securityContext: { readOnlyRootFilesystem: true } }),
     run: async (node) => {
       const pod = createPod(node, uniqueName('read-only-root'), {
         ...neverRestart,
@@ -325,7 +325,11 @@ export const isolationBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'runAsUser, runAsGroup, supplementalGroups, fsGroup',
-    unsupportedBy: { process: kubeletUserReason },
+    ...refusedByProcess(
+      'runAsUser, runAsGroup, fsGroup or supplementalGroups',
+      {},
+      { securityContext: { runAsUser: 1234, runAsGroup: 2345, fsGroup: 4567 } },
+    ),
     run: async (node) => {
       const pod = createPod(node, 'users', {
         ...neverRestart,
@@ -346,7 +350,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'runAsNonRoot refuses an image that runs as root',
-    unsupportedBy: { process: kubeletUserReason },
+    ...refusedByProcess('runAsNonRoot', { securityContext: { runAsNonRoot: true } }),
     run: async (node) => {
       const pod = createPod(node, 'non-root', {
         securityContext: { runAsNonRoot: true },
@@ -365,7 +369,9 @@ export const isolationBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'capabilities: the default set, add, drop; allowPrivilegeEscalation: false',
-    unsupportedBy: { process: kubeletUserReason },
+    ...refusedByProcess('capabilities, allowPrivilegeEscalation', {
+      securityContext: { capabilities: { drop: ['ALL'] }, allowPrivilegeEscalation: false },
+    }),
     run: async (node) => {
       const text = 'grep -E "CapBnd|NoNewPrivs" /proc/self/status';
       const withCapabilities = (add: string[], drop: string[]) => ({
@@ -449,16 +455,24 @@ export const isolationBehaviours: readonly Behaviour[] = [
     run: async () => undefined,
   },
   {
-    name: 'a pod with SELinux options runs, with a warning',
-    run: async (node) => {
-      const securityContext = { seLinuxOptions: { level: 's0' } };
-      const pod = createPod(node, 'selinux', {
-        restartPolicy: 'Never',
-        containers: [scriptContainer('true', { securityContext })],
-      });
-      assert.equal((await pod.untilTerminated()).exitCode, 0);
-      await pod.until('the warning', () => pod.events().join().includes('without SELinux options'));
-    },
+    name: 'SELinux options are refused',
+    rejectedBy: { process: /SELinux options/, namespace: /SELinux options/, cri: /SELinux options/ },
+    createRejectedPod: (node, name) =>
+      createPod(node, name, {
+        containers: [scriptContainer('true', { securityContext: { seLinuxOptions: { level: 's0' } } })],
+      }),
+    run: async () => undefined,
+  },
+  {
+    name: 'appArmorProfile RuntimeDefault is refused',
+    unsupportedBy: { cri: 'the runtime supports it' },
+    rejectedBy: { process: /cannot enforce appArmorProfile/, namespace: /no default AppArmor profile/ },
+    createRejectedPod: (node, name) =>
+      createPod(node, name, {
+        securityContext: { appArmorProfile: { type: 'RuntimeDefault' } },
+        containers: [scriptContainer('true')],
+      }),
+    run: async () => undefined,
   },
 ];
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { listHostDevices } from '../../../src/runtime/namespace/host/host.adapter.js';
 import type { Behaviour } from '../behaviour.js';
 import { scriptContainer, TestPod } from '../harness.js';
+import { refusedByProcess } from '../refusals.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
@@ -133,7 +134,7 @@ export const processBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'each container has its own /dev; a privileged container has the host’s devices',
-    unsupportedBy: { process: hostProcessReason },
+    ...refusedByProcess('privileged', { securityContext: { privileged: true } }),
     run: async (node) => {
       const devices = (await listHostDevices()).filter((path) => /tun|fuse|kmsg/.test(path));
       const checkScript = `for at in /dev/left ${devices.join(' ')}; do test -e $at && echo $at; done; true`;
@@ -190,6 +191,7 @@ export const processBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'an unknown capability is ignored',
+    ...refusedByProcess('capabilities', { securityContext: { capabilities: { add: ['NET_BIND'] } } }),
     run: async (node) => {
       const securityContext = { capabilities: { add: ['NET_BIND'], drop: ['NO_SUCH'] } };
       const pod = createPod(node, 'unknown-capability', {

@@ -98,7 +98,14 @@ export const podSettingBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'a PVC with readOnly cannot be written to',
-    unsupportedBy: { process: 'a mount is only another path to the same directory' },
+    rejectedBy: { process: /cannot enforce readOnly for the volume "data"/ },
+    createRejectedPod: (node, name) => {
+      const { persistentVolumeClaim } = createBoundPvc(node, name, { local: { path: node.directory } });
+      return createPod(node, name, {
+        volumes: [{ name: 'data', persistentVolumeClaim: { ...persistentVolumeClaim, readOnly: true } }],
+        containers: [scriptContainer('true', { volumeMounts: [{ name: 'data', mountPath: '/data' }] })],
+      });
+    },
     run: async (node) => {
       const path = `${node.directory}/read-only-claim`;
       await mkdir(path);
@@ -116,14 +123,16 @@ export const podSettingBehaviours: readonly Behaviour[] = [
   {
     name: 'recursiveReadOnly: mounts below a volume are read-only too (containerd 2 and later)',
     sinceContainerd: '2.0',
-    rejectedBy: { process: /recursiveReadOnly/, cri: /recursiveReadOnly/ },
+    rejectedBy: { process: /cannot enforce readOnly/, cri: /recursiveReadOnly/ },
     createRejectedPod: (node, name) => createReadOnlyPod(node, name, 'Enabled'),
     run: async (node) => {
       assert.match(await createReadOnlyPod(node, 'recursive', 'Enabled').output(), / ro,.*\nend\n/);
     },
   },
   {
-    name: 'recursiveReadOnly: IfPossible never keeps a pod from running',
+    name: 'recursiveReadOnly: IfPossible applies as far as the runtime supports it',
+    rejectedBy: { process: /cannot enforce readOnly/ },
+    createRejectedPod: (node, name) => createReadOnlyPod(node, name, 'IfPossible'),
     run: async (node) => {
       assert.match(await createReadOnlyPod(node, 'if-possible', 'IfPossible').output(), /end\n/);
     },

@@ -15,8 +15,18 @@ const listRequestedSettings = (settings: Readonly<Record<string, boolean>>) =>
  * Returns the container's settings that no runtime supports and that cannot be ignored, so the container is
  * rejected. Pure.
  */
-export function unsupportedSettings({ volumeDevices = [] }: Container): string[] {
-  return listRequestedSettings({ 'block devices': volumeDevices.length > 0 });
+export function unsupportedSettings(
+  { spec }: Pod,
+  { volumeDevices = [], securityContext }: Container,
+): string[] {
+  const { seLinuxOptions, windowsOptions } = spec?.securityContext ?? {};
+  return listRequestedSettings({
+    'block devices': volumeDevices.length > 0,
+    // Ignore the empty `seLinuxOptions: {}` that many Helm charts have.
+    'SELinux options': Object.values(securityContext?.seLinuxOptions ?? seLinuxOptions ?? {}).some(Boolean),
+    'windowsOptions.hostProcess':
+      (securityContext?.windowsOptions?.hostProcess ?? windowsOptions?.hostProcess) === true,
+  });
 }
 
 /** The reason of the Event that warns that a pod setting is ignored. */
@@ -32,25 +42,15 @@ function unenforcedSettings(
   container: Container,
   unenforcedLimits: readonly string[],
 ): string[] {
-  const {
-    securityContext: podContext,
-    resourceClaims = [],
-    schedulingGroup,
-    resources: podLevelResources,
-  } = pod.spec ?? {};
-  const { securityContext: containerContext, resources, env = [] } = container;
-  const { user, role, type, level } = containerContext?.seLinuxOptions ?? podContext?.seLinuxOptions ?? {};
+  const { resourceClaims = [], schedulingGroup, resources: podLevelResources } = pod.spec ?? {};
+  const { resources, env = [] } = container;
   const limits = { ...podLevelResources?.limits, ...resources?.limits };
   const settings = listRequestedSettings({
-    // Ignore the empty `seLinuxOptions: {}` that many Helm charts have.
-    'SELinux options': [user, role, type, level].some(Boolean),
     'huge pages': Object.entries(limits).some(
       ([name, amount]) => name.startsWith('hugepages-') && quantityValue(amount) > 0,
     ),
     'the devices of resource claims': resourceClaims.length + (resources?.claims?.length ?? 0) > 0,
     schedulingGroup: schedulingGroup !== undefined,
-    'windowsOptions.hostProcess':
-      (containerContext?.windowsOptions?.hostProcess ?? podContext?.windowsOptions?.hostProcess) === true,
     'lifecycle.stopSignal': container.lifecycle?.stopSignal !== undefined,
     'env from a fileKeyRef':
       !hasFeature(cluster, 'EnvFiles') && env.some(({ valueFrom }) => valueFrom?.fileKeyRef !== undefined),

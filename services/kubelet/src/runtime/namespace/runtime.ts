@@ -30,6 +30,7 @@ import { MemoryLimits } from '../memory-limits.js';
 import { attachToContainer } from '../process/attach.js';
 import { killExecs, listExecPids } from '../process/exec.js';
 import type { Image } from '../process/images.js';
+import { removePodAddress } from '../process/network.js';
 import { readProcessStats, sharedNetworkPods } from '../process/stats.js';
 import { hasUserNamespace } from '../sandbox-record.js';
 import { shimCommand } from '../shim.js';
@@ -95,7 +96,7 @@ export class NamespaceRuntime implements ContainerRuntime {
 
   private constructor(options: NamespaceRuntimeOptions, dependencies: NodeResources) {
     this.#options = options;
-    this.#logWriter = options.shared?.logWriter ?? new LogWriterProcess(options);
+    this.#logWriter = new LogWriterProcess(options);
     this.#inventory = new Inventory(options, (id, file) => this.#refreshContainer(id, file));
     this.#network = dependencies.network;
     this.#restoreNodeFiles = dependencies.restoreFiles;
@@ -120,9 +121,12 @@ export class NamespaceRuntime implements ContainerRuntime {
     const { world, dataDirectory } = options;
     const runtime = new NamespaceRuntime(options, await setUpNode(options));
     await runtime.#inventory.loadFromDisk({
-      // Pods started by older kubelab versions have no bundles, so they are restarted, as after a restart of
-      // the machine.
-      sandbox: async ({ directory }) => {
+      // Pods of the process runtime or of older kubelab versions have no bundles, so they are killed, as by a
+      // restart of the machine.
+      sandbox: async ({ directory, runtimeHandler, hostNetwork, ip }) => {
+        // The former RuntimeClass `process` added the pod's address to the node's interface.
+        if (runtimeHandler === 'process' && !hostNetwork)
+          await removePodAddress(world, runtime.#network.name, ip);
         if (!(await world.disk.exists(`${directory}/${pausePlanFile}`)))
           await killPodProcesses(world, directory);
       },
@@ -159,7 +163,12 @@ export class NamespaceRuntime implements ContainerRuntime {
       createdAtMs: world.clock.nowMs(),
       pause: undefined,
     };
-    const sandbox: SandboxFile = { ...baseSandbox, additionalIps: this.#additionalIps(baseSandbox) };
+    // The stored DNS settings are obsolete if the cluster had another runtime before.
+    const sandbox: SandboxFile = {
+      ...baseSandbox,
+      linux: config.linux,
+      additionalIps: this.#additionalIps(baseSandbox),
+    };
     this.#inventory.reserveSandbox(sandbox); // Reserve the address before the first await.
     await this.#inventory.createFolders(sandbox);
     if (existingSandbox?.pause !== undefined) {

@@ -1,3 +1,4 @@
+import { deepEqual } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import { type ProcessReference, parseTerminalReport, type World } from '@kubelab/world';
 import { ContainerEvents } from '../container-events.js';
@@ -16,7 +17,7 @@ import {
 } from '../cri.js';
 import { type ContainerStats, isContainerRequested, type StatsRequest } from '../cri-stats.js';
 import { copyImageVolumes } from '../image-volume.adapter.js';
-import { deletedFilesWarning, Inventory, type SharedNodeState } from '../inventory.js';
+import { deletedFilesWarning, Inventory } from '../inventory.js';
 import { LogWriterProcess, makePipe, waitForLogDrain } from '../log-writer.js';
 import { MemoryLimits } from '../memory-limits.js';
 import { shimCommand } from '../shim.js';
@@ -41,12 +42,8 @@ export interface ProcessRuntimeOptions {
   readonly dataDirectory: string;
   readonly imageDirectory: string;
   readonly podCidr: string;
-  /** Set if the node has several runtimes. */
-  readonly shared?: SharedNodeState | undefined;
   readonly nodeIp: string;
   readonly network: NetworkMode;
-  /** The interface that gets the pods' addresses. The default depends on `network`. */
-  readonly addressDevice?: string | undefined;
   /** The default value of PATH in containers. */
   readonly path: string;
   readonly nodePath: string;
@@ -59,10 +56,7 @@ export interface ProcessRuntimeOptions {
 }
 
 const defaultCannotPullMessage =
-  'this cluster runs pods as host processes and cannot pull images; to create a cluster with containers, run: kubelab up --name containers --runtime namespace';
-
-const podDeviceOf = ({ addressDevice, network }: ProcessRuntimeOptions) =>
-  addressDevice ?? podInterfaceOf(network);
+  'this cluster runs pods as host processes and cannot pull images; to run containers, restart it with --runtime namespace';
 
 interface Command {
   readonly argv: readonly string[];
@@ -92,7 +86,7 @@ export class ProcessRuntime implements ContainerRuntime {
       directory: options.imageDirectory,
       node: options.nodePath,
     });
-    this.#logWriter = options.shared?.logWriter ?? new LogWriterProcess(options);
+    this.#logWriter = new LogWriterProcess(options);
     this.#dns = new PodDnsSetup(options.world, options.dns ?? { serviceIps: [], endpoints: [] });
     this.#inventory = new Inventory(options, (id, file) => this.#refreshContainer(id, file));
     this.#memoryLimits = new MemoryLimits(this.#inventory, {
@@ -108,11 +102,11 @@ export class ProcessRuntime implements ContainerRuntime {
     await world.disk.makeDirectory(runtime.#inventory.podsDirectory, { private: true });
     await runtime.#inventory.loadFromDisk({
       sandbox: async ({ hostNetwork, ip }) => {
-        if (!hostNetwork) await addPodAddress(world, podDeviceOf(options), ip);
+        if (!hostNetwork) await addPodAddress(world, podInterfaceOf(options.network), ip);
       },
       newAddress: async (sandbox, oldIp) => {
-        await removePodAddress(world, podDeviceOf(options), oldIp, options.log);
-        await addPodAddress(world, podDeviceOf(options), sandbox.ip);
+        await removePodAddress(world, podInterfaceOf(options.network), oldIp, options.log);
+        await addPodAddress(world, podInterfaceOf(options.network), sandbox.ip);
         await runtime.#dns.prepare(sandbox);
       },
       hasStarted: (directory) => world.disk.exists(`${directory}/shim`),
@@ -125,13 +119,13 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
+    const rejectionReason = findSandboxProblem(config);
+    if (rejectionReason !== undefined) throw new RuntimeError(rejectionReason);
     const existingSandbox = this.#inventory.findSandbox(config.uid);
     if (existingSandbox !== undefined)
       return (await this.#inventory.hasRecords(existingSandbox))
-        ? existingSandbox
+        ? this.#updateDns(existingSandbox, config)
         : this.#restore(existingSandbox);
-    const rejectionReason = findSandboxProblem(config);
-    if (rejectionReason !== undefined) throw new RuntimeError(rejectionReason);
     const { world, nodeIp } = this.#options;
     const sandbox: PodSandbox = {
       ...config,
@@ -145,12 +139,19 @@ export class ProcessRuntime implements ContainerRuntime {
       await this.#inventory.createFolders(sandbox);
       await this.#dns.prepare(sandbox);
       await this.#inventory.saveSandbox(sandbox);
-      if (!config.hostNetwork) await addPodAddress(world, podDeviceOf(this.#options), sandbox.ip);
+      if (!config.hostNetwork) await addPodAddress(world, podInterfaceOf(this.#options.network), sandbox.ip);
     } catch (error) {
       this.#inventory.forget(sandbox.id);
       throw error;
     }
     return sandbox;
+  }
+
+  /** The address of the cluster's DNS Service changes with the runtime. */
+  async #updateDns(sandbox: PodSandbox, { linux }: PodSandboxConfig): Promise<PodSandbox> {
+    if (deepEqual(sandbox.linux?.dnsConfig, linux?.dnsConfig)) return sandbox;
+    await this.#dns.prepare({ ...sandbox, linux });
+    return this.#inventory.saveSandbox({ ...sandbox, linux });
   }
 
   async #restore(sandbox: PodSandbox): Promise<PodSandbox> {
@@ -171,7 +172,8 @@ export class ProcessRuntime implements ContainerRuntime {
     if (sandbox === undefined) return;
     await this.StopPodSandbox(podSandboxId);
     const { world, log } = this.#options;
-    if (!sandbox.hostNetwork) await removePodAddress(world, podDeviceOf(this.#options), sandbox.ip, log);
+    if (!sandbox.hostNetwork)
+      await removePodAddress(world, podInterfaceOf(this.#options.network), sandbox.ip, log);
     await this.#inventory.removeSandbox(sandbox);
   }
 
@@ -180,7 +182,7 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
-    const rejectionReason = findContainerProblem(config);
+    const rejectionReason = findContainerProblem(config, `${this.#inventory.podsDirectory}/${podSandboxId}`);
     if (rejectionReason !== undefined)
       throw new RuntimeError(rejectionReason, { reason: 'CreateContainerError' });
     const directory = this.#inventory.containerDirectory(`${podSandboxId}_${config.name}_${config.attempt}`);

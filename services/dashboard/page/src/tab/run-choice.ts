@@ -37,7 +37,7 @@ export function chooseRuns(runner: Runner, tabRun: SavedRun | undefined): RunCho
       if ('moment' in request) await runner.checkLink(request.moment);
       isAccepted = await ('moment' in request
         ? mayReplaceRun('Open the link')
-        : mayReplaceRun(`Start a cluster with the seed ${request.seed}`));
+        : mayReplaceRun(`Use the seed ${request.seed}`));
     } finally {
       if (isAccepted) beginOther(request);
       else clearRequestedRun();
@@ -59,8 +59,8 @@ export function chooseRuns(runner: Runner, tabRun: SavedRun | undefined): RunCho
     },
     startOver: () => {
       const work = currentWork.peek();
-      if (work !== undefined) deleteRun(work);
       beginOther(randomRun());
+      if (work !== undefined) deleteRun(work);
     },
   };
 }

@@ -126,6 +126,9 @@ export function leaveRun(): void {
 
 export function deleteRun({ key }: SavedRun): void {
   originStorage.remove(key);
+  // The current run may fit now.
+  const work = currentWork.peek();
+  if (work !== undefined) saveRun(work);
   changeCount.value += 1;
 }
 

@@ -3,13 +3,12 @@ import { ask } from '../tab/question.js';
 import { deleteRun, otherRuns, type SavedRun } from '../tab/saved-runs.js';
 import { getCluster, showErrorOnFailure } from './state.js';
 
-function describeRun({ savedAtMs, elapsedMs }: SavedRun): string {
-  const savedAt = new Date(savedAtMs).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' });
-  return `${savedAt}, at ${stopwatchText(elapsedMs).slice(0, -4)}`;
+function savedAtText({ savedAtMs }: SavedRun): string {
+  return new Date(savedAtMs).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' });
 }
 
 async function askAndDelete(run: SavedRun): Promise<void> {
-  const text = `The objects and files of the run of ${describeRun(run)} will be lost.`;
+  const text = `The objects and files of the run of ${savedAtText(run)} will be lost.`;
   if (await ask({ title: 'Delete this run?', text, actionLabel: 'Delete the run' })) deleteRun(run);
 }
 
@@ -19,12 +18,14 @@ export function SavedRuns() {
   return (
     <section class="saved-runs" aria-label="Saved runs">
       <h3>Saved in this browser</h3>
-      <ul>
+      <ul class="saved-run-list">
         {otherRuns.value.map((run) => (
           <li key={run.key}>
             <span>
               <code title={run.lastAction}>{run.lastAction}</code>
-              <small class="muted">{describeRun(run)}</small>
+              <small class="muted">
+                {savedAtText(run)}, after {stopwatchText(run.elapsedMs).slice(0, -4)}
+              </small>
             </span>
             <button
               type="button"

@@ -4,7 +4,6 @@
 import { deploymentKind, type Pod } from '@kubelab/api';
 import { parseFault } from '@kubelab/chaos';
 import { readScenarioFile } from '@kubelab/chaos-engine/scenario';
-import { redactOutput } from '@kubelab/telemetry/redaction';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { redactLines } from '../src/client/output.js';
@@ -18,6 +17,7 @@ import {
   unnoticedMisses,
   withoutPatchValues,
 } from '../src/run/findings.js';
+import { ApplicationSecrets } from '../src/secrets.js';
 
 const { disk } = createRealWorld({ host: 'test' });
 const parseSteps = async (steps: string) =>
@@ -141,9 +141,8 @@ t.test('credentials are redacted from reports, and long client log lines are not
     describePodState({ ...clientPod, status: { containerStatuses } }),
     /^RunContainerError: (?!.*hunter2)/,
   );
+  const secrets = new ApplicationSecrets();
+  secrets.add(clientPod);
   const line = `TIME kubelab read ${Array.from({ length: 9_000 }, (_, index) => `v${index}`).join(' ')}`;
-  t.strictSame(
-    redactLines([`${line} hunter2`], (text) => redactOutput(text, { pod: clientPod })),
-    [`${line} (not kept)`],
-  );
+  t.strictSame(redactLines([`${line} hunter2`], secrets.maskOutput), [`${line} (not kept)`]);
 });

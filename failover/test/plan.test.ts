@@ -186,7 +186,10 @@ t.test('a chart is rendered once, and the saved plan yields the same test', asyn
   const source = { path, text: readFileSync(path, 'utf8'), isDerived: true };
   t.strictSame(await readFailoverTest(host.world.disk, source, { renderer: createRenderer(host) }), test);
   await t.rejects(writePlan(host, { ...flags, plan: path }, ''), /already exists/);
-  t.notMatch(appArguments({ set: ['db.password=hunter2'] }).join(), 'hunter2');
+  t.equal(
+    appArguments({ set: ['replicas=3,debug=true', 'smtp.login=hunter2', 'a=1,b=hunter2'] }).join(' '),
+    '--set replicas=3,debug=true --set smtp.login=(not kept) --set a=(not kept)',
+  );
 });
 
 t.test('the built-in kustomize runs only if kubectl is not installed', async (t) => {

@@ -1,6 +1,7 @@
 /** Inspects the spec of a workload. */
 import { type Container, matchesSelector, type Pod, type Probe } from '@kubelab/api';
 import type { BudgetRecord, Evidence, WorkloadRecord } from '../evidence/contract.js';
+import { sleepSecondsOf } from '../evidence/records.js';
 import type { Row } from './model.js';
 import { podsOf, servicesOf } from './timeline.js';
 
@@ -131,8 +132,7 @@ export function resolveIntOrPercent(value: number | string, { replicas }: Worklo
 export function preStopSeconds({ lifecycle }: Container): number | undefined {
   const hook = lifecycle?.preStop;
   if (hook === undefined) return 0;
-  const [, seconds] = /^(?:\S*sh -c )?\S*sleep ([\d.]+)s?$/.exec(hook.exec?.command?.join(' ') ?? '') ?? [];
-  return hook.sleep?.seconds ?? (seconds === undefined ? undefined : Number(seconds));
+  return hook.sleep?.seconds ?? sleepSecondsOf(hook.exec);
 }
 
 export function graceSeconds({ spec }: WorkloadRecord): number {

@@ -13,7 +13,7 @@ import {
 import { keyOf } from '@kubelab/client';
 import { backendsOf, formatRef, isProblem, servicesNamedBy } from '@kubelab/history-service/diagnosis';
 import { printable } from '@kubelab/telemetry';
-import { redactText } from '@kubelab/telemetry/redaction';
+import { toSharedText } from '@kubelab/telemetry/redaction';
 import { clientLabelKey } from '../contract.js';
 import type { WhyAccess } from '../host.js';
 import { kindInfo, rolloutObstacle } from '../readiness.js';
@@ -241,7 +241,9 @@ async function readFindings(
       const workload = { ...idOf(object), kind };
       const findings = await findingsOf(workload);
       for (const { links: causeChain } of findings.filter(isProblem)) {
-        const sentences = causeChain.map((link) => printable(redactText(`${formatRef(link)} ${link.text}.`)));
+        const sentences = causeChain.map((link) =>
+          printable(toSharedText(`${formatRef(link)} ${link.text}.`)),
+        );
         problems.push({ workload, sentences });
       }
     }

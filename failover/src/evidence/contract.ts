@@ -21,7 +21,7 @@ export interface WorkloadRecord extends ObjectId {
   readonly selector: LabelSelector;
   readonly labels: Readonly<Record<string, string>>;
   readonly strategy: DeploymentStrategy | undefined;
-  /** The pod spec, without environment variables, commands and volumes. */
+  /** The pod spec, without environment variables, commands, header values and volumes. */
   readonly spec: PodSpec;
   /** The writable mounts. `type` is the volume's field, such as `emptyDir`. All replicas share a `claim`. */
   readonly mounts: readonly {

@@ -1,6 +1,6 @@
 import { objectPath, type Pod, podKind } from '@kubelab/api';
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
-import { createRedactor, redactLines, truncateLine } from '../client/output.js';
+import { redactLines, truncateLine } from '../client/output.js';
 import type { HistoryClient } from '../host.js';
 import type { Session } from '../session.js';
 import type { ContainerLog, PodRecord } from './contract.js';
@@ -25,7 +25,7 @@ export async function readLogs(
   { history, observe }: { readonly history: HistoryClient; readonly observe: Observe },
   recordedPod: RecordedPod,
 ): Promise<Pick<PodRecord, 'logs' | 'earlyErrors'>> {
-  const redact = await createRedactor(session.api, recordedPod.pod);
+  const redact = session.secrets.maskOutput;
   const sources = (recordedPod.changes.at(-1)?.containers ?? []).flatMap(
     ({ name, restarts }): LogSource[] => {
       if (recordedPod.removedMs !== undefined) return [{ container: name, run: 'deleted' }];

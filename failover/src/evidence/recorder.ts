@@ -89,8 +89,8 @@ export class Recorder {
       changed: (event) => {
         // Skips the informer's initial list, which contains the Events of earlier test cases.
         if (!events.synced) return;
-        const pod = this.pods.get(event.involvedObject.uid)?.pod;
-        this.#appendIfChanged(this.events, toEventRecord(event, pod, this.#nowMs()), undefined);
+        const record = toEventRecord(event, this.#session.secrets.maskOutput, this.#nowMs());
+        this.#appendIfChanged(this.events, record, undefined);
       },
     });
   }
@@ -105,6 +105,7 @@ export class Recorder {
 
   #addPod(pod: Pod, removedMs?: number): void {
     const recordedPod = this.pods.get(pod.metadata.uid);
+    if (recordedPod === undefined) this.#session.secrets.add({ ...pod, apiVersion: 'v1', kind: 'Pod' });
     if (recordedPod === undefined && this.pods.size >= podsMax) {
       this.gaps.add(`Only the first ${podsMax} pods were recorded.`);
       this.isTruncated = true;

@@ -2,13 +2,13 @@
  * Reduces API objects to the fields that are needed to diagnose a failed failover test, and that are safe to
  * include in its report.
  */
-import type { Container, Deployment, Event, KubeObject, Pod, PodSpec } from '@kubelab/api';
+import type { Container, Deployment, Event, KubeObject, Pod, PodSpec, Probe } from '@kubelab/api';
 import type { ObservedFlow, ObservedPod } from '@kubelab/history/sockets';
 import { controllerOf } from '@kubelab/history-service/diagnosis';
 import { printable } from '@kubelab/telemetry';
-import { redactMessages, withoutCredentials } from '@kubelab/telemetry/redaction';
+import { hiddenValue, mayContainOutput, redactText } from '@kubelab/telemetry/redaction';
 import { valueAt } from '@kubelab/world/helpers';
-import { truncateLine } from '../client/output.js';
+import { type Redact, truncateLine } from '../client/output.js';
 import { isReady } from '../readiness.js';
 import type { EventRecord, ObjectId, PodChange, SocketChange, WorkloadRecord } from './contract.js';
 
@@ -67,9 +67,7 @@ export function toOperatedRecords(pods: readonly Pod[]): WorkloadRecord[] {
 
 /** Also accepts StatefulSets and DaemonSets, which have the same layout for the fields used here. */
 export function toWorkloadRecord(workload: Deployment): WorkloadRecord {
-  const { spec }: Deployment = JSON.parse(
-    withoutCredentials({ group: 'apps', resource: 'deployments' }, JSON.stringify(workload)),
-  );
+  const { spec } = workload;
   const podSpec = spec?.template.spec ?? { containers: [] };
   return {
     ...idOf(workload),
@@ -92,7 +90,45 @@ export function toWorkloadRecord(workload: Deployment): WorkloadRecord {
 
 function pickContainerSettings(container: Container): Container {
   const { name, image, ports, resources, lifecycle, readinessProbe, livenessProbe, startupProbe } = container;
-  return { name, image, ports, resources, lifecycle, readinessProbe, livenessProbe, startupProbe };
+  return {
+    name,
+    image,
+    ports,
+    resources,
+    lifecycle: lifecycle && {
+      ...lifecycle,
+      postStart: withoutArguments(lifecycle.postStart),
+      preStop: withoutArguments(lifecycle.preStop),
+    },
+    readinessProbe: withoutArguments(readinessProbe),
+    livenessProbe: withoutArguments(livenessProbe),
+    startupProbe: withoutArguments(startupProbe),
+  };
+}
+
+/** Hides the header values, the query and the command of a probe or a hook. A plain `sleep` stays. */
+function withoutArguments<Handler extends Pick<Probe, 'exec' | 'httpGet'>>(
+  handler: Handler | undefined,
+): Handler | undefined {
+  if (handler === undefined) return undefined;
+  const { exec, httpGet } = handler;
+  return {
+    ...handler,
+    ...(exec && sleepSecondsOf(exec) === undefined && { exec: { command: [hiddenValue] } }),
+    ...(httpGet && {
+      httpGet: {
+        ...httpGet,
+        path: httpGet.path?.replace(/\?.*/s, `?${hiddenValue}`),
+        httpHeaders: httpGet.httpHeaders?.map(({ name }) => ({ name, value: hiddenValue })),
+      },
+    }),
+  };
+}
+
+/** Returns undefined unless the command does nothing but sleep. */
+export function sleepSecondsOf(exec: Probe['exec']): number | undefined {
+  const [, seconds] = /^(?:\S*sh -c )?\S*sleep ([\d.]+)s?$/.exec(exec?.command?.join(' ') ?? '') ?? [];
+  return seconds === undefined ? undefined : Number(seconds);
 }
 
 function writableMounts({ containers, volumes = [] }: PodSpec): WorkloadRecord['mounts'] {
@@ -142,14 +178,16 @@ export function toSocketChange({ timeMs, listening, flows }: ObservedPod): Socke
   };
 }
 
-export function toEventRecord(event: Event, pod: Pod | undefined, timeMs: number): EventRecord {
-  const { involvedObject, type = '', reason = '', message = '' } = redactMessages(event, { pod });
+export function toEventRecord(event: Event, redact: Redact, timeMs: number): EventRecord {
+  const { involvedObject, type = '', reason = '', message = '' } = event;
   return {
     timeMs,
     object: printable(`${involvedObject.kind}/${involvedObject.name}`),
     uid: involvedObject.uid,
     type: printable(type),
     reason: printable(reason),
-    message: truncateLine(printable(message)),
+    message: truncateLine(
+      mayContainOutput(message, reason) ? redact(message) : printable(redactText(message)),
+    ),
   };
 }

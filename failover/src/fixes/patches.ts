@@ -57,7 +57,8 @@ function describeSpread(changes: readonly Change[]): string {
 }
 
 function findObstacle({ target, spec, isNew }: Change, editable: Manifests): string | undefined {
-  if (JSON.stringify(spec).includes(hiddenValue)) return 'it would contain a masked credential';
+  if (JSON.stringify(spec).includes(hiddenValue))
+    return 'it would quote a command or a query, which reports leave out';
   const subject = `${target.kind} ${target.name}`;
   const original = findManifest(editable, target);
   if (isNew) return original && `${subject} already exists`;

@@ -1,6 +1,5 @@
 /** `--try-fixes`: reruns the failed rows of a failover test with the patches, and verifies each patch. */
 import { deepEqual, type KubeObject } from '@kubelab/api';
-import { redactText } from '@kubelab/telemetry/redaction';
 import type { CaseResult, FailoverTest, Fixes, Patch, PatchTrial } from '../contract.js';
 import { causeKey } from '../diagnosis/diagnose.js';
 import { isSameObject } from '../evidence/records.js';
@@ -68,7 +67,7 @@ class Trial {
       return this.#fixes();
     } catch (error) {
       if (!isSetupError(error)) throw error;
-      return { ...this.#fixes(), error: redactText(error.message) };
+      return { ...this.#fixes(), error: error.message };
     }
   }
 

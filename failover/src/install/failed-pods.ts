@@ -4,7 +4,7 @@
  */
 import { ApiError, type ContainerStatus, objectPath, type Pod, podKind } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
-import { createRedactor, truncateLine } from '../client/output.js';
+import { truncateLine } from '../client/output.js';
 import { logFileStem } from '../evidence/files.js';
 import { isErrorText, severityOf } from '../evidence/log-excerpt.js';
 import type { Session } from '../session.js';
@@ -28,14 +28,13 @@ export async function describeFailedContainer(session: Session, pods: readonly P
   for (const pod of pods.toSorted((a, b) => createdAtMs(b) - createdAtMs(a))) {
     const failedContainer = statusesOf(pod).find(exitCodeOf);
     if (failedContainer === undefined) continue;
-    const redact = await createRedactor(session.api, pod);
     const log = await readLogLines(session, pod, failedContainer).catch((error: unknown) => {
       if (error instanceof ApiError) return [`(its log could not be read: ${error.message})`];
       throw error;
     });
     const file = `${logFileStem(keyOf(pod), failedContainer.name)}*.log`;
     const lines = [
-      ...selectLines(log).map((line) => truncateLine(redact(line))),
+      ...selectLines(log).map((line) => truncateLine(session.secrets.maskOutput(line))),
       ...(log.length > quotedLinesMax
         ? [`(--report saves more of the log in its evidence, as ${file})`]
         : []),

@@ -4,7 +4,7 @@
  */
 import { dirname, join } from 'node:path';
 import { toKebabCase } from '@kubelab/chaos';
-import { redactFreeText } from '@kubelab/telemetry/redaction';
+import { hiddenValue } from '@kubelab/telemetry/redaction';
 import { UsageError } from '@kubelab/terminal';
 import { exitCodes, type Shard } from '../contract.js';
 import type { Renderer } from '../file/manifests.js';
@@ -109,7 +109,7 @@ export async function writePlan(
   return 0;
 }
 
-/** The arguments that derive the same plan again. They appear in reports, so credentials are masked. */
+/** The arguments that derive the same plan again. They appear in reports. */
 export function appArguments(flags: AppFlags): string[] {
   return (
     ['app', 'values', 'set', 'namespace', 'images', 'entry', 'rate', 'allowDowntime', 'upgradeFrom'] as const
@@ -117,6 +117,12 @@ export function appArguments(flags: AppFlags): string[] {
     [flags[name] ?? []]
       .flat()
       .map(String)
-      .flatMap((value) => [`--${toKebabCase(name)}`, name === 'set' ? redactFreeText(value) : value]),
+      .flatMap((value) => [`--${toKebabCase(name)}`, name === 'set' ? withoutValue(value) : value]),
   );
+}
+
+/** Keeps the value of `--set` only if it is a boolean or a count. */
+function withoutValue(setting: string): string {
+  const isShown = setting.split(',').every((part) => /^[^=]+=(true|false|\d{1,3})$/.test(part));
+  return isShown ? setting : setting.replace(/=.*/s, `=${hiddenValue}`);
 }

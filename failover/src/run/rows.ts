@@ -1,6 +1,7 @@
 // Runs single failover test cases. Each case is one row of the report.
 
 import { findResourceByName, type KubeObject } from '@kubelab/api';
+import { redactLines } from '../client/output.js';
 import type { CaseResult, TestCase } from '../contract.js';
 import { describeFinalState } from '../diagnosis/diagnose.js';
 import { diagnoseObservers } from '../diagnosis/observers.js';
@@ -66,8 +67,10 @@ export async function runTestCase(
     ({ verdict }) => verdict !== 'passed',
   );
   if (session.test.client !== undefined) logs.set(name, run.log);
+  const directLog = (workload: string): string[] =>
+    redactLines(run.directLog(workload), session.secrets.maskOutput);
   for (const workload of run.direct.keys())
-    logs.set(`${name}.direct-${workload.replaceAll('/', '-')}`, run.directLog(workload));
+    logs.set(`${name}.direct-${workload.replaceAll('/', '-')}`, directLog(workload));
   const baseResult = {
     ...caseResult,
     tiers: run.tierResults(caseResult.verdict, []),
@@ -80,7 +83,7 @@ export async function runTestCase(
   const diagnosis = diagnoseObservers({
     result,
     client: { ...run.clientObservation, lines: run.log },
-    direct: new Map([...run.direct].map(([tier, item]) => [tier, { ...item, lines: run.directLog(tier) }])),
+    direct: new Map([...run.direct].map(([tier, item]) => [tier, { ...item, lines: directLog(tier) }])),
     evidence: savedEvidence,
     scope: { ...readScope(), ...survey.reach },
   });

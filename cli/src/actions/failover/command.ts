@@ -12,10 +12,11 @@ import {
   withAllowedDowntime,
   writePlan,
 } from '@kubelab/failover';
-import { redactFreeText } from '@kubelab/telemetry/redaction';
+import { hiddenValue, redactFreeText } from '@kubelab/telemetry/redaction';
 import { shellQuote, UsageError } from '@kubelab/terminal';
 import { DiskError, readUserFile, UserFileError } from '@kubelab/world';
 import { readFailedRows } from '../../features/failover/last-run.js';
+import { openReportFolder } from '../../features/failover/report-folder.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
 import { invokedCommand } from '../../host/invoked-command.js';
@@ -57,7 +58,8 @@ export async function readSource(
   if (flags.scenario === undefined) {
     const source = await derivePlanSource(host, flags, renderer);
     host.terminal.progress('Plan (to edit it, save it with --plan FILE):');
-    for (const line of source.text.split('\n')) host.terminal.progress(line && `  ${redactFreeText(line)}`);
+    const text = source.text.replace(/^set:.*(\n[ \]-].*)*/m, `set: ${hiddenValue}`);
+    for (const line of text.split('\n')) host.terminal.progress(line && `  ${redactFreeText(line)}`);
     return source;
   }
   const path = host.resolvePath(flags.scenario);
@@ -65,7 +67,7 @@ export async function readSource(
 }
 
 /**
- * Selects the rows, and creates the folder of `--report` early, so that a bad path fails before the test
+ * Selects the rows, and checks the folder of `--report` early, so that a bad path fails before the test
  * runs.
  */
 export async function applyFlags(
@@ -76,7 +78,10 @@ export async function applyFlags(
   const { only, report, lastFailed, allowDowntime = [] } = flags;
   const fullTest = withAllowedDowntime(test, allowDowntime);
   const selection = only === undefined ? fullTest : selectRows(fullTest, only.split(','));
-  if (report !== undefined) await host.world.disk.makeDirectory(host.resolvePath(report));
+  if (report !== undefined) {
+    await host.world.disk.makeDirectory(host.resolvePath(report));
+    await openReportFolder(host, report);
+  }
   if (!lastFailed) return selection;
   const ids = (await readFailedRows(host, flags)).filter((id) =>
     selection.cases.some((row) => row.id === id),

@@ -1,22 +1,15 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
-import {
-  EvidenceArchive,
-  exitCodes,
-  fromReportJson,
-  mergeReports,
-  reportFiles,
-  type ShardReport,
-} from '@kubelab/failover';
+import { exitCodes, fromReportJson, mergeReports, reportFiles, type ShardReport } from '@kubelab/failover';
 import { UsageError } from '@kubelab/terminal';
 import { readUserFile } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
+import { openReportFolder } from '../../features/failover/report-folder.js';
 import { shardsMax } from '../../features/failover/run-flags.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { rethrowWithExitCode } from './command.js';
 import { Publisher } from './publisher.js';
 
-const noAttachments = { logs: new Map(), evidence: new EvidenceArchive() };
 const attachmentName = /^(client-[^/]+\.log|evidence\/[^/]+\/[^/]+)$/;
 
 /** Runs `kubelab test --merge-reports`, and returns its exit code. */
@@ -27,6 +20,7 @@ export async function mergeReportFolders(
 ): Promise<number> {
   const exitAsInvalid = rethrowWithExitCode(exitCodes.invalid);
   const paths = await findReports(host, folders, flags.report).catch(exitAsInvalid);
+  if (flags.report !== undefined) await openReportFolder(host, flags.report).catch(exitAsInvalid);
   const [first, ...others] = await Promise.all(paths.map((path) => readShard(host, path))).catch(
     exitAsInvalid,
   );
@@ -36,7 +30,7 @@ export async function mergeReportFolders(
       exitCodes.invalid,
     );
   const report = mergeReports([first, ...others]);
-  const files = new Map<string, string | Uint8Array>(reportFiles(report, noAttachments));
+  const files = new Map<string, string | Uint8Array>(reportFiles(report));
   for (const folder of paths.map((path) => dirname(host.resolvePath(path)))) {
     // Symbolic links are left out, because they could copy any file into a published report.
     for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
@@ -86,7 +80,7 @@ async function readShard(host: CommandHost, path: string): Promise<ShardReport> 
     if (report.fixes?.patches.some(({ file }) => !/^fixes\/[\w.-]+\.yaml$/.test(file)))
       throw new Error('a patch has an invalid file name');
     // Rendering reads all other fields, so a damaged report fails here, where its name is known.
-    reportFiles(mergeReports([report]), noAttachments);
+    reportFiles(mergeReports([report]));
     return report;
   } catch (error) {
     throw new UsageError(`${path} cannot be merged: ${messageOf(error)}`, exitCodes.invalid);

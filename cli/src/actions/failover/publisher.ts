@@ -8,8 +8,9 @@ import {
   toReportJson,
 } from '@kubelab/failover';
 import { messageOf } from '@kubelab/world/helpers';
+import type { OutputFiles, OutputFolder } from '@kubelab/world/ownership';
 import { saveFailedRows } from '../../features/failover/last-run.js';
-import { ReportFolder } from '../../features/failover/report-folder.js';
+import { openReportFolder } from '../../features/failover/report-folder.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { type FailoverFlags, rethrowWithExitCode } from './command.js';
 
@@ -17,32 +18,30 @@ import { type FailoverFlags, rethrowWithExitCode } from './command.js';
 export class Publisher {
   readonly #host: CommandHost;
   readonly #flags: FailoverFlags;
-  readonly #folder: ReportFolder | undefined;
+  #folder: Promise<OutputFolder> | undefined;
   #canRemember = Promise.resolve(true);
 
   constructor(host: CommandHost, flags: FailoverFlags) {
     this.#host = host;
     this.#flags = flags;
-    const { report } = flags;
-    if (report !== undefined)
-      this.#folder = new ReportFolder(host.world.disk, (name) => host.resolvePath(join(report, name)));
   }
 
   /** Saves the report of a running test. If that fails, the test continues. */
   readonly update = async (report: TestReport, attachments: Attachments): Promise<void> => {
     await this.#remember(report);
-    await this.#folder
-      ?.write(reportFiles(report, attachments))
-      .catch(this.#warn('the report was not updated'));
+    await this.#write(() => reportFiles(report, attachments)).catch(this.#warn('the report was not updated'));
   };
 
   /** Returns the exit code. */
   async publish(report: TestReport, attachments: Attachments): Promise<number> {
     await this.#remember(report);
-    return this.publishFiles(report, this.#folder ? reportFiles(report, attachments) : new Map());
+    return this.publishFiles(
+      report,
+      this.#flags.report === undefined ? new Map() : reportFiles(report, attachments),
+    );
   }
 
-  async publishFiles(report: TestReport, files: ReadonlyMap<string, string | Uint8Array>): Promise<number> {
+  async publishFiles(report: TestReport, files: OutputFiles): Promise<number> {
     const { terminal } = this.#host;
     const { output, report: path } = this.#flags;
     const lines =
@@ -51,9 +50,16 @@ export class Publisher {
         : reportLines(terminal, report, { isSaved: path !== undefined });
     for (const line of lines) terminal.print(line);
     if (report.error !== undefined) terminal.progress(`kubelab: ${report.error}`);
-    await this.#folder?.write(files).catch(rethrowWithExitCode(exitCodes['setup-failed']));
+    await this.#write(() => files).catch(rethrowWithExitCode(exitCodes['setup-failed']));
     if (path !== undefined) terminal.progress(`Report: ${join(path, 'report.html')}`);
     return exitCodes[report.verdict];
+  }
+
+  async #write(renderFiles: () => OutputFiles): Promise<void> {
+    const { report } = this.#flags;
+    if (report === undefined) return;
+    this.#folder ??= openReportFolder(this.#host, report);
+    await (await this.#folder).write(renderFiles());
   }
 
   /** Follows each row, because the process may be killed. Stops after the first error. */

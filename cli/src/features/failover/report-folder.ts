@@ -1,38 +1,61 @@
-import { dirname } from 'node:path';
-import type { Disk } from '@kubelab/world';
+import { join, posix } from 'node:path';
+import { type Disk, DiskError } from '@kubelab/world';
+import { OutputFolder } from '@kubelab/world/ownership';
+import type { CommandHost } from '../../host/command-host.js';
 
-/** Keeps the folder of `--report` equal to the latest report. It deletes only files that it has written. */
-export class ReportFolder {
-  readonly #disk: Disk;
-  readonly #resolve: (name: string) => string;
-  readonly #written = new Map<string, string | Uint8Array>();
-  #lastWrite: Promise<void> = Promise.resolve();
+const headBytes = 1_000;
+const logPattern = /^(\d{4}-\d\d-\d\dT\S+ |\n$)/;
+/** The files of a report, each with a pattern for its beginning. */
+const signatures: readonly (readonly [path: string, head: RegExp])[] = [
+  ['report.json', /^\{\s*"format": 1,/],
+  ['report.html', /^<!doctype html>[^>]*>[^>]*>\s*<meta http-equiv="Content-Security-Policy"/],
+  ['junit.xml', /<testsuites/],
+  ['summary.md', /^#/],
+  ['client-*.log', logPattern],
+  ['fixes/*.yaml', /^# kubectl .*\n# With kustomize: /],
+  ['evidence/*/evidence.json', /^\{"/],
+  ['evidence/*/pods.txt', /^POD /],
+  ['evidence/*/events.txt', logPattern],
+  ['evidence/*/*_*.log', logPattern],
+];
 
-  /** `resolve` is called for each file, because in Compose that also gives the file to the user. */
-  constructor(disk: Disk, resolve: (name: string) => string) {
-    this.#disk = disk;
-    this.#resolve = resolve;
-  }
+/** Opens the folder of `--report`. Rejects with UserFileError if it has other files, but no report. */
+export function openReportFolder(
+  host: Pick<CommandHost, 'world' | 'resolvePath'>,
+  folder: string,
+): Promise<OutputFolder> {
+  // In Compose, resolving a path also gives the file to the user.
+  return OutputFolder.open(host.world.disk, { name: 'report', findUnmarkedFiles }, (name) =>
+    host.resolvePath(join(folder, name)),
+  );
+}
 
-  /** Overlapping calls take effect in order. Rejects with DiskError. */
-  write(files: ReadonlyMap<string, string | Uint8Array>): Promise<void> {
-    const update = (): Promise<void> => this.#update(files);
-    this.#lastWrite = this.#lastWrite.then(update, update);
-    return this.#lastWrite;
-  }
-
-  async #update(files: ReadonlyMap<string, string | Uint8Array>): Promise<void> {
-    // The reports are listed first, and must not link to a file that does not exist yet.
-    for (const [name, content] of [...files].reverse()) {
-      if (this.#written.get(name) === content) continue;
-      const path = this.#resolve(name);
-      await this.#disk.makeDirectory(dirname(path));
-      await this.#disk.writeFileAtomic(path, content, { mode: 0o644 });
-      this.#written.set(name, content);
+/** Earlier releases kept the files of all runs, so report.json does not name them all. */
+async function findUnmarkedFiles(disk: Disk, folder: string): Promise<string[] | undefined> {
+  const files: string[] = [];
+  for (const [pattern, headPattern] of signatures) {
+    for (const name of await listMatches(disk, folder, pattern.split('/'))) {
+      const head = new TextDecoder().decode(await disk.readFile(join(folder, name), headBytes));
+      // A patch names its own file, unless the user has copied it.
+      if (headPattern.test(head) && (!name.startsWith('fixes/') || head.includes(` ${name}`)))
+        files.push(name);
     }
-    for (const name of [...this.#written.keys()].filter((known) => !files.has(known))) {
-      await this.#disk.remove(this.#resolve(name));
-      this.#written.delete(name);
-    }
   }
+  return files.includes('report.json') ? files : undefined;
+}
+
+/** Returns the relative paths of the files that match. In a part of the pattern, `*` stands for any text. */
+async function listMatches(disk: Disk, path: string, [part, ...rest]: readonly string[]): Promise<string[]> {
+  if (part === undefined) return (await disk.fileSize(path)) === undefined ? [] : [''];
+  const names = await disk.list(path).catch((error: unknown) => {
+    if (error instanceof DiskError && ['notFound', 'notDirectory'].includes(error.code)) return [];
+    throw error;
+  });
+  const pattern = new RegExp(`^${part.replaceAll('.', '\\.').replaceAll('*', '.*')}$`);
+  const matches: string[] = [];
+  for (const name of names.filter((candidate) => pattern.test(candidate))) {
+    for (const below of await listMatches(disk, join(path, name), rest))
+      matches.push(posix.join(name, below));
+  }
+  return matches;
 }

@@ -34,13 +34,11 @@ export class SecretMask {
 
   /** For what a program printed. Only phrases such as `connection refused` are exempt. */
   maskOutput(text: string): string {
-    const matches = this.#find(text);
+    const matches = this.#findMatches(text);
     if (matches === undefined) return hiddenValue;
     const phrases = matches.length === 0 ? [] : findSystemPhrases(text);
-    return redactFreeText(
-      text,
-      mergeRanges(matches).filter((match) => !isWithin(match, phrases)),
-    );
+    const isSecret = (match: Range): boolean => !isWithin(match, phrases);
+    return redactFreeText(text, matches.filter(isSecret));
   }
 
   /**
@@ -49,7 +47,7 @@ export class SecretMask {
    * ordinary words are masked only between quotation marks.
    */
   maskSentence(text: string): string {
-    const matches = this.#find(text);
+    const matches = this.#findMatches(text);
     if (matches === undefined) return hiddenValue;
     const quotations = findRanges(text, quotationPattern);
     const isSecret = (match: Range): boolean => {
@@ -57,7 +55,13 @@ export class SecretMask {
       if (hiddenValue.includes(found) || this.#isPublic(found.replace(edgePattern, ''))) return false;
       return isWithin(match, quotations) || this.#isDistinctive(found);
     };
-    return redactSentence(text, mergeRanges(matches).filter(isSecret));
+    return redactSentence(text, matches.filter(isSecret));
+  }
+
+  /** Returns undefined if the text is too ambiguous to search. */
+  #findMatches(text: string): Range[] | undefined {
+    const ranges = this.#find(text);
+    return ranges && mergeRanges(ranges.filter((range) => !isPartOfWord(text, range)));
   }
 
   #isDistinctive(found: string): boolean {
@@ -66,6 +70,11 @@ export class SecretMask {
       (found.length >= pieceLength && found.split(/[\W_]+/).some((word) => !ordinaryWordPattern.test(word)))
     );
   }
+}
+
+/** A value such as `0` or `db` occurs inside many numbers and words. */
+function isPartOfWord(text: string, { start, end }: Range): boolean {
+  return end - start < valueLengthMin && /[a-z\d]/i.test(text.charAt(start - 1) + text.charAt(end));
 }
 
 function isWithin({ start, end }: Range, ranges: readonly Range[]): boolean {

@@ -4,6 +4,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { diskUse } from '../src/machine/disk-usage.adapter.js';
 import { findExceededLimit, LocalStorageManager, type LocalStorageUsage } from '../src/node/local-storage.js';
+import { addSample, beginHistory, hadPeakAboveLimit } from '../src/runtime/memory-peaks.js';
 import {
   eventually,
   freshDirectory,
@@ -167,6 +168,58 @@ t.test('memory limits count the private memory of a container', async (t) => {
       reason: 'OOMKilled',
     },
   );
+});
+
+t.test('a memory peak between two checks ends as OOMKilled, and pages of files do not count', async (t) => {
+  const api = new PodApi();
+  const kubelet = await startKubelet(freshDirectory(), api);
+  t.teardown(() => kubelet.destroy());
+  const run = (name: string, script: string, limits: Record<string, string>) =>
+    api.putPod(shellPod(name, script, { restartPolicy: 'Never' }, { resources: { limits } }));
+  const fill = (mebibytes: number) => `dd if=/dev/zero of=/dev/null bs=${mebibytes * mebibyte} count=1`;
+  run('peak', fill(120), { memory: '32Mi' });
+  // Together, these processes cause more page faults than the limit has pages.
+  run('modest', `for i in 1 2 3; do ${fill(20)}; done`, { memory: '32Mi' });
+  // With the pages of its program, Node.js has more resident memory than this limit.
+  run('files', `${process.execPath} -e 0; exit 3`, { memory: '24Mi', cpu: '50m' });
+  const ending = async (name: string) => {
+    const { reason, exitCode } = await eventually(
+      name,
+      () => mainContainerStatus(api.pod(name))?.state?.terminated,
+    );
+    return `${reason} ${exitCode}`;
+  };
+  t.strictSame(await Promise.all(['peak', 'modest', 'files'].map(ending)), [
+    'OOMKilled 137',
+    'Completed 0',
+    'Error 3',
+  ]);
+  await eventually('the warning about the CPU limit', () => api.eventReasons().includes('NotEnforced'));
+  t.equal(api.eventReasons().filter((reason) => reason === 'NotEnforced').length, 1);
+});
+
+t.test('a peak counts only if both the resident memory and the page faults exceed the limit', async (t) => {
+  const limitBytes = 64 * mebibyte;
+  const sample = (peak: number, faulted: number) => ({
+    privateBytes: 10 * mebibyte,
+    sharedBytes: 40 * mebibyte,
+    peakResidentBytes: peak * mebibyte,
+    pageFaults: (faulted * mebibyte) / 4_096,
+  });
+  const start = beginHistory(limitBytes);
+  for (const [name, peak, faulted, expected] of [
+    ['a buffer that was freed', 250, 210, true],
+    ['a mapped file that was read and closed', 250, 25, false],
+    ['a garbage collector that reuses 50 MiB', 100, 900, false],
+  ] as const) {
+    t.equal(addSample(start, sample(peak, faulted), limitBytes).hasExceededLimit, expected, name);
+    t.equal(hadPeakAboveLimit(start, sample(peak, faulted)), expected, `${name}, at the exit`);
+  }
+  const { history } = addSample(start, sample(250, 25), limitBytes);
+  t.notOk(addSample(history, sample(250, 900), limitBytes).hasExceededLimit, 'a peak is judged only once');
+  t.notOk(hadPeakAboveLimit(history, sample(250, 900)));
+  const beforeResize = beginHistory(512 * mebibyte);
+  t.notOk(addSample(beforeResize, sample(250, 210), limitBytes).hasExceededLimit, 'the limit was higher');
 });
 
 t.test('the largest container is OOM-killed when a pod exceeds its pod-level memory limit', async (t) => {

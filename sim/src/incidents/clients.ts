@@ -88,8 +88,8 @@ export class SteadyWriter {
 
 /**
  * Connects to each Service through a model of kube-proxy, which uses the real ConnectionCounter. Simulated
- * pods have no network, so a connection succeeds if a ready endpoint has the right port and its container
- * runs.
+ * pods have no network, so a connection goes to the ready endpoints in turn, and succeeds if the endpoint has
+ * the right port and its container runs.
  */
 export class ServiceCaller {
   readonly failures: { readonly service: string; readonly timeMs: number }[] = [];
@@ -106,17 +106,20 @@ export class ServiceCaller {
     const slices = new Informer<EndpointSlice>(client, endpointSliceKind, { world, log: telemetry.log });
     slices.start();
     const counter = new ConnectionCounter(world.timers, telemetry.journal);
-    const hasLiveEndpoint = ({ ports, endpoints }: EndpointSlice) =>
-      ports?.[0]?.port === podPort &&
-      (endpoints ?? []).some(
-        ({ conditions, targetRef }) => conditions?.ready === true && this.isPodRunning(targetRef?.uid),
-      );
+    /** For each ready endpoint, whether it accepts connections. */
+    const listEndpoints = ({ ports, endpoints }: EndpointSlice): boolean[] =>
+      (endpoints ?? [])
+        .filter(({ conditions }) => conditions?.ready === true)
+        .map(({ targetRef }) => ports?.[0]?.port === podPort && this.isPodRunning(targetRef?.uid));
+    let round = 0;
     world.timers.setInterval(() => {
+      round += 1;
       for (const service of this.services) {
         const serviceSlices = slices
           .list()
           .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === service);
-        const [isServed, timeMs] = [serviceSlices.some(hasLiveEndpoint), world.clock.nowMs()];
+        const endpoints = serviceSlices.flatMap(listEndpoints);
+        const [isServed, timeMs] = [endpoints[round % endpoints.length] === true, world.clock.nowMs()];
         counter.add(`default/${service}`, isServed ? 'succeeded' : 'failed', timeMs);
         if (!isServed) this.failures.push({ service, timeMs });
       }

@@ -1,4 +1,4 @@
-// Tests that Services and the Ingress stay reachable from the host during failures under Docker Compose. The
+// Tests how Services and the Ingress are reached from the host during failures under Docker Compose. The
 // `machine-N` container holds the network of `node-N`, at the subnet's address 100 + N.
 
 import { get } from 'node:http';
@@ -9,6 +9,7 @@ import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './
 
 const namespace = 'published';
 const [echoPort, localPolicyPort, ingressPort, secureIngressPort] = [30_080, 30_081, 31_080, 31_443];
+const allPorts = [echoPort, localPolicyPort, ingressPort, secureIngressPort];
 /**
  * A paused or disconnected node stays Ready for 40 s, so a recovery within this limit shows that the load
  * balancer's health checks work.
@@ -35,24 +36,37 @@ function sendRequest(cluster: ComposeCluster, defaultPort: number): Promise<numb
   });
 }
 
+type Success = 'all' | 'some' | 'none';
+
 /**
- * Waits until six requests to each port succeed together, which is two for each pod. Returns the elapsed
- * milliseconds.
+ * The pods of a node that is still Ready remain endpoints. Only a Service with `externalTrafficPolicy: Local`
+ * is spared, because the load balancer leaves out the node.
  */
-async function untilServed(cluster: ComposeCluster, situation: string, timeoutMs: number): Promise<number> {
+const withUnresponsiveNode = (port: number): Success => (port === localPolicyPort ? 'all' : 'some');
+
+/**
+ * Sends six requests to each port, which is two for each pod, until the expected share of them succeeds.
+ * Returns the elapsed milliseconds.
+ */
+async function untilServed(
+  cluster: ComposeCluster,
+  situation: string,
+  timeoutMs: number,
+  expectedSuccess: (port: number) => Success = () => 'all',
+): Promise<number> {
   const startedAtMs = performance.now();
-  const ports = [echoPort, localPolicyPort, ingressPort, secureIngressPort].flatMap((port) =>
-    Array<number>(6).fill(port),
-  );
-  const allSucceed = async () => {
-    const responses = await Promise.all(ports.map((port) => sendRequest(cluster, port)));
-    const failures = responses.flatMap((response, index) =>
-      response === 200 ? [] : `${ports[index]}: ${response}`,
-    );
-    if (failures.length > 0) throw new Error(failures.join(', '));
+  const findProblem = async (port: number): Promise<string[]> => {
+    const responses = await Promise.all(Array.from({ length: 6 }, () => sendRequest(cluster, port)));
+    const failures = responses.filter((response) => response !== 200);
+    const success = failures.length === 0 ? 'all' : failures.length < responses.length ? 'some' : 'none';
+    return success === expectedSuccess(port) ? [] : [`${port}: ${responses.join(' ')}`];
+  };
+  const isAsExpected = async () => {
+    const problems = (await Promise.all(allPorts.map(findProblem))).flat();
+    if (problems.length > 0) throw new Error(problems.join(', '));
     return true;
   };
-  await until(`Services answer ${situation}`, allSucceed, { timeoutMs });
+  await until(`Services answer ${situation}`, isAsExpected, { timeoutMs });
   return Math.round(performance.now() - startedAtMs);
 }
 
@@ -121,12 +135,13 @@ export const serviceTests: readonly ClusterTest[] = [
   },
   ...['kube-proxy-1', 'node-2'].map(
     (service): ClusterTest => ({
-      title: `Services answer while ${service} is paused`,
+      title: `the load balancer leaves out a node while ${service} is paused`,
       run: async (t, cluster) => {
         const container = await cluster.containerIdOf(service);
         await docker('pause', container);
         try {
-          t.pass(`after ${await untilServed(cluster, `without ${service}`, recoveryMsMax)} ms`);
+          const expected = service === 'node-2' ? withUnresponsiveNode : undefined;
+          t.pass(`after ${await untilServed(cluster, `without ${service}`, recoveryMsMax, expected)} ms`);
         } finally {
           await docker('unpause', container);
         }
@@ -134,13 +149,14 @@ export const serviceTests: readonly ClusterTest[] = [
     }),
   ),
   {
-    title: 'Services respond while the node that serves the Ingress is disconnected',
+    title: 'the other pods respond while the node that serves the Ingress is disconnected',
     run: async (t, cluster) => {
       const nodeNumber = await findIngressNode(cluster);
       const container = await cluster.containerIdOf(`machine-${nodeNumber}`);
       await docker('network', 'disconnect', cluster.network, container);
       try {
-        t.pass(`after ${await untilServed(cluster, `without machine-${nodeNumber}`, recoveryMsMax)} ms`);
+        const situation = `without machine-${nodeNumber}`;
+        t.pass(`after ${await untilServed(cluster, situation, recoveryMsMax, withUnresponsiveNode)} ms`);
       } finally {
         await docker(
           'network',

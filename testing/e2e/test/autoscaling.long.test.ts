@@ -37,6 +37,7 @@ const manifest = [
               args: ['-e', serverScript],
               resources: { requests: { cpu: '50m' } },
               readinessProbe: { httpGet: { path: '/healthz', port: 8080 }, periodSeconds: 1 },
+              lifecycle: { preStop: { sleep: { seconds: 2 } } },
             },
           ],
         },

@@ -12,13 +12,10 @@ const nodePort = 30_280;
 const replicas = 6;
 const replicasMax = 30;
 /**
- * How long requests may fail after a node is lost. Connections to its pods fail until they are removed from
- * the endpoints. kube-proxy tries the next pod if one refuses a connection, so only connections that were
- * already open break. All nodes run on one host, so a single kube-proxy listens on each Service address. If
- * that kube-proxy dies, another takes over within 250 ms. The limit is generous, because the machine may be
- * busy.
+ * How long requests may fail after a node is lost. Connections to its pods fail until the node is marked
+ * unreachable, 5 to 7 s after its kubelet has exited. The limit is generous, because the machine may be busy.
  */
-const outageMsMax = 5_000;
+const outageMsMax = 15_000;
 const waitOptions = { timeoutMs: 90_000 };
 
 const manifest = `
@@ -36,6 +33,7 @@ spec:
         - name: web
           image: kubelab/echo
           readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 1 }
+          lifecycle: { preStop: { sleep: { seconds: 3 } } }
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -141,6 +139,7 @@ t.test('pods of a dead node start elsewhere, with a short interruption for clien
   const msSinceKill = failures.map(({ endedMs }) => Math.round(endedMs - killedAtMs));
   const timeline = failures.map(({ what }, index) => `${msSinceKill[index]} ms: ${what}`).join('\n');
   t.ok(Math.max(0, ...msSinceKill) < outageMsMax, `failed after the kill:\n${timeline}`);
+  t.ok(Math.max(0, ...msSinceKill) > 1_000, 'the dead pods get requests while they are endpoints');
   const failuresBefore = failures.length;
 
   await cluster.kubelab('start', 'node-1', '--whole-node');

@@ -4,7 +4,7 @@ import { detectClusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 import { expectNoFailures, type ServiceLoad, startServiceLoad } from '../src/service-load.js';
 
-/** A rollout of a Deployment with 8 replicas must not make any request to its Service fail. */
+/** With a readiness probe and a preStop hook, a rollout must not make any request to the Service fail. */
 const cluster = embeddedCluster({ nodes: 2 });
 t.teardown(() => cluster.remove());
 
@@ -27,6 +27,7 @@ spec:
           env: [{ name: RELEASE, value: one }]
           ports: [{ containerPort: 8080 }]
           readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 1 }
+          lifecycle: { preStop: { sleep: { seconds: 3 } } }
 ---
 apiVersion: v1
 kind: Service

@@ -151,10 +151,13 @@ export class TcpConnection implements MonitoredConnection {
   #connect(target: Backend): void {
     const { timers, connect, beginResponseWait } = this.#options;
     const endWait = beginResponseWait?.(target);
+    let waitedMs = 0;
     const onConnectResult = (isConnected: boolean, failure: 'refused' | 'timeout' = 'refused') => {
       this.#timeout?.cancel();
       this.trace?.recordAttempt(target, isConnected ? 'connected' : failure);
       if (isConnected) {
+        // As after a partition, a late success must not be recorded as having happened during the outage.
+        this.#openedAtMs += waitedMs;
         this.#relay(backend, target);
         return;
       }
@@ -162,6 +165,7 @@ export class TcpConnection implements MonitoredConnection {
       this.#reject('failed');
     };
     const onTimeout = () => {
+      waitedMs += connectTimeoutMs;
       if (this.#options.shouldKeepConnecting?.(this))
         this.#timeout = timers.setTimeout(onTimeout, connectTimeoutMs);
       else onConnectResult(false, 'timeout');

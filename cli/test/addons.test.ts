@@ -7,6 +7,7 @@ import { pollUntil } from '../src/features/addons/api.js';
 import { readAddonObjects } from '../src/features/addons/catalogue.js';
 import { type AddonName, addonNames } from '../src/features/addons/contract.js';
 import { downloadCrd, gatewayCrdNames, selectCrds } from '../src/features/addons/gateway-api.js';
+import { describePortForward } from '../src/features/addons/port-forward.js';
 import {
   belongsToAddon,
   computeAddonState,
@@ -38,6 +39,16 @@ t.test(
     }
   },
 );
+
+t.test('add-ons with metrics or logs are not published, and are reached with a port-forward', async (t) => {
+  for (const name of ['prometheus', 'grafana', 'logs'] as const) {
+    const addonObjects = await readObjects(name);
+    const services = addonObjects.filter(({ kind }) => kind === 'Service');
+    t.match(services, { length: 1, 0: { spec: { type: 'ClusterIP' } } });
+    t.match(describePortForward(addonObjects), /:(\d+) while .* -n kube-system service\/[\w-]+ \1$/);
+  }
+  t.equal(describePortForward(await readObjects('traefik')), undefined);
+});
 
 t.test('the state says why an add-on is not ready', async (t) => {
   const addonObjects = (await readObjects('logs')).filter(isWorkload);

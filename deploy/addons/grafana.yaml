@@ -56,6 +56,7 @@ apiVersion: v1
 kind: Service
 metadata: { name: grafana, namespace: kube-system, labels: { kubelab.dev/addon: grafana } }
 spec:
-  type: NodePort
+  # It has no authentication, so it is reached with `kubectl port-forward`.
+  type: ClusterIP
   selector: { app: grafana, kubelab.dev/addon: grafana }
   ports: [{ name: http, port: 3000, targetPort: http }]

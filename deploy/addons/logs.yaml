@@ -33,7 +33,8 @@ apiVersion: v1
 kind: Service
 metadata: { name: log-store, namespace: kube-system, labels: { kubelab.dev/addon: logs } }
 spec:
-  type: NodePort
+  # It has no authentication, so it is reached with `kubectl port-forward`.
+  type: ClusterIP
   selector: { app: log-store, kubelab.dev/addon: logs }
   ports: [{ name: http, port: 9428, targetPort: http }]
 ---

@@ -135,6 +135,7 @@ apiVersion: v1
 kind: Service
 metadata: { name: prometheus, namespace: kube-system, labels: { kubelab.dev/addon: prometheus } }
 spec:
-  type: NodePort
+  # It has no authentication, so it is reached with `kubectl port-forward`.
+  type: ClusterIP
   selector: { app: prometheus, kubelab.dev/addon: prometheus }
   ports: [{ name: http, port: 9090, targetPort: http }]

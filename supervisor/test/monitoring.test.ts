@@ -1,10 +1,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { parse } from 'yaml';
 import { topologyOf } from '../src/cluster/cluster-options.js';
 import { components } from '../src/cluster/topology.js';
+import { ensureMonitoringPassword } from '../src/containers/monitoring-password.js';
 import { prometheusTargets } from '../src/containers/prometheus-targets.js';
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
@@ -45,6 +47,23 @@ t.test('Loki keeps its data in a volume, reports no usage, and only Grafana reac
     ['history-0'],
     'only history-0 has the log export variable, so setting it recreates no other container',
   );
+});
+
+t.test('Grafana and Jaeger need a generated password, and Prometheus is not published', async (t) => {
+  const { services } = parse(readText('docker-compose.yml'), { merge: true, maxAliasCount: -1 });
+  const { extensions } = parse(readText('deploy/monitoring/jaeger.yml'));
+  t.equal(services.prometheus.ports, undefined);
+  t.equal(services.grafana.environment.GF_AUTH_ANONYMOUS_ENABLED, undefined);
+  t.equal(extensions.jaeger_query.http.auth.authenticator, 'basicauth');
+  for (const name of ['grafana', 'jaeger']) t.ok(services[name].volumes.includes('pki-prometheus:/pki:ro'));
+
+  const [world, folder] = [createRealWorld({ host: 'test' }), t.testdir()];
+  const readMounted = (path: string) => readFileSync(path.replace('/pki', folder), 'utf8');
+  await ensureMonitoringPassword(world, folder);
+  const password = readMounted(services.grafana.environment.GF_SECURITY_ADMIN_PASSWORD__FILE);
+  t.match(password, /^[0-9a-f]{32}\n$/);
+  await ensureMonitoringPassword(world, folder);
+  t.equal(readMounted(extensions.basicauth.htpasswd.file), `admin:${password}`, 'the password is kept');
 });
 
 interface GrafanaDashboard {

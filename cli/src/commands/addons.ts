@@ -30,7 +30,7 @@ export const addAddonsCommand: AddCommand = (program, host, getDataDirectory) =>
     });
   addons
     .command('enable')
-    .description('install an add-on, wait until it is ready, and print its URL')
+    .description('install an add-on, wait until it is ready, and print how to reach it')
     .addArgument(nameArgument())
     .option(
       '--definitions <file>',

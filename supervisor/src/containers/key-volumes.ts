@@ -13,6 +13,7 @@ import type { World } from '@kubelab/world';
 import { composeLayoutOf } from '../cluster/container-layout.js';
 import { writePeerFiles } from '../cluster/peer-files.js';
 import { copyKeys, identityFiles } from './identities.js';
+import { ensureMonitoringPassword } from './monitoring-password.js';
 import { writePrometheusTargets } from './prometheus-targets.js';
 
 export const holdMarkerPath = (folder: string): string => `${folder}/held`;
@@ -57,8 +58,9 @@ export async function distributeKeys(
   await Promise.all(mountedVolumes.map(syncVolume));
   const mountedInstances = instancesOf(topology).filter(({ name }) => mountedVolumes.includes(name));
   await writePeerFiles(world, composeLayoutOf(topology), volumePathOf, mountedInstances);
-  if (mountedVolumes.includes('prometheus'))
-    await writePrometheusTargets(world, volumePathOf('prometheus'), topology);
+  if (!mountedVolumes.includes('prometheus')) return;
+  await writePrometheusTargets(world, volumePathOf('prometheus'), topology);
+  await ensureMonitoringPassword(world, volumePathOf('prometheus'));
 }
 
 async function prepareNewInstance(world: World, folder: string, name: string): Promise<void> {

@@ -90,7 +90,15 @@ t.test('Traefik serves an HTTPRoute, and Prometheus scrapes it and the cluster',
     '--definitions',
     writeListFile('gateway.json', gatewayKinds.map(stubCrd)),
   );
-  const prometheusUrl = await enableAddon('prometheus');
+  // Earlier releases published Prometheus.
+  await kubectl('patch', 'service', 'prometheus', '-n', 'kube-system', '-p={"spec":{"type":"NodePort"}}');
+  t.match(
+    await cluster.kubelab('addons', 'enable', 'prometheus', '--timeout=2m'),
+    'while you run: kubectl port-forward -n kube-system service/prometheus 9090\n',
+  );
+  const service = await kubectl.json('get', 'service', 'prometheus', '-n', 'kube-system');
+  t.strictSame([service.at('spec.type'), service.at('spec.ports.0.nodePort')], ['ClusterIP', undefined]);
+  const prometheusPath = '/api/v1/namespaces/kube-system/services/prometheus:http/proxy';
   await kubectl('apply', '-f', writeListFile('route.json', [route]));
   await until(
     'the route works',
@@ -100,8 +108,9 @@ t.test('Traefik serves an HTTPRoute, and Prometheus scrapes it and the cluster',
   t.equal((await curl(`${gatewayUrl}/other`)).code, 404);
 
   const query = async (expression: string): Promise<unknown[]> =>
-    JSON.parse((await curl(`${prometheusUrl}/api/v1/query?query=${encodeURIComponent(expression)}`)).body)
-      .data.result;
+    JSON.parse(
+      await kubectl('get', '--raw', `${prometheusPath}/api/v1/query?query=${encodeURIComponent(expression)}`),
+    ).data.result;
   const dashboards = ['apiserver', 'nodes'].map((name) =>
     readFileSync(join(root, `deploy/monitoring/grafana/boards/kubelab-${name}.json`), 'utf8'),
   );

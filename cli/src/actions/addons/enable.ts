@@ -17,6 +17,7 @@ import {
   waitForAddon,
   withAddonLabel,
 } from '../../features/addons/install.js';
+import { describePortForward } from '../../features/addons/port-forward.js';
 import { belongsToAddon, explainNoImageSupport, titleOf } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
 
@@ -49,7 +50,9 @@ export async function enable(
     if (!options.wait)
       return host.terminal.print(`${name} is enabled; 'kubelab addons list' shows when it is ready.`);
     await waitForAddon(host, client, { name, addonObjects, timeoutMs: options.timeout });
-    host.terminal.print(`${name} is ready: ${await findUrlOrHint(host, client, name, inContainers)}`);
+    const access =
+      describePortForward(addonObjects) ?? (await findUrlOrHint(host, client, name, inContainers));
+    host.terminal.print(`${name} is ready: ${access}`);
     host.terminal.print(usageHint);
   });
 }

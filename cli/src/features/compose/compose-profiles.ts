@@ -2,9 +2,8 @@ import { portExpression } from '@kubelab/supervisor/cluster';
 import { hostMountSecurityOptions } from './compose-nodes.js';
 import type { ComposeService } from './yaml-text.js';
 
-const loopbackPortMapping = (port: number, variable: string) => [
-  `127.0.0.1:${portExpression(port, variable)}:${port}`,
-];
+/** Has the password of Grafana and Jaeger. Their users cannot read Prometheus' key in the same volume. */
+const passwordVolume = 'pki-prometheus:/pki:ro';
 
 /**
  * The optional third-party services of the generated docker-compose.yml. Each starts only if its Compose
@@ -16,14 +15,17 @@ export const profileServices: readonly ComposeService[] = [
     name: 'jaeger',
     comment: [
       'OTEL_EXPORTER_OTLP_ENDPOINT=http://jaeger:4318 docker compose --profile tracing up: traces at http://127.0.0.1:16686',
+      'Sign in as admin. To print the password, run: docker compose exec jaeger cat /pki/password',
     ],
     fields: {
       '<<': '*confined',
       image: `\${JAEGER_IMAGE:-jaegertracing/jaeger:2.21.0}`,
       profiles: ['tracing'],
       restart: 'unless-stopped',
-      // Only for a JAEGER_IMAGE of Jaeger 1, which has no default trace limit. Jaeger 2 needs no settings.
-      environment: { COLLECTOR_OTLP_ENABLED: 'true', MEMORY_MAX_TRACES: '50000' },
+      command: ['--config=/etc/jaeger/jaeger.yml'],
+      depends_on: { 'set-up': '*completed' },
+      security_opt: hostMountSecurityOptions,
+      volumes: ['./deploy/monitoring/jaeger.yml:/etc/jaeger/jaeger.yml:ro', passwordVolume],
       // Jaeger's port already has five digits, so KUBELAB_PORT_PREFIX cannot apply. It has its own variable.
       ports: [`127.0.0.1:\${KUBELAB_JAEGER_PORT:-16686}:16686`],
       networks: ['cluster'],
@@ -53,7 +55,6 @@ export const profileServices: readonly ComposeService[] = [
         'pki-prometheus:/pki:ro',
         'prometheus:/prometheus',
       ],
-      ports: loopbackPortMapping(9090, 'KUBELAB_PROMETHEUS_PORT'),
       networks: ['cluster'],
     },
   },
@@ -75,17 +76,14 @@ export const profileServices: readonly ComposeService[] = [
   },
   {
     name: 'grafana',
-    comment: ['Grafana is published only on 127.0.0.1, so it requires no password.'],
+    comment: ['Sign in as admin. To print the password, run: docker compose exec grafana cat /pki/password'],
     fields: {
       '<<': '*confined',
       image: `\${GRAFANA_IMAGE:-grafana/grafana:11.4.0}`,
       profiles: ['monitoring'],
       restart: 'unless-stopped',
       environment: {
-        GF_AUTH_ANONYMOUS_ENABLED: 'true',
-        GF_AUTH_ANONYMOUS_ORG_ROLE: 'Viewer',
-        // Gives viewers access to the Explore page for ad hoc queries. They still cannot save anything.
-        GF_USERS_VIEWERS_CAN_EDIT: 'true',
+        GF_SECURITY_ADMIN_PASSWORD__FILE: '/pki/password',
         GF_ANALYTICS_REPORTING_ENABLED: 'false',
         GF_USERS_DEFAULT_THEME: 'system',
         GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: '/var/lib/grafana/dashboards/kubelab-cluster.json',
@@ -95,8 +93,9 @@ export const profileServices: readonly ComposeService[] = [
       volumes: [
         './deploy/monitoring/grafana/provisioning:/etc/grafana/provisioning:ro',
         './deploy/monitoring/grafana/boards:/var/lib/grafana/dashboards:ro',
+        passwordVolume,
       ],
-      ports: loopbackPortMapping(3000, 'KUBELAB_GRAFANA_PORT'),
+      ports: [`127.0.0.1:${portExpression(3000, 'KUBELAB_GRAFANA_PORT')}:3000`],
       networks: ['cluster'],
     },
   },

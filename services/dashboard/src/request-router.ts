@@ -6,7 +6,6 @@ import { type ComponentClients, isReadOnlyMethod } from './component-clients.js'
 import { handleHistory, listTraces } from './history/history-service.js';
 import type { LiveData } from './live/live.js';
 import { collectTrace } from './live/trace.js';
-import type { Sessions } from './sessions.js';
 
 export function isOperator(user: Identity): boolean {
   return user.organizations.includes(operatorsGroup);
@@ -19,7 +18,6 @@ interface Dependencies {
   readonly world: World;
   readonly clients: ComponentClients;
   readonly liveData: LiveData;
-  readonly sessions: Pick<Sessions, 'mintToken'>;
   /** Undefined in a test cluster, whose store has no address. */
   readonly store: Store | undefined;
   readonly isTestCluster: boolean | undefined;
@@ -42,7 +40,6 @@ export async function handleDashboardRequest(
       operator: isOperator(user),
       isTestCluster: dependencies.isTestCluster,
     };
-  if (path === 'token') return { token: dependencies.sessions.mintToken(user) };
   // Paths below `past/` go to the history service, which checks the user's permissions. Paths below
   // `history/` also read etcd, and are only for operators.
   if (path.startsWith('past/') && dependencies.isTestCluster === true) throw noHistoryError();

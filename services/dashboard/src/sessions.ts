@@ -1,22 +1,29 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Identity, World } from '@kubelab/world';
+import { propertiesOf } from '@kubelab/world/helpers';
 import { type SignOuts, sessionTtlMs } from './sign-outs.js';
 
 /** A sign-in link from the terminal expires after this time. The user can request another. */
 const tokenTtlMsDefault = 5 * 60_000;
 const tokensMax = 100;
 
+/** The user of a sign-in link or a session. */
+export interface SessionUser extends Identity {
+  /** When the credential that signed the user in expires. The session ends then at the latest. */
+  readonly credentialUntilMs?: number;
+}
+
 export interface Sessions {
   /** Creates a token with which its holder can sign in once as `identity`. */
-  mintToken(identity: Identity): string;
+  mintToken(identity: SessionUser): string;
   /** Returns whether the token is still valid. */
   isTokenValid(token: string): boolean;
   /** Returns the token's identity and invalidates the token. */
-  redeemToken(token: string): Identity | undefined;
+  redeemToken(token: string): SessionUser | undefined;
   /** Creates the signed session of a client, which contains the identity and an expiry time. */
-  createSession(identity: Identity): string;
+  createSession(identity: SessionUser): string;
   /** Returns the session's identity, or undefined if the session is forged, expired or revoked. */
-  verifySession(session: string): Identity | undefined;
+  verifySession(session: string): SessionUser | undefined;
   /** Ends the session at once. Rejects with DiskError if the sign-out would be lost in a restart. */
   revoke(session: string): Promise<void>;
 }
@@ -37,7 +44,7 @@ export function createSessions(
   const signingKey = createHmac('sha256', secret)
     .update('kubelab dashboard session, kept by its origin')
     .digest();
-  const tokens = new Map<string, { readonly identity: Identity; readonly untilMs: number }>();
+  const tokens = new Map<string, { readonly identity: SessionUser; readonly untilMs: number }>();
   const sign = (encodedPayload: string) =>
     createHmac('sha256', signingKey).update(encodedPayload).digest('base64url');
   const parseValidSession = (session: string) => {
@@ -68,11 +75,10 @@ export function createSessions(
         ? tokenEntry.identity
         : undefined;
     },
-    createSession: ({ commonName, organizations }) => {
+    createSession: ({ commonName, organizations, credentialUntilMs }) => {
       const untilMs = world.clock.nowMs() + sessionTtlMs;
-      const encodedPayload = Buffer.from(JSON.stringify({ commonName, organizations, untilMs })).toString(
-        'base64url',
-      );
+      const payload = { commonName, organizations, untilMs, credentialUntilMs };
+      const encodedPayload = Buffer.from(JSON.stringify(payload)).toString('base64url');
       return `${encodedPayload}.${sign(encodedPayload)}`;
     },
     verifySession: (session) => parseValidSession(session)?.identity,
@@ -86,14 +92,11 @@ export function createSessions(
 function parseUnexpiredPayload(
   payload: unknown,
   nowMs: number,
-): { readonly identity: Identity; readonly untilMs: number } | undefined {
-  if (typeof payload !== 'object' || payload === null) return undefined;
-  const {
-    commonName,
-    organizations,
-    untilMs,
-  }: { commonName?: unknown; organizations?: unknown; untilMs?: unknown } = payload;
+): { readonly identity: SessionUser; readonly untilMs: number } | undefined {
+  const { commonName, organizations, untilMs, credentialUntilMs } = propertiesOf(payload);
   if (typeof commonName !== 'string' || !Array.isArray(organizations)) return undefined;
   if (typeof untilMs !== 'number' || untilMs <= nowMs) return undefined;
-  return { identity: { commonName, organizations: organizations.map(String) }, untilMs };
+  const identity = { commonName, organizations: organizations.map(String) };
+  if (typeof credentialUntilMs !== 'number') return { identity, untilMs };
+  return credentialUntilMs > nowMs ? { identity: { ...identity, credentialUntilMs }, untilMs } : undefined;
 }

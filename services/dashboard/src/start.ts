@@ -6,6 +6,8 @@ import type { Address, Identity, World } from '@kubelab/world';
 import { createComponentClients } from './component-clients.js';
 import { createApiProxy } from './http/api-proxy.adapter.js';
 import { loadAssets } from './http/assets.js';
+import { trackSessionConnections } from './http/session-connections.js';
+import { reviewToken } from './http/token-review.adapter.js';
 import { serveWeb } from './http/web-server.adapter.js';
 import { createLiveData } from './live/live.js';
 import { serveSocket } from './live/socket.adapter.js';
@@ -51,6 +53,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     signOuts,
     isTestCluster === true ? sessionTtlMs : undefined,
   );
+  const connections = trackSessionConnections(world.timers, sessions);
   const clients = createComponentClients(context, tls, config.components, config.isContainerRunning);
   const proxy = createApiProxy({ apiservers: config.apiservers, tls, log: telemetry.log });
   const disconnectFrom = (name: string) => {
@@ -68,6 +71,9 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     tls,
     assets: await loadAssets(world, config.staticFilesDir),
     sessions,
+    connections,
+    reviewToken: (token) =>
+      reviewToken({ apiservers: currentValueOf(config.apiservers), caPem: tls.caPem }, token),
     proxy: {
       ...proxy,
       serve: (...request) => {
@@ -78,12 +84,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     log: telemetry.log,
     service: {
       handle: (path, body, user) =>
-        handleDashboardRequest(
-          { world, clients, liveData, sessions, store, isTestCluster },
-          path,
-          body,
-          user,
-        ),
+        handleDashboardRequest({ world, clients, liveData, store, isTestCluster }, path, body, user),
       upgrade: (url, user, client, refuse) => {
         if (url.pathname === '/dashboard/api-health')
           return serveSocket(client, liveData.createHealthHandler());
@@ -111,6 +112,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     ready: () => true,
     stop: async () => {
       liveData.stop();
+      connections.stop();
       webServer.close();
       proxy.close();
       await rpcServer.close();

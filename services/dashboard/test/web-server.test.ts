@@ -7,10 +7,11 @@ import { createRealWorld, type Identity } from '@kubelab/world';
 import t from 'tap';
 import { WebSocket } from 'ws';
 import type { Asset } from '../src/http/assets.js';
+import { trackSessionConnections } from '../src/http/session-connections.js';
 import { serveWeb } from '../src/http/web-server.adapter.js';
 import { serveSocket } from '../src/live/socket.adapter.js';
 import { createSessions } from '../src/sessions.js';
-import { openSignOuts } from '../src/sign-outs.js';
+import { openSignOuts, sessionTtlMs } from '../src/sign-outs.js';
 
 const host = '127.0.0.1';
 const admin: Identity = { commonName: 'kubernetes-admin', organizations: ['kubelab:operators'] };
@@ -24,6 +25,10 @@ async function findFreePort(): Promise<number> {
   return typeof address === 'object' && address !== null ? address.port : 0;
 }
 
+/** How far the sessions' clock is ahead. */
+let clockOffsetMs = 0;
+const viewerTokenTtlMs = 600_000;
+
 async function startWebServer() {
   const world = createRealWorld({ host: 'dashboard-0' });
   const options = { nowMs: Date.now(), days: 1, serialNumber: new Uint8Array(16).fill(7) };
@@ -31,7 +36,11 @@ async function startWebServer() {
   const subject = { commonName: 'dashboard-0', organizations: [], hosts: [host] };
   const serverCertificate = await issueCertificate(authority, subject, options);
   const { log } = silentTelemetry(world, 'dashboard', 'dashboard-0');
-  const sessions = createSessions(world, serverCertificate.keyPem, await openSignOuts(world, undefined, log));
+  const clock = { ...world.clock, nowMs: () => Date.now() + clockOffsetMs };
+  const signOuts = await openSignOuts(world, undefined, log);
+  const sessions = createSessions({ ...world, clock }, serverCertificate.keyPem, signOuts);
+  const connections = trackSessionConnections(world.timers, sessions);
+  t.teardown(() => connections.stop());
   const indexPage: Asset = {
     type: 'text/html',
     etag: '"1"',
@@ -45,8 +54,13 @@ async function startWebServer() {
     tls: { ...serverCertificate, caPem: authority.certPem, identity: subject },
     assets: new Map([['/index.html', indexPage]]),
     sessions,
+    connections,
+    reviewToken: async (token) =>
+      token === 'token-of-viewer'
+        ? { commonName: 'viewer', organizations: [], credentialUntilMs: clock.nowMs() + viewerTokenTtlMs }
+        : undefined,
     proxy: {
-      serve: async (_request, response) => void response.end('proxied'),
+      serve: async (_request, response) => void response.write('the first event of a watch'),
       upgrade: () => {
         throw new TypeError('Invalid character in header content ["impersonate-user"]');
       },
@@ -149,6 +163,57 @@ t.test('a WebSocket sends the session as a subprotocol, which the response does 
   const [error] = await once(anonymousSocket, 'error');
   t.match(String(error), /401/);
 });
+
+for (const [cause, endSession] of Object.entries({
+  'a sign-out': (headers: Record<string, string>) =>
+    fetch(`${origin}/dashboard/logout`, { method: 'POST', headers }),
+  expiry: () => {
+    clockOffsetMs += sessionTtlMs - 60_000;
+  },
+}))
+  t.test(`${cause} closes the sockets and streams of that session only`, async (t) => {
+    const connectNewSession = async () => {
+      const headers = { origin, authorization: `Bearer ${await readSession(await signIn(mintToken()))}` };
+      const socket = new WebSocket(`ws://${host}:${port}/dashboard/live`, { headers });
+      await once(socket, 'message');
+      return { headers, socket };
+    };
+    const { headers, socket } = await connectNewSession();
+    const watch = await fetch(`${origin}/api/v1/secrets?watch=1`, { headers });
+    clockOffsetMs += 60_000;
+    const other = await connectNewSession();
+    await Promise.all([once(socket, 'close'), t.rejects(watch.text(), /terminated/), endSession(headers)]);
+    other.socket.ping();
+    await t.resolves(once(other.socket, 'pong'));
+    other.socket.close();
+  });
+
+t.test(
+  "a Kubernetes token gets a link for its user, and the session ends with the token's expiry",
+  async (t) => {
+    const requestLink = (bearerToken: string) =>
+      fetch(`${origin}/dashboard/token`, {
+        method: 'POST',
+        headers: { origin, authorization: `Bearer ${bearerToken}` },
+      });
+    const signInWith = async (bearerToken: string) => {
+      const { token, user }: { token: string; user: string } = JSON.parse(
+        await (await requestLink(bearerToken)).text(),
+      );
+      t.equal(user, 'viewer');
+      return readSession(await signIn(token));
+    };
+    const statusOf = async (session: string) =>
+      (await getSession({ authorization: `Bearer ${session}` })).status;
+    t.equal((await requestLink('wrong')).status, 401);
+    t.equal(await statusOf('token-of-viewer'), 401, 'other routes need a session');
+    const session = await signInWith('token-of-viewer');
+    const derivedSession = await signInWith(session);
+    t.strictSame([await statusOf(session), await statusOf(derivedSession)], [200, 200]);
+    clockOffsetMs += viewerTokenTtlMs;
+    t.strictSame([await statusOf(session), await statusOf(derivedSession)], [401, 401]);
+  },
+);
 
 /** Sends a WebSocket upgrade request over a raw socket, and returns the response's status line. */
 async function sendRawUpgrade(path: string, ...headers: string[]): Promise<string> {

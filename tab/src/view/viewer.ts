@@ -10,7 +10,7 @@ import {
 import { simulatedApiserverConfig, tlsOf, wireAddressOf } from '@kubelab/sim/control-plane';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { groups } from '@kubelab/topology';
-import { createLinks, WireError } from '@kubelab/wire';
+import { createLinks } from '@kubelab/wire';
 import { DiskError, realClock, type Timers, type World } from '@kubelab/world';
 import type { Cluster } from '../cluster/cluster.js';
 import { apiserverSettings } from '../cluster/components.js';
@@ -52,10 +52,7 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
     name: userIdentity.commonName,
     groups: [...userIdentity.organizations, 'system:authenticated'],
   };
-  const mintToken = () => {
-    throw new WireError('unimplemented', 'a cluster in a browser tab has no sign-in');
-  };
-  const dependencies = { world, clients, liveData, store, sessions: { mintToken }, isTestCluster: undefined };
+  const dependencies = { world, clients, liveData, store, isTestCluster: undefined };
   return {
     api: createInProcessTransport(world, apiserver.handler, user),
     live: liveData,

@@ -358,6 +358,8 @@ function pipeBothWays(first: Duplex, second: Duplex): void {
   ] as const) {
     socket.on('error', () => peer.destroy());
     socket.on('close', () => peer.destroy());
+    // The session may have ended while the apiserver was connecting to the container.
+    if (socket.destroyed) peer.destroy();
   }
 }
 

@@ -20,12 +20,13 @@ import {
   type TlsMaterial,
 } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
-import { failureResponse } from '../request-router.js';
-import type { Sessions } from '../sessions.js';
+import { failureResponse, isOperator } from '../request-router.js';
+import type { Sessions, SessionUser } from '../sessions.js';
 import type { ApiProxy } from './api-proxy.adapter.js';
 import { type Asset, chooseEncoding } from './assets.js';
 import { extractBearerToken, isBrowser, readCookie } from './credentials.adapter.js';
 import { pageHeaders, rejectionReason } from './guard.js';
+import type { SessionConnections } from './session-connections.js';
 
 const connectionsMax = 500;
 const headersTimeoutMs = 10_000;
@@ -52,6 +53,9 @@ export interface WebServerOptions {
   readonly tls: TlsMaterial;
   readonly assets: ReadonlyMap<string, Asset>;
   readonly sessions: Sessions;
+  readonly connections: SessionConnections;
+  /** Returns the user of a Kubernetes bearer token, or undefined if it is invalid. May throw WireError. */
+  readonly reviewToken: (token: string) => Promise<SessionUser | undefined>;
   readonly proxy: ApiProxy;
   readonly service: DashboardService;
   readonly log: Logger;
@@ -60,10 +64,11 @@ export interface WebServerOptions {
 interface RequestContext {
   readonly secure: boolean;
   readonly url: URL;
-  readonly user: Identity | undefined;
+  readonly user: SessionUser | undefined;
   readonly cookieName: string;
-  /** The received session, whether it is valid or not. */
-  readonly sessionToken: string | undefined;
+  readonly bearerToken: string | undefined;
+  /** The valid session that identifies the user. Undefined for a client certificate. */
+  readonly session: string | undefined;
 }
 
 /**
@@ -124,8 +129,8 @@ async function listen(server: Server, { host, port }: Address): Promise<void> {
 }
 
 /**
- * Identifies the user by the client certificate, the bearer session token, or the session cookie that
- * non-browser clients use.
+ * Identifies the user by the session, which is a bearer token or the cookie of a non-browser client, or else
+ * by the client certificate. The session comes first, so that a link signs in its own user in any browser.
  */
 function authenticate(
   { sessions }: WebServerOptions,
@@ -135,17 +140,20 @@ function authenticate(
   const secure = socket instanceof TLSSocket;
   const host = request.headers.host ?? '';
   const url = parseRequestUrl(request);
-  const bearer = extractBearerToken(request);
+  const bearerToken = extractBearerToken(request);
   const cookieName = `kubelab-${/:(\d+)$/.exec(host)?.[1] ?? (secure ? '443' : '80')}`;
-  if (socket instanceof TLSSocket && socket.authorized) {
-    const { subject } = socket.getPeerCertificate();
-    const toArray = (value: string | string[] | undefined) => (value === undefined ? [] : [value].flat());
-    const user = { commonName: toArray(subject.CN)[0] ?? '', organizations: toArray(subject.O) };
-    return { secure, url, cookieName, certificate: true, user, sessionToken: undefined };
-  }
-  const sessionToken = bearer ?? readCookie(request, cookieName);
-  const sessionUser = sessionToken === undefined ? undefined : sessions.verifySession(sessionToken);
-  return { secure, url, cookieName, certificate: false, user: sessionUser, sessionToken };
+  const certificate = secure && socket.authorized;
+  const context = { secure, url, cookieName, bearerToken, certificate };
+  const session = bearerToken ?? readCookie(request, cookieName);
+  const sessionUser = session === undefined ? undefined : sessions.verifySession(session);
+  if (sessionUser !== undefined) return { ...context, user: sessionUser, session };
+  return { ...context, user: certificate ? certificateUserOf(socket) : undefined, session: undefined };
+}
+
+function certificateUserOf(socket: TLSSocket): Identity {
+  const { subject } = socket.getPeerCertificate();
+  const toArray = (value: string | string[] | undefined) => (value === undefined ? [] : [value].flat());
+  return { commonName: toArray(subject.CN)[0] ?? '', organizations: toArray(subject.O) };
 }
 
 function checkOrigin(
@@ -169,7 +177,7 @@ async function handleRequest(
   response: ServerResponse,
 ): Promise<void> {
   const context = authenticate(options, request);
-  const { url, user } = context;
+  const { url, user, session } = context;
   const rejection = checkOrigin(request, context, false);
   if (rejection !== undefined) return sendText(response, 403, `${rejection}\n`);
   if (url.pathname === '/login')
@@ -180,12 +188,12 @@ async function handleRequest(
   if (!isApi && !url.pathname.startsWith('/dashboard/'))
     return serveAsset(options, request, response, url.pathname);
   if (url.pathname === '/dashboard/login') return signIn(options, request, response);
-  if (user === undefined)
-    return sendJson(response, 401, {
-      message:
-        "you are not signed in; 'npx --no kubelab dashboard' (with Docker Compose: './kubelab dashboard') prints a sign-in link",
-    });
-  if (isApi) return options.proxy.serve(request, response, `${url.pathname}${url.search}`, user);
+  if (url.pathname === '/dashboard/token') return mintToken(options, context, response);
+  if (user === undefined) return sendJson(response, 401, { message: notSignedInMessage });
+  if (isApi) {
+    if (session !== undefined) options.connections.add(session, response);
+    return options.proxy.serve(request, response, `${url.pathname}${url.search}`, user);
+  }
   if (url.pathname === '/dashboard/logout') return logout(options, request, response, context);
   const body = await readJsonBody(request);
   if (body === undefined)
@@ -196,9 +204,30 @@ async function handleRequest(
       ? sendJson(response, 404, { message: `there is no ${url.pathname}` })
       : sendJson(response, 200, reply);
   } catch (error) {
-    if (!(error instanceof WireError)) throw error;
-    const { status, body } = failureResponse(error);
-    return sendJson(response, status, body);
+    return sendFailure(response, error);
+  }
+}
+
+function sendFailure(response: ServerResponse, error: unknown): void {
+  if (!(error instanceof WireError)) throw error;
+  const { status, body } = failureResponse(error);
+  sendJson(response, status, body);
+}
+
+const notSignedInMessage =
+  "you are not signed in; 'npx --no kubelab dashboard' (with Docker Compose: './kubelab dashboard') prints a sign-in link";
+
+/** Creates the token of a sign-in link. This is the only route that accepts Kubernetes' bearer tokens. */
+async function mintToken(options: WebServerOptions, context: RequestContext, response: ServerResponse) {
+  const { bearerToken } = context;
+  try {
+    const user =
+      context.user ?? (bearerToken === undefined ? undefined : await options.reviewToken(bearerToken));
+    if (user === undefined) return sendJson(response, 401, { message: notSignedInMessage });
+    const token = options.sessions.mintToken(user);
+    return sendJson(response, 200, { token, user: user.commonName, operator: isOperator(user) });
+  } catch (error) {
+    return sendFailure(response, error);
   }
 }
 
@@ -206,8 +235,9 @@ function handleUpgrade(options: WebServerOptions, request: IncomingMessage, sock
   const context = authenticate(options, request);
   const refuse = (code: number) => refuseUpgrade(socket, code);
   if (checkOrigin(request, context, true) !== undefined) return refuse(403);
-  const { user, url } = context;
+  const { user, url, session } = context;
   if (user === undefined) return refuse(401);
+  if (session !== undefined) options.connections.add(session, socket);
   if (apiPathPattern.test(url.pathname))
     return options.proxy.upgrade(request, socket, head, `${url.pathname}${url.search}`, user);
   options.service.upgrade(url, user, { request, socket, head }, refuse);
@@ -265,12 +295,14 @@ async function logout(
   options: WebServerOptions,
   request: IncomingMessage,
   response: ServerResponse,
-  { sessionToken = '', cookieName }: RequestContext,
+  { session = '', cookieName }: RequestContext,
 ) {
   if (request.method !== 'POST') return sendJson(response, 405, { message: 'only POST is allowed' });
   response.setHeader('set-cookie', `${cookieName}=; Path=/; HttpOnly; SameSite=Strict; Max-Age=0`);
   try {
-    await options.sessions.revoke(sessionToken);
+    const saving = options.sessions.revoke(session);
+    options.connections.closeEnded();
+    await saving;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     const message = `you are signed out, but the sign-out could not be saved, so the session may work again after a restart of dashboard-0: ${error.message}`;

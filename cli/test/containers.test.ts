@@ -75,16 +75,39 @@ t.test('incompatible node settings are refused', async (t) => {
   await t.resolves(setUpWithRuntime('namespace'));
 });
 
-t.test('the dashboard link of a published cluster is HTTPS by default', async (t) => {
+t.test('the dashboard link is for the current context, and is HTTPS by default', async (t) => {
   const readPem = (name: string) => readFileSync(pathTo(`state/pki/${name}`));
   const tls = { cert: readPem('dashboard-0.crt'), key: readPem('dashboard-0.key') };
-  const server = createServer(tls, (_request, response) => void response.end('{"token":"once"}'));
+  const server = createServer(tls, ({ headers }, response) => {
+    const user = headers.authorization === 'Bearer secret' ? 'viewer' : 'kubernetes-admin';
+    response.end(JSON.stringify({ token: 'once', user, operator: user !== 'viewer' }));
+  });
   t.teardown(() => server.close());
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
   const address = server.address();
   const port = typeof address === 'object' ? address?.port : undefined;
   const link = await runKubelab('dashboard', '--kubeconfig', pathTo('out/kubeconfig'), '--port', `${port}`);
   t.equal(link, `https://127.0.0.1:${port}/login?token=once\n`);
+
+  const cluster = { server: 'https://127.0.0.1:6443', 'certificate-authority': 'state/pki/ca.crt' };
+  const twoUsers = {
+    'current-context': 'second',
+    clusters: [{ name: 'lab', cluster }],
+    contexts: ['first', 'second'].map((name) => ({
+      name,
+      context: { cluster: 'lab', user: name, namespace: 'shop' },
+    })),
+    users: [
+      { name: 'first', user: { token: 'admin' } },
+      { name: 'second', user: { token: 'secret' } },
+    ],
+  };
+  writeFileSync(pathTo('two-users'), JSON.stringify(twoUsers));
+  const args = [cliPath, 'dashboard', '--kubeconfig', pathTo('two-users'), '--port', `${port}`];
+  t.hasStrict(await promisify(execFile)(process.execPath, args), {
+    stdout: `https://127.0.0.1:${port}/login?token=once#/workloads?ns=shop\n`,
+    stderr: 'This link signs you in as viewer:\n',
+  });
 });
 
 t.test(

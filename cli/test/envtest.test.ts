@@ -61,6 +61,21 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
     { encoding: 'utf8' },
   );
   t.match(kubectl.stdout, /first +0\/1 +Pending/, 'the built-in kubectl reads the kubeconfig');
+  const adminConfig = readFileSync(`${directory}/kubeconfig`, 'utf8');
+  const twoUsers = adminConfig
+    .replace(/^users:\n/m, `$&- name: operator\n  user: { token: ${token} }\n`)
+    .replace(
+      /^contexts:\n/m,
+      '$&- name: second\n  context: { cluster: envtest, user: operator, namespace: shop }\n',
+    )
+    .replace(/^current-context: .*/m, 'current-context: second');
+  writeFileSync(`${directory}/two-users`, twoUsers);
+  const args = [`--kubeconfig=${directory}/two-users`, 'get', 'pods'];
+  t.match(
+    spawnSync(join(assetsFolder, 'kubectl'), args, { encoding: 'utf8' }).stderr,
+    /default:operator.* in the namespace "shop"/,
+    'it uses the user and the namespace of the current context',
+  );
   const apiGroup = 'rbac.authorization.k8s.io';
   await callApi(`POST ${rbacPath}/roles`, {
     ...objectNamed('writer'),

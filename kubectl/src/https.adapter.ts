@@ -4,7 +4,6 @@ import { buffer } from 'node:stream/consumers';
 import { ReadStream, WriteStream } from 'node:tty';
 import { channels, closeChannel, type Status } from '@kubelab/api';
 import { httpsTransport, requestTimeoutMs } from '@kubelab/client/https';
-import type { TlsMaterial } from '@kubelab/world';
 import { WebSocket } from 'ws';
 import { ConnectionError, type ServerConnection, type StreamRequest } from './contract.js';
 import { isStatus, upgradeError } from './errors.js';
@@ -12,7 +11,9 @@ import { isStatus, upgradeError } from './errors.js';
 export interface Server {
   /** `https://HOST:PORT` */
   readonly url: string;
-  readonly tls: Pick<TlsMaterial, 'caPem' | 'certPem' | 'keyPem'>;
+  readonly tls: Readonly<Record<'caPem' | 'certPem' | 'keyPem', string | undefined>>;
+  /** A bearer token. */
+  readonly token?: string | undefined;
   /** Verifies the server certificate against the URL's host instead of the name `kubernetes`. */
   readonly verifiesUrlHost?: true;
 }
@@ -25,7 +26,9 @@ export interface Stdio {
 
 /** Connects to the cluster as kubectl does: HTTPS, and WebSocket for `exec` and `attach`. */
 export function createHttpsConnection(server: Server, stdio: Stdio = process): ServerConnection {
+  const { token } = server;
   const transport = httpsTransport({
+    token: token === undefined ? undefined : async () => token,
     url: server.url,
     tls: tlsOptions(server),
     userAgent: 'kubectl/kubelab',
@@ -59,7 +62,9 @@ function toConnectionError(server: Server, error: NodeJS.ErrnoException): Connec
 
 /** Speaks v5.channel.k8s.io: the first byte of each message is its channel. */
 function openWebSocket(server: Server, stdio: Stdio, stream: StreamRequest): Promise<Status> {
-  const options = { ...tlsOptions(server), headers: stream.headers, handshakeTimeout: requestTimeoutMs };
+  const authorization = server.token === undefined ? {} : { authorization: `Bearer ${server.token}` };
+  const headers = { ...stream.headers, ...authorization };
+  const options = { ...tlsOptions(server), headers, handshakeTimeout: requestTimeoutMs };
   const socket = new WebSocket(`${server.url}${stream.url}`, 'v5.channel.k8s.io', options);
   stream.signal?.addEventListener('abort', () => socket.terminate(), { once: true });
   return new Promise((resolve, reject) => {

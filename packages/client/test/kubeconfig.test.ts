@@ -32,6 +32,7 @@ t.test('file paths are relative to the kubeconfig, and inline *-data fields take
   };
   t.strictSame(await writeAndReadKubeconfig({ user, cluster: { 'tls-server-name': 'api' } }), {
     server: 'https://127.0.0.1:6443',
+    namespace: undefined,
     serverName: 'api',
     skipsVerification: false,
     caPem: undefined,
@@ -44,6 +45,25 @@ t.test('file paths are relative to the kubeconfig, and inline *-data fields take
   t.hasStrict(await writeAndReadKubeconfig({ top, user, cluster: { 'insecure-skip-tls-verify': true } }), {
     skipsVerification: true,
     keyPem: undefined,
+  });
+});
+
+t.test('of several files, the first one with an entry counts', async (t) => {
+  const files: Readonly<Record<string, object>> = {
+    '/a/config': {
+      'current-context': 'viewer',
+      contexts: [{ name: 'viewer', context: { cluster: 'c', user: 'u', namespace: 'shop' } }],
+    },
+    '/b/config': {
+      'current-context': 'admin',
+      clusters: [{ name: 'c', cluster: { server: 'https://127.0.0.1:6443' } }],
+      users: [{ name: 'u', user: { tokenFile: 'token' } }],
+    },
+  };
+  const disk = { readFile: async (path: string) => Buffer.from(JSON.stringify(files[path])) };
+  t.hasStrict(await readKubeconfig(disk, ...Object.keys(files)), {
+    namespace: 'shop',
+    tokenFile: '/b/token',
   });
 });
 

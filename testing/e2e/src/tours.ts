@@ -49,7 +49,11 @@ export const liveClient: Step = {
 };
 
 const nodeFailureSteps: readonly Step[] = [
-  { command: './kubelab dashboard', outputPattern: /^http:\/\/127\.0\.0\.1:6499\/login\?token=\S+\n$/ },
+  {
+    command: './kubelab dashboard',
+    outputPattern:
+      /^http:\/\/127\.0\.0\.1:6499\/login\?token=\S+\nThis link signs you in as kubernetes-admin:\n$/,
+  },
   { command: './kubelab kubectl cordon node-2', outputPattern: /^node\/node-2 cordoned\n$/ },
   {
     command: './kubelab kubectl create deployment nginx --image=nginx',

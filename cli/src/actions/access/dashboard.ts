@@ -1,14 +1,17 @@
 import { UsageError } from '@kubelab/terminal';
 import { containerDataDirectory } from '../../cluster/data-directory.js';
 import { requireCluster } from '../../cluster/running-cluster.js';
-import { createLinkFromKubeconfig, dashboardLink } from '../../features/access/dashboard-link.js';
+import {
+  createLinkForCurrentContext,
+  createLinkFromKubeconfig,
+} from '../../features/access/dashboard-link.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 export interface DashboardOptions {
   readonly open: boolean;
   /**
-   * The kubeconfig of a cluster that runs elsewhere, for example in containers. The link signs in as the
-   * kubeconfig's user.
+   * The kubeconfig of a cluster that runs elsewhere, for example in containers. The link signs in as the user of
+   * its current context.
    */
   readonly kubeconfig?: string;
   /**
@@ -27,10 +30,15 @@ export async function printDashboardLink(
   dataDirectory: string,
   { open, kubeconfig, port }: DashboardOptions,
 ): Promise<void> {
-  const link =
+  const { url: link, user } =
     kubeconfig === undefined
-      ? await dashboardLink(await requireCluster(host.world, dataDirectory))
+      ? await createLinkForCurrentContext(
+          host,
+          dataDirectory,
+          await requireCluster(host.world, dataDirectory),
+        )
       : await createLinkFromKubeconfig(host, kubeconfig, port);
+  host.terminal.progress(`This link signs you in as ${user}:`);
   host.terminal.print(link);
   if (!open) return;
   if (dataDirectory === containerDataDirectory)

@@ -78,8 +78,10 @@ export function runBuiltInKubectl(
   host: CommandHost,
   server: Server,
   args: readonly string[],
+  namespace = 'default',
 ): Promise<number> {
   const context = {
+    namespace,
     connectionTo: (url = server.url) => createHttpsConnection({ ...server, url }),
     version: host.version,
     kubelabCommand: commandName(host) ?? 'kubelab',

@@ -1,5 +1,5 @@
 import { UsageError } from '@kubelab/terminal';
-import { readKubeconfig } from '../../features/kubeconfig/read.js';
+import { readCurrentContext } from '../../features/kubeconfig/read.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { runBuiltInKubectl } from '../access/kubectl.js';
 
@@ -17,10 +17,6 @@ export async function runEnvtestKubectl(host: CommandHost, args: readonly string
     kubeconfigPath = remainingArgs.splice(flagIndex, 1)[0]?.slice('--kubeconfig='.length);
   if (kubeconfigPath === undefined || kubeconfigPath === '')
     throw new UsageError('kubectl needs --kubeconfig or KUBECONFIG', 2);
-  const { server, tls, contextCount } = await readKubeconfig(host, kubeconfigPath);
-  if (contextCount > 1)
-    throw new UsageError(
-      `${kubeconfigPath} has several contexts, which the built-in kubectl does not support; install kubectl`,
-    );
-  return runBuiltInKubectl(host, { url: server.origin, tls, verifiesUrlHost: true }, remainingArgs);
+  const { server: url, token, namespace, ...tls } = await readCurrentContext(host, kubeconfigPath);
+  return runBuiltInKubectl(host, { url, tls, token, verifiesUrlHost: true }, remainingArgs, namespace);
 }

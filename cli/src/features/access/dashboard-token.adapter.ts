@@ -1,18 +1,37 @@
 import { request } from 'node:https';
 import { UsageError } from '@kubelab/terminal';
-import type { TlsMaterial } from '@kubelab/world';
+import { propertiesOf } from '@kubelab/world/helpers';
 
 const tokenRequestTimeoutMs = 15_000;
 const httpProbeTimeoutMs = 2_000;
 const responseBytesMax = 64 * 1024;
+const refusedMessage =
+  "the cluster does not accept the credentials of the kubeconfig's current context; renew them, or select another context";
 
-/** Requests a one-time token for the dashboard. The token signs in as the user of the client certificate. */
+/** A client certificate or a bearer token, and how to verify the server. */
+export interface Credentials {
+  readonly caPem: string | undefined;
+  readonly certPem: string | undefined;
+  readonly keyPem: string | undefined;
+  readonly token?: string | undefined;
+  readonly skipsVerification?: boolean;
+}
+
+interface DashboardToken {
+  readonly token: string;
+  /** The user whom the token signs in. */
+  readonly user: string;
+  readonly isOperator: boolean;
+}
+
+/** Requests a one-time token for the dashboard. The token signs in as the user of the credentials. */
 export function requestDashboardToken(
-  tls: Pick<TlsMaterial, 'caPem' | 'certPem' | 'keyPem'>,
+  credentials: Credentials,
   host: string,
   port: number,
-): Promise<string> {
-  const { caPem: ca, certPem: cert, keyPem: key } = tls;
+): Promise<DashboardToken> {
+  const { caPem: ca, certPem: cert, keyPem: key, token: bearerToken, skipsVerification } = credentials;
+  const authorization = bearerToken === undefined ? {} : { authorization: `Bearer ${bearerToken}` };
   return new Promise((resolve, reject) => {
     const fail = (reason: string) =>
       reject(
@@ -25,6 +44,8 @@ export function requestDashboardToken(
       port,
       method: 'POST',
       path: '/dashboard/token',
+      headers: { origin: new URL(`https://${host}:${port}`).origin, ...authorization },
+      rejectUnauthorized: skipsVerification !== true,
       ca,
       cert,
       key,
@@ -40,9 +61,12 @@ export function requestDashboardToken(
         responseText = (responseText + chunk.toString()).slice(0, responseBytesMax);
       });
       response.on('end', () => {
-        const token = parseToken(responseText);
-        if (token === undefined) fail(`${response.statusCode} ${responseText}`);
-        else resolve(token);
+        const { token, user, operator, message } = parseResponse(responseText);
+        if (typeof token === 'string' && typeof user === 'string')
+          resolve({ token, user, isOperator: operator === true });
+        else if (response.statusCode === 401) reject(new UsageError(refusedMessage));
+        else if (typeof message === 'string') reject(new UsageError(message));
+        else fail(`${response.statusCode} ${responseText}`);
       });
     });
     tokenRequest.end();
@@ -62,11 +86,10 @@ export async function hasHttpDashboard(origin: string): Promise<boolean> {
   }
 }
 
-function parseToken(responseText: string): string | undefined {
+function parseResponse(responseText: string): Readonly<Record<string, unknown>> {
   try {
-    const { token }: { token?: unknown } = JSON.parse(responseText);
-    return typeof token === 'string' ? token : undefined;
+    return propertiesOf(JSON.parse(responseText));
   } catch {
-    return undefined; // The body is not JSON. The caller prints it as text.
+    return {}; // The body is not JSON. The caller prints it as text.
   }
 }

@@ -1,12 +1,11 @@
-import { parseFirstDocument } from '@kubelab/api';
 import { addressesOf } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { type WireClient, WireError } from '@kubelab/wire';
-import { type Address, parseUserFile, readUserBytes, type TlsMaterial } from '@kubelab/world';
-import { isRecord } from '@kubelab/world/helpers';
+import { type Address, identityOf, type TlsMaterial } from '@kubelab/world';
 import { dialComponent } from '../../cluster/dial-component.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
+import { readCurrentContext } from '../kubeconfig/read.js';
 
 /**
  * How to reach the chaos engine (chaos-0). By default, the address and certificate come from the data
@@ -53,28 +52,11 @@ async function resolveEngineAccess(
   return { address, tls };
 }
 
-/** Reads the admin's client certificate from a kubeconfig written by `kubelab set-up-containers`. */
 async function readKubeconfigTls(host: CommandHost, file: string): Promise<TlsMaterial> {
-  const path = host.resolvePath(file);
-  const config = parseUserFile(path, await readUserBytes(host.world.disk, path), parseFirstDocument);
-  const firstEntry = (listName: string, sectionName: string): Readonly<Record<string, unknown>> => {
-    const entries: unknown = isRecord(config) ? config[listName] : undefined;
-    const [entry]: unknown[] = Array.isArray(entries) ? entries : [];
-    const value = isRecord(entry) ? entry[sectionName] : undefined;
-    return isRecord(value) ? value : {};
-  };
-  const decodePem = (value: unknown, field: string) => {
-    if (typeof value === 'string') return Buffer.from(value, 'base64').toString();
-    throw new UsageError(`${path} has no ${field}: use the kubeconfig that kubelab wrote`);
-  };
-  const user = firstEntry('users', 'user');
-  return {
-    caPem: decodePem(
-      firstEntry('clusters', 'cluster')['certificate-authority-data'],
-      'certificate-authority-data',
-    ),
-    certPem: decodePem(user['client-certificate-data'], 'client-certificate-data'),
-    keyPem: decodePem(user['client-key-data'], 'client-key-data'),
-    identity: { commonName: 'kubernetes-admin', organizations: [] },
-  };
+  const { caPem, certPem, keyPem } = await readCurrentContext(host, file);
+  if (caPem === undefined || certPem === undefined || keyPem === undefined)
+    throw new UsageError(
+      `the current context of ${file} needs a certificate authority and a client certificate, because chaos-0 accepts no tokens`,
+    );
+  return { caPem, certPem, keyPem, identity: identityOf(certPem) };
 }

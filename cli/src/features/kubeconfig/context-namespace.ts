@@ -9,6 +9,27 @@ import type { CommandHost } from '../../host/command-host.js';
  * returns the namespace in the kubeconfig that kubelab generated.
  */
 export async function contextNamespace(host: CommandHost, dataDirectory: string): Promise<string> {
+  const { kubectlFiles, clusterFile } = await loadKubeconfigs(host, dataDirectory);
+  return selectNamespace(
+    kubectlFiles.map(({ config }) => config),
+    clusterFile.config,
+  );
+}
+
+/**
+ * Returns kubectl's kubeconfig files if their current context points to this cluster, and otherwise the
+ * kubeconfig that kubelab generated. The list is empty if the cluster has no readable kubeconfig.
+ */
+export async function contextFiles(host: CommandHost, dataDirectory: string): Promise<string[]> {
+  const { kubectlFiles, clusterFile } = await loadKubeconfigs(host, dataDirectory);
+  const { server } = currentContextOf([clusterFile.config]);
+  if (server === undefined) return [];
+  const usableFiles = kubectlFiles.filter(({ config }) => isObject(config));
+  const isSelected = currentContextOf(usableFiles.map(({ config }) => config)).server === server;
+  return (isSelected ? usableFiles : [clusterFile]).map(({ path }) => path);
+}
+
+async function loadKubeconfigs(host: CommandHost, dataDirectory: string) {
   const { KUBECONFIG, HOME } = host.env;
   const readConfig = async (path: string): Promise<unknown> => {
     try {
@@ -23,10 +44,11 @@ export async function contextNamespace(host: CommandHost, dataDirectory: string)
     }
   };
   const paths = (KUBECONFIG || (HOME ? `${HOME}/.kube/config` : '')).split(':').filter(Boolean);
-  return selectNamespace(
-    await Promise.all(paths.map(readConfig)),
-    await readConfig(clusterPaths(dataDirectory).kubeconfig),
-  );
+  const load = async (path: string) => ({ path, config: await readConfig(path) });
+  return {
+    kubectlFiles: await Promise.all(paths.map(load)),
+    clusterFile: await load(clusterPaths(dataDirectory).kubeconfig),
+  };
 }
 
 /**

@@ -1,35 +1,17 @@
-import { parseFirstDocument } from '@kubelab/api';
-import { UsageError } from '@kubelab/terminal';
-import { parseUserFile, readUserBytes, type TlsMaterial } from '@kubelab/world';
-import { isRecord } from '@kubelab/world/helpers';
+import { type KubeconfigContext, readKubeconfig } from '@kubelab/client/https';
+import { readPemFile } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** Reads a kubeconfig as kubelab and envtest write it: one cluster, one user, embedded certificates. */
-export async function readKubeconfig(
+/** Reads the current context of the user's kubeconfig files. `token` includes the content of a `tokenFile`. */
+export async function readCurrentContext(
   host: CommandHost,
-  path: string,
-): Promise<{
-  readonly server: URL;
-  readonly tls: Omit<TlsMaterial, 'identity'>;
-  readonly contextCount: number;
-}> {
-  const bytes = await readUserBytes(host.world.disk, host.resolvePath(path));
-  const config = parseUserFile(path, bytes, parseFirstDocument);
-  const readField = (listName: string, sectionName: string, name: string): string => {
-    const [entry] = isRecord(config) && Array.isArray(config[listName]) ? config[listName] : [];
-    const section: unknown = isRecord(entry) ? entry[sectionName] : undefined;
-    const value = isRecord(section) ? section[name] : undefined;
-    if (typeof value === 'string') return value;
-    throw new UsageError(`${path} has no ${listName}[0].${sectionName}.${name}: is it a kubelab kubeconfig?`);
-  };
-  const readPem = (listName: string, sectionName: string, name: string) =>
-    Buffer.from(readField(listName, sectionName, name), 'base64').toString();
-  const tls = {
-    caPem: readPem('clusters', 'cluster', 'certificate-authority-data'),
-    certPem: readPem('users', 'user', 'client-certificate-data'),
-    keyPem: readPem('users', 'user', 'client-key-data'),
-  };
-  const server = new URL(readField('clusters', 'cluster', 'server'));
-  const contextCount = isRecord(config) && Array.isArray(config.contexts) ? config.contexts.length : 0;
-  return { server, tls, contextCount };
+  ...paths: readonly string[]
+): Promise<Omit<KubeconfigContext, 'tokenFile'>> {
+  const { disk } = host.world;
+  const { tokenFile, ...context } = await readKubeconfig(
+    disk,
+    ...paths.map((path) => host.resolvePath(path)),
+  );
+  const token = tokenFile === undefined ? context.token : await readPemFile(disk, tokenFile);
+  return { ...context, token: token?.trim() };
 }

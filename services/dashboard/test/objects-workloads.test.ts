@@ -1,5 +1,6 @@
 import type { Deployment, Job, Node, Pod, ReplicaSet, StatefulSet } from '@kubelab/api';
 import t from 'tap';
+import { parseEditedObject } from '../page/src/objects/model/edited-object.js';
 import {
   computeNodeLoads,
   isUnhealthyCondition,
@@ -8,7 +9,13 @@ import {
   usageFractions,
 } from '../page/src/objects/model/nodes.js';
 import { bytesText, cpuText, podAmounts, podTone, toPodInfo } from '../page/src/objects/model/pods.js';
-import { restartPatch, undoPatch } from '../page/src/objects/model/rollout-patches.js';
+import {
+  restartPatch,
+  scalePatch,
+  undoPatch,
+  withPreconditions,
+} from '../page/src/objects/model/rollout-patches.js';
+import { hasSameSpec, versionOf } from '../page/src/objects/model/seen-version.js';
 import {
   deploymentWorkload,
   groupByRevision,
@@ -223,6 +230,37 @@ t.test('restart and undo send the same patches as kubectl rollout', async (t) =>
     body: data,
   });
   t.equal(undoPatch({ kind: 'Pod' }), undefined);
+});
+
+const seenMetadata = { uid: 'a', resourceVersion: '7' };
+const seenVersion = versionOf({ metadata: { ...seenMetadata, generation: 3 } });
+
+t.test('patches carry the version that the user saw', async (t) => {
+  t.strictSame(withPreconditions(scalePatch(2), seenVersion), {
+    spec: { replicas: 2 },
+    metadata: seenMetadata,
+  });
+  t.strictSame(withPreconditions({ type: 'application/json-patch+json', body: [] }, seenVersion), [
+    { op: 'replace', path: '/metadata/uid', value: 'a' },
+    { op: 'replace', path: '/metadata/resourceVersion', value: '7' },
+  ]);
+});
+
+t.test('a newer version has the same spec only if its UID and its generation say so', async (t) => {
+  const newer = { ...seenVersion, resourceVersion: '8' };
+  t.ok(hasSameSpec(seenVersion, newer));
+  t.notOk(hasSameSpec(seenVersion, { ...newer, generation: 4 }));
+  t.notOk(hasSameSpec(seenVersion, { ...newer, uid: 'b' }));
+  t.notOk(hasSameSpec({ ...seenVersion, generation: undefined }, { ...newer, generation: undefined }));
+});
+
+t.test("the editor's text is one object, and cannot change the version", async (t) => {
+  for (const text of ['metadata: {}', '---\nmetadata: {uid: b, resourceVersion: "9"}\n---\n# nothing\n'])
+    t.strictSame(parseEditedObject(text, seenVersion), { metadata: seenMetadata });
+  t.throws(() => parseEditedObject('metadata: {}\n---\nmetadata: {}', seenVersion), /2 YAML documents/);
+  for (const text of ['', '- a', 'kind: Pod'])
+    t.throws(() => parseEditedObject(text, seenVersion), /must be an object with metadata/);
+  t.throws(() => parseEditedObject('metadata: {}\na: 1\na: 2', seenVersion), /line 3/);
 });
 
 t.test('the load of a node is the requests of its pods, except finished ones', async (t) => {

@@ -232,9 +232,6 @@ t.test(
     await page.getByText('The object changed while you edited it').waitFor();
     await page.locator('.o-line-added', { hasText: 'note: faster' }).waitFor();
     await page.getByRole('button', { name: 'Keep mine' }).click();
-    await page.getByRole('button', { name: 'Check' }).click();
-    await page.locator('.o-line-added', { hasText: 'replicas: 2' }).waitFor();
-    await page.getByRole('button', { name: 'Apply' }).click();
     await page.getByText('View the trace').waitFor();
     t.equal(await readField('deployment', 'web', 'spec.replicas'), 2);
 

@@ -7,6 +7,8 @@ import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { type DashboardPage, openDashboard } from '../src/browser.js';
 import { testCluster } from '../src/cluster.js';
+import { accessCases } from '../src/dashboard-access.js';
+import { editCases } from '../src/dashboard-edits.js';
 import { sleep, until } from '../src/run.js';
 
 /**
@@ -432,6 +434,9 @@ t.test('the dashboard can be killed: its page reconnects, and the user stays sig
   await health.waitFor({ timeout: waitTimeoutMs });
   t.equal(await page.locator('.sign-in').count(), 0);
 });
+
+for (const [name, runCase] of Object.entries({ ...accessCases, ...editCases }))
+  t.test(name, { timeout: 240_000 }, (t) => runCase(t, cluster, currentDashboard()));
 
 t.test('the theme follows the OS and the toggle; the dashboard contacts no other host', async (t) => {
   const { page, externalRequests, errors } = currentDashboard();

@@ -9,10 +9,7 @@ import type { CommandHost } from '../../host/command-host.js';
 
 export interface DashboardOptions {
   readonly open: boolean;
-  /**
-   * The kubeconfig of a cluster that runs elsewhere, for example in containers. The link signs in as the user of
-   * its current context.
-   */
+  /** The kubeconfig of a cluster that runs elsewhere, for example in containers. */
   readonly kubeconfig?: string;
   /**
    * With `kubeconfig`: the HTTPS port of that cluster's dashboard. The HTTP port, if published, is this port
@@ -22,8 +19,8 @@ export interface DashboardOptions {
 }
 
 /**
- * Implements `kubelab dashboard`: prints a sign-in link to the dashboard. With `open`, also opens the link in
- * the browser.
+ * Implements `kubelab dashboard`: prints a sign-in link for the user of the current context. With `open`,
+ * also opens the link in the browser.
  */
 export async function printDashboardLink(
   host: CommandHost,

@@ -2,7 +2,7 @@ import { type KubeconfigContext, readKubeconfig } from '@kubelab/client/https';
 import { readPemFile } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** Reads the current context of the user's kubeconfig files. `token` includes the content of a `tokenFile`. */
+/** Reads the current context of kubeconfig files. `token` includes the content of a `tokenFile`. */
 export async function readCurrentContext(
   host: CommandHost,
   ...paths: readonly string[]

@@ -144,32 +144,8 @@ export async function list<T extends KubeObject>(
   return { ...rawList, items: rawList.items.map((item) => ({ ...type, ...item })) };
 }
 
-const patchContentTypes = {
-  merge: 'application/merge-patch+json',
-  json: 'application/json-patch+json',
-  strategic: 'application/strategic-merge-patch+json',
-  apply: 'application/apply-patch+yaml',
-} as const;
-
-/** `body` is an object or, for `apply`, a YAML text. */
-export function patch<T extends KubeObject>(
-  path: string,
-  type: keyof typeof patchContentTypes,
-  body: unknown,
-  options: Pick<RequestOptions, 'query' | 'traceparent'> = {},
-): Promise<T> {
-  const query = {
-    ...(type === 'apply' ? { fieldManager: 'kubelab-dashboard', force: true } : {}),
-    ...options.query,
-  };
-  return requestJson(path, {
-    ...options,
-    method: 'PATCH',
-    body,
-    contentType: patchContentTypes[type],
-    query,
-  });
-}
+/** The name under which managedFields lists the dashboard's changes. */
+export const fieldManager = 'kubelab-dashboard';
 
 /**
  * How many input frames (mostly keystrokes) are buffered while the socket connects. Further input is dropped.

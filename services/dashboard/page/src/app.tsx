@@ -1,10 +1,10 @@
 import { computed, useComputed } from '@preact/signals';
-import { useEffect, useLayoutEffect } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { HostBanners } from './live/host-banners.js';
 import './styles/frame.css';
 import { type LazyModule, LazyView, preloadView } from './lazy.js';
 import { LabNotice } from './learn/lab-notice.js';
-import { guidePath, hasOnlyCustomMaterial, isGuideRoute } from './learn/open-guide.js';
+import { firstPage, guidePath, hasOnlyCustomMaterial, isGuideRoute } from './learn/open-guide.js';
 import { components, connectLiveData, socketState } from './live/live.js';
 import { probedService } from './live/probe/probed-service.js';
 import { ServiceHealth } from './live/service-health.js';
@@ -12,12 +12,17 @@ import { lazyComponent } from './live/topology/lazy-component.js';
 import { browserCluster } from './tab/browser-cluster.js';
 import './live/activity-feed.js';
 import './live/raft/history.js';
+import { onSessionTokenChange } from './credentials.js';
+import { FirstView } from './first-view.js';
 import { ClusterBanner } from './live/cluster-banner.js';
 import { followApiHealth } from './objects/api-health.js';
+import { DraftsBanner } from './objects/drafts-banner.js';
 import { navigate, route } from './router.js';
-import { session, sessionError } from './session.js';
+import { checkSession, session } from './session.js';
+import { SignIn, SignOutButton } from './sign-in.js';
 import { setTheme, type Theme, theme } from './theme.js';
 import { Icon } from './ui/icon.js';
+import { Logo } from './ui/logo.js';
 import { Notice } from './ui/notice.js';
 import type { MenuEntry, View } from './view.js';
 import { findView, menu } from './views.js';
@@ -41,16 +46,19 @@ const isClusterUnavailable = computed(
 /** The dashboard's root component: navigation, an optional guide and the current view. */
 export function App() {
   useEffect(() => {
-    if (browserCluster.value === undefined) return;
+    if (browserCluster.value === undefined) return onSessionTokenChange(() => void checkSession());
     preloadView(lazyWorkbench);
-    // A site that has only a teacher's own labs and exercises opens the exercises instead of the built-in
-    // start page.
-    if (location.hash === '') navigate(hasOnlyCustomMaterial ? '#/exercises' : '#/start', { replace: true });
+    if (location.hash === '') navigate(firstPage, { replace: true });
   }, []);
   useLayoutEffect(() => {
     if (session.value?.operator === true) connectLiveData();
-    if (session.value && browserCluster.value === undefined) followApiHealth();
   }, [session.value]);
+  // The page follows the API's health from the first sign-in on, also across sessions.
+  const hasSignedIn = useRef(false);
+  hasSignedIn.current ||= Boolean(session.value);
+  useLayoutEffect(() => {
+    if (hasSignedIn.current && browserCluster.value === undefined) followApiHealth();
+  }, [hasSignedIn.current]);
   if (session.value === undefined && browserCluster.value === undefined)
     return <div class="loading" aria-busy="true" />;
   if (session.value === null) return <SignIn />;
@@ -81,39 +89,6 @@ export function App() {
   );
 }
 
-function SignIn() {
-  return (
-    <main class="sign-in">
-      <Logo />
-      <h1>Sign in</h1>
-      <p>Run this command to get a sign-in link. The link works once and expires after five minutes.</p>
-      <pre>npx --no kubelab dashboard</pre>
-      <p>With Docker Compose:</p>
-      <pre>./kubelab dashboard</pre>
-      <p class="muted">Or open the dashboard over HTTPS with a client certificate issued by the cluster.</p>
-      {sessionError.value === '' ? null : (
-        <Notice tone="bad" title="You are not signed in">
-          {sessionError.value}
-        </Notice>
-      )}
-    </main>
-  );
-}
-
-function Logo() {
-  return (
-    <span class="logo">
-      <svg viewBox="0 0 32 32" width="26" height="26" aria-hidden="true">
-        <path class="logo-lines" d="M16 8 8 22h16z" />
-        <circle cx="16" cy="8" r="4" />
-        <circle cx="8" cy="22" r="4" />
-        <circle cx="24" cy="22" r="4" />
-      </svg>
-      kubelab
-    </span>
-  );
-}
-
 const currentMenuEntry = computed(() => {
   const view = findView(route.value.path);
   return menu.find((entry) => view !== undefined && entry.views.includes(view));
@@ -131,26 +106,29 @@ function Navigation() {
         <Logo />
       </a>
       <ul>
-        {menu.map((entry) => (
-          <li key={entry.title}>
-            <a
-              href={menuLinkOf(entry)}
-              title={entry.tooltip}
-              aria-current={currentMenuEntry.value === entry ? 'page' : undefined}
-            >
-              <Icon path={entry.icon} />
-              {entry.title}
-            </a>
-          </li>
-        ))}
+        {menu
+          .filter(({ views }) => views.some(isViewPermitted))
+          .map((entry) => (
+            <li key={entry.title}>
+              <a
+                href={menuLinkOf(entry)}
+                title={entry.tooltip}
+                aria-current={currentMenuEntry.value === entry ? 'page' : undefined}
+              >
+                <Icon path={entry.icon} />
+                {entry.title}
+              </a>
+            </li>
+          ))}
       </ul>
       <div class="nav-foot">
         {session.value?.operator === true ? <Health /> : null}
         {socketState.value !== 'connecting' && !isClusterUnavailable.value ? <ServiceHealth /> : null}
         <ThemeSwitch />
-        <p class="nav-user" title={session.value?.groups.join(', ')}>
+        <p class="nav-user" title={`${session.value?.user} (${session.value?.groups.join(', ')})`}>
           {session.value?.user}
         </p>
+        <SignOutButton />
       </div>
     </nav>
   );
@@ -202,12 +180,14 @@ function Content() {
   useEffect(() => {
     document.title = view === undefined ? 'kubelab' : `${view.title} · kubelab`;
   }, [view]);
+  if (view?.path === '/' && !isViewPermitted(view)) return <FirstView />;
   return (
     <main id="main" class="content" tabIndex={-1}>
       <LabNotice />
       <ViewTabs current={view} />
       <HostBanners />
       <ClusterBanner />
+      <DraftsBanner />
       {view === undefined ? (
         <NotFound />
       ) : (
@@ -227,11 +207,14 @@ function ViewTabs({ current }: { readonly current: View | undefined }) {
   if (entry === undefined || entry.views.length === 1 || isGuideRoute.value) return null;
   return (
     <nav class="view-tabs" aria-label={entry.title}>
-      {entry.views.filter(isViewEnabled).map((view) => (
-        <a key={view.path} href={`#${view.path}`} aria-current={view === current ? 'page' : undefined}>
-          {view.title}
-        </a>
-      ))}
+      {entry.views
+        .filter(isViewEnabled)
+        .filter(isViewPermitted)
+        .map((view) => (
+          <a key={view.path} href={`#${view.path}`} aria-current={view === current ? 'page' : undefined}>
+            {view.title}
+          </a>
+        ))}
     </nav>
   );
 }
@@ -239,6 +222,12 @@ function ViewTabs({ current }: { readonly current: View | undefined }) {
 function isViewEnabled(view: View): boolean {
   if (hasOnlyCustomMaterial && ['/start', '/course'].includes(view.path)) return false;
   return view.needsBrowserCluster !== true || browserCluster.value !== undefined;
+}
+
+function isViewPermitted(view: View): boolean {
+  return (
+    view.isForOperators !== true || browserCluster.value !== undefined || session.value?.operator === true
+  );
 }
 
 function NotFound() {
@@ -259,11 +248,11 @@ function unavailableNoticeFor(view: View) {
         <a href="#/objects">Go to the objects</a>
       </Notice>
     );
-  if (view.isForOperators === true && browserCluster.value === undefined && session.value?.operator !== true)
+  if (!isViewPermitted(view))
     return (
-      <Notice title="Only operators can see the live views">
+      <Notice title={`${view.title}: only for operators`}>
         You are {session.value?.user}, and this user is not in the group <code>kubelab:operators</code>.{' '}
-        <a href="#/objects">Go to the objects that you can read</a>
+        <a href="#/">Go to the objects that you can read</a>
       </Notice>
     );
   return undefined;

@@ -1,3 +1,4 @@
+import { messageOf } from '@kubelab/world/helpers';
 import { signal } from '@preact/signals';
 import { ApiError, requestJson } from './api.js';
 import { authorizationHeader, clearSessionToken, storeSessionToken } from './credentials.js';
@@ -15,6 +16,12 @@ export interface Session {
 export const session = signal<Session | null | undefined>(undefined);
 export const sessionError = signal('');
 
+const sessionCheckTimeoutMs = 2_000;
+/** The session with which the page has loaded its data. It stays set when the session ends. */
+let firstSession: Session | undefined;
+/** The reconnections that wait for the user to sign in again. There is at most one for each stream. */
+const waitingReconnections = new Set<() => void>();
+
 /** Signs in if the page was opened with a sign-in link, then loads the session. */
 export async function loadSession(): Promise<void> {
   let linkError = '';
@@ -22,7 +29,7 @@ export async function loadSession(): Promise<void> {
   try {
     linkError = await signInByLink();
     sentAuthorization = authorizationHeader();
-    session.value = await requestJson<Session>('/dashboard/session');
+    acceptSession(await requestJson<Session>('/dashboard/session'));
   } catch (error) {
     if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
     const isUnauthenticated = error instanceof ApiError && error.code === 401;
@@ -30,6 +37,53 @@ export async function loadSession(): Promise<void> {
     session.value = null;
     sessionError.value = isUnauthenticated ? linkError : error.message;
   }
+}
+
+/** If the user has changed, reloads the page, so that no data of the previous user remains. */
+function acceptSession(current: Session): void {
+  firstSession ??= current;
+  if (JSON.stringify(current) !== JSON.stringify(firstSession)) {
+    session.value = null;
+    sessionError.value = `Another tab has signed in as ${current.user}. Reload this page to continue as that user.`;
+    location.reload();
+    return;
+  }
+  session.value = firstSession;
+  sessionError.value = '';
+  for (const reconnect of waitingReconnections) reconnect();
+  waitingReconnections.clear();
+}
+
+/** Finds out whether the session has ended or changed. Browsers do not say why a WebSocket was refused. */
+export async function checkSession(): Promise<void> {
+  const sentAuthorization = authorizationHeader();
+  try {
+    const timeout = AbortSignal.timeout(sessionCheckTimeoutMs);
+    acceptSession(await requestJson<Session>('/dashboard/session', { signal: timeout }));
+  } catch (error) {
+    // After any other error, the session is unknown, and the views report the broken connection.
+    if (!(error instanceof ApiError) || error.code !== 401) return;
+    if (sentAuthorization.authorization !== authorizationHeader().authorization) return;
+    clearSessionToken(sentAuthorization);
+    if (session.value) sessionError.value = 'Your session has expired, or another tab has signed out.';
+    session.value = null;
+  }
+}
+
+/** Calls `reconnect` after the delay or, if the session has ended by then, after the next sign-in. */
+export function reconnectLater(reconnect: () => void, delayMs: number): void {
+  setTimeout(() => (session.peek() === null ? waitingReconnections.add(reconnect) : reconnect()), delayMs);
+}
+
+/** Ends the session. The browser forgets it even if the server cannot be reached. */
+export async function signOut(): Promise<void> {
+  const sentAuthorization = authorizationHeader();
+  const logout = requestJson('/dashboard/logout', { method: 'POST' });
+  clearSessionToken(sentAuthorization);
+  session.value = null;
+  await logout.catch((error: unknown) => {
+    sessionError.value = `This browser has forgotten the session, but dashboard-0 did not confirm its end: ${messageOf(error)}`;
+  });
 }
 
 /**
@@ -45,7 +99,8 @@ async function signInByLink(): Promise<string> {
       method: 'POST',
       body: { token },
     });
-    storeSessionToken(login.session);
+    if (!storeSessionToken(login.session))
+      errorMessage = 'This browser does not let the dashboard store the session. Allow site data for it.';
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     errorMessage = error.message;

@@ -57,7 +57,12 @@ export const menu: readonly MenuEntry[] = [
       { path: '/objects', title: 'Objects', load: () => import('./objects/objects-view.js') },
       { path: '/workloads', title: 'Workloads', load: () => import('./objects/workloads-view.js') },
       { path: '/nodes', title: 'Nodes', load: () => import('./objects/nodes-view.js') },
-      { path: '/why', title: 'Scheduler: why?', load: () => import('./objects/why-view.js') },
+      {
+        path: '/why',
+        title: 'Scheduler: why?',
+        isForOperators: true,
+        load: () => import('./objects/why-view.js'),
+      },
     ],
   },
   {
@@ -97,6 +102,7 @@ export const menu: readonly MenuEntry[] = [
         path: '/incidents',
         title: 'Incidents',
         requiredService: 'the history service',
+        isForOperators: true,
         load: () => import('./incidents/incidents-view.js'),
       },
     ],

@@ -10,6 +10,7 @@ import {
 } from '@kubelab/chaos';
 import { signal } from '@preact/signals';
 import { callComponent, followStream, request } from '../api.js';
+import { reconnectLater } from '../session.js';
 import { browserCluster, onClusterRewind } from '../tab/browser-cluster.js';
 import { markCompleted } from './progress.js';
 
@@ -40,7 +41,7 @@ export function followExercises(): void {
       },
       closed: () => {
         isFollowing = false;
-        setTimeout(followExercises, retryMs);
+        reconnectLater(followExercises, retryMs);
       },
     },
   );

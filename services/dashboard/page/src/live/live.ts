@@ -5,6 +5,7 @@ import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import { signal } from '@preact/signals';
 import { clusterNowMs, setClusterClock } from '../cluster-clock.js';
 import { type Flow, FlowReader, type TrafficFrame } from '../model/flows.js';
+import { reconnectLater } from '../session.js';
 import { browserCluster, onClusterRewind } from '../tab/browser-cluster.js';
 import { type Socket, transport } from '../transport.js';
 import { addConnections } from './connections.js';
@@ -144,7 +145,7 @@ export function connectLiveData(): void {
   newSocket.addEventListener('close', () => {
     socket = undefined;
     socketState.value = 'closed';
-    setTimeout(connectLiveData, reconnectMs);
+    reconnectLater(connectLiveData, reconnectMs);
   });
 }
 

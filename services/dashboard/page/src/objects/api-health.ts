@@ -1,6 +1,7 @@
 import { computed, signal } from '@preact/signals';
 import { ApiError } from '../api.js';
 import type { ApiHealth, LastKnownTableMetadata } from '../model/api-health.js';
+import { checkSession, reconnectLater } from '../session.js';
 import { transport } from '../transport.js';
 
 const reconnectMs = 1_000;
@@ -22,7 +23,10 @@ export function markLastKnown(list: object, metadata: LastKnownTableMetadata | u
   else if (lists.delete(list)) lastKnownLists.value = lists;
 }
 
-/** Disconnects while the tab is hidden, because the socket makes the server poll all components. */
+/**
+ * Disconnects while the tab is hidden, because the socket makes the server poll all components. Every user
+ * has this socket, so its end also reveals the end of the session.
+ */
 export function followApiHealth(): void {
   if (document.hidden) {
     document.addEventListener('visibilitychange', followApiHealth, { once: true });
@@ -36,7 +40,8 @@ export function followApiHealth(): void {
   document.addEventListener('visibilitychange', disconnect);
   socket.addEventListener('close', () => {
     document.removeEventListener('visibilitychange', disconnect);
-    setTimeout(followApiHealth, reconnectMs);
+    void checkSession();
+    reconnectLater(followApiHealth, reconnectMs);
   });
 }
 
@@ -46,4 +51,9 @@ export function followApiHealth(): void {
  */
 export function isClientError(error: unknown): boolean {
   return error instanceof ApiError && error.code < 500 && error.code !== 429;
+}
+
+/** Whether the user lacks a permission. Such a request is not repeated. */
+export function isForbidden(error: unknown): error is ApiError {
+  return error instanceof ApiError && error.code === 403;
 }

@@ -1,13 +1,14 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { type ReadonlySignal, type Signal, signal } from '@preact/signals';
-import { ApiError, requestJson } from '../api.js';
+import { ApiError, request, requestJson } from '../api.js';
 import type { LastKnownTableMetadata } from '../model/api-health.js';
 import { type Socket, transport } from '../transport.js';
-import { apiState, isClientError, markLastKnown } from './api-health.js';
+import { apiState, isClientError, isForbidden, markLastKnown } from './api-health.js';
 import { poll, runLater, scheduleRender } from './clock.js';
 import { Collection } from './model/collection.js';
 import { RequestSlots } from './model/request-slots.js';
 import { type Column, parseTable, type RawRow, type Table } from './model/table.js';
+import { hasAllPermissions } from './permissions.js';
 
 /** Limit of objects that the dashboard stores per list. Further ones are only counted. */
 const itemsMax = 20_000;
@@ -33,7 +34,8 @@ export interface FeedOptions<Item extends { readonly key: string }> {
   readonly path: string;
   /** Whether a row contains the whole object or only its metadata. */
   readonly includeObject: 'Object' | 'Metadata';
-  readonly toItem: (row: RawRow, columns: readonly Column[]) => Item;
+  /** `isRedacted`: the row is a copy from the history service, in which values may be hidden. */
+  readonly toItem: (row: RawRow, columns: readonly Column[], isRedacted: boolean) => Item;
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
   readonly watchable?: boolean;
@@ -44,7 +46,7 @@ export type FeedState =
   | { readonly kind: 'live' }
   /** The objects come from kubelab's history service, and the API is retried. */
   | { readonly kind: 'last-known' }
-  /** The previous data is kept, and the request is retried. */
+  /** The previous data is kept. The request is retried, unless it is forbidden. */
   | { readonly kind: 'broken'; readonly error: ApiError | Error };
 
 /**
@@ -112,7 +114,8 @@ export class Feed<Item extends { readonly key: string }> {
   async #listAndWatch(): Promise<void> {
     const { signal } = this.#abortController;
     const isListedByApi = await this.#loadList(signal);
-    if (signal.aborted) return;
+    const state = this.#state.peek();
+    if (signal.aborted || (state.kind === 'broken' && isForbidden(state.error))) return;
     if (isListedByApi) this.#cancelTimer = runLater(() => this.#watch(), watchDelayMs);
     else this.#retryLater(() => void this.#listAndWatch());
   }
@@ -193,7 +196,7 @@ export class Feed<Item extends { readonly key: string }> {
 
   #showLastKnown(table: LastKnownTableMetadata): void {
     const items: Item[] = [];
-    this.#appendRows(table, items);
+    this.#appendRows(table, items, { isRedacted: true });
     // An incomplete list must not remove objects that the dashboard already knows.
     this.#publishItems(table.isComplete ? items : [...this.items.toSortedArray(), ...items], {
       asOfMs: table.asOfMs,
@@ -202,11 +205,11 @@ export class Feed<Item extends { readonly key: string }> {
   }
 
   /** Parses a table, and appends its rows to `items`. */
-  #appendRows(value: unknown, items: Item[]): Table {
+  #appendRows(value: unknown, items: Item[], { isRedacted = false } = {}): Table {
     const table = parseTable(value);
     if (table === undefined) throw new Error('the apiserver sent no table');
     const columns = this.#updateColumns(table);
-    for (const row of table.rows) items.push(this.#options.toItem(row, columns));
+    for (const row of table.rows) items.push(this.#options.toItem(row, columns, isRedacted));
     return table;
   }
 
@@ -248,8 +251,22 @@ export class Feed<Item extends { readonly key: string }> {
       if (signal.aborted) return;
       if (hasOpened && !needsRelist && apiState.peek() !== 'unreachable')
         this.#retryLater(() => this.#watch());
-      else this.#retryLater(() => void this.#listAndWatch());
+      else if (hasOpened || hasAllPermissions()) this.#retryLater(() => void this.#listAndWatch());
+      else void this.#retryUnlessForbidden(signal);
     });
+  }
+
+  /** Browsers do not say why a WebSocket was refused, so this repeats the watch as a plain request. */
+  async #retryUnlessForbidden(signal: AbortSignal): Promise<void> {
+    const error: unknown = await request(this.#options.path, {
+      query: { ...this.#buildQuery(), watch: true, resourceVersion: this.#revision },
+      signal: AbortSignal.any([signal, AbortSignal.timeout(slowReadMs)]),
+    })
+      .then((response) => response.body?.cancel())
+      .catch((failure: unknown) => failure);
+    if (signal.aborted) return;
+    if (isForbidden(error)) this.#state.value = { kind: 'broken', error };
+    else this.#retryLater(() => void this.#listAndWatch());
   }
 
   /** Returns false if the watch must be restarted. */
@@ -269,7 +286,7 @@ export class Feed<Item extends { readonly key: string }> {
     const metadata = isObject(row.object.metadata) ? row.object.metadata : {};
     if (typeof metadata.resourceVersion === 'string') this.#revision = metadata.resourceVersion;
     if (event.type === 'BOOKMARK') return true;
-    const item = this.#options.toItem(row, this.#updateColumns(table));
+    const item = this.#options.toItem(row, this.#updateColumns(table), false);
     if (event.type === 'DELETED') this.items.delete(item.key);
     else this.items.set(item);
     this.#scheduleDraw();

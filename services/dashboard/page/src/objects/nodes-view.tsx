@@ -1,7 +1,6 @@
 import './objects.css';
 import { messageOf } from '@kubelab/world/helpers';
 import { useMemo, useState } from 'preact/hooks';
-import { createSampledTrace, requestJson } from '../api.js';
 import { route, setQuery } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { useNodeMetrics, useNodes, usePods } from './cluster-feeds.js';
@@ -20,6 +19,8 @@ import {
 import { bytesText, cpuText, type PodInfo } from './model/pods.js';
 import { cordonPatch } from './model/rollout-patches.js';
 import { Age, ErrorNotice, PodCells, PodStateLegend, Spinner, StaleDataBanner } from './parts.js';
+import { PermittedButton } from './permitted-button.js';
+import { patchObject } from './writes.js';
 
 /** Sorts `node-2` before `node-10`. */
 const nameCollator = new Intl.Collator('en', { numeric: true });
@@ -269,13 +270,8 @@ function CordonButton({ node }: { readonly node: NodeInfo }) {
   const [error, setError] = useState('');
   const label = node.unschedulable ? 'Uncordon' : 'Cordon';
   const toggleCordon = () => {
-    const patch = cordonPatch(!node.unschedulable);
-    requestJson(`/api/v1/nodes/${encodeURIComponent(node.name)}`, {
-      method: 'PATCH',
-      body: patch.body,
-      contentType: patch.type,
-      traceparent: createSampledTrace().traceparent,
-    }).then(
+    const path = `/api/v1/nodes/${encodeURIComponent(node.name)}`;
+    patchObject({ path, version: node.version }, cordonPatch(!node.unschedulable)).then(
       () => setError(''),
       (failure: unknown) => setError(messageOf(failure)),
     );
@@ -287,8 +283,8 @@ function CordonButton({ node }: { readonly node: NodeInfo }) {
           {error}
         </span>
       )}
-      <button
-        type="button"
+      <PermittedButton
+        permission={{ verbs: ['patch'], group: '', resource: 'nodes', namespace: '', name: node.name }}
         class="button button-small"
         aria-label={`${label} ${node.name}`}
         title={
@@ -299,7 +295,7 @@ function CordonButton({ node }: { readonly node: NodeInfo }) {
         onClick={toggleCordon}
       >
         {label}
-      </button>
+      </PermittedButton>
     </>
   );
 }

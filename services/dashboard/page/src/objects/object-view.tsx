@@ -1,14 +1,17 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, requestJson } from '../api.js';
 import { ObjectFaults } from '../live/chaos/fault-buttons.js';
 import { link, navigate, route, setQuery } from '../router.js';
+import { session } from '../session.js';
 import { Dialog } from '../ui/dialog.js';
 import { ConditionList } from './conditions.js';
-import { listLink } from './links.js';
+import { discardDraftIfUnchanged, drafts } from './drafts.js';
+import { listLink, objectLink } from './links.js';
 import { apiVersionOf, kindKey, pathOf } from './model/kinds.js';
 import type { ObjectRef } from './model/object-ref.js';
+import { type SeenVersion, versionOf } from './model/seen-version.js';
 import { Age, ErrorNotice, Spinner, Tabs } from './parts.js';
+import { PermittedButton } from './permitted-button.js';
 import { EndpointsTab } from './tabs/endpoints-tab.js';
 import { EventsTab } from './tabs/events-tab.js';
 import { LogsTab } from './tabs/logs-tab.js';
@@ -17,11 +20,17 @@ import { TerminalTab } from './tabs/terminal-tab.js';
 import { TreeTab } from './tabs/tree-tab.js';
 import { YamlTab } from './tabs/yaml-tab.js';
 import { useObject } from './use-object.js';
+import { deleteObject } from './writes.js';
 
 /** Shows one object live: its content, its Events, and its owners and dependents. */
 export function ObjectView(objectRef: ObjectRef) {
   const { kind, namespace, name } = objectRef;
-  const { object, error, isDeleted } = useObject(pathOf(kind, { namespace, name }), kind, objectRef);
+  const state = useObject(pathOf(kind, { namespace, name }), kind, objectRef);
+  const { error, isDeleted, isRedacted } = state;
+  const draftLink = objectLink(kind, namespace, name);
+  useEffect(() => () => discardDraftIfUnchanged(draftLink), []);
+  // A draft stays reachable after its object is gone.
+  const object = state.object ?? (error && drafts.value.get(draftLink)?.base);
   const isPod = kind.group === '' && kind.resource === 'pods';
   const isNode = kind.group === '' && kind.resource === 'nodes';
   const tabs = [
@@ -59,11 +68,13 @@ export function ObjectView(objectRef: ObjectRef) {
       <section class="o-panel" id="tab-panel" role="tabpanel" aria-labelledby={`tab-${tab}`}>
         {tab === 'status' ? <PodStatusTab object={object} /> : null}
         {tab === 'endpoints' ? <EndpointsTab namespace={namespace} name={name} /> : null}
-        {tab === 'yaml' ? <YamlTab objectRef={objectRef} object={object} isDeleted={isDeleted} /> : null}
+        {tab === 'yaml' ? (
+          <YamlTab objectRef={objectRef} object={object} isDeleted={isDeleted} isRedacted={isRedacted} />
+        ) : null}
         {tab === 'events' ? <EventsTab object={object} /> : null}
         {tab === 'tree' ? <TreeTab object={object} /> : null}
         {tab === 'logs' ? <LogsTab pod={object} /> : null}
-        {tab === 'terminal' ? <TerminalTab pod={object} /> : null}
+        {isPod ? <TerminalTab pod={object} isShown={tab === 'terminal'} /> : null}
       </section>
     </div>
   );
@@ -76,7 +87,7 @@ function ObjectHeader(props: {
 }) {
   const { objectRef, object, isDeleted } = props;
   const { kind, namespace, name } = objectRef;
-  const [isConfirming, setConfirming] = useState(false);
+  const [versionToDelete, setVersionToDelete] = useState<SeenVersion | undefined>(undefined);
   const metadata = isObject(object?.metadata) ? object.metadata : {};
   const createdAtMs = Date.parse(String(metadata.creationTimestamp));
   const isPod = kind.group === '' && kind.resource === 'pods';
@@ -107,46 +118,42 @@ function ObjectHeader(props: {
         <a class="button" href={`#/history?object=${encodeURIComponent(historyKey)}`}>
           History
         </a>
-        {isPod ? (
+        {isPod && session.value?.operator === true ? (
           <a class="button" href={`${link('/why')}?pod=${encodeURIComponent(`${namespace}/${name}`)}`}>
             Why this node?
           </a>
         ) : null}
         {object !== undefined && !isDeleted && kind.verbs.includes('delete') ? (
-          <button type="button" class="button button-danger" onClick={() => setConfirming(true)}>
+          <PermittedButton
+            permission={{ verbs: ['delete'], group: kind.group, resource: kind.resource, namespace, name }}
+            class="button button-danger"
+            onClick={() => setVersionToDelete(versionOf(object))}
+          >
             Delete
-          </button>
+          </PermittedButton>
         ) : null}
       </div>
-      {isConfirming ? (
-        <DeleteDialog objectRef={objectRef} uid={metadata.uid} onClose={() => setConfirming(false)} />
+      {versionToDelete !== undefined ? (
+        <DeleteDialog
+          objectRef={objectRef}
+          version={versionToDelete}
+          onClose={() => setVersionToDelete(undefined)}
+        />
       ) : null}
     </header>
   );
 }
 
-/**
- * Confirms and deletes an object. Sends the UID as a precondition, so that a new object with the same name is
- * not deleted.
- */
+/** Confirms and deletes the version of an object that was displayed when the dialog opened. */
 function DeleteDialog(props: {
   readonly objectRef: ObjectRef;
-  readonly uid: unknown;
+  readonly version: SeenVersion;
   readonly onClose: () => void;
 }) {
   const { kind, namespace, name } = props.objectRef;
   const [cascade, setCascade] = useState('Background');
-  const [error, setError] = useState<Error | undefined>(undefined);
-  const deleteObject = async () => {
-    const preconditions = typeof props.uid === 'string' ? { uid: props.uid } : {};
-    const body = { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy: cascade, preconditions };
-    await requestJson(pathOf(kind, { namespace, name }), { method: 'DELETE', body }).catch(
-      (failure: unknown) => {
-        if (failure instanceof ApiError && failure.code === 404) return;
-        setError(failure instanceof Error ? failure : new Error(String(failure)));
-        throw failure;
-      },
-    );
+  const deleteAndLeave = async () => {
+    await deleteObject({ path: pathOf(kind, { namespace, name }), version: props.version }, cascade);
     if (kind.resource !== 'pods') navigate(listLink(kind, { ns: kind.namespaced ? namespace : '' }));
   };
   return (
@@ -154,7 +161,7 @@ function DeleteDialog(props: {
       title={`Delete ${kind.kind} ${name}?`}
       actionLabel="Delete"
       danger
-      onAction={deleteObject}
+      onAction={deleteAndLeave}
       onClose={props.onClose}
     >
       <p>
@@ -169,9 +176,6 @@ function DeleteDialog(props: {
           <option value="Orphan">stay, without an owner</option>
         </select>
       </label>
-      {error instanceof ApiError && error.code === 409 ? (
-        <p class="muted">Another object has this name now. Close this dialog and review that object.</p>
-      ) : null}
     </Dialog>
   );
 }

@@ -10,11 +10,14 @@ export interface ObjectState {
   readonly error: Error | undefined;
   /** The object was deleted. `object` contains its last state. */
   readonly isDeleted: boolean;
+  /** `object` is a copy from the history service, with hidden values. It must never be written back. */
+  readonly isRedacted: boolean;
 }
 
 interface KeyedObject {
   readonly key: string;
   readonly object: JsonObject;
+  readonly isRedacted: boolean;
 }
 
 /** Follows one object with a watch on its name. After its deletion, its last state remains visible. */
@@ -33,28 +36,34 @@ export function useObject(
       toItem: keyedObjectOf,
     }),
   );
-  const [lastSeenObject, setLastSeenObject] = useState<JsonObject | undefined>(undefined);
+  const [lastSeenItem, setLastSeenItem] = useState<KeyedObject | undefined>(undefined);
   const version = feed?.version.value;
   const [item] = feed?.items.toSortedArray() ?? [];
   useEffect(() => {
-    if (item !== undefined) setLastSeenObject(item.object);
+    if (item !== undefined) setLastSeenItem(item);
   }, [item, version]);
   const state = feed?.state.value ?? { kind: 'loading' };
-  const object = item?.object ?? lastSeenObject;
+  const { object, isRedacted = false } = item ?? lastSeenItem ?? {};
   // During an API outage, the list contains only the last known objects from the history service.
   if (state.kind === 'last-known' && object === undefined)
     return {
       object,
       error: new Error('the API is unavailable, and history-0 has no copy of this object'),
       isDeleted: false,
+      isRedacted,
     };
   const isGone = state.kind === 'live' && item === undefined;
   if (isGone && object === undefined)
-    return { object, error: new Error(`there is no ${kind.kind} called ${name}`), isDeleted: true };
-  return { object, error: state.kind === 'broken' ? state.error : undefined, isDeleted: isGone };
+    return {
+      object,
+      error: new Error(`there is no ${kind.kind} called ${name}`),
+      isDeleted: true,
+      isRedacted,
+    };
+  return { object, error: state.kind === 'broken' ? state.error : undefined, isDeleted: isGone, isRedacted };
 }
 
 /** Keeps the row's whole object, which includes kind and apiVersion, under the row's key. */
-function keyedObjectOf(row: RawRow): KeyedObject {
-  return { key: parseRow(row).key, object: isObject(row.object) ? row.object : {} };
+function keyedObjectOf(row: RawRow, _columns: unknown, isRedacted: boolean): KeyedObject {
+  return { key: parseRow(row).key, object: isObject(row.object) ? row.object : {}, isRedacted };
 }

@@ -1,16 +1,24 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { messageOf } from '@kubelab/world/helpers';
 import { useEffect, useState } from 'preact/hooks';
-import { createSampledTrace, list, requestJson } from '../api.js';
+import { list } from '../api.js';
 import { clusterNowMs } from '../cluster-clock.js';
 import { link } from '../router.js';
+import { session } from '../session.js';
 import { Dialog } from '../ui/dialog.js';
+import { pathOf } from './model/kinds.js';
 import { type Patch, pausePatch, restartPatch, scalePatch, undoPatch } from './model/rollout-patches.js';
 import { canPause, imagesOf, type ReplicaSetInfo, type Workload } from './model/workloads.js';
+import { PermittedButton } from './permitted-button.js';
+import { patchObject } from './writes.js';
 
 const replicasMax = 10_000;
 
-type OpenDialog = 'none' | 'scale' | 'restart' | 'undo';
+interface OpenDialog {
+  readonly action: 'scale' | 'restart' | 'undo';
+  /** The workload when the dialog opened. The action fails if its spec has changed since then. */
+  readonly workload: Workload;
+}
 
 /**
  * Offers the actions of kubectl rollout and kubectl scale, with the same patches.
@@ -22,25 +30,21 @@ export function WorkloadActions(props: {
 }) {
   const { workload } = props;
   const { kind, paused } = workload;
-  const [openDialog, setOpenDialog] = useState<OpenDialog>('none');
+  const [openDialog, setOpenDialog] = useState<OpenDialog | undefined>(undefined);
   const [error, setError] = useState('');
   const [traceId, setTraceId] = useState('');
   const sendPatch = async (patch: Patch, subresource = '') => {
-    const trace = createSampledTrace();
-    await requestJson(`${pathOfWorkload(workload)}${subresource}`, {
-      method: 'PATCH',
-      body: patch.body,
-      contentType: patch.type,
-      query: { fieldManager: 'kubelab-dashboard' },
-      traceparent: trace.traceparent,
-    });
+    const { version } = openDialog?.workload ?? workload;
+    setTraceId(
+      await patchObject({ path: pathOf(resourceOf(workload), workload), version }, patch, subresource),
+    );
     setError('');
-    setTraceId(trace.traceId);
   };
   const sendWithoutDialog = (patch: Patch) => {
     sendPatch(patch).catch((failure: unknown) => setError(messageOf(failure)));
   };
-  const close = () => setOpenDialog('none');
+  const open = (action: OpenDialog['action']) => () => setOpenDialog({ action, workload });
+  const close = () => setOpenDialog(undefined);
   return (
     <div class="o-actions">
       {error === '' ? null : (
@@ -48,20 +52,16 @@ export function WorkloadActions(props: {
           {error}
         </span>
       )}
-      {traceId === '' || error !== '' ? null : (
+      {traceId === '' || error !== '' || session.value?.operator !== true ? null : (
         <a class="o-trace" href={link('/traces', traceId)}>
           View the trace
         </a>
       )}
       {kind === 'Deployment' || kind === 'StatefulSet' ? (
-        <ActionButton text="Scale" workload={workload} onClick={() => setOpenDialog('scale')} />
+        <ActionButton text="Scale" subresource="scale" workload={workload} onClick={open('scale')} />
       ) : null}
-      {kind === 'Job' ? null : (
-        <ActionButton text="Restart" workload={workload} onClick={() => setOpenDialog('restart')} />
-      )}
-      {kind === 'Job' ? null : (
-        <ActionButton text="Undo" workload={workload} onClick={() => setOpenDialog('undo')} />
-      )}
+      {kind === 'Job' ? null : <ActionButton text="Restart" workload={workload} onClick={open('restart')} />}
+      {kind === 'Job' ? null : <ActionButton text="Undo" workload={workload} onClick={open('undo')} />}
       {(kind === 'Deployment' || kind === 'Job') && canPause(workload) ? (
         <ActionButton
           text={pauseLabel(kind, paused)}
@@ -69,14 +69,14 @@ export function WorkloadActions(props: {
           onClick={() => sendWithoutDialog(pausePatch(kind, !paused))}
         />
       ) : null}
-      {openDialog === 'scale' ? (
+      {openDialog?.action === 'scale' ? (
         <ScaleDialog
           workload={workload}
           onClose={close}
           send={(count) => sendPatch(scalePatch(count), '/scale')}
         />
       ) : null}
-      {openDialog === 'restart' ? (
+      {openDialog?.action === 'restart' ? (
         <Dialog
           title={`Restart ${workload.name}?`}
           actionLabel="Restart"
@@ -86,7 +86,9 @@ export function WorkloadActions(props: {
           <p>All pods are replaced by new ones, a few at a time, as in a rollout.</p>
         </Dialog>
       ) : null}
-      {openDialog === 'undo' ? <UndoDialog workload={workload} onClose={close} send={sendPatch} /> : null}
+      {openDialog?.action === 'undo' ? (
+        <UndoDialog workload={workload} onClose={close} send={sendPatch} />
+      ) : null}
     </div>
   );
 }
@@ -99,23 +101,26 @@ function pauseLabel(kind: 'Deployment' | 'Job', paused: boolean): string {
 function ActionButton(props: {
   readonly text: string;
   readonly workload: Workload;
+  readonly subresource?: string;
   readonly onClick: () => void;
 }) {
+  const { namespace, name } = props.workload;
+  const { group, resource } = resourceOf(props.workload);
   return (
-    <button
-      type="button"
+    <PermittedButton
+      permission={{ verbs: ['patch'], group, resource, subresource: props.subresource, namespace, name }}
       class="button button-small"
       aria-label={`${props.text} ${props.workload.name}`}
       onClick={props.onClick}
     >
       {props.text}
-    </button>
+    </PermittedButton>
   );
 }
 
-function pathOfWorkload({ kind, namespace, name }: Workload): string {
+function resourceOf({ kind }: Workload) {
   const group = kind === 'Job' ? 'batch' : 'apps';
-  return `/apis/${group}/v1/namespaces/${namespace}/${kind.toLowerCase()}s/${name}`;
+  return { group, version: 'v1', resource: `${kind.toLowerCase()}s`, namespaced: true };
 }
 
 function ScaleDialog(props: {

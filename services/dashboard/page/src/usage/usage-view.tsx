@@ -4,6 +4,7 @@ import { ApiError } from '../api.js';
 import { clusterNowMs } from '../cluster-clock.js';
 import { formatLogTime } from '../logs/times.js';
 import { route } from '../router.js';
+import { session } from '../session.js';
 import { Notice } from '../ui/notice.js';
 import { ChartCard, type Cursor } from './chart-card.js';
 import { Filters, navigateWithChanges, PeriodControls, ScopeButtons } from './controls.js';
@@ -14,9 +15,12 @@ import { type Usage, useUsage } from './use-usage.js';
 
 /** Charts the resource usage of nodes, pods or components over time. */
 export default function UsageView() {
-  const viewState = parseUsageViewState(route.value.query);
+  // The roles view, edit and admin do not include nodes.
+  const viewState = parseUsageViewState(
+    route.value.query,
+    session.value?.operator === true ? 'nodes' : 'pods',
+  );
   const { usage, error } = useUsage(viewState);
-  const isInvalidQuery = error instanceof ApiError && error.code < 500;
   return (
     <>
       <header class="view-head">
@@ -27,10 +31,7 @@ export default function UsageView() {
       </header>
       <Filters viewState={viewState} />
       {error === undefined ? null : (
-        <Notice
-          tone="bad"
-          title={isInvalidQuery ? 'This query is not valid' : 'Usage data could not be loaded'}
-        >
+        <Notice tone="bad" title={errorTitleOf(error)}>
           {error.message}
         </Notice>
       )}
@@ -38,6 +39,11 @@ export default function UsageView() {
       {usage === undefined ? null : <Charts usage={usage} />}
     </>
   );
+}
+
+function errorTitleOf(error: Error): string {
+  if (!(error instanceof ApiError) || error.code >= 500) return 'Usage data could not be loaded';
+  return error.code === 403 ? 'You may not read this usage data' : 'This query is not valid';
 }
 
 function Charts({ usage }: { readonly usage: Usage }) {

@@ -3,6 +3,7 @@ import { computed, signal } from '@preact/signals';
 import { ApiError, callComponent, followStream } from '../../api.js';
 import { clockSpeed } from '../../cluster-clock.js';
 import type { FaultInput } from '../../model/fault-fields.js';
+import { reconnectLater } from '../../session.js';
 import { onClusterRewind } from '../../tab/browser-cluster.js';
 
 /**
@@ -52,7 +53,7 @@ function followFaults(): void {
       },
       closed: (error) => {
         chaosError.value = error ?? '';
-        setTimeout(followFaults, retryMs);
+        reconnectLater(followFaults, retryMs);
       },
     },
   );
@@ -67,7 +68,7 @@ function followVerdict(): void {
       message: (report) => {
         verdict.value = report;
       },
-      closed: () => setTimeout(followVerdict, retryMs),
+      closed: () => reconnectLater(followVerdict, retryMs),
     },
   );
 }

@@ -2,6 +2,7 @@ import './fault-buttons.css';
 import type { Fault, FaultRecord } from '@kubelab/chaos';
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect } from 'preact/hooks';
+import { session } from '../../session.js';
 import { ActiveFaults } from './active-faults.js';
 import { activeFaults, chaosError, chaosMessage, injectFault, subscribeToChaos } from './chaos.js';
 
@@ -61,7 +62,12 @@ export function FaultButtons(props: {
   readonly affectsTarget: (record: FaultRecord) => boolean;
 }) {
   const isInjecting = useSignal(false);
-  useEffect(subscribeToChaos, []);
+  const isOperator = session.value?.operator === true;
+  useEffect(() => {
+    if (isOperator) subscribeToChaos();
+  }, []);
+  const chaosStatus =
+    chaosError.value === '' ? chaosMessage.value : `Faults need chaos-0: ${chaosError.value}`;
   // Clear the status message when the target changes, because the message refers to the previous target.
   useLayoutEffect(() => {
     chaosMessage.value = '';
@@ -80,7 +86,7 @@ export function FaultButtons(props: {
             key={button.title}
             class="button button-danger"
             title={button.hint}
-            disabled={isInjecting.value || chaosError.value !== ''}
+            disabled={!isOperator || isInjecting.value || chaosError.value !== ''}
             onClick={() => void injectButtonFault(button)}
           >
             {button.title}
@@ -89,7 +95,7 @@ export function FaultButtons(props: {
       </div>
       <ActiveFaults faults={activeFaults.value.filter(props.affectsTarget)} />
       <p class="muted" aria-live="polite" role="status">
-        {chaosError.value === '' ? chaosMessage.value : `Faults need chaos-0: ${chaosError.value}`}
+        {isOperator ? chaosStatus : 'Only the group kubelab:operators may inject faults.'}
       </p>
     </>
   );

@@ -1,7 +1,8 @@
+import type { Deployment } from '@kubelab/api';
 import type { TraceList as KeptTraces, TraceSummary } from '@kubelab/history/changes';
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import { ApiError, createSampledTrace, patch } from '../../api.js';
+import { ApiError, createSampledTrace, fieldManager, requestJson } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { useHistoryQuery } from '../../incidents/use-history-query.js';
 import { groupTraces } from '../../model/collapse-repeats.js';
@@ -203,6 +204,26 @@ function TraceRow({
   );
 }
 
+/** Fails instead of overwriting a Deployment of the same name, or a field that someone else has changed. */
+async function applyOwnDeployment(deployment: typeof exampleDeployment, traceparent: string): Promise<void> {
+  const collectionPath = '/apis/apps/v1/namespaces/default/deployments';
+  const { name } = deployment.metadata;
+  const query = { fieldSelector: `metadata.name=${name}` };
+  const [existing] = (await requestJson<{ items: Deployment[] }>(collectionPath, { query })).items;
+  const isOwn = existing?.metadata.managedFields?.some(
+    ({ manager, operation }) => manager === fieldManager && operation === 'Apply',
+  );
+  if (existing !== undefined && isOwn !== true)
+    throw new ApiError(409, 'AlreadyExists', `Another Deployment has the name "${name}"`);
+  await requestJson(`${collectionPath}/${name}`, {
+    method: 'PATCH',
+    body: { ...deployment, metadata: { ...deployment.metadata, uid: existing?.metadata.uid } },
+    contentType: 'application/apply-patch+yaml',
+    query: { fieldManager },
+    traceparent,
+  });
+}
+
 /** Sends a traced apply: creates a Deployment with one pod, or restarts it if it exists. */
 function TraceApplyButton() {
   const isApplying = useSignal(false);
@@ -221,14 +242,7 @@ function TraceApplyButton() {
           template: { ...template, metadata: { ...template.metadata, annotations } },
         },
       };
-      await patch(
-        '/apis/apps/v1/namespaces/default/deployments/traced',
-        'apply',
-        JSON.stringify(restartedDeployment),
-        {
-          traceparent,
-        },
-      );
+      await applyOwnDeployment(restartedDeployment, traceparent);
       navigate(link('/traces', traceId));
     } catch (failure) {
       if (!(failure instanceof ApiError) && !(failure instanceof TypeError)) throw failure;

@@ -1,12 +1,14 @@
 import type { Node, NodeCondition, Taint } from '@kubelab/api';
 import { quantityValue } from '@kubelab/api/quantity';
 import { addAmounts, bytesText, cpuText, type PodInfo, type ResourceAmounts, zeroAmounts } from './pods.js';
+import { type SeenVersion, versionOf } from './seen-version.js';
 
 /** The data that the Nodes view stores per node. */
 export interface NodeInfo {
   readonly key: string;
   readonly name: string;
   readonly uid: string;
+  readonly version: SeenVersion;
   /** STATUS as printed by the apiserver: `Ready,SchedulingDisabled`. */
   readonly status: string;
   readonly ready: boolean;
@@ -32,6 +34,7 @@ export function toNodeInfo(node: Node, status: string): NodeInfo {
     key: metadata.name,
     name: metadata.name,
     uid: metadata.uid ?? '',
+    version: versionOf(node),
     status,
     ready: conditions.some(
       ({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True',

@@ -1,6 +1,6 @@
 /**
  * Limits the number of concurrent requests. Further requests wait in FIFO order. The queue needs no limit,
- * because each displayed object list has only one request at a time.
+ * because each displayed list or button has only one request at a time.
  */
 export class RequestSlots {
   #freeSlots: number;

@@ -1,4 +1,5 @@
 import { isObject } from '@kubelab/api/json';
+import type { SeenVersion } from './seen-version.js';
 
 /** The body and type of a PATCH request. */
 export interface Patch {
@@ -7,6 +8,21 @@ export interface Patch {
     | 'application/strategic-merge-patch+json'
     | 'application/json-patch+json';
   readonly body: unknown;
+}
+
+/** Returns the patch's body with the version added, so that the apiserver applies it to no other. */
+export function withPreconditions({ body }: Patch, { uid, resourceVersion }: SeenVersion): unknown {
+  if (Array.isArray(body))
+    return [
+      { op: 'replace', path: '/metadata/uid', value: uid },
+      { op: 'replace', path: '/metadata/resourceVersion', value: resourceVersion },
+      ...body,
+    ];
+  const fields = isObject(body) ? body : {};
+  return {
+    ...fields,
+    metadata: { ...(isObject(fields.metadata) ? fields.metadata : {}), uid, resourceVersion },
+  };
 }
 
 /** Restarts the pods by adding a timestamp annotation to the pod template, like `kubectl rollout restart`. */

@@ -1,6 +1,7 @@
 import type { DaemonSet, Deployment, Job, PodTemplateSpec, ReplicaSet, StatefulSet } from '@kubelab/api';
 import { pluralize } from '../../model/format.js';
 import type { PodInfo } from './pods.js';
+import { type SeenVersion, versionOf } from './seen-version.js';
 
 export type WorkloadKind = 'Deployment' | 'StatefulSet' | 'DaemonSet' | 'Job';
 
@@ -15,6 +16,7 @@ export interface Workload {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
+  readonly version: SeenVersion;
   readonly createdAtMs: number;
   readonly desired: number;
   readonly updated: number;
@@ -66,6 +68,7 @@ function baseWorkload(
     namespace,
     name: metadata.name,
     uid: metadata.uid ?? '',
+    version: versionOf(object),
     createdAtMs: Date.parse(metadata.creationTimestamp ?? ''),
     desired: counts.desired,
     updated: counts.updated ?? 0,

@@ -3,6 +3,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { request } from '../../api.js';
 import { pluralize } from '../../model/format.js';
 import { Notice } from '../../ui/notice.js';
+import { isForbidden } from '../api-health.js';
 import { runLater, scheduleRender } from '../clock.js';
 import { findLines, LogLines, linesMax, splitAtMatches } from '../model/log-lines.js';
 import { ErrorNotice, Spinner } from '../parts.js';
@@ -155,6 +156,7 @@ function useLog(pod: JsonObject, options: LogOptions) {
         if (abortController.signal.aborted) return;
         if (lines.lines().length === 0)
           setError(failure instanceof Error ? failure : new Error(String(failure)));
+        if (isForbidden(failure)) return;
       }
       if (follow) cancelReconnect = runLater(() => void streamLog(), reconnectMs);
     };

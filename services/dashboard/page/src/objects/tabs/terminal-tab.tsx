@@ -3,13 +3,14 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { browserCluster } from '../../tab/browser-cluster.js';
 import { effectiveTheme } from '../../theme.js';
 import { Notice } from '../../ui/notice.js';
+import { PermittedButton } from '../permitted-button.js';
 import { containersOf } from './logs-tab.js';
 
 /** The result of openTerminal(), whose module is loaded only when the first command runs. */
 type TerminalHandle = { setTheme(): void; close(): void };
 
-/** Runs a command in a container with a terminal (exec). */
-export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
+/** Runs a command in a container with a terminal (exec). It keeps running while another tab is shown. */
+export function TerminalTab({ pod, isShown }: { readonly pod: JsonObject; readonly isShown: boolean }) {
   const containers = containersOf(pod);
   const [selectedContainer, setSelectedContainer] = useState('');
   const container = containers.includes(selectedContainer) ? selectedContainer : (containers[0] ?? '');
@@ -20,15 +21,16 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
   const [exitMessage, setExitMessage] = useState<string | undefined>(undefined);
   const status = isObject(pod.status) ? pod.status : {};
   const isRunning = status.phase === 'Running';
+  const { namespace, name } = isObject(pod.metadata) ? pod.metadata : {};
+  if (!isShown && execRequest === undefined) return null;
   if (browserCluster.value !== undefined)
     return (
       <Notice title="A simulated container has no interactive shell">
-        Use <code>kubectl exec {isObject(pod.metadata) ? String(pod.metadata.name) : 'POD'} -- env</code> in
-        the terminal below for single commands.
+        Use <code>kubectl exec {String(name)} -- env</code> in the terminal below for single commands.
       </Notice>
     );
   return (
-    <div class="o-terminal-tab">
+    <div class="o-terminal-tab" hidden={!isShown}>
       <form
         class="o-bar"
         onSubmit={(event) => {
@@ -60,9 +62,21 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
             onInput={(event) => setCommand(event.currentTarget.value)}
           />
         </label>
-        <button type="submit" class="button button-primary" disabled={!isRunning || command.trim() === ''}>
+        <PermittedButton
+          permission={{
+            verbs: ['get', 'create'],
+            group: '',
+            resource: 'pods',
+            subresource: 'exec',
+            namespace: String(namespace),
+            name: String(name),
+          }}
+          type="submit"
+          class="button button-primary"
+          disabled={!isRunning || command.trim() === ''}
+        >
           {execRequest === undefined ? 'Open' : 'Open again'}
-        </button>
+        </PermittedButton>
         {exitMessage === undefined ? null : (
           <p class="muted" role="status">
             {exitMessage}

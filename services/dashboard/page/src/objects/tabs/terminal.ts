@@ -51,7 +51,10 @@ export function openTerminal(
   terminal.onData((text) => session.write(text));
   terminal.onResize(({ cols, rows }) => session.resize(cols, rows));
   allowKeyboardExit(terminal);
-  const observer = new ResizeObserver(() => fitAddon.fit());
+  const observer = new ResizeObserver(() => {
+    // A hidden terminal keeps its size.
+    if (element.clientWidth > 0) fitAddon.fit();
+  });
   observer.observe(element);
   fitAddon.fit();
   terminal.focus();

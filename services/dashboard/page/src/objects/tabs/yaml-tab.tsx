@@ -1,63 +1,60 @@
-import { isObject, type JsonObject } from '@kubelab/api/json';
+import type { JsonObject } from '@kubelab/api/json';
 import { yamlText } from '@kubelab/api/yaml-text';
 import { useMemo, useState } from 'preact/hooks';
-import { ApiError, createSampledTrace, requestJson } from '../../api.js';
+import { ApiError, createSampledTrace, fieldManager, requestJson } from '../../api.js';
 import { link } from '../../router.js';
+import { session } from '../../session.js';
+import { type Draft, discardDraft, drafts, setDraft } from '../drafts.js';
+import { objectLink } from '../links.js';
 import { withoutManagedFields } from '../model/history.js';
 import { pathOf } from '../model/kinds.js';
 import type { ObjectRef } from '../model/object-ref.js';
+import { versionOf } from '../model/seen-version.js';
+import { PermittedButton } from '../permitted-button.js';
 import { DiffText, YamlText } from '../text-views.js';
 
-interface Edit {
-  /**
-   * The object at the beginning of the edit. The apiserver rejects the edit if the
-   * object has changed since then.
-   */
-  readonly base: JsonObject;
-  readonly text: string;
+interface Props {
+  readonly objectRef: ObjectRef;
+  /** The latest state of the object. */
+  readonly object: JsonObject;
+  readonly isDeleted: boolean;
+  readonly isRedacted: boolean;
 }
 
 /**
  * Shows the object and lets the user edit it. The changes are first sent with dryRun, to show their result.
  */
-export function YamlTab(props: {
-  readonly objectRef: ObjectRef;
-  readonly object: JsonObject;
-  readonly isDeleted: boolean;
-}) {
-  const { objectRef, object, isDeleted } = props;
+export function YamlTab(props: Props) {
+  const { objectRef, object, isDeleted, isRedacted } = props;
+  const { kind, namespace, name } = objectRef;
   const [showsManagedFields, setShowsManagedFields] = useState(false);
-  const [edit, setEdit] = useState<Edit | undefined>(undefined);
   const [appliedTraceId, setAppliedTraceId] = useState<string | undefined>(undefined);
   const text = useMemo(
     () => yamlText(showsManagedFields ? object : withoutManagedFields(object)),
     [object, showsManagedFields],
   );
+  const draftLink = objectLink(kind, namespace, name);
+  const draft = drafts.value.get(draftLink);
   const startEditing = () => {
+    const title = `${kind.kind} ${namespace === '' ? name : `${namespace}/${name}`}`;
+    const initialText = editableYaml(object);
     setAppliedTraceId(undefined);
-    setEdit({ base: object, text: yamlText(withoutManagedFields(object)) });
+    setDraft({ link: draftLink, title, base: object, initialText, text: initialText });
   };
-  if (edit !== undefined)
-    return (
-      <Editor
-        objectRef={objectRef}
-        edit={edit}
-        latestObject={object}
-        onTextChange={(newText) => setEdit({ ...edit, text: newText })}
-        onReplaceEdit={setEdit}
-        onClose={(traceId) => {
-          setEdit(undefined);
-          setAppliedTraceId(traceId);
-        }}
-      />
-    );
+  if (draft !== undefined)
+    return <Editor {...props} draft={draft} onStartOver={startEditing} onApplied={setAppliedTraceId} />;
   return (
     <>
       <div class="o-bar">
-        {objectRef.kind.verbs.includes('update') ? (
-          <button type="button" class="button" disabled={isDeleted} onClick={startEditing}>
+        {kind.verbs.includes('update') ? (
+          <PermittedButton
+            permission={{ verbs: ['update'], group: kind.group, resource: kind.resource, namespace, name }}
+            class="button"
+            disabled={isDeleted || isRedacted}
+            onClick={startEditing}
+          >
             Edit
-          </button>
+          </PermittedButton>
         ) : null}
         <button
           type="button"
@@ -76,10 +73,16 @@ export function YamlTab(props: {
         </label>
         {appliedTraceId === undefined ? null : (
           <p class="o-applied" role="status">
-            Applied. <a href={link('/traces', appliedTraceId)}>View the trace</a>
+            Applied.{' '}
+            {session.value?.operator === true ? (
+              <a href={link('/traces', appliedTraceId)}>View the trace</a>
+            ) : null}
           </p>
         )}
       </div>
+      {isRedacted ? (
+        <p class="o-note">This copy comes from history-0, which hides some values, so it cannot be edited.</p>
+      ) : null}
       <YamlText text={text} />
     </>
   );
@@ -91,34 +94,45 @@ type SaveResult =
   | { readonly kind: 'conflict'; readonly message: string }
   | { readonly kind: 'refused'; readonly message: string };
 
-function Editor(props: {
-  readonly objectRef: ObjectRef;
-  readonly edit: Edit;
-  readonly latestObject: JsonObject;
-  readonly onTextChange: (text: string) => void;
-  readonly onReplaceEdit: (edit: Edit) => void;
-  readonly onClose: (traceId: string | undefined) => void;
-}) {
-  const { objectRef, edit, latestObject } = props;
+interface EditorProps extends Props {
+  readonly draft: Draft;
+  readonly onStartOver: () => void;
+  readonly onApplied: (traceId: string) => void;
+}
+
+/** Replaces the version `base` of the object with the text. Returns the result and the ID of its trace. */
+async function replaceObject(
+  objectRef: ObjectRef,
+  { base, text }: Pick<Draft, 'base' | 'text'>,
+  isDryRun: boolean,
+): Promise<{ readonly result: JsonObject; readonly traceId: string }> {
+  // The YAML parser is large, and only the editor needs it.
+  const { parseEditedObject } = await import('../model/edited-object.js');
+  const { traceparent, traceId } = createSampledTrace();
+  const result = await requestJson<JsonObject>(pathOf(objectRef.kind, objectRef), {
+    method: 'PUT',
+    body: yamlText(parseEditedObject(text, versionOf(base))),
+    contentType: 'application/yaml',
+    query: { fieldManager, fieldValidation: 'Strict', dryRun: isDryRun ? 'All' : undefined },
+    ...(isDryRun ? {} : { traceparent }),
+  });
+  return { result, traceId };
+}
+
+function Editor(props: EditorProps) {
+  const { objectRef, draft, object } = props;
   const [saveResult, setSaveResult] = useState<SaveResult>({ kind: 'none' });
   const [isBusy, setBusy] = useState(false);
-  const submitEdit = async (dryRun: boolean) => {
+  const submit = async ({ isDryRun = false, base = draft.base } = {}) => {
     setBusy(true);
-    const trace = createSampledTrace();
     try {
-      const dryRunResult = await requestJson<JsonObject>(pathOf(objectRef.kind, objectRef), {
-        method: 'PUT',
-        body: edit.text,
-        contentType: 'application/yaml',
-        query: {
-          fieldManager: 'kubelab-dashboard',
-          fieldValidation: 'Strict',
-          ...(dryRun ? { dryRun: 'All' } : {}),
-        },
-        ...(dryRun ? {} : { traceparent: trace.traceparent }),
-      });
-      if (dryRun) setSaveResult({ kind: 'checked', text: edit.text, dryRunResult });
-      else props.onClose(trace.traceId);
+      const { result, traceId } = await replaceObject(objectRef, { base, text: draft.text }, isDryRun);
+      if (isDryRun) return setSaveResult({ kind: 'checked', text: draft.text, dryRunResult: result });
+      // The user may have typed on while the request was pending.
+      const latestDraft = drafts.peek().get(draft.link) ?? draft;
+      if (latestDraft.text === draft.text) discardDraft(draft.link);
+      else setDraft({ ...latestDraft, base: result, initialText: draft.text });
+      props.onApplied(traceId);
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       const isConflict = error instanceof ApiError && error.code === 409;
@@ -127,11 +141,20 @@ function Editor(props: {
       setBusy(false);
     }
   };
-  const hasPassedDryRun = saveResult.kind === 'checked' && saveResult.text === edit.text;
+  const startOver = () => {
+    setSaveResult({ kind: 'none' });
+    props.onStartOver();
+  };
+  const hasPassedDryRun = saveResult.kind === 'checked' && saveResult.text === draft.text;
   return (
     <div class="o-editor">
       <div class="o-bar">
-        <button type="button" class="button" disabled={isBusy} onClick={() => void submitEdit(true)}>
+        <button
+          type="button"
+          class="button"
+          disabled={isBusy}
+          onClick={() => void submit({ isDryRun: true })}
+        >
           Check
         </button>
         <button
@@ -139,11 +162,11 @@ function Editor(props: {
           class="button button-primary"
           disabled={isBusy || !hasPassedDryRun}
           title={hasPassedDryRun ? '' : 'Check the change before you apply it'}
-          onClick={() => void submitEdit(false)}
+          onClick={() => void submit()}
         >
           Apply
         </button>
-        <button type="button" class="button button-quiet" onClick={() => props.onClose(undefined)}>
+        <button type="button" class="button button-quiet" onClick={() => discardDraft(draft.link)}>
           Discard
         </button>
       </div>
@@ -154,8 +177,8 @@ function Editor(props: {
           spellcheck={false}
           autocomplete="off"
           wrap="off"
-          value={edit.text}
-          onInput={(event) => props.onTextChange(event.currentTarget.value)}
+          value={draft.text}
+          onInput={(event) => setDraft({ ...draft, text: event.currentTarget.value })}
         />
         <div class="o-answer" aria-live="polite">
           {saveResult.kind === 'none' ? (
@@ -170,7 +193,7 @@ function Editor(props: {
                   ? 'The apiserver accepts the change. The difference:'
                   : 'You edited the YAML after the last check. Check it again.'}
               </p>
-              <DiffText before={yamlForDiff(latestObject)} after={yamlForDiff(saveResult.dryRunResult)} />
+              <DiffText before={editableYaml(draft.base)} after={editableYaml(saveResult.dryRunResult)} />
             </>
           ) : null}
           {saveResult.kind === 'refused' ? (
@@ -178,7 +201,16 @@ function Editor(props: {
               {saveResult.message}
             </p>
           ) : null}
-          {saveResult.kind === 'conflict' ? <Conflict {...props} message={saveResult.message} /> : null}
+          {saveResult.kind === 'conflict' ? (
+            <Conflict
+              base={draft.base}
+              latestObject={object}
+              message={saveResult.message}
+              isDisabled={isBusy || props.isRedacted || props.isDeleted}
+              onStartOver={startOver}
+              onOverwrite={() => void submit({ base: object })}
+            />
+          ) : null}
         </div>
       </div>
     </div>
@@ -187,40 +219,25 @@ function Editor(props: {
 
 /** Shown after a 409 Conflict. Lets the user discard the edit or overwrite the concurrent change. */
 function Conflict(props: {
-  readonly edit: Edit;
+  readonly base: JsonObject;
   readonly latestObject: JsonObject;
   readonly message: string;
-  readonly onReplaceEdit: (edit: Edit) => void;
+  readonly isDisabled: boolean;
+  readonly onStartOver: () => void;
+  readonly onOverwrite: () => void;
 }) {
-  const { edit, latestObject, message } = props;
-  const resourceVersionOf = (object: JsonObject) =>
-    String(isObject(object.metadata) ? object.metadata.resourceVersion : '');
-  const rebasedYaml = edit.text.replace(
-    /^( {2}resourceVersion: ).*$/m,
-    (_line, prefix: string) => `${prefix}"${resourceVersionOf(latestObject)}"`,
-  );
   return (
     <>
       <p class="o-error" role="alert">
-        The object changed while you edited it. {message}
+        The object changed while you edited it. {props.message}
       </p>
       <p class="o-note">Changes by others since you started:</p>
-      <DiffText before={yamlForDiff(edit.base)} after={yamlForDiff(latestObject)} />
+      <DiffText before={editableYaml(props.base)} after={editableYaml(props.latestObject)} />
       <div class="o-bar">
-        <button
-          type="button"
-          class="button"
-          onClick={() =>
-            props.onReplaceEdit({ base: latestObject, text: yamlText(withoutManagedFields(latestObject)) })
-          }
-        >
+        <button type="button" class="button" disabled={props.isDisabled} onClick={props.onStartOver}>
           Discard mine and start from theirs
         </button>
-        <button
-          type="button"
-          class="button"
-          onClick={() => props.onReplaceEdit({ base: latestObject, text: rebasedYaml })}
-        >
+        <button type="button" class="button" disabled={props.isDisabled} onClick={props.onOverwrite}>
           Keep mine and overwrite theirs
         </button>
       </div>
@@ -228,6 +245,6 @@ function Conflict(props: {
   );
 }
 
-function yamlForDiff(object: JsonObject): string {
+function editableYaml(object: JsonObject): string {
   return yamlText(withoutManagedFields(object));
 }

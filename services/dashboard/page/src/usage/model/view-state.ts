@@ -54,13 +54,18 @@ export type QueryChanges = Readonly<Record<string, string | undefined>>;
 
 const isPeriodName = (name: string): name is UsageViewState['last'] => Object.hasOwn(periodLengthsMs, name);
 
-export function parseUsageViewState(query: URLSearchParams): UsageViewState {
+/** `defaultScope` applies if the query names neither a scope nor a filter. */
+export function parseUsageViewState(
+  query: URLSearchParams,
+  defaultScope: UsageScope = 'nodes',
+): UsageViewState {
   const getParameter = (name: string) => query.get(name) ?? '';
   const getTimeParameter = (name: string) =>
     /^\d{1,14}(\.\d+)?$/.test(getParameter(name)) ? Number(getParameter(name)) : undefined;
   const [last, top] = [getParameter('last'), getParameter('top')];
   const hasPodFilter = ['namespace', 'workload', 'pod'].some((name) => getParameter(name) !== '');
-  const impliedScope = getParameter('component') !== '' ? 'components' : hasPodFilter ? 'pods' : 'nodes';
+  const otherScope = getParameter('node') === '' ? defaultScope : 'nodes';
+  const impliedScope = getParameter('component') !== '' ? 'components' : hasPodFilter ? 'pods' : otherScope;
   return {
     scope: usageScopes.find((scope) => scope === getParameter('of')) ?? impliedScope,
     sinceMs: getTimeParameter('sinceMs'),

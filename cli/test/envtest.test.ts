@@ -215,7 +215,10 @@ t.test('the command prefers an installed kubectl, and overwrites no other progra
   writeFileSync(join(bin, 'kubectl'), fakeKubectl, { mode: 0o755 });
   const folder = runEnvtest({ PATH: `${assetsFolder}:${bin}` }).stdout.trimEnd();
   t.equal(spawnSync(join(folder, 'kubectl'), ['a b'], { encoding: 'utf8' }).stdout, 'installed a b\n');
-  t.match(runEnvtest({}, '--directory', bin), { status: 1, stderr: 'kubectl was not written by kubelab' });
+  t.match(runEnvtest({}, '--directory', bin), {
+    status: 1,
+    stderr: 'kubectl: the file already exists, and this command did not write it',
+  });
   t.equal(readFileSync(join(bin, 'kubectl'), 'utf8'), fakeKubectl);
   t.match(runEnvtest({ KUBELAB_ENVTEST_CONTROLLERS: 'gc' }), {
     status: 2,

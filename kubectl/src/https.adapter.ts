@@ -4,6 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { ReadStream, WriteStream } from 'node:tty';
 import { channels, closeChannel, type Status } from '@kubelab/api';
 import { httpsTransport, requestTimeoutMs } from '@kubelab/client/https';
+import type { TlsMaterial } from '@kubelab/world';
 import { WebSocket } from 'ws';
 import { ConnectionError, type ServerConnection, type StreamRequest } from './contract.js';
 import { isStatus, upgradeError } from './errors.js';
@@ -11,7 +12,8 @@ import { isStatus, upgradeError } from './errors.js';
 export interface Server {
   /** `https://HOST:PORT` */
   readonly url: string;
-  readonly tls: Readonly<Record<'caPem' | 'certPem' | 'keyPem', string | undefined>>;
+  /** An empty text means none. */
+  readonly tls: Pick<TlsMaterial, 'caPem' | 'certPem' | 'keyPem'>;
   /** A bearer token. */
   readonly token?: string | undefined;
   /** Verifies the server certificate against the URL's host instead of the name `kubernetes`. */

@@ -17,6 +17,8 @@ export async function runEnvtestKubectl(host: CommandHost, args: readonly string
     kubeconfigPath = remainingArgs.splice(flagIndex, 1)[0]?.slice('--kubeconfig='.length);
   if (kubeconfigPath === undefined || kubeconfigPath === '')
     throw new UsageError('kubectl needs --kubeconfig or KUBECONFIG', 2);
-  const { server: url, token, namespace, ...tls } = await readCurrentContext(host, kubeconfigPath);
+  const context = await readCurrentContext(host, kubeconfigPath);
+  const { server: url, token, namespace, caPem = '', certPem = '', keyPem = '' } = context;
+  const tls = { caPem, certPem, keyPem };
   return runBuiltInKubectl(host, { url, tls, token, verifiesUrlHost: true }, remainingArgs, namespace);
 }

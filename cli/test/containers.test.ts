@@ -135,7 +135,9 @@ t.test(
       `${tempDirectory}/state/cluster.json`,
       JSON.stringify({ port: 6443, nodes: 2, containers: true }),
     );
-    t.equal(await runtimeAfterSetUp(''), 'process', 'earlier versions did not record the runtime');
+    t.equal(await runtimeAfterSetUp(''), 'namespace', 'no choice of processes is recorded');
+    t.equal(await runtimeAfterSetUp('process'), 'process');
+    t.equal(await runtimeAfterSetUp(''), 'process');
     t.equal(await runtimeAfterSetUp('namespace'), 'namespace');
     t.equal(await runtimeAfterSetUp(''), 'namespace');
   },

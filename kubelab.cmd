@@ -54,12 +54,15 @@ set COMPOSE_IGNORE_ORPHANS=true
 set options=--rm --no-deps %terminal% --volume "%shared%:/work" --workdir "/work%below%" -e "KUBELAB_SHARED_DIRECTORY=%shared:\=/%" -e "KUBELAB_HOST_DIRECTORY=%checkout%" -e "KUBELAB_COMMAND=%name%"
 set "spool=%checkout%\.kubelab\docker-events"
 if defined KUBELAB_DATA set "spool=%KUBELAB_DATA:/=\%\docker-events"
-if not exist "%spool%" mkdir "%spool%" 2>nul
-if exist "%spool%" call :record
+rem Another folder is kubelab's only after Compose's set-up has accepted it: cli/src/cluster/data-ownership.ts.
+set "foreign="
+if defined KUBELAB_DATA if not exist "%spool%\..\compose\pki" set foreign=yes
+if not defined foreign if not exist "%spool%" mkdir "%spool%" 2>nul
+if not defined foreign if exist "%spool%" call :record
 if defined steps goto change
 if "%~1"=="scenario" if "%~2"=="run" goto scenario
 set "marker=%spool%\%RANDOM%%RANDOM%.running"
-if exist "%spool%" type nul >"%marker%"
+if not defined foreign if exist "%spool%" type nul >"%marker%"
 set KUBELAB_RECORD=yes
 start "" /b cmd /d /c call "%self%" <nul >nul 2>&1
 set "KUBELAB_RECORD="

@@ -10,7 +10,7 @@ import { addContext, removeContext } from '../src/features/kubeconfig/merge.js';
 const name = 'kubelab';
 const entry = { name, cluster: { server: 'https://127.0.0.1:6443' }, user: { token: 'x' } };
 const withoutContext = (text: string) =>
-  removeContext(text, { name, authority: undefined, previous: 'prod' }) ?? '';
+  removeContext(text, { name, authority: undefined }) ?? '';
 const commentsOf = (text: string) => text.match(/# note.*/g);
 
 /**
@@ -37,7 +37,7 @@ function roundTrip(text: string, assertSame: (actual: unknown, expected: unknown
     clusters,
     users,
     contexts,
-    'current-context': originalConfig['current-context'] ?? '',
+    'current-context': '',
   });
   assertSame(commentsOf(restoredText), commentsOf(text));
   return restoredText;

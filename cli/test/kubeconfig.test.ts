@@ -14,10 +14,10 @@ import { join } from 'node:path';
 import { parseYaml } from '@kubelab/api';
 import { kubeconfig } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
-import { propertiesOf } from '@kubelab/world/helpers';
+import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { changeKubeconfig } from '../src/features/kubeconfig/locked-file.adapter.js';
-import { addContext, currentContext, removeContext } from '../src/features/kubeconfig/merge.js';
+import { addContext, removeContext } from '../src/features/kubeconfig/merge.js';
 import { mergeKubeconfig, unmergeKubeconfig } from '../src/features/kubeconfig/user-kubeconfig.js';
 
 const entry = { name: 'kubelab', cluster: { server: 'https://127.0.0.1:6443' }, user: { token: 'x' } };
@@ -37,27 +37,22 @@ current-context: prod
 extensions: [{name: mine, extension: 7}]
 `;
 
+const currentContext = (text: string): unknown => valueAt(parseYaml(text), 'current-context');
+
 t.test('the context is added, selected and removed again', async (t) => {
   const mergedText = addContext(userKubeconfig, entry);
   t.equal(currentContext(mergedText), 'kubelab');
   t.match(mergedText, /# work.*name: prod # careful.*extension: 7/s);
   t.equal(addContext(mergedText, entry), mergedText, 'adding the context again changes nothing');
-  const restoredText = removeContext(mergedText, { name: 'kubelab', authority: undefined, previous: 'prod' });
-  t.strictSame(parseYaml(restoredText ?? ''), parseYaml(userKubeconfig));
-  t.equal(
-    removeContext(userKubeconfig, { name: 'kubelab', authority: undefined, previous: undefined }),
-    undefined,
+  const addedEntry = { name: 'kubelab', authority: undefined };
+  t.strictSame(
+    parseYaml(removeContext(mergedText, addedEntry) ?? ''),
+    parseYaml(userKubeconfig.replace('current-context: prod', "current-context: ''")),
+    'the earlier context is not selected again',
   );
-  const withoutPrevious = removeContext(addContext(userKubeconfig, entry), {
-    name: 'kubelab',
-    authority: undefined,
-    previous: 'gone',
-  });
-  t.equal(
-    currentContext(withoutPrevious ?? ''),
-    undefined,
-    'a context that no longer exists is not selected',
-  );
+  t.equal(removeContext(userKubeconfig, addedEntry), undefined);
+  const switchedText = mergedText.replace('current-context: kubelab', 'current-context: prod');
+  t.equal(currentContext(removeContext(switchedText, addedEntry) ?? ''), 'prod', "the user's choice stays");
 });
 
 t.test('a context can be added to an empty file, empty lists or JSON, but not invalid YAML', async (t) => {

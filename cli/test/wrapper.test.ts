@@ -169,7 +169,7 @@ done`;
 function mockIdleContainer(t: Test) {
   const { home, run, recordedLines } = createMockMachine(t, []);
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
-  mkdirSync(join(home, 'data'));
+  mkdirSync(join(home, 'data/compose/pki'), { recursive: true });
   const dockerScript = `#!/bin/sh
 [ "$*" != 'compose version' ] || exit 0
 case $* in
@@ -222,6 +222,14 @@ t.test('common commands run in the idle container of the project that Compose se
   for (const state of [`exited 1 ${home}`, `paused 1 ${home}`, `running 0 ${home}`, 'running 1 /', '']) {
     t.strictSame(runWrapper(['status'], { state }).calls, ['ps', 'run'], `not usable: '${state}'`);
   }
+});
+
+t.test('the wrapper writes nothing to a KUBELAB_DATA that has no cluster', async (t) => {
+  const { home, runWrapper } = mockIdleContainer(t);
+  const folder = join(home, 'project');
+  mkdirSync(folder);
+  t.strictSame(runWrapper(['status'], { KUBELAB_DATA: folder }).calls, ['ps', 'exec']);
+  t.strictSame(readdirSync(folder), []);
 });
 
 t.test("every command writes Docker's record, and `incidents` waits for its own", async (t) => {

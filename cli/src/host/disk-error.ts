@@ -1,4 +1,4 @@
-import type { DiskError, DiskErrorCode } from '@kubelab/world';
+import { DiskError, type DiskErrorCode } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
 
 const reasons: Readonly<Partial<Record<DiskErrorCode, string>>> = {
@@ -12,6 +12,11 @@ const reasons: Readonly<Partial<Record<DiskErrorCode, string>>> = {
 /** Says why a disk operation failed, without Node.js' error codes such as EACCES. */
 export function diskErrorReason({ code, message, cause }: DiskError): string {
   return codeOf(cause) === 'EISDIR' ? 'it is a directory; specify a file' : (reasons[code] ?? message);
+}
+
+/** A handler for `catch` that rethrows all other errors. */
+export function ignoreDiskError(error: unknown): undefined {
+  if (!(error instanceof DiskError)) throw error;
 }
 
 /** Describes a problem with a path. */

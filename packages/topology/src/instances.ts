@@ -9,7 +9,7 @@ export interface Instance {
   readonly description: ComponentDescription<ComponentKind>;
 }
 
-const prefixOf = ({ kind, instancePrefix }: ComponentDescription) => instancePrefix ?? kind;
+export const prefixOf = ({ kind, instancePrefix }: ComponentDescription): string => instancePrefix ?? kind;
 
 export const nameOf = (description: ComponentDescription, index: number): string =>
   `${prefixOf(description)}-${index}`;

@@ -4,6 +4,7 @@ import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { containerDataDirectory } from '../../cluster/data-directory.js';
+import { claimDataDirectory, requireDataDirectory } from '../../cluster/data-ownership.js';
 import { isSupervisorRunning } from '../../cluster/running-cluster.js';
 import { readChunks } from '../../features/backup/archive.js';
 import {
@@ -45,6 +46,7 @@ export async function restore(
     const backup = await loadBackup(host.world, file);
     if (options.volumes === true && backup.archive.manifest?.withVolumes !== true)
       throw new UsageError(`${fileName} contains no volume data, because it was made without --volumes`);
+    if (dataDirectory !== containerDataDirectory) await requireDataDirectory(host.world.disk, dataDirectory);
     const known = await selectReadableCluster(host.world, dataDirectory);
     if (known === undefined) await stageForFirstStart(host, { dataDirectory, file, backup }, options);
     // A restore does not wait for the lock, because it would overwrite the result of the other command.
@@ -138,7 +140,7 @@ async function stageForFirstStart(
       ? `Replace all objects in ${dataDirectory} with ${describeBackup(backup)}? Later changes will be lost.`
       : `There is no cluster in ${dataDirectory}. Create a new one there from ${describeBackup(backup)}?`,
   );
-  await world.disk.makeDirectory(dataDirectory);
+  await claimDataDirectory(world.disk, dataDirectory);
   const lock = await lockForRestore(host, dataDirectory);
   try {
     const paths = pendingBackupPaths(dataDirectory);

@@ -9,7 +9,9 @@ import {
 import { columns, UsageError } from '@kubelab/terminal';
 import { subnetClaimAddress } from '@kubelab/topology';
 import { DiskError } from '@kubelab/world';
+import { claimDataDirectory, requireDataDirectory } from '../../cluster/data-ownership.js';
 import { isPortInUse } from '../../cluster/port.adapter.js';
+import { listMemberFolders } from '../../features/backup/lost-cluster-file.js';
 import { readByHandCluster, updateClusterFile } from '../../features/by-hand/data-directory.js';
 import {
   emptyCluster,
@@ -27,7 +29,13 @@ import type { CommandHost } from '../../host/command-host.js';
  * Implements `kubelab by-hand certificates`, the first step of assembling a cluster manually. Creates the
  * cluster's folder and its certificates. A later call replaces the certificates that are missing or wrong.
  */
-export async function createCertificates(host: CommandHost, directory: string, port?: number): Promise<void> {
+export async function createCertificates(
+  host: CommandHost,
+  directory: string,
+  port?: number,
+  runtime?: 'process',
+): Promise<void> {
+  await requireDataDirectory(host.world.disk, directory);
   const existingCluster = await readByHandCluster(host, directory);
   if (existingCluster !== undefined && port !== undefined && port !== existingCluster.port)
     throw new UsageError(
@@ -41,8 +49,8 @@ export async function createCertificates(host: CommandHost, directory: string, p
   await ensurePki(host.world, pki, certificateRequests).catch((error: Error) => {
     throw error instanceof DiskError ? error : new UsageError(error.message);
   });
-  // Changes no option, but rewrites the kubeconfig, which must contain the current certificates.
-  await updateClusterFile(host, directory, (unchanged) => unchanged);
+  // Also rewrites the kubeconfig, which must contain the current certificates.
+  await updateClusterFile(host, directory, (stored) => ({ ...stored, runtime: runtime ?? stored.runtime }));
   const rows = certificateRequests.map(({ name, commonName, organizations }) => [
     `${name}.crt`,
     commonName,
@@ -60,11 +68,9 @@ async function createClusterDirectory(host: CommandHost, cluster: ClusterOptions
     throw new UsageError(
       '\'kubelab by-hand\' needs Linux; on other systems, see "Only Docker" in docs/start/by-hand.md',
     );
-  // Requires an empty folder, because `down --wipe` deletes all of it. A failed attempt may have left `logs`.
-  const existingFiles = (await world.disk.exists(dataDirectory)) ? await world.disk.list(dataDirectory) : [];
-  if (existingFiles.some((name) => name !== 'logs'))
+  if ((await listMemberFolders(world, dataDirectory)).length > 0)
     throw new UsageError(
-      `${dataDirectory} contains other files; choose a new directory with --name or --data`,
+      `${dataDirectory} has the data of another cluster; choose a new directory with --name or --data`,
     );
   await requireUsableOptions(world, withAllComponents(cluster));
   const remedy = `choose other ports, for example with --port ${port + 1000}`;
@@ -75,6 +81,7 @@ async function createClusterDirectory(host: CommandHost, cluster: ClusterOptions
   }
   if (await isPortInUse(subnetClaimAddress(subnetOf(port))))
     throw new UsageError(`another cluster uses the pod addresses derived from port ${port}; ${remedy}`);
+  await claimDataDirectory(world.disk, dataDirectory);
   await writeCluster(world, cluster);
   return cluster;
 }

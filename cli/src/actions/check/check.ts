@@ -1,5 +1,7 @@
+import { counterexampleSignature } from '@kubelab/checker';
 import { components, supervisorAddress } from '@kubelab/supervisor/cluster';
 import { connectSupervisor } from '@kubelab/supervisor/control';
+import { requireReplaceableFile } from '@kubelab/world/ownership';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { formatCheckReport } from '../../features/check/report.js';
 import { type CheckRequest, ConsistencyCheck, requireMembersReady } from '../../features/check/run.js';
@@ -16,6 +18,7 @@ export async function check(
   dataDirectory: string,
   request: CheckRequest,
 ): Promise<number> {
+  await requireReplaceableFile(host.world.disk, request.picture, counterexampleSignature);
   const { cluster, tls } = await requireCluster(host.world, dataDirectory);
   const context = host.createWireContext('kubelab-check');
   const supervisor = connectSupervisor(context, cluster, tls);

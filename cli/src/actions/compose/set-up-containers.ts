@@ -25,7 +25,9 @@ import {
   wildcardAddress,
 } from '@kubelab/supervisor/containers';
 import { descriptions, nameOf } from '@kubelab/topology';
+import { UserFileError } from '@kubelab/world';
 import { lockCluster } from '../../cluster/cluster-lock.js';
+import { claimDataDirectory } from '../../cluster/data-ownership.js';
 import { versionInPeersFiles } from '../../features/backup/lost-cluster-file.js';
 import { describeEmulation } from '../../features/compose/emulation.js';
 import { pendingWorkPath } from '../../features/compose/pending-docker-work.js';
@@ -58,6 +60,9 @@ export async function setUpContainers(
   if (emulation !== undefined) host.terminal.print(`warning: ${emulation}`);
   const kubernetesVersion = await chooseKubernetesVersion(host, dataDirectory, options);
   const runtime = await chooseRuntime(host, dataDirectory, options);
+  // Compose mounts the host's data directory, and Swarm uses it as `dataDirectory` itself.
+  const hasHostFolder = options.folder !== undefined || options.anyAddress;
+  const markers = hasHostFolder ? await claimHostFolder(host, options) : [];
   await host.world.disk.makeDirectory(dataDirectory);
   // `options.folder` is the host directory of the kubeconfig. It is set with Compose, but not with Swarm.
   const lock = await lockCluster(host, dataDirectory, {
@@ -129,13 +134,24 @@ export async function setUpContainers(
   if (options.ownerOf !== undefined) {
     const registryConfig = registryConfigPath(dirname(options.kubeconfigPath));
     await host.world.disk.makeDirectory(registryConfig);
-    await copyOwnership(options.ownerOf, [registryConfig, ...writtenPaths]);
+    await copyOwnership(options.ownerOf, [registryConfig, ...markers, ...writtenPaths]);
   }
   // Prints nothing for an existing cluster, because Compose reruns set-up on every `docker compose start`.
   if (!isNewCluster && options.folder !== undefined) return;
   host.terminal.print(
     `certificates in ${dataDirectory}/pki, kubeconfig in ${writtenPaths.at(-1)} (server ${server})`,
   );
+}
+
+/** Names the folder as the user knows it, and not by its path in the container. */
+function claimHostFolder(
+  { world }: CommandHost,
+  { kubeconfigPath, folder }: ContainerOptions,
+): Promise<string[]> {
+  return claimDataDirectory(world.disk, dirname(kubeconfigPath)).catch((error: unknown) => {
+    if (!(error instanceof UserFileError) || folder === undefined) throw error;
+    throw new UserFileError({ file: folder }, `${error.reason} with KUBELAB_DATA`);
+  });
 }
 
 /** Includes the instances that may be added later, because `kubelab add` does not run the set-up. */

@@ -1,6 +1,8 @@
 import { checkerAndScenarioMethods, describeOutage, type VerdictReport } from '@kubelab/chaos';
+import { counterexampleSignature } from '@kubelab/checker';
 import { LiveLine, styled, type Terminal } from '@kubelab/terminal';
 import { noBytes, type WireClient, WireError } from '@kubelab/wire';
+import { requireReplaceableFile } from '@kubelab/world/ownership';
 import { type EngineOptions, withChaosEngine } from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
 
@@ -26,6 +28,7 @@ export interface VerdictOptions extends EngineOptions {
  */
 export function verdict(host: CommandHost, dataDirectory: string, options: VerdictOptions): Promise<number> {
   return withChaosEngine(host, dataDirectory, options, async (client) => {
+    await requireReplaceableFile(host.world.disk, options.picture, counterexampleSignature);
     const { action, clients } = options;
     const method =
       action === 'start'

@@ -7,22 +7,28 @@ import {
   imageStorePath,
   placementOf,
   readCluster,
+  registryConfigPath,
 } from '@kubelab/supervisor/cluster';
 import { stopWithDockerAdvice, wipeWithDockerAdvice } from '@kubelab/supervisor/control';
 import { unblockRanges } from '@kubelab/supervisor/processes';
 import { removeContainerFiles, removeImageFiles, removeStaleCgroup } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
+import { describePaths } from '@kubelab/world/ownership';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { containerDataDirectory } from '../../cluster/data-directory.js';
+import {
+  claimDataDirectory,
+  divideDataDirectory,
+  readOwnership,
+  releaseDataDirectory,
+} from '../../cluster/data-ownership.js';
 import { findLockingCluster, findOtherCluster, findRunningOriginal } from '../../cluster/identity.js';
 import { findRunningComposeCluster } from '../../cluster/running-cluster.js';
 import { readStopNote } from '../../cluster/stop-notes.js';
 import { unmergeKubeconfig } from '../../features/kubeconfig/user-kubeconfig.js';
 import { withOverloadNotice } from '../../features/lifecycle/overload-notice.js';
 import {
-  listNonComposePaths,
-  requireKubelabDirectory,
   stopClusterWithoutFiles,
   stopManualCluster,
   stopOrphanedPods,
@@ -45,10 +51,9 @@ export async function down(
   const useComposeError = new UsageError(options.wipe ? wipeWithDockerAdvice : stopWithDockerAdvice);
   if (dataDirectory === containerDataDirectory) throw useComposeError;
   const isComposeRunning = (await findRunningComposeCluster(world, dataDirectory)) !== undefined;
-  const stored = await readCluster(world, dataDirectory).catch((error: unknown) => {
-    if (error instanceof DamagedClusterFile) return error;
-    throw error;
-  });
+  // A cluster.json in any other folder belongs to another program.
+  const isDataDirectory = (await readOwnership(world.disk, dataDirectory)).is !== 'unclaimed';
+  const stored = isDataDirectory ? await readClusterOrDamage(host, dataDirectory) : undefined;
   const wasRunningWithoutFile =
     (stored === undefined || stored instanceof DamagedClusterFile) &&
     (await stopClusterWithoutFiles(host, dataDirectory));
@@ -57,18 +62,22 @@ export async function down(
     terminal.progress(`warning: ${stored.message}`);
     return terminal.print('the cluster is down; its state is kept');
   }
-  const cluster = stored instanceof DamagedClusterFile ? ('damaged' as const) : stored;
-  if (cluster === undefined) {
+  const hasComposeFolder = isDataDirectory && (await world.disk.exists(clusterPaths(dataDirectory).compose));
+  if (stored === undefined && !(options.wipe && isDataDirectory && !hasComposeFolder)) {
     if (wasRunningWithoutFile)
       terminal.print(`stopped a cluster whose files are no longer in ${dataDirectory}`);
     const stopNote = await readStopNote(host, dataDirectory);
     if (stopNote !== undefined) terminal.progress(`note: ${stopNote}`);
-    const hasComposeFolder = await world.disk.exists(clusterPaths(dataDirectory).compose);
     if (isComposeRunning || (hasComposeFolder && options.wipe)) throw useComposeError;
     terminal.print(hasComposeFolder ? stopWithDockerAdvice : `there is no cluster in ${dataDirectory}`);
-    if (options.wipe) await requireKubelabDirectory(host, dataDirectory);
+    if (options.wipe && (await world.disk.exists(dataDirectory)))
+      throw new UsageError(
+        `${dataDirectory} does not look like a kubelab data directory; nothing was changed`,
+      );
     return;
   }
+  const cluster =
+    stored === undefined || stored instanceof DamagedClusterFile ? ('damaged' as const) : stored;
   // The locks are files, which a full or read-only disk may refuse. The cluster must stop nevertheless.
   const isDiskUnusable = examineDirectory(dataDirectory, {}).some(
     (found) => found.subject === 'disk' && isFailure(found),
@@ -78,15 +87,29 @@ export async function down(
     (isDiskUnusable && cluster !== 'damaged' && (await stopSupervisor(host, cluster)));
   if (wasStoppedEarly && !options.wipe) return terminal.print('the cluster is down; its state is kept');
   if (isDiskUnusable && options.wipe && (await findLockingCluster(dataDirectory)) === undefined)
-    await world.disk.remove(clusterPaths(dataDirectory).logs);
+    for (const path of (await divideDataDirectory(world.disk, dataDirectory)).own)
+      if (topFolderOf(path) === 'logs') await world.disk.remove(`${dataDirectory}/${path}`);
   const shutdownContext = { dataDirectory, cluster, isComposeRunning, useComposeError, wasStoppedEarly };
   await withCommandLock(host, { target: dataDirectory, command: 'down' }, () =>
     deferSignals(() => stopCluster(host, shutdownContext, options)),
   );
 }
 
+function readClusterOrDamage(
+  { world }: CommandHost,
+  dataDirectory: string,
+): Promise<ClusterOptions | DamagedClusterFile | undefined> {
+  return readCluster(world, dataDirectory).catch((error: unknown) => {
+    if (error instanceof DamagedClusterFile) return error;
+    throw error;
+  });
+}
+
+const topFolderOf = (path: string): string => path.replace(/\/.*/s, '');
+
 interface ShutdownContext {
   readonly dataDirectory: string;
+  /** `damaged` also stands for a data directory without cluster.json. */
   readonly cluster: ClusterOptions | 'damaged';
   readonly isComposeRunning: boolean;
   readonly wasStoppedEarly: boolean;
@@ -114,8 +137,6 @@ async function stopCluster(
     holder: "'kubelab down'",
     advice: 'It is not responding: stop that process, then try again',
   });
-  // The placement says whether the cluster ran directly on the machine or in separate Linux namespaces.
-  const placement = cluster === 'damaged' ? undefined : placementOf(host, cluster);
   try {
     // With a damaged cluster.json, this could be a `kubelab by-hand` cluster, whose components must be
     // stopped explicitly.
@@ -127,16 +148,35 @@ async function stopCluster(
     terminal.print(didStopCluster ? `the cluster is down${stateNote}` : 'no cluster was running');
     if (isComposeRunning)
       terminal.progress("the Docker Compose cluster is still running; stop it with 'docker compose stop'");
-    if (!options.wipe) return;
-    await removeImageFiles(host, imageStorePath(dataDirectory), placement);
-    for (const path of isComposeRunning ? await listNonComposePaths(host, dataDirectory) : [dataDirectory])
-      await removeContainerFiles(host, path, placement);
-    terminal.print(
-      `removed ${dataDirectory}${isComposeRunning ? ', except for the Docker Compose files' : ''}`,
-    );
+    // If the wipe is interrupted, only the marker may be left to identify the folder.
+    await claimDataDirectory(world.disk, dataDirectory);
+    if (options.wipe) await wipe(host, shutdownContext);
   } finally {
     await lock.release();
   }
+}
+
+/** Deletes the cluster's files, and keeps the user's. */
+async function wipe(
+  host: CommandHost,
+  { dataDirectory, cluster, isComposeRunning }: ShutdownContext,
+): Promise<void> {
+  const { world, terminal } = host;
+  // The placement says whether the cluster ran directly on the machine or in separate Linux namespaces.
+  const placement = cluster === 'damaged' ? undefined : placementOf(host, cluster);
+  const composePaths = [clusterPaths(dataDirectory).compose, registryConfigPath(dataDirectory)];
+  const { own, kept } = await divideDataDirectory(world.disk, dataDirectory);
+  for (const path of own) {
+    const topFolder = `${dataDirectory}/${topFolderOf(path)}`;
+    if (isComposeRunning && composePaths.includes(topFolder)) continue;
+    const remove = topFolder === imageStorePath(dataDirectory) ? removeImageFiles : removeContainerFiles;
+    await remove(host, `${dataDirectory}/${path}`, placement);
+  }
+  if (!isComposeRunning) await releaseDataDirectory(world.disk, dataDirectory);
+  const exceptions = [...(isComposeRunning ? ['the Docker Compose files'] : []), ...kept];
+  terminal.print(
+    `removed ${dataDirectory}${exceptions.length > 0 ? `, except for ${describePaths(exceptions)}` : ''}`,
+  );
 }
 
 /**

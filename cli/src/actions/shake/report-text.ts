@@ -136,10 +136,13 @@ export function formatJunitXml({ title, seconds, plans, findings }: Report): str
     `  <testsuite name="${escapeXml(title)}" ${totals} time="${seconds}">`,
     ...cases.map(
       (test) =>
-        `    <testcase classname="shake.${test.kind}" name="${escapeXml(test.plan)}" time="${test.seconds}">${test.body}</testcase>`,
+        `    ${junitSignature}${test.kind}" name="${escapeXml(test.plan)}" time="${test.seconds}">${test.body}</testcase>`,
     ),
     '  </testsuite>',
     '</testsuites>',
     '',
   ].join('\n');
 }
+
+/** Tells a result of `kubelab shake` from the JUnit files of other programs. */
+export const junitSignature = '<testcase classname="shake.';

@@ -3,6 +3,7 @@ import { readScenarioFile } from '@kubelab/chaos-engine/scenario';
 import { builtInIgnores, type IgnoreRule, parseIgnore } from '@kubelab/checker/objects';
 import { shellQuote, UsageError } from '@kubelab/terminal';
 import { DiskError, UserFileError } from '@kubelab/world';
+import { requireReplaceableFile } from '@kubelab/world/ownership';
 import { startCluster } from 'kubelab';
 import { type Plan, type PlanKind, planKinds } from '../../features/shake/contract.js';
 import { planText, stepsOfPlan } from '../../features/shake/plan-text.js';
@@ -23,7 +24,7 @@ import {
 } from '../../features/test-run/start-options.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
-import { formatJunitXml, formatReport } from './report-text.js';
+import { formatJunitXml, formatReport, junitSignature } from './report-text.js';
 
 /** The flags of `kubelab shake`. Durations are in milliseconds. */
 export interface ShakeFlags extends ClusterFlags {
@@ -76,7 +77,10 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
   const options = await readSearchOptions(host, invocation);
   const { launchCluster, jobs } = await createClusterStarter(host, invocation).catch(rethrowStartError);
   const junitPath = flags.junit === undefined ? undefined : host.resolvePath(flags.junit);
-  if (junitPath !== undefined) await world.disk.makeDirectory(dirname(junitPath));
+  if (junitPath !== undefined) {
+    await requireReplaceableFile(world.disk, junitPath, junitSignature);
+    await world.disk.makeDirectory(dirname(junitPath));
+  }
   const interruption = new AbortController();
   host.onInterrupt(async () => interruption.abort());
   const { signal } = interruption;

@@ -12,6 +12,7 @@ import {
 import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { containerDataDirectory } from '../../cluster/data-directory.js';
+import { claimDataDirectory } from '../../cluster/data-ownership.js';
 import { requireOwnPorts } from '../../cluster/identity.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { layoutOf } from './layout.js';
@@ -52,6 +53,7 @@ export async function updateClusterFile(
   const lock = await lockCluster(host, directory, { holder: "'kubelab by-hand'", advice: 'Try again' });
   try {
     const cluster = change(await requireByHandCluster(host, directory));
+    await claimDataDirectory(world.disk, directory);
     await writeCluster(world, cluster);
     await writePeerFiles(world, layoutOf(cluster), () => clusterPaths(directory).pki);
     await writeKubeconfig(world, cluster);

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { isAbsolute, join } from 'node:path';
 import { columns, shellQuote, UsageError } from '@kubelab/terminal';
 import { DiskError } from '@kubelab/world';
+import { requireReplaceableFile } from '@kubelab/world/ownership';
 import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
 import { apiserverFlags, etcdFlags, type Flag } from './contract.js';
@@ -49,9 +50,7 @@ export async function writeAssets(
   const { disk } = host.world;
   try {
     await disk.makeDirectory(directory);
-    for (const path of scripts.map(([name]) => join(directory, name)))
-      if ((await disk.exists(path)) && !(await isGeneratedScript(host, path)))
-        throw new UsageError(`${path} was not written by kubelab: delete it, or choose another --directory`);
+    for (const [name] of scripts) await requireReplaceableFile(disk, join(directory, name), scriptHeader);
     for (const [name, script] of scripts)
       await disk.writeFileAtomic(join(directory, name), scriptHeader + script, { mode: 0o755 });
   } catch (error) {

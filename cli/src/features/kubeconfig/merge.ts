@@ -63,25 +63,20 @@ export interface AddedEntry {
   readonly name: string;
   /** The cluster's certificate authority, as `authorityOf` returns it. */
   readonly authority: string | undefined;
-  /** The context that was selected before. */
-  readonly previous: string | undefined;
 }
 
 /**
- * Removes the entry. If it is selected, selects `previous` instead, provided that this context still exists.
+ * Removes the entry. If it is selected, no context is selected afterwards, so that the user's next command
+ * does not reach another cluster.
  * Returns undefined if there is nothing to remove, or if the entry now belongs to another cluster.
  */
-export function removeContext(text: string, { name, authority, previous }: AddedEntry): string | undefined {
+export function removeContext(text: string, { name, authority }: AddedEntry): string | undefined {
   const document = parseKubeconfig(text);
   const cluster = fieldOf(findNamedItem(document, 'clusters', name), 'cluster');
   if (isObject(cluster) && authority !== undefined && cluster[authorityField] !== authority) return undefined;
   const removed = listNames.map((list) => removeFrom(document, list, name));
   if (!removed.includes(true)) return undefined;
-  if (document.get('current-context') === name)
-    document.set(
-      'current-context',
-      previous !== undefined && findNamedItem(document, 'contexts', previous) !== undefined ? previous : '',
-    );
+  if (document.get('current-context') === name) document.set('current-context', '');
   return document.text;
 }
 
@@ -92,11 +87,6 @@ export function removeContext(text: string, { name, authority, previous }: Added
 export function authorityOf({ cluster }: KubeconfigEntry): string | undefined {
   const authority = fieldOf(cluster, authorityField);
   return typeof authority === 'string' ? authority : undefined;
-}
-
-export function currentContext(text: string): string | undefined {
-  const selected = parseKubeconfig(text).get('current-context');
-  return typeof selected === 'string' && selected !== '' ? selected : undefined;
 }
 
 /** Reads the first cluster and user of the kubeconfig that kubelab wrote. */

@@ -15,7 +15,6 @@ import {
   type AddedEntry,
   addContext,
   authorityOf,
-  currentContext,
   parseEntry,
   removeContext,
   withUnusedName,
@@ -46,15 +45,13 @@ export async function mergeKubeconfig(
   await disk.makeDirectory(dirname(path));
   const defaultContext = contextNameOf(host, cluster);
   let entry = parseEntry(defaultContext, new TextDecoder().decode(await disk.readFile(kubeconfig)));
-  let previous: string | undefined;
   const change = (text: string) => {
-    previous = currentContext(text);
     entry = withUnusedName(text, entry);
     return addContext(text, entry);
   };
   const { isReadableByOthers } = await changeKubeconfig(host.world, path, { change, backup: true });
   const { name: context } = entry;
-  const mergeRecord = { path, context, previous, authority: authorityOf(entry) };
+  const mergeRecord = { path, context, authority: authorityOf(entry) };
   await disk.writeFileAtomic(
     mergeRecordPath(dataDirectory),
     encodeDocument(mergeRecordFormat, mergeRecord, 2),
@@ -139,14 +136,13 @@ export async function readMergeRecord(
   const file = mergeRecordPath(dataDirectory);
   if (!(await world.disk.exists(file))) return undefined;
   try {
-    const { path, context, ...rest } = decodeDocument(
+    const { path, context, authority } = decodeDocument(
       file,
       await world.disk.readFile(file),
       mergeRecordFormat,
     );
     if (typeof path !== 'string' || typeof context !== 'string') return undefined;
-    const asString = (value: unknown) => (typeof value === 'string' ? value : undefined);
-    return { path, name: context, previous: asString(rest.previous), authority: asString(rest.authority) };
+    return { path, name: context, authority: typeof authority === 'string' ? authority : undefined };
   } catch (error) {
     if (!(error instanceof DamagedDocumentError)) throw error;
     return undefined;

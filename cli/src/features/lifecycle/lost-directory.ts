@@ -4,10 +4,11 @@
 import { type ClusterOptions, placementOf } from '@kubelab/supervisor/cluster';
 import type { RunningCluster } from '@kubelab/supervisor/processes';
 import { shellQuote, UsageError } from '@kubelab/terminal';
-import { DiskError, type World } from '@kubelab/world';
+import type { World } from '@kubelab/world';
 import { type ClusterProcess, listProcessesOf } from '../../cluster/cluster-processes.adapter.js';
 import { writeStopNote } from '../../cluster/stop-notes.js';
 import type { CommandHost } from '../../host/command-host.js';
+import { ignoreDiskError } from '../../host/disk-error.js';
 import { readMergeRecord, removeMergedContext, unmergeKubeconfig } from '../kubeconfig/user-kubeconfig.js';
 import {
   createTemporaryFolder,
@@ -104,10 +105,6 @@ function describeLoss(dataDirectory: string, { movedTo }: DirectoryLoss, nowMs: 
   return movedTo === undefined
     ? `${event} was deleted, or moved to another disk`
     : `${event} was moved to ${movedTo}; start it there with \`kubelab --data ${shellQuote(movedTo)} up\``;
-}
-
-function ignoreDiskError(error: unknown): undefined {
-  if (!(error instanceof DiskError)) throw error;
 }
 
 async function rememberNodeRecords(

@@ -5,7 +5,6 @@ import {
   type ClusterOptions,
   clusterPaths,
   type KnownCluster,
-  registryConfigPath,
   supervisorAddress,
 } from '@kubelab/supervisor/cluster';
 import { connectSupervisor, LoadAwareDeadline, probeForFailure } from '@kubelab/supervisor/control';
@@ -19,23 +18,6 @@ import type { CommandHost } from '../../host/command-host.js';
 /** How long the supervisor may take to exit. The timeout is extended on an overloaded machine. */
 const exitTimeoutMs = 20_000;
 const pollMs = 50;
-
-/** Returns the paths in a data directory that can be deleted while a Docker Compose cluster is running. */
-export async function listNonComposePaths({ world }: CommandHost, dataDirectory: string): Promise<string[]> {
-  const composePaths = [clusterPaths(dataDirectory).compose, registryConfigPath(dataDirectory)];
-  const paths = (await world.disk.list(dataDirectory)).map((name) => `${dataDirectory}/${name}`);
-  return paths.filter((path) => !composePaths.includes(path));
-}
-
-/** Throws if the directory is not a kubelab data directory, so that a mistyped path is never deleted. */
-export async function requireKubelabDirectory(host: CommandHost, dataDirectory: string): Promise<void> {
-  const { disk } = host.world;
-  if (!(await disk.exists(dataDirectory)) || (await disk.exists(clusterPaths(dataDirectory).clusterFile)))
-    return;
-  throw new UsageError(
-    `${dataDirectory} does not look like a kubelab data directory (no cluster.json); nothing was changed`,
-  );
-}
 
 /** Stops a cluster whose components the user started manually, without a supervisor. */
 export async function stopManualCluster({ world }: CommandHost, dataDirectory: string): Promise<boolean> {

@@ -13,7 +13,9 @@ import {
 import { NoSupervisorError } from '@kubelab/supervisor/control';
 import { lowestAllowedPort } from '@kubelab/world/low-ports';
 import { clusterNameOf } from '../../cluster/data-directory.js';
+import { claimDataDirectory, requireDataDirectory } from '../../cluster/data-ownership.js';
 import type { CommandHost } from '../../host/command-host.js';
+import { ignoreDiskError } from '../../host/disk-error.js';
 import { readPreviousOptions, versionInPeersFiles } from '../backup/lost-cluster-file.js';
 import { pendingBackupVersion } from '../backup/pending-backup.js';
 import { chooseAdvertiseAddress, requireAdvertisable } from '../join/advertise.js';
@@ -69,6 +71,8 @@ export async function clusterOf(
 ): Promise<ClusterOptions> {
   const { world } = host;
   requireSupportedOs(host);
+  // requireUsableOptions() explains why a folder cannot be read.
+  if (!flags.prepared) await requireDataDirectory(world.disk, dataDirectory).catch(ignoreDiskError);
   const previousOptions = await readPreviousOptions(world, dataDirectory, {
     hasConfig: flags.config !== undefined,
   });
@@ -101,6 +105,7 @@ export async function clusterOf(
   if (!flags.prepared) {
     if (requestedOptions.nodes > 0) await requireNodeAddresses();
     await requireUsableOptions(world, requestedOptions);
+    await claimDataDirectory(world.disk, dataDirectory);
   }
   const { placement, ociRuntime } = flags;
   const checkContainers = async ({
@@ -129,7 +134,7 @@ export async function clusterOf(
     )),
   };
   if (!flags.prepared) await requireCompatibleRuntime(world, cluster);
-  const hasProcessPods = cluster.runtime === 'process' && cluster.nodes > 0;
+  const hasProcessPods = cluster.runtime !== 'namespace' && cluster.nodes > 0;
   if (!flags.prepared && hasProcessPods && lowestAllowedPort() > 80) onUnavailable('ports below 1024');
   for (const [kind, instances] of Object.entries(flags.parsedConfig?.instances ?? {}))
     for (const { program } of instances)

@@ -28,6 +28,9 @@ interface Bar {
   readonly isUnplaceable: boolean;
 }
 
+/** A text that every page of counterexampleHtml() contains. */
+export const counterexampleSignature = 'are enough to show it; none of them can be left out.';
+
 /**
  * Renders a linearizability counterexample as a self-contained HTML page. It shows a timeline (a row for each
  * client, a bar from call to return for each operation) with the longest order found drawn through it. The
@@ -62,7 +65,7 @@ export function counterexampleHtml<State, Operation>(
 <main>
 <h1>${escapeHtml(options.title)}</h1>
 <p><strong>${escapeHtml(partition)}</strong> (${escapeHtml(model.name)}) is not linearizable.
-Of ${counterexample.originalOperationCount} operations these ${history.length} are enough to show it; none of them can be left out.</p>
+Of ${counterexample.originalOperationCount} operations these ${history.length} ${counterexampleSignature}</p>
 <p>${explanation}</p>
 <div class="scroll">
 ${counterexampleSvg(counterexample)}

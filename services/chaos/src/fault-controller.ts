@@ -36,7 +36,7 @@ import {
 import type { Telemetry } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
-import { propertiesOf } from '@kubelab/world/helpers';
+import { containsFields } from './contains-fields.js';
 import type { ChaosEngine } from './engine.js';
 import { injectionKey, planFaultObject } from './plan-object.js';
 
@@ -330,22 +330,4 @@ function ignoreNotFound(error: unknown): undefined {
 
 function isCrd(value: unknown): value is CustomResourceDefinition {
   return isKubeObject(value) && value.kind === crdKind.kind && 'spec' in value;
-}
-
-/**
- * Returns whether the actual value contains all expected fields. Extra fields are allowed, because the
- * apiserver adds defaults.
- */
-function containsFields(actualValue: unknown, expectedValue: unknown): boolean {
-  if (Array.isArray(expectedValue))
-    return (
-      Array.isArray(actualValue) &&
-      actualValue.length === expectedValue.length &&
-      expectedValue.every((item, index) => containsFields(actualValue[index], item))
-    );
-  if (typeof expectedValue !== 'object' || expectedValue === null) return actualValue === expectedValue;
-  if (typeof actualValue !== 'object' || actualValue === null) return false;
-  return Object.entries(expectedValue).every(([field, value]) =>
-    containsFields(propertiesOf(actualValue)[field], value),
-  );
 }

@@ -1,6 +1,7 @@
 import { ApiError, isObject, type KubeObject } from '@kubelab/api';
 import type { TemporaryGrant } from '@kubelab/chaos';
 import { applyManifest, type Client, isConflict, isNotFound } from '@kubelab/client';
+import { containsFields } from '../contains-fields.js';
 import {
   isTransient,
   kindInfoOf,
@@ -18,6 +19,11 @@ import type { UndoLog } from './undo-log.js';
 const sharedMapFields = ['labels', 'annotations', 'data', 'binaryData', 'nodeSelector'];
 const fieldManager = 'kubelab-scenario';
 
+const keyOf = ({ kind, namespace = '', name }: ObjectName): string =>
+  [kind.group, kind.kind, namespace, name].join('/');
+
+type ApiAccess = Pick<ScenarioDependencies, 'world' | 'client'>;
+
 /** Asks the scenario's user for permissions. Rejects with StepFailure. */
 export type RequestGrant = (grant: TemporaryGrant) => Promise<void>;
 
@@ -26,17 +32,24 @@ export type RequestGrant = (grant: TemporaryGrant) => Promise<void>;
  * (chaos-0) may not write an object, the writer asks the user for a temporary RBAC grant.
  */
 export class ObjectWriter {
-  readonly #dependencies: ScenarioDependencies;
+  readonly #dependencies: ApiAccess;
   readonly #undoLog: UndoLog;
   readonly #requestGrant: RequestGrant | undefined;
+  readonly #createdUids = new Set<string | undefined>();
+  readonly #createdNamespaces = new Set<string | undefined>();
+  /** The user's objects that an `apply` step has found in place. */
+  readonly #foundTargets = new Set<string>();
 
-  constructor(dependencies: ScenarioDependencies, undoLog: UndoLog, requestGrant: RequestGrant | undefined) {
+  constructor(dependencies: ApiAccess, undoLog: UndoLog, requestGrant: RequestGrant | undefined) {
     this.#dependencies = dependencies;
     this.#undoLog = undoLog;
     this.#requestGrant = requestGrant;
   }
 
-  /** Retries while the cluster is unavailable, because a scenario may apply objects during a failover. */
+  /**
+   * Retries while the cluster is unavailable, because a scenario may apply objects during a failover. Rejects
+   * with StepFailure if that would change an object of the user.
+   */
   async apply(object: KubeObject): Promise<void> {
     const { client, world } = this.#dependencies;
     const target = objectNameOf(object);
@@ -47,22 +60,26 @@ export class ObjectWriter {
       const isRetryable = entryType === 'object' ? isTransient : isRetryableAfterGrant;
       const originalObject = await withRetry(world, () => readObject(client, target), isRetryable);
       if (originalObject !== undefined) {
-        const isCreatedByScenario = this.#undoLog.entries.some(
-          (entry) => 'uid' in entry && entry.uid === originalObject.metadata.uid,
-        );
+        const isCreatedByScenario = this.#createdUids.has(originalObject.metadata.uid);
         if (entryType === 'lentObject' && !isCreatedByScenario)
           throw new StepFailure(
             `${target.kind.kind} ${target.name} already exists, and a scenario can borrow permissions only for objects that it creates`,
           );
-        // An existing object is updated but not added to the undo log, so that the cleanup never deletes a
-        // user's object.
-        await withRetry(world, sendManifest, isRetryable);
+        if (isCreatedByScenario || this.#createdNamespaces.has(target.namespace))
+          await withRetry(world, sendManifest, isRetryable);
+        else if (containsFields(originalObject, object)) this.#foundTargets.add(keyOf(target));
+        else
+          throw new StepFailure(
+            `${target.kind.kind} ${target.name} already exists with other values, and this scenario did not create it; delete it, or use a patch step`,
+          );
         return;
       }
       await this.#undoLog.add({ is: entryType, target });
       try {
         const { metadata } = await withRetry(world, sendManifest, isRetryable);
         await this.#undoLog.add({ is: entryType, target, uid: metadata.uid });
+        this.#createdUids.add(metadata.uid);
+        if (target.kind.kind === 'Namespace') this.#createdNamespaces.add(target.name);
       } catch (error) {
         if (error instanceof ApiError && !isTransient(error))
           await this.#undoLog.remove({ is: entryType, target });
@@ -84,6 +101,10 @@ export class ObjectWriter {
    * log, because a finalizer may delay its deletion.
    */
   async delete(target: ObjectName): Promise<void> {
+    if (this.#foundTargets.has(keyOf(target)))
+      throw new StepFailure(
+        `${target.kind.kind} ${target.name} existed before this scenario applied it, so it is not deleted`,
+      );
     await deleteObject(this.#dependencies, target);
     await this.#undoLog.remove({ is: 'object', target });
   }
@@ -148,7 +169,7 @@ export function readObject(client: Client, target: ObjectName): Promise<KubeObje
 }
 
 export async function patchObject(
-  { world, client }: ScenarioDependencies,
+  { world, client }: ApiAccess,
   target: ObjectName,
   mergePatch: unknown,
 ): Promise<void> {
@@ -159,7 +180,7 @@ export async function patchObject(
 
 /** If `uid` is given, the object is deleted only if its UID matches. */
 export async function deleteObject(
-  { world, client }: ScenarioDependencies,
+  { world, client }: ApiAccess,
   target: ObjectName,
   uid?: string,
 ): Promise<void> {

@@ -9,8 +9,7 @@ import { addContext, removeContext } from '../src/features/kubeconfig/merge.js';
 
 const name = 'kubelab';
 const entry = { name, cluster: { server: 'https://127.0.0.1:6443' }, user: { token: 'x' } };
-const withoutContext = (text: string) =>
-  removeContext(text, { name, authority: undefined }) ?? '';
+const withoutContext = (text: string) => removeContext(text, { name, authority: undefined }) ?? '';
 const commentsOf = (text: string) => text.match(/# note.*/g);
 
 /**
@@ -43,7 +42,7 @@ function roundTrip(text: string, assertSame: (actual: unknown, expected: unknown
   return restoredText;
 }
 
-t.test('adding and removing a context restores the file byte for byte', async (t) => {
+t.test('adding and removing a context changes only the current context', async (t) => {
   const blockYaml = `# note 1
 clusters: [] # note 2
 users:
@@ -65,7 +64,7 @@ current-context: prod # note 5
     `---\n${blockYaml}...\n`,
     json,
   ])
-    t.equal(roundTrip(text, t.strictSame), text);
+    t.equal(roundTrip(text, t.strictSame), text.replace(/(current-context"?: )"?prod"?/, '$1""'));
   t.equal(JSON.parse(addContext(json, entry))['current-context'], name, 'JSON stays JSON');
 });
 

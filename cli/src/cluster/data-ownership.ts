@@ -7,7 +7,7 @@
  * may contain the user's files.
  */
 import { UsageError } from '@kubelab/terminal';
-import { descriptions, prefixOf } from '@kubelab/topology';
+import { descriptions, inputFolders, prefixOf } from '@kubelab/topology';
 import { type Disk, DiskError } from '@kubelab/world';
 import { divideFolder, type PathPatterns, requireEmptyFolder } from '@kubelab/world/ownership';
 import { diskErrorReason } from '../host/disk-error.js';
@@ -55,9 +55,7 @@ const clusterPaths: PathPatterns = [
 /** The files that the manual tells users to put there, and those of file systems and file managers. */
 const inputPaths: PathPatterns = [
   'certs.d/*',
-  'node-#/manifests/*',
-  'node-#/seccomp/*',
-  'chaos-#/exercises/*',
+  ...['node-#', 'chaos-#'].flatMap((name) => inputFolders.map((folder) => `${name}/${folder}/*`)),
   'swarm/*',
   'lost+found',
   '.DS_Store',

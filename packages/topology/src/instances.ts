@@ -14,6 +14,9 @@ export const prefixOf = ({ kind, instancePrefix }: ComponentDescription): string
 export const nameOf = (description: ComponentDescription, index: number): string =>
   `${prefixOf(description)}-${index}`;
 
+/** The folders in an instance's data directory in which users put their own files. */
+export const inputFolders: readonly string[] = ['manifests', 'seccomp', 'exercises'];
+
 /** Returns the numbers that the instances of a kind have, in ascending order. */
 export function instanceNumbersOf(topology: Topology, description: ComponentDescription): readonly number[] {
   const explicitNumbers = topology.numbers?.[description.kind];

@@ -1,4 +1,6 @@
 import { Freezer, stopAllPods } from '@kubelab/kubelet';
+import { inputFolders } from '@kubelab/topology';
+import { divideFolder } from '@kubelab/world/ownership';
 import { writeCluster } from '../cluster/cluster-file.js';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
 import { prepareComponents } from '../cluster/cluster-pki.js';
@@ -94,7 +96,7 @@ export class Processes implements InstanceDriver {
 
   /**
    * Deletes an instance's data directory and the given local volumes, which are in a separate folder that all
-   * nodes share.
+   * nodes share. The user's own files stay.
    */
   async erase(name: string, localVolumes: readonly string[] = []): Promise<void> {
     const { dataDirectory } = this.#cluster;
@@ -103,7 +105,10 @@ export class Processes implements InstanceDriver {
       const { removeFolder } = await import('@kubelab/kubelet/backup');
       await removeFolder(`${dataDirectory}/volumes/${volume}`);
     }
-    await this.#host.world.disk.remove(`${dataDirectory}/${name}`);
+    const { disk } = this.#host.world;
+    const patterns = [name, ...inputFolders.map((folder) => `!${name}/${folder}/*`)];
+    for (const path of (await divideFolder(disk, dataDirectory, patterns)).selected)
+      await disk.remove(`${dataDirectory}/${path}`);
   }
 
   /**

@@ -124,11 +124,10 @@ export function testCluster(options: TestClusterOptions): TestCluster {
   const cliPath = join(options.root ?? root, 'dist/kubelab.mjs');
   const dataDirectory = mkdtempSync(join(tmpdir(), 'kubelab-e2e-'));
   // Tests also keep their own files there, so the folder is marked before the first start.
-  if (options.root === undefined)
-    writeFileSync(
-      join(dataDirectory, '.gitignore'),
-      '# kubelab data directory\n*\n# end of kubelab data directory\n',
-    );
+  writeFileSync(
+    join(dataDirectory, '.gitignore'),
+    '# kubelab data directory\n*\n# end of kubelab data directory\n',
+  );
   const kubeconfig = join(dataDirectory, 'kubeconfig');
   const kubelabResult = (...args: readonly string[]) =>
     retryOnTimeout(args, () =>

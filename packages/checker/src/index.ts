@@ -1,3 +1,3 @@
-export { counterexampleSignature } from './checker/counterexample-html.js';
+export { counterexampleSignature } from './checker/counterexample-signature.js';
 export * from './checker/index.js';
 export * from './workload/index.js';

@@ -18,7 +18,8 @@ t.test("a scenario's apply step never replaces or takes over an object of the us
   const world = createRealWorld({ host: 'test' });
   const client = new Client(new MemoryApi());
   const configMaps = client.for<ConfigMap>(configMapKind);
-  const original = await configMaps.create(configMap('db', 'mine'));
+  await configMaps.create(configMap('db', 'mine'));
+  const original = await configMaps.get('default', 'db');
   const writer = new ObjectWriter({ world, client }, new UndoLog(), undefined);
   await t.rejects(writer.apply(configMap('db', 'test')), /ConfigMap db already exists with other values/);
   await t.resolves(writer.apply(configMap('db', 'mine')), 'an equal object is left as it is');

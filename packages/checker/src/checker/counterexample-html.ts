@@ -1,4 +1,5 @@
 import type { Counterexample } from './counterexample.js';
+import { counterexampleSignature } from './counterexample-signature.js';
 import type { HistoryEntry, Model } from './model.js';
 
 /**
@@ -27,9 +28,6 @@ interface Bar {
   /** Whether this is the operation that the checker could not add to that order. */
   readonly isUnplaceable: boolean;
 }
-
-/** A text that every page of counterexampleHtml() contains. */
-export const counterexampleSignature = 'are enough to show it; none of them can be left out.';
 
 /**
  * Renders a linearizability counterexample as a self-contained HTML page. It shows a timeline (a row for each

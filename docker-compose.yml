@@ -1010,12 +1010,16 @@ services:
     networks: [cluster]
 
   # OTEL_EXPORTER_OTLP_ENDPOINT=http://jaeger:4318 docker compose --profile tracing up: traces at http://127.0.0.1:16686
+  # Sign in as admin. To print the password, run: docker compose exec jaeger cat /pki/password
   jaeger:
     <<: *confined
     image: ${JAEGER_IMAGE:-jaegertracing/jaeger:2.21.0}
     profiles: [tracing]
     restart: unless-stopped
-    environment: {COLLECTOR_OTLP_ENABLED: "true", MEMORY_MAX_TRACES: "50000"}
+    command: [--config=/etc/jaeger/jaeger.yml]
+    depends_on: {set-up: *completed}
+    security_opt: ["no-new-privileges:${KUBELAB_NO_NEW_PRIVILEGES:-true}", label=disable]
+    volumes: [./deploy/monitoring/jaeger.yml:/etc/jaeger/jaeger.yml:ro, pki-prometheus:/pki:ro]
     ports: ["127.0.0.1:${KUBELAB_JAEGER_PORT:-16686}:16686"]
     networks: [cluster]
 
@@ -1037,7 +1041,6 @@ services:
       - ./deploy/monitoring/prometheus.yml:/etc/prometheus/prometheus.yml:ro
       - pki-prometheus:/pki:ro
       - prometheus:/prometheus
-    ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}${KUBELAB_PROMETHEUS_PORT:-9090}:9090"]
     networks: [cluster]
 
   # Receives all logs if OTEL_EXPORTER_OTLP_LOGS_ENDPOINT is http://loki:3100/otlp/v1/logs. Grafana shows them.
@@ -1051,16 +1054,14 @@ services:
     volumes: [./deploy/monitoring/loki.yml:/etc/loki/loki.yml:ro, loki:/loki]
     networks: [cluster]
 
-  # Grafana is published only on 127.0.0.1, so it requires no password.
+  # Sign in as admin. To print the password, run: docker compose exec grafana cat /pki/password
   grafana:
     <<: *confined
     image: ${GRAFANA_IMAGE:-grafana/grafana:11.4.0}
     profiles: [monitoring]
     restart: unless-stopped
     environment:
-      GF_AUTH_ANONYMOUS_ENABLED: "true"
-      GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
-      GF_USERS_VIEWERS_CAN_EDIT: "true"
+      GF_SECURITY_ADMIN_PASSWORD__FILE: /pki/password
       GF_ANALYTICS_REPORTING_ENABLED: "false"
       GF_USERS_DEFAULT_THEME: system
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /var/lib/grafana/dashboards/kubelab-cluster.json
@@ -1069,6 +1070,7 @@ services:
     volumes:
       - ./deploy/monitoring/grafana/provisioning:/etc/grafana/provisioning:ro
       - ./deploy/monitoring/grafana/boards:/var/lib/grafana/dashboards:ro
+      - pki-prometheus:/pki:ro
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}${KUBELAB_GRAFANA_PORT:-3000}:3000"]
     networks: [cluster]
 

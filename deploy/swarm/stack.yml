@@ -577,7 +577,7 @@ services:
       - --network=interface
       - --pod-cidr=10.244.1.0/24
       - --cluster-cidr=10.244.0.0/16
-      - --runtime=${KUBELAB_RUNTIME:-process}
+      - --runtime=${KUBELAB_RUNTIME:-restricted}
       - --cluster-dns=10.96.0.10
       - --data-dir=/data
       - --image-dir=images
@@ -661,7 +661,7 @@ services:
       - --network=interface
       - --pod-cidr=10.244.2.0/24
       - --cluster-cidr=10.244.0.0/16
-      - --runtime=${KUBELAB_RUNTIME:-process}
+      - --runtime=${KUBELAB_RUNTIME:-restricted}
       - --cluster-dns=10.96.0.10
       - --data-dir=/data
       - --image-dir=images
@@ -745,7 +745,7 @@ services:
       - --network=interface
       - --pod-cidr=10.244.3.0/24
       - --cluster-cidr=10.244.0.0/16
-      - --runtime=${KUBELAB_RUNTIME:-process}
+      - --runtime=${KUBELAB_RUNTIME:-restricted}
       - --cluster-dns=10.96.0.10
       - --data-dir=/data
       - --image-dir=images

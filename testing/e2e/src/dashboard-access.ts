@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import type { Test } from 'tap';
 import type { DashboardPage } from './browser.js';
-import type { TestCluster } from './cluster.js';
+import { root, type TestCluster } from './cluster.js';
 import { buttonOf, type Case, editorOf, replaceInEditor } from './dashboard-edits.js';
-import { sleep } from './run.js';
+import { run, sleep } from './run.js';
 
 /** Longer than the delay before any socket is opened again. */
 const retryWindowMs = 3_000;
@@ -27,8 +27,8 @@ function recordSockets(page: Page): string[] {
   return urls;
 }
 
-/** Runs `kubelab dashboard` with a kubeconfig whose first user is the administrator, and whose current one is `user`. */
-function requestLinkAs(t: Test, cluster: TestCluster, user: object) {
+/** Writes a kubeconfig whose first user is the administrator, and whose current one is `user`. */
+function writeKubeconfig(t: Test, cluster: TestCluster, user: object): string {
   const server = `https://127.0.0.1:${cluster.port}`;
   const authority = cluster.certificate('admin').ca.toString('base64');
   const config = {
@@ -42,7 +42,11 @@ function requestLinkAs(t: Test, cluster: TestCluster, user: object) {
   };
   const path = join(t.testdir(), 'kubeconfig');
   writeFileSync(path, JSON.stringify(config));
-  return cluster.kubelabResult('dashboard', '--kubeconfig', path);
+  return path;
+}
+
+function requestLinkAs(t: Test, cluster: TestCluster, user: object) {
+  return cluster.kubelabResult('dashboard', '--kubeconfig', writeKubeconfig(t, cluster, user));
 }
 
 function certificateUser(cluster: TestCluster, name: string): object {
@@ -77,6 +81,14 @@ const servesViewer: Case = async (t, cluster, dashboard) => {
   const token = (await kubectl('create', 'token', 'viewer')).trim();
   const { stdout: link, stderr } = await requestLinkAs(t, cluster, { token });
   t.match(stderr, 'as system:serviceaccount:default:viewer:');
+
+  const args = [join(root, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory, 'dashboard'];
+  const env = { KUBECONFIG: writeKubeconfig(t, cluster, { token }) };
+  t.equal(
+    (await run(process.execPath, args, { env })).stderr,
+    stderr,
+    "without a flag, kubectl's context counts",
+  );
 
   const page = await newProfile(t, dashboard);
   const sockets = recordSockets(page);

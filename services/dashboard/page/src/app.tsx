@@ -125,7 +125,7 @@ function Navigation() {
         {session.value?.operator === true ? <Health /> : null}
         {socketState.value !== 'connecting' && !isClusterUnavailable.value ? <ServiceHealth /> : null}
         <ThemeSwitch />
-        <p class="nav-user" title={`${session.value?.user} (${session.value?.groups.join(', ')})`}>
+        <p class="nav-user" title={session.value?.groups.join(', ')}>
           {session.value?.user}
         </p>
         <SignOutButton />

@@ -8,10 +8,19 @@ import { parse } from 'yaml';
 
 interface Action {
   readonly inputs: Readonly<Record<string, { readonly default?: string }>>;
-  readonly runs: { readonly steps: readonly { run: string; env?: Readonly<Record<string, string>> }[] };
+  readonly runs: {
+    readonly steps: readonly { if?: string; run: string; env?: Readonly<Record<string, string>> }[];
+  };
 }
 
 const action: Action = parse(readFileSync(new URL('../../../action.yml', import.meta.url), 'utf8'));
+
+t.test('by default, the action changes only GitHub-hosted runners', async (t) => {
+  t.equal(action.inputs['prepare-runner']?.default, 'auto');
+  const conditions = action.runs.steps.filter(({ run }) => run.includes('sudo')).map((step) => step.if);
+  t.match(conditions, [/== 'auto' && runner\.environment == 'github-hosted'/]);
+  t.equal(conditions.length, 1);
+});
 
 /**
  * Runs the action's last step as a GitHub runner would. A stub `kubelab` prints its arguments, and then runs

@@ -1,5 +1,5 @@
 import { UsageError } from '@kubelab/terminal';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import type { CommandHost } from '../host/command-host.js';
@@ -21,12 +21,19 @@ export const addByHandCommand: AddCommand = (program, host, getDataDirectory, wi
       "first port of the cluster's port range (default: one that no other named cluster uses)",
       parseWholeNumber,
     )
-    .addHelpText('after', byHandExamples('certificates --port 10443'))
-    .action(async ({ port }: { port?: number }) => {
+    .addOption(
+      new Option(
+        '--runtime <name>',
+        'let pods run any command, as host processes that can change your files; exec and static pods need this',
+      ).choices(['process']),
+    )
+    .addHelpText('after', byHandExamples('certificates --port 10443 --runtime process'))
+    .action(async ({ port, runtime }: { port?: number; runtime?: 'process' }) => {
       await (await import('../actions/by-hand/certificates.js')).createCertificates(
         host,
         getDataDirectory(),
         port,
+        runtime,
       );
     });
   byHand

@@ -179,7 +179,7 @@ export class DamagedClusterFile extends UsageError {
   constructor(path: string, { message }: Error) {
     const remedy = isComposePath(path)
       ? "'docker compose up -d' writes it again"
-      : "start the cluster with 'kubelab up --config FILE' and its original file. Without that file, run 'kubelab backup rescued.tar', 'kubelab restore --yes rescued.tar', and then 'kubelab up' with any options";
+      : "start the cluster with 'kubelab up --config FILE' and its original file. Without that file, run 'kubelab backup --no-volumes rescued.tar', 'kubelab restore --yes rescued.tar', and then 'kubelab up' with any options";
     super(`${path} is not a valid cluster file (${message}). To keep all objects and volumes, ${remedy}`);
   }
 }

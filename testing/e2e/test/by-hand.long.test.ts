@@ -88,7 +88,7 @@ async function expectRefused(t: Test, command: string, reason: RegExp): Promise<
 /** Mistakes that a learner might make, keyed by the guide command after which the test makes them. */
 const mistakesByCommand = new Map<string, (t: Test) => Promise<void>>([
   [
-    'kubelab by-hand certificates --port 10443',
+    'kubelab by-hand certificates --port 10443 --runtime process',
     async (t) => {
       // Reserves the pod subnet against parallel tests by listening on its lock address. A manually built
       // cluster does not do that itself.

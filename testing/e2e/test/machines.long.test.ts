@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { nodeResourceNames, unmetRequirements } from '@kubelab/kubelet';
 import { createRealWorld } from '@kubelab/world';
 import t, { type Test } from 'tap';
-import { root } from '../src/cluster.js';
+import { root, unreplicatedConfig, writeConfigFlags } from '../src/cluster.js';
 import { mustRun, run, until } from '../src/run.js';
 
 const timeoutMs = 120_000;
@@ -137,6 +137,45 @@ privilegedTest('without SYS_ADMIN, a cluster started by root runs in a user name
     t.match(await kubelab(...command.split(' ')), { code: 0 }, command);
   t.notOk(existsSync(dataDirectory));
 });
+
+privilegedTest(
+  'without containers, only built-in programs run, and both remedies keep the cluster',
+  async (t) => {
+    const machine = await createMachine(t, 'setpriv', '--bounding-set', '-sys_admin');
+    const { directory, runInside, kubelab, readClusterConfig } = machine;
+    const kubectl = async (...args: readonly string[]) => (await kubelab('kubectl', ...args)).stdout;
+    const failingUnshare = join(directory, 'unshare');
+    writeFileSync(failingUnshare, '#!/bin/sh\necho "Operation not permitted" >&2\nexit 1\n', { mode: 0o755 });
+    await runInside('mount', '--bind', failingUnshare, '/usr/bin/unshare');
+    const configFlags = writeConfigFlags(directory, { ...unreplicatedConfig, without: ['dashboard'] });
+    t.match(
+      (await kubelab('up', ...upFlags, ...configFlags)).stderr,
+      /^note: not available here: containers/m,
+    );
+    t.match(await runExample(machine), '"address":"127.');
+    await kubectl('run', 'shell', '--image=kubelab/busybox', '--', 'sleep', '600');
+    const readRefusal = () => kubectl('get', 'pod/shell', '-o=jsonpath={..waiting.message}');
+    await until('the pod is refused', async () => /doctor.*--runtime process/.test(await readRefusal()), {
+      timeoutMs,
+    });
+    t.match(
+      (await kubelab('kubectl', 'exec', 'deployment/echo', '--', 'true')).stderr,
+      'exec is not allowed',
+    );
+
+    const restart = async (runtime: string, ...flags: readonly string[]) => {
+      await kubelab('down');
+      t.match(await kubelab('up', ...upFlags, ...flags), { code: 0 });
+      t.match(readClusterConfig(), { runtime });
+      const script = 'curl -fsS -m 5 http://$ECHO_SERVICE_HOST/';
+      const callService = async () => (await kubectl('exec', 'shell', '--', 'sh', '-c', script)) || undefined;
+      return until('the waiting pod runs, and reaches the Service', callService, { timeoutMs });
+    };
+    await runInside('umount', '/usr/bin/unshare');
+    t.match(await restart('namespace'), '"address":"10.', 'the next start uses containers');
+    t.match(await restart('process', '--runtime', 'process'), '"address":"127.');
+  },
+);
 
 privilegedTest('a runtime that fails is skipped, and doctor prints the reason', async (t) => {
   const { directory, runInside, kubelab, readClusterConfig } = await createMachine(t);

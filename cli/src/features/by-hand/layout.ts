@@ -27,7 +27,7 @@ export function emptyCluster(port: number, dataDirectory: string): ClusterOption
   // `numbers` lists the instances of each kind, such as [0, 1] for apiserver-0 and apiserver-1.
   const numbers = Object.fromEntries(componentKinds.map((kind) => [kind, []]));
   const counts = { nodes: 0, members: 0, hollowNodes: 0 };
-  return { port, dataDirectory, runtime: 'process', byHand: true, numbers, ...counts };
+  return { port, dataDirectory, runtime: 'restricted', byHand: true, numbers, ...counts };
 }
 
 /** Returns the cluster with all components of `kubelab up`, except chaos-0, which needs a supervisor. */

@@ -2,7 +2,7 @@ import type { Container, PodSpec, Volume } from '@kubelab/api';
 import type { PodApi } from '../pod-api.js';
 
 interface FixtureOptions {
-  /** An existing directory, used for hostPath and local volumes. */
+  /** An existing directory, used for the hostPath volume. */
   readonly directory: string;
   /** The port of an HTTP server on 127.0.0.1, used as the target of probes. */
   readonly port: number;
@@ -21,7 +21,7 @@ const createFieldRef = () => ({ fieldPath: 'metadata.name' });
  * Secrets and other objects that the pods refer to in `api`.
  */
 export function everyFieldPods(api: PodApi, options: FixtureOptions): Record<string, PodSpec> {
-  putReferencedObjects(api, options);
+  putReferencedObjects(api);
   const volumes = createVolumes(options);
   const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
   const restartPolicyRules = [{ action: 'Restart', exitCodes: { operator: 'In', values: [1] } }];
@@ -144,7 +144,7 @@ function createVolumes({ directory }: FixtureOptions): Volume[] {
   ];
 }
 
-function putReferencedObjects(api: PodApi, { directory }: FixtureOptions): void {
+function putReferencedObjects(api: PodApi): void {
   const putObject = (resource: string, kind: string, fields: object, name = 'source') => {
     const metadata = ['PersistentVolume', 'Node'].includes(kind) ? { name } : { name, namespace: 'default' };
     api.put(resource, { apiVersion: 'v1', kind, metadata, ...fields });
@@ -159,7 +159,7 @@ function putReferencedObjects(api: PodApi, { directory }: FixtureOptions): void 
     spec: { volumeName: 'source' },
     status: { phase: 'Bound' },
   });
-  putObject('persistentvolumes', 'PersistentVolume', { spec: { local: { path: `${directory}/images` } } });
+  putObject('persistentvolumes', 'PersistentVolume', { spec: { local: { path: '/var/log' } } });
   const status = { token: 'secret', expirationTimestamp: '2100-01-01T00:00:00Z' };
   putObject('serviceaccounts', 'ServiceAccount', { status }, 'default');
 }

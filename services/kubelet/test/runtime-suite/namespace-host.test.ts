@@ -50,7 +50,7 @@ t.test('the host’s files, devices and user IDs', async (t) => {
   });
 
   await t.test('devices outside /dev are blocked, and a volume with /dev causes a warning', async (t) => {
-    const folder = makeFolder(t);
+    const folder = mkdtempSync(`${node.directory}/devices-`);
     execFileSync('mknod', [`${folder}/zero`, 'c', '1', '5']);
     const volumes = [
       { name: 'outside', hostPath: { path: folder } },

@@ -149,12 +149,12 @@ async function withRootfs(
   { images }: NodeContext,
   image: Image,
   directory: string,
-): Promise<{ readonly image: ImageWithRootfs; readonly hostMounts: readonly HostMount[] }> {
+): Promise<{ readonly image: ImageWithRootfs; readonly hostMounts?: readonly HostMount[] }> {
   const { rootfs, folder } = image;
   if (rootfs !== undefined) {
     await images.unpackedImages.markInUse(rootfs, directory);
     await assertMountPoints(rootfs);
-    return { image: { ...image, rootfs }, hostMounts: [] };
+    return { image: { ...image, rootfs } };
   }
   const { path, hostMounts } = await images.builtInRoot.ensure();
   const ownFiles = folder === undefined ? [] : [{ source: folder, path: folder }];

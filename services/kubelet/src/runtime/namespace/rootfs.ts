@@ -12,8 +12,8 @@ export interface RootfsOptions {
   readonly overlayOptions: string | undefined;
   /** The folder with the image's files. */
   readonly image: string;
-  /** The parts of a built-in image that are not in that folder. */
-  readonly hostMounts: readonly HostMount[];
+  /** Only for built-in images: the parts that are not in that folder. */
+  readonly hostMounts: readonly HostMount[] | undefined;
   /** If false, device nodes of the image, or those that a container creates, cannot be opened. */
   readonly allowsDevices: boolean;
   /** The pod has its own user namespace, whose root owns the container's files. */
@@ -21,8 +21,8 @@ export interface RootfsOptions {
 }
 
 export interface Rootfs {
-  /** Folders to copy before the steps, because they cannot have a writable layer. */
-  readonly copies: readonly (readonly [from: string, to: string])[];
+  /** The arguments of copy-rootfs.sh for each folder that cannot have a writable layer. */
+  readonly copies: readonly (readonly string[])[];
   /** The mounts and folders that the launcher creates, in order, before the container starts. */
   readonly steps: readonly StageStep[];
 }
@@ -36,12 +36,22 @@ export const rootfsMark = (directory: string) => [...directory.split('/').slice(
 /** Describes how to assemble a container's root filesystem. Pure. */
 export function planRootfs(options: RootfsOptions): Rootfs {
   const { directory, image, overlayOptions, hostMounts } = options;
-  const hostSteps = hostMountSteps(hostMounts);
+  const hostSteps = hostMountSteps(hostMounts ?? []);
   if (overlayOptions !== undefined)
     return { copies: [], steps: [...overlaySteps(options, overlayOptions), ...hostSteps] };
+  const copy = [image, `${directory}/${rootfsName}`] as const;
+  if (hostMounts === undefined) return { copies: [copy], steps: copyMountSteps(options) };
+  // Nearly all of a built-in image is in /usr, which is shared instead. It becomes read-only last, because it
+  // may need a mount point for the image's folder.
+  const at = `${rootfsName}/usr`;
   return {
-    copies: [[image, `${directory}/${rootfsName}`]],
-    steps: [...copyMountSteps(options), ...hostSteps],
+    copies: [[...copy, 'usr']],
+    steps: [
+      ...copyMountSteps(options),
+      { type: 'bind', at, source: `${image}/usr` },
+      ...hostSteps,
+      { type: 'readOnly', at },
+    ],
   };
 }
 

@@ -135,7 +135,11 @@ async function runOnTemporaryClusters(): Promise<RunResult> {
   const remainingChecks = selectedChecks.filter(
     (check) => findOutcome(containerOutcomes, check) === undefined,
   );
-  const cluster = await startCluster({ nodes: 2, kubernetesVersion: versionText(newestVersion) });
+  const cluster = await startCluster({
+    nodes: 2,
+    runtime: 'process',
+    kubernetesVersion: versionText(newestVersion),
+  });
   const { version, outcomes } = await runChecks(cluster.kubeconfig.path, remainingChecks).finally(() =>
     cluster.stop(),
   );

@@ -75,18 +75,14 @@ export interface ContainerRuntime {
   Attach(containerId: string, options: { readonly stdin: boolean }): Promise<CommandStreams>;
   /** Opens a TCP connection to a port of the sandbox. */
   PortForward(podSandboxId: string, port: number): Promise<TcpStreams>;
-  /**
-   * Returns the image if it is on this machine.
-   * Rejects with RuntimeError if the image is corrupt. `runtimeHandler` is that of the pod
-   * (CRI's ImageSpec.runtime_handler), because runtimes of one node have different images.
-   */
-  ImageStatus(image: string, runtimeHandler?: string): Promise<Image | undefined>;
+  /** Returns the image if it is on this machine. Rejects with RuntimeError if the image is corrupt. */
+  ImageStatus(image: string): Promise<Image | undefined>;
   /**
    * Fetches an image from its registry, even if an older one of that name is present. Runtimes without
    * registries only look it up. Rejects with RuntimeError, whose message never contains the credentials.
    * `podUid` names the pod that needs the image (CRI's sandbox_config).
    */
-  PullImage(image: string, auth?: AuthConfig, runtimeHandler?: string, podUid?: string): Promise<Image>;
+  PullImage(image: string, auth?: AuthConfig, podUid?: string): Promise<Image>;
   /**
    * Returns the progress of a download; undefined once it is complete. Not in CRI; omitted by runtimes that
    * do not track progress.

@@ -45,7 +45,6 @@ export interface ImagePullerDependencies {
   readonly recordEvent: (type: 'Normal' | 'Warning', reason: string, message: string) => void;
   readonly pod: Pod;
   readonly secret: EnvSources['secret'];
-  /** The runtime handler of the pod's sandbox. */
   readonly runtimeHandler?: string | undefined;
 }
 
@@ -178,11 +177,11 @@ async function inspectImage(
   image: string,
   containerState: ContainerSyncState,
 ): Promise<Image | undefined | 'unpacking'> {
-  const { world, runtime, runtimeHandler, recordEvent } = dependencies;
+  const { world, runtime, recordEvent } = dependencies;
   const { result, waits } =
     containerState.inspection?.image === image
       ? containerState.inspection
-      : { result: runtime.ImageStatus(image, runtimeHandler), waits: 0 };
+      : { result: runtime.ImageStatus(image), waits: 0 };
   containerState.inspection = undefined;
   const imageStatus = await new Promise<Image | undefined | 'unpacking'>((resolve, reject) => {
     const timer = world.timers.setTimeout(() => resolve('unpacking'), unpackWaitMs);
@@ -274,7 +273,7 @@ interface PullInput {
 
 /** Tries all credentials that match the image. Without any, the pull is anonymous. */
 async function pullWithSecrets(
-  { runtime, runtimeHandler, pod }: ImagePullerDependencies,
+  { runtime, pod }: ImagePullerDependencies,
   { image, reference, secrets }: PullInput,
 ): Promise<Image> {
   let matchingCredentials: readonly Credentials[];
@@ -289,7 +288,7 @@ async function pullWithSecrets(
   const errors: RuntimeError[] = [];
   for (const credentials of matchingCredentials.length === 0 ? [undefined] : matchingCredentials) {
     try {
-      return await runtime.PullImage(image, credentials, runtimeHandler, pod.metadata.uid);
+      return await runtime.PullImage(image, credentials, pod.metadata.uid);
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
       errors.push(error);

@@ -268,7 +268,7 @@ export class HollowRuntime implements SimulatedRuntime {
     return hasInvalidRegistry(image) ? undefined : emptyImage;
   }
 
-  async PullImage(image: string, _auth?: unknown, _handler?: string, podUid = ''): Promise<Image> {
+  async PullImage(image: string, _auth?: unknown, podUid = ''): Promise<Image> {
     const missingImages = this.#sandboxes.get(podUid)?.sandbox.annotations[missingImagesAnnotation];
     if (missingImages?.split(' ').includes(image) === true)
       throw new RuntimeError(

@@ -2,7 +2,6 @@ import type { Logger } from '@kubelab/telemetry';
 import type { OciRuntimeName } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import type { NodeIpv6Config } from '../dual-stack.js';
-import type { SharedNodeState } from '../inventory.js';
 import { writeRecord } from '../process/files.js';
 import { Cgroups } from './cgroups/cgroup.adapter.js';
 import type { NodeContext } from './container.js';
@@ -23,8 +22,6 @@ export interface NamespaceRuntimeOptions {
   readonly dataDirectory: string;
   readonly imageDirectory: string;
   readonly podCidr: string;
-  /** Set if the node has several runtimes. */
-  readonly shared?: SharedNodeState | undefined;
   readonly nodeIp: string;
   readonly ipv6?: NodeIpv6Config | undefined;
   /**

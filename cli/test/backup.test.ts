@@ -1,7 +1,8 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { encodeFormatRecord, type PersistentVolume, parseVersion } from '@kubelab/api';
 import { tarHeader } from '@kubelab/kubelet/backup';
@@ -13,6 +14,7 @@ import t, { type Test } from 'tap';
 import { adaptToTarget, requireKubelabKeys } from '../src/features/backup/adapt.js';
 import { readArchive, writeArchive } from '../src/features/backup/archive.js';
 import { type OpenFile, openFile, writeAtomically } from '../src/features/backup/files.adapter.js';
+import { describeOmissions } from '../src/features/backup/plan.js';
 import { nextRevision, type RestoreDriver, runRestore } from '../src/features/backup/run-restore.js';
 import type { BackupKeys } from '../src/features/backup/stored-objects.js';
 import { etcdPeerAddresses, restoreTargetOf } from '../src/features/backup/target.js';
@@ -20,7 +22,12 @@ import { recordVersionOnHost, restoredMinorVersions } from '../src/features/back
 import { VolumeSaver } from '../src/features/backup/volume-saver.js';
 
 const world = createRealWorld({ host: 'test' });
-const manifest = { version: '1.0.0', created: '2026-12-01T10:00:00.000Z', withVolumes: true };
+const manifest = {
+  version: '1.0.0',
+  created: '2026-12-01T10:00:00.000Z',
+  withVolumes: true,
+  withNodeData: true,
+};
 const makeEntry = (path: string, type: 'directory' | 'file' | 'symlink') =>
   tarHeader({
     path,
@@ -77,7 +84,7 @@ t.test('corrupted, truncated, non-backup and newer-format files are rejected', a
   t.match(await readError(Buffer.concat([bytes, Buffer.alloc(512)])), /is damaged/);
   t.match(await readError(Buffer.alloc(0)), /is empty/);
   t.match(await readError(Buffer.from('kind: Pod\n')), /is neither a kubelab backup/);
-  const newerArchive = Buffer.from(bytes.toString('latin1').replace('"format": 1', '"format": 2'), 'latin1');
+  const newerArchive = Buffer.from(bytes.toString('latin1').replace('"format": 2', '"format": 3'), 'latin1');
   t.match(await readError(newerArchive), /written by a newer version/);
   const volumeRoot = makeEntry('volumes/a', 'directory');
   for (const entries of [
@@ -108,6 +115,34 @@ t.test('a backup file has mode 0600, and a failed write preserves the previous f
   t.equal(statSync(path).mode & 0o777, 0o600);
   await t.rejects(writeAtomically(folder, failingStream()), /is not a file/);
   await t.rejects(writeAtomically(`${folder}/no/lab.tar`, failingStream()), /no such file or directory/);
+});
+
+t.test('a backup never replaces a file', async (t) => {
+  const folder = t.testdir({ 'lab.tar': 'earlier' });
+  const cliPath = fileURLToPath(new URL('../../../dist/kubelab.mjs', import.meta.url));
+  const args = [cliPath, '--data', `${folder}/data`, 'backup', `${folder}/lab.tar`];
+  t.match(spawnSync(process.execPath, args, { encoding: 'utf8' }), {
+    status: 1,
+    stderr: /lab.tar: the file already exists/,
+  });
+});
+
+t.test('a backup says which data it lacks', async (t) => {
+  const omissionsOf = async (fields: object) => {
+    const snapshot = { bytes: 0, chunks: Readable.from([]) };
+    const content = {
+      manifest: { ...manifest, ...fields },
+      snapshot,
+      volumes: Readable.from([]),
+      gaps: () => [],
+    };
+    return describeOmissions(await readArchive(makeFile(await buffer(writeArchive(content)))));
+  };
+  t.strictSame(await omissionsOf({}), []);
+  t.match(await omissionsOf({ format: 1, withNodeData: undefined }), [
+    /lacks hostPath data and loaded images/,
+  ]);
+  t.match(await omissionsOf({ withVolumes: false }), [/only objects; it lacks the data of volumes/]);
 });
 
 t.test('a gzipped file is read without leaving a copy, and other compressions are named', async (t) => {
@@ -142,7 +177,10 @@ t.test('a volume in any state is saved or named', async (t) => {
     ...phases.map((phase) => makeLocalVolume(phase, phase)),
     makeLocalVolume('unused', 'Bound'),
     makeLocalVolume('foreign', 'Available', { hostPath: { path: '/srv' } }),
-    { ...makeLocalVolume('spare', 'Available'), metadata: { name: 'spare' } },
+    ...Object.entries({ spare: '/site/a', static: '/sites' }).map(([name, path]) => ({
+      ...makeLocalVolume(name, 'Available', { hostPath: { path } }),
+      metadata: { name },
+    })),
     makeLocalVolume('joined', 'Bound', { nodeAffinity: affinityTo('laptop') }),
     makeLocalVolume('disk', 'Bound', { csi: { driver: 'disk.csi.kubelab.dev', volumeHandle: 'lost' } }),
   ];
@@ -150,16 +188,16 @@ t.test('a volume in any state is saved or named', async (t) => {
     makeLocalVolume('deleted', 'Bound'),
     makeLocalVolume('reclaimed', 'Released', { persistentVolumeReclaimPolicy: 'Delete' }),
   ];
-  const pathsWithData = phases.map((phase) => `volumes/${phase}`);
+  const pathsWithData = [...phases.map((phase) => `volumes/${phase}`), 'host-paths/node-1', 'images/loaded'];
   for (const isFolderShared of [true, false]) {
     const saver = new VolumeSaver({
       nodes: ['node-1'],
-      respondingNodes: ['node-1'],
+      sharedFolders: [{ hostPath: '/home/ada/site', containerPath: '/site' }],
       isFolderShared,
       listVolumes: async () => existingVolumes,
       read: async function* (_node, { volume }) {
-        if (pathsWithData.includes(volume)) yield { head: null, payload: makeEntry(volume, 'directory') };
-        if (volume === 'volumes/Bound') yield { head: { isGap: true, text: 'shrank' }, payload: Buffer.of() };
+        if (pathsWithData.includes(volume)) yield makeEntry(volume, 'directory');
+        if (volume === 'volumes/Bound') yield { isGap: true, text: 'shrank' };
       },
     });
     await buffer(saver.readEntries([...existingVolumes, ...deletedDuringBackup]));
@@ -169,6 +207,7 @@ t.test('a volume in any state is saved or named', async (t) => {
       ['Bound', 'foreign', 'joined', 'disk', 'deleted'],
     );
     t.match(saver.notes.toArray(), [/unused: it has no directory/, /spare: its data is outside/]);
+    t.match(saver.notes.toArray().at(-1), /^\/home\/ada\/site .* not saved/);
   }
 });
 

@@ -103,7 +103,7 @@ t.test('the remedy for lost data depends on the quorum', async (t) => {
   );
   t.match(remediesFor({ 'etcd-raft-1': dataLost, 'etcd-raft-2': dataLost }), {
     length: 1,
-    0: /^the data of etcd-raft-1, etcd-raft-2 is lost.*'kubelab backup --member etcd-raft-0 rescued.tar'/,
+    0: /^the data of etcd-raft-1, etcd-raft-2 is lost.*'kubelab backup --member etcd-raft-0 --no-volumes rescued.tar'/,
   });
   const exited = { state: 'restarting', lastError: "damaged. 'kubelab replace NAME' makes it new" } as const;
   t.match(

@@ -126,6 +126,6 @@ t.test('`up` names the surviving member if a majority has lost its data', async 
   });
   t.match(
     await runUp(lost('etcd-raft-0'), { ...makeReady('etcd-raft-1'), ready: false }, lost('etcd-raft-2')),
-    /^error: .*'kubelab backup --member etcd-raft-1 rescued.tar', then 'kubelab restore --yes rescued.tar'/,
+    /^error: .*'kubelab backup --member etcd-raft-1 --no-volumes rescued.tar', then 'kubelab restore --yes rescued.tar'/,
   );
 });

@@ -6,6 +6,7 @@ const resourceRecords = ['namespace.json', 'remote.json', 'runtime-state'];
 /** Folders with the data of pods, which have no records. */
 const dataFolders = [
   'volumes',
+  'host-paths',
   'rootfs',
   'layers',
   'stage',

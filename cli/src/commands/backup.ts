@@ -10,9 +10,10 @@ See docs/tasks/backup.md`;
 export const addBackupCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('backup')
-    .description('back up all objects of the cluster to a file')
-    .argument('<file>', 'file to write; an existing file is overwritten')
-    .option('--volumes', 'also back up the data in persistent volumes', false)
+    .description('back up the objects, volume data and loaded images to a file')
+    .argument('<file>', 'file to create')
+    .option('--volumes', 'include volume data and loaded images (the default)')
+    .option('--no-volumes', 'save only the objects')
     .option(
       '--member <name>',
       'back up from this etcd member, or the newest of a comma-separated list, even without a quorum; the latest writes may be missing',
@@ -22,8 +23,8 @@ export const addBackupCommand: AddCommand = (program, host, getDataDirectory) =>
       'after',
       examples(
         'kubelab backup lab.tar',
-        'kubelab backup --volumes lab.tar',
-        'kubelab backup --member etcd-raft-0 rescued.tar',
+        'kubelab backup --no-volumes objects.tar',
+        'kubelab backup --member etcd-raft-0 --no-volumes rescued.tar',
       ),
     )
     .action(async (file: string, options: BackupOptions) => {

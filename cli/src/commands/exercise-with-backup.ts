@@ -9,7 +9,7 @@ import { defineExerciseCommand } from './exercise.js';
 export const addExerciseCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   const addCommand = defineExerciseCommand(async (file) => {
     const { backup } = await import('../actions/backup/backup.js');
-    await backup(host, getDataDirectory(), file, { volumes: false });
+    await backup(host, getDataDirectory(), file, { volumes: false, isForExercise: true });
   });
   addCommand(program, host, getDataDirectory, withExitCode);
 };

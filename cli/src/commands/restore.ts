@@ -10,11 +10,11 @@ If a restore is interrupted, run it again. See docs/tasks/backup.md`;
 export const addRestoreCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('restore')
-    .description("restore the cluster's objects and volume data from a backup")
+    .description("restore the cluster's objects, volume data and loaded images from a backup")
     .argument('<file>', "a file from 'kubelab backup' or 'etcdctl snapshot save', optionally gzipped")
     .option('-y, --yes', 'do not ask for confirmation', false)
-    .option('--volumes', 'fail if the backup was made without --volumes')
-    .option('--no-volumes', 'do not restore volume data')
+    .option('--volumes', 'fail if the backup has only objects')
+    .option('--no-volumes', 'restore only the objects')
     .addHelpText('after', restoreNote)
     .addHelpText(
       'after',

@@ -318,7 +318,7 @@ async function serveKubelet(
   ];
   services.push(nodeFaultService(faults), podSyncLoop.createInspectionService());
   services.push(nodeRequestService(config.imageDirectory));
-  services.push(volumeBackupService({ volumes: config.localVolumeDirectory, disks: config.diskDirectory }));
+  services.push(volumeBackupService(world, config));
   const server = await serveWire(context, { address: config.listen, tls: config.tls, services });
   const nodeIpServer = await serveAtNodeIp(context, config, server.address.port, service);
   return { server, nodeIpServer };

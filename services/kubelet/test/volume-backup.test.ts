@@ -5,14 +5,23 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createSimulation } from '@kubelab/world';
+import { ImageStore } from '@kubelab/registry';
+import { createRealWorld, createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { volumeFolders } from '../src/backup/folders.adapter.js';
 import { volumeBackupService } from '../src/backup/service.js';
 import { type Header, tarHeader } from '../src/backup/tar-header.js';
 
 const volume = 'volumes/v';
-const volumeStoreIn = (root: string) => volumeFolders({ volumes: `${root}/volumes`, disks: undefined });
+const world = createRealWorld({ host: 'test' });
+const imageStoreIn = (root: string) => new ImageStore(world, `${root}/images`);
+const volumeStoreIn = (root: string) =>
+  volumeFolders({
+    volumes: `${root}/volumes`,
+    disks: undefined,
+    nodeDirectoryOf: (node) => `${root}/${node}`,
+    images: imageStoreIn(root),
+  });
 
 /**
  * Returns the tar stream of the volume, and `gaps`: warnings about data that was not backed up reliably.
@@ -208,9 +217,38 @@ t.test('no entry leaves its volume', async (t) => {
 });
 
 t.test('only administrators may access volume data', async (t) => {
-  const { authorize } = volumeBackupService({ volumes: '/none', disks: undefined });
+  const { authorize } = volumeBackupService(world, { dataDirectory: '/none' });
   const authorizeAs = (group: string) => () =>
     authorize?.({ commonName: 'x', organizations: [group] }, 'volumes.read');
   t.throws(authorizeAs('kubelab:operators'), { code: 'permissionDenied' });
   t.doesNotThrow(authorizeAs('system:masters'));
+});
+
+t.test("loaded images and a node's hostPath data are restored; pulled images are not saved", async (t) => {
+  const root = t.testdir({ old: { 'node-2': { 'host-paths': { data: { file: 'saved' } } } }, new: {} });
+  const [oldImages, newImages] = [imageStoreIn(`${root}/old`), imageStoreIn(`${root}/new`)];
+  const addBlob = async (text: string) => ({
+    ...(await oldImages.addContent([Buffer.from(text)])),
+    mediaType: 'x',
+  });
+  const [config, layer] = [await addBlob('{}'), await addBlob('layer')];
+  const manifest = await addBlob(JSON.stringify({ config, layers: [layer] }));
+  const image = { name: 'docker.io/library/web:1', digest: manifest.digest, manifest, createdAtMs: 1 };
+  await oldImages.put({ ...image, source: 'file' });
+  await oldImages.put({ ...image, name: 'docker.io/library/pulled:1', source: 'registry' });
+  const readParts = async (volume: string) => {
+    const parts: unknown[] = [];
+    for await (const part of volumeStoreIn(`${root}/old`).read(volume)) parts.push(part);
+    return parts;
+  };
+  const target = volumeStoreIn(`${root}/new`);
+  for (const volume of ['images/loaded', 'host-paths/node-2']) {
+    await target.stage(volume, Readable.from(await readParts(volume)));
+    await target.install(volume);
+  }
+  t.strictSame(await newImages.list(), [{ ...image, source: 'file' }]);
+  t.equal(fs.readFileSync(newImages.blobPath(layer.digest), 'utf8'), 'layer');
+  t.equal(fs.readFileSync(`${root}/new/node-2/host-paths/data/file`, 'utf8'), 'saved');
+  await world.disk.remove(oldImages.blobPath(layer.digest));
+  t.match(await readParts('images/loaded'), [{ isGap: true, text: /web:1 cannot be saved/ }]);
 });

@@ -102,7 +102,7 @@ t.test(
     ]);
     writeFileSync(fileInVolume(cluster), 'saved', { mode: 0o640 });
     writeFileSync(fileInVolume(cluster, 'volumes/disks'), 'on a disk');
-    t.match(await cluster.kubelab('backup', '--volumes', backupPath), /^saved revision \d+ and 2 volumes/);
+    t.match(await cluster.kubelab('backup', backupPath), /^saved revision \d+ and 2 volumes/);
     t.equal(statSync(backupPath).mode & 0o777, 0o600);
     // The guide's first block saves an etcdctl snapshot. Its second block restores that snapshot.
     await runGuideBlock(0);
@@ -188,7 +188,7 @@ t.test('a retained volume is saved, and only --force deletes it with its node', 
   await kubectl('patch', 'pv', volume, '-p', '{"spec":{"claimRef":null}}');
   const externalPvManifest = `apiVersion: v1\nkind: PersistentVolume\nmetadata: {name: foreign}
 spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], claimRef: {namespace: a, name: b},
-  hostPath: {path: ${dataPathOf('foreign')}}}`;
+  csi: {driver: other.example.com, volumeHandle: foreign}}`;
   await kubectl.result(['apply', '-f', '-'], externalPvManifest);
   t.match(await cluster.kubelabResult('backup', '--volumes', dataPathOf('second.tar')), {
     code: 1,
@@ -214,6 +214,8 @@ t.test(
     await cluster.kubelab('restore', snapshotPath, '--yes');
     t.strictSame([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
     await cluster.down();
+    const { stdout } = await cluster.kubelabResult('backup', dataPathOf('stopped.tar'));
+    t.match(stdout, /^saved revision \d+ and [12] volume/, 'a stopped cluster is saved with its volumes');
   },
 );
 
@@ -268,7 +270,7 @@ t.test('the commands that a failed `up` prints keep the objects and volumes', { 
     const commands = stderr.match(/(backup|restore) [^']*rescued\.tar/g) ?? [];
     t.equal(commands.length, 2, stderr);
     for (const command of commands)
-      await cluster.kubelab(...command.split(' ').slice(0, -1), dataPathOf('rescued.tar'));
+      await cluster.kubelab(...command.split(' ').slice(0, -1), dataPathOf(`${name}.tar`));
     await cluster.up(...minimalFlags);
     t.ok(await hasConfigMap(name), name);
     t.equal(readFileSync(notePath, 'utf8'), note);

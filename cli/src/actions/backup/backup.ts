@@ -1,15 +1,17 @@
-import { volumeMethods } from '@kubelab/kubelet/backup';
+import type { PersistentVolume } from '@kubelab/api';
+import { readClusterIfIntact } from '@kubelab/supervisor/cluster';
 import { instanceNames } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
+import { requireReplaceableFile } from '@kubelab/world/ownership';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { isClusterListening, requireCluster, requireRunning } from '../../cluster/running-cluster.js';
-import { writeArchive } from '../../features/backup/archive.js';
+import { type ArchiveContent, describeData, writeArchive } from '../../features/backup/archive.js';
 import { ComponentCaller } from '../../features/backup/component-caller.js';
 import { writeAtomically } from '../../features/backup/files.adapter.js';
 import { listMemberFolders } from '../../features/backup/lost-cluster-file.js';
+import { damagedNodeData, runningNodeData, stoppedNodeData } from '../../features/backup/node-data.js';
 import {
   type BackupSource,
-  findRespondingNodes,
   listVolumes,
   openSnapshot,
   resolveBackupPath,
@@ -20,19 +22,21 @@ import {
   readNewestSnapshot,
   selectReadableCluster,
 } from '../../features/backup/survivors.js';
-import { VolumeSaver } from '../../features/backup/volume-saver.js';
+import { VolumeSaver, type VolumeSource } from '../../features/backup/volume-saver.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withInterruptSignal } from '../../host/signals.adapter.js';
-import { formatCount } from '../../host/words.js';
 
 export interface BackupOptions {
-  readonly volumes: boolean;
+  /** Default: true. */
+  readonly volumes?: boolean;
+  /** Starting an exercise again replaces its backup. */
+  readonly isForExercise?: true;
   /** One or more etcd members, separated by commas. */
   readonly member?: string;
 }
 
 /**
- * Implements `kubelab backup`: writes an etcd snapshot, and optionally the data of volumes, to an archive.
+ * Implements `kubelab backup`: writes an etcd snapshot and the application's data to a new archive.
  */
 export async function backup(
   host: CommandHost,
@@ -42,6 +46,7 @@ export async function backup(
 ): Promise<void> {
   const { world } = host;
   const path = resolveBackupPath(host, file);
+  await requireUnusedPath(host, path, options);
   const folders = await findStoppedMembers(host, dataDirectory);
   if (folders !== undefined)
     return backUpStoppedCluster(host, { dataDirectory, folders }, { path, file }, options);
@@ -53,7 +58,7 @@ export async function backup(
       const knownCluster = await requireCluster(world, dataDirectory);
       await requireRunning(world, knownCluster);
       const caller = new ComponentCaller(host.createWireContext('kubelab'), knownCluster);
-      const isComplete = await withInterruptSignal((interruptSignal) => {
+      await withInterruptSignal((interruptSignal) => {
         // On Ctrl-C or loss of the lock, closes the connections. The pending call then fails, and the
         // unfinished file is removed.
         for (const signal of [interruptSignal, lostSignal])
@@ -67,10 +72,6 @@ export async function backup(
           },
         );
       }).finally(() => caller.close());
-      if (!isComplete)
-        throw new UsageError(
-          `${file} is incomplete: the data named in the warnings is missing, but the rest can be restored. If files changed during the backup, stop their pods and back up again`,
-        );
     },
   );
 }
@@ -97,21 +98,15 @@ async function backUpStoppedCluster(
   destination: Destination,
   options: BackupOptions,
 ): Promise<void> {
-  if (options.volumes)
-    throw new UsageError(
-      "--volumes needs a running cluster: start it with 'kubelab up'. Or omit --volumes; a restore then leaves the data of volumes as it is",
-    );
   const members = options.member === undefined ? folders : parseMembers(options.member, folders);
   await withCommandLock(host, { target: dataDirectory, command: 'backup' }, async () => {
-    const { revision, snapshot } = await readNewestSnapshot(host, members, folderReader(host, dataDirectory));
-    async function* noVolumes(): AsyncGenerator<Uint8Array> {}
-    const size = await saveArchive(
-      host,
-      destination,
-      { snapshot, volumes: noVolumes(), gaps: () => [] },
-      options,
-    );
-    host.terminal.print(`saved revision ${revision} in ${destination.file} (${size})`);
+    const store = await readNewestSnapshot(host, members, folderReader(host, dataDirectory));
+    const cluster = await readClusterIfIntact(host.world, dataDirectory);
+    const nodeData =
+      cluster === undefined ? await damagedNodeData(host, dataDirectory) : stoppedNodeData(host, cluster);
+    const source =
+      options.volumes === false ? undefined : { ...nodeData, listVolumes: async () => store.volumes };
+    await saveArchive(host, destination, { ...store, source }, options);
   });
 }
 
@@ -128,20 +123,57 @@ interface Destination {
   readonly file: string;
 }
 
-/** Returns the size of the file, for people. */
+function requireUnusedPath(
+  { world }: CommandHost,
+  path: string,
+  { isForExercise }: BackupOptions,
+): Promise<void> {
+  return requireReplaceableFile(world.disk, path, isForExercise && '"isForExercise": true');
+}
+
+interface BackupContent {
+  readonly revision: number;
+  readonly snapshot: ArchiveContent['snapshot'];
+  readonly volumes: readonly PersistentVolume[];
+  /** Undefined if only the objects are saved. */
+  readonly source: VolumeSource | undefined;
+}
+
+/** Writes the file and reports its content. Rejects with UsageError afterwards if data is missing. */
 async function saveArchive(
-  { world, version }: CommandHost,
-  { path }: Destination,
-  contents: Omit<Parameters<typeof writeArchive>[0], 'manifest'>,
+  host: CommandHost,
+  { path, file }: Destination,
+  { revision, snapshot, volumes, source }: BackupContent,
   options: BackupOptions,
-): Promise<string> {
+): Promise<void> {
+  const { world, terminal, version } = host;
+  const saver = source && new VolumeSaver(source);
   const manifest = {
     version,
     created: new Date(world.clock.nowMs()).toISOString(),
-    withVolumes: options.volumes,
+    withVolumes: saver !== undefined,
+    withNodeData: saver !== undefined,
+    ...(options.isForExercise && { isForExercise: options.isForExercise }),
   };
-  const bytes = await writeAtomically(path, writeArchive({ manifest, ...contents }));
-  return `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+  async function* readEntries(): AsyncGenerator<Uint8Array> {
+    yield* saver?.readEntries(volumes) ?? [];
+    // Another command may have written the file in the meantime.
+    await requireUnusedPath(host, path, options);
+  }
+  // Gaps are messages about data that could not be saved.
+  const gaps = () => saver?.gaps.toArray() ?? [];
+  const bytes = await writeAtomically(
+    path,
+    writeArchive({ manifest, snapshot, volumes: readEntries(), gaps }),
+  );
+  for (const note of saver?.notes.toArray() ?? []) terminal.progress(`note: ${note}`);
+  for (const gap of gaps()) terminal.progress(`warning: ${gap}`);
+  const dataText = saver === undefined ? '' : ` and ${describeData([...saver.savedPaths])}`;
+  terminal.print(`saved revision ${revision}${dataText} in ${file} (${(bytes / 2 ** 20).toFixed(1)} MiB)`);
+  if (gaps().length > 0)
+    throw new UsageError(
+      `${file} is incomplete: the data named in the warnings is missing, but the rest can be restored. If files changed during the backup, stop their pods and back up to a new file`,
+    );
 }
 
 /** Reads from the leader, or from the disks of the members that the user has named. */
@@ -157,39 +189,17 @@ async function readStore(source: BackupSource, memberList: string | undefined) {
   return readNewestSnapshot(host, parseMembers(memberList, instanceNames(cluster, 'etcd-raft')), read);
 }
 
-/** Returns whether the backup is complete. */
 async function writeBackup(
-  source: BackupSource,
+  cluster: BackupSource,
   destination: Destination,
   options: BackupOptions,
-): Promise<boolean> {
-  const { host, knownCluster, caller } = source;
-  const { terminal } = host;
-  const { revision, snapshot, volumes: allVolumes } = await readStore(source, options.member);
-  const volumesToSave = options.volumes ? allVolumes : [];
-  const saver = new VolumeSaver({
-    nodes: instanceNames(knownCluster.cluster, 'kubelet'),
-    respondingNodes: volumesToSave.length === 0 ? [] : await findRespondingNodes(source),
-    isFolderShared: knownCluster.cluster.containers !== true,
-    read: (node, head) => caller.download(node, volumeMethods.read, head),
+): Promise<void> {
+  const nodeData = options.volumes === false ? undefined : await runningNodeData(cluster);
+  const store = await readStore(cluster, options.member);
+  const source = nodeData && {
+    ...nodeData,
     listVolumes: async () =>
-      options.member === undefined ? listVolumes(source, { member: undefined, revision: 0 }) : allVolumes,
-  });
-  // Gaps are messages about volume data that could not be saved.
-  const gaps = () => saver.gaps.toArray();
-  const size = await saveArchive(
-    host,
-    destination,
-    { snapshot, volumes: saver.readEntries(volumesToSave), gaps },
-    options,
-  );
-  for (const note of saver.notes.toArray()) terminal.progress(`note: ${note}`);
-  for (const gap of gaps()) terminal.progress(`warning: ${gap}`);
-  const volumesText = options.volumes ? ` and ${formatCount(saver.savedPaths.size, 'volume')}` : '';
-  terminal.print(`saved revision ${revision}${volumesText} in ${destination.file} (${size})`);
-  if (!options.volumes && allVolumes.length > 0)
-    terminal.progress(
-      `the data of ${formatCount(allVolumes.length, 'volume')} is not included; add --volumes to include it`,
-    );
-  return gaps().length === 0;
+      options.member === undefined ? listVolumes(cluster, { member: undefined, revision: 0 }) : store.volumes,
+  };
+  await saveArchive(cluster.host, destination, { ...store, source }, options);
 }

@@ -15,7 +15,13 @@ import {
 } from '../../features/backup/files.adapter.js';
 import { listMemberFolders } from '../../features/backup/lost-cluster-file.js';
 import { pendingBackupPaths } from '../../features/backup/pending-backup.js';
-import { type Backup, describeBackup, loadBackup, planRestore } from '../../features/backup/plan.js';
+import {
+  type Backup,
+  describeBackup,
+  describeOmissions,
+  loadBackup,
+  planRestore,
+} from '../../features/backup/plan.js';
 import { runRestore } from '../../features/backup/run-restore.js';
 import { RunningClusterDriver } from '../../features/backup/running-cluster-driver.js';
 import { resolveBackupPath } from '../../features/backup/sources.js';
@@ -45,7 +51,7 @@ export async function restore(
   try {
     const backup = await loadBackup(host.world, file);
     if (options.volumes === true && backup.archive.manifest?.withVolumes !== true)
-      throw new UsageError(`${fileName} contains no volume data, because it was made without --volumes`);
+      throw new UsageError(`${fileName} contains no volume data`);
     if (dataDirectory !== containerDataDirectory) await requireDataDirectory(host.world.disk, dataDirectory);
     const known = await selectReadableCluster(host.world, dataDirectory);
     if (known === undefined) await stageForFirstStart(host, { dataDirectory, file, backup }, options);
@@ -80,6 +86,7 @@ async function restoreInto(
     options,
     `Replace all objects of the cluster in ${location} with ${describeBackup(backup)}? Later changes will be lost.`,
   );
+  if (cluster.containers !== true) await claimDataDirectory(world.disk, cluster.dataDirectory);
   const lock = isClusterRunning ? undefined : await lockForRestore(host, cluster.dataDirectory);
   const backupInfo = {
     name: describeBackup(backup),
@@ -133,6 +140,7 @@ async function stageForFirstStart(
 ): Promise<void> {
   const { world, terminal } = host;
   if (dataDirectory === containerDataDirectory) throw new UsageError(containersDownAdvice);
+  for (const note of describeOmissions(backup.archive)) terminal.progress(`note: ${note}`);
   await confirm(
     host,
     options,

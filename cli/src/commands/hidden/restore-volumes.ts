@@ -1,19 +1,23 @@
 import type { AddCommand } from '../../flags/add-command.js';
 
 /**
- * Registers an internal command that `kubelab restore` runs in the cluster's user namespace to restore volume
- * files.
+ * Registers an internal command that `kubelab backup` and `restore` run in the cluster's user namespace.
  */
-export const addRestoreVolumesCommand: AddCommand = (program, _host, getDataDirectory) => {
+export const addRestoreVolumesCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('restore-volumes', { hidden: true })
-    .description('run a restore step inside the user namespace of a stopped cluster')
+    .description('run a backup or restore step inside the user namespace of a stopped cluster')
     .argument('<step>')
     .argument('<volume>')
-    .action(async (step: string, volume: string) => {
-      const { runStepInUserNamespace } = await import(
+    .argument('[recorded-path]')
+    .action(async (step: string, volume: string, recordedPath: string | undefined) => {
+      const { localVolumes, runStepInUserNamespace } = await import(
         '../../features/backup/user-namespace-volumes.adapter.js'
       );
-      await runStepInUserNamespace(getDataDirectory(), step, volume);
+      await runStepInUserNamespace(localVolumes(host.world, getDataDirectory()), {
+        step,
+        volume,
+        recordedPath,
+      });
     });
 };

@@ -1,15 +1,24 @@
 /**
  * Reads and writes the tar archive that `kubelab backup` produces. README.md describes its format.
  */
+
 import { createHash } from 'node:crypto';
 import type { SnapshotSource } from '@kubelab/etcd-raft/backup';
-import { blockBytes, EntryOrder, isVolumePath, padding, tarHeader } from '@kubelab/kubelet/backup';
+import {
+  blockBytes,
+  EntryOrder,
+  isVolumePath,
+  loadedImagesPath,
+  padding,
+  tarHeader,
+} from '@kubelab/kubelet/backup';
 import { quoteTarName, readTar, TarError } from '@kubelab/registry';
 import { UsageError } from '@kubelab/terminal';
 import { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError } from '@kubelab/world';
+import { formatCount } from '../../host/words.js';
 import type { OpenFile } from './files.adapter.js';
 
-const formatVersion = 1;
+const formatVersion = 2;
 const entryNames = {
   manifest: 'backup.json',
   snapshot: 'snapshot.db',
@@ -36,6 +45,10 @@ export interface BackupManifest {
   /** The creation time, in RFC 3339 format. */
   readonly created: string;
   readonly withVolumes: boolean;
+  /** Whether hostPath data and loaded images were saved too. Format 1 has neither. */
+  readonly withNodeData: boolean;
+  /** Set if `kubelab exercise` made the backup, and may therefore replace it. */
+  readonly isForExercise?: true;
 }
 
 export interface ArchiveContent {
@@ -54,6 +67,20 @@ export interface Archive {
   /** Maps each volume's path to a function that streams its tar entries. */
   readonly volumes: ReadonlyMap<string, () => AsyncIterable<Uint8Array>>;
   readonly gaps: readonly string[];
+}
+
+/** Describes the data at these paths of an archive: `2 volumes and the hostPaths of node-1`. */
+export function describeData(paths: readonly string[]): string {
+  const volumeCount = paths.filter((path) => /^(volumes|disks)\//.test(path)).length;
+  const nodes = paths.flatMap((path) => /^host-paths\/(.*)/.exec(path)?.[1] ?? []);
+  const others = [
+    ...(nodes.length > 0
+      ? [`the hostPaths of ${nodes.length > 1 ? `${nodes.length} nodes` : nodes[0]}`]
+      : []),
+    ...(paths.includes(loadedImagesPath) ? ['the loaded images'] : []),
+  ];
+  const volumes = volumeCount > 0 || others.length === 0 ? [formatCount(volumeCount, 'volume')] : [];
+  return [...volumes, ...others].join(', ').replace(/, (?!.*,)/, ' and ');
 }
 
 function buildFileHeader(path: string, sizeBytes: number, mtimeSeconds: number): Buffer {
@@ -159,14 +186,19 @@ async function readManifest(file: OpenFile): Promise<BackupManifest> {
     else if (part.sizeBytes > manifestBytesMax) throw new TarError(`${entryNames.manifest} is too large`);
     else sizeBytes = part.sizeBytes;
   }
-  const { version, created, withVolumes } = decodeDocument(
+  const { version, created, withVolumes, withNodeData } = decodeDocument(
     file.path,
     Buffer.concat(parts, sizeBytes),
     formatVersion,
   );
   if (typeof version !== 'string' || typeof created !== 'string' || Number.isNaN(Date.parse(created)))
     throw new TarError(`${entryNames.manifest} has no valid version or creation time`);
-  return { version, created: new Date(created).toISOString(), withVolumes: withVolumes === true };
+  return {
+    version,
+    created: new Date(created).toISOString(),
+    withVolumes: withVolumes === true,
+    withNodeData: withNodeData === true,
+  };
 }
 
 async function verifyChecksum(file: OpenFile): Promise<void> {

@@ -1,14 +1,15 @@
 import type { PersistentVolume } from '@kubelab/api';
 import { BoltError, EditableSnapshot } from '@kubelab/etcd-raft/backup';
+import { loadedImagesPath } from '@kubelab/kubelet/backup';
 import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
 import { formatCount } from '../../host/words.js';
 import { adaptToTarget, requireKubelabKeys } from './adapt.js';
-import { type Archive, readArchive } from './archive.js';
+import { type Archive, describeData, readArchive } from './archive.js';
 import type { OpenFile } from './files.adapter.js';
 import { archivePathOf, volumeNodeOf } from './persistent-volumes.js';
-import type { RestorePlan } from './run-restore.js';
+import type { PlannedVolume, RestorePlan } from './run-restore.js';
 import { listStoredObjects } from './stored-objects.js';
 import { etcdPeerAddresses, restoreTargetOf } from './target.js';
 import { type MinorVersions, restoredMinorVersions, versionNotes } from './version.js';
@@ -38,6 +39,15 @@ export function describeBackup({ archive: { manifest }, keys }: Backup): string 
   return `the backup of ${manifest.created.slice(0, 19).replace('T', ' ')} UTC`;
 }
 
+/** Says which of the application's data a backup was never meant to contain. */
+export function describeOmissions({ manifest }: Archive): string[] {
+  if (manifest?.withVolumes !== true)
+    return ['this backup has only objects; it lacks the data of volumes, hostPath data and loaded images'];
+  return manifest.withNodeData
+    ? []
+    : ['this backup is from an earlier release; it lacks hostPath data and loaded images'];
+}
+
 export interface PlanOptions {
   readonly cluster: ClusterOptions;
   readonly caPem: string;
@@ -55,24 +65,36 @@ export function planRestore(
   const minors = restoredMinorVersions(keys, cluster, caPem);
   const target = restoreTargetOf(cluster, caPem);
   const notes = adaptToTarget(keys, target).map((difference) => `this cluster has ${difference}`);
-  notes.push(...versionNotes(minors));
+  notes.push(...versionNotes(minors), ...describeOmissions(archive));
   const allVolumes = listStoredObjects<PersistentVolume>(keys, 'core/persistentvolumes/');
   // Deduplicates by path, because two PersistentVolumes may refer to the same disk.
   const volumesByPath = new Map(allVolumes.map((volume) => [archivePathOf(volume) ?? '', volume]));
-  const volumes = [...volumesByPath].flatMap(([path, volume]) => {
+  const persistentVolumes = [...volumesByPath].flatMap(([path, volume]) => {
     const entries = withVolumes ? archive.volumes.get(path) : undefined;
     const node = volumeNodeOf(volume);
     return entries === undefined ? [] : [{ path, entries, node: target.nodes.find((name) => name === node) }];
   });
+  const volumes: PlannedVolume[] = [...persistentVolumes];
+  for (const [path, entries] of withVolumes ? archive.volumes : []) {
+    const node = /^host-paths\/(.*)/.exec(path)?.[1];
+    if (path === loadedImagesPath || target.nodes.includes(node ?? '')) volumes.push({ path, entries, node });
+    else if (node !== undefined)
+      notes.push(`this cluster has no ${node}, so that node's hostPath data is not restored`);
+  }
   if (volumes.length > 0 && target.nodes.length === 0)
     throw new UsageError('this cluster has no node to hold the volume data; add one, or use --no-volumes');
   if (volumes.length > 0)
     notes.push(
-      `all pods are restarted, and the data of ${formatCount(volumes.length, 'volume')} is replaced`,
+      `all pods are restarted, and the data of ${describeData(volumes.map(({ path }) => path))} is replaced`,
     );
-  if (allVolumes.length > volumes.length)
+  // The data of a static hostPath or local volume is part of its node's hostPath data.
+  const hasNodeData = withVolumes && archive.manifest?.withNodeData === true;
+  const unrestoredCount =
+    allVolumes.filter((volume) => !hasNodeData || archivePathOf(volume) !== undefined).length -
+    persistentVolumes.length;
+  if (unrestoredCount > 0)
     notes.push(
-      `the data of ${formatCount(allVolumes.length - volumes.length, 'volume')} is not restored; existing data is left unchanged, and other volumes are empty`,
+      `the data of ${formatCount(unrestoredCount, 'volume')} is not restored; existing data is left unchanged, and other volumes are empty`,
     );
   // `gaps` describes the volume data that could not be saved when the backup was made.
   if (withVolumes) notes.push(...archive.gaps.map((gap) => `the backup is incomplete: ${gap}`));

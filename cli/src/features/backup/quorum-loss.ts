@@ -30,10 +30,12 @@ export function quorumLossRemedy(components: readonly ComponentStatus[]): string
   const diverged = voters.filter(({ role }) => role === divergedRole).map(({ name }) => name);
   // Without a survivor, a damaged member may still have most of the data.
   const sources = survivors.length > 0 ? survivors : lost;
-  const divergedCommands = diverged.map((name) => `'kubelab backup --member ${name} ${name}.tar'`);
+  const divergedCommands = diverged.map(
+    (name) => `'kubelab backup --member ${name} --no-volumes ${name}.tar'`,
+  );
   return (
     `the data of ${lost.join(', ')} is ${diverged.length > 0 ? 'unusable' : 'lost or damaged'}, so etcd cannot regain its quorum. To continue with the remaining data, ` +
-    `run 'kubelab backup --member ${sources.join()} rescued.tar', then 'kubelab restore --yes rescued.tar'` +
+    `run 'kubelab backup --member ${sources.join()} --no-volumes rescued.tar', then 'kubelab restore --yes rescued.tar'` +
     (diverged.length > 0
       ? `. The restore discards diverged data, so first run ${divergedCommands.join(' and ')}`
       : '') +

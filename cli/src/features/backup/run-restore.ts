@@ -3,6 +3,7 @@ import type { VolumeFolders } from '@kubelab/kubelet/backup';
 import { UsageError } from '@kubelab/terminal';
 import type { Address, World } from '@kubelab/world';
 import { formatCount } from '../../host/words.js';
+import { describeData } from './archive.js';
 import { runAllToCompletion } from './component-caller.js';
 
 /** The parts of a restore that differ between a stopped cluster, running processes and containers. */
@@ -95,7 +96,7 @@ export async function runRestore(
     progress('stop the old etcd cluster');
     await runAllToCompletion(members, (name) => driver.getMember(name).fence(id));
     await driver.halt({ killsPods: volumes.length > 0 });
-    if (volumes.length > 0) progress(`replace the data of ${formatCount(volumes.length, 'volume')}`);
+    if (volumes.length > 0) progress(`replace the data of ${describeData(volumes.map(({ path }) => path))}`);
     for (const { path, node } of volumes) await driver.getVolumes(node).install(path);
     const newStore = { members: plan.members, revision: nextRevision(highestRevision, clock.nowMs()) };
     progress(

@@ -115,9 +115,3 @@ export async function listVolumes(
     await store.close();
   }
 }
-
-export async function findRespondingNodes({ knownCluster, caller }: BackupSource): Promise<string[]> {
-  const nodes = instanceNames(knownCluster.cluster, 'kubelet');
-  const responses = await Promise.all(nodes.map((node) => caller.tryQuery(node, 'debug.ready')));
-  return nodes.filter((_, index) => responses[index] !== undefined);
-}

@@ -6,7 +6,7 @@ import { withoutPendingJoins } from '@kubelab/supervisor/service';
 import { findRunningOriginal } from '../../cluster/identity.js';
 import type { CommandHost } from '../../host/command-host.js';
 import type { RestoreDriver } from './run-restore.js';
-import { localVolumes, volumesInUserNamespace } from './user-namespace-volumes.adapter.js';
+import { folderVolumes } from './user-namespace-volumes.adapter.js';
 
 /**
  * How long to wait for the lock on an etcd member's directory. After its supervisor is killed, a member takes
@@ -54,10 +54,7 @@ export function createStoppedDriver(host: CommandHost, cluster: ClusterOptions):
   const { dataDirectory } = cluster;
   // The placement says whether the cluster runs directly on the machine or in separate Linux namespaces.
   const placement = placementOf(host, cluster);
-  const volumes =
-    placement === 'user-namespace'
-      ? volumesInUserNamespace(host, dataDirectory)
-      : localVolumes(dataDirectory);
+  const volumes = folderVolumes(host, cluster);
   return {
     prepare: async () => instanceNames(cluster, 'etcd-raft'),
     getMember: (name) => createLocalMember(host, cluster, name),

@@ -1,20 +1,23 @@
+import { posix } from 'node:path';
 import { isLocallyProvisioned, type PersistentVolume } from '@kubelab/api';
-import { UsageError } from '@kubelab/terminal';
-import type { Message } from '@kubelab/wire';
-import { isRecord } from '@kubelab/world/helpers';
+import { type BackupWarning, loadedImagesPath } from '@kubelab/kubelet/backup';
 import { BoundedLines } from './bounded-lines.js';
 import { archivePathOf, volumeNodeOf } from './persistent-volumes.js';
 
 export interface VolumeSource {
   readonly nodes: readonly string[];
-  readonly respondingNodes: readonly string[];
   /**
    * True if the nodes are local processes that share one volume directory, so that any node can read any
    * volume.
    */
   readonly isFolderShared: boolean;
-  /** Streams a volume's tar entries from a node's kubelet. */
-  read(node: string, head: { volume: string; recordedPath: string | undefined }): AsyncIterable<Message>;
+  /** The user's own folders: their real paths, and the paths at which the nodes see them. */
+  readonly sharedFolders: readonly { readonly hostPath: string; readonly containerPath: string }[];
+  /** Streams a volume's tar entries from a node, or from any node. Fails with UsageError if it cannot. */
+  read(
+    node: string | undefined,
+    head: { readonly volume: string; readonly recordedPath?: string | undefined },
+  ): AsyncIterable<Uint8Array | BackupWarning>;
   /** Returns the PersistentVolumes that exist now. */
   listVolumes(): Promise<readonly PersistentVolume[]>;
 }
@@ -28,11 +31,11 @@ const isBeingDeleted = ({ spec, status }: PersistentVolume) =>
   status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Delete';
 
 /**
- * Copies the data of PersistentVolumes into the archive of `kubelab backup --volumes`. A volume that cannot
- * be saved is reported in `gaps` or `notes`.
+ * Copies PersistentVolumes, the nodes' hostPath data and loaded images into a backup. Whatever cannot be
+ * saved is reported in `gaps` or `notes`.
  */
 export class VolumeSaver {
-  /** The archive paths of the volumes saved so far. */
+  /** The archive paths saved so far. */
   readonly savedPaths = new Set<string>();
   /** Warnings about data that could not be saved, which make the backup incomplete. */
   readonly gaps = new BoundedLines();
@@ -44,9 +47,13 @@ export class VolumeSaver {
     this.#source = source;
   }
 
-  /** Rejects with UsageError if a node is down. */
   async *readEntries(volumes: readonly PersistentVolume[]): AsyncGenerator<Uint8Array> {
     for (const volume of volumes) yield* this.#readVolume(volume);
+    for (const node of this.#source.nodes)
+      yield* this.#copy(node, { volume: `host-paths/${node}` }, `the hostPath data of ${node}`, this.gaps);
+    yield* this.#copy(undefined, { volume: loadedImagesPath }, 'the loaded images', this.gaps);
+    for (const path of new Set(this.#source.sharedFolders.map(({ hostPath }) => hostPath)))
+      this.notes.add(`${path} is a folder of your machine that the nodes share, so it is not saved`);
     if (volumes.length === 0) return;
     const remainingVolumes = (await this.#source.listVolumes()).filter((volume) => !isBeingDeleted(volume));
     const remainingNames = new Set(remainingVolumes.map(({ metadata }) => metadata.name));
@@ -58,12 +65,13 @@ export class VolumeSaver {
   }
 
   async *#readVolume(volume: PersistentVolume): AsyncGenerator<Uint8Array> {
-    const { nodes, respondingNodes, isFolderShared, read } = this.#source;
+    const { nodes, isFolderShared } = this.#source;
     const [path, volumeNode, title] = [archivePathOf(volume), volumeNodeOf(volume), describeVolume(volume)];
     const gaps = isBeingDeleted(volume) ? this.notes : this.gaps;
     // A statically provisioned volume that no PVC has claimed holds no pod data, so skipping it loses
     // nothing.
     const isUnclaimedStatic = volume.spec?.claimRef === undefined && !isLocallyProvisioned(volume);
+    if (this.#isInHostPaths(volume)) return;
     if (path === undefined)
       return (isUnclaimedStatic ? this.notes : gaps).add(
         `${title}: its data is outside the cluster's directories; copy it yourself`,
@@ -73,30 +81,42 @@ export class VolumeSaver {
     const isOnExternalNode = volumeNode !== undefined && !nodes.includes(volumeNode);
     const externalNodeMessage = `${title}: its data is on ${volumeNode}, which is not a kubelab node`;
     if (isOnExternalNode && !isFolderShared) return gaps.add(externalNodeMessage);
-    const node = (isFolderShared ? undefined : volumeNode) ?? respondingNodes[0];
-    if (node === undefined || !respondingNodes.includes(node))
-      throw new UsageError(
-        `the data of ${title} cannot be read, because ${node ?? 'every node'} is down. Start it, or omit --volumes`,
-      );
-    let hasFolder = false;
-    for await (const { head, payload } of read(node, {
-      volume: path,
-      recordedPath: volume.spec?.hostPath?.path,
-    })) {
-      hasFolder = true;
-      // A message with a JSON `head` is a warning or note from the kubelet. All other messages carry tar
-      // data.
-      if (isRecord(head)) (head.isGap === true ? gaps : this.notes).add(`${title}: ${head.text}`);
-      else {
-        this.savedPaths.add(path);
-        yield payload;
-      }
-    }
-    if (hasFolder) return;
+    const head = { volume: path, recordedPath: volume.spec?.hostPath?.path };
+    if (yield* this.#copy(isFolderShared ? undefined : volumeNode, head, title, gaps)) return;
     // A CSI disk always has a directory, so a missing one means lost data. A local volume has no directory
     // until a pod mounts it.
     if (path.startsWith('disks/')) gaps.add(`${title}: its disk directory is missing`);
     else if (isOnExternalNode) gaps.add(externalNodeMessage);
     else this.notes.add(`${title}: it has no directory, so there is no data to save`);
+  }
+
+  /** Whether this is a volume that the user created for a path of kubelab's nodes. */
+  #isInHostPaths(volume: PersistentVolume): boolean {
+    const { nodes, sharedFolders } = this.#source;
+    const path = (volume.spec?.hostPath ?? volume.spec?.local)?.path;
+    const node = volumeNodeOf(volume);
+    if (path === undefined || isLocallyProvisioned(volume) || (node !== undefined && !nodes.includes(node)))
+      return false;
+    return !sharedFolders.some(({ containerPath }) =>
+      posix.join(path, '/').startsWith(posix.join(containerPath, '/')),
+    );
+  }
+
+  /** Returns whether the node has sent anything. */
+  async *#copy(
+    node: string | undefined,
+    head: Parameters<VolumeSource['read']>[1],
+    title: string,
+    gaps: BoundedLines,
+  ): AsyncGenerator<Uint8Array, boolean> {
+    let hasFolder = false;
+    for await (const part of this.#source.read(node, head)) {
+      hasFolder = true;
+      if (part instanceof Uint8Array) {
+        this.savedPaths.add(head.volume);
+        yield part;
+      } else (part.isGap ? gaps : this.notes).add(`${title}: ${part.text}`);
+    }
+    return hasFolder;
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Reads and restores PVC data for backups (docs/tasks/backup.md). A volume is named by its path in the
- * archive: `volumes/NAME` for a volume of the local provisioner, `disks/ID` for a disk of the cloud provider.
+ * Reads and restores application data for backups (docs/tasks/backup.md). A volume is named by its path in
+ * the archive: `volumes/NAME` for a volume of the local provisioner, `disks/ID` for a disk of the cloud
+ * provider, `host-paths/NODE` for a node's hostPath data, and `images/loaded` for the loaded images.
  *
  * Data is transferred as the entries of a tar archive, without the end-of-archive blocks. The first entry is
  * the volume's folder, and each folder is followed by all that it contains.
@@ -19,7 +20,10 @@ export interface VolumeFolders {
   stage(volume: string, entries: AsyncIterable<Uint8Array>): Promise<number>;
   /** Deletes the result of stage(). */
   unstage(volume: string): Promise<void>;
-  /** Replaces the volume's folder with the staging folder. No pod may use the volume. */
+  /**
+   * Replaces the volume's folder with the staging folder. No pod may use the volume. Images are added to the
+   * image store instead.
+   */
   install(volume: string): Promise<void>;
   /** Creates an empty folder for a volume that has none. */
   provide(volume: string): Promise<void>;
@@ -55,5 +59,8 @@ export const volumeMethods = {
   provide: 'volumes.provide',
 } as const;
 
+export const loadedImagesPath = 'images/loaded';
+
 export const isVolumePath = (path: string): boolean =>
-  /^(volumes|disks)\/[A-Za-z0-9][\w.-]{0,229}$/.test(path);
+  /^((volumes|disks)\/[A-Za-z0-9][\w.-]{0,229}|host-paths\/node-\d+)$/.test(path) ||
+  path === loadedImagesPath;

@@ -1,31 +1,40 @@
 import { chmod, lstat, mkdir, readdir, realpath, rename, rm } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
+import type { ImageStore } from '@kubelab/registry';
 import { syncFileSystem } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
-import { isVolumePath, type VolumeFolders } from './contract.js';
+import { isVolumePath, loadedImagesPath, type VolumeFolders } from './contract.js';
+import { installImages, packLoadedImages, verifyImages } from './images.adapter.js';
 import { packFolder } from './pack.adapter.js';
 import { unpackFolder } from './unpack.adapter.js';
 
-/** The parent folders of the local provisioner's volumes and of the cloud provider's disks. */
 export interface VolumeRoots {
+  /** The parent folder of the local provisioner's volumes. */
   readonly volumes: string | undefined;
+  /** The parent folder of the cloud provider's disks. */
   readonly disks: string | undefined;
+  readonly nodeDirectoryOf: (node: string) => string;
+  readonly images: ImageStore;
 }
 
 /**
- * Implements backup and restore of PVC data on the node's file system. A restore unpacks into a staging
+ * Implements backup and restore of volumes on the node's file system. A restore unpacks into a staging
  * folder (`stage`), which then replaces the volume's folder (`install`). `provide` creates an empty volume.
  */
 export function volumeFolders(roots: VolumeRoots): VolumeFolders {
   const pathsOf = (volume: string) => {
     if (!isVolumePath(volume)) throw new Error(`${JSON.stringify(volume)} is not a valid volume path`);
-    const root = dirname(volume) === 'disks' ? roots.disks : roots.volumes;
+    const [kind, name] = [dirname(volume), basename(volume)];
+    const root = {
+      volumes: roots.volumes,
+      disks: roots.disks,
+      'host-paths': roots.nodeDirectoryOf(name),
+      images: roots.images.directory,
+    }[kind];
     if (root === undefined)
-      throw new Error(
-        `cannot back up or restore ${volume}: this kubelet has no directory for ${dirname(volume)}`,
-      );
+      throw new Error(`cannot back up or restore ${volume}: this kubelet has no directory for ${kind}`);
     // The folders are siblings, so that a rename never crosses file systems.
-    const pathWithPrefix = (prefix: string) => `${root}/${prefix}${basename(volume)}`;
+    const pathWithPrefix = (prefix: string) => `${root}/${prefix}${kind === 'host-paths' ? kind : name}`;
     return {
       root,
       folder: pathWithPrefix(''),
@@ -35,6 +44,7 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
   };
   return {
     read: async function* (volume, recordedPath) {
+      if (volume === loadedImagesPath) return yield* packLoadedImages(roots.images);
       const { folder } = pathsOf(volume);
       // If the folder is a symbolic link, follow it, as pods do.
       // A warning with `isGap` means that data is missing from the backup.
@@ -49,6 +59,11 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
       await removeFolder(stagingFolder);
       try {
         const result = await unpackFolder(entries, { folder: stagingFolder, volume });
+        if (volume === loadedImagesPath) {
+          await verifyImages(stagingFolder);
+          // The image store copies the files, so their owners do not matter.
+          return 0;
+        }
         // After a power cut, the volume must have either its old files or all new ones.
         await syncFileSystem(root);
         return result;
@@ -68,6 +83,10 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
       const { root, folder, stagingFolder, replacedFolder } = pathsOf(volume);
       // Fail before the volume is touched if nothing is staged.
       await lstat(stagingFolder);
+      if (volume === loadedImagesPath) {
+        await installImages(roots.images, stagingFolder);
+        return removeFolder(stagingFolder);
+      }
       await removeFolder(replacedFolder);
       await rename(folder, replacedFolder).catch((error: unknown) => {
         if (codeOf(error) !== 'ENOENT') throw error;

@@ -1,7 +1,8 @@
+import { ImageStore } from '@kubelab/registry';
 import { type Message, noBytes, WireError, type WireService } from '@kubelab/wire';
+import type { World } from '@kubelab/world';
 import { createSerialQueue, propertiesOf } from '@kubelab/world/helpers';
 import { type VolumeFolders, volumeMethods } from './contract.js';
-import type { VolumeRoots } from './folders.adapter.js';
 
 /**
  * Only this group has access. Other privileged clients, such as history-0 and the dashboard, must not read
@@ -9,11 +10,24 @@ import type { VolumeRoots } from './folders.adapter.js';
  */
 const adminGroup = 'system:masters';
 
+interface NodeFolders {
+  readonly dataDirectory: string;
+  readonly localVolumeDirectory?: string | undefined;
+  readonly diskDirectory?: string | undefined;
+  readonly imageStore?: string | undefined;
+}
+
 /**
  * The kubelet's RPC service for backing up and restoring volumes. The CLI uses it because the volumes' files
  * may be invisible or unreadable to the CLI's process.
  */
-export function volumeBackupService(roots: VolumeRoots): WireService {
+export function volumeBackupService(world: World, node: NodeFolders): WireService {
+  const roots = {
+    volumes: node.localVolumeDirectory,
+    disks: node.diskDirectory,
+    nodeDirectoryOf: () => node.dataDirectory,
+    images: new ImageStore(world, node.imageStore ?? `${node.dataDirectory}/images`),
+  };
   const withVolume = async <T>(
     head: unknown,
     work: (folders: VolumeFolders, volume: string) => Promise<T>,

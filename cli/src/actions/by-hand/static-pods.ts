@@ -68,6 +68,10 @@ export async function convertToStaticPods(
 ): Promise<void> {
   const { world, terminal } = host;
   const cluster = await requireByHandCluster(host, directory);
+  if (cluster.runtime !== 'process')
+    throw new UsageError(
+      "static pods need the runtime process: run 'kubelab by-hand certificates --runtime process', and restart node-1",
+    );
   const instances =
     componentNames === 'all'
       ? addedInstances(cluster).filter(({ description }) => controlPlaneKinds.includes(description.kind))

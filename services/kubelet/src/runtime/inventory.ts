@@ -17,8 +17,6 @@ import { hasSandboxRecord, hasUserNamespace, readSandbox, writeSandbox } from '.
 export const deletedFilesWarning =
   "the pod's files were deleted from the node's data directory; restarting the pod";
 
-export type SharedNodeState = never;
-
 interface StoredSandbox extends PodSandbox {
   /** The process that holds the pod's namespaces, in runtimes that have one. */
   readonly pause?: ProcessReference | undefined;

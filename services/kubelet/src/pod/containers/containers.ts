@@ -295,7 +295,7 @@ export class ContainerManager {
     const imageKey = `${backoffKeyOf(context)} pull`;
     const secret = (name: string) => this.#dependencies.sources(pod, context.podState, sandbox).secret(name);
     const pullRetryMs = await ensureImages(
-      { ...this.#dependencies, recordEvent, pod, secret, runtimeHandler: sandbox.runtimeHandler },
+      { ...this.#dependencies, recordEvent, pod, secret },
       container,
       containerState,
       imageKey,

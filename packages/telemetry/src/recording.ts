@@ -1,7 +1,8 @@
 import { isRecord } from '@kubelab/world/helpers';
 import type { MessageRecord, SpanRecord } from './contract.js';
 import { entryValidators, formatValue, isListOf, truncate, validateIncident } from './recording-shapes.js';
-import { toSharedError, toSharedText, withoutProxiedPath } from './redaction/shared-texts.js';
+import { withoutProxiedPath } from './redaction/live-messages.js';
+import { toSharedError, toSharedText } from './redaction/shared-texts.js';
 
 /**
  * A recording contains the messages and states of a real or simulated cluster as lines of JSON. `kubelab

@@ -3,8 +3,12 @@
 
 import { isRecord, propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { MessageContent } from '../contract.js';
-import { hiddenPlaceholder, type Resource, withoutSecrets } from '../redaction/live-messages.js';
-import { withoutProxiedPath } from '../redaction/shared-texts.js';
+import {
+  hiddenPlaceholder,
+  type Resource,
+  withoutProxiedPath,
+  withoutSecrets,
+} from '../redaction/live-messages.js';
 import { type BodyParser, decodeForDisplay, type Fields } from './values.js';
 
 /**

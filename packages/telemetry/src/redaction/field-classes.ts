@@ -34,3 +34,10 @@ export function classifyField(path: FieldPath): FieldClass {
   }
   return name === 'message' || name === 'note' ? 'message' : 'structure';
 }
+
+/** Only the annotations that Kubernetes and kubectl maintain are not free text. */
+export function isShownAnnotation(name: string): boolean {
+  return /^(deployment\.kubernetes\.io\/(revision|\w+-replicas)|kubectl\.kubernetes\.io\/restartedAt)$/.test(
+    name,
+  );
+}

@@ -2,8 +2,7 @@
 
 import { isRecord, valueAt } from '@kubelab/world/helpers';
 import { resemblesCredential } from './credentials.js';
-import { classifyField, type FieldPath } from './field-classes.js';
-import { isShownAnnotation } from './shown-fields.js';
+import { classifyField, type FieldPath, isShownAnnotation } from './field-classes.js';
 
 export const hiddenPlaceholder = '(hidden)';
 const changedPlaceholder = '(hidden, new value)';
@@ -41,6 +40,7 @@ const visibleResources = new Map(
   }).map(([group, resourceNames]) => [group, resourceNames.split(/\s+/)]),
 );
 
+const proxiedPathPattern = /(\/(?:pods|services|nodes)\/[^/]+\/proxy\/).+/;
 const identityPaths =
   /^(items\.\d+\.)?(apiVersion|kind|metadata\.(name|namespace|uid|resourceVersion|creationTimestamp))$/;
 /**
@@ -109,4 +109,9 @@ function isHarmless(value: unknown, path: FieldPath, parent: Fields): boolean {
     case 'structure':
       return typeof value === 'boolean' || !/(password|secret|token)$/i.test(name);
   }
+}
+
+/** The path below `proxy` belongs to an application. */
+export function withoutProxiedPath(text: string): string {
+  return text.replace(proxiedPathPattern, `$1${hiddenPlaceholder}`);
 }

@@ -1,6 +1,5 @@
-/** Removes values from the sentences of incidents, and from traffic, before they are saved in a file. */
+/** Removes values from the sentences of incidents, and from errors, before they are saved in a file. */
 import { hiddenValue, redactText } from './credentials.js';
-import { hiddenPlaceholder } from './live-messages.js';
 import { redactOutput } from './program-output.js';
 import { isShownValue } from './shown-fields.js';
 
@@ -14,7 +13,6 @@ const outputPattern =
   /((?:cannot be started|was restarted by the kubelet|is not ready \(container \S+\)|cannot create its container \S+): )(.*)/s;
 /** The phrases after which an API error may quote the rejected object. */
 const rejectionPattern = /((?:denied (?:the )?request|(?:Invalid|Unsupported|Duplicate) value): ).*/s;
-const proxiedPathPattern = /(\/(?:pods|services|nodes)\/[^/]+\/proxy\/).+/;
 
 /**
  * Converts the description of a change that an earlier release has stored with its values. A value
@@ -57,9 +55,4 @@ export function toSharedError(text: string): string {
   return /^(HTTP \d{3}|a condition did not hold)?$/.test(text)
     ? text
     : redactOutput(text, { pod: undefined });
-}
-
-/** The path below `proxy` belongs to an application. */
-export function withoutProxiedPath(text: string): string {
-  return text.replace(proxiedPathPattern, `$1${hiddenPlaceholder}`);
 }

@@ -5,7 +5,7 @@
  */
 import { isRecord } from '@kubelab/world/helpers';
 import { redactText } from './credentials.js';
-import { classifyField, type FieldPath } from './field-classes.js';
+import { classifyField, type FieldPath, isShownAnnotation } from './field-classes.js';
 
 const setOf = (names: string): ReadonlySet<string> => new Set(names.split(/\s+/));
 
@@ -43,10 +43,6 @@ const shownFields = setOf(`apiVersion kind name generateName namespace uid label
   roleRef subjects apiGroups apiVersions verbs resourceNames operations scope failurePolicy matchPolicy
   reinvocationPolicy sideEffects policyName validationActions matchResources matchConstraints`);
 
-/** The annotations that Kubernetes and kubectl maintain. */
-const shownAnnotations =
-  /^(deployment\.kubernetes\.io\/(revision|\w+-replicas)|kubectl\.kubernetes\.io\/restartedAt)$/;
-
 /** The fields of a custom resource can mean anything, so only these conventional ones are shown. */
 const shownCustomPaths = /^(metadata\..*|spec\.image|status\.(phase|conditions\.(type|status|reason)))$/;
 const builtInVersions = /^(([a-z]+|[a-z.]+\.k8s\.io)\/)?v\w+$/;
@@ -64,10 +60,6 @@ export function isShownValue(path: FieldPath, value: unknown, apiVersion: unknow
   if (!builtInVersions.test(String(apiVersion)) && !shownCustomPaths.test(path.join('.'))) return false;
   // The path of a probe may have a query.
   return isShownField(path) && !value.includes('?') && redactText(value) === value;
-}
-
-export function isShownAnnotation(name: string): boolean {
-  return shownAnnotations.test(name);
 }
 
 function isShownField(path: FieldPath): boolean {

@@ -45,7 +45,6 @@ export interface ImagePullerDependencies {
   readonly recordEvent: (type: 'Normal' | 'Warning', reason: string, message: string) => void;
   readonly pod: Pod;
   readonly secret: EnvSources['secret'];
-  readonly runtimeHandler?: string | undefined;
 }
 
 /**

@@ -10,6 +10,7 @@ import { removeContainerFiles } from '@kubelab/supervisor/rootless';
 import { shellQuote, UsageError } from '@kubelab/terminal';
 import { subnetClaimAddress } from '@kubelab/topology';
 import { messageOf } from '@kubelab/world/helpers';
+import { claimDataDirectory } from '../../cluster/data-ownership.js';
 import { isPortInUse } from '../../cluster/port.adapter.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { requireSupportedOs } from '../machine/system.js';
@@ -72,6 +73,7 @@ export class TemporaryCluster {
     );
     const session = { ...options, host: this.#host, test, dataDirectory };
     await this.#host.world.disk.makeDirectory(dataDirectory, { private: true });
+    await claimDataDirectory(this.#host.world.disk, dataDirectory);
     this.#cache = new ClusterCache(session);
     if (cache !== undefined) await this.#cache.open(cache);
     const clusterStart = this.#runKubelab(

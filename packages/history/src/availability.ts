@@ -75,8 +75,6 @@ export interface ConnectionCount {
   readonly succeeded: number;
   /** Connections that reached no pod. */
   readonly failed: number;
-  /** How many succeeded only because the proxy avoided a failing pod. Kubernetes would have failed them. */
-  readonly retried?: number | undefined;
   /** How many of the failed connections a NetworkPolicy denied. */
   readonly denied?: number | undefined;
   /** How many of the failures are client operations that were still pending. */

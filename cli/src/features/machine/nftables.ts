@@ -48,7 +48,7 @@ async function loadRules(world: World, rules: string): Promise<RulesSupport> {
 }
 
 /** Whether kube-proxy's nftables mode works on this machine. */
-export async function tryServiceRules(world: World, _isStrict?: boolean): Promise<RulesSupport> {
+export async function tryServiceRules(world: World): Promise<RulesSupport> {
   const { sampleServiceRules } = await import('@kubelab/kube-proxy');
   return tryRules(world, sampleServiceRules());
 }

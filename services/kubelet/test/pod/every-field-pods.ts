@@ -44,9 +44,9 @@ export function everyFieldPods(api: PodApi, options: FixtureOptions): Record<str
     // The process runtime refuses fsGroup, but only after the kubelet has applied it to the volumes.
     owned: {
       nodeName: 'source',
-      volumes,
+      volumes: volumes.filter(({ name }) => name === 'claim'),
       securityContext: { fsGroup: 2000 },
-      containers: [{ name: 'main', image, command: sleepCommand, volumeMounts }],
+      containers: [{ name: 'main', image, volumeMounts: [{ name: 'claim', mountPath: '/claim' }] }],
     },
     gated: {
       readinessGates: [{ conditionType: 'example.com/gate' }],

@@ -130,14 +130,6 @@ t.test('--request-timeout ends a request that gets no response', async (t) => {
   );
 });
 
-t.test('kubectl fails immediately if no apiserver listens', async (t) => {
-  t.match(await sh('kubelab stop apiserver-0; k get service web -o name'), /service\/web/);
-  t.match(
-    await sh('kubelab stop apiserver-1; timeout 1 k get pods'),
-    /Unable to connect to the server: nothing is listening/,
-  );
-});
-
 t.test('an edit that could not be applied is kept in a file', async (t) => {
   await sh('kubectl create configmap kept-edit');
   const edit = startCommand('kubectl edit configmap kept-edit', [(text) => `${text}data: [my work]\n`]);
@@ -163,4 +155,12 @@ t.test('a hostPath belongs to its node', async (t) => {
   t.equal(await runOn('node-1', 'near', 'cat /data/file'), 'written\n');
   t.match(await runOn('node-2', 'far', 'cat /data/file'), 'No such file');
   t.match(await sh('cat /srv/data/file'), 'No such file');
+});
+
+t.test('kubectl fails immediately if no apiserver listens', async (t) => {
+  t.match(await sh('kubelab stop apiserver-0; k get service web -o name'), /service\/web/);
+  t.match(
+    await sh('kubelab stop apiserver-1; timeout 1 k get pods'),
+    /Unable to connect to the server: nothing is listening/,
+  );
 });

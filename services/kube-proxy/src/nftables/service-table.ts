@@ -216,7 +216,8 @@ export function buildServiceTable(input: ServiceTableInput): NftTable {
  * number distinguishes a retransmission from a new connection that reuses the port.
  */
 function withPinnedHandshakes(table: NftTable, { ip }: Family): NftTable {
-  const synKey = `${ip} saddr . tcp sport . tcp sequence`;
+  // nft 1.0.6 crashes on these rules if the key has an IPv6 address. The random sequence number suffices.
+  const synKey = `${ip === 'ip' ? 'ip saddr . ' : ''}tcp sport . tcp sequence`;
   const mapTo = (field: string): NftSet => ({
     type: `${synKey} : ${field}`,
     isTypeof: true,

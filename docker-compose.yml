@@ -890,6 +890,7 @@ services:
       - pki-dashboard-0:/identities/dashboard-0
       - pki-prometheus:/identities/prometheus
       - pki-admin:/identities/admin
+      - pki-monitoring:/identities/monitoring
     network_mode: none
 
   # Handles commands such as `./kubelab kill`, `pause` and `add`, and prints the sign-in link.
@@ -1019,7 +1020,7 @@ services:
     command: [--config=/etc/jaeger/jaeger.yml]
     depends_on: {set-up: *completed}
     security_opt: ["no-new-privileges:${KUBELAB_NO_NEW_PRIVILEGES:-true}", label=disable]
-    volumes: [./deploy/monitoring/jaeger.yml:/etc/jaeger/jaeger.yml:ro, pki-prometheus:/pki:ro]
+    volumes: [./deploy/monitoring/jaeger.yml:/etc/jaeger/jaeger.yml:ro, pki-monitoring:/pki:ro]
     ports: ["127.0.0.1:${KUBELAB_JAEGER_PORT:-16686}:16686"]
     networks: [cluster]
 
@@ -1070,7 +1071,7 @@ services:
     volumes:
       - ./deploy/monitoring/grafana/provisioning:/etc/grafana/provisioning:ro
       - ./deploy/monitoring/grafana/boards:/var/lib/grafana/dashboards:ro
-      - pki-prometheus:/pki:ro
+      - pki-monitoring:/pki:ro
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}${KUBELAB_GRAFANA_PORT:-3000}:3000"]
     networks: [cluster]
 
@@ -1118,5 +1119,6 @@ volumes:
   pki:
   pki-prometheus:
   pki-admin:
+  pki-monitoring:
   prometheus:
   loki:

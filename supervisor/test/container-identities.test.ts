@@ -26,6 +26,14 @@ const { services }: ComposeFile = parse(readFileSync(join(root, 'docker-compose.
   merge: true,
 });
 
+const sharedIdentities: Record<string, string> = {
+  kubelab: 'admin',
+  cli: 'admin',
+  reload: 'admin',
+  grafana: 'monitoring',
+  jaeger: 'monitoring',
+};
+
 t.test(
   'only the `set-up` container and the supervisor see all private keys; each component gets its own',
   async (t) => {
@@ -39,7 +47,7 @@ t.test(
     );
     for (const [service, { command = [], volumes = [] }] of Object.entries(services)) {
       if (service === 'set-up' || service === 'supervisor') continue;
-      const identity = ['kubelab', 'cli', 'reload'].includes(service) ? 'admin' : service;
+      const identity = sharedIdentities[service] ?? service;
       const keyMounts = volumes.filter((volume) => volume.startsWith('pki'));
       if (!identities.has(identity)) t.strictSame(keyMounts, [], service);
       else t.match(keyMounts, [new RegExp(`^pki-${identity}:/(state/)?pki:ro$`)], service);

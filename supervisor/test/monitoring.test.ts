@@ -55,7 +55,7 @@ t.test('Grafana and Jaeger need a generated password, and Prometheus is not publ
   t.equal(services.prometheus.ports, undefined);
   t.equal(services.grafana.environment.GF_AUTH_ANONYMOUS_ENABLED, undefined);
   t.equal(extensions.jaeger_query.http.auth.authenticator, 'basicauth');
-  for (const name of ['grafana', 'jaeger']) t.ok(services[name].volumes.includes('pki-prometheus:/pki:ro'));
+  for (const name of ['grafana', 'jaeger']) t.ok(services[name].volumes.includes('pki-monitoring:/pki:ro'));
 
   const [world, folder] = [createRealWorld({ host: 'test' }), t.testdir()];
   const readMounted = (path: string) => readFileSync(path.replace('/pki', folder), 'utf8');

@@ -22,6 +22,8 @@ export function identityFiles(topology: Topology): ReadonlyMap<string, readonly 
   return new Map([
     ...componentEntries,
     ...['prometheus', adminName].map((name): [string, string[]] => [name, filesOf(name)]),
+    // Grafana and Jaeger share a volume that has only their password.
+    ['monitoring', []],
   ]);
 }
 

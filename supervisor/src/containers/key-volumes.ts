@@ -58,9 +58,10 @@ export async function distributeKeys(
   await Promise.all(mountedVolumes.map(syncVolume));
   const mountedInstances = instancesOf(topology).filter(({ name }) => mountedVolumes.includes(name));
   await writePeerFiles(world, composeLayoutOf(topology), volumePathOf, mountedInstances);
-  if (!mountedVolumes.includes('prometheus')) return;
-  await writePrometheusTargets(world, volumePathOf('prometheus'), topology);
-  await ensureMonitoringPassword(world, volumePathOf('prometheus'));
+  if (mountedVolumes.includes('prometheus'))
+    await writePrometheusTargets(world, volumePathOf('prometheus'), topology);
+  if (mountedVolumes.includes('monitoring'))
+    await ensureMonitoringPassword(world, volumePathOf('monitoring'));
 }
 
 async function prepareNewInstance(world: World, folder: string, name: string): Promise<void> {

@@ -3,7 +3,7 @@ import { hostMountSecurityOptions } from './compose-nodes.js';
 import type { ComposeService } from './yaml-text.js';
 
 /** Has the password of Grafana and Jaeger. Their users cannot read Prometheus' key in the same volume. */
-const passwordVolume = 'pki-prometheus:/pki:ro';
+const passwordVolume = 'pki-monitoring:/pki:ro';
 
 /**
  * The optional third-party services of the generated docker-compose.yml. Each starts only if its Compose

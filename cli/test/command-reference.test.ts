@@ -10,7 +10,7 @@ t.test('docs/reference/commands.md is up to date', async (t) => {
 t.test('the reference has subcommands, flags and examples, but nothing that the help hides', async (t) => {
   const page = commandReference();
   t.match(page, '\n### kubelab chaos inject\n');
-  t.match(page, "\n| `--wipe` | also delete the cluster's state |\n");
+  t.match(page, "\n| `--wipe` | also delete the cluster's state; files that kubelab did not create stay |\n");
   t.match(page, '\n  kubelab chaos heal f3\n');
   t.notMatch(page, /set-up-containers|--prepared/);
 });

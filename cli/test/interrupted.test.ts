@@ -1,4 +1,5 @@
 import { checkerAndScenarioMethods, type VerdictReport } from '@kubelab/chaos';
+import { createAuthority, kubeconfig } from '@kubelab/pki';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, noBytes, serveWire } from '@kubelab/wire';
 import { createSimulation, type TlsMaterial } from '@kubelab/world';
@@ -17,9 +18,13 @@ const cleanReport: VerdictReport = {
   services: { requests: 4, failed: 0 },
 };
 
-const kubeconfig = JSON.stringify({
-  clusters: [{ cluster: { 'certificate-authority-data': '' } }],
-  users: [{ user: { 'client-certificate-data': '', 'client-key-data': '' } }],
+const authority = await createAuthority('admin', { nowMs: 0, days: 1, serialNumber: Uint8Array.of(1) });
+const kubeconfigText = kubeconfig({
+  ...authority,
+  caPem: authority.certPem,
+  server: 'https://a',
+  clusterName: 'a',
+  userName: 'a',
 });
 
 interface CommandResult {
@@ -78,7 +83,7 @@ async function runAndInterrupt(
       ],
     });
     const context = createContext('cli');
-    await context.world.disk.writeFileAtomic('/kubeconfig', kubeconfig);
+    await context.world.disk.writeFileAtomic('/kubeconfig', kubeconfigText);
     const host: CommandHost = {
       ...simulatedHost(context),
       terminal: {

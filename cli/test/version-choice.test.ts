@@ -37,11 +37,11 @@ t.test('new clusters get the newest Kubernetes version; existing ones keep or up
   t.throws(() => choose('latest'), /invalid X 'latest': expected a version from 1.34 to/);
 });
 
-t.test('cluster.json stores the version, and uses the old format only for Kubernetes 1.34', async (t) => {
+t.test('cluster.json stores the version', async (t) => {
   const world = createRealWorld({ host: 'cli' });
   const dataDirectory = mkdtempSync(`${tmpdir()}/kubelab-version-`);
   t.teardown(() => rmSync(dataDirectory, { recursive: true }));
-  for (const [versionText, format] of Object.entries({ '1.34': 1, '1.36-lenient': 3 })) {
+  for (const versionText of ['1.34', '1.36-lenient']) {
     const cluster = {
       port: 6443,
       nodes: 1,
@@ -52,7 +52,7 @@ t.test('cluster.json stores the version, and uses the old format only for Kubern
     await writeCluster(world, cluster);
     t.has(await readCluster(world, dataDirectory), cluster);
     t.has(JSON.parse(readFileSync(`${dataDirectory}/cluster.json`, 'utf8')), {
-      format,
+      format: 4,
       kubernetesVersion: versionText,
     });
   }

@@ -171,6 +171,8 @@ t.test('during a surge, a node counts as updated only after its old pod is gone'
   const updateStrategy = { rollingUpdate: { maxSurge: 2, maxUnavailable: 0 } };
   await cluster.create(daemonSetKind, makeDaemonSet({ updateStrategy }));
   await cluster.waitUntil('3 ready', async () => (await getStatus(cluster))?.numberReady === 3);
+  // Of two pods that were created in the same second, the random name decides which is the older one.
+  await cluster.advance(1_000);
   await cluster.patch(daemonSetKind, 'agent', imagePatch('bad'));
   await cluster.advance(5_000);
   const { updatedNumberScheduled = 0, numberReady } = (await getStatus(cluster)) ?? {};

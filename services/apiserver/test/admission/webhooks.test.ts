@@ -334,7 +334,7 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
     ).code,
     201,
   );
-  const runtimeClassPath = '/apis/node.k8s.io/v1/runtimeclasses/process';
+  const runtimeClassPath = '/apis/node.k8s.io/v1/runtimeclasses/namespace';
   t.equal(
     (await call('DELETE', runtimeClassPath)).code,
     200,

@@ -14,7 +14,7 @@ import t, { type Test } from 'tap';
 import { adaptToTarget, requireKubelabKeys } from '../src/features/backup/adapt.js';
 import { readArchive, writeArchive } from '../src/features/backup/archive.js';
 import { type OpenFile, openFile, writeAtomically } from '../src/features/backup/files.adapter.js';
-import { describeOmissions } from '../src/features/backup/plan.js';
+import { type Backup, describeOmissions, planRestore } from '../src/features/backup/plan.js';
 import { nextRevision, type RestoreDriver, runRestore } from '../src/features/backup/run-restore.js';
 import type { BackupKeys } from '../src/features/backup/stored-objects.js';
 import { etcdPeerAddresses, restoreTargetOf } from '../src/features/backup/target.js';
@@ -367,6 +367,18 @@ const composeObjects = {
     spec: { hostPath: { path: '/data/volumes/pvc-1' }, nodeAffinity: affinityTo('node-2') },
   },
 };
+
+t.test('a restore does not drop the hostPath files of a node that the cluster lacks', async (t) => {
+  const planWith = async (folder: string) => {
+    const root = 'host-paths/node-2';
+    const folders = [root, `${root}/${folder}`].map((path) => makeEntry(path, 'directory'));
+    const bytes = await buildArchive(...folders, makeEntry(`${root}/${folder}/file`, 'file'));
+    const backup = { archive: await readArchive(makeFile(bytes)), keys: makeBackupKeys({}).keys } as Backup;
+    return planRestore(backup, { cluster, caPem: '', withVolumes: true });
+  };
+  await t.rejects(planWith('data'), /hostPath files of node-2, which this cluster lacks/);
+  t.strictSame((await planWith('etc')).volumes, [], 'generated files do not count');
+});
 
 t.test('objects are adapted to another cluster', async (t) => {
   const { keys, values, objectAt } = makeBackupKeys(composeObjects);

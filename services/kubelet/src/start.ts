@@ -289,7 +289,7 @@ function createPodLayer(
     { world, runtime, machine, allocatable, pods: () => podSyncLoop.pods() },
     config,
   );
-  return { allocatable, metrics, logShipping, csi, podSyncLoop, stats };
+  return { allocatable, metrics, logShipping, csi, podSyncLoop, stats, nodeMounts: dependencies.nodeMounts };
 }
 
 /** Serves all RPC services at the listen address, and the service for apiservers also at the node's IP. */
@@ -318,7 +318,7 @@ async function serveKubelet(
   ];
   services.push(nodeFaultService(faults), podSyncLoop.createInspectionService());
   services.push(nodeRequestService(config.imageDirectory));
-  services.push(volumeBackupService(world, config));
+  services.push(volumeBackupService(world, { ...config, keptVolumes: podLayer.nodeMounts.keptVolumes }));
   const server = await serveWire(context, { address: config.listen, tls: config.tls, services });
   const nodeIpServer = await serveAtNodeIp(context, config, server.address.port, service);
   return { server, nodeIpServer };

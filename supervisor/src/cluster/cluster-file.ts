@@ -129,9 +129,7 @@ const isIntact = (content: ClusterFileContent): content is ClusterDocument =>
 function convertToLatest(fields: Record<string, unknown>): Record<string, unknown> {
   // `process` was also the fallback for machines without containers, so it does not count as a choice.
   const converted = fields.runtime === 'process' ? { ...fields, runtime: 'restricted' } : fields;
-  return fields.containers === true || fields.byHand === true
-    ? converted
-    : { ...converted, sharedHostPaths: ['/'] };
+  return fields.containers === true ? converted : { ...converted, sharedHostPaths: ['/'] };
 }
 
 async function readClusterFile({ disk }: World, path: string): Promise<ClusterFileContent> {

@@ -81,7 +81,8 @@ export interface ClusterOptions {
   readonly kubernetesVersion?: KubernetesVersion | undefined;
   /**
    * Paths of this machine that all nodes share, because the cluster used them when a hostPath was a path of
-   * the machine. It is ['/'] until the first `kubelab up` has looked for those paths.
+   * the machine. It is ['/'] until the first `kubelab up` or `by-hand certificates` has
+   * looked for those paths.
    */
   readonly sharedHostPaths?: readonly string[] | undefined;
   /** The absolute path of an audit Policy. */

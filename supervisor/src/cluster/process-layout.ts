@@ -81,7 +81,7 @@ function settingsOf(options: ClusterOptions): Settings {
     hollowNodes: String(options.hollowNodes),
     egressSocket: options.egressSocket,
     // The static pods of a cluster that is built by hand mount its keys and data.
-    sharedHostPaths: options.byHand ? [options.dataDirectory] : options.sharedHostPaths,
+    sharedHostPaths: [...(options.byHand ? [options.dataDirectory] : []), ...(options.sharedHostPaths ?? [])],
     volumeDirectory: `${options.dataDirectory}/volumes`,
     diskDirectory: `${options.dataDirectory}/volumes/disks`,
     proxyCoordinationAddress: addressText(networkOf(options).proxyCoordination),

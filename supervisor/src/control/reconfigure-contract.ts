@@ -40,7 +40,10 @@ export interface InstanceDriver {
   isReady(name: string): Promise<boolean>;
   /** Stops an instance if it runs, and keeps it down. A kubelet's pods are stopped too. */
   stop(name: string): Promise<void>;
-  /** Deletes the data of a stopped instance, so that a later instance with the same name starts empty. */
+  /**
+   * Deletes the data of a stopped instance, so that a later instance with the same name starts empty. Outside
+   * containers, a node's hostPath files are deleted only together with `localVolumes`, which may be empty.
+   */
   erase(name: string, localVolumes?: readonly string[]): Promise<void>;
   /**
    * Starts a new or stopped instance. With containers it only undoes `stop`, and never creates a container.

@@ -96,17 +96,18 @@ export class Processes implements InstanceDriver {
 
   /**
    * Deletes an instance's data directory and the given local volumes, which are in a separate folder that all
-   * nodes share. The user's own files stay.
+   * nodes share. The user's own files stay. Without `localVolumes`, so do a node's hostPath files.
    */
-  async erase(name: string, localVolumes: readonly string[] = []): Promise<void> {
+  async erase(name: string, localVolumes?: readonly string[]): Promise<void> {
     const { dataDirectory } = this.#cluster;
     // `disks` is the folder of the cloud provider's volumes.
-    for (const volume of localVolumes.filter((folder) => folder !== 'disks')) {
+    for (const volume of localVolumes?.filter((folder) => folder !== 'disks') ?? []) {
       const { removeFolder } = await import('@kubelab/kubelet/backup');
       await removeFolder(`${dataDirectory}/volumes/${volume}`);
     }
     const { disk } = this.#host.world;
     const patterns = [name, ...inputFolders.map((folder) => `!${name}/${folder}/*`)];
+    if (localVolumes === undefined) patterns.push(`!${name}/host-paths`);
     for (const path of (await divideFolder(disk, dataDirectory, patterns)).selected)
       await disk.remove(`${dataDirectory}/${path}`);
   }

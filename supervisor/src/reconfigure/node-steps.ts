@@ -42,9 +42,20 @@ async function listPodsOnNode(client: Client, nodeName: string): Promise<Pod[]> 
   return (await client.for<Pod>(podKind).list({ fieldSelector: `spec.nodeName=${nodeName}` })).items;
 }
 
+/** Returns the volumes with data on the node: those that are tied to it, and those that its pods use. */
 async function listLocalVolumes(client: Client, nodeName: string): Promise<PersistentVolume[]> {
   const { items } = await client.for<PersistentVolume>(knownKind('', 'v1', 'PersistentVolume')).list();
-  return items.filter(isLocallyProvisioned).filter((volume) => isPinnedToNode(volume, nodeName));
+  const usedClaims = (await listPodsOnNode(client, nodeName)).flatMap(({ metadata, spec }) =>
+    (spec?.volumes ?? []).map((volume) => `${metadata.namespace}/${volume.persistentVolumeClaim?.claimName}`),
+  );
+  return items.filter((volume) => {
+    const { hostPath, local, claimRef } = volume.spec ?? {};
+    if (hostPath === undefined && local === undefined) return false;
+    // A provisioned volume that is tied to no node is shared by all.
+    const isStaticAndUsed =
+      !isLocallyProvisioned(volume) && usedClaims.includes(`${claimRef?.namespace}/${claimRef?.name}`);
+    return isStaticAndUsed || isPinnedToNode(volume, nodeName);
+  });
 }
 
 function isPinnedToNode({ spec }: PersistentVolume, nodeName: string): boolean {
@@ -160,18 +171,17 @@ export function deleteNodeStep(dependencies: StepDependencies): Step {
 }
 
 /**
- * Deletes a node's data. Local volumes are deleted only with --force, because `up --config` removes nodes
- * without warning about data loss.
+ * Deletes a node's data. Local volumes and hostPath files are deleted only with --force, because
+ * `up --config` removes nodes without warning about data loss.
  */
 export function eraseNodeStep(dependencies: StepDependencies): Step {
   const { name, driver } = dependencies;
   const run = async () => {
-    const volumes = dependencies.deletesVolumes()
-      ? await withApi(dependencies, (client) => listLocalVolumes(client, name))
-      : [];
+    if (!dependencies.deletesVolumes()) return void (await driver.erase(name));
+    const volumes = await withApi(dependencies, (client) => listLocalVolumes(client, name));
     await driver.erase(
       name,
-      volumes.map(({ metadata }) => metadata.name),
+      volumes.filter(isLocallyProvisioned).map(({ metadata }) => metadata.name),
     );
     return undefined;
   };

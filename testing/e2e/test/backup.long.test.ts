@@ -195,7 +195,12 @@ spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], claimRef: {namesp
     stdout: /and 2 volumes/,
     stderr: /the PVC a\/b: its data is outside/,
   });
-  t.match((await cluster.kubelabResult('remove', node)).stderr, volume);
+  const pinnedPvManifest = `apiVersion: v1\nkind: PersistentVolume\nmetadata: {name: pinned}
+spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], local: {path: /mnt}, nodeAffinity: {required:
+  {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [${node}]}]}]}}}`;
+  await kubectl.result(['apply', '-f', '-'], pinnedPvManifest);
+  const refusal = (await cluster.kubelabResult('remove', node)).stderr;
+  for (const name of [volume, 'pinned']) t.match(refusal, name);
   await cluster.kubelab('remove', node, '--force');
   t.strictSame([fileInVolume(cluster), fileInVolume(cluster, 'volumes/disks')].map(existsSync), [
     false,

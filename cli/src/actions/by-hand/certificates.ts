@@ -21,6 +21,7 @@ import {
 } from '../../features/by-hand/layout.js';
 import { findTakenPort } from '../../features/by-hand/observe.js';
 import { chooseNewClusterPort } from '../../features/lifecycle/named-clusters.js';
+import { chooseSharedHostPaths } from '../../features/lifecycle/shared-host-paths.js';
 import { requireUsableOptions } from '../../features/machine/preflight.js';
 import { hasNodeAddresses } from '../../features/machine/system.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -49,8 +50,13 @@ export async function createCertificates(
   await ensurePki(host.world, pki, certificateRequests).catch((error: Error) => {
     throw error instanceof DiskError ? error : new UsageError(error.message);
   });
+  const sharedHostPaths = await chooseSharedHostPaths(host, existingCluster);
   // Also rewrites the kubeconfig, which must contain the current certificates.
-  await updateClusterFile(host, directory, (stored) => ({ ...stored, runtime: runtime ?? stored.runtime }));
+  await updateClusterFile(host, directory, (stored) => ({
+    ...stored,
+    sharedHostPaths,
+    runtime: runtime ?? stored.runtime,
+  }));
   const rows = certificateRequests.map(({ name, commonName, organizations }) => [
     `${name}.crt`,
     commonName,

@@ -66,6 +66,8 @@ export interface Archive {
   readonly snapshot: SnapshotSource;
   /** Maps each volume's path to a function that streams its tar entries. */
   readonly volumes: ReadonlyMap<string, () => AsyncIterable<Uint8Array>>;
+  /** The nodes that have hostPath files besides the generated ones in /etc. */
+  readonly nodesWithFiles: ReadonlySet<string>;
   readonly gaps: readonly string[];
 }
 
@@ -148,6 +150,7 @@ export async function readArchive(file: OpenFile): Promise<Archive> {
         manifest: undefined,
         snapshot: createSnapshotSource(file, { from: 0, to: sizeBytes }),
         volumes: new Map(),
+        nodesWithFiles: new Set(),
         gaps: [],
       };
     if (!firstBlock.toString('latin1').startsWith(`${entryNames.manifest}\0`))
@@ -217,6 +220,7 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
   let currentVolume:
     | { readonly volume: string; readonly byteRange: ByteRange; readonly order: EntryOrder }
     | undefined;
+  const nodesWithFiles = new Set<string>();
   let gaps: string[] = [];
   let position = 0;
   for await (const part of readTar(readChunks(file, { from: 0, to: file.sizeBytes - trailerBytes }), {
@@ -247,6 +251,8 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
       currentVolume = { volume, byteRange: { from, to: from }, order: new EntryOrder(volume) };
       volumeRanges.set(volume, currentVolume.byteRange);
     }
+    const node = /^host-paths\/([^/]+)\/(?!etc\/)/.exec(part.path)?.[1];
+    if (node !== undefined && part.type === 'file') nodesWithFiles.add(node);
     // Throws if the entry is out of order within its volume.
     currentVolume.order.accept(part);
     currentVolume.byteRange.to = position + part.sizeBytes + padding(part.sizeBytes).length;
@@ -256,7 +262,7 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
   const volumes = new Map(
     [...volumeRanges].map(([volume, byteRange]) => [volume, () => readChunks(file, byteRange)]),
   );
-  return { snapshot: createSnapshotSource(file, snapshot), volumes, gaps };
+  return { snapshot: createSnapshotSource(file, snapshot), volumes, nodesWithFiles, gaps };
 }
 
 function createSnapshotSource(file: OpenFile, { from, to }: ByteRange): SnapshotSource {

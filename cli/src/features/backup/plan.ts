@@ -78,8 +78,10 @@ export function planRestore(
   for (const [path, entries] of withVolumes ? archive.volumes : []) {
     const node = /^host-paths\/(.*)/.exec(path)?.[1];
     if (path === loadedImagesPath || target.nodes.includes(node ?? '')) volumes.push({ path, entries, node });
-    else if (node !== undefined)
-      notes.push(`this cluster has no ${node}, so that node's hostPath data is not restored`);
+    else if (archive.nodesWithFiles.has(node ?? ''))
+      throw new UsageError(
+        `the backup has hostPath files of ${node}, which this cluster lacks; add that node, or restore only the objects with --no-volumes`,
+      );
   }
   if (volumes.length > 0 && target.nodes.length === 0)
     throw new UsageError('this cluster has no node to hold the volume data; add one, or use --no-volumes');

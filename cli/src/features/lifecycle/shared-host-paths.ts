@@ -15,7 +15,7 @@ import { folderReader } from '../backup/survivors.js';
 const nodePathPattern = /^\/$|^\/var\/log(\/(pods|containers)(\/.*)?)?$|^\/(proc|sys|dev(?!\/shm))(\/|$)/;
 
 /**
- * Returns the `sharedHostPaths` of the next start. If the stopped cluster still shares the whole machine,
+ * Returns the `sharedHostPaths` of the next start. If the cluster still shares the whole machine,
  * they are the existing paths that its objects and static pods name.
  */
 export async function chooseSharedHostPaths(

@@ -15,6 +15,8 @@ interface NodeFolders {
   readonly localVolumeDirectory?: string | undefined;
   readonly diskDirectory?: string | undefined;
   readonly imageStore?: string | undefined;
+  /** See NodeMounts. */
+  readonly keptVolumes?: readonly string[] | undefined;
 }
 
 /**
@@ -66,6 +68,10 @@ export function volumeBackupService(world: World, node: NodeFolders): WireServic
     stream: {
       [volumeMethods.read]: (stream, { head }) =>
         withVolume(head, async (folders, volume) => {
+          for (const path of volume.startsWith('host-paths/') ? (node.keptVolumes ?? []) : []) {
+            const text = `${path} is a volume that you added to the node's container, so it is not saved`;
+            stream.send({ head: { isGap: false, text }, payload: noBytes });
+          }
           for await (const part of folders.read(volume, stringField(head, 'recordedPath'))) {
             await stream.waitUntilWritable();
             const message =

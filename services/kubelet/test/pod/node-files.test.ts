@@ -1,9 +1,9 @@
-import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import type { ExtraMount } from '@kubelab/topology';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { openNodeMounts } from '../../src/node-mounts.js';
-import { findNodeFile } from '../../src/pod/volumes/node-files.adapter.js';
+import { findNodeFile, prepareMounts } from '../../src/pod/volumes/node-files.adapter.js';
 import type { PodSandbox } from '../../src/runtime/cri.js';
 
 const world = createRealWorld({ host: 'node-files-test' });
@@ -16,7 +16,7 @@ async function openNode(
   const nodeMounts = await openNodeMounts(world, { dataDirectory, extraMounts, isInContainer });
   const sandbox = { directory: `${dataDirectory}/pods/u` } as PodSandbox;
   const find = (path: string) => findNodeFile(path, { sandbox, nodeMounts });
-  return { find, pathOf: async (path: string) => (await find(path)).realPath };
+  return { sandbox, nodeMounts, find, pathOf: async (path: string) => (await find(path)).realPath };
 }
 
 t.test('a hostPath belongs to its node, even if the machine has that path', async (t) => {
@@ -82,3 +82,34 @@ t.test(
     t.equal(await pathOf(`${data}/plugins/a`), `${data}/plugins/a`);
   },
 );
+
+t.test('an older node in a container keeps the files that pods wrote to its data directory', async (t) => {
+  const data = t.testdir({ pods: {}, volumes: { 'pvc-1': {} }, 'namespace.json': '', pg: { table: 'rows' } });
+  const { pathOf } = await openNode(data, { isInContainer: true });
+  t.equal(await pathOf(`${data}/pg`), `${data}/host-paths${data}/pg`);
+  t.equal(readFileSync(await pathOf(`${data}/pg/table`), 'utf8'), 'rows');
+  t.strictSame(readdirSync(await pathOf(data)), ['pg'], 'the kubelet’s own files are out of reach');
+});
+
+t.test('a subPath follows the node’s mounts, and creates nothing in a read-only one', async (t) => {
+  const root = t.testdir({ site: { css: {} } });
+  const extraMounts = [{ hostPath: `${root}/site`, containerPath: '/srv/site', readOnly: true as const }];
+  const node = await openNode(`${root}/node`, { extraMounts });
+  const mountSubPath = async (path: string, subPath: string) => {
+    const directory = await node.pathOf(path);
+    return prepareMounts([{ containerPath: '/m', hostPath: `${directory}/${subPath}` }], {
+      ...node,
+      container: { name: 'main', volumeMounts: [{ name: 'v', mountPath: '/m', subPath }] },
+      volumes: [{ name: 'v', hostPath: { path } }],
+      directories: new Map([['v', directory]]),
+      hasRecursiveReadOnly: false,
+    });
+  };
+  t.strictSame(await mountSubPath('/srv', 'site/css'), [
+    { containerPath: '/m', hostPath: `${root}/site/css`, readonly: true },
+  ]);
+  await t.rejects(mountSubPath('/srv/site', 'new'), { name: 'ConfigError', message: /read-only/ });
+  t.strictSame(readdirSync(`${root}/site`), ['css']);
+  symlinkSync('/etc', `${await node.pathOf('/tmp')}/link`);
+  await t.rejects(mountSubPath('/tmp', 'link'), { message: /outside the volume/ });
+});

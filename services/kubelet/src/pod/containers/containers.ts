@@ -29,8 +29,7 @@ import { containersOf, formatGoDuration, graceMsOf, mountsOf } from '../spec.js'
 import type { StatusReporter } from '../status/report.js';
 import { terminationLogPathOf } from '../status/termination-message.js';
 import type { ContainerSyncState, PodSyncState } from '../sync-state.js';
-import { type NodeMounts, withNodeMounts } from '../volumes/node-files.adapter.js';
-import { makeSubPaths } from '../volumes/sub-path.adapter.js';
+import { type NodeMounts, prepareMounts } from '../volumes/node-files.adapter.js';
 import { makeTerminationLog } from '../volumes/volume-owner.adapter.js';
 import type { Backoff } from './backoff.js';
 import { ContainerSteps } from './container-steps.js';
@@ -393,7 +392,8 @@ export class ContainerManager {
     const mounts = mountsOf(container, pod.spec?.volumes ?? [], volumes, envs, handler?.features);
     const hostPath = terminationLogPathOf(sandbox, container.name, attempt);
     if (hostPath === undefined) return mounts;
-    const preparedMounts = await withNodeMounts(await makeSubPaths(container, mounts, volumes), {
+    const preparedMounts = await prepareMounts(mounts, {
+      directories: volumes,
       container,
       sandbox,
       volumes: pod.spec?.volumes ?? [],

@@ -113,7 +113,7 @@ t.test('Ctrl-C stops `verdict --follow` with code 0, and says that checks contin
     action: undefined,
     follow: true,
     clients: undefined,
-    picture: '',
+    picture: '/violation.html',
     output: 'text',
   } as const;
   const outcome = await runAndInterrupt((host, engine) => verdict(host, '/none', { ...options, ...engine }));

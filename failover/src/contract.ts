@@ -206,8 +206,6 @@ export interface FailoverTest {
   readonly skipsPodlessWorkloads?: boolean;
   /** The test comes from `--app`, so advice names flags instead of fields. */
   readonly isDerived?: boolean;
-  /** The field `probeTiers`: a tier that the client does not reach needs a direct probe to pass. */
-  readonly probesTiers?: boolean;
   /** The cases that `--only` left out. */
   readonly omittedCases?: readonly TestCase[];
   readonly cases: readonly TestCase[];
@@ -324,15 +322,10 @@ export type Observation = Pick<CaseResult, 'problems' | 'figures' | 'timeline' |
 export interface TierResult {
   readonly workload: string;
   readonly decidedBy: Decider;
-  /**
-   * `unreached`: nothing checked the tier, in a test without `probeTiers`. `untested`: the row ended before
-   * its fault hit the tier.
-   */
-  readonly verdict: Verdict | 'unreached' | 'untested';
+  /** `untested`: the row ended before its fault hit the tier, or the test does not target the tier. */
+  readonly verdict: Verdict | 'untested';
   /** The row's own `problems` include those of this probe. */
   readonly direct?: Observation | undefined;
-  /** The client decided, although it is unknown whether its requests reach the tier. */
-  readonly isReachUnknown?: boolean | undefined;
 }
 
 export interface CaseResult extends Period {

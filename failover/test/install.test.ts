@@ -204,9 +204,9 @@ t.test('the probe pod satisfies LimitRanges and PodSecurity, and the quota is ra
   return inSession(setup, async ({ session, storedObjects }) => {
     await new Installation(session).install();
     t.strictSame(valueAt(storedObjects.get('resourcequotas/a'), 'spec', 'hard'), {
-      pods: '4',
-      'limits.cpu': '1300m',
-      memory: '1124Mi',
+      pods: '5',
+      'limits.cpu': '1600m',
+      memory: '1224Mi',
       services: 2,
     });
     const { client } = session.test;

@@ -53,7 +53,6 @@ t.test('the plan of a repository lists the entry point first, and ignores unrela
   t.strictSame(plan, {
     title: 'web',
     strict: true,
-    probeTiers: true,
     manifests: ['k8s', 'k8s/data/db.yml'],
     workload: ['deployment/web', 'deployment/api', 'deployment/db'],
     client: { http: 'http://web:80/', followRedirects: true, rate: 'auto', timeout: 'auto' },

@@ -6,7 +6,6 @@ import { htmlReport } from '../src/report/html.js';
 import { junitReport } from '../src/report/junit.js';
 import { markdownReport } from '../src/report/markdown.js';
 import { rowProgressLines } from '../src/report/progress.js';
-import { tierResults } from '../src/rules/tiers.js';
 import { failure } from '../src/verdict.js';
 import { makeRow, makeTier, shopReport, shopScope } from './shop-report.js';
 
@@ -35,15 +34,6 @@ t.test('a failed row says how to accept it, only where that is reasonable', asyn
 });
 
 t.test('every report shows what qualifies its verdicts', async (t) => {
-  const tiers = tierResults({
-    verdict: 'passed',
-    tiers: [{ ...tier, isReached: null }],
-    completed: [],
-    client: makeRow('crash', false),
-    clientCauses: [],
-    direct: new Map(),
-    probesTiers: false,
-  });
   const object = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'db' } };
   const report: TestReport = {
     ...shopReport,
@@ -58,7 +48,6 @@ t.test('every report shows what qualifies its verdicts', async (t) => {
     cases: [
       makeRow('freeze.db', false, { accepted: [tier.workload] }),
       makeRow('crash.db', false, {
-        tiers,
         firstAttempt: failedBy('overload', { evidence: 'evidence/first' }),
       }),
       makeRow('drain', false, { verdict: 'skipped' }),
@@ -70,7 +59,7 @@ t.test('every report shows what qualifies its verdicts', async (t) => {
     'accepted',
     'while deployment/db is down',
     'traffic from api is unknown',
-    'passed (reach unknown; second attempt)',
+    'passed (second attempt)',
     'was overloaded',
     'evidence/first',
     'Edit db.yaml.',

@@ -49,8 +49,8 @@ t.test("a row leads with the application's state", async (t) => {
 t.test('a row shows the figures of the observer that decided it', async (t) => {
   const text = markdownReport(shopReport);
   t.match(text, /freeze.postgres .* 300\/600 .* FAILED \(direct probe\)/);
-  t.match(text, /drain .* 300\/600 .* FAILED \(direct probe: postgres; not reached: worker\)/);
-  t.match(text, /freeze.worker .* passed \(not reached\)/);
+  t.match(text, /drain .* 300\/600 .* FAILED \(direct probe: postgres\)/);
+  t.match(text, /freeze.worker .* UNDECIDED/);
   t.match(text, /freeze.api .* passed \|/);
   t.match(htmlReport(shopReport), /href="#freeze.redis"[^>]*>FAILED.*Direct probe of deployment\/redis/s);
 });

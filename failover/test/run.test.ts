@@ -1,16 +1,18 @@
 // Runs failover test cases against a fake cluster. `makeShopObjects()` has the workload under test (pod
 // web-0) and an unrelated workload with the same labels (pod mailer-0).
 
-import type { KubeObject, Pod } from '@kubelab/api';
+import { type KubeObject, localProvisioner, type Pod } from '@kubelab/api';
 import type { IncidentState } from '@kubelab/history/incidents';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import t from 'tap';
 import { findService } from '../src/client/observation-feed.js';
 import { ClusterSetup } from '../src/cluster/setup.js';
+import { CaseRun } from '../src/run/case.js';
 import { readSettledIncidents } from '../src/run/history.js';
 import { Installation } from '../src/run/installation.js';
 import { SetupJobs } from '../src/run/jobs.js';
 import { Targets } from '../src/run/targets.js';
+import { Survey } from '../src/scope/survey.js';
 import { labels, makeObject, makePod, makeShopObjects, runCase, withFakeSession } from './session.js';
 
 const killStepYaml = 'steps: [{ fault: { kind: kill, target: pod/any } }]';
@@ -190,6 +192,77 @@ t.test(
     ]);
   },
 );
+
+t.test('in an existing cluster, the test names its default class in its own PVCs only', async (t) => {
+  const makeClaim = (name: string, storageClassName?: string) => ({
+    metadata: { name },
+    spec: { accessModes: ['ReadWriteOnce'], storageClassName },
+  });
+  const volumes = [{ name: 'scratch', ephemeral: { volumeClaimTemplate: makeClaim('scratch') } }];
+  const application = [
+    { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...makeClaim('files') },
+    { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...makeClaim('static', '') },
+    {
+      apiVersion: 'apps/v1',
+      kind: 'StatefulSet',
+      metadata: { name: 'db' },
+      spec: {
+        template: { spec: { volumes } },
+        volumeClaimTemplates: [makeClaim('data'), makeClaim('log', 'gp3')],
+      },
+    },
+  ];
+  const makeDefaultClass = (provisioner: string) => ({
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name: 'own', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
+    provisioner,
+  });
+  for (const [name, ...classes] of [
+    ['kubelab-test-default'],
+    ['own', makeDefaultClass('ebs.csi.aws.com')],
+    ['own', makeDefaultClass(localProvisioner)],
+  ] as const) {
+    const testYaml = `${killStepYaml}\nmanifests: ${JSON.stringify([...classes, ...application])}`;
+    await withFakeSession({ objects: [], testYaml }, async (session, writes) => {
+      const access = { ...session.access, read: async () => ({ cluster: {} }) as KnownCluster };
+      const setup = new ClusterSetup({ ...session, access }, { isTemporary: false, command: '' });
+      const objects = JSON.stringify((await setup.prepare()).objects);
+      const classNames = [...objects.matchAll(/"storageClassName":"(.*?)"/g)].map((match) => match[1]);
+      t.strictSame(classNames, [name, '', name, name, 'gp3']);
+      t.match([objects, ...writes].join(), `"metadata":{"name":"${name}"`);
+      t.notMatch([objects, ...writes].join(), 'is-default-class');
+    });
+  }
+});
+
+function runWithSurvey(client: string) {
+  const testYaml = `${killStepYaml}\nclient: ${client}`;
+  const faultOverrides = { targets: ['default/web-0'] };
+  return withFakeSession(
+    { objects: makeShopObjects(), testYaml, faultOverrides },
+    async (session, writes) => {
+      const [row] = session.test.cases;
+      if (row === undefined) throw new Error('expected a case');
+      let writesBeforeSurvey: string[] | undefined;
+      const survey = new Survey(session, () => {
+        writesBeforeSurvey = [...writes];
+      });
+      return { ...(await new CaseRun(session, row, survey).run()), writesBeforeSurvey };
+    },
+  );
+}
+
+t.test('a scenario does not pass for a tier that neither its client nor a direct probe checks', async (t) => {
+  t.match(await runWithSurvey('{ image: app }'), {
+    verdict: 'undecided',
+    problems: [{ text: 'nothing checked deployment/web' }],
+  });
+});
+
+t.test('direct probes are chosen before a client with runsFor starts', async (t) => {
+  t.strictSame((await runWithSurvey('{ image: app, runsFor: 1m }')).writesBeforeSurvey, []);
+});
 
 t.test('a namespace that the manifests only use is neither changed nor deleted if it exists', (t) =>
   withFakeSession({ objects: [makeObject('Namespace/default')] }, async (session, writes) => {

@@ -151,7 +151,8 @@ export async function withFakeSession<T>(
   const writes: string[] = [];
   const respond = (method: string, path: string): [number, object] => {
     if (path.endsWith('/eviction')) return [429, { kind: 'Status', code: 429, message: 'budget' }];
-    if (method === 'POST') return [200, makeObject('Pod/any')];
+    if (method === 'POST')
+      return [200, makeObject(path.endsWith('/storageclasses') ? 'StorageClass/any' : 'Pod/any')];
     if (path.includes('kubelab-client')) {
       const state = writes.join().includes('{"activeDeadlineSeconds":1}')
         ? { terminated: { exitCode: 0 } }

@@ -1,6 +1,7 @@
 // Builds rows and a report like those of a shop whose client reaches only the frontend and the API.
 import type { CaseResult, Observation, TestReport, TierResult } from '../src/contract.js';
 import { faultOfRow, faultsOf, isExtendedFault, type SuiteFault } from '../src/row-table.js';
+import { directProblems, judgeUncheckedTiers } from '../src/rules/tiers.js';
 import type { Call, Decider, Scope, Tier } from '../src/scope/contract.js';
 import { failure, verdictOf } from '../src/verdict.js';
 
@@ -86,11 +87,12 @@ function shopRow(id: string, targets: readonly Tier[]): CaseResult {
     ({ workload, decidedBy }): TierResult =>
       decidedBy === 'direct'
         ? { workload, decidedBy, verdict: hasFailed ? 'failed' : 'passed', direct: observe(hasFailed) }
-        : { workload, decidedBy, verdict: decidedBy === 'none' ? 'unreached' : 'passed' },
+        : { workload, decidedBy, verdict: decidedBy === 'none' ? 'undecided' : 'passed' },
   );
-  const problems = tiers.flatMap(
-    ({ workload, direct }) => direct?.problems.map((problem) => ({ ...problem, tier: workload })) ?? [],
+  const problems = directProblems(
+    new Map(tiers.flatMap(({ workload, direct }) => (direct ? [[workload, direct]] : []))),
   );
+  if (problems.length === 0) problems.push(...judgeUncheckedTiers(targets));
   const sideEffects = id === 'crash.redis' ? ['worker restarted 2 times, and was down for 31 s.'] : [];
   return makeRow(id, false, {
     tiers,

@@ -66,7 +66,9 @@ const report: TestReport = {
     undecidedRow,
     makeRow('crash', false, { firstAttempt: undecidedRow }),
     makeRow('freeze', true, { problems: [failure('above the limit'), undecided('no read')] }),
-    ...shopReport.cases,
+    ...shopReport.cases
+      .filter(({ verdict }) => verdict !== 'undecided')
+      .map((row) => ({ ...row, tiers: row.tiers?.filter(({ decidedBy }) => decidedBy !== 'none') })),
   ],
   fixes: {
     patches: [],

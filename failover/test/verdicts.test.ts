@@ -11,6 +11,7 @@ import { describeSideEffects } from '../src/run/side-effects.js';
 import type { Decider, Tier } from '../src/scope/contract.js';
 import { describeProblem } from '../src/verdict.js';
 import { makeManifest } from './applications.js';
+import { withFakeSession } from './session.js';
 
 /** A state of the client, and its duration in seconds. */
 type Phase = readonly ['ok' | 'fail' | 'stall', number];
@@ -139,19 +140,16 @@ t.test('each tier gets the verdict of its own observer', async (t) => {
     ...[...direct.keys()].map((name) => makeTier(name, 'direct')),
     makeTier('udp', 'none'),
   ];
-  const verdicts = (probesTiers: boolean) =>
-    tierResults({
-      verdict: 'failed',
-      tiers,
-      completed: ['web', 'db', 'api'],
-      client,
-      clientCauses: [],
-      direct,
-      probesTiers,
-    }).map(({ verdict }) => verdict);
+  const verdicts = tierResults({
+    verdict: 'failed',
+    tiers,
+    completed: ['web', 'db', 'api'],
+    client,
+    clientCauses: [],
+    direct,
+  }).map(({ verdict }) => verdict);
   t.match(directProblems(direct).map(describeProblem).join(), /^db, probed directly: the probe still failed/);
-  t.strictSame(verdicts(true), ['passed', 'failed', 'passed', 'untested', 'undecided']);
-  t.equal(verdicts(false).at(-1), 'unreached');
+  t.strictSame(verdicts, ['passed', 'failed', 'passed', 'untested', 'undecided']);
   t.strictSame(
     judgeUncheckedTiers(tiers).map(({ verdict }) => verdict),
     ['undecided'],
@@ -203,7 +201,7 @@ t.test('a row that passes through a fallback says that the tier was down', async
   t.notMatch(describe('default/other-0'), /whole fault/);
 });
 
-t.test('with probeTiers, the load of the probe cannot add replicas', async (t) => {
+t.test('the load of a client cannot add replicas', async (t) => {
   const scaleTargetRef = { kind: 'Deployment', name: 'web' };
   const objects = [
     makeManifest('apps/v1/Deployment/web', { replicas: 3 }),
@@ -213,8 +211,13 @@ t.test('with probeTiers, the load of the probe cannot add replicas', async (t) =
       maxReplicas: 9,
     }),
   ];
-  const install = (probesTiers: boolean) =>
-    objects.map((object) => atMinimumScale(object, { objects, namespace: 'default', probesTiers }));
-  t.hasStrict(install(true), [{ spec: { replicas: 2 } }, { spec: { maxReplicas: 2 } }]);
-  t.strictSame(install(false), objects);
+  const install = (testYaml: string) =>
+    withFakeSession({ objects: [], testYaml }, async ({ test }) =>
+      objects.map((object) => atMinimumScale(object, { ...test, objects })),
+    );
+  t.hasStrict(await install('client: { http: "http://web/" }'), [
+    { spec: { replicas: 2 } },
+    { spec: { maxReplicas: 2 } },
+  ]);
+  t.strictSame(await install('steps: [{ sleep: 1s }]'), objects);
 });

@@ -32,8 +32,7 @@ export class DirectProbes {
     this.#targets = targets;
     this.logs = new Map(targets.map(({ name }) => [name, new ClientLog()]));
     // A quota has been raised for this pod. Without the pod, a rollout could use that room.
-    const fillsQuota =
-      session.test.probesTiers && session.test.objects.some(({ kind }) => kind === 'ResourceQuota');
+    const fillsQuota = session.test.objects.some(({ kind }) => kind === 'ResourceQuota');
     if (targets.length === 0 && !fillsQuota) return;
     const client = buildSpec(targets);
     this.#client = new RunningClient({ ...session, test: { ...session.test, client } }, client, node);

@@ -13,6 +13,7 @@ import {
   withoutInterrupts,
 } from '../session.js';
 import { excludeClientNode, hideFromTopology } from './client-node.js';
+import { withClassName, withoutDefaultMark } from './default-class.js';
 import { describeDifferences, hasShortTolerations, requireStrict } from './fidelity.js';
 import { isStorageClass, planStorage, withVolumeParameters } from './storage-plan.js';
 
@@ -86,13 +87,17 @@ export class ClusterSetup {
    */
   async prepare(): Promise<Session['test']> {
     const { test } = this.#session;
-    await this.#provideClasses();
+    const { isTemporary } = this.#options;
+    const defaultName = await this.#provideClasses();
+    const keepClusterDefault = (object: KubeObject): KubeObject =>
+      isStorageClass(object) ? withoutDefaultMark(object) : withClassName(object, defaultName);
     // The node that is reserved for the test's client must not affect where the application is scheduled.
-    const hasClientNode = test.client !== undefined && this.#options.isTemporary;
+    const hasClientNode = test.client !== undefined && isTemporary;
     if (hasClientNode) await hideFromTopology(this.#session);
     const adapt = (objects: readonly KubeObject[]): KubeObject[] =>
       objects
         .filter((object) => !isStorageClass(object) || !this.#createdClasses.has(object.metadata.name))
+        .map((object) => (isTemporary ? object : keepClusterDefault(object)))
         .map((object) => (hasClientNode ? excludeClientNode(object) : object));
     return { ...test, objects: adapt(test.objects), versions: mapVersions(test.versions, adapt) };
   }
@@ -117,7 +122,8 @@ export class ClusterSetup {
     });
   }
 
-  async #provideClasses(): Promise<void> {
+  /** Returns the class for the test's PVCs that name none. */
+  async #provideClasses(): Promise<string> {
     const { access, api, test, progress, warn } = this.#session;
     const { containers: isCompose } = (await access.read()).cluster;
     const existingObjects: KubeObject[] = [];
@@ -135,7 +141,7 @@ export class ClusterSetup {
     }
     const { isTemporary } = this.#options;
     const objects = allObjectsOf(test);
-    const { classes, sharedClasses } = planStorage({ ...test, objects }, existingObjects, {
+    const { classes, sharedClasses, defaultName } = planStorage({ ...test, objects }, existingObjects, {
       nodesShareFiles: !isCompose,
       isTemporary,
     });
@@ -152,6 +158,7 @@ export class ClusterSetup {
     }
     for (const name of isCompose ? sharedClasses : [])
       warn(`In Compose, pods that share a PVC of StorageClass ${name} have to run on the same node.`);
+    return defaultName;
   }
 
   async #deleteClass(name: string): Promise<void> {

@@ -3,8 +3,8 @@ import { diskDriver } from '@kubelab/api/machine-disks';
 import { isRecord, listOf, valueAt } from '@kubelab/world/helpers';
 import type { FailoverTest, VolumeType } from '../contract.js';
 import { builtInKind } from '../file/manifests.js';
+import { classAnnotation, defaultAnnotation, isDefaultClass } from './default-class.js';
 
-const defaultAnnotation = 'storageclass.kubernetes.io/is-default-class';
 const defaultClass = 'kubelab-test-default';
 const builtInProvisioners = [diskDriver, localProvisioner, 'kubernetes.io/no-provisioner'];
 /**
@@ -25,6 +25,8 @@ export interface StoragePlan {
   readonly classes: readonly StorageClass[];
   /** Classes used by ReadWriteMany or ReadOnlyMany PVCs, which kubelab's single-node disks cannot serve. */
   readonly sharedClasses: readonly string[];
+  /** The class for the test's PVCs that name none. It is the default class only in a temporary cluster. */
+  readonly defaultName: string;
 }
 
 export const isStorageClass = (object: KubeObject): object is KubeObject & StorageClass =>
@@ -41,10 +43,7 @@ export function planStorage(
 ): StoragePlan {
   const allObjects = [...objects, ...existingObjects];
   const manifestClasses = objects.filter(isStorageClass);
-  const manifestDefault = manifestClasses.find(
-    ({ metadata }) => metadata.annotations?.[defaultAnnotation] === 'true',
-  );
-  const defaultName = manifestDefault?.metadata.name ?? defaultClass;
+  const defaultName = manifestClasses.find(isDefaultClass)?.metadata.name ?? defaultClass;
   const claims = objects.flatMap(pvcRequestsOf);
   const typeByClass = new Map(Object.entries(storage?.classes ?? {}));
   if (storage?.default !== undefined) typeByClass.set(defaultName, storage.default);
@@ -52,7 +51,7 @@ export function planStorage(
     ...claims.map(({ className }) => className ?? defaultName),
     ...manifestClasses.map(({ metadata }) => metadata.name),
     // An operator may create PVCs.
-    ...(objects.some((object) => builtInKind(object) === undefined) ? [defaultName] : []),
+    ...(isTemporary && objects.some((object) => builtInKind(object) === undefined) ? [defaultName] : []),
   ]);
   const sharedClasses: string[] = [];
   for (const name of classNames) {
@@ -77,12 +76,13 @@ export function planStorage(
       // Until a PVC that waits for its first consumer is bound, all of its pods go to that consumer's node.
       const defaultMode = type === 'local' && !isShared ? 'WaitForFirstConsumer' : 'Immediate';
       return {
-        ...buildStorageClass(name, type, name === defaultName),
+        ...buildStorageClass(name, type, isTemporary && name === defaultName),
         volumeBindingMode: declaredMode ?? defaultMode,
         ...(isShared && { parameters: { shared: 'true' } }),
       };
     }),
     sharedClasses,
+    defaultName,
   };
 }
 
@@ -160,7 +160,7 @@ function findPvcRequests(value: unknown): PvcRequest[] {
   const spec = valueAt(value, 'spec', 'accessModes') ? value.spec : value;
   const modes = listOf(valueAt(spec, 'accessModes'));
   const className = [
-    valueAt(value, 'metadata', 'annotations', 'volume.beta.kubernetes.io/storage-class'),
+    valueAt(value, 'metadata', 'annotations', classAnnotation),
     valueAt(spec, 'storageClassName'),
     valueAt(spec, 'storageClass'),
   ].find((name) => typeof name === 'string');

@@ -10,7 +10,7 @@ import { hooksOf, parseRendered } from '../file/manifests.js';
 import { atMinimumScale } from '../install/autoscalers.js';
 import type { VersionSources } from '../install/contract.js';
 import { type HelmCall, runHelm } from '../install/helm.js';
-import { findCounterpart, titleOf, withDefaultNamespace } from '../install/objects.js';
+import { findCounterpart, titleOf } from '../install/objects.js';
 import { withProbeQuota } from '../install/quota.js';
 import { awaitSetup } from '../install/setup-wait.js';
 import { objectsWithoutCrd } from '../install/unknown-kinds.js';
@@ -74,10 +74,7 @@ export class HelmRelease {
     } finally {
       for (const object of [...objects, ...listHooks(changes)]) await this.#installation.adopt(object);
     }
-    if (operation === 'install') {
-      this.#firstObjects = objects;
-      await this.#scaleToMinimum(objects);
-    }
+    if (operation === 'install') this.#firstObjects = objects;
     return objects;
   }
 
@@ -100,19 +97,9 @@ export class HelmRelease {
       const patch = findCounterpart(patched, original, test.namespace);
       const placed = patch ? { ...original, spec: patch.spec } : excludeClientNode(original);
       const object = withLongTtl(withProbeQuota(placed, test));
-      objects.push(test.probesTiers ? atMinimumScale(object, test) : object);
+      objects.push(atMinimumScale(object, test));
     }
     return objects;
-  }
-
-  /** Helm must not own a number of replicas that an autoscaler may change, or its next update conflicts. */
-  async #scaleToMinimum(objects: readonly KubeObject[]): Promise<void> {
-    const { api, test } = this.#session;
-    for (const object of objects.map((item) => withDefaultNamespace(item, test.namespace))) {
-      const replicas = valueAt(atMinimumScale(object, test), 'spec', 'replicas');
-      if (replicas !== valueAt(object, 'spec', 'replicas'))
-        await api.for(await resolveKind(api, object)).patch(object.metadata, 'merge', { spec: { replicas } });
-    }
   }
 
   /** While Helm waits for a hook, provides the hook's images, and gives up as for any other setup step. */

@@ -212,12 +212,6 @@ export const suiteFormat = section({
 export const testFormat = section({
   title: text('The name in reports.'),
   strict: withDefault(booleanField("Run in a strict cluster, which has Kubernetes' timing."), false),
-  probeTiers: withDefault(
-    booleanField(
-      'Tiers that the client does not reach are probed directly or are undecided. Autoscalers are held at their minimum.',
-    ),
-    false,
-  ),
   cluster: {
     schema: clusterFormat.schema('The temporary cluster, as for kubelab up --config.'),
     read: mapOf,

@@ -133,7 +133,6 @@ async function readSetup(folder: TestFolder, root: YamlMap, file: string, option
     isExtended,
     ...(faults.some(isVersionFault) && (await readVersions(manifests, namespace, readList))),
     isStrict,
-    probesTiers: testFormat.read(root, 'probeTiers'),
     cluster: clusterOf(root, folder.path, isStrict),
     storage: readStorage(root),
     images: await readImages(folder, root),

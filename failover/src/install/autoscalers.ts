@@ -9,21 +9,21 @@ export function autoscalersOf(objects: readonly KubeObject[]): KubeObject[] {
 
 /**
  * Starts an autoscaled workload at `minReplicas`, the size of an idle application, unless it sets `replicas`.
- * With `probeTiers`, it is always held there, because the probe's own load could otherwise add the replica
+ * A test with a client always holds it there, because the test's own load could otherwise add the replica
  * that makes a row pass. Other objects are returned unchanged.
  */
 export function atMinimumScale(
   object: KubeObject,
-  { objects, namespace, probesTiers }: Pick<FailoverTest, 'objects' | 'namespace' | 'probesTiers'>,
+  { objects, namespace, client }: Pick<FailoverTest, 'objects' | 'namespace' | 'client'>,
 ): KubeObject {
   const withCount = (field: string, count: unknown): KubeObject => ({
     ...object,
     spec: { ...propertiesOf(object.spec), [field]: count },
   });
   if (object.kind === 'HorizontalPodAutoscaler')
-    return probesTiers ? withCount('maxReplicas', valueAt(object, 'spec', 'minReplicas') || 1) : object;
+    return client ? withCount('maxReplicas', valueAt(object, 'spec', 'minReplicas') || 1) : object;
   const replicas = valueAt(object, 'spec', 'replicas');
-  if (replicas !== undefined && !probesTiers) return object;
+  if (replicas !== undefined && client === undefined) return object;
   // An autoscaler ignores a workload that is scaled to zero.
   if (!object.apiVersion.startsWith('apps/') || replicas === 0) return object;
   const manifests = { objects, namespace };

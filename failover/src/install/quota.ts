@@ -37,15 +37,13 @@ export function probeResources(
 }
 
 /** Raises a quota by what the probe uses. Otherwise the probe could use up the quota that a rollout needs. */
-export function withProbeQuota(
-  object: KubeObject,
-  { objects, namespace, client, probesTiers }: FailoverTest,
-): KubeObject {
+export function withProbeQuota(object: KubeObject, { objects, namespace, client }: FailoverTest): KubeObject {
   const isInTestNamespace = (item: KubeObject): boolean =>
     withDefaultNamespace(item, namespace).metadata.namespace === namespace;
   const [quota] = ofKind([object], 'ResourceQuota').filter(isInTestNamespace);
-  const probeCount = Number(client?.probe !== undefined) + Number(probesTiers === true);
-  if (!quota?.spec?.hard || probeCount === 0) return object;
+  if (!quota?.spec?.hard || client === undefined) return object;
+  // One pod runs the direct probes, and another one a built-in client.
+  const probeCount = client.probe === undefined ? 1 : 2;
   const scopes = quota.spec.scopes ?? [];
   if (quota.spec.scopeSelector || !scopes.every((scope) => ['Terminating', 'NotBestEffort'].includes(scope)))
     return object;

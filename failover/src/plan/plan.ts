@@ -87,7 +87,6 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
   const plan = {
     title: entries[0]?.service.metadata.name,
     strict: true,
-    probeTiers: true,
     ...(namespace !== 'default' && { namespace }),
     manifests: listManifests(selectedSources),
     ...(previous && { upgradeFrom: listManifests(previous.selectedSources) }),

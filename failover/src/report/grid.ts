@@ -3,16 +3,14 @@ import { element, type Markup } from '@kubelab/history/incident-markup';
 import type { CaseResult, TestReport, TierResult } from '../contract.js';
 import { shortName } from './scope.js';
 
-type CellVerdict = TierResult['verdict'] | 'accepted' | 'unmeasured' | 'inapplicable';
+type CellVerdict = TierResult['verdict'] | 'accepted' | 'inapplicable';
 
 const verdictLabels: Readonly<Record<CellVerdict, string>> = {
   accepted: 'accepted',
   inapplicable: 'does not apply',
-  unmeasured: 'reach unknown',
   passed: 'passed',
   failed: 'FAILED',
   undecided: 'UNDECIDED',
-  unreached: 'not reached',
   untested: 'not tested',
 };
 
@@ -68,10 +66,6 @@ function cellMarkup(workload: string, rows: readonly CaseResult[]): Markup {
   return element('td', {}, ...(links.length === 0 ? ['-'] : links));
 }
 
-function cellVerdict(
-  { workload, verdict, isReachUnknown }: TierResult,
-  accepted: readonly string[],
-): CellVerdict {
-  if (accepted.includes(workload)) return 'accepted';
-  return verdict === 'passed' && isReachUnknown ? 'unmeasured' : verdict;
+function cellVerdict({ workload, verdict }: TierResult, accepted: readonly string[]): CellVerdict {
+  return accepted.includes(workload) ? 'accepted' : verdict;
 }

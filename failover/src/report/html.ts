@@ -67,7 +67,7 @@ const styles = `
 .verdict-passed { color: var(--good); font-weight: 600; }
 .verdict-failed, .verdict-undecided { color: var(--bad); font-weight: 600; }
 td[class^="verdict-"] { white-space: normal; }
-.case-note, .verdict-accepted, .verdict-unreached { color: var(--warn); }
+.case-note, .verdict-accepted { color: var(--warn); }
 `;
 
 /** Renders a failover test report as a single HTML file that needs no network and no scripts. */
@@ -165,11 +165,8 @@ function chartsMarkup(result: CaseResult): Markup[] {
   });
 }
 
-function verdictClass({ verdict, tiers = [], accepted }: CaseResult): string {
-  if (accepted) return 'verdict-accepted';
-  const isUnchecked =
-    verdict === 'passed' && tiers.some((tier) => tier.verdict === 'unreached' || tier.isReachUnknown);
-  return `verdict-${isUnchecked ? 'unreached' : verdict}`;
+function verdictClass({ verdict, accepted }: CaseResult): string {
+  return `verdict-${accepted ? 'accepted' : verdict}`;
 }
 
 function renderRow(result: CaseResult): Markup {

@@ -73,21 +73,9 @@ function verdictText(
   probedTier: TierResult | undefined,
 ): string {
   if (notApplicable !== undefined) return 'does not apply';
-  const remark = (text: string, subjects: readonly TierResult[]): string[] => {
-    if (subjects.length === 0) return [];
-    const names = subjects.map(({ workload }) => shortName(workload, tiers)).join(', ');
-    return [subjects.length === tiers.length ? text : `${text}: ${names}`];
-  };
+  const probedName = probedTier && tiers.length > 1 ? `: ${shortName(probedTier.workload, tiers)}` : '';
   const remarks = [
-    ...remark('direct probe', probedTier?.direct ? [probedTier] : []),
-    ...remark(
-      'not reached',
-      tiers.filter((tier) => tier.verdict === 'unreached'),
-    ),
-    ...remark(
-      'reach unknown',
-      tiers.filter((tier) => verdict === 'passed' && tier.isReachUnknown),
-    ),
+    ...(probedTier?.direct ? [`direct probe${probedName}`] : []),
     ...(firstAttempt ? ['second attempt'] : []),
   ];
   const passedWord = accepted ? 'accepted' : 'passed';

@@ -53,23 +53,18 @@ interface RowOutcome extends Pick<CaseResult, 'verdict'> {
   readonly client: Observation;
   readonly clientCauses: readonly Cause[];
   readonly direct: ReadonlyMap<string, Observation>;
-  readonly probesTiers: boolean;
 }
 
 export function tierResults(row: RowOutcome): TierResult[] {
-  const hasNoticedFault = row.tiers.length === 1 && Boolean(row.client.figures?.errorRate);
   return row.tiers.map((tier) => ({
     workload: tier.workload,
     decidedBy: tier.decidedBy,
     verdict: tierVerdict(tier, row),
     direct: row.direct.get(tier.workload),
-    ...(tier.decidedBy === 'client' &&
-      tier.isReached === null &&
-      !hasNoticedFault && { isReachUnknown: true }),
   }));
 }
 
-function tierVerdict({ workload, id, decidedBy }: Tier, row: RowOutcome): TierResult['verdict'] {
+function tierVerdict({ workload, id, decidedBy, isTargeted }: Tier, row: RowOutcome): TierResult['verdict'] {
   const verdicts: Verdict[] = [];
   const direct = row.direct.get(workload);
   if (decidedBy !== 'client') verdicts.push(direct ? verdictOf(direct.problems) : 'undecided');
@@ -82,7 +77,7 @@ function tierVerdict({ workload, id, decidedBy }: Tier, row: RowOutcome): TierRe
 
   const verdict = combineVerdicts(verdicts);
   if (verdict === 'failed') return verdict;
-  if (decidedBy === 'none') return row.probesTiers ? verdict : 'unreached';
+  if (decidedBy === 'none') return isTargeted ? verdict : 'untested';
   if (row.verdict === 'passed') return 'passed';
   return row.tiers.length === 1 || row.completed.includes(workload) ? verdict : 'untested';
 }

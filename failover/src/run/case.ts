@@ -106,7 +106,7 @@ export class CaseRun {
 
   /** Rejects if the setup fails, and after Ctrl-C. Without `changes`, no downtime is observed or excused. */
   async run(changes?: ExtendedTools['changes']): Promise<RowResult> {
-    const { client, probesTiers } = this.#session.test;
+    const { client } = this.#session.test;
     const fromMs = this.#nowMs();
     const { allowedDowntime = [] } = this.#case;
     this.#changes = changes ?? this.#changes;
@@ -128,7 +128,7 @@ export class CaseRun {
             ),
       );
     const problems = [...this.clientObservation.problems, ...directProblems(this.direct)];
-    if (probesTiers && problems.length === 0 && !this.#findings.notApplicable)
+    if (problems.length === 0 && !this.#findings.notApplicable)
       problems.push(...judgeUncheckedTiers(this.#tiers.filter(({ isTargeted }) => isTargeted)));
     const verdict = verdictOf(problems);
     const downtimes = this.#allowance?.downtimes;
@@ -169,7 +169,6 @@ export class CaseRun {
   }
 
   tierResults(verdict: CaseResult['verdict'], clientCauses: readonly Cause[]): TierResult[] {
-    const { test } = this.#session;
     return tierResults({
       verdict,
       clientCauses,
@@ -177,7 +176,6 @@ export class CaseRun {
       client: this.clientObservation,
       direct: this.direct,
       completed: this.#tiersOf(this.#findings.completed).map(({ workload }) => workload),
-      probesTiers: test.probesTiers === true,
     });
   }
 
@@ -249,8 +247,8 @@ export class CaseRun {
         ? testCase.scenario.steps.some((step) => step.do === 'fault' && step.text.includes(node))
         : node === victim?.spec?.nodeName;
     await awaitLivenessProbes(this.#session, testCase);
-    await this.#survey?.measureWithoutClient();
     const client = new RunningClient(this.#session, spec, await chooseClientNode(this.#session, isAtRisk));
+    await this.#survey?.measureWithoutClient(client);
     try {
       const redact = this.#session.secrets.maskOutput;
       // Both must settle before the cleanup, which could otherwise miss a pod.

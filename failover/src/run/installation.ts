@@ -71,7 +71,7 @@ export class Installation {
    * may keep volumes, and a Job may fail if it finds the data of its earlier run.
    */
   get isPerRow(): boolean {
-    const { probesTiers, objects, workloads } = this.#session.test;
+    const { objects, workloads } = this.#session.test;
     const has = (kind: string): boolean => objects.some((object) => object.kind === kind);
     const keepsData =
       has('PersistentVolume') ||
@@ -80,8 +80,7 @@ export class Installation {
 
     return (
       this.#isTemporary ||
-      (probesTiers === true &&
-        workloads.every((item) => !isOperated(item) && this.#isCreated({ ...item, kind: kindInfo(item) })))
+      workloads.every((item) => !isOperated(item) && this.#isCreated({ ...item, kind: kindInfo(item) }))
     );
   }
 

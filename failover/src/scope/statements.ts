@@ -46,17 +46,14 @@ function describeClient({ client }: FailoverTest): string[] {
 }
 
 function listAssumptions(test: FailoverTest, { isTemporary, reinstalls }: RunFacts): string[] {
-  const { objects, cluster, client, probesTiers, cases } = test;
+  const { objects, cluster, client, cases } = test;
   const plansNodes = isTemporary && client !== undefined && cluster.nodes === undefined;
   const domainKeys = new Set(
     objects
       .filter(isWorkload)
       .flatMap((object) => topologyKeysOf(podTemplateOf(object).spec ?? { containers: [] }).apart),
   );
-  const autoscalers =
-    probesTiers && (isTemporary || reinstalls)
-      ? autoscalersOf(objects).map(({ metadata }) => metadata.name)
-      : [];
+  const autoscalers = client ? autoscalersOf(objects).map(({ metadata }) => metadata.name) : [];
   const groups = plansNodes ? podGroupsOf(objects, test.namespace) : [];
   const clusterSentences = [
     ...groups.map((group) => describeNeededNodes(group, groups)),

@@ -43,10 +43,13 @@ export class Survey {
     this.#onComplete = onComplete;
   }
 
-  async measureWithoutClient(): Promise<void> {
-    // The measurement would use up the time of a client that exits by itself.
-    if (this.isComplete || this.#session.test.client?.runsForMs !== undefined) return;
+  /** Call this before the client starts. */
+  async measureWithoutClient(client: RunningClient): Promise<void> {
+    if (this.isComplete) return;
     const inventory = await readInventory(this.#session);
+    // A measurement, or the search for direct probes, would use up the time of a client that exits by itself.
+    if (this.#session.test.client?.runsForMs !== undefined)
+      return this.#complete({ inventory, ...(await this.#measureGraph(inventory, client)) }, client);
     const workloads = new Set(inventory.members.map(({ workload }) => workload));
     if (workloads.size === 1 && this.#entryBackends(inventory).flat().length > 0) return;
     this.#session.progress('measuring the traffic without and with the client');
@@ -58,7 +61,6 @@ export class Survey {
    * throughout, and is repeated otherwise.
    */
   async measureWithClient(client: RunningClient, awaitHealth: () => Promise<void>): Promise<void> {
-    const { test } = this.#session;
     const { operations } = client.log;
     await pollUntilClear(
       this.#session,
@@ -75,10 +77,17 @@ export class Survey {
     if (health.status === 'rejected') throw health.reason;
     if (early.status === 'rejected') throw early.reason;
     const hasWorked = operations.every(({ outcome }) => outcome === 'ok');
-    const { inventory, graph, unobserved } = (hasWorked && early.value) || (await measure());
+    await this.#complete((hasWorked && early.value) || (await measure()), client);
+  }
+
+  async #complete(
+    { inventory, graph, unobserved }: { inventory: Inventory; graph: CallGraph; unobserved: string[] },
+    client: RunningClient,
+  ): Promise<void> {
+    const { test } = this.#session;
     const running = await listRunningWorkloads(this.#session);
-    let tiers = this.#listTiers(inventory, graph, running);
-    if (test.probesTiers) tiers = await this.#addDirectProbes(tiers, { inventory, graph, client, running });
+    const measuredTiers = this.#listTiers(inventory, graph, running);
+    const tiers = await this.#addDirectProbes(measuredTiers, { inventory, graph, client, running });
     const names = [clientName, ...tiers.map(({ workload }) => workload)];
     const unreached = tiers.filter(({ isTargeted, isReached }) => isTargeted && isReached === false);
     this.reach = {
@@ -150,9 +159,12 @@ export class Survey {
         isReached: graph.isReached(workload),
         isTargeted: isAmong({ workload, partOf }, targeted),
       };
-      if (tier.isReached ?? (tier.isTargeted && !test.probesTiers)) return { ...tier, decidedBy: 'client' };
-      const reason = tier.isTargeted ? 'the scenario does not set probeTiers' : 'the test does not target it';
-      return { ...tier, decidedBy: 'none', reason };
+      if (tier.isReached) return { ...tier, decidedBy: 'client' };
+      return {
+        ...tier,
+        decidedBy: 'none',
+        ...(!tier.isTargeted && { reason: 'the test does not target it' }),
+      };
     });
   }
 

@@ -78,7 +78,6 @@ export const scenarioFields = ['title', 'goal', 'look', 'steps', 'verdict', 'tab
 /** The extra fields of a failover test. The CLI processes them, with the user's own permissions. */
 export const failoverFields = [
   'strict',
-  'probeTiers',
   'allowDowntime',
   'cluster',
   'storage',

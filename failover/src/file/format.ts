@@ -238,6 +238,10 @@ export const testFormat = section({
   workload: textOrList(
     'One or more of deployment/NAME, statefulset/NAME, daemonset/NAME, a custom resource as KIND/NAME, and a label selector.',
   ),
+  probeTiers: oneOf(
+    [true],
+    'Tiers that the client does not reach are probed directly. This is always the case.',
+  ),
   client: {
     schema: {
       ...clientFormat.schema('The client that runs during the faults.'),

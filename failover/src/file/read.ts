@@ -118,6 +118,7 @@ async function readSetup(folder: TestFolder, root: YamlMap, file: string, option
     if (options.isNewCluster) rejectMistakes(manifests);
     return manifests;
   };
+  testFormat.read(root, 'probeTiers');
   const faults = chooseFaults(root, options);
   const isExtended = faults.some(isExtendedFault);
   const manifests = await readList('manifests');

@@ -54,7 +54,7 @@ export const tunings = [
     value: '[true|false]',
     variable: 'KUBELAB_STRICT',
     helpText:
-      "use Kubernetes' timeouts and endpoint propagation, choose endpoints at random, and never retry",
+      "use Kubernetes' timeouts and endpoint propagation, and choose endpoints at random",
     defaultValue: false,
     parse: parseBoolean,
   },

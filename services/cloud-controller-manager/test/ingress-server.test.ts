@@ -45,7 +45,11 @@ async function startIngress(
         '/dead': { backends: [{ host: '127.64.9.9', port, name: 'web-0' }, liveBackend] },
         '/two': { backends: [liveBackend, liveBackend] },
         '/empty': { backends: [] },
-        '/denied': { backends: [], deniedBackend: liveBackend },
+        '/denied': { isDenied: () => true },
+        '/half-denied': {
+          backends: [{ ...liveBackend, name: 'web-0' }, liveBackend],
+          isDenied: ({ name }) => name === 'web-0',
+        },
       };
       return {
         service: 'default/web',
@@ -86,6 +90,13 @@ t.test('each request is counted for its Service, and recorded with its backend',
   );
   // The denied request also counts as failed.
   t.strictSame(totals, [1, 3, 1]);
+});
+
+t.test('a backend that a NetworkPolicy blocks gets its share of the requests, which fail', async (t) => {
+  const url = `http://${host}:${await startIngress(t)}/half-denied`;
+  const statuses: number[] = [];
+  while (statuses.length < 4) statuses.push((await fetch(url, { method: 'HEAD' })).status);
+  t.strictSame(statuses, [502, 200, 502, 200]);
 });
 
 t.test('a request that offers HTTP/2 is served with HTTP/1.1', async (t) => {

@@ -22,11 +22,8 @@ export interface Route {
   /** The rule's host and path. */
   readonly rule: string;
   readonly backends: readonly Backend[];
-  /**
-   * Set if NetworkPolicies deny connections to every backend: one denied backend, to show in the request's
-   * trace.
-   */
-  readonly deniedBackend?: Backend | undefined;
+  /** Whether NetworkPolicies deny connections to the backend. Such a backend still gets its turn. */
+  readonly isDenied?: (backend: Backend) => boolean;
   /** Describes the verdict of the NetworkPolicies. */
   readonly describePolicy?: (backend: Backend) => string;
 }

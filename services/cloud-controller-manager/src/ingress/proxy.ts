@@ -136,14 +136,12 @@ export class IngressProxy {
     if (target === undefined) return undefined;
     const key = `${target.namespace}/${target.service}`;
     const service = this.#context.informer<Service>(serviceKind).get(key);
-    const allBackends = resolveBackends(service, this.#slicesByService.get(key), target.port);
-    const allowedBackends = allBackends.filter((backend) => this.#evaluatePolicies(backend)?.allowed ?? true);
     return {
       service: key,
       ingress: target.ingress,
       rule: target.rule,
-      backends: allowedBackends,
-      deniedBackend: allowedBackends.length === 0 ? allBackends[0] : undefined,
+      backends: resolveBackends(service, this.#slicesByService.get(key), target.port),
+      isDenied: (backend) => this.#evaluatePolicies(backend)?.allowed === false,
       describePolicy: (backend) => verdictText(this.#evaluatePolicies(backend)),
     };
   }

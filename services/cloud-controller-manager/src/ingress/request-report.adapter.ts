@@ -17,6 +17,8 @@ import type { Backend, Route } from './backends.js';
 export interface RequestReport {
   backendFailed(backend: Backend, error: unknown): void;
   backendResponded(backend: Backend, status: number): void;
+  /** A NetworkPolicy denies connections to the chosen backend, so the controller responded with this status. */
+  backendDenied(backend: Backend, status: number): void;
   /** No backend handled the request, so the Ingress controller responded with this status. */
   requestRejected(status: number): void;
   /** `isComplete`: the whole response was sent. */
@@ -71,10 +73,11 @@ export class RequestReporter {
         recordAttempt(backend, 'connected');
         recordOutcome('succeeded', status);
       },
-      requestRejected: (status) => {
-        if (route?.deniedBackend !== undefined) recordAttempt(route.deniedBackend, 'denied');
-        recordOutcome(route?.deniedBackend === undefined ? 'failed' : 'denied', status);
+      backendDenied: (backend, status) => {
+        recordAttempt(backend, 'denied');
+        recordOutcome('denied', status);
       },
+      requestRejected: (status) => recordOutcome('failed', status),
       responseClosed: (isComplete) => {
         // The trace counts from the client's point of view: the bytes that this socket read were sent by the
         // client.

@@ -12,9 +12,9 @@ import type { Duplex } from 'node:stream';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { type Address, rejectUnreadableRequests } from '@kubelab/world';
 import { createProxyServer } from 'httpxy';
-import type { Route } from './backends.js';
+import type { Backend, Route } from './backends.js';
 import type { Certificate } from './certificates.js';
-import type { RequestReporter } from './request-report.adapter.js';
+import type { RequestReport, RequestReporter } from './request-report.adapter.js';
 import { RoundRobin } from './round-robin.js';
 
 /** The maximum number of connections per port. The server closes any further connection. */
@@ -140,13 +140,11 @@ export class IngressServer {
 
   async #proxyRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const route = this.#routeRequest(request);
-    const errorResponse = findRoutingError(route);
     const report = this.#options.reports.start(request, route);
     response.once('close', () => report.responseClosed(response.writableFinished));
-    const backend = route && this.#roundRobin.next(route.service, route.backends);
-    if (errorResponse !== undefined || backend === undefined) {
-      report.requestRejected((errorResponse ?? notFound).code);
-      sendError(response, errorResponse ?? notFound);
+    const backend = this.#chooseBackend(route, report);
+    if ('code' in backend) {
+      sendError(response, backend);
       return;
     }
     this.#statusListeners.set(request, (status) => report.backendResponded(backend, status));
@@ -165,13 +163,11 @@ export class IngressServer {
 
   async #proxyWebSocket(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     const route = this.#routeRequest(request);
-    const errorResponse = findRoutingError(route);
-    const target = route && this.#roundRobin.next(route.service, route.backends);
     const report = this.#options.reports.start(request, route);
     socket.once('close', () => report.responseClosed(true));
-    if (errorResponse !== undefined || target === undefined) {
-      const { code, text } = errorResponse ?? notFound;
-      report.requestRejected(code);
+    const target = this.#chooseBackend(route, report);
+    if ('code' in target) {
+      const { code, text } = target;
       socket.end(`HTTP/1.1 ${code} ${text}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`);
       return;
     }
@@ -183,6 +179,22 @@ export class IngressServer {
       report.requestRejected(badGateway.code);
       socket.destroy();
     }
+  }
+
+  /**
+   * Chooses among all backends, because a real Ingress controller does not know which of them a NetworkPolicy
+   * blocks. If the request cannot be forwarded, reports that and returns the response.
+   */
+  #chooseBackend(route: Route | undefined, report: RequestReport): Backend | ErrorResponse {
+    const backend = route && this.#roundRobin.next(route.service, route.backends);
+    if (backend === undefined) {
+      const errorResponse = route === undefined ? notFound : serviceUnavailable;
+      report.requestRejected(errorResponse.code);
+      return errorResponse;
+    }
+    if (route?.isDenied?.(backend) !== true) return backend;
+    report.backendDenied(backend, deniedByPolicy.code);
+    return deniedByPolicy;
   }
 
   /** Finds the route, and removes the client's X-Forwarded-* headers, which could be spoofed. */
@@ -261,16 +273,11 @@ interface ErrorResponse {
 
 const notFound: ErrorResponse = { code: 404, text: 'Not Found' };
 const badGateway: ErrorResponse = { code: 502, text: 'Bad Gateway' };
+const serviceUnavailable: ErrorResponse = { code: 503, text: 'Service Unavailable' };
 const deniedByPolicy: ErrorResponse = {
   ...badGateway,
-  reason: 'a NetworkPolicy forbids connections from the ingress controller to the pods of this Service',
+  reason: 'a NetworkPolicy forbids connections from the ingress controller to the chosen pod of this Service',
 };
-
-function findRoutingError(route: Route | undefined): ErrorResponse | undefined {
-  if (route === undefined) return notFound;
-  if (route.deniedBackend !== undefined) return deniedByPolicy;
-  return route.backends.length === 0 ? { code: 503, text: 'Service Unavailable' } : undefined;
-}
 
 function sendError(response: ServerResponse, { code, text, reason }: ErrorResponse): void {
   response.writeHead(code, { 'content-type': 'text/plain; charset=utf-8' });

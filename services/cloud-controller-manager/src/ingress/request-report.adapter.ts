@@ -17,7 +17,7 @@ import type { Backend, Route } from './backends.js';
 export interface RequestReport {
   backendFailed(backend: Backend, error: unknown): void;
   backendResponded(backend: Backend, status: number): void;
-  /** A NetworkPolicy denies connections to the chosen backend, so the controller responded with this status. */
+  /** A NetworkPolicy blocks the chosen backend, so the Ingress controller responded with this status. */
   backendDenied(backend: Backend, status: number): void;
   /** No backend handled the request, so the Ingress controller responded with this status. */
   requestRejected(status: number): void;

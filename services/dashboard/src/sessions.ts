@@ -1,4 +1,4 @@
-import { createHmac, timingSafeEqual } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHmac, timingSafeEqual } from 'node:crypto';
 import type { Identity, World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { type SignOuts, sessionTtlMs } from './sign-outs.js';
@@ -6,11 +6,14 @@ import { type SignOuts, sessionTtlMs } from './sign-outs.js';
 /** A sign-in link from the terminal expires after this time. The user can request another. */
 const tokenTtlMsDefault = 5 * 60_000;
 const tokensMax = 100;
+const ivBytes = 16;
 
 /** The user of a sign-in link or a session. */
 export interface SessionUser extends Identity {
   /** When the credential that signed the user in expires. The session ends then at the latest. */
   readonly credentialUntilMs?: number;
+  /** The Kubernetes token that signed the user in. The session ends when the API rejects it. */
+  readonly bearerToken?: string;
 }
 
 export interface Sessions {
@@ -44,6 +47,18 @@ export function createSessions(
   const signingKey = createHmac('sha256', secret)
     .update('kubelab dashboard session, kept by its origin')
     .digest();
+  // The Kubernetes token is encrypted, because it would outlast a sign-out. The signature covers the result.
+  const encryptionKey = createHmac('sha256', secret).update('kubelab dashboard token encryption').digest();
+  const encrypt = (token: string) => {
+    const iv = world.random.bytes(ivBytes);
+    const cipher = createCipheriv('aes-256-ctr', encryptionKey, iv);
+    return Buffer.concat([iv, cipher.update(token), cipher.final()]).toString('base64url');
+  };
+  const decrypt = (text: string) => {
+    const bytes = Buffer.from(text, 'base64url');
+    const decipher = createDecipheriv('aes-256-ctr', encryptionKey, bytes.subarray(0, ivBytes));
+    return Buffer.concat([decipher.update(bytes.subarray(ivBytes)), decipher.final()]).toString();
+  };
   const tokens = new Map<string, { readonly identity: SessionUser; readonly untilMs: number }>();
   const sign = (encodedPayload: string) =>
     createHmac('sha256', signingKey).update(encodedPayload).digest('base64url');
@@ -55,7 +70,9 @@ export function createSessions(
     const payload: unknown = JSON.parse(Buffer.from(encodedPayload, 'base64url').toString());
     const fields = parseUnexpiredPayload(payload, world.clock.nowMs());
     if (fields === undefined || signOuts.has({ signature, ...fields })) return undefined;
-    return { signature, ...fields };
+    const { encryptedToken } = propertiesOf(payload);
+    const token = typeof encryptedToken === 'string' && { bearerToken: decrypt(encryptedToken) };
+    return { signature, untilMs: fields.untilMs, identity: { ...fields.identity, ...token } };
   };
   return {
     mintToken: (identity) => {
@@ -75,9 +92,10 @@ export function createSessions(
         ? tokenEntry.identity
         : undefined;
     },
-    createSession: ({ commonName, organizations, credentialUntilMs }) => {
+    createSession: ({ commonName, organizations, credentialUntilMs, bearerToken }) => {
       const untilMs = world.clock.nowMs() + sessionTtlMs;
-      const payload = { commonName, organizations, untilMs, credentialUntilMs };
+      const encryptedToken = bearerToken && encrypt(bearerToken);
+      const payload = { commonName, organizations, untilMs, credentialUntilMs, encryptedToken };
       const encodedPayload = Buffer.from(JSON.stringify(payload)).toString('base64url');
       return `${encodedPayload}.${sign(encodedPayload)}`;
     },

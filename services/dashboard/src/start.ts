@@ -14,6 +14,7 @@ import { serveSocket } from './live/socket.adapter.js';
 import { handleDashboardRequest, isOperator } from './request-router.js';
 import { createSessions } from './sessions.js';
 import { openSignOuts, sessionTtlMs } from './sign-outs.js';
+import { createTokenCheck } from './token-checks.js';
 
 const livePacing = { batchMs: 250, startDelayMs: 600, staggerMs: 30 };
 
@@ -53,7 +54,10 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     signOuts,
     isTestCluster === true ? sessionTtlMs : undefined,
   );
-  const connections = trackSessionConnections(world.timers, sessions);
+  const review = (token: string) =>
+    reviewToken({ apiservers: currentValueOf(config.apiservers), caPem: tls.caPem }, token);
+  const checkToken = createTokenCheck({ world, sessions, reviewToken: review, log: telemetry.log });
+  const connections = trackSessionConnections(world.timers, sessions, checkToken);
   const clients = createComponentClients(context, tls, config.components, config.isContainerRunning);
   const proxy = createApiProxy({ apiservers: config.apiservers, tls, log: telemetry.log });
   const disconnectFrom = (name: string) => {
@@ -72,8 +76,8 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     assets: await loadAssets(world, config.staticFilesDir),
     sessions,
     connections,
-    reviewToken: (token) =>
-      reviewToken({ apiservers: currentValueOf(config.apiservers), caPem: tls.caPem }, token),
+    reviewToken: review,
+    checkToken,
     proxy: {
       ...proxy,
       serve: (...request) => {

@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import { connect } from 'node:net';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { silentTelemetry } from '@kubelab/telemetry';
+import { WireError } from '@kubelab/wire';
 import { createRealWorld, type Identity } from '@kubelab/world';
 import t from 'tap';
 import { WebSocket } from 'ws';
@@ -12,6 +13,7 @@ import { serveWeb } from '../src/http/web-server.adapter.js';
 import { serveSocket } from '../src/live/socket.adapter.js';
 import { createSessions } from '../src/sessions.js';
 import { openSignOuts, sessionTtlMs } from '../src/sign-outs.js';
+import { createTokenCheck, reviewIntervalMs } from '../src/token-checks.js';
 
 const host = '127.0.0.1';
 const admin: Identity = { commonName: 'kubernetes-admin', organizations: ['kubelab:operators'] };
@@ -28,6 +30,7 @@ async function findFreePort(): Promise<number> {
 /** How far the sessions' clock is ahead. */
 let clockOffsetMs = 0;
 const viewerTokenTtlMs = 600_000;
+let apiState: 'accepts' | 'down' | 'rejects' = 'accepts';
 
 async function startWebServer() {
   const world = createRealWorld({ host: 'dashboard-0' });
@@ -36,10 +39,17 @@ async function startWebServer() {
   const subject = { commonName: 'dashboard-0', organizations: [], hosts: [host] };
   const serverCertificate = await issueCertificate(authority, subject, options);
   const { log } = silentTelemetry(world, 'dashboard', 'dashboard-0');
-  const clock = { ...world.clock, nowMs: () => Date.now() + clockOffsetMs };
+  const clock = { ...world.clock, nowMs: () => Date.now() + clockOffsetMs, monotonicMs: () => clockOffsetMs };
   const signOuts = await openSignOuts(world, undefined, log);
   const sessions = createSessions({ ...world, clock }, serverCertificate.keyPem, signOuts);
-  const connections = trackSessionConnections(world.timers, sessions);
+  const reviewToken = async (token: string) => {
+    if (apiState === 'down') throw new WireError('unavailable', 'no apiserver responds');
+    return token === 'token-of-viewer' && apiState === 'accepts'
+      ? { commonName: 'viewer', organizations: [], credentialUntilMs: clock.nowMs() + viewerTokenTtlMs }
+      : undefined;
+  };
+  const checkToken = createTokenCheck({ world: { clock }, sessions, reviewToken, log });
+  const connections = trackSessionConnections(world.timers, sessions, checkToken);
   t.teardown(() => connections.stop());
   const indexPage: Asset = {
     type: 'text/html',
@@ -55,10 +65,8 @@ async function startWebServer() {
     assets: new Map([['/index.html', indexPage]]),
     sessions,
     connections,
-    reviewToken: async (token) =>
-      token === 'token-of-viewer'
-        ? { commonName: 'viewer', organizations: [], credentialUntilMs: clock.nowMs() + viewerTokenTtlMs }
-        : undefined,
+    reviewToken,
+    checkToken,
     proxy: {
       serve: async (_request, response) => void response.write('the first event of a watch'),
       upgrade: () => {
@@ -212,6 +220,42 @@ t.test(
     t.strictSame([await statusOf(session), await statusOf(derivedSession)], [200, 200]);
     clockOffsetMs += viewerTokenTtlMs;
     t.strictSame([await statusOf(session), await statusOf(derivedSession)], [401, 401]);
+  },
+);
+
+t.test(
+  'a session ends with its sockets when the API rejects its token, but survives an outage',
+  async (t) => {
+    const signInWith = async (credential: string) => {
+      const headers = { origin, authorization: `Bearer ${credential}` };
+      const link = await fetch(`${origin}/dashboard/token`, { method: 'POST', headers });
+      return readSession(await signIn(JSON.parse(await link.text()).token));
+    };
+    const session = await signInWith('token-of-viewer');
+    const derivedSession = await signInWith(session);
+    const statuses = () =>
+      Promise.all(
+        [session, derivedSession].map(
+          async (item) => (await getSession({ authorization: `Bearer ${item}` })).status,
+        ),
+      );
+    const setApiState = (state: typeof apiState) => {
+      apiState = state;
+      clockOffsetMs += reviewIntervalMs;
+    };
+    t.notMatch(Buffer.from(session.split('.')[0] ?? '', 'base64url').toString(), 'token-of-viewer');
+    const headers = { origin, authorization: `Bearer ${session}` };
+    const socket = new WebSocket(`ws://${host}:${port}/dashboard/live`, { headers });
+    await once(socket, 'message');
+    setApiState('down');
+    t.strictSame(await statuses(), [200, 200]);
+    setApiState('accepts');
+    t.strictSame(await statuses(), [200, 200]);
+    setApiState('rejects');
+    await once(socket, 'close');
+    t.strictSame(await statuses(), [401, 401]);
+    setApiState('down');
+    t.strictSame(await statuses(), [401, 401]);
   },
 );
 

@@ -1,5 +1,6 @@
 import type { Timers } from '@kubelab/world';
 import type { Sessions } from '../sessions.js';
+import type { CheckToken } from '../token-checks.js';
 
 const expiryCheckMs = 1_000;
 
@@ -11,7 +12,7 @@ interface Connection {
 
 /** Closes the connections of sessions that have ended: watches, followed logs, terminals and live data. */
 export interface SessionConnections {
-  /** The connection is closed within a second after the session expires. */
+  /** The connection is closed within a second after the session ends. */
   add(session: string, connection: Connection): void;
   /** Closes the connections of ended sessions at once. Call it after a sign-out. */
   closeEnded(): void;
@@ -21,6 +22,7 @@ export interface SessionConnections {
 export function trackSessionConnections(
   timers: Pick<Timers, 'setInterval'>,
   sessions: Pick<Sessions, 'verifySession'>,
+  checkToken: CheckToken,
 ): SessionConnections {
   const sessionsByConnection = new Map<Connection, string>();
   const closeEnded = () => {
@@ -30,7 +32,10 @@ export function trackSessionConnections(
     );
     for (const [connection, session] of sessionsByConnection) if (ended.has(session)) connection.destroy();
   };
-  const timer = timers.setInterval(closeEnded, expiryCheckMs);
+  const timer = timers.setInterval(() => {
+    closeEnded();
+    for (const session of new Set(sessionsByConnection.values())) void checkToken(session);
+  }, expiryCheckMs);
   return {
     add: (session, connection) => {
       sessionsByConnection.set(connection, session);

@@ -22,6 +22,7 @@ import {
 import { codeOf } from '@kubelab/world/helpers';
 import { failureResponse, isOperator } from '../request-router.js';
 import type { Sessions, SessionUser } from '../sessions.js';
+import type { CheckToken } from '../token-checks.js';
 import type { ApiProxy } from './api-proxy.adapter.js';
 import { type Asset, chooseEncoding } from './assets.js';
 import { extractBearerToken, isBrowser, readCookie } from './credentials.adapter.js';
@@ -56,6 +57,7 @@ export interface WebServerOptions {
   readonly connections: SessionConnections;
   /** Returns the user of a Kubernetes bearer token, or undefined if it is invalid. May throw WireError. */
   readonly reviewToken: (token: string) => Promise<SessionUser | undefined>;
+  readonly checkToken: CheckToken;
   readonly proxy: ApiProxy;
   readonly service: DashboardService;
   readonly log: Logger;
@@ -96,7 +98,7 @@ export async function serveWeb(
       upgrade: (request, socket, head) => {
         upgradedSockets.add(socket);
         socket.on('close', () => upgradedSockets.delete(socket));
-        handleUpgrade(options, request, socket, head);
+        return handleUpgrade(options, request, socket, head);
       },
       onError: (error) => options.log.warn({ error }, 'a dashboard request failed'),
     });
@@ -132,10 +134,10 @@ async function listen(server: Server, { host, port }: Address): Promise<void> {
  * Identifies the user by the session, which is a bearer token or the cookie of a non-browser client, or else
  * by the client certificate. The session comes first, so that a link signs in its own user in any browser.
  */
-function authenticate(
-  { sessions }: WebServerOptions,
+async function authenticate(
+  { sessions, checkToken }: WebServerOptions,
   request: IncomingMessage,
-): RequestContext & { readonly certificate: boolean } {
+): Promise<RequestContext & { readonly certificate: boolean }> {
   const { socket } = request;
   const secure = socket instanceof TLSSocket;
   const host = request.headers.host ?? '';
@@ -145,9 +147,17 @@ function authenticate(
   const certificate = secure && socket.authorized;
   const context = { secure, url, cookieName, bearerToken, certificate };
   const session = bearerToken ?? readCookie(request, cookieName);
+  // A socket that closes during the check loses its certificate.
+  const certificateUser = certificate ? certificateUserOf(socket) : undefined;
+  if (session !== undefined) await checkToken(session);
   const sessionUser = session === undefined ? undefined : sessions.verifySession(session);
   if (sessionUser !== undefined) return { ...context, user: sessionUser, session };
-  return { ...context, user: certificate ? certificateUserOf(socket) : undefined, session: undefined };
+  return { ...context, user: certificateUser, session: undefined };
+}
+
+/** Drops the user's token, which must not reach other components. */
+function identityOf({ commonName, organizations }: SessionUser): Identity {
+  return { commonName, organizations };
 }
 
 function certificateUserOf(socket: TLSSocket): Identity {
@@ -176,7 +186,7 @@ async function handleRequest(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  const context = authenticate(options, request);
+  const context = await authenticate(options, request);
   const { url, user, session } = context;
   const rejection = checkOrigin(request, context, false);
   if (rejection !== undefined) return sendText(response, 403, `${rejection}\n`);
@@ -191,6 +201,7 @@ async function handleRequest(
   if (url.pathname === '/dashboard/token') return mintToken(options, context, response);
   if (user === undefined) return sendJson(response, 401, { message: notSignedInMessage });
   if (isApi) {
+    if (response.destroyed) return;
     if (session !== undefined) options.connections.add(session, response);
     return options.proxy.serve(request, response, `${url.pathname}${url.search}`, user);
   }
@@ -199,7 +210,11 @@ async function handleRequest(
   if (body === undefined)
     return sendJson(response, 400, { message: `the body must be JSON of at most ${bodyBytesMax} bytes` });
   try {
-    const reply = await options.service.handle(url.pathname.slice('/dashboard/'.length), body, user);
+    const reply = await options.service.handle(
+      url.pathname.slice('/dashboard/'.length),
+      body,
+      identityOf(user),
+    );
     return reply === undefined
       ? sendJson(response, 404, { message: `there is no ${url.pathname}` })
       : sendJson(response, 200, reply);
@@ -224,23 +239,31 @@ async function mintToken(options: WebServerOptions, context: RequestContext, res
     const user =
       context.user ?? (bearerToken === undefined ? undefined : await options.reviewToken(bearerToken));
     if (user === undefined) return sendJson(response, 401, { message: notSignedInMessage });
-    const token = options.sessions.mintToken(user);
+    const token = options.sessions.mintToken(
+      context.user ?? { ...user, ...(bearerToken && { bearerToken }) },
+    );
     return sendJson(response, 200, { token, user: user.commonName, operator: isOperator(user) });
   } catch (error) {
     return sendFailure(response, error);
   }
 }
 
-function handleUpgrade(options: WebServerOptions, request: IncomingMessage, socket: Duplex, head: Buffer) {
-  const context = authenticate(options, request);
+async function handleUpgrade(
+  options: WebServerOptions,
+  request: IncomingMessage,
+  socket: Duplex,
+  head: Buffer,
+) {
+  const context = await authenticate(options, request);
   const refuse = (code: number) => refuseUpgrade(socket, code);
   if (checkOrigin(request, context, true) !== undefined) return refuse(403);
   const { user, url, session } = context;
   if (user === undefined) return refuse(401);
+  if (socket.destroyed) return;
   if (session !== undefined) options.connections.add(session, socket);
   if (apiPathPattern.test(url.pathname))
     return options.proxy.upgrade(request, socket, head, `${url.pathname}${url.search}`, user);
-  options.service.upgrade(url, user, { request, socket, head }, refuse);
+  options.service.upgrade(url, identityOf(user), { request, socket, head }, refuse);
 }
 
 const usedLinkMessage =

@@ -1,6 +1,6 @@
 import type { Fault, FaultOptions } from '@kubelab/chaos';
 import t from 'tap';
-import { findIgnoredFlags, parseFaultArguments } from '../src/features/faults/chaos-arguments.js';
+import { parseFaultArguments } from '../src/features/faults/chaos-arguments.js';
 
 /** Each case has the arguments of `kubelab chaos inject`, its flags, and the expected fault. */
 const validCases: readonly (readonly [string, FaultOptions, Fault])[] = [
@@ -114,16 +114,19 @@ t.test('a wrong argument gives an error with the expected value, and exit code 2
     t.throws(() => parseFaultArguments(words.split(' '), options), { message, exitCode: 2 }, words);
 });
 
-t.test('an inapplicable flag is an error, but only a warning in older fault syntax', async (t) => {
-  t.strictSame(findIgnoredFlags(['disk', 'node-1'], { full: true, wholeNode: true, duration: '1s' }), [
-    '--whole-node',
-  ]);
-  t.strictSame(findIgnoredFlags(['link', 'leader', '*'], { block: true, drop: ['AppendEntries'] }), []);
-  t.strictSame(findIgnoredFlags(['power-off', 'node-1'], { wholeNode: true }), []);
-  t.throws(() => findIgnoredFlags(['power-off', 'node-1'], { oneWay: true }), /--one-way does not apply/);
-  t.throws(
-    () => findIgnoredFlags(['isolate', 'pod/db-0'], { wholeNode: true }),
-    /--whole-node does not apply/,
-  );
-  t.throws(() => findIgnoredFlags(['pod-partition', 'a', 'b'], { from: 'api' }), /--from does not apply/);
+t.test('a flag that does not apply to the fault is an error', async (t) => {
+  const cases: readonly (readonly [string, FaultOptions, string])[] = [
+    ['disk node-1', { full: true, wholeNode: true, duration: '1s' }, '--whole-node'],
+    ['kill leader', { loss: '5%' }, '--loss'],
+    ['power-off node-1', { oneWay: true }, '--one-way'],
+    ['isolate pod/db-0', { wholeNode: true }, '--whole-node'],
+    ['pod-partition a b', { from: 'api' }, '--from'],
+  ];
+  for (const [words, options, flag] of cases)
+    t.throws(() => parseFaultArguments(words.split(' '), options), {
+      message: `${flag} does not apply to ${words}`,
+      exitCode: 2,
+    });
+  t.ok(parseFaultArguments(['link', 'leader', '*'], { block: true, drop: ['AppendEntries'] }));
+  t.ok(parseFaultArguments(['power-off', 'node-1'], { wholeNode: true }));
 });

@@ -83,17 +83,18 @@ t.test('a Fault object records its pods, and ignores later label changes', async
   t.match(await fetchFromClient(podIp), 'Welcome to nginx');
 });
 
-t.test('a fault can target a zone, and reports flags that do not apply', async (t) => {
+t.test('a fault can target a zone, and rejects flags that do not apply', async (t) => {
   t.match(await sh('kubelab chaos inject power-off zone=a'), 'no node has the label');
   await sh('kubectl label node node-1 node-3 topology.kubernetes.io/zone=a');
   t.strictSame(JSON.parse(await sh('kubelab chaos inject partition zone=a / apiserver -o json')).nodes, [
     'node-1',
     'node-3',
   ]);
-  t.match(
-    await sh('kubelab chaos inject disk node-2 --fsync-delay 1ms --whole-node'),
-    /--whole-node does not apply[\s\S]*do not reach pod volumes/,
-  );
+  t.match(await sh('kubelab chaos inject disk node-2 --fsync-delay 1ms'), 'do not reach pod volumes');
+  t.match(await runShell(simulation, 'kubelab chaos inject disk node-2 --fsync-delay 1ms --whole-node'), {
+    code: 2,
+    output: '--whole-node does not apply',
+  });
   t.match(await runShell(simulation, 'kubelab chaos inject isolate node-2 --loss 5%'), {
     code: 2,
     output: '--loss does not apply',

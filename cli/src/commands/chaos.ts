@@ -1,7 +1,7 @@
 import { type FaultOptions, faultTypes, toKebabCase } from '@kubelab/chaos';
 import type { Command } from 'commander';
 import type { ActionHost } from '../actions/action-host.js';
-import { findIgnoredFlags, parseFaultArguments } from '../features/faults/chaos-arguments.js';
+import { parseFaultArguments } from '../features/faults/chaos-arguments.js';
 import type { EngineOptions } from '../features/faults/engine.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { withChaosEngineOptions } from '../flags/engine-options.js';
@@ -83,11 +83,7 @@ function addInjectCommand(command: Command, host: ActionHost, getDataDirectory: 
       const { engine, kubeconfig, output, reason, ...faultOptions } = options;
       const fault = parseFaultArguments(faultArgs, faultOptions);
       const { chaosInject } = host.preloadedActions ?? (await import('../actions/faults/chaos.js'));
-      await chaosInject(host, getDataDirectory(), {
-        ...options,
-        fault,
-        ignoredFlags: findIgnoredFlags(faultArgs, faultOptions),
-      });
+      await chaosInject(host, getDataDirectory(), { ...options, fault });
     });
 }
 

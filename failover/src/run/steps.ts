@@ -148,6 +148,10 @@ function recordFaults(
     findings.faults.push(fault);
     if (healedMs !== undefined) findings.lastingFaults.push({ ...period, toMs: healedMs });
     findings.notes.push(...(record.warnings ?? []));
+    if (record.shortfall !== undefined) {
+      findings.problems.push(undecided(`${record.text}: ${record.shortfall}`));
+      continue;
+    }
     if (!hasClient && (!identifiesPods(application) || (assertsHitCount && record.hits === 0))) continue;
     const podsAtFault = podsAtFaults[index] ?? [];
     if (['pause', 'powerOff', 'isolate'].includes(record.fault.kind)) {

@@ -110,6 +110,8 @@ export interface FaultActivity {
   readonly hits: number;
   /** Sentences for the user about what the fault cannot affect at the moment, and why. */
   readonly warnings: readonly string[];
+  /** The warning, if any, which says that the component cannot enforce all of the fault. */
+  readonly shortfall?: string | undefined;
   /** Set by a kubelet that has dropped unsynced writes. */
   readonly volumes?: readonly VolumeLoss[];
 }

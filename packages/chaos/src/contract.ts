@@ -59,6 +59,8 @@ export interface FaultRecord {
    * isolation, API faults and pod network faults.
    */
   readonly hits?: number;
+  /** Why a part of the fault was not applied, at the injection or later. It stays set after the healing. */
+  readonly shortfall?: string;
   /** Sentences about requests or pods that the fault cannot affect. */
   readonly warnings?: readonly string[];
   /** For a power-off with `dropUnsynced`: the PersistentVolumes that were mounted on its nodes. */
@@ -68,7 +70,7 @@ export interface FaultRecord {
 
 /** The RPC methods of chaos-0 for faults. Each comment shows the JSON request and response. */
 export const chaosMethods = {
-  /** { fault, reason?, origin?, ignoredFlags? } -> { id }. Each ignored flag becomes a warning. */
+  /** { fault, reason?, origin? } -> { id } */
   inject: 'chaos.inject',
   /**
    * { id? } -> HealResponse. Without an id it heals everything, including faults that were set directly on a

@@ -94,12 +94,8 @@ export function neededTargets(fault: Fault): readonly string[] {
   return namedTargets(fault).filter((target) => parsePlacementTarget(target) === undefined);
 }
 
-/**
- * Whether the injection fails if a part of the fault cannot be applied. This holds for the kinds below, and
- * for placement targets, which select pods, their nodes or a zone. Other faults continue with a warning, so
- * that existing scripts keep working.
- */
-export function isStrict(fault: Fault): boolean {
+/** Whether the fault acts on pods or whole nodes, rather than on components that it names. */
+export function isPlacementFault(fault: Fault): boolean {
   const hasPlacementTarget = namedTargets(fault).some((target) => parsePlacementTarget(target) !== undefined);
   return hasPlacementTarget || ['powerOff', 'isolate', 'podLink'].includes(fault.kind);
 }

@@ -11,11 +11,6 @@ const knownOrigins: readonly FaultOrigin[] = ['command', 'page', 'object', 'scen
  * disconnected and has to start again.
  */
 const pendingRecordsMax = 10_000;
-/**
- * The CLI reports flags that do not apply to the fault, and each flag becomes a warning. This limits their
- * number.
- */
-const ignoredFlagsMax = 64;
 
 /**
  * The RPC service that injects, heals, lists and streams faults (`chaosMethods` in packages/chaos). Only
@@ -28,11 +23,10 @@ export function createChaosService(engine: ChaosEngine): WireService {
     authorize: requireOperator,
     unary: {
       [chaosMethods.inject]: async ({ head }) => {
-        const { fault, reason, origin, ignoredFlags } = isRecord(head) ? head : {};
+        const { fault, reason, origin } = isRecord(head) ? head : {};
         const record = await engine.inject(fault, {
           origin: knownOrigins.find((known) => known === origin) ?? 'command',
           ...(typeof reason === 'string' ? { reason } : {}),
-          ignoredFlags: Array.isArray(ignoredFlags) ? ignoredFlags.slice(0, ignoredFlagsMax).map(String) : [],
         });
         return toResponse({ id: record.id });
       },

@@ -14,7 +14,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import { ignoreWireError } from './component-calls.js';
 import { setExpiryTimer } from './expiry-timer.js';
 import { FaultStore } from './fault-store.js';
-import { applyFault, type InjectionDependencies } from './injection.js';
+import { applyFault, type InjectionDependencies, requireEnforcement } from './injection.js';
 import { blockingFaultOf, currentWarnings } from './overlaps.js';
 import type { ProcessControl } from './process-control.js';
 import { isLasting, Reconciler } from './reconciler.js';
@@ -54,8 +54,6 @@ export interface InjectOptions {
   readonly reason?: string | undefined;
   /** Identifies the Fault object that requested the injection, if there is one. */
   readonly object?: string;
-  /** CLI flags that the user passed, but that do not apply to this kind of fault. */
-  readonly ignoredFlags?: readonly string[];
 }
 
 /**
@@ -137,13 +135,9 @@ export class ChaosEngine {
    * it cannot be stored. A rejected fault is undone, and no later engine applies it.
    */
   async inject(faultInput: unknown, options: InjectOptions): Promise<FaultRecord> {
-    const { origin, reason, object, ignoredFlags = [] } = options;
+    const { origin, reason, object } = options;
     const fault = readFault(faultInput);
-    const { effects, selectedTargets, ...resolution } = await resolveFault(this.#dependencies, fault);
-    const flagWarnings = ignoredFlags.map(
-      (flag) => `${flag} does not apply to ${fault.kind} and was ignored`,
-    );
-    const warnings = [...flagWarnings, ...resolution.warnings];
+    const { effects, selectedTargets, warnings, shortfall } = await resolveFault(this.#dependencies, fault);
     await this.#beforeFaultHook();
     const newRecord: Omit<FaultRecord, 'id'> = {
       fault,
@@ -153,6 +147,7 @@ export class ChaosEngine {
       ...(object === undefined ? {} : { object }),
       state: 'injecting',
       ...selectedTargets,
+      ...(shortfall === undefined ? {} : { shortfall }),
       ...(warnings.length === 0 ? {} : { warnings }),
       injectedAtMs: this.#dependencies.world.clock.nowMs(),
     };
@@ -245,6 +240,7 @@ export class ChaosEngine {
         { ...this.#dependencies, reconciler: this.#reconciler },
         entry,
       );
+      requireEnforcement(this.#store.get(id) ?? entry);
       if (problems.length > 0 && !effects.some(isLasting)) {
         const warnings = [
           ...(entry.warnings ?? []),
@@ -255,7 +251,7 @@ export class ChaosEngine {
       const isInstantaneous = effects.every(({ kind }) => kind === 'pods' || kind === 'crash');
       await this.#updateRecord(id, {
         ...(isInstantaneous ? { state: 'healed', targets, healedAtMs: clock.nowMs() } : { state: 'active' }),
-        ...(problems.length === 0 ? {} : { error: problems.join('; ') }),
+        ...(problems.length === 0 ? {} : { error: problems.join('; '), shortfall: problems.join('; ') }),
       });
       this.#scheduleHeal(id);
     } catch (error) {

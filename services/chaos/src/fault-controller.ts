@@ -17,7 +17,6 @@ import {
   faultFinalizer,
   faultGroup,
   faultVersion,
-  isStrict,
   isTrafficFault,
   type ParsedFaultSpec,
   parseFaultSpec,
@@ -197,12 +196,7 @@ export class FaultController {
     // Do not retry a one-time fault that was rejected. Otherwise the fault would be injected unexpectedly
     // when a matching pod appears later.
     const { phase: lastPhase, injections } = object.status ?? {};
-    if (
-      lastPhase === 'Failed' &&
-      injections === undefined &&
-      isStrict(faultSpec.fault) &&
-      faultSpec.schedule.everyMs === undefined
-    )
+    if (lastPhase === 'Failed' && injections === undefined && faultSpec.schedule.everyMs === undefined)
       return undefined;
     const { dueInjection } = planFaultObject(buildPlanInput());
     let rejection: WireError | undefined;

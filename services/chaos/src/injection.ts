@@ -1,7 +1,7 @@
 // Performs the initial injection of a fault, and decides whether it succeeded, partly succeeded or failed. A
 // fault consists of effects, each on the component that its `at` field names. Lasting effects (such as a
 // pause) stay until the fault is healed; one-time effects (such as a kill) run once.
-import { type Effect, isStrict, nodeFaultMethods, type PodSelection } from '@kubelab/chaos';
+import { type Effect, nodeFaultMethods, type PodSelection, servicesOnlyWarning } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
 import type { ComponentCalls } from './component-calls.js';
 import { isLasting, type Reconciler } from './reconciler.js';
@@ -39,6 +39,19 @@ export function applyFault(dependencies: InjectionDependencies, entry: FaultEntr
     : applyOneTimeEffects(dependencies, entry);
 }
 
+/** Throws WireError if a component has reported that it cannot enforce all of the fault. */
+export function requireEnforcement({ record: { fault }, activities = {} }: FaultEntry): void {
+  // The failover test's `slow` rows use a one-way delay. On a kernel that cannot delay packets, they check by
+  // themselves whether calls bypass kube-proxy.
+  const isAccepted = (shortfall: string) =>
+    fault.kind === 'podDelay' &&
+    fault.oneWay === true &&
+    shortfall.includes(`${servicesOnlyWarning}: the kernel lacks`);
+  for (const { shortfall } of Object.values(activities))
+    if (shortfall !== undefined && !isAccepted(shortfall))
+      throw new WireError('invalidArgument', `the fault cannot be enforced: ${shortfall}`);
+}
+
 async function applyLastingEffects(
   reconciler: Reconciler,
   { record, effects }: FaultEntry,
@@ -51,10 +64,9 @@ async function applyLastingEffects(
   await reconcileAll(instancesOf(effects).filter((name) => !targetNames.includes(name)));
   const problemPerTarget = await reconcileAll(targetNames);
   const problems = problemPerTarget.filter((problem) => problem !== undefined);
-  // Some faults must reach every target. Components that only have to cut a connection ('link', 'proxyCut')
+  // A fault must reach every target. Components that only have to cut a connection ('link', 'proxyCut')
   // are exempt.
   const isRequiredTarget = (name: string | undefined) =>
-    isStrict(record.fault) &&
     effects.some(({ kind, at }) => at === name && kind !== 'link' && kind !== 'proxyCut');
   const hasNodeGoneDown = effects.some(
     (effect) =>

@@ -26,6 +26,7 @@ interface ResolvedFault {
   readonly effects: readonly Effect[];
   readonly selectedTargets: Pick<FaultRecord, 'targets' | 'pods' | 'nodes'>;
   readonly warnings: readonly string[];
+  readonly shortfall: string | undefined;
 }
 
 /** Parses a fault from a request. Throws WireError if the fault is invalid. */
@@ -58,7 +59,24 @@ export async function resolveFault(
       ...(nodes.length > 0 ? { nodes } : {}),
     },
     warnings: warningsOf(fault, cluster),
+    shortfall: lookupResults && findNodeShortfall(fault, lookups?.targets ?? [], lookupResults),
   };
+}
+
+/** Says why a pause or partition of whole nodes reaches their components, but not their pods. */
+function findNodeShortfall(
+  fault: Fault,
+  targets: readonly string[],
+  results: LookupResults,
+): string | undefined {
+  if ((fault.kind !== 'pause' && fault.kind !== 'partition') || fault.wholeNode !== true) return undefined;
+  for (const node of targets.flatMap((target) => results.nodes(target))) {
+    const facts = results.nodeFacts(node);
+    const field = fault.kind === 'pause' ? 'freezeProblem' : 'cutProblem';
+    const problem = typeof facts === 'string' ? facts : facts[field];
+    if (problem !== undefined) return `the fault misses the pods of ${node}: ${problem}`;
+  }
+  return undefined;
 }
 
 /**

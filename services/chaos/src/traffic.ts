@@ -107,10 +107,17 @@ export function withActivity(
   // do not show whether the fault had an effect.
   const countsHits = isTrafficFault(record.fault) || (record.fault.kind === 'isolate' && 'pods' in record);
   const volumes = currentActivity.volumes && mergeVolumes(record.volumes ?? [], currentActivity.volumes);
+  const { shortfall } = currentActivity;
   return {
     ...entry,
     activities,
-    record: { warnings: [], ...record, ...(countsHits && { hits }), ...(volumes && { volumes }) },
+    record: {
+      warnings: [],
+      ...(shortfall && { shortfall }),
+      ...record,
+      ...(countsHits && { hits }),
+      ...(volumes && { volumes }),
+    },
   };
 }
 
@@ -132,10 +139,12 @@ function sumActivity(
   );
   if (matchingActivities.length === 0) return undefined;
   const volumes = matchingActivities[0]?.volumes;
+  const shortfall = matchingActivities.find((activity) => activity.shortfall)?.shortfall;
   return {
     id: faultId,
     hits: matchingActivities.reduce((sum, { hits }) => sum + hits, 0),
     warnings: matchingActivities.flatMap(({ warnings }) => warnings),
+    ...(shortfall && { shortfall }),
     ...(volumes && { volumes }),
   };
 }

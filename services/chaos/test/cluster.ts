@@ -46,16 +46,24 @@ interface Component {
   readonly faults: WorldFaults;
   /** How often each traffic fault has affected traffic, by fault ID. */
   readonly hits: Map<string, number>;
+  /** Why the component cannot enforce its traffic faults. */
+  shortfall?: string;
   role: string;
 }
 
 /** Fakes the RPC service that sets and lists the faults of an apiserver, a kubelet or a kube-proxy. */
-function fakeFaultService(name: string, hits: Map<string, number>): WireService {
+function fakeFaultService(
+  name: string,
+  component: { hits: Map<string, number>; shortfall?: string },
+): WireService {
+  const { hits } = component;
   const nodeMethods = name.startsWith('node-') ? nodeFaultMethods : podFaultMethods;
   const methods = name.startsWith('apiserver') ? apiFaultMethods : nodeMethods;
   const warnings = methods === podFaultMethods ? ['no pod matches'] : [];
   const listFaults = () => ({
-    head: { faults: [...hits].map(([id, count]) => ({ id, hits: count, warnings })) },
+    head: {
+      faults: [...hits].map(([id, count]) => ({ id, hits: count, warnings, shortfall: component.shortfall })),
+    },
     payload: noBytes,
   });
   return {
@@ -143,7 +151,7 @@ export class SimulatedCluster {
       running: () => ({ role: () => component.role, ready: () => true }),
       processInfo: () => ({ pid: 1, memoryBytes: 0 }),
     });
-    const services = [debug, fakeFaultService(name, component.hits)];
+    const services = [debug, fakeFaultService(name, component)];
     await serveWire({ world, telemetry, links }, { address: { host: name, port }, tls, services });
     this.components.set(name, component);
     world.timers.setTimeout(() => this.podStates.delete(name), podsStartDelayMs);

@@ -333,6 +333,18 @@ t.test(
   },
 );
 
+t.test('a pod partition that a kube-proxy cannot enforce is rejected and undone', async (t) => {
+  await withCluster(async (cluster) => {
+    const { id } = await cluster.engine.inject(podPartition, fromCommand);
+    const proxy = cluster.component('kube-proxy-1');
+    proxy.shortfall = 'no nftables';
+    await t.rejects(cluster.engine.inject(podPartition, fromCommand), /cannot be enforced: no nftables/);
+    await cluster.engine.heal(id);
+    t.equal(proxy.hits.size, 0);
+    t.equal(cluster.engine.find(id)?.shortfall, 'no nftables', 'an earlier fault records the gap');
+  });
+});
+
 t.test('healing a pod partition records its final hit count, even while a kube-proxy is down', async (t) => {
   await withCluster(async (cluster) => {
     const { engine } = cluster;

@@ -60,6 +60,7 @@ async function runScenario(
   stateWhileRunning: VerdictState,
   finalState: VerdictState,
   stepwise = false,
+  { injected = faultWithHits, final = faultWithHits } = {},
 ) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('chaos-0');
@@ -92,9 +93,9 @@ async function runScenario(
       tracer: { nowMs: () => 0, recordStep: () => undefined },
       engine: {
         list: () => [],
-        inject: async () => faultWithHits,
+        inject: async () => injected,
         heal: async () => ({ healed: [], notHealed: [] }),
-        find: () => faultWithHits,
+        find: () => final,
       },
     },
     scenario,
@@ -114,6 +115,18 @@ t.test('a violation in the final verdict fails the run, unless a violation is ex
   t.match(await runToLastEvent('clean', 'clean', 'clean'), { done: true, passed: 1, failed: 0 });
   t.match(await runToLastEvent('clean', 'clean', 'violated'), { done: true, passed: 1, failed: 1 });
   t.match(await runToLastEvent('violated', 'violated', 'violated'), { done: true, passed: 1, failed: 0 });
+});
+
+t.test('a fault that was only partly applied fails the run', async (t) => {
+  const scenarioYaml = 'steps:\n  - fault: { kind: podPartition, from: a, to: b }\n';
+  const partial = { ...faultWithHits, shortfall: 'no nftables' };
+  for (const [records, passed] of [
+    [{ injected: partial, final: partial }, 0],
+    [{ final: partial }, 1],
+  ] as const) {
+    const { events } = await runScenario(scenarioYaml, 'clean', 'clean', false, records);
+    t.match(events.at(-1), { done: true, passed, failed: 1 });
+  }
 });
 
 t.test('in stepwise mode, a step with a lesson shows the lesson and waits for the user', async (t) => {

@@ -58,6 +58,7 @@ async function injectWithout(t: Test, missingExpressions: RegExp) {
   t.strictSame(checks, [...new Set(checks)], 'each feature is checked once');
   t.match(loadedRules.join(), `meta random < ${2 ** 30} counter drop`);
   t.match(loadedRules.join(), /@\w+to4 counter drop/, 'the partition is in effect');
+  for (const { shortfall, warnings } of podFaults.list()) t.equal(shortfall, warnings[0]);
   return podFaults
     .list()
     .flatMap(({ id, warnings = [] }) => warnings.map((text) => `${id}: ${text.split(': ').at(-1)}`));

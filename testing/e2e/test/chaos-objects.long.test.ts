@@ -40,11 +40,14 @@ t.test('the cluster starts, the API has Fault objects, and the consistency check
   await inspector.deployEchoExample();
 });
 
-t.test('a pod partition reports in its status that no pod matches', async (t) => {
+t.test('a pod partition fails in the process runtime, which cannot enforce it', async (t) => {
   const kubectl = cluster.kubectl();
   await kubectl('apply', '-f', `${root}/examples/chaos/pod-partition.yaml`);
-  await kubectl('wait', '--for=condition=Injected', 'fault/pod-partition', '--timeout=60s');
-  t.match((await kubectl.json('get', 'fault', 'pod-partition')).at('status.message'), /no pod matches/);
+  await kubectl('wait', '--for=jsonpath={.status.phase}=Failed', 'fault/pod-partition', '--timeout=60s');
+  t.match(
+    (await kubectl.json('get', 'fault', 'pod-partition')).at('status.message'),
+    /cannot be enforced.*no pod matches/,
+  );
   await kubectl('delete', 'fault', 'pod-partition', '--timeout=60s');
 });
 

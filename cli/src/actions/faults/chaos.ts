@@ -6,7 +6,7 @@ import {
   type FaultRecord,
   formatDuration,
   type HealResponse,
-  isStrict,
+  isPlacementFault,
   isTrafficFault,
   podKey,
 } from '@kubelab/chaos';
@@ -20,17 +20,15 @@ export async function chaosInject(
   dataDirectory: string,
   options: EngineOptions & {
     readonly fault: Fault;
-    readonly ignoredFlags?: readonly string[];
     readonly reason?: string;
     readonly output: 'table' | 'json';
   },
 ): Promise<void> {
   await withChaosEngine(host, dataDirectory, options, async (client) => {
-    const { fault, reason, ignoredFlags } = options;
+    const { fault, reason } = options;
     const { id } = await callChaos<{ id: string }>(client, chaosMethods.inject, {
       fault,
       reason,
-      ignoredFlags,
       origin: 'command',
     });
     const { faults } = await callChaos<{ faults: FaultRecord[] }>(client, chaosMethods.list, {});
@@ -139,9 +137,7 @@ function targetsSuffix({ text, targets, fault, pods, nodes }: FaultRecord): stri
     const isRole = otherMembers.length === 0 && /^(leader|active .+)$/.test(role);
     return isRole && targets[0] !== undefined ? ` [${targets[0]}]` : '';
   }
-  // A "strict" fault is a powerOff, isolate or podLink fault, or one that selects its targets by placement.
-  // Its nodes are shown instead of its components.
-  const unnamedTargets = (nodes !== undefined && isStrict(fault) ? nodes : targets).filter(
+  const unnamedTargets = (nodes !== undefined && isPlacementFault(fault) ? nodes : targets).filter(
     (target) => !text.includes(target),
   );
   return unnamedTargets.length === 0 ? '' : ` [${unnamedTargets.join(', ')}]`;

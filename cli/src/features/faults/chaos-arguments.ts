@@ -7,7 +7,6 @@ import {
   faultKinds,
   faultTypeOf,
   faultTypes,
-  isStrict,
   parseFault,
   parsePlacementTarget,
   toKebabCase,
@@ -30,34 +29,28 @@ export function parseFaultArguments(words: readonly string[], options: FaultOpti
       duration: options.duration,
     };
     const definedFields = Object.entries(fields).filter(([, value]) => value !== undefined);
-    return parseFault(Object.fromEntries(definedFields), type.kind === kind ? kind : 'fault');
+    const fault = parseFault(Object.fromEntries(definedFields), type.kind === kind ? kind : 'fault');
+    refuseUnusedOptions(fault, words, options);
+    return fault;
   } catch (error) {
     if (!(error instanceof FaultError || error instanceof ArgumentError)) throw error;
     throw new UsageError(error.message, 2);
   }
 }
 
-/**
- * Returns the flags that have no effect on the fault. Such flags are tolerated only where existing scripts
- * may pass them. In all other cases, throws UsageError.
- */
-export function findIgnoredFlags(words: readonly string[], options: FaultOptions): string[] {
+/** Throws UsageError for a flag that has no effect on the fault. */
+function refuseUnusedOptions(fault: Fault, words: readonly string[], options: FaultOptions): void {
   const [faultName = '', ...faultArgs] = words;
-  const fault = parseFaultArguments(words, options);
   const { command } = findFaultType(faultName);
   const isolatesNodes = fault.kind === 'isolate' && parsePlacementTarget(fault.target)?.kind !== 'pods';
   const impliedOptions = ['duration', ...(isolatesNodes || fault.kind === 'powerOff' ? ['wholeNode'] : [])];
   const serializeFields = (given: FaultOptions) => JSON.stringify(command.toFields(faultArgs, given));
-  const flags = Object.entries(options)
-    .filter(([name, value]) => value !== undefined && !impliedOptions.includes(name))
-    .filter(([name, value]) => serializeFields({ [name]: value }) === serializeFields({}))
-    .map(([name]) => `--${toKebabCase(name)}`);
-  const rejectedFlag = flags.find(
-    (flag) => isStrict(fault) || ['--from', '--reset', '--drop-unsynced'].includes(flag),
-  );
-  if (rejectedFlag !== undefined)
-    throw new UsageError(`${rejectedFlag} does not apply to ${words.join(' ')}`, 2);
-  return flags;
+  const [unusedName] =
+    Object.entries(options)
+      .filter(([name, value]) => value !== undefined && !impliedOptions.includes(name))
+      .find(([name, value]) => serializeFields({ [name]: value }) === serializeFields({})) ?? [];
+  if (unusedName !== undefined)
+    throw new UsageError(`--${toKebabCase(unusedName)} does not apply to ${words.join(' ')}`, 2);
 }
 
 function findFaultType(word: string) {

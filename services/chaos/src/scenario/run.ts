@@ -129,6 +129,16 @@ export class ScenarioRun {
         emitStep(cleanupStepNumber, 'failed', `the verdict: ${describeViolation(report) ?? 'violated'}`);
       }
       const faults = runner.faultIds.flatMap((id) => this.#dependencies.engine.find(id) ?? []);
+      // A failover test reads the records itself, because such a fault leaves its verdict undecided.
+      const partialFault = faults.find(({ shortfall }) => shortfall !== undefined);
+      if (partialFault !== undefined && failedCount === 0 && !hasClient) {
+        failedCount += 1;
+        emitStep(
+          cleanupStepNumber,
+          'failed',
+          `${partialFault.id} was only partly applied: ${partialFault.shortfall}`,
+        );
+      }
       this.#emit({ done: true, passed: passedCount, failed: failedCount, faults, verdict: report });
     }
   }

@@ -105,6 +105,8 @@ export class StepRunner {
     const record = await engine.inject(step.fault, { origin: 'scenario', reason: this.#faultReason });
     // `as` is the optional name by which a later step can heal this fault.
     this.#faultNamesById.set(record.id, step.as);
+    if (record.shortfall !== undefined)
+      throw new StepFailure(`the fault was only partly applied: ${record.shortfall}`);
     const summary = record.targets.length === 0 ? record.id : `${record.id} at ${record.targets.join(', ')}`;
     return [summary, ...(record.warnings ?? [])].join('; ');
   }

@@ -244,8 +244,9 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   }
 
   #handleOf(activeFault: ActivePodFault): PodFaultHandle {
-    const warnings = () =>
-      activeFault.isHealed || activeFault.isProxyOnly ? [] : this.#warningsOf(activeFault);
+    const isSilent = () => activeFault.isHealed || activeFault.isProxyOnly;
+    const shortfall = () => (isSilent() ? undefined : this.#shortfallOf(activeFault));
+    const warnings = () => (isSilent() ? [] : this.#warningsOf(activeFault));
     return {
       id: activeFault.id,
       get hits() {
@@ -254,24 +255,35 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       get warnings() {
         return warnings();
       },
+      get shortfall() {
+        return shortfall();
+      },
       heal: () => this.#applyChange({ added: [], healed: [activeFault] }),
     };
   }
 
   #warningsOf(activeFault: ActivePodFault): string[] {
     const { from, to } = activeFault;
-    const { nodeName, proxyMode } = this.#options;
+    const warnings = new Set(this.#pods?.synced === true ? [...from.warnings(), ...to.warnings()] : []);
+    const shortfall = this.#shortfallOf(activeFault);
+    return shortfall === undefined ? [...warnings] : [...warnings, shortfall];
+  }
+
+  /** Says why some traffic between the selected pods escapes the fault. */
+  #shortfallOf(activeFault: ActivePodFault): string | undefined {
+    const { nodeName, proxyMode, seesAllConnections } = this.#options;
     if (this.#pods?.synced !== true)
-      return [`nothing is affected on ${nodeName} until its kube-proxy can list the pods`];
-    const warnings = new Set([...from.warnings(), ...to.warnings()]);
-    if (this.#options.seesAllConnections === true) return [...warnings];
+      return `nothing is affected on ${nodeName} until its kube-proxy can list the pods`;
+    if (activeFault.from.hasHostNetworkPods() || activeFault.to.hasHostNetworkPods())
+      return 'pods with hostNetwork are not affected, because they have the address of their node';
+    if (seesAllConnections === true) return undefined;
     const limitationText = proxyMode === 'nftables' ? 'nothing is affected' : servicesOnlyWarning;
-    const error = this.#packetError ?? this.#packetFaults?.errorOf(activeFault);
     if (this.#packetFaults === undefined)
-      warnings.add(`${limitationText}: that needs the runtime namespace and nftables`);
-    else if (error !== undefined)
-      warnings.add(`on ${nodeName}, ${limitationText}: ${String(error).split('\n')[0]}`);
-    return [...warnings];
+      return `${limitationText}: that needs the runtime namespace and nftables`;
+    const error = this.#packetError ?? this.#packetFaults.errorOf(activeFault);
+    return error === undefined
+      ? undefined
+      : `on ${nodeName}, ${limitationText}: ${String(error).split('\n')[0]}`;
   }
 
   #recordHit(activeFault: ActivePodFault, { client, backend, protocol }: ProxiedConnection): void {

@@ -79,9 +79,11 @@ export class SelectedPods {
       return ['the selected pods were deleted, and the fault does not affect their replacements'];
     if (this.#pods.length === 0)
       return [`no pod matches ${namespace}/${name ?? selector ?? '*'} at the moment`];
-    return this.#pods.every(hasOwnNetwork)
-      ? []
-      : ['pods with hostNetwork are not affected, because they have the address of their node'];
+    return [];
+  }
+
+  hasHostNetworkPods(): boolean {
+    return !this.#pods.every(hasOwnNetwork);
   }
 }
 

@@ -1,5 +1,5 @@
 /** Calls the chaos engine. */
-import { chaosMethods, type FaultRecord, type HealResponse } from '@kubelab/chaos';
+import { chaosMethods, type FaultRecord, type HealResponse, servicesOnlyWarning } from '@kubelab/chaos';
 import { callChaos } from '@kubelab/chaos-engine/caller';
 import { UsageError } from '@kubelab/terminal';
 import { TestFailure } from '../rules/test-failure.js';
@@ -55,9 +55,12 @@ export async function withFaults(
 ): Promise<FaultRecord[]> {
   const readAll = (ids: readonly string[]) => Promise.all(ids.map((id) => readFault(session, id)));
   const requireActive = async (ids: readonly string[]): Promise<void> => {
-    const record = (await readAll(ids)).find(({ error, healedAtMs }) => error ?? healedAtMs);
-    if (record)
-      throw new TestFailure(undecided(`${record.text}: ${record.error ?? 'the fault was healed early'}`));
+    for (const { text, error, healedAtMs, shortfall } of await readAll(ids)) {
+      // The `slow` rows decide by themselves whether a delay in kube-proxy is enough (extended/bypass.ts).
+      const missingPart = shortfall?.includes(servicesOnlyWarning) ? undefined : shortfall;
+      const problem = error ?? (healedAtMs === undefined ? missingPart : 'the fault was healed early');
+      if (problem !== undefined) throw new TestFailure(undecided(`${text}: ${problem}`));
+    }
   };
   const healedIds = await withInjected(session, faults, async (...ids) => {
     await requireActive(ids);

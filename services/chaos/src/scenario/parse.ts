@@ -87,6 +87,7 @@ export const failoverFields = [
   'upgradeFrom',
   'skipUnknownKinds',
   'skipPodlessWorkloads',
+  'probeTiers',
   'setupTimeout',
   'workload',
   'client',

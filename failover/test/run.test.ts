@@ -35,6 +35,15 @@ t.test('a blocked eviction does not delay other evictions, and the node is uncor
   t.match(failures.join(), /the drain did not complete/);
 });
 
+t.test('neither a row nor steps pass with a fault that was only partly applied', async (t) => {
+  const faultOverrides = { targets: ['default/web-0'], shortfall: 'its pods are still connected' };
+  for (const testYaml of [killStepYaml, 'client: { image: app }\nsuite: { faults: [freeze] }']) {
+    const { failures, verdict } = await runCase({ objects: makeShopObjects(), testYaml, faultOverrides });
+    t.match(failures.join(), /its pods are still connected/);
+    t.equal(verdict, 'undecided');
+  }
+});
+
 t.test('steps must hit the application, with or without a client', async (t) => {
   for (const testYaml of [killStepYaml, `${killStepYaml}\nclient: { image: app }`]) {
     const failuresFor = async (faultOverrides: object) =>

@@ -116,6 +116,7 @@ async function startFakeChaos(server: WireContext, client: WireContext, setup: S
       const faults = injections.map(({ fromTick }, index) => ({
         id: `f${index + 1}`,
         injectedAtMs: startMs + fromTick * 100,
+        ...setup.faultOverrides,
       }));
       return { head: { faults }, payload: noBytes };
     },

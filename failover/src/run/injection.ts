@@ -29,6 +29,12 @@ async function heal(session: Session, id: string): Promise<void> {
   if (obstacle !== undefined) throw new UsageError(`fault ${id} could not be healed: ${obstacle}`);
 }
 
+function requireWholeFault({ text, shortfall }: FaultRecord): void {
+  // The `slow` rows decide by themselves whether a delay in kube-proxy is enough (extended/bypass.ts).
+  if (shortfall !== undefined && !shortfall.includes(servicesOnlyWarning))
+    throw new TestFailure(undecided(`${text}: ${shortfall}`));
+}
+
 /** Injects the faults, and calls `work` with their IDs. Heals them afterwards, also if an injection fails. */
 export async function withInjected(
   session: Session,
@@ -41,6 +47,7 @@ export async function withInjected(
   );
   try {
     await work(...(await Promise.all(injections)));
+    for (const id of ids) requireWholeFault(await readFault(session, id));
   } finally {
     await Promise.all(ids.map((id) => heal(session, id)));
   }
@@ -55,12 +62,9 @@ export async function withFaults(
 ): Promise<FaultRecord[]> {
   const readAll = (ids: readonly string[]) => Promise.all(ids.map((id) => readFault(session, id)));
   const requireActive = async (ids: readonly string[]): Promise<void> => {
-    for (const { text, error, healedAtMs, shortfall } of await readAll(ids)) {
-      // The `slow` rows decide by themselves whether a delay in kube-proxy is enough (extended/bypass.ts).
-      const missingPart = shortfall?.includes(servicesOnlyWarning) ? undefined : shortfall;
-      const problem = error ?? (healedAtMs === undefined ? missingPart : 'the fault was healed early');
-      if (problem !== undefined) throw new TestFailure(undecided(`${text}: ${problem}`));
-    }
+    const record = (await readAll(ids)).find(({ error, healedAtMs }) => error ?? healedAtMs);
+    if (record)
+      throw new TestFailure(undecided(`${record.text}: ${record.error ?? 'the fault was healed early'}`));
   };
   const healedIds = await withInjected(session, faults, async (...ids) => {
     await requireActive(ids);

@@ -61,8 +61,9 @@ export const fixedLinks: Readonly<Record<string, string>> = {
 /** Returns the files of /etc by path. The pod's own files are mounted on the empty ones. Pure. */
 export function generatedFiles(rootCertificates: readonly string[]): Record<string, string> {
   return {
-    '/etc/passwd': 'root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n',
-    '/etc/group': 'root:x:0:\ntty:x:5:\nnogroup:x:65534:\n',
+    '/etc/passwd':
+      'root:x:0:0:root:/root:/bin/sh\nwww-data:x:33:33:www-data:/var/www:/bin/false\nnobody:x:65534:65534:nobody:/:/bin/false\n',
+    '/etc/group': 'root:x:0:\ntty:x:5:\nwww-data:x:33:\nnogroup:x:65534:\n',
     '/etc/nsswitch.conf': 'passwd: files\ngroup: files\nhosts: files dns\n',
     '/etc/host.conf': 'multi on\n',
     '/etc/os-release': 'ID=kubelab\nNAME=kubelab\nPRETTY_NAME="kubelab built-in image"\n',

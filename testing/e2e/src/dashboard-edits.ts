@@ -64,18 +64,18 @@ const editsSeenVersion: Case = async (t, cluster, { page, open }) => {
 
 const actsOnSeenVersion: Case = async (t, cluster, { page, open }) => {
   const kubectl = cluster.kubectl();
-  await kubectl('create', 'deployment', 'raced', '--image=kubelab/echo', '--replicas=0');
-  const setStep = (step: string) => kubectl('set', 'env', 'deployment/raced', `STEP=${step}`);
-  const read = async (path: string) => (await kubectl.json('get', 'deployment', 'raced')).at(path);
+  await kubectl('create', 'deployment', 'disputed', '--image=kubelab/echo', '--replicas=0');
+  const setStep = (step: string) => kubectl('set', 'env', 'deployment/disputed', `STEP=${step}`);
+  const read = async (path: string) => (await kubectl.json('get', 'deployment', 'disputed')).at(path);
   const dialog = page.getByRole('dialog');
   const confirm = (action: string) => dialog.getByRole('button', { name: action }).click();
-  await open('#/workloads?ns=default&q=raced');
+  await open('#/workloads?ns=default&q=disputed');
   await page.getByText('Revision 1').waitFor();
   await setStep('first');
   await page.getByText('Revision 2').waitFor();
   for (const action of ['Undo', 'Scale', 'Restart', 'Delete']) {
-    if (action === 'Delete') await open('#/objects/deployments.apps/default/raced');
-    await buttonOf(page, action === 'Delete' ? action : `${action} raced`).click();
+    if (action === 'Delete') await open('#/objects/deployments.apps/default/disputed');
+    await buttonOf(page, action === 'Delete' ? action : `${action} disputed`).click();
     await setStep(action);
     const generation = await read('metadata.generation');
     await confirm(action);
@@ -83,10 +83,10 @@ const actsOnSeenVersion: Case = async (t, cluster, { page, open }) => {
     t.equal(await read('metadata.generation'), generation);
     await confirm('Cancel');
   }
-  await open('#/workloads?ns=default&q=raced');
-  await buttonOf(page, 'Undo raced').click();
+  await open('#/workloads?ns=default&q=disputed');
+  await buttonOf(page, 'Undo disputed').click();
   const status = JSON.stringify({ status: { collisionCount: 1 } });
-  await kubectl('patch', 'deployment', 'raced', '--subresource=status', '--type=merge', '-p', status);
+  await kubectl('patch', 'deployment', 'disputed', '--subresource=status', '--type=merge', '-p', status);
   await confirm('Undo');
   await dialog.waitFor({ state: 'detached' });
   t.match(
@@ -94,7 +94,7 @@ const actsOnSeenVersion: Case = async (t, cluster, { page, open }) => {
     [{ env: [{ value: 'Restart' }] }],
     'a new status is no conflict',
   );
-  await kubectl('delete', 'deployment', 'raced');
+  await kubectl('delete', 'deployment', 'disputed');
 };
 
 const protectsRedactedCopies: Case = async (t, cluster, { page, open }) => {

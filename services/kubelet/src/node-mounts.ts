@@ -27,6 +27,7 @@ export async function openNodeMounts(
 const kubeletEntryPattern =
   /^(\.erased|\.lock-.*|lock\.\d+|(faults|host-paths|mounted-volumes|namespace|remote|resets)\.json.*|frozen|host-paths|images|logs|manifests|overlay-probe|plugins|plugins_registry|pods|power-loss|seccomp|subpaths|tools|var|volumes)$/;
 const containerFolders = ['/dev', '/proc', '/sys', '/etc', '/run', '/tmp', '/pki', '/nodes', '/certs.d'];
+const initPrograms = ['/sbin/docker-init', '/usr/sbin/docker-init'];
 const clusterVolumes = ['/images', '/disks', '/extra-mounts'];
 
 async function readKeptVolumes(world: World, dataDirectory: string): Promise<string[]> {
@@ -49,7 +50,7 @@ async function readKeptVolumes(world: World, dataDirectory: string): Promise<str
  */
 async function convertNode({ disk }: World, dataDirectory: string): Promise<string[]> {
   const mountPaths = (await readMountTable()).map((mount) => mount.path);
-  const ownFolders = [...containerFolders, ...clusterVolumes, dataDirectory];
+  const ownFolders = [...containerFolders, ...initPrograms, ...clusterVolumes, dataDirectory];
   const keptPaths = mountPaths.filter(
     (path) => path !== '/' && !ownFolders.some((own) => isWithin(path, own)),
   );

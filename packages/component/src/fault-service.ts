@@ -55,10 +55,11 @@ export function faultListService<F>(
 ): WireService {
   const listFaults = async () => ({
     head: {
-      faults: (await faultList.list()).map(({ id, hits, warnings, volumes }) => ({
+      faults: (await faultList.list()).map(({ id, hits, warnings, shortfall, volumes }) => ({
         id,
         hits,
         warnings,
+        ...(shortfall && { shortfall }),
         ...(volumes && { volumes }),
       })),
     },

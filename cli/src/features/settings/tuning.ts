@@ -53,8 +53,7 @@ export const tunings = [
     option: '--strict',
     value: '[true|false]',
     variable: 'KUBELAB_STRICT',
-    helpText:
-      "use Kubernetes' timeouts and endpoint propagation, and choose endpoints at random",
+    helpText: "use Kubernetes' timeouts and endpoint propagation, and choose endpoints at random",
     defaultValue: false,
     parse: parseBoolean,
   },

@@ -42,7 +42,7 @@ t.test('the host’s files, devices and user IDs', async (t) => {
     await pod.untilReady();
     writeFiles('key', 0o600);
     t.equal(await pod.exec('sh', '-c', `cat ${folders.join('/* ')}/* 2>/dev/null; echo end`), 'end\n');
-    t.equal(await pod.exec('cut', '-d:', '-f1', '/etc/passwd'), 'root\nnobody\n');
+    t.equal(await pod.exec('cut', '-d:', '-f1', '/etc/passwd'), 'root\nwww-data\nnobody\n');
     const script = 'dns.promises.lookup("localhost", 4).then(({ address }) => console.log(address))';
     t.equal(await pod.exec('node', '-e', `new Response(""); ${script}`), '127.0.0.1\n');
     t.equal(await pod.exec('sh', '-c', 'test -w "$(command -v node)" || echo read-only'), 'read-only\n');

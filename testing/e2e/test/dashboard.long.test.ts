@@ -283,10 +283,11 @@ const faultForms: Readonly<
   Certificate: { healButton: 'Heal' },
   DNS: { healButton: 'Heal' },
   Pods: { inputs: { Selector: 'app=victim' } },
-  'Pod partition': { inputs: { 'Between these pods': 'app=victim', 'And these': '*' }, healButton: 'Heal' },
-  'Pod delay': { inputs: { 'Between these pods': 'app=victim', 'And these': '*' }, healButton: 'Heal' },
   API: { inputs: { 'Service account': 'default/default' }, healButton: 'Heal' },
 };
+
+/** The process runtime cannot enforce these faults, so the form must show a refusal. */
+const refusedFaults = ['Pod partition', 'Pod delay'];
 
 /** These faults need pods with network namespaces. fault-contract.long.test.ts injects them. */
 const containerFaults = ['Power off', 'Isolate', 'Pod link'];
@@ -302,7 +303,7 @@ t.test('the dashboard injects, shows and heals every kind of fault; data stays c
   const kindButtons = page.locator('.fault-kinds button');
   t.strictSame(
     (await kindButtons.allTextContents()).sort(),
-    [...Object.keys(faultForms), ...containerFaults].sort(),
+    [...Object.keys(faultForms), ...refusedFaults, ...containerFaults].sort(),
   );
   for (const [title, { inputs = {}, healButton }] of Object.entries(faultForms)) {
     await kindButtons.filter({ hasText: new RegExp(`^${title}$`) }).click();
@@ -321,6 +322,17 @@ t.test('the dashboard injects, shows and heals every kind of fault; data stays c
       await buttonScope.getByRole('button', { name: healButton }).click();
     }
     await page.locator('.fault-past', { hasText }).locator('.dot-good').waitFor();
+  }
+  for (const title of refusedFaults) {
+    await kindButtons.filter({ hasText: title }).click();
+    await page.getByLabel('Between these pods').fill('app=victim');
+    await page.getByLabel('And these').fill('*');
+    const response = page.waitForResponse((reply) =>
+      /pod(Partition|Delay)/.test(reply.request().postData() ?? ''),
+    );
+    await page.locator('.fault-submit').click();
+    t.match(await (await response).text(), 'cannot be enforced', title);
+    await page.locator('.chaos-message', { hasText: 'Refused: the fault cannot be enforced' }).waitFor();
   }
   await page.getByText('No injected fault is active.').waitFor();
   await page.locator('.verdict').getByText('Clean', { exact: true }).waitFor();

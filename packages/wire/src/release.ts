@@ -19,7 +19,7 @@
  */
 
 /** The version in package.json. It is compiled in, because `git pull` changes that file before the build. */
-export const release = '0.24.0';
+export const release = '0.25.0';
 
 export const fileFormatVariable = 'KUBELAB_FILE_FORMAT';
 /** Increment it if earlier Compose or Swarm files stop working, or lack something that they must have. */

@@ -2,7 +2,17 @@
 // only what is missing or outdated (build/README.md), and exits the process with a message on failure.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -22,19 +32,49 @@ export function compile() {
   });
 }
 
+const builtStamp = 'node_modules/.kubelab-built';
+const clusterOutputs = ['dist/kubelab.mjs', 'services/dashboard/dist/site/index.html'];
+/** Some file systems round their times to 2 s. */
+const fileTimeStepMs = 2_000;
+
 /** Builds the programs and the dashboard, without development packages or a type check. */
 export function prepareCluster() {
   install({ development: false });
+  if (confirmClusterBuild()) return;
+  const stampPath = join(root, builtStamp);
   const hash = hashFileStats(listSourceFiles());
-  const outputs = ['dist/kubelab.mjs', 'services/dashboard/dist/site/index.html'];
-  const stampPath = 'node_modules/.kubelab-built';
-  if (!outputs.every((path) => existsSync(join(root, path)))) rmSync(join(root, stampPath), { force: true });
-  runIfStale(stampPath, hash, () => {
+  // If the build fails halfway, the previous output is no longer valid either.
+  rmSync(stampPath, { force: true });
+  runDurably(builtStamp, () => {
     printStatus('building ...');
     // The in-browser cluster's worker bundle is outdated too. prepare() or `kubelab site` builds it again.
     rmSync(join(root, 'tab/dist/worker'), { recursive: true, force: true });
     runBuild('cluster');
   });
+  // A source may have changed during the build, so the stamp gets its date only from a new comparison.
+  const newPath = `${stampPath}.${process.pid}`;
+  writeFileSync(newPath, hash);
+  utimesSync(newPath, 0, 0);
+  renameSync(newPath, stampPath);
+  confirmClusterBuild();
+}
+
+/**
+ * Reports whether the programs are built from the current sources. If so, dates the stamp to just before this
+ * comparison. `./kubelab` trusts the build while no source has changed after that date.
+ */
+export function confirmClusterBuild() {
+  const date = new Date(Date.now() - fileTimeStepMs);
+  const stampPath = join(root, builtStamp);
+  if (![builtStamp, ...clusterOutputs].every((path) => existsSync(join(root, path)))) return false;
+  if (readFileSync(stampPath, 'utf8') !== hashFileStats(listSourceFiles())) return false;
+  try {
+    utimesSync(stampPath, date, date);
+  } catch (error) {
+    // In another user's checkout, the next command compares again.
+    if (!['EPERM', 'EACCES', 'EROFS'].includes(error.code)) throw error;
+  }
+  return true;
 }
 
 /** Builds everything. */

@@ -32,7 +32,9 @@ const entryFile = fileURLToPath(import.meta.url);
 const root = resolve(dirname(entryFile), '../../..');
 /** npm runs scripts in the project's root directory. INIT_CWD has the user's directory. */
 const workingDirectory = process.env.INIT_CWD ?? process.cwd();
-const dataDirectory = defaultDataDirectory({ root, home: homedir(), exists: existsSync });
+/** `./kubelab` sets the variable to the folder of the Compose cluster. */
+const dataDirectory =
+  process.env.KUBELAB_DEFAULT_DATA ?? defaultDataDirectory({ root, home: homedir(), exists: existsSync });
 const world = createRealWorld({ host: 'kubelab' });
 /** The environment variables that are passed on to the cluster's components. */
 const inheritedVariables = [

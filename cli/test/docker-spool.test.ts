@@ -1,7 +1,8 @@
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { DockerSpool, dockerSpoolPath } from '../src/cluster/docker-spool.js';
+import { DockerSpool } from '../src/cluster/docker-spool.js';
 
+const dockerSpoolPath = '/out/docker-events';
 const event = (number: number) => `event ${1e12 + number}000000 aaaaaaaaaaaa pause ;\n`;
 
 async function withSpool(
@@ -18,7 +19,7 @@ async function withSpool(
   const world = simulation.world('cli');
   const sent: string[] = [];
   const history = { isDown: false, rejections: 0 };
-  const spool = new DockerSpool(world, async (output) => {
+  const spool = new DockerSpool(world, dockerSpoolPath, async (output) => {
     if (history.isDown) throw new Error('history-0 is down');
     history.rejections -= 1;
     return history.rejections < 0 && sent.push(output) > 0;

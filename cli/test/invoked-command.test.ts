@@ -3,6 +3,7 @@ import { adaptQuotedCommands } from '../src/cluster/data-directory.js';
 import { invokedCommand } from '../src/host/invoked-command.js';
 
 const npx = 'npx --no -- kubelab';
+const inCheckout = { npm_package_name: 'kubelab', npm_package_json: '/shop/package.json' };
 const makeHost = (cliEntry: string, env: Readonly<Record<string, string>>) => ({
   cliEntry,
   env,
@@ -15,7 +16,12 @@ t.test('hints repeat the command that the user typed', async (t) => {
     ['/usr/bin/kubelab', { PATH: '/bin:/usr/bin' }, 'kubelab'],
     ['/shop/node_modules/.bin/kubelab', { PATH: '/shop/node_modules/.bin:/bin' }, npx],
     ['/shop/node_modules/.bin/kubelab', { PATH: '/bin' }, './node_modules/.bin/kubelab'],
-    ['/shop/dist/kubelab.mjs', { npm_package_name: 'kubelab', npm_lifecycle_event: 'start' }, npx],
+    ['/shop/dist/kubelab.mjs', { ...inCheckout, npm_lifecycle_event: 'start' }, './kubelab'],
+    [
+      '/shop/dist/kubelab.mjs',
+      { ...inCheckout, npm_lifecycle_event: 'npx', INIT_CWD: '/shop/docs' },
+      '../kubelab',
+    ],
     ['/my lab/cli/bin/kubelab.mjs', {}, "node '/my lab/cli/bin/kubelab.mjs'"],
     ['/kubelab/dist/kubelab.mjs', { KUBELAB_COMMAND: '../kubelab' }, '../kubelab'],
   ] as const)

@@ -173,11 +173,11 @@ t.test('errors name flags, not the options of the library', async (t) => {
     });
 });
 
-t.test('through the Compose wrapper, `kubelab test` fails and suggests npx', async (t) => {
+t.test('in a container, `kubelab test` fails and asks for Node.js', async (t) => {
   const { closed } = startCommand(t, [...minimalTestCommand, '--', 'true'], {
     KUBELAB_SHARED_DIRECTORY: '/home/ann',
   });
-  t.match(await closed, { code: 2, stderr: /Use npx --no kubelab test/ });
+  t.match(await closed, { code: 2, stderr: /Install Node\.js/ });
 });
 
 t.test('a program that cannot start has the exit code that a shell gives it', async (t) => {

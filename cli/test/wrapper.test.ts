@@ -1,4 +1,4 @@
-// Tests the `./kubelab` shell script (the wrapper), which runs the CLI in a Docker Compose container.
+// Tests the `./kubelab` shell script (the wrapper), without Node.js, so that it runs the CLI in a Docker Compose container.
 
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -252,7 +252,7 @@ t.test("every command writes Docker's record, and `incidents` waits for its own"
     const { env, runWrapper } = mockIdleContainer(t);
     const spool = join(env.KUBELAB_DATA, 'docker-events');
     runWrapper([command], extraEnv);
-    const call = readdirSync(spool)[0]?.split('.')[0];
+    const call = readdirSync(spool).sort()[0]?.split('.')[0];
     const read = (suffix: string) => readFileSync(join(spool, `${call}.${suffix}`), 'utf8');
     while (!existsSync(join(spool, `${call}.events`))) await sleep(10);
     t.match(read('events'), /^event 2;/, 'the file appears with its first snapshot');

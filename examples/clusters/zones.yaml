@@ -1,4 +1,4 @@
-# A cluster with three zones: npx --no kubelab up --config examples/clusters/zones.yaml
+# A cluster with three zones: ./kubelab up --config examples/clusters/zones.yaml
 # docs/reference/files.md lists all fields. This file is not for kubectl.
 apiVersion: kubelab.dev/v1
 kind: Cluster

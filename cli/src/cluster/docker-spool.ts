@@ -7,11 +7,10 @@
 import { withQueryTimeout } from '@kubelab/wire';
 import { DiskError, type World } from '@kubelab/world';
 
-export const dockerSpoolPath = '/out/docker-events';
 /** Half of history-0's limit. Docker's 256 events fit into one batch. */
 const batchBytesMax = 64 * 2 ** 10;
 const ownRecordTimeoutMs = 3_000;
-const pollMs = 50;
+const pollMs = 5;
 /** After this many failures, a batch is skipped, so that it cannot hold back the later ones. */
 const attemptsMax = 3;
 const fileNamePattern = /^[\w-]+\.(containers|events)$/;
@@ -21,6 +20,7 @@ type SpoolWorld = Pick<World, 'clock' | 'timers' | 'disk'>;
 
 export class DockerSpool {
   readonly #world: SpoolWorld;
+  readonly #folder: string;
   readonly #send: (output: string) => Promise<boolean>;
   /** How often history-0 has failed to accept the current batch of each file. */
   readonly #failureCounts = new Map<string, number>();
@@ -28,8 +28,9 @@ export class DockerSpool {
   readonly #positions = new Map<string, { readonly sentBytes: number; readonly nextBytes: number }>();
 
   /** `send` returns whether history-0 has accepted the batch. */
-  constructor(world: SpoolWorld, send: (output: string) => Promise<boolean>) {
+  constructor(world: SpoolWorld, folder: string, send: (output: string) => Promise<boolean>) {
     this.#world = world;
+    this.#folder = folder;
     this.#send = send;
   }
 
@@ -56,7 +57,7 @@ export class DockerSpool {
   }
 
   async #list(): Promise<readonly string[]> {
-    return (await ignoringDiskErrors(() => this.#world.disk.list(dockerSpoolPath))) ?? [];
+    return (await ignoringDiskErrors(() => this.#world.disk.list(this.#folder))) ?? [];
   }
 
   /** Returns whether the file has more to send. */
@@ -77,14 +78,14 @@ export class DockerSpool {
       overlapIndex < 0 && text.length === batchBytesMax ? batch.length : Math.max(0, overlapIndex);
     this.#positions.set(name, { sentBytes: nextBytes + batch.length, nextBytes: nextBytes + advance });
     if (endPattern.test(text))
-      await ignoringDiskErrors(() => this.#world.disk.remove(`${dockerSpoolPath}/${name}`));
+      await ignoringDiskErrors(() => this.#world.disk.remove(`${this.#folder}/${name}`));
     return text.length === batchBytesMax && advance > 0;
   }
 
   /** Returns one character for each byte, or undefined if the file is gone. */
   #read(name: string, position: number): Promise<string | undefined> {
     const { disk } = this.#world;
-    const path = `${dockerSpoolPath}/${name}`;
+    const path = `${this.#folder}/${name}`;
     return ignoringDiskErrors(async () => {
       if ((await disk.fileSize(path)) === undefined) return undefined;
       const file = await disk.open(path);

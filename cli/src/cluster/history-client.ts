@@ -81,7 +81,9 @@ export async function withHistory<T>(
     await (options.busyTimeoutMs === undefined
       ? readyCheck
       : withWaitNotice(host, historySpec.name, readyCheck));
-    const dockerSpool = new DockerSpool(host.world, async (output) => {
+    const isInContainer = dataDirectory === containerDataDirectory;
+    const spoolFolder = `${isInContainer ? '/out' : dataDirectory}/docker-events`;
+    const dockerSpool = new DockerSpool(host.world, spoolFolder, async (output) => {
       try {
         await request((client, options) => callHistory(client, 'dockerEvents', { output }, options));
         return true;
@@ -95,7 +97,7 @@ export async function withHistory<T>(
     return work({
       query: async (name, fields, deadlineMs) => {
         // The supervisor asks for incidents every second, so it forwards the record of all other commands.
-        if (dataDirectory === containerDataDirectory && name.startsWith('incident'))
+        if ((isInContainer || host.env.KUBELAB_DOCKER_RECORD) && name.startsWith('incident'))
           await dockerSpool.forward();
         return request((client, options) => callHistory(client, name, fields, options), deadlineMs);
       },

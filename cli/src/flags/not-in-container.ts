@@ -5,8 +5,8 @@ import type { CommandHost } from '../host/command-host.js';
 const commandsNeedingHost = ['test', 'envtest', 'shake'];
 
 /**
- * Makes `test`, `envtest` and `shake` fail with advice when they are started through the `./kubelab` or
- * kubelab.cmd wrapper. The wrappers run the CLI in a container, which lacks the user's programs.
+ * Makes `test`, `envtest` and `shake` fail with advice when they are started in the container of `./kubelab`
+ * or kubelab.cmd, which lacks the user's programs.
  */
 export function refuseTestsInContainer(program: Command, host: CommandHost): void {
   if (host.env.KUBELAB_SHARED_DIRECTORY === undefined) return;
@@ -20,7 +20,7 @@ export function refuseTestsInContainer(program: Command, host: CommandHost): voi
           2,
         );
       throw new UsageError(
-        `${command.name()} runs programs on your machine, but this wrapper runs in a container. Use npx --no kubelab ${command.name()} instead, with Node.js 20.19+ or 22.12+ (docs/tasks/testing-operators.md)`,
+        `${command.name()} runs programs on your machine, but this wrapper runs in a container. Install Node.js 20.19+ or 22.12+, on Windows in WSL 2 (docs/tasks/testing-operators.md)`,
         2,
       );
     });

@@ -1,4 +1,4 @@
-import { basename, dirname, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { shellQuote } from '@kubelab/terminal';
 import type { CommandHost } from './command-host.js';
 
@@ -11,7 +11,12 @@ const npxCommand = 'npx --no -- kubelab';
 /** Returns the command by which the user started kubelab, or undefined if the user typed a path. */
 export function commandName({ env, cliEntry = '' }: InvocationHost): string | undefined {
   if (env.KUBELAB_COMMAND !== undefined) return env.KUBELAB_COMMAND;
-  if (env.npm_package_name === 'kubelab' && env.npm_lifecycle_event === 'start') return npxCommand;
+  // npm names the package if it runs in a checkout, for `npm start` or npx.
+  if (env.npm_package_name === 'kubelab' && ['start', 'npx'].includes(env.npm_lifecycle_event ?? '')) {
+    const checkout = dirname(env.npm_package_json ?? '');
+    const path = relative(env.INIT_CWD ?? checkout, join(checkout, 'kubelab'));
+    return shellQuote(path.includes('/') ? path : `./${path}`);
+  }
   const folder = dirname(cliEntry);
   const pathFolders = env.PATH?.split(':') ?? [];
   if (!pathFolders.includes(folder) && !pathFolders.includes(`${folder}/`)) return undefined;

@@ -5,7 +5,7 @@ const introduction = `# Commands
 <!-- Written by \`npm run generate\`. To change a text, edit the command in cli/src. -->
 
 This page lists all commands of \`kubelab\` with their arguments and flags. \`kubelab COMMAND --help\` prints the same information.
-In a checkout, run \`npx --no kubelab\`, or \`./kubelab\` with [docker compose](../tasks/compose.md#commands).
+In a checkout, run [\`./kubelab\`](wrapper.md).
 \`npm start -- FLAGS\` runs \`kubelab up FLAGS\`.
 See also [which command answers which question](../start/choosing-a-command.md), and the [exit codes](exit-codes.md).
 The components have [their own flags](../architecture.md#components).`;

@@ -47,7 +47,7 @@ const docker: Program = () => {
 const withoutColours = (text: string): string => text.replace(/\x1b\[[\d;]*m/g, '');
 
 const sessionPrograms = { kubectl, k: kubectl, kubelab, edit, vi: edit, vim: edit, nano: edit };
-/** Lets users paste commands from the docs, which use `npx --no kubelab`. */
+/** Lets users paste commands for an installed package: `npx --no kubelab`. */
 const npx: Program = (task, args) =>
   runProgram(task, args.slice(args.findIndex((word) => !word.startsWith('-'))));
 /**
@@ -91,7 +91,7 @@ export function startShell(context: ShellEnvironment): Shell {
     // The history needs no limit, because a simulation run accepts only a limited number of commands.
     history.push(`${String(history.length + 1).padStart(5)}  ${line}`);
     programs.set('history', (task) => printLines(task, history));
-    for (const [name, program] of Object.entries(sessionPrograms))
+    for (const [name, program] of Object.entries({ ...sessionPrograms, './kubelab': kubelab }))
       programs.set(name, (task, args) => program(session, task, args));
     const client = context.pods.externalClient(world, settings.namespace);
     const system = { ...baseSystem, programs, client: ports.wrapClient({ client, world }) };

@@ -277,9 +277,7 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
     );
     const checkoutSteps = steps.map(toLocalStep).map((step) => ({
       ...step,
-      command: step.command
-        .replace('npx --no kubelab', 'node "$MAIN" --data "$DATA"')
-        .replace('30080', '20080'),
+      command: step.command.replace('./kubelab', 'node "$MAIN" --data "$DATA"').replace('30080', '20080'),
     }));
     const env = {
       MAIN: `${root}/dist/kubelab.mjs`,

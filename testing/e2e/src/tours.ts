@@ -93,7 +93,7 @@ const nodeFailureSteps: readonly Step[] = [
 
 export const dockerTour: readonly Step[] = [...leaderKillSteps, ...nodeFailureSteps];
 
-/** The commands of docs/start/tour.md for Docker. `toLocalStep` rewrites them for Node.js. */
+/** The commands of docs/start/tour.md. */
 export const tourSteps: readonly Step[] = [
   {
     command: './kubelab kubectl apply -f examples/echo.yaml',
@@ -150,11 +150,9 @@ export const tourSteps: readonly Step[] = [
   { command: 'etcdctl get /registry/core/pods --prefix --keys-only', outputPattern: /\/default\/echo-/ },
 ];
 
-/** Rewrites a step's command for a cluster without Docker, and for the user's own kubectl. */
+/** Rewrites a step's command for the user's own kubectl. */
 export function toLocalStep(step: Step): Step {
-  const command = step.command
-    .replace('./kubelab kubectl', 'kubectl')
-    .replace('./kubelab', 'npx --no kubelab');
+  const command = step.command.replace('./kubelab kubectl', 'kubectl');
   return { ...step, command };
 }
 

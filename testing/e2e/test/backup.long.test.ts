@@ -80,7 +80,7 @@ function runGuideBlock(blockIndex: number): Promise<string> {
     ?.replaceAll('.kubelab/', './')
     .replaceAll(/:(64\d\d)/g, (_, port) => `:${Number(port) - 6443 + cluster.port}`)
     .replaceAll('up --detach', `up --detach --until-exit-of ${process.pid}`)
-    .replaceAll('npx --no kubelab', `node dist/kubelab.mjs --data ${cluster.dataDirectory}`)
+    .replaceAll('./kubelab', `node dist/kubelab.mjs --data ${cluster.dataDirectory}`)
     .replaceAll('node dist/', `${process.execPath} ${root}/dist/`);
   return mustRun('sh', ['-ec', script ?? 'false'], { cwd: cluster.dataDirectory, timeoutMs: timeout });
 }

@@ -28,6 +28,7 @@ export async function runViaWrapper(
   const address = String(valueAt(network, 'Networks', `${project}_cluster`, 'IPAddress') ?? '');
   const env = {
     ...hostEnv,
+    KUBELAB_NEEDS_CONTAINER: '1',
     COMPOSE_PROJECT_NAME: project,
     KUBELAB_IMAGE: String(image),
     KUBELAB_PORT_PREFIX: cluster.published?.prefix ?? '',

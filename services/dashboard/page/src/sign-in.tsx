@@ -18,9 +18,9 @@ export function SignIn() {
       <Logo />
       <h1>Sign in</h1>
       <p>Run this command to get a sign-in link. The link works once and expires after five minutes.</p>
-      <pre>npx --no kubelab dashboard</pre>
-      <p>With Docker Compose:</p>
       <pre>./kubelab dashboard</pre>
+      <p>With an installed package:</p>
+      <pre>npx --no kubelab dashboard</pre>
       <p class="muted">Or open the dashboard over HTTPS with a client certificate issued by the cluster.</p>
       {sessionError.value === '' ? null : (
         <Notice tone="bad" title="You are not signed in">

@@ -212,8 +212,7 @@ function sendFailure(response: ServerResponse, error: unknown): void {
   sendJson(response, status, body);
 }
 
-const notSignedInMessage =
-  "you are not signed in; 'npx --no kubelab dashboard' (with Docker Compose: './kubelab dashboard') prints a sign-in link";
+const notSignedInMessage = "you are not signed in; './kubelab dashboard' prints a sign-in link";
 
 /** Creates the token of a sign-in link. This is the only route that accepts Kubernetes' bearer tokens. */
 async function mintToken(options: WebServerOptions, context: RequestContext, response: ServerResponse) {
@@ -250,7 +249,7 @@ async function handleUpgrade(
 }
 
 const usedLinkMessage =
-  "This link has already been used, or is older than five minutes. 'npx --no kubelab dashboard' (with docker compose: './kubelab dashboard') prints a new one.";
+  "This link has already been used, or is older than five minutes. './kubelab dashboard' prints a new one.";
 
 /**
  * Serves the page itself when a browser opens a sign-in link. The page exchanges the token for a session

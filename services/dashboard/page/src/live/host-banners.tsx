@@ -15,8 +15,7 @@ export function HostBanners() {
   const shortCount = components.value.filter(
     ({ isShortOfCpu, state }) => isShortOfCpu && state !== 'down',
   ).length;
-  // Without `--`, npx would take the flags for its own.
-  const kubelab = cliCommand().replace('--no ', '--no -- ');
+  const kubelab = cliCommand();
   return (
     <>
       {shortCount < shortComponentsMin ? null : (

@@ -86,7 +86,7 @@ function NodeGrid(props: {
       <Notice title={searchText === '' ? 'The cluster has no nodes' : 'No node matches'}>
         {searchText === '' ? (
           <>
-            Start nodes: <code>npx --no kubelab up --nodes 3</code>
+            Start nodes: <code>./kubelab up --nodes 3</code>
           </>
         ) : (
           <button type="button" class="button" onClick={() => setQuery({ q: '' })}>

@@ -25,8 +25,7 @@ export function ErrorNotice({ error, subject }: { readonly error: Error; readonl
 
 function adviceFor(error: Error): string {
   if (!(error instanceof ApiError)) return 'The dashboard retries automatically.';
-  if (error.code === 401)
-    return "Run 'npx --no kubelab dashboard' (with Docker Compose: './kubelab dashboard') to get a sign-in link.";
+  if (error.code === 401) return "Run './kubelab dashboard' to get a sign-in link.";
   if (error.code === 403) return 'Ask for the required RBAC role, or choose a namespace that you can read.';
   if (error.code === 404) return 'It may have been deleted. Go back to the list.';
   if (error.code === 400 || error.code === 422) return 'Correct the filter.';

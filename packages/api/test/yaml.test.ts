@@ -303,7 +303,7 @@ t.test('indentation is ignored within brackets and quotes, like in go-yaml', asy
     });
   t.match(
     apiErrorOf(() => parseYaml(`a: [\n${'1,\n'.repeat(600)}]`)),
-    /line 501: deficient indentation/,
+    /line 501: a file of this size may have at most 499 unindented lines within brackets or quotes; indent/,
   );
 });
 

@@ -139,10 +139,15 @@ function parseEventsLeniently(text: string): ParsedEvents {
       return { source, events: parseEvents(source, { maxDepth: depthMax + 2 }) };
     } catch (error) {
       if (!(error instanceof YAMLException)) throw error;
-      const mayRetry = attempt < parseAttemptsMax && attempt * source.length < reparsedCharactersMax;
       indentation ??= deepestIndentation(text);
-      const indentedSource = mayRetry ? withIndentedLine(source, error, indentation) : undefined;
+      const indentedSource = withIndentedLine(source, error, indentation);
       if (indentedSource === undefined) throw toUserFileError(error);
+      if (attempt >= parseAttemptsMax || attempt * source.length >= reparsedCharactersMax)
+        throw new UserFileError(
+          { line: lineOf(error) },
+          `a file of this size may have at most ${attempt - 1} unindented lines within brackets or quotes; ` +
+            'indent such lines more than their key, or close an open bracket or quote',
+        );
       source = indentedSource;
     }
   }

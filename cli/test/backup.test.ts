@@ -164,6 +164,24 @@ t.test('a gzipped file is read without leaving a copy, and other compressions ar
   }
 });
 
+t.test('a gzipped file is rejected at its first bad block, before the rest is unpacked', async (t) => {
+  const start = (await buildArchive()).subarray(0, 1024);
+  const header = (path: string, sizeBytes: number) =>
+    tarHeader({ path, type: 'file', mode: 0o600, uid: 0, gid: 0, mtimeSeconds: 0, sizeBytes });
+  const cases: [Buffer[], RegExp][] = [
+    [[], /neither a kubelab backup nor an etcdctl snapshot/],
+    [[start], /is damaged: this is not a tar archive/],
+    [[start, header('snapshot.db', 5 * 2 ** 30)], /the snapshot in .* is larger than 4 GiB/],
+    [[start, header('volumes/a/b', 17 * 2 ** 30)], /unpacks to more than 16 GiB; .* gunzip/],
+  ];
+  const path = `${t.testdir()}/backup.gz`;
+  for (const [blocks, message] of cases) {
+    // Unpacking to the end would report the missing trailer instead.
+    writeFileSync(path, gzipSync(Buffer.concat([...blocks, Buffer.alloc(4 * 2 ** 20, '1')])).subarray(0, -9));
+    await t.rejects(openFile(path), message);
+  }
+});
+
 t.test('a volume in any state is saved or named', async (t) => {
   const makeLocalVolume = (name: string, phase: string, spec: object = {}): PersistentVolume => ({
     apiVersion: 'v1',

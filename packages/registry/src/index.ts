@@ -1,6 +1,7 @@
 export type { RegistryFolders } from './access.js';
 export { recordProcessedBytes } from './buffer-gc.js';
 export { shadowsPulledImage } from './built-in-image.js';
+export { ByteReader } from './byte-reader.js';
 export {
   type CacheEntries,
   type CacheSettings,

@@ -12,7 +12,7 @@ import {
   padding,
   tarHeader,
 } from '@kubelab/kubelet/backup';
-import { quoteTarName, readTar, TarError } from '@kubelab/registry';
+import { ByteReader, quoteTarName, readTar, TarError } from '@kubelab/registry';
 import { UsageError } from '@kubelab/terminal';
 import { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError } from '@kubelab/world';
 import { pluralize } from '@kubelab/world/helpers';
@@ -28,6 +28,8 @@ const entryNames = {
 const manifestBytesMax = 64 * 1024;
 /** Twice etcd's default quota, because a snapshot's bbolt pages are only partly filled. */
 const snapshotBytesMax = 4 * 2 ** 30;
+/** Limits the disk space and time that a small gzip file can take. Files that are not gzipped have no limit. */
+const unpackedBytesMax = 16 * 2 ** 30;
 const gapsBytesMax = 2 * 2 ** 20;
 const volumesMax = 100_000;
 const chunkBytes = 256 * 1024;
@@ -140,12 +142,8 @@ async function* generateEntries({
 export async function readArchive(file: OpenFile): Promise<Archive> {
   const { path, sizeBytes } = file;
   if (sizeBytes === 0) throw new UsageError(`${path} is empty`);
-  const firstBlock = Buffer.from(await file.read(0, blockBytes));
   try {
-    if (
-      firstBlock.length >= boltMagic.offset + 4 &&
-      firstBlock.readUInt32LE(boltMagic.offset) === boltMagic.value
-    )
+    if (kindOf(path, Buffer.from(await file.read(0, blockBytes))) === 'snapshot')
       return {
         manifest: undefined,
         snapshot: createSnapshotSource(file, { from: 0, to: sizeBytes }),
@@ -153,16 +151,59 @@ export async function readArchive(file: OpenFile): Promise<Archive> {
         nodesWithFiles: new Set(),
         gaps: [],
       };
-    if (!firstBlock.toString('latin1').startsWith(`${entryNames.manifest}\0`))
-      throw new UsageError(`${path} is neither a kubelab backup nor an etcdctl snapshot`);
     const manifest = await readManifest(file);
     await verifyChecksum(file);
     return { manifest, ...(await readContent(file)) };
   } catch (error) {
-    if (error instanceof NewerFormatError) throw new UsageError(error.message);
-    if (!(error instanceof TarError || error instanceof DamagedDocumentError)) throw error;
-    throw new UsageError(`${path} is damaged: ${error.message}`);
+    throw toUsageError(path, error);
   }
+}
+
+/**
+ * Consumes the content of a gzipped file while it is unpacked. Rejects with UsageError at the first block
+ * that cannot belong to a backup, and at the first header that announces too much data.
+ */
+export async function checkWhileUnpacking(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  const source = new ByteReader(chunks);
+  if (kindOf(path, await source.peek(blockBytes)) === 'snapshot') {
+    requireSnapshotSize(path, await source.discard(snapshotBytesMax + 1));
+    return;
+  }
+  let totalBytes = 0;
+  try {
+    for await (const part of readTar(source.readChunks(), { sparse: true })) {
+      if (Buffer.isBuffer(part)) continue;
+      if (part.path === entryNames.snapshot) requireSnapshotSize(path, part.sizeBytes);
+      totalBytes += part.header.length + part.sizeBytes;
+      if (totalBytes > unpackedBytesMax)
+        throw new UsageError(
+          `${path} unpacks to more than ${unpackedBytesMax / 2 ** 30} GiB; if you expect that, unpack it with gunzip first`,
+        );
+    }
+  } catch (error) {
+    throw toUsageError(path, error);
+  }
+}
+
+function kindOf(path: string, firstBlock: Buffer): 'snapshot' | 'backup' {
+  if (
+    firstBlock.length >= boltMagic.offset + 4 &&
+    firstBlock.readUInt32LE(boltMagic.offset) === boltMagic.value
+  )
+    return 'snapshot';
+  if (firstBlock.toString('latin1').startsWith(`${entryNames.manifest}\0`)) return 'backup';
+  throw new UsageError(`${path} is neither a kubelab backup nor an etcdctl snapshot`);
+}
+
+function toUsageError(path: string, error: unknown): unknown {
+  if (error instanceof NewerFormatError) return new UsageError(error.message);
+  const isDamaged = error instanceof TarError || error instanceof DamagedDocumentError;
+  return isDamaged ? new UsageError(`${path} is damaged: ${error.message}`) : error;
+}
+
+function requireSnapshotSize(path: string, sizeBytes: number): void {
+  if (sizeBytes > snapshotBytesMax)
+    throw new UsageError(`the snapshot in ${path} is larger than ${snapshotBytesMax / 2 ** 30} GiB`);
 }
 
 interface ByteRange {
@@ -266,8 +307,7 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
 }
 
 function createSnapshotSource(file: OpenFile, { from, to }: ByteRange): SnapshotSource {
-  if (to - from > snapshotBytesMax)
-    throw new UsageError(`the snapshot in ${file.path} is larger than ${snapshotBytesMax / 2 ** 30} GiB`);
+  requireSnapshotSize(file.path, to - from);
   return {
     path: file.path,
     size: async () => to - from,

@@ -9,6 +9,7 @@ import { createGunzip } from 'node:zlib';
 import { UsageError } from '@kubelab/terminal';
 import { codeOf, messageOf, propertiesOf } from '@kubelab/world/helpers';
 import { withCleanUp } from '../../host/signals.adapter.js';
+import { checkWhileUnpacking } from './archive.js';
 
 /**
  * An open backup file. It stays open, so that verification and restore read the same file even if its path is
@@ -70,12 +71,17 @@ async function gunzipToTempFile(path: string, gzipHandle: FileHandle): Promise<F
     .catch(() => createUnlinkedFile(tmpdir()))
     .catch(handleError);
   try {
+    // A chunk is written once the check has asked for the next one.
+    async function* writeChecked(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+      for await (const chunk of chunks) {
+        yield chunk;
+        await tempHandle.writeFile(chunk);
+      }
+    }
     await pipeline(
       gzipHandle.createReadStream({ start: 0 }),
       createGunzip({ chunkSize: 256 * 1024 }),
-      async (chunks) => {
-        for await (const chunk of chunks) await tempHandle.writeFile(chunk);
-      },
+      (chunks) => checkWhileUnpacking(path, writeChecked(chunks)),
     );
     return tempHandle;
   } catch (error) {

@@ -8,6 +8,7 @@ export { readText, readTextIfExists } from './read-text.js';
 export { installContainerNameLookup } from './real/container-names.adapter.js';
 export {
   type HttpHandlers,
+  headersDeadline,
   parseRequestUrl,
   refuseUpgrade,
   rejectUnreadableRequests,

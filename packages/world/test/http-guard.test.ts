@@ -1,8 +1,14 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
-import { connect } from 'node:net';
+import { type AddressInfo, connect } from 'node:net';
 import t from 'tap';
-import { encodeHeaderValue, parseRequestUrl, serveHttpSafely, truncateCloseReason } from '../src/index.js';
+import {
+  encodeHeaderValue,
+  headersDeadline,
+  parseRequestUrl,
+  serveHttpSafely,
+  truncateCloseReason,
+} from '../src/index.js';
 
 /** Sends `lines` as a request and resolves to the whole response. */
 async function sendRawRequest(port: number, lines: readonly string[]): Promise<string> {
@@ -63,6 +69,17 @@ t.test('an error in a handler affects only its own client', async (t) => {
     /^HTTP\/1.1 431 /,
     'a long URL',
   );
+});
+
+t.test('unfinished headers close the connection without waiting for the default check of 30 s', async (t) => {
+  const server = createServer(headersDeadline(100));
+  t.teardown(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  socket.write('GET / HTTP/1.1\r\n');
+  const [response] = await once(socket, 'data', { signal: AbortSignal.timeout(20_000) });
+  socket.destroy();
+  t.match(String(response), /^HTTP\/1.1 408 /);
 });
 
 t.test('unusual request targets are parsed as paths', async (t) => {

@@ -5,7 +5,7 @@ import { connect, isIPv4, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { containsIp, parseCidr, parseIp } from '@kubelab/api';
 import { tryPort } from '@kubelab/cloud-controller-manager';
-import { type Address, ignoreAcceptErrors } from '@kubelab/world';
+import { type Address, headersDeadline, ignoreAcceptErrors } from '@kubelab/world';
 import { addressAttemptTimeoutMs } from '@kubelab/world/helpers';
 import { relayDatagrams } from './datagram-tunnel.adapter.js';
 import { pipeSockets } from './pipe-sockets.adapter.js';
@@ -40,7 +40,7 @@ export async function serveEgress(
 ): Promise<EgressProxy> {
   const server = createServer({
     maxHeaderSize: requestBytesMax,
-    headersTimeout: requestTimeoutMs,
+    ...headersDeadline(requestTimeoutMs),
     requestTimeout: requestTimeoutMs,
     keepAlive: false,
   });

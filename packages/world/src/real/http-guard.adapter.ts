@@ -1,4 +1,10 @@
-import { type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
+import {
+  type IncomingMessage,
+  type Server,
+  type ServerOptions,
+  type ServerResponse,
+  STATUS_CODES,
+} from 'node:http';
 import type { Duplex } from 'node:stream';
 import { codeOf, propertiesOf } from '../helpers.js';
 
@@ -45,6 +51,14 @@ export function serveHttpSafely(server: Server, { request, upgrade, onError }: H
       },
     );
   });
+}
+
+/**
+ * Server options that close a connection whose request headers take longer than `headersTimeout` ms. By
+ * default, Node.js looks for such connections only every 30 s.
+ */
+export function headersDeadline(headersTimeout: number): ServerOptions {
+  return { headersTimeout, connectionsCheckingInterval: headersTimeout / 10 };
 }
 
 /** Time in which a client may send the rest of a request that is too long. */

@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import {
   type Address,
+  headersDeadline,
   listen,
   SharedPort,
   serveHttpSafely,
@@ -126,7 +127,7 @@ function createHttpsServer(tls: HttpsOptions['tls']): Server {
     requestCert: true,
     rejectUnauthorized: false,
     minVersion: 'TLSv1.2',
-    headersTimeout: headersTimeoutMs,
+    ...headersDeadline(headersTimeoutMs),
     maxHeaderSize: headerBytesMax,
     ALPNProtocols: ['h2', 'http/1.1'],
   });

@@ -12,6 +12,7 @@ import { WireError } from '@kubelab/wire';
 import {
   type Address,
   DiskError,
+  headersDeadline,
   type Identity,
   listen,
   parseRequestUrl,
@@ -87,10 +88,10 @@ export async function serveWeb(
     rejectUnauthorized: false,
     minVersion: 'TLSv1.2',
   } as const;
+  const deadline = headersDeadline(headersTimeoutMs);
   const upgradedSockets = new Set<Duplex>();
   const servers: Server[] = [];
   const startServer = async (server: Server, address: Address) => {
-    server.headersTimeout = headersTimeoutMs;
     server.maxConnections = connectionsMax;
     serveHttpSafely(server, {
       request: (request, response) => handleRequest(options, request, response),
@@ -104,8 +105,8 @@ export async function serveWeb(
     await listen(server, address);
     servers.push(server);
   };
-  await startServer(createHttpsServer(tlsOptions), httpsAddress);
-  if (httpListen !== undefined) await startServer(createHttpServer(), httpListen);
+  await startServer(createHttpsServer({ ...tlsOptions, ...deadline }), httpsAddress);
+  if (httpListen !== undefined) await startServer(createHttpServer(deadline), httpListen);
   const httpAddress = servers[1]?.address();
   return {
     plainPort: typeof httpAddress === 'object' ? httpAddress?.port : undefined,

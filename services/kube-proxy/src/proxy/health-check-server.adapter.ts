@@ -1,6 +1,6 @@
 import { createServer, type Server } from 'node:http';
 import type { Logger } from '@kubelab/telemetry';
-import { serveHttpSafely, type World } from '@kubelab/world';
+import { headersDeadline, serveHttpSafely, type World } from '@kubelab/world';
 import type { HealthCheck } from '../rules/health-checks.js';
 import { Binding } from './binding.js';
 
@@ -60,7 +60,10 @@ export class HealthCheckServer {
       service: `${check.namespace}/${check.name}`,
       listen: () =>
         new Promise((resolve, reject) => {
-          const server = createServer({ requestTimeout: requestTimeoutMs, headersTimeout: requestTimeoutMs });
+          const server = createServer({
+            requestTimeout: requestTimeoutMs,
+            ...headersDeadline(requestTimeoutMs),
+          });
           server.maxConnections = connectionsMax;
           serveHttpSafely(server, {
             request: (_request, response) => {

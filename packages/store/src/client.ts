@@ -8,7 +8,7 @@ import {
   WireError,
 } from '@kubelab/wire';
 import type { UnaryMethod } from '@kubelab/wire/methods';
-import type { Address, TlsMaterial } from '@kubelab/world';
+import { type Address, type TlsMaterial, timingsOf } from '@kubelab/world';
 import { decodeRangeResponse, decodeTxnResponse, encodeRange, encodeTxn } from './codec.js';
 import type {
   LeaseGrantRequest,
@@ -28,6 +28,7 @@ import type {
   WatchRequest,
 } from './contract.js';
 import { fromWireError } from './errors.js';
+import { LeaderSearch } from './leader-search.js';
 import {
   decodeLeaseGrantResponse,
   decodeLeasesResponse,
@@ -71,6 +72,7 @@ class StoreClient implements Store {
   readonly #context: WireContext;
   readonly #members: Members;
   readonly #failoverRecorder: FailoverRecorder;
+  readonly #leaderSearch: LeaderSearch | undefined;
   #closed = false;
   readonly #watches = new Set<ResumingWatch>();
 
@@ -91,27 +93,27 @@ class StoreClient implements Store {
         },
       }),
     );
+    if (timingsOf(context.world).leavesFormerLeader)
+      this.#leaderSearch = new LeaderSearch(context.world, this.#members);
   }
 
   async range(request: RangeRequest, options?: StoreCallOptions): Promise<RangeResponse> {
     const message = { head: null, payload: encodeRange(request) };
-    return decodeRangeResponse(
-      (
-        await this.#callWithRetries(
-          storeMethods.range,
-          message,
-          resolveCallOptions(options, { write: false }),
-        )
-      ).payload,
-    );
+    const callOptions = resolveCallOptions(options, { write: false });
+    const { payload } = await this.#callWithRetries(storeMethods.range, message, callOptions);
+    return this.#recordTerm(decodeRangeResponse(payload));
   }
 
   async txn(request: TxnRequest, options?: StoreCallOptions): Promise<TxnResponse> {
     const message = { head: null, payload: encodeTxn(request) };
-    return decodeTxnResponse(
-      (await this.#callWithRetries(storeMethods.txn, message, resolveCallOptions(options, { write: true })))
-        .payload,
-    );
+    const callOptions = resolveCallOptions(options, { write: true });
+    const { payload } = await this.#callWithRetries(storeMethods.txn, message, callOptions);
+    return this.#recordTerm(decodeTxnResponse(payload));
+  }
+
+  #recordTerm<Response extends RangeResponse | TxnResponse>(response: Response): Response {
+    this.#leaderSearch?.recordTerm(response.header.raftTerm);
+    return response;
   }
 
   watch(request: WatchRequest, options?: { readonly signal?: AbortSignal }): StoreWatch {
@@ -206,6 +208,7 @@ class StoreClient implements Store {
   async close(): Promise<void> {
     this.#closed = true;
     for (const watch of this.#watches) watch.close();
+    this.#leaderSearch?.close();
     await this.#members.close();
   }
 
@@ -270,9 +273,11 @@ class StoreClient implements Store {
     );
     const { signal, trace } = options;
     member.pendingRequests += 1;
+    const stopTracking = this.#leaderSearch?.track(member);
     try {
       return await member.client.request(method, message, { deadlineMs, signal, trace });
     } finally {
+      stopTracking?.();
       member.pendingRequests -= 1;
       member.closeIfRetired();
     }

@@ -1,4 +1,10 @@
-import { currentValueOf, type MaybeLive, onChange, type WireClient, type WireError } from '@kubelab/wire';
+import {
+  currentValueOf,
+  type MaybeLive,
+  type MovableWireClient,
+  onChange,
+  type WireError,
+} from '@kubelab/wire';
 import { type Address, type Clock, ObservedTime, type World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { storeError } from './errors.js';
@@ -38,8 +44,8 @@ type MembersWorld = Pick<World, 'clock' | 'timers' | 'random'>;
  */
 export class Member {
   readonly address: Address;
-  readonly #dialWire: (address: Address) => WireClient;
-  #client: WireClient | undefined;
+  readonly #dialWire: (address: Address) => MovableWireClient;
+  #client: MovableWireClient | undefined;
   /** The member's name, learned when it connects. */
   #name: string | undefined;
   /** Measures the current attempt to connect. */
@@ -48,17 +54,17 @@ export class Member {
   pendingRequests = 0;
   #isRetired = false;
 
-  constructor(address: Address, dial: (address: Address) => WireClient) {
+  constructor(address: Address, dial: (address: Address) => MovableWireClient) {
     this.address = address;
     this.#dialWire = dial;
   }
 
-  get client(): WireClient {
+  get client(): MovableWireClient {
     return this.dial();
   }
 
   /** Connects, unless a connection exists or is being made. */
-  dial(): WireClient {
+  dial(): MovableWireClient {
     this.#client ??= this.#dialWire(this.address);
     return this.#client;
   }
@@ -73,6 +79,11 @@ export class Member {
     this.#name = client.server;
     this.#connectingTime = undefined;
     return true;
+  }
+
+  /** Whether the member has sent nothing at all since a request or ping became overdue. */
+  get isSilent(): boolean {
+    return (this.#client?.silentMs ?? 0) > 0;
   }
 
   /** Whether `leader`, as reported by another member, names this member. Undefined if not known yet. */
@@ -126,7 +137,7 @@ export class Member {
  */
 export class Members {
   readonly #world: MembersWorld;
-  readonly #dial: (address: Address) => WireClient;
+  readonly #dial: (address: Address) => MovableWireClient;
   readonly #unsubscribe: () => void;
   #members: readonly Member[];
   #homeIndex: number;
@@ -144,7 +155,7 @@ export class Members {
   constructor(
     world: MembersWorld,
     configuredAddresses: MaybeLive<readonly Address[]>,
-    dial: (address: Address) => WireClient,
+    dial: (address: Address) => MovableWireClient,
   ) {
     const addresses = currentValueOf(configuredAddresses);
     if (addresses.length === 0)
@@ -251,6 +262,19 @@ export class Members {
     if (member.hasName(leader) === true) return;
     this.#leaderName = leader;
     this.#isForwarding = true;
+  }
+
+  get all(): readonly Member[] {
+    return this.#members;
+  }
+
+  /** Breaks the connection to `member`, so that its reads and watches move. Its writes fail. */
+  leave(member: Member, replacement: Member): void {
+    if (!this.#members.includes(replacement)) return;
+    if (this.#leaderName !== undefined && member.hasName(this.#leaderName) === true)
+      this.#leaderName = undefined;
+    if (this.#memberAt(this.#homeIndex) === member) this.#setHome(replacement);
+    member.client.moveTo(member.address);
   }
 
   async close(): Promise<void> {

@@ -9,6 +9,8 @@ const kubelabTimings = {
   detectsProcessExit: true,
   /** If true, an etcd member without a leader asks for pre-votes before its election timeout. */
   electsEarly: true,
+  /** If true, requests stop waiting for an etcd leader once the other members have elected a new one. */
+  leavesFormerLeader: true,
   /**
    * How often a leader renews its Lease. Each renewal is a write that the store syncs to disk. Two failed
    * renewals still leave time to retry.
@@ -38,6 +40,7 @@ const kubelabTimings = {
 const kubernetesTimings: typeof kubelabTimings = {
   detectsProcessExit: false,
   electsEarly: false,
+  leavesFormerLeader: false,
   leaseRenewIntervalMs: 2_000,
   leasePollIntervalMs: 2_000,
   shortensLeases: false,

@@ -62,10 +62,16 @@ export class EtcdCluster {
   /** The telemetry of members and clients. It outlives a crash. */
   readonly telemetry = new Map<string, Telemetry>();
   readonly #config: Partial<GuardedConfig>;
+  timings: 'kubernetes' | undefined;
 
   constructor(seed: number, config: Partial<GuardedConfig> = {}) {
     this.simulation = createSimulation({ seed });
     this.#config = config;
+  }
+
+  #worldOf(name: string) {
+    const world = this.simulation.world(name);
+    return this.timings === undefined ? world : { ...world, timings: this.timings };
   }
 
   async start(
@@ -73,7 +79,7 @@ export class EtcdCluster {
     memberNames: readonly string[],
     config: Partial<GuardedConfig> = {},
   ): Promise<RunningMember> {
-    const world = this.simulation.world(name);
+    const world = this.#worldOf(name);
     const telemetry = silentTelemetry(world, 'etcd-raft', name);
     this.telemetry.set(name, telemetry);
     const links = createLinks();
@@ -154,7 +160,7 @@ export class EtcdCluster {
   }
 
   connectClient(name: string, hosts: readonly string[] = [...this.members.keys()]): Store {
-    const world = this.simulation.world(name);
+    const world = this.#worldOf(name);
     const addresses = hosts.map((host) => ({ host, port }));
     const telemetry = silentTelemetry(world, 'client', name);
     this.telemetry.set(name, telemetry);

@@ -19,8 +19,8 @@ import {
   headOnly,
   implement,
   type Message,
+  type MovableWireClient,
   noBytes,
-  type WireClient,
   type WireContext,
   WireError,
   type WireService,
@@ -82,7 +82,7 @@ export function peerService(
 
 interface PeerConnection {
   readonly address: Address;
-  readonly client: WireClient;
+  readonly client: MovableWireClient;
   /** Number of requests that wait for a response. */
   inFlight: number;
 }
@@ -113,6 +113,12 @@ export class PeerClients {
   /** Connects to a member in advance. */
   preconnect(to: MemberId): void {
     this.#dial(to);
+  }
+
+  /** Fails the requests that wait for other members than `leader`. They may have been executed. */
+  abandonFormerLeaders(leader: MemberId): void {
+    for (const [id, { client, address, inFlight }] of this.#connections)
+      if (id !== leader && inFlight > 0) client.moveTo(address);
   }
 
   /** The member's name, as clients know it. */

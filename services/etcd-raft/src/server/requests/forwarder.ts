@@ -1,5 +1,5 @@
 import { type LeaseId, type MemberId, StoreError, storeError } from '@kubelab/store';
-import type { Timer, World } from '@kubelab/world';
+import { type Timer, timingsOf, type World } from '@kubelab/world';
 import type { MembershipChange, RaftNode, RaftStatus } from '../../contract.js';
 import type { ApplyResult, StoreState } from '../../state/state-machine.js';
 import type { LeaseTtl } from '../peers/methods.js';
@@ -13,6 +13,11 @@ import { fromRaftError, isNotLeaderError, toStoreError } from './raft-errors.js'
 const waitersMax = 20_000;
 /** Delay before a retry if the leader refused although it still leads. */
 const retryDelayMs = 10;
+/**
+ * Time after an election in which the former leader can still respond to forwarded requests. If it is
+ * partitioned or paused, they would otherwise wait until its connection times out.
+ */
+const formerLeaderGraceMs = 300;
 
 export interface ForwarderOptions {
   readonly world: World;
@@ -40,6 +45,7 @@ export class Forwarder {
   /** The leader, if it is another member. */
   #remoteLeader: MemberId | undefined;
   #term = 0;
+  #graceTimer: Timer | undefined;
   readonly #leaderWaiters = new Set<() => void>();
   readonly #unsubscribers: readonly (() => void)[];
 
@@ -116,6 +122,7 @@ export class Forwarder {
 
   close(): void {
     for (const unsubscribe of this.#unsubscribers) unsubscribe();
+    this.#graceTimer?.cancel();
     for (const { resolve } of this.#applyWaiters) resolve();
     this.#applyWaiters = [];
     this.#wakeLeaderWaiters();
@@ -223,9 +230,16 @@ export class Forwarder {
   }
 
   #updateLeader({ id, leader, term }: RaftStatus): void {
+    const { world, peerClients } = this.#options;
+    this.#graceTimer?.cancel();
+    if (leader !== undefined && timingsOf(world).leavesFormerLeader)
+      this.#graceTimer = world.timers.setTimeout(
+        () => peerClients.abandonFormerLeaders(leader),
+        formerLeaderGraceMs,
+      );
     this.#term = term;
     this.#remoteLeader = leader === id ? undefined : leader;
-    if (this.#remoteLeader !== undefined) this.#options.peerClients.preconnect(this.#remoteLeader);
+    if (this.#remoteLeader !== undefined) peerClients.preconnect(this.#remoteLeader);
     this.#wakeLeaderWaiters();
   }
 

@@ -8,34 +8,88 @@ import t from 'tap';
 import { ResponseWatch } from '../src/proxy/response-watch.js';
 import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
 
-type Call = 'onRequest' | 'onResponse' | 'onClientLeft' | 'onClosed';
+type Call = 'request' | 'response' | 'clientLeft' | 'backendClosed' | 'backendReset' | 'closed';
 
-async function verdictsAfter(timesMs: Partial<Record<Call, number>>): Promise<boolean[]> {
+async function resultsAfter(request: string, timesMs: Partial<Record<Call, number>>): Promise<string[]> {
   const simulation = createSimulation({ seed: 1 });
   const { timers } = simulation.world('proxy');
-  const verdicts: boolean[] = [];
-  const watch = new ResponseWatch(timers, (isAbandoned) => verdicts.push(isAbandoned));
-  for (const call of ['onRequest', 'onResponse', 'onClientLeft', 'onClosed'] as const) {
-    const timeMs = timesMs[call];
-    if (timeMs !== undefined) timers.setTimeout(() => watch[call](), timeMs);
-  }
+  const results: string[] = [];
+  const watch = new ResponseWatch(timers, (result) => results.push(result));
+  const calls: Record<string, () => void> = {
+    request: () => watch.onRequest(Buffer.from(request)),
+    response: () => watch.onResponse(),
+    clientLeft: () => watch.onClientLeft(),
+    backendClosed: () => watch.onBackendLeft({ isReset: false }),
+    backendReset: () => watch.onBackendLeft({ isReset: true }),
+    closed: () => watch.onClosed(),
+  };
+  for (const [call, timeMs] of Object.entries(timesMs)) timers.setTimeout(() => calls[call]?.(), timeMs);
   await simulation.run({ untilMs: 60_000 });
-  return verdicts;
+  return results;
 }
 
 t.test('a connection is abandoned only if its client waits, leaves, and nothing responds', async (t) => {
   const cases = [
-    ['a frozen backend', { onRequest: 1, onClientLeft: 1_000, onResponse: 9_000 }, true],
-    ['a client that resets', { onRequest: 1, onClientLeft: 1_000, onClosed: 1_001 }, true],
-    ['a slow backend', { onRequest: 1, onResponse: 9_000, onClientLeft: 9_001 }, false],
-    ['a half-close after the request', { onRequest: 1, onClientLeft: 2, onResponse: 9_000 }, false],
-    ['an upload without a response', { onRequest: 1, onClientLeft: 5_000, onResponse: 5_010 }, false],
-    ['an endless upload', { onRequest: 1 }, false],
-    ['an idle client', { onClientLeft: 5_000, onClosed: 9_000 }, false],
+    ['a frozen backend', { request: 1, clientLeft: 1_000, response: 9_000 }, 'abandoned'],
+    ['a client that resets', { request: 1, clientLeft: 1_000, closed: 1_001 }, 'abandoned'],
+    ['a slow backend', { request: 1, response: 9_000, clientLeft: 9_001 }, 'served'],
+    ['a half-close after the request', { request: 1, clientLeft: 2, response: 9_000 }, 'served'],
+    ['an upload without a response', { request: 1, clientLeft: 5_000, backendClosed: 5_010 }, 'served'],
+    ['an endless upload', { request: 1 }, 'served'],
+    ['an idle client', { clientLeft: 5_000, closed: 9_000 }, 'served'],
+    ['a killed backend', { request: 1, backendReset: 2 }, 'dropped'],
   ] as const;
-  for (const [name, timesMs, isAbandoned] of cases)
-    t.strictSame(await verdictsAfter(timesMs), [isAbandoned], name);
+  for (const [name, timesMs, result] of cases)
+    t.strictSame(await resultsAfter('PING\r\n', timesMs), [result], name);
 });
+
+t.test('an HTTP or TLS client is served only by a response that arrives before it leaves', async (t) => {
+  const cases = [
+    ['a response', { request: 1, response: 2, clientLeft: 3 }, 'served'],
+    ['a late response', { request: 1, clientLeft: 1_000, response: 1_200 }, 'abandoned'],
+    [
+      'a backend that follows the client',
+      { request: 1, clientLeft: 1_000, backendClosed: 1_001 },
+      'abandoned',
+    ],
+    ['a queued connection', { request: 1, clientLeft: 2, response: 3 }, 'stale'],
+    ['a backend that exits', { request: 1, backendClosed: 2 }, 'dropped'],
+  ] as const;
+  for (const request of ['GET / HTTP/1.1\r\nHost: web\r\n\r\n', '\x16\x03\x01'])
+    for (const [name, timesMs, result] of cases)
+      t.strictSame(await resultsAfter(request, timesMs), [result], name);
+});
+
+t.test(
+  'a proxy counts a reset as a failure, and does not count a client that has already left',
+  async (t) => {
+    const world = createRealWorld({ host: 'test' });
+    const [podHost, host] = ['127.64.48.3', '127.96.48.3'];
+    const server = createServer({ allowHalfOpen: true }, (socket) => {
+      socket.once('data', (bytes) => String(bytes).includes('/reset') && socket.resetAndDestroy());
+      socket.once('end', () => socket.end('HTTP/1.1 200 OK\r\n\r\n'));
+    });
+    await once(server.listen(0, podHost), 'listening');
+    const port = listeningPort(server);
+    const outcomes: string[] = [];
+    const proxy = new TcpProxy({
+      world,
+      telemetry: silentTelemetry(world, 'kube-proxy', 'kube-proxy-1'),
+      isSilenceFailure: () => true,
+      counter: { add: (_service, outcome) => void outcomes.push(outcome) },
+    });
+    t.teardown(() => void server.close());
+    t.teardown(() => proxy.stop());
+    const backends = [{ name: 'web-1', host: podHost, port }];
+    proxy.apply([{ key: host, host, port, service: 'default/web', backends, affinityMs: undefined }]);
+    await proxy.whenBindAttempted();
+    await once(connect({ host, port }).end('GET / HTTP/1.1\r\n\r\n').resume(), 'close');
+    const client = connect({ host, port }).resume();
+    client.write('GET /reset HTTP/1.1\r\n\r\n');
+    await once(client, 'error');
+    t.strictSame(outcomes, ['failed']);
+  },
+);
 
 t.test('a proxy counts an abandoned connection once, as failed', async (t) => {
   const world = createRealWorld({ host: 'test' });

@@ -37,13 +37,13 @@ export interface TcpConnectionOptions {
   /** The client is reset if the result is undefined, or `denied` because of a NetworkPolicy. */
   readonly chooseBackend: (client: TcpStream, trace: HopTrace | undefined) => Backend | 'denied' | undefined;
   /**
-   * Whether the connection counts as failed, now that its client has given up on a silent backend. If this is
-   * absent, a connection succeeds as soon as a backend accepts it.
+   * Whether the connection counts as failed, now that it has ended without a response from this backend. If
+   * this is absent, a connection succeeds as soon as a backend accepts it.
    */
   readonly isSilenceFailure?: ((backend: Backend) => boolean) | undefined;
   /** The backends count each connection that they accept, so one that they reset is no failure here. */
   readonly hasCountingBackends?: boolean | undefined;
-  /** Called once, when the connection has succeeded or is given up. */
+  /** Called once, when the connection has succeeded or is given up. A stale connection has no outcome. */
   readonly onOutcome: (outcome: CountedOutcome, openedAtMs: number) => void;
   /** A backend has accepted the connection. Returns a function to call when it sends its first byte. */
   readonly onConnected: (backend: Backend) => (() => void) | undefined;
@@ -205,11 +205,12 @@ export class TcpConnection implements MonitoredConnection {
     const client = this.#client;
     const onFirstByte = this.#options.onConnected(target);
     const onRequest = (firstBytes: Uint8Array): void => {
-      this.#responseWatch?.onRequest();
+      this.#responseWatch?.onRequest(firstBytes);
       this.#onResponse = this.#options.beginResponseWait?.(target, firstBytes);
     };
     const onResponse = (): void => {
       onFirstByte?.();
+      this.#responseWatch?.onResponse();
       this.#endResponseWait(true);
     };
     this.#watchOutcome(target);
@@ -234,25 +235,33 @@ export class TcpConnection implements MonitoredConnection {
   }
 
   #watchOutcome(target: Backend): void {
-    const { timers, isSilenceFailure, onOutcome } = this.#options;
+    const { timers, isSilenceFailure, hasCountingBackends, onOutcome } = this.#options;
     // Under a reset fault, the connection is reset before it has carried a request and a response.
     const willBeReset = this.#link?.shouldReset('toBackend') || this.#link?.shouldReset('toClient');
     if (willBeReset || isSilenceFailure === undefined) {
       onOutcome(willBeReset ? 'failed' : 'succeeded', this.#openedAtMs);
       return;
     }
-    this.#responseWatch = new ResponseWatch(timers, (isAbandoned, waitedMs) => {
+    this.#responseWatch = new ResponseWatch(timers, (result, waitedMs) => {
+      if (result === 'stale') return;
+      const isAbandoned = result === 'abandoned';
       if (isAbandoned) this.trace?.end('timeout', `${target.name} did not respond, and the client gave up`);
-      if (isAbandoned && isSilenceFailure(target)) onOutcome('failed', this.#openedAtMs);
+      const isUnserved = isAbandoned || (result === 'dropped' && !hasCountingBackends);
+      if (isUnserved && isSilenceFailure(target)) onOutcome('failed', this.#openedAtMs);
       else onOutcome('succeeded', this.#openedAtMs + waitedMs);
     });
   }
 
   #endResponseWait(hasResponse: boolean): void {
-    if (hasResponse) this.#responseWatch?.onResponse();
-    else this.#responseWatch?.onClientLeft();
     this.#onResponse?.(hasResponse);
     this.#onResponse = undefined;
+  }
+
+  /** The side opposite to `remaining` has closed or reset its connection. */
+  #onPeerLeft(remaining: TcpStream, isReset: boolean): void {
+    if (remaining === this.#client) this.#responseWatch?.onBackendLeft({ isReset });
+    else this.#responseWatch?.onClientLeft();
+    this.#endResponseWait(remaining === this.#client);
   }
 
   #afterClientLookup(callback: () => void): void {
@@ -277,7 +286,7 @@ export class TcpConnection implements MonitoredConnection {
   }
 
   forwardEnd(to: TcpStream): void {
-    this.#endResponseWait(to === this.#client);
+    this.#onPeerLeft(to, false);
     this.#openDirections -= 1;
     if (this.#openDirections === 0) this.trace?.end('ok');
     else if (to === this.#client && this.trace?.awaitsResponse)
@@ -287,7 +296,7 @@ export class TcpConnection implements MonitoredConnection {
   }
 
   forwardReset(to: TcpStream): void {
-    this.#endResponseWait(to === this.#client);
+    this.#onPeerLeft(to, true);
     this.#responseWatch?.onClosed();
     if (to === this.#client) this.trace?.recordBackendFailure('reset the connection');
     else this.trace?.end('reset', 'the client reset the connection');

@@ -4,7 +4,7 @@ import { topologyOf } from '../src/cluster/cluster-options.js';
 import { composeLayoutOf } from '../src/cluster/container-layout.js';
 
 t.test(
-  'in docker compose, only the history service has the supervisor in its list of peer addresses',
+  'in docker compose, only history-0 and the dashboard have the supervisor in their list of peer addresses',
   async (t) => {
     const layout = composeLayoutOf(topologyOf({ nodes: 1 }));
     const instancesWithSupervisorAddress = instancesOf(layout.topology).filter((instance) =>
@@ -12,7 +12,7 @@ t.test(
     );
     t.strictSame(
       instancesWithSupervisorAddress.map(({ name }) => name),
-      ['history-0'],
+      ['history-0', 'dashboard-0'],
     );
   },
 );

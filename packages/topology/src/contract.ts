@@ -245,7 +245,7 @@ export interface Settings {
   readonly proxyCoordinationAddress?: string | undefined;
   /** The supervisor that kills and pauses processes on behalf of chaos-0. */
   readonly supervisor?: string | undefined;
-  /** The supervisor of docker compose. Only history-0 calls it. */
+  /** The supervisor of docker compose. Only history-0 and dashboard-0 call it. */
   readonly containerSupervisor?: string | undefined;
   /** The limits of the history's size and age. */
   readonly historyMiB?: string | undefined;

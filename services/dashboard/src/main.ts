@@ -23,7 +23,7 @@ void runComponent({
     components: {
       kind: 'members',
       isReloadable: true,
-      description: 'components to show: NAME=HOST:PORT,...',
+      description: 'components to show, and the supervisor that counts their restarts: NAME=HOST:PORT,...',
     },
     'data-dir': {
       kind: 'string',

@@ -10,6 +10,7 @@ import { trackSessionConnections } from './http/session-connections.js';
 import { reviewToken } from './http/token-review.adapter.js';
 import { serveWeb } from './http/web-server.adapter.js';
 import { createLiveData } from './live/live.js';
+import { followRestartCounts } from './live/restart-counts.js';
 import { serveSocket } from './live/socket.adapter.js';
 import { handleDashboardRequest, isOperator } from './request-router.js';
 import { createSessions } from './sessions.js';
@@ -58,13 +59,16 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     reviewToken({ apiservers: currentValueOf(config.apiservers), caPem: tls.caPem }, token);
   const checkToken = createTokenCheck({ world, sessions, reviewToken: review, log: telemetry.log });
   const connections = trackSessionConnections(world.timers, sessions, checkToken);
-  const clients = createComponentClients(context, tls, config.components, config.isContainerRunning);
+  const { supervisor } = currentValueOf(config.components);
+  const restartCounts = supervisor && followRestartCounts(context, tls, supervisor);
+  const components = mapLiveValue(config.components, ({ supervisor: _supervisor, ...others }) => others);
+  const clients = createComponentClients(context, tls, components, config.isContainerRunning);
   const proxy = createApiProxy({ apiservers: config.apiservers, tls, log: telemetry.log });
   const disconnectFrom = (name: string) => {
     const address = secureAddressOf(name, config);
     if (address !== undefined) proxy.disconnectFrom(address);
   };
-  const liveData = createLiveData(context, clients, disconnectFrom, livePacing);
+  const liveData = createLiveData(context, clients, disconnectFrom, livePacing, restartCounts);
   const store =
     isTestCluster === true
       ? undefined
@@ -121,6 +125,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
       proxy.close();
       await rpcServer.close();
       await clients.close();
+      await restartCounts?.close();
       await store?.close();
     },
   };

@@ -1,4 +1,4 @@
-import { addressList, defineComponent, memberList } from '../define-component.js';
+import { addressList, defineComponent, observedList } from '../define-component.js';
 import { groups } from '../groups.js';
 
 /**
@@ -30,7 +30,7 @@ export const dashboard = defineComponent({
     'secure-listen': context.listenAddress('secure'),
     'plain-listen': context.listenAddress('plain'),
     apiserver: addressList(context.peers('apiserver', 'secure')),
-    components: memberList(context.otherInstances()),
+    components: observedList(context),
     'data-dir': context.dataDirectory,
   }),
   container: { ipLastByte: 70, hasDataVolume: true },

@@ -1,4 +1,4 @@
-import { addressList, defineComponent, memberList } from '../define-component.js';
+import { addressList, defineComponent, observedList } from '../define-component.js';
 import { groups } from '../groups.js';
 import { logExportVariables } from '../otel-variables.js';
 
@@ -16,10 +16,10 @@ export const history = defineComponent({
   calledKinds: [],
   identity: { user: () => 'kubelab:history', groups: [groups.operators] },
   ports: { wire: { hostPortOffset: 59, containerPort: 6500 } },
-  flags: ({ otherInstances, peers, settings, dataDirectory, topology }) => {
-    const supervisor = settings.supervisor ?? settings.containerSupervisor;
+  flags: (context) => {
+    const { peers, settings, dataDirectory, topology } = context;
     return {
-      components: `${memberList(otherInstances())}${supervisor === undefined ? '' : `,supervisor=${supervisor}`}`,
+      components: observedList(context),
       apiserver: addressList(peers('apiserver')),
       'data-dir': dataDirectory,
       'max-size': settings.historyMiB,

@@ -4,6 +4,7 @@ import type { ComponentClients } from '../component-clients.js';
 import { ApiMonitor } from './api-monitor.js';
 import { MessageFeed, type Pacing } from './message-feed.js';
 import { relay } from './relay.js';
+import type { RestartCounts } from './restart-counts.js';
 import type { SocketHandler } from './socket.adapter.js';
 import { type ComponentState, pollStatus } from './status-polls.js';
 import { Viewers } from './viewers.js';
@@ -35,20 +36,26 @@ export function createLiveData(
   clients: ComponentClients,
   disconnectFrom: (name: string) => void,
   pacing?: Pacing,
+  restartCounts?: RestartCounts,
 ): LiveData {
   const feed = new MessageFeed(context, clients, pacing);
   const viewers = new Viewers(context, clients, feed, () => statusPolls.states());
   const apiMonitor: ApiMonitor = new ApiMonitor(context.world, () => statusPolls.states());
-  const statusPolls = pollStatus(context, clients, {
-    onChange: () => viewers.statesChanged(),
-    onResponse: (state, previousState) => {
-      apiMonitor.recordStatus(state);
-      // An apiserver that is cut off from etcd would keep its watches open without sending events.
-      const hasLostEtcd = state.component === 'apiserver' && previousState.ready && !state.ready;
-      if (hasLostEtcd && apiMonitor.health().state === 'current') disconnectFrom(state.name);
+  const statusPolls = pollStatus(
+    context,
+    clients,
+    {
+      onChange: () => viewers.statesChanged(),
+      onResponse: (state, previousState) => {
+        apiMonitor.recordStatus(state);
+        // An apiserver that is cut off from etcd would keep its watches open without sending events.
+        const hasLostEtcd = state.component === 'apiserver' && previousState.ready && !state.ready;
+        if (hasLostEtcd && apiMonitor.health().state === 'current') disconnectFrom(state.name);
+      },
+      onUnresponsive: disconnectFrom,
     },
-    onUnresponsive: disconnectFrom,
-  });
+    restartCounts,
+  );
   return {
     states: () => statusPolls.states(),
     markInUse: () => statusPolls.markInUse(),

@@ -4,6 +4,7 @@ import type { WireContext } from '@kubelab/wire';
 import type { Timer } from '@kubelab/world';
 import { stringOrEmpty } from '@kubelab/world/helpers';
 import type { ComponentClients } from '../component-clients.js';
+import type { RestartCounts } from './restart-counts.js';
 
 const pollMs = 1_000;
 /** The interval while the dashboard is not in use, when only restarts are counted. */
@@ -14,6 +15,8 @@ const idleAfterMs = 10_000;
 const timeoutMs = 800;
 /** After this many polls without a response, a component counts as unresponsive and not just busy. */
 const unresponsiveAfterPolls = 3;
+/** A component that keeps exiting at its start never responds, so its restart count is read this often. */
+const downPollsPerRefresh = 5;
 /** An added component that has not responded yet counts as starting for this long. */
 const startupGraceMs = 30_000;
 
@@ -42,7 +45,7 @@ export interface ComponentState {
   readonly memoryBytes: number | null;
   readonly pid: number | null;
   readonly uptimeMs: number | null;
-  /** Counted since the dashboard started. */
+  /** The supervisor's count. In a cluster without one, the restarts that the dashboard has seen. */
   readonly restarts: number;
 }
 
@@ -71,6 +74,7 @@ export function pollStatus(
   context: WireContext,
   clients: ComponentClients,
   listener: StatusListener,
+  restartCounts?: RestartCounts,
 ): StatusPolls {
   const { timers, clock } = context.world;
   const pendingNames = new Set<string>();
@@ -85,6 +89,7 @@ export function pollStatus(
   const updateState = (newState: ComponentState) => {
     const previousState = stateOf(newState.name);
     states.set(newState.name, newState);
+    if (newState.restarts !== previousState.restarts) restartCounts?.refresh();
     if (JSON.stringify(urgentFields(previousState)) !== JSON.stringify(urgentFields(newState)))
       listener.onChange();
   };
@@ -98,7 +103,8 @@ export function pollStatus(
     // The component was removed meanwhile.
     if (clients.client(name) !== client) return;
     if (status !== undefined) {
-      missedPolls.delete(name);
+      // The component may have restarted several times, and have run for longer than before.
+      if (missedPolls.delete(name) || stateOf(name).state === 'down') restartCounts?.refresh();
       respondedAtMs.set(name, clock.nowMs());
       const previousState = stateOf(name);
       updateState(stateFromResponse(previousState, status, clock.nowMs()));
@@ -114,6 +120,7 @@ export function pollStatus(
     // A busy component can miss one poll. A paused component misses the next as well.
     if (isDown || missedCount > 1)
       updateState(stateWithoutResponse(stateOf(name), isDown ? 'down' : 'silent', lastResponseAtMs));
+    if (isDown && missedCount % downPollsPerRefresh === 0) restartCounts?.refresh();
     if (missedCount === unresponsiveAfterPolls) listener.onUnresponsive(name);
   };
   const stopListening = clients.onConnection((name, change) => {
@@ -145,7 +152,9 @@ export function pollStatus(
   return {
     states: () => {
       markInUse();
-      return clients.names.map(stateOf);
+      return clients.names
+        .map(stateOf)
+        .map((state) => ({ ...state, restarts: restartCounts?.of(state.name) ?? state.restarts }));
     },
     markInUse,
     stop: () => {

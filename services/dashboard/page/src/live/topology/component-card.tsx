@@ -28,10 +28,7 @@ export function ComponentCard(props: {
         <span class="node-name">{card.title}</span>
         <span class="node-role">{card.statusText}</span>
         {card.restarts > 0 ? (
-          <span
-            class={`node-restarts ${card.hasJustStarted ? 'node-restarts-recent' : ''}`}
-            title="Restarts since the dashboard started"
-          >
+          <span class={`node-restarts ${card.hasJustStarted ? 'node-restarts-recent' : ''}`} title="Restarts">
             ↻{card.restarts}
             <span class="visually-hidden">{card.restarts === 1 ? ' restart' : ' restarts'}</span>
           </span>

@@ -15,6 +15,7 @@ export interface OutageInterval extends Interval {
 /**
  * The kind of evidence from which an availability state was derived.
  * - `etcd-requests`: the apiservers' requests to etcd, while an API endpoint and an apiserver were running
+ * - `requests`: API requests of clients that failed or were abandoned, counted by the second
  * - `connections`: new connections through a kube-proxy, the load balancer or the API endpoint
  * - `sockets`: the kernel's socket tables, which show data or retransmissions on open connections
  * - `client`: the operations of a test client
@@ -23,6 +24,7 @@ export interface OutageInterval extends Interval {
  */
 export type EvidenceSource =
   | 'etcd-requests'
+  | 'requests'
   | 'connections'
   | 'sockets'
   | 'client'
@@ -168,6 +170,8 @@ export interface IncidentImpact extends ApiAvailability {
   readonly isUnknown?: true | undefined;
   /** The intervals in which writes stalled at the named apiserver while another apiserver still served. */
   readonly servers: readonly (Interval & { readonly server: string })[];
+  /** The intervals after a stall in which requests took over a second. Absent if there were none. */
+  readonly slow?: readonly Interval[] | undefined;
   /** Absent if none were counted. */
   readonly apiErrors?: ApiErrors | undefined;
   /** The affected Services. */

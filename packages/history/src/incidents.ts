@@ -48,6 +48,8 @@ export interface IncidentSummary {
   readonly down: readonly string[];
   /** The periods in which its components were down or did not respond. */
   readonly downtimes: readonly (OutageInterval & { readonly component: string })[];
+  /** The periods in which its injected faults were active. Absent if it has none. */
+  readonly faultPeriods?: readonly Interval[] | undefined;
   /** When everything was repaired. Absent while something is open, or if the time is unknown. */
   readonly repairedMs?: number | undefined;
   /** The incident's trigger: an identified failure, a busy machine, or a symptom whose cause is unknown. */

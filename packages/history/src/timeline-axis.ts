@@ -156,12 +156,21 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
   const partialOutages = effect.servers.flatMap((stall) =>
     toSegments([stall], `${stall.server} stalled`, 'partly'),
   );
+  const failedRequests = intervalsInState('down')('api').filter(({ evidence }) =>
+    evidence.includes('requests'),
+  );
+  // The counts and the slow requests do not tell reads from writes.
+  const degradedSegments = [
+    ...toSegments(effect.slow ?? [], 'slow', 'partly'),
+    ...toSegments(failedRequests, 'errors', 'partly').map((segment) => ({ ...segment, hidesLength: true })),
+  ];
   return [
     renderLayeredBand(
       'Writes to the API',
       tooltip,
       unmeasuredSegments,
       otherOutages(({ noWrites }) => noWrites),
+      degradedSegments,
       partialOutages,
       toSegments(effect.noWrites, 'stalled', 'out'),
     ),
@@ -170,6 +179,7 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
       tooltip,
       unmeasuredSegments,
       otherOutages(({ noReads }) => noReads),
+      degradedSegments,
       toSegments(effect.noReads, 'stalled', 'out'),
     ),
     ...otherDownTargets.map((target) =>

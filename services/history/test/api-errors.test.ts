@@ -1,13 +1,14 @@
 // Tests the numbers of failed and abandoned API requests in reports. Times are in seconds.
 
 import { outcomeText } from '@kubelab/history/incident-text';
-import type { IncidentResponse } from '@kubelab/history/incidents';
+import type { Incident, IncidentResponse } from '@kubelab/history/incidents';
+import { violatedInvariants } from '@kubelab/history/invariants';
 import type { StepRecord } from '@kubelab/telemetry';
 import type { CountKey, CountPeriod } from '@kubelab/telemetry/counts';
 import { createMessageRecord, labelMessage } from '@kubelab/telemetry/messages';
 import t from 'tap';
 import { withApiErrors } from '../src/incidents/report/incident.js';
-import { apiStall, atSecond, createStep, incidentReports } from './evidence.js';
+import { apiStall, atSecond, components, createStep, incidentReports } from './evidence.js';
 import { createRunner, createSimulatedHistory } from './simulated-history.js';
 
 type CountedError = readonly [second: number, key: Partial<CountKey>];
@@ -169,3 +170,47 @@ t.test("an outage begins with one apiserver's stall if clients met errors", asyn
     'the slow requests belong to the stalled apiserver',
   );
 });
+
+const apiTimelineOf = (report: Pick<Incident, 'effect'> | undefined) =>
+  report?.effect.timelines[0]?.intervals.map(
+    ({ state, isPartial, fromMs }) => `${(fromMs - atSecond(0)) / 1_000} ${isPartial ? 'partial' : state}`,
+  );
+
+t.test('requests that time out on a slow link are in the timeline, and delay the recovery', async (t) => {
+  const records = [...fault(['apiserver-0', 'apiserver-1', 'etcd-raft-0']), ...apiStall(0, 0.7)];
+  const errors = Array.from({ length: 15 }, (_, index) => [3 + index, abandoned] as const);
+  const [report] = await reportsOf(records, errors);
+  t.strictSame(apiTimelineOf(report), ['0 down', '0.7 up', '3 partial', '18 up']);
+  t.strictSame(report && violatedInvariants(report), []);
+  t.strictSame([report?.effect.apiErrors?.abandoned, report?.recoveredMs], [15, atSecond(18)]);
+  const [election] = await reportsOf(records, [[1, abandoned]]);
+  t.strictSame(apiTimelineOf(election), ['0 down', '0.7 up'], 'the errors of a stall do not prolong it');
+});
+
+t.test('on a slow link, the outage lasts until requests are fast again', async (t) => {
+  const slowWrites = [0, 2, 4, 6, 8, 10, 12, 14, 16].map((second) =>
+    createStep(second, 'apiserver-0', 'api.hung', {
+      subject: 'api/apiserver-0/writes',
+      untilMs: atSecond(second + 2),
+    }),
+  );
+  const records = [...fault(['apiserver-0', 'apiserver-1', 'etcd-raft-0']), ...apiStall(0, 2), ...slowWrites];
+  const [report] = await reportsOf(records, []);
+  t.equal(report?.effect.impact[0], 'API requests were stalled or slow for 18.0 s.');
+  t.equal(report?.recoveredMs, atSecond(18));
+  t.equal((await reportsOf(records, [], 13))[0]?.state, 'ongoing');
+});
+
+t.test(
+  'a report says that nobody has counted what failed at the endpoint or the load balancer',
+  async (t) => {
+    const impactOf = (name: string) =>
+      incidentReports(outage(name, 0, 10), [], { components: [...components, 'load-balancer-0'] })[0]?.effect
+        .impact[1];
+    t.equal(impactOf('endpoint-0'), 'An unknown number of API requests could not be served.');
+    t.equal(
+      impactOf('load-balancer-0'),
+      'An unknown number of connections to published Services could not be served.',
+    );
+  },
+);

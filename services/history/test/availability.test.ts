@@ -241,8 +241,9 @@ t.test('a report says for how long requests stayed slow after a stall', async (t
     ...handshakeStall('apiserver-1', 12, 14),
     slowWrite(30, 32),
   ];
-  t.match(firstReport(records).impact, 'stayed slow for 6.0 s after the stall');
-  t.notMatch(firstReport([...apiOutage, slowWrite(1, 11)]).impact, 'stayed slow');
+  t.match(firstReport(records).impact, /were stalled or slow for 14\.0 s/);
+  t.match(firstReport([...apiOutage, slowWrite(8.5, 11)]).impact, 'stayed slow for 3.0 s after the stall');
+  t.notMatch(firstReport([...apiOutage, slowWrite(1, 11)]).impact, 'slow for');
 });
 
 t.test('a killed apiserver delays new connections, and can overload the other one', async (t) => {

@@ -219,6 +219,7 @@ function* checkRecoveryTime(truth: GroundTruth, incidents: readonly Incident[]):
       ...effect.noWrites
         .map(toPeriod)
         .flatMap((reported) => [reported, ...truth.writeWaits.filter((wait) => overlaps(wait, reported))]),
+      ...(effect.slow ?? []).map(toPeriod),
       ...effect.services.flatMap(({ failing }) => failing.map(toPeriod)),
     ];
     if (outages.length > 0 && !outages.some(({ toMs }) => isNear(toMs, recoveredMs)))

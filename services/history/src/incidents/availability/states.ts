@@ -2,7 +2,15 @@
 // `down` and `not-observed` periods.
 
 import type { EvidenceSource, StateInterval, Timeline } from '@kubelab/history/availability';
-import { clipSpans, forever, intervalOf, mergeSpans, type Span } from '../model/spans.js';
+import {
+  clipSpans,
+  forever,
+  intervalOf,
+  mergeSpans,
+  type Span,
+  spanOf,
+  subtractSpans,
+} from '../model/spans.js';
 
 /** The periods in which one measurement method found a target to be up, or down. */
 export interface StateObservation {
@@ -77,6 +85,34 @@ export function spansWithState({ spans }: TargetStates, wantedState: StateSpan['
 
 export function clipStates(states: TargetStates, period: Span): TargetStates {
   return { ...states, spans: clipSpans(states.spans, period) };
+}
+
+/** Marks periods with failed requests as partial outages, and extends the timeline to the last of them. */
+export function withFailedRequests(
+  timeline: Timeline,
+  failing: readonly Span[],
+  intervalsMax: number,
+): Timeline {
+  const known = timeline.intervals.map((interval) => ({ ...interval, ...spanOf(interval) }));
+  const period = {
+    fromMs: known[0]?.fromMs ?? forever,
+    toMs: Math.max(0, ...[...known, ...failing].map(({ toMs }) => toMs)),
+  };
+  const added = subtractSpans(
+    clipSpans(failing, period),
+    known.filter(({ state }) => state === 'down'),
+  );
+  const extension = { fromMs: known.at(-1)?.toMs ?? forever, toMs: period.toMs, ...notObserved };
+  const spans: StateSpan[] = [
+    ...[...known, extension].flatMap((span) =>
+      subtractSpans([span], added).map((part) => ({ ...span, ...part })),
+    ),
+    ...added.map((span): StateSpan => ({ ...span, state: 'down', evidence: ['requests'], isPartial: true })),
+  ];
+  return toTimeline(
+    { target: timeline.target, spans: spans.sort((a, b) => a.fromMs - b.fromMs) },
+    intervalsMax,
+  );
 }
 
 /**

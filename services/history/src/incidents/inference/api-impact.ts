@@ -2,7 +2,7 @@ import type { TargetStates } from '../availability/states.js';
 import type { ApiOutages } from '../model/api-outages.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import type { Disturbance } from '../model/failures.js';
-import { type BoundedSpan, covers, forever, mergeSpans, type Span } from '../model/spans.js';
+import { type BoundedSpan, covers, forever, mergeSpans, type Span, subtractSpans } from '../model/spans.js';
 import { inFlightMs, lateReportMs, reactionMs } from '../model/tolerances.js';
 import { apiRisks, apiTiming } from './api-risks.js';
 import { attributeOutages, spansOwnedBy } from './attribution.js';
@@ -16,7 +16,7 @@ export interface ApiImpact {
   /** The write stalls of individual apiservers. */
   readonly byServer: readonly (Span & { readonly server: string })[];
   readonly futileWaits: readonly Disturbance[];
-  /** The period after the last stall in which new requests were still slow. At most one span. */
+  /** The periods after stalls in which new requests were still slow. */
   readonly slowAfterwards: readonly Span[];
 }
 
@@ -44,16 +44,24 @@ export function attributeApiOutages(
   );
   return (graph) => {
     const ownWrites = spansOwnedBy(writes, graph);
+    const ownStalls = byServer.flatMap(({ owner, ...stall }) => (owner === graph ? stall : []));
+    const slowSpans = [...ownWrites, ...ownStalls].flatMap(({ toMs }) => slownessAfter(toMs, api));
     return {
       writes: markApiBounds(ownWrites, api, states),
       reads: markApiBounds(spansOwnedBy(reads, graph), { ...api, writes: api.reads }, states),
       slow: api.slowRequests.filter((_, index) => slowOwners[index] === graph),
-      byServer: byServer.flatMap(({ owner, ...stall }) => (owner === graph ? stall : [])),
+      byServer: ownStalls,
       futileWaits: api.futileWaits.filter(({ onset }) => incidents.ownerOf(onset) === graph),
-      slowAfterwards: slownessAfter(ownWrites.at(-1)?.toMs ?? forever, api),
+      // A slow request is reported only when it has finished.
+      slowAfterwards: subtractSpans(slowSpans, api.writes).map((span) =>
+        isLasting(span) && evidence.nowMs - span.toMs < lateReportMs ? { ...span, toMs: forever } : span,
+      ),
     };
   };
 }
+
+/** Slowness of this length is an outage, and not only the time that the apiservers need to catch up. */
+export const isLasting = ({ fromMs, toMs }: Span): boolean => toMs - fromMs >= lateReportMs;
 
 /** Marks the stalls that may have begun earlier, or that clients may have felt for longer. */
 export function markApiBounds(stalls: readonly Span[], api: ApiOutages, states: TargetStates): BoundedSpan[] {

@@ -14,7 +14,7 @@ import {
   simultaneousMs,
   timingErrorMs,
 } from '../model/tolerances.js';
-import { type ApiImpact, attributeApiOutages } from './api-impact.js';
+import { type ApiImpact, attributeApiOutages, isLasting } from './api-impact.js';
 import { fatalConditionsOf } from './api-risks.js';
 import { contributorsTo, type Delay, findDelays } from './delays.js';
 import type { IncidentGraph, Incidents } from './graph.js';
@@ -175,6 +175,7 @@ function outageEndMs(
     .map((stall) => model.api.writes.find((outage) => covers(outage, stall.toMs)) ?? stall);
   const outages = [
     ...stalls,
+    ...api.slowAfterwards.filter(isLasting),
     ...failedChecks,
     ...proxyOutages,
     ...services.flatMap((service) => service.outages),

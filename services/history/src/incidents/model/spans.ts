@@ -50,6 +50,8 @@ export function intervalOf({ fromMs, toMs }: Span): Interval {
 
 export const forever = Number.POSITIVE_INFINITY;
 
+export const spanOf = ({ fromMs, toMs = forever }: Interval): Span => ({ fromMs, toMs });
+
 export function widenSpan({ fromMs, toMs }: Span, beforeMs: number, afterMs = beforeMs): Span {
   return { fromMs: fromMs - beforeMs, toMs: toMs + afterMs };
 }

@@ -3,6 +3,7 @@
 
 import type { ApiErrors, Interval } from '@kubelab/history/availability';
 import { incidentPhases } from '@kubelab/history/count-comparison';
+import { stepMsFor } from '@kubelab/history/counts';
 import type { Incident } from '@kubelab/history/incidents';
 import { outlineIncident } from '@kubelab/history/traffic';
 import { isClient } from '@kubelab/history/traffic-summary';
@@ -11,10 +12,10 @@ import { type CountRow, secondOf } from '@kubelab/telemetry/counts';
 import { pluralize } from '@kubelab/world/helpers';
 import type { ReadCounts } from '../../recorder.js';
 import { isComponentKind, servesApi } from '../model/names.js';
-import { forever, intersectSpans, mergeSpans, type Span, widenSpan } from '../model/spans.js';
-import { detectionMs } from '../model/tolerances.js';
+import { forever, intersectSpans, mergeSpans, type Span, subtractSpans, widenSpan } from '../model/spans.js';
+import { detectionMs, lateReportMs, sampleGapMs } from '../model/tolerances.js';
 
-type Summary = Pick<Incident, 'startMs' | 'effect' | 'downtimes'>;
+type Summary = Pick<Incident, 'startMs' | 'effect' | 'downtimes' | 'faultPeriods'>;
 
 export interface ApiErrorSource {
   /** All incidents, among which the errors are divided. */
@@ -25,8 +26,10 @@ export interface ApiErrorSource {
 
 interface CountedErrors {
   readonly apiErrors: ApiErrors;
-  /** The start of the last second with an error that shows a partial outage. */
-  readonly lastSecondMs: number | undefined;
+  /** The periods with errors, outside the stalls of the whole API. */
+  readonly failing: readonly Span[];
+  /** The end of the last second with an error that delays the recovery, or 0. */
+  readonly lastErrorMs: number;
 }
 
 /** Returns undefined if no error belongs to the incident, which must be one of `source.incidents`. */
@@ -37,7 +40,8 @@ export async function countApiErrors(
   if (!canAffectApi(incident)) return undefined;
   const { during, after } = incidentPhases(outlineIncident({ id: 0, gaps: [], ...incident }, nowMs));
   // An apiserver counts an abandoned request only when it has finished it, which can be after the outage.
-  const stalls = inSeconds([...incident.effect.noWrites, ...incident.effect.servers]);
+  const { effect, faultPeriods = [] } = incident;
+  const stalls = inSeconds([...effect.noWrites, ...effect.servers, ...faultPeriods]);
   const endMs = Math.max(after.untilMs, ...stalls.map(({ toMs }) => toMs + detectionMs));
   const period = { fromMs: during.sinceMs, toMs: Math.min(endMs, secondOf(nowMs) + 1_000) };
   const errors = { failed: 0, abandoned: 0 };
@@ -49,32 +53,48 @@ export async function countApiErrors(
     }
   }
   if (errors.failed + errors.abandoned === 0) return undefined;
-  return { apiErrors: errors, lastSecondMs: await findLastError(incident, parts, readCounts) };
+  const seconds = await errorSecondsIn(parts, incident, readCounts);
+  // An error is counted when its request ends, so those of a stall trail it.
+  const stallEnds = inSeconds(effect.noWrites).map((span) => widenSpan(span, 0, 2_000));
+  return {
+    apiErrors: errors,
+    failing: mergeSpans(subtractSpans(seconds, stallEnds), sampleGapMs),
+    lastErrorMs: intersectSpans([exposureOf(incident), seconds]).at(-1)?.toMs ?? 0,
+  };
 }
 
 /**
- * Stalls of the whole API are measured exactly. While one apiserver stalls, or a fault acts on requests, only
- * the errors show for how long clients were affected.
+ * Stalls of the whole API are measured exactly. While one apiserver stalls, or a fault slows down or rejects
+ * requests, only the errors show for how long clients were affected.
  */
-async function findLastError(
-  { effect, downtimes }: Summary,
+function exposureOf({ effect, faultPeriods = [] }: Summary): Span[] {
+  const stalls = inSeconds(effect.noWrites).map((span) => widenSpan(span, 0, lateReportMs));
+  return [
+    ...inSeconds([...effect.servers, ...effect.unmeasured]).map((span) => widenSpan(span, 0, 1_000)),
+    ...subtractSpans(inSeconds(faultPeriods), stalls),
+  ];
+}
+
+async function errorSecondsIn(
   parts: readonly Span[],
+  { downtimes }: Summary,
   readCounts: ReadCounts,
-): Promise<number | undefined> {
-  const exposure = inSeconds([...effect.servers, ...effect.unmeasured]).map((span) =>
-    widenSpan(span, 0, 1_000),
-  );
-  const spans = intersectSpans([exposure, parts]);
-  // A component that resumes counts the errors of requests whose clients left long ago.
-  const isTimely = ({ from, to }: CountRow) =>
-    !downtimes.some(({ component }) => [from, to].includes(component));
-  for (const { fromMs, toMs } of spans.reverse()) {
-    const timesMs = (await readCounts({ sinceMs: fromMs, untilMs: toMs, stepMs: 1_000 }))
-      .filter((row) => errorTypeOf(row) !== undefined && isTimely(row))
-      .flatMap(({ steps = [] }) => steps.findLast(({ errors }) => errors > 0)?.timeMs ?? []);
-    if (timesMs.length > 0) return Math.max(...timesMs);
+): Promise<Span[]> {
+  const seconds: Span[] = [];
+  for (const { fromMs: sinceMs, toMs: untilMs } of parts) {
+    const stepMs = stepMsFor({ sinceMs, untilMs }, 1_000, 1_000);
+    for (const row of await readCounts({ sinceMs, untilMs, stepMs })) {
+      if (errorTypeOf(row) === undefined) continue;
+      // A component that resumes counts the errors of requests whose clients left long ago.
+      const backlogs = inSeconds(
+        downtimes.filter(({ component }) => [row.from, row.to].includes(component)),
+      ).map(({ toMs }) => ({ fromMs: toMs, toMs: toMs + detectionMs }));
+      const steps = (row.steps ?? []).filter(({ errors }) => errors > 0);
+      const spans = steps.map(({ timeMs }) => ({ fromMs: timeMs, toMs: timeMs + stepMs }));
+      seconds.push(...subtractSpans(spans, backlogs));
+    }
   }
-  return undefined;
+  return seconds;
 }
 
 /** The figures are lower bounds, because a component that is killed or paused counts nothing. */

@@ -1,12 +1,12 @@
 import { formatTimeSpan } from '@kubelab/history/incident-text';
 import { spansWithState } from '../availability/states.js';
-import type { ApiImpact } from '../inference/api-impact.js';
+import { type ApiImpact, isLasting } from '../inference/api-impact.js';
 import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { isExit } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
-import { forever, intersectSpans, overlap, type Span, totalDurationMs } from '../model/spans.js';
+import { forever, intersectSpans, mergeSpans, overlap, type Span, totalDurationMs } from '../model/spans.js';
 import { reactionMs, simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
@@ -74,11 +74,22 @@ export function apiCaveats(assessment: Assessment, model: ClusterModel): string[
     ...connectionCaveats(api, model),
     ...(serverStalls === undefined ? [] : [serverStalls]),
     ...slowRequestTexts,
-    ...api.slowAfterwards.map(
-      ({ fromMs, toMs }) =>
-        `Some API requests stayed slow for ${formatTimeSpan(toMs - fromMs)} after the stall, so clients with a short timeout may have failed for that much longer`,
-    ),
+    ...(totalDurationMs(api.slowAfterwards, forever) < 2 * simultaneousMs ||
+    api.slowAfterwards.some(isLasting)
+      ? []
+      : [
+          `Some API requests stayed slow for ${durationText(api.slowAfterwards, model.evidence.nowMs)} after the stall, so clients with a short timeout may have failed for that much longer`,
+        ]),
   ];
+}
+
+/** On a slow link, writes keep completing, so the stall is only the wait for the first of them. */
+export function slownessLines({ api }: Assessment, nowMs: number): ImpactLine[] {
+  if (!api.slowAfterwards.some(isLasting)) return [];
+  const stalls = api.writes.length > 0 ? api.writes : api.byServer;
+  const spans = mergeSpans([...stalls, ...api.slowAfterwards]);
+  const text = `${api.writes.length > 0 ? '' : 'Some '}API requests were stalled or slow for ${durationText(spans, nowMs)}`;
+  return [{ subject, severity: 'down', lengthMs: totalDurationMs(spans, nowMs), text }];
 }
 
 /** Describes what only the clients that opened new connections have experienced. */

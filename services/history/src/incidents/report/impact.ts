@@ -8,7 +8,7 @@ import { isComponentKind } from '../model/names.js';
 import { isInDockerRecord } from '../model/periods/starvation.js';
 import { forever, intersectSpans, mergeSpans, type Span, totalDurationMs } from '../model/spans.js';
 import { reactionMs } from '../model/tolerances.js';
-import { apiCaveats, describeApiImpact } from './api-line.js';
+import { apiCaveats, describeApiImpact, slownessLines } from './api-line.js';
 import { formatBySeverity, type ImpactLine } from './impact-lines.js';
 import { leaderLines } from './leader-line.js';
 import { durationText, listText } from './phrases.js';
@@ -51,10 +51,12 @@ export function describeImpact(
   const apiImpactLine = describeApiImpact(assessment, model);
   const impact = formatBySeverity([
     ...componentOutageLines(assessment, model),
+    ...uncountedLines(assessment, model),
     ...throttlingLines(assessment, nowMs),
     // Do not say that the API stayed up if a scenario's check failed, because the check may have been an API
     // request.
     ...(apiImpactLine.severity === 'up' && assessment.failedChecks.length > 0 ? [] : [apiImpactLine]),
+    ...slownessLines(assessment, nowMs),
     ...serviceLines(assessment, model),
     ...symptomLines(assessment, nowMs),
   ]).map(toSentence);
@@ -115,6 +117,23 @@ function throttlingLines({ throttling }: Assessment, nowMs: number): ImpactLine[
   const duration = durationText([{ ...throttling, isLowerBound: true }], nowMs);
   const text = `${subject} got too little CPU time for ${duration}, so requests may have been slow or timed out`;
   return [{ subject, severity: 'down', lengthMs: totalDurationMs([throttling], nowMs), text }];
+}
+
+/** What clients send to the last instance of these kinds is counted by nobody while that instance is down. */
+const uncountedTraffic: Readonly<Record<string, string>> = {
+  endpoint: 'API requests',
+  'load-balancer': 'connections to published Services',
+  'kube-proxy': 'connections to cluster IPs',
+};
+
+function uncountedLines({ graph, totalFailures }: Assessment, model: ClusterModel): ImpactLine[] {
+  const traffic = totalFailures
+    .filter(({ onset }) => !model.briefPauses.has(onset))
+    .filter(({ componentKind }) => componentKind !== 'kube-proxy' || !model.evidence.isProxyInKernel)
+    .flatMap(({ componentKind }) => uncountedTraffic[componentKind] ?? []);
+  if (traffic.length === 0 || graph.has('cluster.ended')) return [];
+  const subject = listText([...new Set(traffic)]);
+  return [{ subject, severity: 'down', text: `An unknown number of ${subject} could not be served` }];
 }
 
 /** Describes the failed components that clients depend on. */

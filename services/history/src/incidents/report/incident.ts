@@ -1,7 +1,7 @@
 import type { IncidentImpact, OutageInterval } from '@kubelab/history/availability';
 import { formatTimeSpan } from '@kubelab/history/incident-text';
 import type { Incident } from '@kubelab/history/incidents';
-import { spansWithState, type TargetStates, toTimeline } from '../availability/states.js';
+import { spansWithState, type TargetStates, toTimeline, withFailedRequests } from '../availability/states.js';
 import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
 import type { ClusterModel } from '../model/cluster-model.js';
@@ -57,6 +57,7 @@ export function buildReport(assessment: Assessment, model: ClusterModel): Report
     open: openProblemsOf(assessment, model).slice(0, openConditionsMax),
     down: progress.open.filter(({ type }) => type === 'down').map(({ name }) => name),
     downtimes: downtimesOf(assessment, model),
+    faultPeriods: faultPeriodsOf(graph),
     isStale: assessment.isStale || undefined,
     stepCount,
     steps,
@@ -68,21 +69,24 @@ export function buildReport(assessment: Assessment, model: ClusterModel): Report
 }
 
 /**
- * Adds the failed and abandoned API requests to a report. Their line follows that of the worst impact, unless
- * that impact was unknown. Errors after the measured recovery postpone it.
+ * Adds the failed and abandoned API requests to a report and its timeline. Their line follows that of the
+ * worst impact, unless that impact was unknown. Errors after the measured recovery postpone it.
  */
 export async function withApiErrors(report: Report, source: ApiErrorSource): Promise<Report> {
   const counted = await countApiErrors(report, source);
   if (counted === undefined) return report;
-  const { apiErrors, lastSecondMs = 0 } = counted;
+  const { apiErrors, failing, lastErrorMs } = counted;
   const { state, startMs, recoveredMs = startMs, repairedMs = source.nowMs } = report;
   const withLine = (text: string) => ({
     ...report.effect,
     apiErrors,
+    timelines: report.effect.timelines.map((timeline) =>
+      timeline.target === 'api' ? withFailedRequests(timeline, failing, timelineIntervalsMax) : timeline,
+    ),
     impact: report.effect.impact.toSpliced(1, 0, text).filter((line) => line !== `${unknownApiImpact}.`),
   });
   const countText = apiErrorText(apiErrors);
-  const endMs = Math.min(lastSecondMs + 1_000, repairedMs);
+  const endMs = Math.min(lastErrorMs, repairedMs);
   if (endMs <= recoveredMs + reactionMs) return { ...report, effect: withLine(countText) };
   if (state !== 'resolved' && source.nowMs < endMs + detectionMs) {
     const effect = { ...withLine(countText), servedMs: undefined };
@@ -116,6 +120,15 @@ function downtimesOf({ graph, throttling }: Assessment, { failures }: ClusterMod
       component: onset.name,
       ...outageIntervalOf({ ...span, isLowerBound: isEstimate(onset) || undefined }),
     }));
+}
+
+function faultPeriodsOf({ conditions }: IncidentGraph): Report['faultPeriods'] {
+  const periods = conditions
+    .filter(({ type }) => type === 'faultActive')
+    .map(({ openedBy, closedBy }) =>
+      intervalOf({ fromMs: openedBy.timeMs, toMs: closedBy?.timeMs ?? forever }),
+    );
+  return periods.length === 0 ? undefined : periods.slice(-intervalsMax);
 }
 
 function delaysOf({ delays }: Assessment, recoveredMs = forever): Report['delays'] {
@@ -157,6 +170,7 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<IncidentImp
     ...describeImpact(assessment, model),
     noWrites: limitIntervals(api.writes),
     noReads: limitIntervals(api.reads),
+    slow: api.slowAfterwards.length > 0 ? limitIntervals(api.slowAfterwards) : undefined,
     unmeasured: limitIntervals(spansWithState(observed.api, 'not-observed')),
     servers: notableServerStalls(assessment, model)
       .slice(0, intervalsMax)

@@ -2,10 +2,11 @@
 
 import type { IncidentImpact } from '@kubelab/history/availability';
 import type { IncidentSummary } from '@kubelab/history/incidents';
+import { gatewayOutageOf, serviceOutagesOf } from '@kubelab/history/open-outages';
 import t from 'tap';
 import { buildCard } from '../page/src/model/cards.js';
 import { clusterHealthOf, type PolledComponent } from '../page/src/model/cluster-health.js';
-import { gatewayOutageOf, serviceOutagesOf, unreportedFailures } from '../page/src/model/open-outages.js';
+import { unreportedFailures } from '../page/src/model/open-outages.js';
 
 const nowMs = 100_000;
 const ago = (fromSeconds: number, toSeconds?: number) => ({
@@ -93,6 +94,40 @@ t.test('recent stalls degrade a cluster whose components are all ready', async (
     'an old response': healthWith(incidentWith(slowDisk), 11_000),
   };
   for (const [name, { text }] of Object.entries(harmless)) t.equal(text, 'is ready', name);
+});
+
+t.test('a Service that fails because of a fault degrades the cluster', async (t) => {
+  const impact = { down: [], degraded: [], noPod: [], failing: [], failed: 0, succeeded: 0 };
+  const services = [
+    { ...impact, service: 'default/web', degraded: [ago(5)] },
+    { ...impact, service: 'shop/db', down: [ago(5)] },
+  ];
+  const healthOf = (fields: Partial<IncidentSummary>) =>
+    healthWith(incidentWith({ services }, { state: 'ongoing', ...fields }));
+  t.has(healthOf({ faultPeriods: [ago(6)] }), {
+    health: 'degraded',
+    text: 'is degraded: Service shop/db is down, some connections to Service default/web fail (incident 6)',
+    incident: 6,
+  });
+  const restart = { downtimes: [{ component: 'node-1', ...ago(20, 5) }] };
+  t.equal(healthOf(restart).health, 'degraded', 'pods start again after their node');
+  t.equal(healthOf({}).text, 'is ready', "an application's own failure");
+  t.equal(healthOf({ faultPeriods: [ago(90, 31)] }).text, 'is ready', 'an application that does not recover');
+  const timelines = [
+    { target: 'load-balancer', intervals: [{ ...ago(5), state: 'down', evidence: [] }] },
+  ] as const;
+  t.match(
+    healthWith(incidentWith({ timelines }, { downtimes: [{ component: 'load-balancer-0', ...ago(5) }] }))
+      .text,
+    'published Services are unreachable',
+  );
+});
+
+t.test('slow requests degrade the cluster', async (t) => {
+  t.has(healthWith(incidentWith({ noWrites: [ago(20, 18)], slow: [ago(18)] })), {
+    health: 'degraded',
+    text: 'is degraded: API requests were stalled or slow for 10.0 s of the last 10 s (incident 6)',
+  });
 });
 
 t.test('the continuing outages of Services and of the load balancer are found', async (t) => {

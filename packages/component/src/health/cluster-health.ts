@@ -4,7 +4,7 @@
 import type { IncidentList } from '@kubelab/history/incidents';
 import { type HostCondition, isFailure } from '../host/conditions.js';
 import type { ComponentStatus } from '../supervisor-methods.js';
-import { findApiTrouble } from './api-trouble.js';
+import { findClientTroubles } from './client-trouble.js';
 import { hasBadData, restoringRole } from './member-roles.js';
 
 const listedNamesMax = 4;
@@ -32,7 +32,7 @@ export interface Health {
   readonly text: string;
   /** The apiservers through which writes stall. */
   readonly stalledServers?: readonly string[];
-  /** The ID of the incident that `text` quotes. */
+  /** The ID of the incident that `text` quotes first. */
   readonly incident?: number;
 }
 
@@ -109,7 +109,7 @@ export function assessHealth(
 
 /**
  * Corrects the health by what open incidents have measured. Every component can be ready while a slow disk or
- * a lossy link fails the clients' requests. `list` is undefined if history-0 has not responded.
+ * an isolated pod fails the clients' requests. `list` is undefined if history-0 has not responded.
  */
 export function withIncidentEvidence(
   assessment: Health,
@@ -118,10 +118,10 @@ export function withIncidentEvidence(
 ): Health {
   if (list === undefined || !isServing(assessment)) return assessment;
   const servers = namesOf(components.filter(({ kind, ready }) => kind === 'apiserver' && ready));
-  const trouble = findApiTrouble(list, servers);
-  if (trouble === undefined) return assessment;
-  const { incident, stalledServers, isTotal } = trouble;
-  const text = `${trouble.text} (incident ${incident})`;
+  const troubles = findClientTroubles(list, servers);
+  if (troubles[0] === undefined) return assessment;
+  const { incident, stalledServers, isTotal } = troubles[0];
+  const text = troubles.map((trouble) => `${trouble.text} (incident ${trouble.incident})`).join('; ');
   const details = { incident, stalledServers };
   if (isTotal) return { health: 'notServing', text: `is not serving: ${text}`, ...details };
   const prefix = assessment.health === 'ready' ? 'is degraded:' : `${assessment.text};`;

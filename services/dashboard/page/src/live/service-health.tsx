@@ -1,6 +1,6 @@
+import { gatewayOutageOf, serviceOutagesOf } from '@kubelab/history/open-outages';
 import { computed, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { gatewayOutageOf, serviceOutagesOf } from '../model/open-outages.js';
 import { computeServiceReadiness } from '../model/service-readiness.js';
 import { useEndpointSlices } from '../objects/cluster-feeds.js';
 import { recentIncidents } from './recent-incidents.js';

@@ -67,8 +67,15 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
     storedLines.push({ timeMs: startMs + storedLines.length, text: '', ...source, ...fields });
   };
   texts.forEach(addLine);
-  const history = { gaps: [] as Gap[], failure: undefined as Error | undefined, delayMs: 0 };
+  const history = {
+    gaps: [] as Gap[],
+    failure: undefined as Error | undefined,
+    delayMs: 0,
+    hasExpired: false,
+    queryCount: 0,
+  };
   const queryLogs = async (query: LogQuery): Promise<LogResponse> => {
+    history.queryCount += 1;
     if (history.delayMs > 0) await world.timers.sleep(history.delayMs);
     if (history.failure !== undefined) throw history.failure;
     const fields = ['component', 'namespace', 'pod', 'container', 'traceId'] as const;
@@ -78,15 +85,16 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
       line.text.includes(query.grep ?? '');
     const matchingLines = storedLines.filter(matches);
     const limit = Math.min(query.limit ?? 3, 3);
-    const startIndex = Number(
-      query.after ?? Math.max(0, Number(query.before ?? matchingLines.length) - limit),
-    );
-    const lines = matchingLines.slice(
-      startIndex,
-      Math.min(startIndex + limit, Number(query.before ?? matchingLines.length)),
-    );
-    const position = String(query.after === undefined ? matchingLines.length : startIndex + lines.length);
-    return { lines, position, gaps: history.gaps, older: startIndex > 0 ? String(startIndex) : undefined };
+    const { gaps, hasExpired } = history;
+    const { from, after, tail = matchingLines.length } = query;
+    const tailIndex = Math.max(0, matchingLines.length - (from === undefined ? limit : tail));
+    const startIndex = Number(after ?? (from === undefined || from === 'start' ? tailIndex : from));
+    const lines = matchingLines.slice(startIndex, startIndex + limit);
+    const endIndex = startIndex + lines.length;
+    const position = String(after === undefined ? matchingLines.length : endIndex);
+    const older = tailIndex > 0 ? String(tailIndex) : undefined;
+    const newer = endIndex < matchingLines.length ? String(endIndex) : undefined;
+    return { lines, position, gaps, older, newer, hasExpired };
   };
   const printedLines: string[] = [];
   const terminal = {
@@ -106,7 +114,7 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
   // lost lines.
   const addGap = (lineIndex: number) =>
     history.gaps.push({ source: 'node-1', lane: 'logs', count: lineIndex, timeMs: startMs + lineIndex });
-  return { simulation, world, history, printedLines, addLine, addGap, start, run };
+  return { simulation, world, history, terminal, printedLines, addLine, addGap, start, run };
 }
 
 t.test('several pages of lines are printed in order, with a notice where lines were lost', async (t) => {
@@ -119,6 +127,33 @@ t.test('several pages of lines are printed in order, with a notice where lines w
   t.strictSame(await run({}), [...'ab', lostNotice(2), ...'cdefghi', lostNotice(9), ...'jk']);
   t.strictSame(await run({}, { tail: 4 }), [...'hi', lostNotice(9), ...'jk']);
   t.strictSame(await run({}, { tail: 0 }), []);
+});
+
+t.test('output begins with the first page, and a slow reader stops the queries', async (t) => {
+  const { run, history, terminal, printedLines } = setUpCommand([...'abcdefghijkl']);
+  const progress: string[] = [];
+  const drained = async () => {
+    await new Promise((resolve) => setImmediate(resolve));
+    progress.push(`${printedLines.length} lines, ${history.queryCount} queries`);
+  };
+  Object.assign(terminal, { drained });
+  await run({});
+  t.strictSame(progress.slice(0, 2), ['3 lines, 2 queries', '6 lines, 3 queries']);
+});
+
+t.test('lines that expired before they were printed get a notice', async (t) => {
+  const { run, history } = setUpCommand(['a']);
+  history.hasExpired = true;
+  t.match(await run({}), [/^-- lines may be missing/, 'a']);
+});
+
+t.test('times have three decimals, and a new day gets a notice', async (t) => {
+  const midnightMs = Date.parse('2031-02-01T00:00:00Z');
+  const { run } = setUpCommand([-1, 7, 1_020].map((offsetMs) => ({ timeMs: midnightMs + offsetMs })));
+  t.strictSame(
+    (await run({}, { output: 'text' })).map((line) => line.replace(' shop/web-1 main ', '')),
+    ['-- 2031-01-31 (UTC)', '23:59:59.999', '-- 2031-02-01 (UTC)', '00:00:00.007', '00:00:01.020'],
+  );
 });
 
 t.test('--follow prints every line and loss notice once, even after history-0 was down', async (t) => {

@@ -47,7 +47,10 @@ export interface LogFilter {
   readonly untilMs?: number | undefined;
 }
 
-/** The request of `history.logs`. */
+/**
+ * The request of `history.logs`. It selects the newest matching lines, unless it has one of `after`, `before`
+ * and `from`.
+ */
 export interface LogQuery extends LogFilter {
   /** The number of lines. Default 1,000, at most 10,000. A response is also truncated at 4 MiB. */
   readonly limit?: number | undefined;
@@ -60,13 +63,29 @@ export interface LogQuery extends LogFilter {
   readonly after?: string | undefined;
   /** The `older` cursor of an earlier response. Selects the page of lines before that response. */
   readonly before?: string | undefined;
+  /**
+   * `start` selects the oldest lines, and the `newer` cursor of a response selects the page after it.
+   * Together, these pages have each line that was stored at the start exactly once, in time order, unless one
+   * of them reports `hasExpired`. A page of a slow search may have fewer lines than `limit`. Excludes
+   * `buckets`.
+   */
+  readonly from?: string | undefined;
+  /** With `from: 'start'`, skips all but this many of the newest lines. */
+  readonly tail?: number | undefined;
 }
 
 export interface LogResponse {
-  /** The newest matching lines, oldest first. */
+  /** The selected lines, oldest first. */
   readonly lines: readonly LogLine[];
   /** A cursor to pass as `before`. Present only if there are older matching lines. */
   readonly older?: string | undefined;
+  /** A cursor to pass as `from`. Present only if the request had `from`, and more lines may follow. */
+  readonly newer?: string | undefined;
+  /**
+   * For requests with `from` or `after`: history-0 has removed old lines before they were read. It no longer
+   * knows whether they matched.
+   */
+  readonly hasExpired?: boolean | undefined;
   /** To follow the log, repeat the query with this value as `after`. */
   readonly position: string;
   readonly histogram?:

@@ -103,6 +103,9 @@ t.test('invalid requests are refused', async (t) => {
     { buckets: 241, sinceMs: 0 },
     { after: '1-2-3' },
     { before: 'yesterday' },
+    { from: '1-2-3' },
+    { from: 'start', before: '1-2-3' },
+    { tail: 5 },
     { pod: 7 },
   ];
   for (const request of requests)

@@ -20,6 +20,7 @@ export interface LogsOptions extends Selection {
 
 const defaultFollowTail = 100;
 const traceIdLength = 32;
+const expiryNotice = 'lines may be missing: history-0 removed old logs before they were printed';
 
 /**
  * Implements `kubelab logs`: prints pod and component logs from the history service (history-0). It installs
@@ -72,6 +73,7 @@ export async function printLogs(
     filter,
     lineLimit,
   )) {
+    if (page.hasExpired) printer.printNotice(expiryNotice);
     // Omits gaps that are older than the first line shown by --tail. Defers gaps that are newer than this
     // page's last line.
     const beginsTail = printedCount === 0 && (olderPageCursor !== undefined || lineLimit === 0);
@@ -98,11 +100,13 @@ export async function printLogs(
   }
   if (!follow) return;
   const printNotice = (text: string) => printer.printNotice(text);
-  for await (const { lines, gaps } of followPages(queryLogs, filter, position, {
+  for await (const { lines, gaps, hasExpired } of followPages(queryLogs, filter, position, {
     timers: world.timers,
     printNotice,
-  }))
+  })) {
+    if (hasExpired) printNotice(expiryNotice);
     await printer.print(mergeLinesAndGaps(lines, seenGaps.takeUnseen(gaps)));
+  }
 }
 
 /** Expands the prefix of a trace's id, as other commands print it, to the whole id. */

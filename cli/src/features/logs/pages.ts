@@ -1,6 +1,5 @@
 // Fetches log lines from history-0 page by page, for `kubelab logs`.
 
-import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { LogFilter, LogQuery, LogResponse } from '@kubelab/history/logs';
 import { UsageError } from '@kubelab/terminal';
 import { WireError } from '@kubelab/wire';
@@ -10,6 +9,8 @@ import { NoHistoryError } from '../../cluster/history-client.js';
 export type QueryLogs = (query: LogQuery) => Promise<LogResponse>;
 
 const pageLinesMax = 10_000;
+/** The first page is small, so that the output begins at once. */
+const firstPageLines = 500;
 const pollMs = 500;
 const noticeDelayMs = 3_000;
 /**
@@ -18,30 +19,28 @@ const noticeDelayMs = 3_000;
  */
 const backlogLinesMin = 100;
 
-/**
- * Yields the last `count` lines in pages, oldest first.
- *
- * history-0 returns the newest page first, so all pages are read before the first is printed. Pages are
- * buffered compressed, so they take less memory than they take on history-0's disk.
- */
+/** Yields the last `count` lines in pages, oldest first. It reads one page ahead of its caller. */
 export async function* readStoredPages(
   queryLogs: QueryLogs,
   filter: LogFilter,
   count: number,
 ): AsyncGenerator<LogResponse> {
-  const newerPages: Buffer[] = [];
-  let page = await queryLogs({ ...filter, limit: Math.max(1, Math.min(count, pageLinesMax)) });
-  if (count === 0) return yield { ...page, lines: [] };
-  for (
-    let remainingLines = count - page.lines.length;
-    remainingLines > 0 && page.older !== undefined;
-    remainingLines -= page.lines.length
-  ) {
-    newerPages.push(deflateRawSync(JSON.stringify(page), { level: 1 }));
-    page = await queryLogs({ ...filter, before: page.older, limit: Math.min(remainingLines, pageLinesMax) });
+  if (count <= pageLinesMax) {
+    // A short tail needs only one search, unless its lines are too long for one response.
+    const newest = await queryLogs({ ...filter, limit: count });
+    if (newest.lines.length === count || newest.older === undefined) return yield newest;
+  }
+  const tail = Number.isFinite(count) ? Math.min(count, Number.MAX_SAFE_INTEGER) : undefined;
+  let page = await queryLogs({ ...filter, from: 'start', tail, limit: firstPageLines });
+  while (page.newer !== undefined) {
+    const query = { ...filter, from: page.newer, limit: pageLinesMax };
+    // A stopped terminal blocks this process, and its connection then times out. A failed request is
+    // therefore repeated when its page is needed.
+    const nextPage = queryLogs(query).catch(() => undefined);
+    yield page;
+    page = (await nextPage) ?? (await queryLogs(query));
   }
   yield page;
-  for (const bytes of newerPages.reverse()) yield JSON.parse(inflateRawSync(bytes).toString());
 }
 
 interface FollowOptions {

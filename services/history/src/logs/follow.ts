@@ -1,7 +1,7 @@
 import type { LogLine } from '@kubelab/history/logs';
 import type { Block } from '../storage/block.js';
-import { type LinesHead, lineAt, type Origin } from './lines.js';
-import { jsonBytes, type PageLimits } from './newest-lines.js';
+import { jsonBytesMax, type LinesHead, lineAt, type Origin } from './lines.js';
+import type { PageLimits } from './page.js';
 import type { Scanner } from './scanner.js';
 import type { LogOffset, LogPart, LogStore } from './store.js';
 
@@ -25,7 +25,7 @@ export async function readLinesAfter(
   store: LogStore,
   scanner: Scanner,
   afterOffsets: readonly LogOffset[],
-  { linesMax, bytesMax }: PageLimits,
+  { linesMax, bytesMax }: Required<PageLimits>,
 ): Promise<FollowResult> {
   const endOffsets = store.endOffsets();
   const readers = store.parts.map((part, index) =>
@@ -45,7 +45,7 @@ export async function readLinesAfter(
     if (hits !== undefined)
       for (const start of hits.lineStarts) {
         const line = lineAt(hits.origin, earliestBlock.block.body, start);
-        bytes += jsonBytes(line);
+        bytes += jsonBytesMax(line);
         if (lines.length >= linesMax || bytes > bytesMax)
           return { lines, offsets: offsets().with(index, { ...earliestBlock.offset, line: start }) };
         lines.push({ origin: hits.origin, line });
@@ -78,26 +78,4 @@ async function* readBlocks(
       yield { offset: { segment: number, block: block.start, line }, block };
     }
   }
-}
-
-export function formatPosition(offsets: readonly LogOffset[]): string {
-  return offsets.flatMap(({ segment, block, line }) => [segment, block, line]).join('-');
-}
-
-/** Returns undefined if the text is not a position in this store. */
-export function parsePosition({ parts }: LogStore, position: string): LogOffset[] | undefined {
-  const numbers = parseNumbers(position, 3 * parts.length);
-  if (numbers === undefined) return undefined;
-  return parts.map((_, index) => {
-    const [segment = 0, block = 0, line = 0] = numbers.slice(3 * index);
-    return { segment, block, line };
-  });
-}
-
-/** Parses `count` whole numbers with hyphens between them. */
-export function parseNumbers(text: string, count: number): number[] | undefined {
-  const words = text.split('-');
-  return words.length === count && words.every((word) => /^\d{1,16}$/.test(word))
-    ? words.map(Number)
-    : undefined;
 }

@@ -60,6 +60,16 @@ export function lineAt(origin: Origin, body: Buffer, start: number): LogLine {
   return 'OE'.includes(streamLetter) ? { ...line, partial: true } : line;
 }
 
+/** The field names and punctuation of a line in JSON, with its time, its stream and a trace ID. */
+const fixedJsonBytes = 170;
+
+/** An upper bound of a line's size in a response. The names of its source need no escaping. */
+export function jsonBytesMax(line: LogLine): number {
+  const { text, component = '', namespace = '', pod = '', container = '', node = '' } = line;
+  const nameBytes = component.length + namespace.length + pod.length + container.length + node.length;
+  return fixedJsonBytes + nameBytes + Buffer.byteLength(JSON.stringify(text));
+}
+
 /** A field such as `"traceId":"ID"` or `trace_id=ID`, or a traceparent of W3C Trace Context. */
 const traceIdPattern =
   /trace[_.-]?id["']? ?[=:] ?["']?([0-9a-f]{32})\b|\b00-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}\b/i;

@@ -1,21 +1,33 @@
 import type { LogResponse } from '@kubelab/history/logs';
 import type { Gap } from '@kubelab/history/status';
 import { WireError } from '@kubelab/wire';
+import type { Clock } from '@kubelab/world';
 import type { Query, RecorderContext } from '../recorder.js';
 import { readNumber, readString } from '../request-fields.js';
 import type { Gaps } from '../storage/gaps.js';
-import { formatPosition, parseNumbers, parsePosition, readLinesAfter } from './follow.js';
+import {
+  type ForwardCursor,
+  formatForwardCursor,
+  formatKey,
+  formatPosition,
+  parseForwardCursor,
+  parseKey,
+  parsePosition,
+} from './cursors.js';
+import { readLinesAfter } from './follow.js';
 import { type Origin, type PodOrigin, timeAt } from './lines.js';
-import { type LineKey, NewestLines } from './newest-lines.js';
+import type { LineKey, PageLimits } from './page.js';
 import { Scanner } from './scanner.js';
 import { parseSelection, type Selection } from './selection.js';
 import type { LogOffset, LogStore } from './store.js';
+import { StoredLines } from './stored-lines.js';
 import { TimeSlicer } from './time-slicer.js';
 
 const linesDefault = 1_000;
 const linesMax = 10_000;
 const responseBytesMax = 4 * 2 ** 20;
 const bucketsMax = 240;
+const firstKey: LineKey = { timeMs: 0, order: 0, start: 0 };
 
 /**
  * A record of dropped log lines. For a container, `origin` identifies the pod, so that filters and
@@ -27,69 +39,79 @@ export interface LogGap extends Gap {
 
 type Histogram = NonNullable<LogResponse['histogram']> & { readonly counts: number[] };
 
-/**
- * Handles the `history.logs` RPC. Returns a page of the newest matching lines or, if the request has `after`,
- * the lines stored since that position.
- */
+type Page = Omit<LogResponse, 'gaps' | 'histogram'>;
+
+interface Search {
+  readonly store: LogStore;
+  readonly scanner: Scanner;
+  readonly limits: Required<PageLimits>;
+  readonly histogram: Histogram | undefined;
+  readonly clock: Clock;
+}
+
+/** Handles the `history.logs` RPC. `LogQuery` describes the pages that it returns. */
 export async function searchLogs(
   { world, gaps }: Pick<RecorderContext, 'world' | 'gaps'>,
   store: LogStore,
   query: Query,
 ): Promise<LogResponse> {
   const { fields, signal } = query;
+  const { clock } = world;
   const limits = {
     linesMax: readCount(fields, 'limit', linesMax) ?? linesDefault,
     bytesMax: responseBytesMax,
   };
-  const { after, before } = readPaging(fields, store);
-  const histogram = createHistogram(fields, world.clock.nowMs());
+  const readPage = parsePaging(fields, store);
+  const histogram = createHistogram(fields, clock.nowMs());
   const selection = await parseSelection(query);
   const scanner = new Scanner(selection, new TimeSlicer(world, signal));
-  const endOffsets = store.endOffsets();
-  const newestLines = after === undefined ? new NewestLines(limits, before) : undefined;
-  await scanSegments(store, scanner, endOffsets, { newestLines, histogram });
-  const commonFields = { histogram, gaps: await findReadableGaps(gaps, selection) };
-  if (newestLines !== undefined) {
-    const { lines, older } = newestLines.result();
-    return { lines, older: older?.join('-'), position: formatPosition(endOffsets), ...commonFields };
-  }
-  const followResult = await readLinesAfter(store, scanner, after ?? endOffsets, limits);
-  const lines = followResult.lines.map(({ line }) => line).sort((a, b) => a.timeMs - b.timeMs);
-  return { lines, position: formatPosition(followResult.offsets), ...commonFields };
+  const page = await readPage({ store, scanner, limits, histogram, clock });
+  return { histogram, gaps: await findReadableGaps(gaps, selection), ...page };
 }
 
-/**
- * Reads the segments up to `endOffsets`, newest first. Unless a histogram is requested, segments that cannot
- * contribute to the page are skipped.
- */
-async function scanSegments(
-  { parts }: LogStore,
-  scanner: Scanner,
-  endOffsets: readonly LogOffset[],
-  {
-    newestLines,
-    histogram,
-  }: { readonly newestLines?: NewestLines | undefined; readonly histogram?: Histogram | undefined },
-): Promise<void> {
-  const { selection } = scanner;
-  // The store consists of several parts, each of which is a separate on-disk log.
-  const segments = parts.flatMap(({ sourceType, log }, index) =>
-    (selection.sourceType ?? sourceType) === sourceType
-      ? log.segments(selection).map((segment) => ({ log, segment, end: endOffsets[index] }))
-      : [],
+async function readNewest({ store, scanner, limits, histogram }: Search, before?: LineKey): Promise<Page> {
+  const endOffsets = store.endOffsets();
+  const { lines, boundary } = await new StoredLines(store, scanner, endOffsets).readNewest(
+    limits,
+    before,
+    histogram && (({ body }, { lineStarts }) => addToHistogram(histogram, body, lineStarts)),
   );
-  segments.sort((a, b) => b.segment.toMs - a.segment.toMs || b.segment.number - a.segment.number);
-  for (const { log, segment, end } of segments) {
-    if (histogram === undefined && !newestLines?.mayInclude(segment)) continue;
-    for (const block of (await log.read(segment, 0, selection.maySelect)).reverse()) {
-      if (segment.number === end?.segment && block.start >= end.block) continue;
-      const mayBeOnPage = newestLines?.mayInclude(block.head);
-      const hits = mayBeOnPage || histogram !== undefined ? await scanner.findMatches(block) : undefined;
-      if (hits === undefined) continue;
-      if (mayBeOnPage) newestLines?.add(block, hits);
-      if (histogram !== undefined) addToHistogram(histogram, block.body, hits.lineStarts);
-    }
-  }
+  return { lines, older: boundary && formatKey(boundary), position: formatPosition(endOffsets) };
+}
+
+async function readFirst(search: Search, tail: number | undefined): Promise<Page> {
+  const stored = new StoredLines(search.store, search.scanner, search.store.endOffsets());
+  const start = tail === undefined ? undefined : await stored.findTail(tail);
+  return {
+    older: start && formatKey(start),
+    ...(await readForward(search, stored.cursorAt(start ?? firstKey))),
+  };
+}
+
+async function readForward({ store, scanner, limits, clock }: Search, cursor: ForwardCursor): Promise<Page> {
+  const stored = new StoredLines(store, scanner, cursor.endOffsets);
+  const { lines, boundary } = await stored.readOldest(limits, cursor.from, clock);
+  const hasExpired = store.parts.some(({ log }, index) => {
+    const segment = cursor.unreadSegments[index] ?? 0;
+    return segment > 0 && log.hasRemovedFrom(segment, 0);
+  });
+  const newer = boundary && formatForwardCursor(stored.cursorAt(boundary));
+  return { lines, newer, position: formatPosition(cursor.endOffsets), hasExpired };
+}
+
+async function readArrived(search: Search, after: readonly LogOffset[]): Promise<Page> {
+  const { store, scanner, limits, histogram } = search;
+  if (histogram !== undefined) await readNewest({ ...search, limits: { ...limits, linesMax: 0 } });
+  const { lines, offsets } = await readLinesAfter(store, scanner, after, limits);
+  const hasExpired = store.parts.some(({ sourceType, log }, index) => {
+    const { segment = 0, block = 0 } = after[index] ?? {};
+    return (scanner.selection.sourceType ?? sourceType) === sourceType && log.hasRemovedFrom(segment, block);
+  });
+  return {
+    lines: lines.map(({ line }) => line).sort((a, b) => a.timeMs - b.timeMs),
+    position: formatPosition(offsets),
+    hasExpired,
+  };
 }
 
 /**
@@ -127,22 +149,35 @@ function readCount(fields: Query['fields'], name: string, max: number): number |
   throw new WireError('invalidArgument', `'${name}' must be a whole number`);
 }
 
-function readPaging(fields: Query['fields'], store: LogStore): { after?: LogOffset[]; before?: LineKey } {
-  const [position, older] = [readString(fields, 'after'), readString(fields, 'before')];
-  if (position !== undefined && older !== undefined)
-    throw new WireError('invalidArgument', `set either 'after' or 'before', not both`);
-  if (position !== undefined) {
-    const after = parsePosition(store, position);
-    if (after !== undefined) return { after };
-    throw new WireError('invalidArgument', `'after' must be the 'position' value of an earlier response`);
+/** Returns the function that reads the requested page. */
+function parsePaging(fields: Query['fields'], store: LogStore): (search: Search) => Promise<Page> {
+  const [after, before, from] = ['after', 'before', 'from'].map((name) => readString(fields, name));
+  const tail = readCount(fields, 'tail', Number.MAX_SAFE_INTEGER);
+  if ([after, before, from].filter((text) => text !== undefined).length > 1)
+    refuse(`set only one of 'after', 'before' and 'from'`);
+  if (tail !== undefined && from !== 'start') refuse(`'tail' needs 'from' with the value "start"`);
+  if (from !== undefined && readNumber(fields, 'buckets')) refuse(`set either 'from' or 'buckets', not both`);
+  if (from === 'start') return (search) => readFirst(search, tail);
+  if (from !== undefined) {
+    const cursor =
+      parseForwardCursor(store, from) ??
+      refuse(`'from' must be "start" or the 'newer' value of an earlier response`);
+    return (search) => readForward(search, cursor);
   }
-  if (older === undefined) return {};
-  const [timeMs, order = 0, start = 0] = parseNumbers(older, 3) ?? [];
-  if (timeMs !== undefined) return { before: [timeMs, order, start] };
-  throw new WireError(
-    'invalidArgument',
-    `invalid page cursor in 'before'; copy it from the field 'older' of the previous response`,
-  );
+  if (after !== undefined) {
+    const offsets =
+      parsePosition(store, after) ?? refuse(`'after' must be the 'position' value of an earlier response`);
+    return (search) => readArrived(search, offsets);
+  }
+  if (before === undefined) return readNewest;
+  const key =
+    parseKey(before) ??
+    refuse(`invalid page cursor in 'before'; copy it from the field 'older' of the previous response`);
+  return (search) => readNewest(search, key);
+}
+
+function refuse(message: string): never {
+  throw new WireError('invalidArgument', message);
 }
 
 function createHistogram(fields: Query['fields'], nowMs: number): Histogram | undefined {

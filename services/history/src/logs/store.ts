@@ -90,8 +90,8 @@ export class LogStore {
   /** Returns the offset after the last block of each part. */
   endOffsets(): LogOffset[] {
     return this.parts.map(({ log }) => {
-      const last = log.segments().at(-1);
-      return { segment: last?.number ?? 0, block: last?.bytes ?? 0, line: 0 };
+      const { number, bytes } = log.end();
+      return { segment: number, block: bytes, line: 0 };
     });
   }
 

@@ -64,6 +64,8 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   readonly #cursors = new Map<string, Cursor>();
   #openFile: DiskFile | undefined;
   #nextNumber = 1;
+  /** The newest segment that has been removed. Its size is unknown if an earlier process removed it. */
+  #lastRemoved: Pick<Segment, 'number' | 'bytes'> = { number: 0, bytes: 0 };
   #openedAtMs = 0;
   /** Serializes changes of the folder. */
   readonly #enqueue = createSerialQueue();
@@ -113,6 +115,17 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   /** Returns the segments that have records of the period, oldest first. */
   segments({ sinceMs = 0, untilMs = Number.POSITIVE_INFINITY }: Period = {}): readonly Readonly<Segment>[] {
     return this.#segments.filter(({ fromMs, toMs }) => toMs >= sinceMs && fromMs <= untilMs);
+  }
+
+  /** Returns the segment that was written last, even if it has been removed. */
+  end(): Readonly<Pick<Segment, 'number' | 'bytes'>> {
+    return this.#segments.at(-1) ?? this.#lastRemoved;
+  }
+
+  /** Whether blocks at or after the position `start` of a segment have been removed. */
+  hasRemovedFrom(segmentNumber: number, start: number): boolean {
+    const { number, bytes } = this.#lastRemoved;
+    return number > segmentNumber || (number === segmentNumber && bytes > start);
   }
 
   /** Returns the blocks of a segment from the position `start` on, or none if it has been removed. */
@@ -181,6 +194,8 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
         this.#segments.push({ number: Number(number), fromMs: Number(fromMs), toMs: Number(toMs), bytes });
       }
     }
+    const firstNumber = this.#segments[0]?.number ?? 1;
+    if (firstNumber > 1) this.#lastRemoved = { number: firstNumber - 1, bytes: Number.POSITIVE_INFINITY };
     this.#openedAtMs = Math.min(clock.nowMs(), this.#segments.at(-1)?.fromMs ?? 0);
   }
 
@@ -249,6 +264,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
       if (this.#totalBytes() <= bytesMax && segment.toMs >= oldestMs) return;
       await this.#world.disk.remove(this.#pathOf(segment));
       this.#segments.shift();
+      this.#lastRemoved = segment;
     }
   }
 

@@ -1,7 +1,8 @@
 import { type Connect, Delivery, readExportSettings } from '@kubelab/otlp';
 import { DiskError, waitForAbort } from '@kubelab/world';
 import type { RecorderContext } from '../../recorder.js';
-import { formatPosition, parsePosition, readLinesAfter } from '../follow.js';
+import { formatPosition, parsePosition } from '../cursors.js';
+import { readLinesAfter } from '../follow.js';
 import { Scanner } from '../scanner.js';
 import { selectAll } from '../selection.js';
 import type { LogOffset, LogStore } from '../store.js';

@@ -49,11 +49,12 @@ Usage: npm run bench -- BENCHMARK [flags]
   trace       CPU time of tracing: the same requests without it, with default sampling, and with every trace sampled
   history     a pod that logs 5,000 lines a second for --seconds (default 20; --only flood), and searches in --sizes
               lines (default 1000000,10000000, which need 1.4 GB of disk; --only search); a day of traffic
-              counts (--only counts) (Linux)
+              counts (--only counts); kubelab logs with 200,000 and a million lines (--only command) (Linux)
   scale       the page, incidents, why, logs, backup and restore with --sizes pods (default 100,1000), and with one
               and eight hours of history (Linux, Chromium)
   pods        a Deployment's pods from creation to Ready: one and 50 with each runtime (--only starts, with exec and
-              memory), 100 as processes, and hollow ones (--nodes 1000 --pods 10000)
+              memory), 100 as processes, and hollow ones (--nodes 1000 --pods 10000); 200 MB with cp, exec and
+              port-forward (--only streams; needs kubectl and curl)
   memory      memory and CPU time of each component, idle and loaded (--only idle); memory after large
               CustomResourceDefinitions were created and deleted (--only definitions; --only embedded); memory, open
               files and disk under small work for --seconds (default 7200; --only steady) (Linux)
@@ -80,7 +81,8 @@ Usage: npm run bench -- BENCHMARK [flags]
   --kube-apiserver FILE   api: measure Kubernetes' own apiserver, with the installed etcd;
                    kubernetes: take it, and the programs beside it, instead of conda-forge's
   --assets DIR     envtest: also measure the real etcd and kube-apiserver of this folder
-  --directory DIR  containers, observers: measure another checkout; images, dashboard: compare with that built checkout
+  --directory DIR  containers, observers, history, pods: measure another checkout;
+                   images, dashboard: compare with that built checkout
   --build-base     --against: build each side's base image instead of pulling one (root)
   --heap-snapshots DIR   memory --only steady: write heap snapshots in the middle and at the end, and print what grew
   --chart FILE     draw store's table as SVG
@@ -167,11 +169,25 @@ else if (!values.help && benchmark === 'api') {
   const { only, chart, backend } = values;
   await benchStore({ root, rounds, seconds, only, sizes, json, chart, backend });
 } else if (!values.help && benchmark === 'history') {
-  await benchHistory({ root, rounds, seconds, sizes, only: values.only, json });
+  await benchHistory({
+    root: resolve(values.directory ?? root),
+    rounds,
+    seconds,
+    sizes,
+    only: values.only,
+    json,
+  });
 } else if (!values.help && benchmark === 'pods') {
   const { only } = values;
   const nodes = values.nodes === undefined ? 1_000 : Number(values.nodes);
-  await benchPods({ root, nodes, pods: Number(values.pods), only, json });
+  await benchPods({
+    root: resolve(values.directory ?? root),
+    rounds,
+    nodes,
+    pods: Number(values.pods),
+    only,
+    json,
+  });
 } else if (!values.help && benchmark === 'load') {
   await benchLoad({ root, seconds, busyProcessCount: Number(values.busy), only: values.only, json });
 } else if (!values.help && benchmark === 'proxy') {

@@ -1,9 +1,9 @@
-import { readFileSync } from 'node:fs';
 import type { LogQuery } from '@kubelab/history/logs';
 import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
-import { readProcessMetrics } from '../workloads/process-metrics.js';
+import { readPeakResidentMiB, readProcessMetrics } from '../workloads/process-metrics.js';
+import { formatCommandTiming, measureLogsCommand } from './command.js';
 import { type CountTiming, formatCountTimings, measureCounts } from './counts.js';
 import { fillLogHistory, msPerLine } from './fill.js';
 import { type FloodMetrics, measureFlood } from './flood.js';
@@ -46,10 +46,27 @@ interface SearchMetrics {
 
 /**
  * Measures how the history service (history-0), which keeps pod logs, stores a flood of log lines, how fast
- * it searches millions of lines, and how fast it summarizes a day of traffic.
+ * it searches millions of lines, how fast it summarizes a day of traffic, and how fast `kubelab logs` prints.
  */
 export async function benchHistory(options: HistoryBenchOptions): Promise<void> {
-  const { root, only, rounds, seconds, json } = options;
+  const { root, only, rounds, json } = options;
+  const { counts = [], flood, results = [] } = only === 'command' ? {} : await measureService(options);
+  const command = only === undefined || only === 'command' ? await measureLogsCommand(root, rounds) : [];
+  const machineInfo = describeMachine(root);
+  const lines = json
+    ? [JSON.stringify({ name: 'history', ...machineInfo, counts, flood, results, command }, undefined, 2)]
+    : [
+        `${machineInfo.machine}, commit ${machineInfo.commit}`,
+        ...formatCountTimings(counts),
+        ...formatFlood(flood),
+        ...results.flatMap(formatSearches),
+        ...command.map(formatCommandTiming),
+      ];
+  process.stdout.write(`${lines.join('\n')}\n`);
+}
+
+async function measureService(options: HistoryBenchOptions) {
+  const { root, only, rounds, seconds } = options;
   const sizes = only === 'flood' || only === 'counts' ? [] : options.sizes.toSorted((a, b) => a - b);
   const historyMiB = Math.max(1_024, Math.ceil(((sizes.at(-1) ?? 0) * historyBytesPerLine) / 2 ** 20));
   const cluster = new BenchCluster(root);
@@ -76,16 +93,7 @@ export async function benchHistory(options: HistoryBenchOptions): Promise<void> 
   } finally {
     await cluster.remove();
   }
-  const machineInfo = describeMachine(root);
-  const lines = json
-    ? [JSON.stringify({ name: 'history', ...machineInfo, counts, flood, results }, undefined, 2)]
-    : [
-        `${machineInfo.machine}, commit ${machineInfo.commit}`,
-        ...formatCountTimings(counts),
-        ...formatFlood(flood),
-        ...results.flatMap(formatSearches),
-      ];
-  process.stdout.write(`${lines.join('\n')}\n`);
+  return { counts, flood, results };
 }
 
 async function measureSearches(
@@ -106,8 +114,7 @@ async function measureSearches(
     const cpuMs = ((readProcessMetrics(pid).cpuSeconds - cpuSeconds) * 1000) / rounds;
     searchTimings.push({ name, ms: median(durationsMs), cpuMs });
   }
-  const peakKiB = Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
-  return { found, searches: searchTimings, peakResidentMiB: peakKiB / 1024 };
+  return { found, searches: searchTimings, peakResidentMiB: readPeakResidentMiB(pid) ?? Number.NaN };
 }
 
 function formatFlood(flood: FloodMetrics | undefined): string[] {

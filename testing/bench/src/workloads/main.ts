@@ -5,6 +5,7 @@ import { BenchCluster } from './bench-cluster.js';
 import { measurePodTimes, type PodTimes } from './pod-times.js';
 import { type ProcessMetrics, readProcessMetrics } from './process-metrics.js';
 import { benchPodStarts } from './runtimes.js';
+import { benchStreams } from './streams.js';
 
 const waitAfterDeletionMs = 10_000;
 /** How long a new cluster gets to become idle. */
@@ -17,6 +18,7 @@ interface WorkloadsOptions {
   readonly root: string;
   readonly nodes: number;
   readonly pods: number;
+  readonly rounds: number;
   readonly only?: string | undefined;
   readonly json: boolean;
 }
@@ -24,7 +26,7 @@ interface WorkloadsOptions {
 /**
  * Measures how long pods take to become Ready: a single pod and 50 pods with each container runtime, 100 pods
  * with the process runtime on two nodes, and many pods on hollow nodes (simulated nodes that run no
- * containers).
+ * containers). Also measures how fast kubectl moves data to a pod and back.
  */
 export async function benchPods(options: WorkloadsOptions): Promise<void> {
   const rows = [
@@ -37,7 +39,7 @@ export async function benchPods(options: WorkloadsOptions): Promise<void> {
     },
   ].filter(({ name }) => options.only === undefined || name.includes(options.only));
   const machineInfo = describeMachine(options.root);
-  const lines = await benchPodStarts(options);
+  const lines = [...(await benchPodStarts(options)), ...(await benchStreams(options))];
   for (const { name, nodes, hollowNodes, pods } of rows) {
     const cluster = new BenchCluster(options.root);
     let podTimes: PodTimes | undefined;

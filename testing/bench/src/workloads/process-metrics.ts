@@ -34,3 +34,9 @@ export function readProcessMetrics(pid: number): ProcessMetrics {
     cpuSeconds: (Number(fields[11]) + Number(fields[12])) / ticksPerSecond,
   };
 }
+
+/** Returns the most memory that a process has had resident, or undefined if it is exiting. */
+export function readPeakResidentMiB(pid: number): number | undefined {
+  const peakKiB = /^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
+  return peakKiB === undefined ? undefined : Number(peakKiB) / 1024;
+}

@@ -5,9 +5,13 @@ import { ReadStream, WriteStream } from 'node:tty';
 import { channels, closeChannel, type Status } from '@kubelab/api';
 import { httpsTransport, requestTimeoutMs } from '@kubelab/client/https';
 import type { TlsMaterial } from '@kubelab/world';
+import { recordProcessedBytes } from '@kubelab/world/garbage-collector';
 import { WebSocket } from 'ws';
 import { ConnectionError, type ServerConnection, type StreamRequest } from './contract.js';
 import { isStatus, upgradeError } from './errors.js';
+
+/** While more than this waits to be sent, stdin is not read. */
+const sendBufferBytesMax = 256 * 1024;
 
 export interface Server {
   /** `https://HOST:PORT` */
@@ -66,13 +70,20 @@ function toConnectionError(server: Server, error: NodeJS.ErrnoException): Connec
 function openWebSocket(server: Server, stdio: Stdio, stream: StreamRequest): Promise<Status> {
   const authorization = server.token === undefined ? {} : { authorization: `Bearer ${server.token}` };
   const headers = { ...stream.headers, ...authorization };
-  const options = { ...tlsOptions(server), headers, handshakeTimeout: requestTimeoutMs };
+  // Masking protects proxies that read the frames, which TLS prevents. A mask of zeros saves the work.
+  const options = {
+    ...tlsOptions(server),
+    headers,
+    handshakeTimeout: requestTimeoutMs,
+    generateMask: () => undefined,
+  };
   const socket = new WebSocket(`${server.url}${stream.url}`, 'v5.channel.k8s.io', options);
   stream.signal?.addEventListener('abort', () => socket.terminate(), { once: true });
   return new Promise((resolve, reject) => {
     let status: unknown;
     socket.on('open', () => socket.on('close', startForwardingInput(socket, stdio, stream)));
     socket.on('message', (message: Buffer) => {
+      recordProcessedBytes(message.length);
       const payload = message.subarray(1);
       const output = message[0] === channels.stderr ? stdio.stderr : stdio.stdout;
       if (message[0] === channels.error)
@@ -119,8 +130,11 @@ function startForwardingInput(
     );
   };
   const forwardInput = (bytes: Buffer) => {
-    stdin.pause();
-    socket.send(encodeFrame(channels.stdin, bytes), (error) => error || stdin.resume());
+    recordProcessedBytes(bytes.length);
+    socket.send(encodeFrame(channels.stdin, bytes), (error) => {
+      if (!error && socket.bufferedAmount <= sendBufferBytesMax) stdin.resume();
+    });
+    if (socket.bufferedAmount > sendBufferBytesMax) stdin.pause();
   };
   const sendEof = () => socket.send(Uint8Array.of(closeChannel, channels.stdin));
   setRawMode(true);

@@ -163,6 +163,7 @@ async function build(name) {
     input: programsIn(name),
     platform: 'node',
     external: ['lmdb'], // Native code, which finds its files relative to its own path.
+    resolve: { alias: { bufferutil: join(root, 'packages/world/src/websocket-mask.ts') } },
     checks: { bundlerTimings: false }, // Timing warnings only show a busy machine.
     experimental: { attachDebugInfo: 'none' }, // A comment for each module would stay in memory.
     tsconfig: false,

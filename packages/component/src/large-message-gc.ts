@@ -1,20 +1,29 @@
 import type { MessageRecord } from '@kubelab/telemetry';
+import { kubeletMethods } from './kubelet-methods.js';
 
 /** The size of a TLS record. Node.js allocates a buffer for each record that it receives. */
 const tlsRecordBytes = 16 * 1024;
 const garbageBytesMax = 2 ** 20;
+const { exec, attach, portForward } = kubeletMethods;
+const relayMethods: ReadonlySet<string> = new Set([exec.name, attach.name, portForward.name]);
 
 /**
  * Returns a message listener that triggers a garbage collection after every `garbageBytesMax` bytes of large
  * received messages. Large messages allocate many buffers but few objects, so V8 would otherwise let 32 MiB
  * of dead buffers accumulate. Those buffers would grow glibc's heap, which fragmentation then keeps from
  * shrinking.
+ *
+ * The messages of exec, attach and port-forward go to `recordRelayedBytes` instead. They leave garbage in both
+ * directions. They also wait in a stream's window, where such frequent collections would promote them to the
+ * old generation.
  */
 export function createGcTrigger(
   collectGarbage: () => void,
-): (message: Pick<MessageRecord, 'direction' | 'bytes'>) => void {
+  recordRelayedBytes: (bytes: number) => void,
+): (message: Pick<MessageRecord, 'direction' | 'bytes' | 'method'>) => void {
   let garbageBytes = 0;
-  return ({ direction, bytes }) => {
+  return ({ direction, bytes, method }) => {
+    if (relayMethods.has(method)) return recordRelayedBytes(bytes);
     if (direction === 'receive' && bytes >= tlsRecordBytes) garbageBytes += bytes;
     if (garbageBytes < garbageBytesMax) return;
     garbageBytes = 0;

@@ -1,7 +1,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import type { DiskFile } from '@kubelab/world';
-import { recordProcessedBytes } from './buffer-gc.js';
+import { recordProcessedBytes } from '@kubelab/world/garbage-collector';
 
 const batchSizeBytes = 1024 * 1024;
 /**

@@ -1,5 +1,4 @@
 export type { RegistryFolders } from './access.js';
-export { recordProcessedBytes } from './buffer-gc.js';
 export { shadowsPulledImage } from './built-in-image.js';
 export { ByteReader } from './byte-reader.js';
 export {

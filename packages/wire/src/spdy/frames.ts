@@ -28,6 +28,7 @@ export const resetStatus = { refusedStream: 3 } as const;
 /** Kubernetes' clients send up to 32 KiB at once. */
 const frameBytesMax = 2 ** 20;
 const payloadBytesMax = 64 * 1024;
+const headerBytes = 8;
 const finFlag = 1;
 const spdyVersion = 3;
 const controlFrameTypes = { synStream: 1, synReply: 2, reset: 3, ping: 6, goAway: 7, headers: 8 } as const;
@@ -36,25 +37,47 @@ export class SpdyError extends Error {
   override readonly name = 'SpdyError';
 }
 
-/** Splits a stream of bytes into frames. Keeps at most one incomplete frame and the last piece in memory. */
+/** Splits a stream of bytes into frames. Only a frame that spans several chunks is copied, and only once. */
 export class FrameReader {
-  #unparsedBytes: Uint8Array = new Uint8Array(0);
+  /** Has the size of a header until the header is complete, and then the size of its frame. */
+  #partial: Uint8Array = new Uint8Array(headerBytes);
+  #filledBytes = 0;
 
   push(chunk: Uint8Array): Frame[] {
-    let data = this.#unparsedBytes.length === 0 ? chunk : concatBytes([this.#unparsedBytes, chunk]);
     const frames: Frame[] = [];
-    while (data.length >= 8) {
-      const view = viewOf(data);
-      const length = view.getUint32(4) & 0xff_ffff;
-      if (length > frameBytesMax)
-        throw new SpdyError(`a frame of ${length} bytes exceeds the limit of ${frameBytesMax}`);
-      if (data.length < 8 + length) break;
-      frames.push(parseFrame(view, data.subarray(8, 8 + length)));
-      data = data.subarray(8 + length);
+    for (let rest = chunk; rest.length > 0; ) {
+      const size = this.#filledBytes === 0 && rest.length >= headerBytes ? frameSizeOf(rest) : Infinity;
+      const piece = rest.subarray(0, size <= rest.length ? size : this.#partial.length - this.#filledBytes);
+      rest = rest.subarray(piece.length);
+      const frame = piece.length === size ? piece : this.#append(piece);
+      if (frame !== undefined) frames.push(parseFrame(viewOf(frame), frame.subarray(headerBytes)));
     }
-    this.#unparsedBytes = data;
     return frames;
   }
+
+  /** Returns the frame if the piece completes it. */
+  #append(piece: Uint8Array): Uint8Array | undefined {
+    const partial = this.#partial;
+    partial.set(piece, this.#filledBytes);
+    this.#filledBytes += piece.length;
+    if (this.#filledBytes < partial.length) return undefined;
+    const size = frameSizeOf(partial);
+    if (size > partial.length) {
+      this.#partial = new Uint8Array(size);
+      this.#partial.set(partial);
+      return undefined;
+    }
+    this.#partial = new Uint8Array(headerBytes);
+    this.#filledBytes = 0;
+    return partial;
+  }
+}
+
+function frameSizeOf(header: Uint8Array): number {
+  const length = viewOf(header).getUint32(4) & 0xff_ffff;
+  if (length > frameBytesMax)
+    throw new SpdyError(`a frame of ${length} bytes exceeds the limit of ${frameBytesMax}`);
+  return headerBytes + length;
 }
 
 function parseFrame(header: DataView, body: Uint8Array): Frame {
@@ -117,7 +140,7 @@ export function dataFrames(stream: number, payload: Uint8Array): Uint8Array {
     const piece = payload.subarray(offset, offset + payloadBytesMax);
     parts.push(encodeUint32s(stream, piece.length), piece);
   }
-  return concatBytes(parts);
+  return Buffer.concat(parts);
 }
 
 export function finFrame(stream: number): Uint8Array {

@@ -15,6 +15,25 @@ export function collectGarbage(type: 'minor' | 'major'): void {
 }
 
 /**
+ * The bytes processed between two garbage collections. With a much smaller value, a buffer that is still in
+ * use would survive two collections and be promoted to the old generation.
+ */
+const garbageBytesMax = 4 * 1024 * 1024;
+let garbageBytes = 0;
+
+/**
+ * Counts the bytes that streams have processed, and triggers a minor garbage collection every
+ * `garbageBytesMax` bytes. Streaming allocates large buffers but few objects, so V8 would otherwise free the
+ * buffers with much slower full collections.
+ */
+export function recordProcessedBytes(bytes: number): void {
+  garbageBytes += bytes;
+  if (garbageBytes < garbageBytesMax) return;
+  garbageBytes = 0;
+  collectGarbage('minor');
+}
+
+/**
  * Triggers V8's low-memory collection: V8 collects all garbage, compacts the heap, and returns the young
  * generation and all free pages to the system. Only the inspector offers that. Its session is within this
  * process, and opens no port.

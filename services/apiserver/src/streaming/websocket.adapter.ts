@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import { apiError, channels, closeChannel, parseChannelHeader } from '@kubelab/api';
 import { noBytes, WireError, type WireStream } from '@kubelab/wire';
 import type { ByteTransport } from '@kubelab/wire/spdy';
-import { createWebSocketStream, type RawData, WebSocket, WebSocketServer } from 'ws';
+import { createWebSocketStream, WebSocket, WebSocketServer } from 'ws';
 import type { Upgrade } from '../request/contract.js';
 
 /** Larger messages close the connection with code 1009. The limit is that of Go's WebSocket server. */
@@ -13,6 +13,8 @@ const messageBytesMax = 32 * 2 ** 20;
  * client pauses.
  */
 const chunkBytes = 256 * 1024;
+/** The approximate memory that a waiting message needs besides its bytes. */
+const messageOverheadBytes = 512;
 
 /** Protocols of exec and attach. Clients that offer none get the first version. */
 export const commandProtocols: readonly string[] = [
@@ -105,22 +107,24 @@ function failureText(status: Uint8Array): Uint8Array | undefined {
 }
 
 /**
- * Handles the client's messages one after the other. Meanwhile, no more data is read from its connection.
- * Closes the upgrade after the last message.
+ * Handles the client's messages one after the other. While more than `chunkBytes` wait, no more data is read
+ * from its connection. Closes the upgrade after the last message.
  */
-export function readMessages(ws: WebSocket, upgrade: Upgrade, handle: (raw: RawData) => Promise<void>): void {
+export function readMessages(ws: WebSocket, upgrade: Upgrade, handle: (raw: Buffer) => Promise<void>): void {
   let queueTail = Promise.resolve();
-  let pendingCount = 0;
+  let pendingBytes = 0;
   ws.on('close', () => void queueTail.then(() => upgrade.close()));
-  ws.on('message', (raw) => {
-    pendingCount += 1;
-    ws.pause();
+  ws.on('message', (raw: Buffer) => {
+    // A message keeps the whole buffer of which it is a view.
+    const heldBytes = raw.buffer.byteLength + messageOverheadBytes;
+    pendingBytes += heldBytes;
+    if (pendingBytes > chunkBytes) ws.pause();
     queueTail = queueTail
       .then(() => handle(raw))
       .catch(() => ws.terminate())
       .then(() => {
-        pendingCount -= 1;
-        if (pendingCount === 0) ws.resume();
+        pendingBytes -= heldBytes;
+        if (pendingBytes === 0 && ws.isPaused) ws.resume();
       });
   });
 }
@@ -154,18 +158,15 @@ export function sendOnChannel(
   return new Promise((resolve) => ws.send(message, () => resolve()));
 }
 
-function bytesOf(raw: RawData): Buffer {
-  if (Array.isArray(raw)) return Buffer.concat(raw);
-  return raw instanceof ArrayBuffer ? Buffer.from(raw) : raw;
+export function parseBinaryMessage(raw: Buffer): { channel: number; payload: Uint8Array } {
+  // A small view of a large buffer is copied, because the queue for the kubelet counts only the view.
+  const isSmallView = raw.byteLength < raw.buffer.byteLength / 2;
+  const payload = raw.subarray(1);
+  return { channel: raw[0] ?? closeChannel, payload: isSmallView ? new Uint8Array(payload) : payload };
 }
 
-export function parseBinaryMessage(raw: RawData): { channel: number; payload: Uint8Array } {
-  const data = bytesOf(raw);
-  return { channel: data[0] ?? closeChannel, payload: new Uint8Array(data.subarray(1)) };
-}
-
-export function parseBase64Message(raw: RawData): { channel: number; payload: Uint8Array } {
-  const data = bytesOf(raw).toString();
+export function parseBase64Message(raw: Buffer): { channel: number; payload: Uint8Array } {
+  const data = raw.toString();
   return { channel: Number(data.charAt(0)), payload: new Uint8Array(Buffer.from(data.slice(1), 'base64')) };
 }
 

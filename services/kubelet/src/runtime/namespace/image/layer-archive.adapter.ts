@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { crc32 } from 'node:zlib';
-import { decompress, isCompressed, recordProcessedBytes, TarError } from '@kubelab/registry';
+import { decompress, isCompressed, TarError } from '@kubelab/registry';
+import { recordProcessedBytes } from '@kubelab/world/garbage-collector';
 
 export interface Layer {
   readonly blobPath: string;

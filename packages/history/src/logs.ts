@@ -22,6 +22,18 @@ export interface LogLine {
   readonly traceId?: string | undefined;
 }
 
+export type LogSource =
+  | { readonly component: string }
+  | Readonly<Record<'namespace' | 'pod' | 'container' | 'node', string>>;
+
+/** Lines in their stored form, which history-0 sends without decoding them. `unpackLines` reads them. */
+export interface PackedLines {
+  readonly sources: readonly LogSource[];
+  /** For each line, the index of its source. */
+  readonly sourceIndexes: readonly number[];
+  readonly base64: string;
+}
+
 /**
  * Selects lines. All given fields must match. A pod filter such as `namespace` excludes component logs, and
  * `component` excludes pod logs. Lines that the reader may not see are left out; if a namespace or a
@@ -52,7 +64,10 @@ export interface LogFilter {
  * and `from`.
  */
 export interface LogQuery extends LogFilter {
-  /** The number of lines. Default 1,000, at most 10,000. A response is also truncated at 4 MiB. */
+  /**
+   * The number of lines. Default 1,000, at most 10,000, or 25,000 with `from`. A response is also truncated at
+   * 4 MiB of lines.
+   */
   readonly limit?: number | undefined;
   /** Also count all matching lines, in this many equal periods (at most 240). Needs `sinceMs`. */
   readonly buckets?: number | undefined;
@@ -77,6 +92,8 @@ export interface LogQuery extends LogFilter {
 export interface LogResponse {
   /** The selected lines, oldest first. */
   readonly lines: readonly LogLine[];
+  /** If the request had `from`, the lines are here instead of in `lines`. */
+  readonly packed?: PackedLines | undefined;
   /** A cursor to pass as `before`. Present only if there are older matching lines. */
   readonly older?: string | undefined;
   /** A cursor to pass as `from`. Present only if the request had `from`, and more lines may follow. */

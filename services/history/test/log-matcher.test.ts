@@ -1,8 +1,8 @@
 import { linePrefix } from '@kubelab/history/container-logs';
+import { findTraceId, textAt } from '@kubelab/history/log-lines';
 import { createRealWorld, createSimulation } from '@kubelab/world';
 import { RE2JS } from 're2js';
 import t from 'tap';
-import { findTraceId, textAt } from '../src/logs/lines.js';
 import { compileMatcher } from '../src/logs/matcher.js';
 import { TimeSlicer } from '../src/logs/time-slicer.js';
 

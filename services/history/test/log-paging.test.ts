@@ -1,5 +1,6 @@
 // Tests the queries that read logs from the oldest line to the newest, while lines arrive and expire.
 
+import { unpackLines } from '@kubelab/history/log-lines';
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
 import { createPodOrigin, createSimulatedStore, textsOf } from './log-store.js';
@@ -39,6 +40,19 @@ t.test('the pages have each line once and in time order; later lines are left to
   t.equal(texts.join(), stored.join());
   t.equal(hasExpired, false);
   t.strictSame(textsOf(await queryHistory({ after: pages.at(-1)?.position })), batchOf('new', arrivals, 0));
+});
+
+t.test('packed lines equal decoded lines, and reveal no labels', async (t) => {
+  const { writeLines, queryHistory } = await createSimulatedStore();
+  await writeLines(createPodOrigin('a', { labels: { team: 'hidden' } }), 2, [
+    '',
+    'é\u0001"',
+    `trace_id=${'a'.repeat(32)}`,
+  ]);
+  await writeLines(createPodOrigin('b', { namespace: 'other' }), 1, ['earlier'], 'node-2');
+  const { packed } = await queryHistory({ from: 'start' });
+  t.strictSame(packed && [...unpackLines(packed, 3)].flat(), (await queryHistory()).lines);
+  t.notMatch(JSON.stringify(packed), /hidden/);
 });
 
 t.test('a tail may be longer than a page, and its lines larger than a response', async (t) => {

@@ -1,6 +1,7 @@
 // Fixtures for the log storage and search tests.
 
 import { type ContainerOrigin, linePrefix } from '@kubelab/history/container-logs';
+import { unpackLines } from '@kubelab/history/log-lines';
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
@@ -50,7 +51,8 @@ export function createPodOrigin(pod: string, overrides: Partial<ContainerOrigin>
   };
 }
 
-export const textsOf = ({ lines }: LogResponse) => lines.map(({ text }) => text);
+export const textsOf = ({ lines, packed }: LogResponse) =>
+  (packed === undefined ? lines : [...unpackLines(packed, 7)].flat()).map(({ text }) => text);
 
 /** A store of logs on a simulated disk. Times are milliseconds after `startMs`. */
 export async function createSimulatedStore(bytesMax = 16 * 2 ** 20) {

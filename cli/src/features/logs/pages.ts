@@ -1,5 +1,6 @@
 // Fetches log lines from history-0 page by page, for `kubelab logs`.
 
+import { unpackLines } from '@kubelab/history/log-lines';
 import type { LogFilter, LogQuery, LogResponse } from '@kubelab/history/logs';
 import { UsageError } from '@kubelab/terminal';
 import { WireError } from '@kubelab/wire';
@@ -11,6 +12,8 @@ export type QueryLogs = (query: LogQuery) => Promise<LogResponse>;
 const pageLinesMax = 10_000;
 /** The first page is small, so that the output begins at once. */
 const firstPageLines = 500;
+const packedLinesMax = 25_000;
+const unpackedLinesMax = 500;
 const pollMs = 500;
 const noticeDelayMs = 3_000;
 /**
@@ -33,14 +36,23 @@ export async function* readStoredPages(
   const tail = Number.isFinite(count) ? Math.min(count, Number.MAX_SAFE_INTEGER) : undefined;
   let page = await queryLogs({ ...filter, from: 'start', tail, limit: firstPageLines });
   while (page.newer !== undefined) {
-    const query = { ...filter, from: page.newer, limit: pageLinesMax };
+    const query = { ...filter, from: page.newer, limit: packedLinesMax };
     // A stopped terminal blocks this process, and its connection then times out. A failed request is
     // therefore repeated when its page is needed.
     const nextPage = queryLogs(query).catch(() => undefined);
-    yield page;
+    yield* unpackPage(page);
     page = (await nextPage) ?? (await queryLogs(query));
   }
-  yield page;
+  yield* unpackPage(page);
+}
+
+/** Splits a response into small pages. Only the first has the response's notices. */
+function* unpackPage({ packed, ...response }: LogResponse): Generator<LogResponse> {
+  let fields = response;
+  for (const lines of packed === undefined ? [response.lines] : unpackLines(packed, unpackedLinesMax)) {
+    yield { ...fields, lines };
+    fields = { lines: [], gaps: [], position: response.position };
+  }
 }
 
 interface FollowOptions {

@@ -1,6 +1,6 @@
 import { linePrefixBytes } from '@kubelab/history/container-logs';
+import { newline } from '@kubelab/history/log-lines';
 import { RE2JS } from 're2js';
-import { newline } from './lines.js';
 import type { TimeSlicer } from './time-slicer.js';
 
 /** The transition table is cleared when the DFA has this many states. */

@@ -1,6 +1,7 @@
+import { lineAt } from '@kubelab/history/log-lines';
 import type { LogLine } from '@kubelab/history/logs';
 import type { Block } from '../storage/block.js';
-import { jsonBytesMax, type LinesHead, lineAt, type Origin } from './lines.js';
+import { jsonBytes, type LinesHead, type Origin } from './lines.js';
 import type { PageLimits } from './page.js';
 import type { Scanner } from './scanner.js';
 import type { LogOffset, LogPart, LogStore } from './store.js';
@@ -25,7 +26,7 @@ export async function readLinesAfter(
   store: LogStore,
   scanner: Scanner,
   afterOffsets: readonly LogOffset[],
-  { linesMax, bytesMax }: Required<PageLimits>,
+  { linesMax, bytesMax }: PageLimits,
 ): Promise<FollowResult> {
   const endOffsets = store.endOffsets();
   const readers = store.parts.map((part, index) =>
@@ -45,7 +46,7 @@ export async function readLinesAfter(
     if (hits !== undefined)
       for (const start of hits.lineStarts) {
         const line = lineAt(hits.origin, earliestBlock.block.body, start);
-        bytes += jsonBytesMax(line);
+        bytes += jsonBytes(line);
         if (lines.length >= linesMax || bytes > bytesMax)
           return { lines, offsets: offsets().with(index, { ...earliestBlock.offset, line: start }) };
         lines.push({ origin: hits.origin, line });

@@ -1,9 +1,9 @@
 import { estimateProgramSize } from '@kubelab/api';
 import { linePrefixBytes } from '@kubelab/history/container-logs';
+import { newline } from '@kubelab/history/log-lines';
 import { WireError } from '@kubelab/wire';
 import { RE2JSSyntaxException } from 're2js';
 import { Automaton } from './automaton.js';
-import { newline } from './lines.js';
 import type { TimeSlicer } from './time-slicer.js';
 
 /**

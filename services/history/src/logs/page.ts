@@ -1,6 +1,7 @@
-import type { LogLine } from '@kubelab/history/logs';
+import { lineAt, newline, timeAt } from '@kubelab/history/log-lines';
+import type { LogLine, LogSource, PackedLines } from '@kubelab/history/logs';
 import type { Block } from '../storage/block.js';
-import { jsonBytesMax, type LinesHead, lineAt, type Origin, timeAt } from './lines.js';
+import { jsonBytes, type LinesHead, type Origin } from './lines.js';
 import type { BlockMatches } from './scanner.js';
 
 /**
@@ -15,20 +16,23 @@ export interface LineKey {
 
 export interface PageLimits {
   readonly linesMax: number;
-  /** Without this limit, the page finds only its boundary, and decodes no lines. */
-  readonly bytesMax?: number;
+  readonly bytesMax: number;
 }
 
 interface Candidate extends LineKey {
-  /** Set until the line is decoded. It keeps the block's whole segment in memory. */
-  encoded: { readonly origin: Origin; readonly body: Buffer } | undefined;
-  line: LogLine | undefined;
-  bytes: number;
+  readonly origin: Origin;
+  /** The line begins at `offset` in `bytes`, which is first its block and later the page's own copy. */
+  bytes: Buffer;
+  offset: number;
+  length: number;
 }
+
+/** An upper bound of a source's size in a response, because Kubernetes limits the lengths of names. */
+const sourceBytesMax = 720;
 
 /**
  * Collects one page of the oldest or the newest log lines from blocks that are added in any order. It holds
- * at most one page of decoded lines, and the blocks that were added since the last `settle()`.
+ * at most one page of lines, and the blocks that were added since the last `settle()`.
  */
 export class LinePage {
   readonly takes: 'oldest' | 'newest';
@@ -37,6 +41,9 @@ export class LinePage {
   #from: LineKey | undefined;
   #to: LineKey | undefined;
   #candidates: Candidate[] = [];
+  /** The candidates' lines as of the last `settle()`, in their stored form. */
+  #bytes = Buffer.alloc(0);
+  #isSettled = true;
 
   /** `boundary` is where the previous page ended. */
   constructor(takes: LinePage['takes'], limits: PageLimits, boundary: LineKey | undefined) {
@@ -51,10 +58,8 @@ export class LinePage {
     return this.takes === 'oldest' ? this.#to : this.#from;
   }
 
-  /** The lines as of the last `settle()`, oldest first. */
-  get lines(): LogLine[] {
-    const lines = this.#candidates.map(({ line }) => line).filter((line) => line !== undefined);
-    return this.takes === 'oldest' ? lines : lines.reverse();
+  get lineCount(): number {
+    return this.#candidates.length;
   }
 
   /** Whether lines of this period may change the result. */
@@ -63,38 +68,84 @@ export class LinePage {
   }
 
   add({ head: { order }, body }: Block<LinesHead>, { origin, lineStarts }: BlockMatches): void {
-    const encoded = this.#limits.bytesMax === undefined ? undefined : { origin, body };
     for (const start of this.takes === 'oldest' ? lineStarts : lineStarts.toReversed()) {
-      const candidate = { timeMs: timeAt(body, start), order, start, encoded, line: undefined, bytes: 0 };
+      const candidate = {
+        timeMs: timeAt(body, start),
+        order,
+        start,
+        origin,
+        bytes: body,
+        offset: start,
+        length: 0,
+      };
       if (this.#from !== undefined && compareKeys(candidate, this.#from) < 0) continue;
       if (this.#to !== undefined && compareKeys(candidate, this.#to) >= 0) continue;
+      this.#isSettled = false;
       if (this.#candidates.push(candidate) > 2 * this.#limits.linesMax) this.#sortAndTrim();
     }
   }
 
-  /** Drops the lines that exceed the limits, decodes the others, and releases their blocks. */
+  /** Drops the lines that exceed the limits. Copies the others, because a block keeps its whole segment. */
   settle(): void {
+    if (this.#isSettled) return;
+    this.#isSettled = true;
     this.#sortAndTrim();
-    const { bytesMax = Number.POSITIVE_INFINITY } = this.#limits;
-    let bytes = 0;
-    const excessIndex = this.#candidates.findIndex((candidate) => {
-      if (candidate.encoded !== undefined) {
-        candidate.line = lineAt(candidate.encoded.origin, candidate.encoded.body, candidate.start);
-        candidate.bytes = jsonBytesMax(candidate.line);
-        candidate.encoded = undefined;
-      }
-      bytes += candidate.bytes;
-      return bytes > bytesMax;
+    const origins = new Set<Origin>();
+    this.#cutAtSize((candidate) => {
+      candidate.length ||= candidate.bytes.indexOf(newline, candidate.offset) + 1 - candidate.offset;
+      const isNewOrigin = origins.size < origins.add(candidate.origin).size;
+      return candidate.length + (isNewOrigin ? sourceBytesMax : 0);
     });
-    if (excessIndex >= 0) this.#cutAt(excessIndex);
+    this.#bytes = Buffer.allocUnsafe(this.#candidates.reduce((sum, { length }) => sum + length, 0));
+    let offset = 0;
+    for (const candidate of this.#candidates) {
+      candidate.bytes.copy(this.#bytes, offset, candidate.offset, candidate.offset + candidate.length);
+      candidate.bytes = this.#bytes;
+      candidate.offset = offset;
+      offset += candidate.length;
+    }
   }
 
   /** Ends a settled page of the oldest lines before `timeMs`, unless that would leave it empty. */
   tryEndBefore(timeMs: number): boolean {
-    if (!this.#candidates.some((candidate) => candidate.timeMs < timeMs)) return false;
-    this.#candidates = this.#candidates.filter((candidate) => candidate.timeMs < timeMs);
+    const count = this.#candidates.findLastIndex((candidate) => candidate.timeMs < timeMs) + 1;
+    if (count === 0) return false;
+    this.#candidates.length = count;
     if (this.#to === undefined || timeMs <= this.#to.timeMs) this.#to = { timeMs, order: 0, start: 0 };
     return true;
+  }
+
+  /** Returns the lines of a settled page in its order. Their size as JSON may move `boundary` further. */
+  decode(): LogLine[] {
+    const lines: LogLine[] = [];
+    this.#cutAtSize(({ origin, bytes, offset }) => {
+      const line = lineAt(origin, bytes, offset);
+      lines.push(line);
+      return jsonBytes(line);
+    });
+    return lines.slice(0, this.#candidates.length);
+  }
+
+  /** Returns the lines of a settled page in its order, without decoding them. */
+  pack(): PackedLines {
+    const indexes = new Map<Origin, number>();
+    const sourceIndexes = this.#candidates.map(({ origin }) => {
+      const index = indexes.get(origin) ?? indexes.size;
+      indexes.set(origin, index);
+      return index;
+    });
+    const { offset = 0, length = 0 } = this.#candidates.at(-1) ?? {};
+    const base64 = this.#bytes.toString('base64', 0, offset + length);
+    return { sources: [...indexes.keys()].map(sourceOf), sourceIndexes, base64 };
+  }
+
+  #cutAtSize(sizeOf: (candidate: Candidate) => number): void {
+    let bytes = 0;
+    const excessIndex = this.#candidates.findIndex((candidate) => {
+      bytes += sizeOf(candidate);
+      return bytes > this.#limits.bytesMax;
+    });
+    if (excessIndex >= 0) this.#cutAt(excessIndex);
   }
 
   #sortAndTrim(): void {
@@ -110,6 +161,13 @@ export class LinePage {
     else this.#from = { timeMs, order, start: start + 1 };
     this.#candidates.length = index;
   }
+}
+
+/** Leaves out a pod's labels and owners, which a reader of its log need not be allowed to see. */
+function sourceOf(origin: Origin): LogSource {
+  if ('component' in origin) return origin;
+  const { namespace, pod, container, node } = origin;
+  return { namespace, pod, container, node };
 }
 
 function compareKeys(a: LineKey, b: LineKey): number {

@@ -1,5 +1,6 @@
+import { newline, timeAt } from '@kubelab/history/log-lines';
 import type { Block } from '../storage/block.js';
-import { type LinesHead, newline, type Origin, timeAt } from './lines.js';
+import type { LinesHead, Origin } from './lines.js';
 import type { Selection } from './selection.js';
 import type { TimeSlicer } from './time-slicer.js';
 

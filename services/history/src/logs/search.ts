@@ -1,3 +1,4 @@
+import { timeAt } from '@kubelab/history/log-lines';
 import type { LogResponse } from '@kubelab/history/logs';
 import type { Gap } from '@kubelab/history/status';
 import { WireError } from '@kubelab/wire';
@@ -15,7 +16,7 @@ import {
   parsePosition,
 } from './cursors.js';
 import { readLinesAfter } from './follow.js';
-import { type Origin, type PodOrigin, timeAt } from './lines.js';
+import type { Origin, PodOrigin } from './lines.js';
 import type { LineKey, PageLimits } from './page.js';
 import { Scanner } from './scanner.js';
 import { parseSelection, type Selection } from './selection.js';
@@ -25,6 +26,7 @@ import { TimeSlicer } from './time-slicer.js';
 
 const linesDefault = 1_000;
 const linesMax = 10_000;
+const packedLinesMax = 25_000;
 const responseBytesMax = 4 * 2 ** 20;
 const bucketsMax = 240;
 const firstKey: LineKey = { timeMs: 0, order: 0, start: 0 };
@@ -44,7 +46,7 @@ type Page = Omit<LogResponse, 'gaps' | 'histogram'>;
 interface Search {
   readonly store: LogStore;
   readonly scanner: Scanner;
-  readonly limits: Required<PageLimits>;
+  readonly limits: PageLimits;
   readonly histogram: Histogram | undefined;
   readonly clock: Clock;
 }
@@ -58,7 +60,9 @@ export async function searchLogs(
   const { fields, signal } = query;
   const { clock } = world;
   const limits = {
-    linesMax: readCount(fields, 'limit', linesMax) ?? linesDefault,
+    linesMax:
+      readCount(fields, 'limit', readString(fields, 'from') === undefined ? linesMax : packedLinesMax) ??
+      linesDefault,
     bytesMax: responseBytesMax,
   };
   const readPage = parsePaging(fields, store);
@@ -71,17 +75,21 @@ export async function searchLogs(
 
 async function readNewest({ store, scanner, limits, histogram }: Search, before?: LineKey): Promise<Page> {
   const endOffsets = store.endOffsets();
-  const { lines, boundary } = await new StoredLines(store, scanner, endOffsets).readNewest(
+  const page = await new StoredLines(store, scanner, endOffsets).readNewest(
     limits,
     before,
     histogram && (({ body }, { lineStarts }) => addToHistogram(histogram, body, lineStarts)),
   );
-  return { lines, older: boundary && formatKey(boundary), position: formatPosition(endOffsets) };
+  const lines = page.decode().reverse();
+  return { lines, older: page.boundary && formatKey(page.boundary), position: formatPosition(endOffsets) };
 }
 
 async function readFirst(search: Search, tail: number | undefined): Promise<Page> {
   const stored = new StoredLines(search.store, search.scanner, search.store.endOffsets());
-  const start = tail === undefined ? undefined : await stored.findTail(tail);
+  const start =
+    tail === undefined
+      ? undefined
+      : await stored.findTail(tail, { ...search.limits, linesMax: packedLinesMax });
   return {
     older: start && formatKey(start),
     ...(await readForward(search, stored.cursorAt(start ?? firstKey))),
@@ -90,13 +98,13 @@ async function readFirst(search: Search, tail: number | undefined): Promise<Page
 
 async function readForward({ store, scanner, limits, clock }: Search, cursor: ForwardCursor): Promise<Page> {
   const stored = new StoredLines(store, scanner, cursor.endOffsets);
-  const { lines, boundary } = await stored.readOldest(limits, cursor.from, clock);
+  const page = await stored.readOldest(limits, cursor.from, clock);
   const hasExpired = store.parts.some(({ log }, index) => {
     const segment = cursor.unreadSegments[index] ?? 0;
     return segment > 0 && log.hasRemovedFrom(segment, 0);
   });
-  const newer = boundary && formatForwardCursor(stored.cursorAt(boundary));
-  return { lines, newer, position: formatPosition(cursor.endOffsets), hasExpired };
+  const newer = page.boundary && formatForwardCursor(stored.cursorAt(page.boundary));
+  return { lines: [], packed: page.pack(), newer, position: formatPosition(cursor.endOffsets), hasExpired };
 }
 
 async function readArrived(search: Search, after: readonly LogOffset[]): Promise<Page> {

@@ -1,10 +1,11 @@
 import { ApiError, matchesAll, parseLabelSelector, type Requirement } from '@kubelab/api';
+import { findTraceId, newline, textAt } from '@kubelab/history/log-lines';
 import { WireError } from '@kubelab/wire';
 import type { Permission, Reader } from '../reader.js';
 import type { Query } from '../recorder.js';
 import { readPeriod, readString, readWorkload } from '../request-fields.js';
 import type { BlockFilter } from '../storage/block.js';
-import { findTraceId, kindOf, newline, type Origin, textAt } from './lines.js';
+import { kindOf, type Origin } from './lines.js';
 import { compileMatcher, type Matcher, matchAllLines } from './matcher.js';
 import type { LogPart } from './store.js';
 

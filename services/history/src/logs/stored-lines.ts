@@ -11,8 +11,6 @@ import type { LogOffset, LogPart, LogStore } from './store.js';
 
 /** After this time, a page of the oldest lines is returned although it is not full. */
 const pageDelayMs = 100;
-/** The start of a tail is found in steps of this many lines, which bounds the memory. */
-const tailStepLines = 25_000;
 
 type MatchListener = (block: Block<LinesHead>, matches: BlockMatches) => void;
 
@@ -61,12 +59,13 @@ export class StoredLines {
   }
 
   /** Returns the boundary before the newest `count` lines, or undefined if there are no other lines. */
-  async findTail(count: number): Promise<LineKey | undefined> {
+  async findTail(count: number, { linesMax, bytesMax }: PageLimits): Promise<LineKey | undefined> {
     let boundary: LineKey | undefined;
     let remaining = count;
     do {
-      ({ boundary } = await this.readNewest({ linesMax: Math.min(remaining, tailStepLines) }, boundary));
-      remaining -= tailStepLines;
+      const page = await this.readNewest({ linesMax: Math.min(remaining, linesMax), bytesMax }, boundary);
+      boundary = page.boundary;
+      remaining -= page.lineCount;
     } while (boundary !== undefined && remaining > 0);
     return boundary;
   }

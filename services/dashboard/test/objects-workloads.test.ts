@@ -161,7 +161,15 @@ t.test('the progress of a rollout is that of kubectl rollout status', async (t) 
     spec: { completions: 5, template: {} },
     status: { active: 2, succeeded: 1, failed: 1 },
   };
-  t.match(progressOf(job).text, /1 of 5 succeeded, 2 running, 1 failed/);
+  t.has(progressOf(job), { label: 'Running', text: 'Completions 1/5, 2 running, 1 failed' });
+  const workQueue = { ...job, spec: { parallelism: 4, template: {} } };
+  t.match(progressOf(workQueue).text, 'Completions 1/1 of 4', 'one success completes a work queue');
+  const conditions = [{ type: 'FailureTarget', status: 'True', message: 'too many failures' }];
+  const failing: Job = { ...job, status: { failed: 3, conditions } };
+  t.has(progressOf(failing), {
+    label: 'FailureTarget',
+    text: 'Completions 0/5, 3 failed: too many failures',
+  });
 });
 
 t.test('revisions are shown side by side with their pods', async (t) => {

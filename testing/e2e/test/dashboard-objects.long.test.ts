@@ -357,7 +357,7 @@ t.test(
       await readField('deployment', 'web', 'spec.template.metadata.annotations'),
       'the rollback removes the restart annotation',
     );
-    await page.locator('[data-workload="Job/default/sum"]').getByText('2 pods succeeded').waitFor();
+    await page.locator('[data-workload="Job/default/sum"]').getByText('Completions 2/2').waitFor();
   },
 );
 

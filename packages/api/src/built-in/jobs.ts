@@ -12,27 +12,11 @@ import {
   templateColumns,
   wideOnly,
 } from '../printing/column.js';
+import { jobCompletions, jobStatus } from '../shared/job-status.js';
 import { cronJobValidator, jobValidator } from '../validate/workloads/job.js';
 import { formatAge } from '../values/names-and-times.js';
 import { cronJobWarner, nameAndTemplateWarner } from '../warnings/workloads.js';
 import type { BuiltInKind } from './contract.js';
-
-function jobStatus({ metadata, status }: Job): string {
-  const hasCondition = (type: string) =>
-    (status?.conditions ?? []).some((condition) => condition.type === type && condition.status === 'True');
-  if (hasCondition('Complete')) return 'Complete';
-  if (hasCondition('Failed')) return 'Failed';
-  if (metadata.deletionTimestamp !== undefined) return 'Terminating';
-  return ['Suspended', 'FailureTarget', 'SuccessCriteriaMet'].find(hasCondition) ?? 'Running';
-}
-
-/** Completions such as `1/3`, or `0/1 of 4` for a parallel job without `completions`. */
-function jobCompletions({ spec, status }: Job): string {
-  const succeededCount = status?.succeeded ?? 0;
-  if (spec?.completions !== undefined) return `${succeededCount}/${spec.completions}`;
-  const parallelism = spec?.parallelism ?? 0;
-  return parallelism > 1 ? `${succeededCount}/1 of ${parallelism}` : `${succeededCount}/1`;
-}
 
 function jobDuration({ status }: Job, nowMs: number): string {
   const { startTime, completionTime } = status ?? {};

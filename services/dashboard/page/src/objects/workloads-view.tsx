@@ -164,7 +164,7 @@ function WorkloadCard(props: {
         <span class="spacer" />
         <WorkloadActions workload={workload} />
       </div>
-      <ProgressLine kind={kind} progress={progress} />
+      <ProgressLine progress={progress} />
       <div class="o-revisions">
         {groups.map((group) => (
           <section key={group.key} class={`o-revision${group.isNewest ? ' o-newest' : ''}`}>
@@ -193,19 +193,12 @@ const stateLabels: Readonly<Record<Progress['state'], { readonly label: string; 
   stalled: { label: 'Stuck', tone: 'bad' },
 };
 
-const jobStateLabels: Readonly<Record<Progress['state'], string>> = {
-  complete: 'Complete',
-  progressing: 'Running',
-  paused: 'Suspended',
-  stalled: 'Failed',
-};
-
-function ProgressLine({ kind, progress }: { readonly kind: Workload['kind']; readonly progress: Progress }) {
+function ProgressLine({ progress }: { readonly progress: Progress }) {
   const { state, text, done, total } = progress;
   const { label, tone } = stateLabels[state];
   return (
     <div class="o-progress">
-      <span class={`badge badge-${tone}`}>{kind === 'Job' ? jobStateLabels[state] : label}</span>
+      <span class={`badge badge-${tone}`}>{progress.label ?? label}</span>
       <progress
         class={`o-bar-${tone}`}
         value={total === 0 ? 1 : done}

@@ -1,11 +1,13 @@
 import type { Deployment, Job, KubeObject } from '@kubelab/api';
+import { jobCompletions, jobStatus } from '@kubelab/api/job-status';
 import { rolloutProgress, rolloutStage } from '@kubelab/api/rollout';
 import { rolloutStatusOf } from '@kubelab/api/rollout-status';
-import { pluralize } from '@kubelab/world/helpers';
 
 /** The progress bar of a workload. */
 export interface Progress {
   readonly state: 'complete' | 'progressing' | 'paused' | 'stalled';
+  /** The STATUS of a Job in `kubectl get jobs`. */
+  readonly label?: string;
   readonly text: string;
   readonly done: number;
   readonly total: number;
@@ -34,21 +36,27 @@ export function progressOf(workload: KubeObject): Progress {
   };
 }
 
-function jobProgress({ spec, status }: Job): Progress {
-  const { succeeded = 0, active = 0, failed = 0, conditions = [] } = status ?? {};
-  const total = spec?.completions ?? spec?.parallelism ?? 1;
-  const bar = { done: Math.min(succeeded, total), total };
-  const end = conditions.find(({ type, status }) => /^(Complete|Failed)$/.test(type) && status === 'True');
-  if (end?.type === 'Complete')
-    return { done: total, total, state: 'complete', text: `${pluralize(succeeded, 'pod')} succeeded` };
-  if (end !== undefined) return { ...bar, state: 'stalled', text: end.message ?? end.reason ?? '' };
-  if (spec?.suspend) return { ...bar, state: 'paused', text: 'Suspended' };
-  const failuresText = failed === 0 ? '' : `, ${failed} failed`;
-  const text = `${succeeded} of ${total} succeeded, ${active} running${failuresText}`;
-  return { ...bar, state: 'progressing', text };
+const stateByJobStatus: Readonly<Record<string, Progress['state']>> = {
+  Complete: 'complete',
+  Suspended: 'paused',
+  FailureTarget: 'stalled',
+  Failed: 'stalled',
+};
+
+function jobProgress(job: Job): Progress {
+  const { succeeded = 0, active = 0, failed = 0, conditions = [] } = job.status ?? {};
+  const label = jobStatus(job);
+  const state = stateByJobStatus[label] ?? 'progressing';
+  const total = job.spec?.completions ?? 1;
+  const counts = [`Completions ${jobCompletions(job)}`];
+  if (active > 0) counts.push(`${active} running`);
+  if (failed > 0) counts.push(`${failed} failed`);
+  const failure = state === 'stalled' ? conditions.find(({ type }) => type === label)?.message : undefined;
+  const text = `${counts.join(', ')}${failure ? `: ${failure}` : ''}`;
+  return { state, label, text, total, done: Math.min(succeeded, total) };
 }
 
 /** A Job that has completed or failed never runs again, so it cannot be suspended. */
 export function canSuspend(job: Job): boolean {
-  return ['progressing', 'paused'].includes(jobProgress(job).state);
+  return ['Running', 'Suspended'].includes(jobStatus(job));
 }

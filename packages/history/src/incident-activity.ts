@@ -13,6 +13,8 @@ export interface Activity {
   readonly name: string;
   readonly text: string;
   readonly tone: 'good' | 'warn' | 'bad' | 'accent';
+  /** Set if the line is the start or end of a component's downtime, or an election. */
+  readonly change?: 'down' | 'back' | 'elected';
   readonly incident: Pick<IncidentSummary, 'id' | 'title'>;
   /** The scheduler that placed the replacement pods. */
   readonly scheduler?: string | undefined;
@@ -61,10 +63,11 @@ function failureLinesOf(incident: IncidentSummary, steps: readonly IncidentStep[
         timeMs <= (toMs ?? timeMs),
     );
     const start: Line = hasExited
-      ? { atMs: fromMs, name, text: 'is down', tone: 'bad' }
-      : { atMs: fromMs, name, text: 'is not responding', tone: 'warn' };
+      ? { atMs: fromMs, name, text: 'is down', tone: 'bad', change: 'down' }
+      : { atMs: fromMs, name, text: 'is not responding', tone: 'warn', change: 'down' };
     if (toMs === undefined) return [start];
-    return [start, { atMs: toMs, name, text: `is back after ${outageText([downtime])}`, tone: 'good' }];
+    const text = `is back after ${outageText([downtime])}`;
+    return [start, { atMs: toMs, name, text, tone: 'good', change: 'back' }];
   });
 }
 
@@ -72,7 +75,15 @@ function stepLineOf({ kind, timeMs: atMs, instance, subject }: IncidentStep): Li
   const name = subject.slice(subject.indexOf('/') + 1);
   switch (kind) {
     case 'raft.elected':
-      return [{ atMs, name: instance, text: `is the new leader in term ${name}`, tone: 'accent' }];
+      return [
+        {
+          atMs,
+          name: instance,
+          text: `is the new leader in term ${name}`,
+          tone: 'accent',
+          change: 'elected',
+        },
+      ];
     case 'raft.majorityLost':
       return [{ atMs, name: 'etcd', text: 'has lost its quorum', tone: 'bad' }];
     case 'raft.majorityBack':

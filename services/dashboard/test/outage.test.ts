@@ -7,7 +7,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import type { ApiHealth } from '../page/src/model/api-health.js';
 import { summarizeImpact } from '../page/src/model/impact-summary.js';
-import { addUnreportedMembers, quorumAt, quorumText } from '../page/src/model/quorum.js';
+import { addUnreportedMembers, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { canSuspend, progressOf } from '../page/src/objects/model/progress.js';
 import { RequestSlots } from '../page/src/objects/model/request-slots.js';
@@ -48,30 +48,15 @@ t.test('a member that was down before the dashboard opened is shown and counted'
     addUnreportedMembers(history.membersAt(0), []).map(({ name }) => name),
     voters,
   );
-  t.equal(quorumText(quorumAt(history, 0, states)), 'quorum lost: 1 of 3 voters responding, 2 needed');
+  const textAt = (atMs: number) => quorumText(addUnreportedMembers(history.membersAt(atMs), states));
+  t.equal(textAt(0), '1 of 3 voters responding, 2 needed');
+  history.markUnobserved(5);
+  t.equal(textAt(5), 'quorum not observed');
 });
 
-t.test('quorum is reported as lost only with evidence', async (t) => {
-  // Each case lists the three members, the time since their reports, and the expected quorum state. 'held'
-  // means that etcd has a quorum.
-  const cases = [
-    ['leader follower down', 9_000, 'held'],
-    ['leader follower candidate', 9_000, 'held'],
-    ['leader down down', 0, 'lost'],
-    ['down down down', 0, 'lost'],
-    ['leader lost down', 0, 'lost'],
-    ['leader lost follower', 0, 'held'],
-    ['candidate silent silent', 0, 'lost'],
-    ['candidate running running', 0, 'unknown'],
-    ['leader silent silent', 9_000, 'unknown'],
-    ['silent silent silent', 9_000, 'unknown'],
-    ['down candidate candidate', 2_000, 'electing'],
-    ['candidate candidate candidate', 9_000, 'lost'],
-  ] as const;
-  for (const [words, atMs, expected] of cases) {
-    const { history, states } = historyWithRoles(words);
-    t.equal(quorumAt(history, atMs, states).state, expected, words);
-  }
+t.test('a member that has lost its data does not count for the quorum', async (t) => {
+  const { history } = historyWithRoles('leader lost follower');
+  t.equal(quorumText(history.membersAt(0)), '2 of 3 voters responding, 2 needed');
 });
 
 t.test(
@@ -171,7 +156,7 @@ t.test('a finished Job cannot be suspended', async (t) => {
     false,
     true,
   ]);
-  t.equal(progressOf(jobWithCondition('Complete')).text, '1 pod succeeded');
+  t.equal(progressOf(jobWithCondition('Complete')).text, 'Completions 1/1');
 });
 
 t.test('RequestSlots queues requests over the limit and frees the slot of a failed request', async (t) => {

@@ -1,5 +1,6 @@
 import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import t from 'tap';
+import { raftEntriesOf } from '../page/src/model/raft-entries.js';
 import { RaftHistory, termAt } from '../page/src/model/raft-history.js';
 
 const name = 'etcd-raft-1';
@@ -82,8 +83,27 @@ t.test('a period that nobody observed is a gap, and no change is dated at its en
   );
   t.strictSame(history.events, []);
   t.strictSame(history.membersAt(5_000), [{ name, status: undefined, isUnobserved: true }]);
+});
+
+t.test('an election or outage is listed once, with the time and words of its incident', async (t) => {
+  const history = new RaftHistory();
+  history.add(0, name, follower);
+  history.add(60_100, name, { ...follower, role: 'candidate', term: 4, vote: name });
+  history.add(60_300, name, { ...follower, role: 'leader', term: 4, vote: name });
+  history.add(65_000, name, undefined);
+  const line = { name, incident: { id: 7, title: '' } };
+  const entries = raftEntriesOf(history.events, [
+    { ...line, atMs: 60_150, text: 'is the new leader in term 4', tone: 'accent', change: 'elected' },
+    { ...line, atMs: 50_000, name: 'dns-0', text: 'is down', tone: 'bad', change: 'down' },
+    { ...line, atMs: -9_000, text: 'is down', tone: 'bad', change: 'down' },
+  ]);
   t.strictSame(
-    [-1, 500, 5_000, 25_000].map((atMs) => history.isObserved(name, atMs)),
-    [false, true, false, true],
+    entries.map(({ atMs, text, observedAtMs, incidentId }) => [atMs, text, observedAtMs, incidentId]),
+    [
+      [65_000, 'is not responding', 65_000, undefined],
+      [60_150, 'is the new leader in term 4', 60_300, 7],
+      [60_100, 'candidate in term 4', 60_100, undefined],
+      [-9_000, 'is down', undefined, 7],
+    ],
   );
 });

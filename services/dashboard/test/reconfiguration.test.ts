@@ -10,7 +10,7 @@ import t from 'tap';
 import { buildCard } from '../page/src/model/cards.js';
 import { withExistingInstances } from '../page/src/model/fault-fields.js';
 import { fitLayout } from '../page/src/model/layout.js';
-import { quorumAt, quorumText } from '../page/src/model/quorum.js';
+import { quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { describeNode, externalNodeNames, toNodeInfo } from '../page/src/objects/model/nodes.js';
 import { createComponentClients } from '../src/component-clients.js';
@@ -74,8 +74,8 @@ t.test('the Raft view shows the membership at a given time, and counts voters fo
     [5, 15, 35].map((atMs) => history.membersAt(atMs).map(({ name }) => name)),
     [['a'], ['a', 'b'], ['b']],
   );
-  t.equal(quorumText(quorumAt(history, 15, [])), '1 of 1 voter responding, 1 needed, 1 learner');
-  t.equal(quorumText(quorumAt(history, 25, [])), '2 of 2 voters responding, 2 needed');
+  t.equal(quorumText(history.membersAt(15)), '1 of 1 voter responding, 1 needed, 1 learner');
+  t.equal(quorumText(history.membersAt(25)), '2 of 2 voters responding, 2 needed');
   t.strictSame(
     history.events.map(({ text }) => text),
     ['joins as learner', 'was promoted to voter', 'was removed from the cluster'],

@@ -150,7 +150,10 @@ t.test('the text of every view is readable', testOptions, async (t) => {
 t.test('after a reload, the Raft view lists the earlier election', testOptions, async (t) => {
   await openView('/raft', '.raft-leader');
   await page.reload();
-  t.match(await page.locator('.raft-events a').first().textContent(), /raft-\d was elected in term \d/);
+  t.match(
+    await page.locator('.raft-events a', { hasText: 'leader' }).first().textContent(),
+    /raft-\d is the new leader in term \d/,
+  );
 });
 
 t.test('an election shows timers, votes and logs', testOptions, async (t) => {

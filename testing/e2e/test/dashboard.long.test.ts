@@ -444,7 +444,7 @@ t.test('a recording can be opened from a file, compressed or not, and played', a
 t.test('the dashboard can be killed: its page reconnects, and the user stays signed in', async (t) => {
   const { page, open } = currentDashboard();
   await open('#/');
-  const health = page.locator('.health-good, .health-bad', { hasText: 'ready' });
+  const health = page.locator('p.health', { hasText: /ready|degraded/ });
   await health.waitFor({ timeout: waitTimeoutMs });
   // Start waiting for the message first, because `kubelab kill` returns only after dashboard-0 has restarted.
   const connectionLostNotice = page.waitForSelector('text=Connection lost');

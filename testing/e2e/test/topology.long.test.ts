@@ -278,8 +278,10 @@ t.test('without a quorum or apiservers, the dashboard shows the last known state
   await Promise.all(['etcd-raft-0', 'etcd-raft-1'].map((name) => cluster.kubelab('stop', name)));
   await open('#/raft');
   await page.reload();
-  await page.locator('.banner', { hasText: 'Quorum lost' }).waitFor();
-  await page.getByText('quorum lost: 1 of 3 voters responding').waitFor();
+  const verdict = 'is not serving: etcd has no quorum (it needs 2 of 3 members, and has 1)';
+  await page.locator('.banner', { hasText: verdict }).waitFor();
+  t.match(await cluster.kubelabResult('status'), { code: 1, stdout: verdict });
+  await page.getByText('1 of 3 voters responding').waitFor();
   t.strictSame(await page.locator('.raft-gone h2').allTextContents(), ['etcd-raft-0', 'etcd-raft-1']);
   await page.locator('.banner button code', { hasText: 'kubelab start' }).first().waitFor();
   await open('#/chaos');

@@ -137,28 +137,19 @@ function Navigation() {
   );
 }
 
-/** A one-line summary of the cluster's health. Screen readers announce its changes. */
+/** The verdict of `kubelab status` in short. Screen readers announce its changes. */
 function Health() {
   const summary = useComputed(() => {
     if (socketState.value === 'closed') return { tone: 'bad', text: 'Connection lost' };
-    const allComponents = components.value;
-    if (allComponents.length === 0) return { tone: 'plain', text: 'Connecting' };
-    const unreadyComponents = allComponents.filter(({ ready }) => !ready);
+    const health = verdict.value?.health;
+    if (health === undefined) return { tone: 'plain', text: 'Connecting' };
     // dashboard-0 does not list itself, and a cluster in a tab does not have it.
-    const count = allComponents.length + Number(browserCluster.value === undefined);
-    const health = verdict.value?.health ?? 'ready';
-    if (unreadyComponents.length === 0)
-      return health === 'ready'
-        ? { tone: 'good', text: `${count} components ready` }
-        : { tone: 'bad', text: health === 'degraded' ? 'Cluster degraded' : 'Cluster not serving' };
-    const unreadyNames = unreadyComponents.map(({ name }) => name);
-    return {
-      tone: 'bad',
-      text:
-        unreadyNames.length > 2
-          ? `${unreadyNames.length} components not ready`
-          : `${unreadyNames.join(', ')} not ready`,
-    };
+    const count = components.value.length + Number(browserCluster.value === undefined);
+    if (health === 'ready') return { tone: 'good', text: `${count} components ready` };
+    const state = health === 'degraded' ? 'Cluster degraded' : 'Cluster not serving';
+    const unreadyNames = components.value.filter(({ ready }) => !ready).map(({ name }) => name);
+    const names = unreadyNames.length > 2 ? `${unreadyNames.length} components` : unreadyNames.join(', ');
+    return { tone: 'bad', text: names === '' ? state : `${state}: ${names} not ready` };
   });
   return (
     <p class={`health health-${summary.value.tone}`} role="status" aria-live="polite">

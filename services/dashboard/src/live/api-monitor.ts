@@ -1,5 +1,5 @@
 import type { World } from '@kubelab/world';
-import type { ApiHealth } from '../../page/src/model/api-health.js';
+import { type ApiHealth, failedApiKinds } from '../../page/src/model/api-health.js';
 import type { SocketHandler } from './socket.adapter.js';
 import { type ComponentState, isResponding } from './status-polls.js';
 
@@ -26,15 +26,11 @@ export class ApiMonitor {
 
   health(): ApiHealth {
     const states = this.#getStates();
-    const instancesOf = (kind: string) => states.filter(({ component }) => component === kind);
-    // A kind without instances does not count as failed: a test cluster has no etcd members, and etcd can be
-    // external.
-    const failedKinds = ['apiserver', 'etcd-raft'].filter(
-      (kind) => instancesOf(kind).length > 0 && !instancesOf(kind).some(({ ready }) => ready),
-    );
+    const failedKinds = failedApiKinds(states);
     if (failedKinds.length === 0) return { state: 'current' };
     const asOfMs = Math.min(...failedKinds.map((kind) => this.#lastReadyAtMs.get(kind) ?? 0)) || undefined;
-    return { state: instancesOf('apiserver').some(isResponding) ? 'cached' : 'unreachable', asOfMs };
+    const apiservers = states.filter(({ component }) => component === 'apiserver');
+    return { state: apiservers.some(isResponding) ? 'cached' : 'unreachable', asOfMs };
   }
 
   /**

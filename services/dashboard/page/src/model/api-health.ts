@@ -17,6 +17,19 @@ export interface ApiHealth {
 }
 
 /**
+ * Returns the kinds that the API needs and that have no ready instance. A kind without instances does not
+ * count: a test cluster has no etcd members, and etcd can be external.
+ */
+export function failedApiKinds(
+  states: readonly { readonly component: string; readonly ready: boolean }[],
+): string[] {
+  return ['apiserver', 'etcd-raft'].filter((kind) => {
+    const instances = states.filter(({ component }) => component === kind);
+    return instances.length > 0 && !instances.some(({ ready }) => ready);
+  });
+}
+
+/**
  * During an API outage, `POST /dashboard/last-known/table` returns the last known objects as a Kubernetes
  * Table with these extra fields.
  */

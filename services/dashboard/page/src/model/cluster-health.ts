@@ -16,22 +16,25 @@ export interface PolledComponent extends Pick<ComponentHealth, 'name' | 'role' |
   readonly conditions?: readonly HostCondition[];
 }
 
+export function componentHealthOf(polled: PolledComponent): ComponentHealth {
+  const { name, component, state, role, ready, isShortOfCpu } = polled;
+  return {
+    name,
+    kind: component,
+    state: state === 'silent' ? 'unresponsive' : state,
+    role,
+    ready,
+    ...(state === 'silent' && isShortOfCpu && { mayBeBusy: true }),
+  };
+}
+
 /** Returns the verdict of `kubelab status` on the dashboard's data. */
 export function clusterHealthOf(
   states: readonly PolledComponent[],
   apiResponds: boolean,
   incidents: IncidentList | undefined,
 ): Health {
-  const components = states.map(
-    ({ name, component, state, role, ready, isShortOfCpu }): ComponentHealth => ({
-      name,
-      kind: component,
-      state: state === 'silent' ? 'unresponsive' : state,
-      role,
-      ready,
-      ...(state === 'silent' && isShortOfCpu && { mayBeBusy: true }),
-    }),
-  );
+  const components = states.map(componentHealthOf);
   const assessment = assessHealth({ ready: components.every(({ ready }) => ready), components }, apiResponds);
   return withHostEvidence(withIncidentEvidence(assessment, components, incidents), {
     pathFailure: undefined,

@@ -1,3 +1,4 @@
+import type { Activity } from '@kubelab/history/incident-activity';
 import type { RaftElectionTimer, RaftMemberStatus } from '@kubelab/telemetry/recording';
 import { ElectionTimers } from './election-timers.js';
 
@@ -14,11 +15,14 @@ export interface RaftSample {
   readonly isUnobserved?: true;
 }
 
+/** A difference between two successive reports of a member. */
 export interface RaftEvent {
   readonly atMs: number;
   readonly member: string;
   readonly text: string;
   readonly tone: 'leader' | 'candidate' | 'gone' | 'plain';
+  /** Set if incidents report such a change too. */
+  readonly change?: Activity['change'];
 }
 
 /** A member's status at one point in time. `status` is undefined if the member was not responding. */
@@ -84,12 +88,6 @@ export class RaftHistory {
       if (last === undefined || last.isRemoved || last.isUnobserved) continue;
       samples.push({ atMs: Math.max(timeMs, last.atMs), status: undefined, isUnobserved: true });
     }
-  }
-
-  /** Whether the history shows what the member did at that time. */
-  isObserved(name: string, atMs: number): boolean {
-    const sample = sampleAt(this.#samplesByMember.get(name) ?? [], atMs);
-    return sample !== undefined && !sample.isUnobserved;
   }
 
   /**
@@ -163,16 +161,6 @@ export class RaftHistory {
     });
   }
 
-  /** Returns for how long no responding member has known a leader, within the stored history. */
-  leaderlessMs(atMs: number): number {
-    const leaderLostTimesMs = [...this.#samplesByMember.values()].map((samples) => {
-      const index = samples.findLastIndex((sample) => sample.atMs <= atMs && sample.status?.leader);
-      const next = samples[index + (samples[index + 1]?.isUnobserved ? 2 : 1)];
-      return Math.min(atMs, next?.atMs ?? atMs);
-    });
-    return leaderLostTimesMs.length === 0 ? 0 : atMs - Math.max(...leaderLostTimesMs);
-  }
-
   timerAt(name: string, atMs: number): RaftElectionTimer | undefined {
     return this.#timers.get(name)?.timerAt(atMs);
   }
@@ -235,14 +223,21 @@ function describeTransition(
   before: RaftMemberStatus | undefined,
   after: RaftMemberStatus | undefined,
 ): RaftEvent | undefined {
-  if (after === undefined) return { atMs, member, text: 'is not responding', tone: 'gone' };
+  if (after === undefined) return { atMs, member, text: 'is not responding', tone: 'gone', change: 'down' };
   if (before === undefined)
-    return { atMs, member, text: `is back as ${roleText(after.role)} in term ${after.term}`, tone: 'plain' };
+    return {
+      atMs,
+      member,
+      text: `is back as ${roleText(after.role)} in term ${after.term}`,
+      tone: 'plain',
+      change: 'back',
+    };
   if (before.role === 'learner' && after.role === 'follower')
     return { atMs, member, text: 'was promoted to voter', tone: 'plain' };
   if (before.role !== after.role) {
     const tone = after.role === 'leader' ? 'leader' : after.role === 'follower' ? 'plain' : 'candidate';
-    return { atMs, member, text: `${roleText(after.role)} in term ${after.term}`, tone };
+    const change = after.role === 'leader' ? 'elected' : undefined;
+    return { atMs, member, text: `${roleText(after.role)} in term ${after.term}`, tone, change };
   }
   if (before.vote !== after.vote && after.vote !== '' && after.vote !== member)
     return { atMs, member, text: `votes for ${after.vote} in term ${after.term}`, tone: 'plain' };

@@ -5,6 +5,7 @@ import { ApiError, callComponent, followStream } from '../../api.js';
 import { clockSpeed } from '../../cluster-clock.js';
 import { reconnectLater } from '../../session.js';
 import { onClusterRewind } from '../../tab/browser-cluster.js';
+import { beginCommand, chaosMessage } from './chaos-message.js';
 
 /**
  * The dashboard's client for the chaos service (chaos-0). Injects and heals faults, and streams fault records
@@ -25,8 +26,6 @@ export const activeFaults = computed(() =>
 export const verdict = signal<VerdictReport | undefined>(undefined);
 /** The error that closed the fault stream, or '' if there is none. */
 export const chaosError = signal('');
-/** The result of the last command. Screen readers announce it. */
-export const chaosMessage = signal('');
 
 let isSubscribed = false;
 
@@ -70,24 +69,24 @@ export async function injectFault(fault: Fault, description: string): Promise<vo
 
 /** Like injectFault(), but a refusal rejects, so that the caller can show it. */
 export async function requestFault(fault: Fault, description: string): Promise<void> {
+  const confirm = beginCommand();
   if (clockSpeed.value === 0) chaosMessage.value = 'The fault takes effect when you resume the cluster';
   const { id } = await callComponent(chaosComponent, chaosMethods.inject, {
     fault,
     origin: 'page',
     reason: 'from the dashboard',
   });
-  chaosMessage.value = `${description}: done (fault ${id})`;
+  confirm(`${description}: done (fault ${id})`);
 }
 
 /** Heals one fault, or all. */
 export async function heal(id?: string): Promise<void> {
   await withErrorMessage(async () => {
+    const confirm = beginCommand();
     const response = await callComponent(chaosComponent, chaosMethods.heal, { id });
     const unhealed = response.notHealed.map((fault) => `${fault.id}: ${fault.why}`).join('; ');
-    chaosMessage.value =
-      unhealed === ''
-        ? `Healed ${response.healed.join(', ') || 'nothing, because no fault was active'}`
-        : `Not healed: ${unhealed}`;
+    if (unhealed !== '') chaosMessage.value = `Not healed: ${unhealed}`;
+    else confirm(`Healed ${response.healed.join(', ') || 'nothing, because no fault was active'}`);
   });
 }
 

@@ -4,7 +4,8 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect } from 'preact/hooks';
 import { session } from '../../session.js';
 import { ActiveFaults } from './active-faults.js';
-import { activeFaults, chaosError, chaosMessage, injectFault, subscribeToChaos } from './chaos.js';
+import { activeFaults, chaosError, injectFault, subscribeToChaos } from './chaos.js';
+import { chaosMessage } from './chaos-message.js';
 
 interface FaultButton {
   readonly title: string;

@@ -16,7 +16,8 @@ import { route } from '../../router.js';
 import { Checkbox } from '../../ui/checkbox.js';
 import { Notice } from '../../ui/notice.js';
 import { components } from '../live.js';
-import { chaosError, chaosMessage, requestFault } from './chaos.js';
+import { chaosError, requestFault } from './chaos.js';
+import { chaosMessage } from './chaos-message.js';
 
 /**
  * The form for injecting faults. It remembers the input for each kind of fault. A URL such as

@@ -1,6 +1,5 @@
 import { computed, signal } from '@preact/signals';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { quorumAt } from '../../model/quorum.js';
 import { RaftHistory } from '../../model/raft-history.js';
 import { onClusterRewind } from '../../tab/browser-cluster.js';
 import { components, onRaft, socketState, statesReceivedAtMs } from '../live.js';
@@ -30,11 +29,6 @@ let lastReportAtMs = 0;
 export function raftNowMs(): number {
   return Math.max(lastReportAtMs, clusterNowMs());
 }
-
-export const quorumState = computed(() => {
-  void raftChangeCount.value;
-  return quorumAt(raftHistory, raftNowMs(), memberStates.value).state;
-});
 
 function hasSamples(name: string): boolean {
   return raftHistory.memberNames.includes(name);

@@ -1,7 +1,9 @@
+import { activityOf } from '@kubelab/history/incident-activity';
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { ageText, clockText, durationText } from '../../model/format.js';
-import { addUnreportedMembers, type Quorum, quorumAt, quorumText } from '../../model/quorum.js';
+import { addUnreportedMembers, quorumAmong, quorumText } from '../../model/quorum.js';
+import { raftEntriesOf } from '../../model/raft-entries.js';
 import {
   type Ballot,
   badDataNotes,
@@ -14,7 +16,7 @@ import { link } from '../../router.js';
 import { Notice } from '../../ui/notice.js';
 import type { ComponentState } from '../live.js';
 import { nextMessage } from '../next-message.js';
-import type { EarlierElections } from './earlier-elections.js';
+import type { RecentIncidents } from '../recent-incidents.js';
 import { ElectionTimer } from './election-timer.js';
 import { RaftArrows } from './raft-arrows.js';
 import { RaftLogs } from './raft-logs.js';
@@ -30,13 +32,13 @@ interface RaftPanelProps {
   /** The time to show, when the recording player controls it. The panel then hides its time slider. */
   readonly atMs?: number;
   /** Absent in a recording. */
-  readonly earlierElections?: EarlierElections;
+  readonly incidents?: RecentIncidents;
   /** The current states of the configured members. Absent in a recording. */
   readonly states?: readonly ComponentState[];
 }
 
 /** Shows the etcd members, their Raft logs and a timeline, for a live cluster or a recording. */
-export function RaftPanel({ history, nowMs, title, atMs, earlierElections, states = [] }: RaftPanelProps) {
+export function RaftPanel({ history, nowMs, title, atMs, incidents, states = [] }: RaftPanelProps) {
   const selectedTime = useSignal<number | undefined>(undefined);
   const timeRange = history.timeRange();
   if (timeRange === undefined && states.length === 0)
@@ -56,13 +58,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlierElections, state
   return (
     <div class="raft">
       {title === undefined ? null : (
-        <Header
-          title={title}
-          snapshots={snapshots}
-          quorum={quorumAt(history, momentMs, configuredMembers)}
-          momentMs={momentMs}
-          selectedTime={selectedTime}
-        />
+        <Header title={title} snapshots={snapshots} momentMs={momentMs} selectedTime={selectedTime} />
       )}
       {atMs === undefined ? (
         <RaftTimeline
@@ -91,7 +87,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlierElections, state
         <RaftArrows snapshots={snapshots} isLive={isLive} />
         <EventList
           history={history}
-          earlierElections={earlierElections}
+          incidents={incidents}
           momentMs={momentMs}
           selectTime={atMs === undefined ? (ms) => (selectedTime.value = ms) : undefined}
         />
@@ -103,31 +99,28 @@ export function RaftPanel({ history, nowMs, title, atMs, earlierElections, state
 function Header(props: {
   readonly title: string;
   readonly snapshots: readonly RaftMemberSnapshot[];
-  readonly quorum?: Quorum;
   readonly momentMs?: number;
   readonly selectedTime?: SelectedTime;
 }) {
-  const { title, snapshots, quorum, momentMs, selectedTime } = props;
+  const { title, snapshots, momentMs, selectedTime } = props;
   const terms = snapshots.flatMap(({ status }) => (status === undefined ? [] : [status.term]));
   const term = Math.max(0, ...terms);
   const leader = snapshots.find(({ status }) => status?.role === 'leader' && status.term === term)?.name;
+  const isLeaderless = snapshots.some(({ status }) => status?.leader === '');
+  const { isLost, absentVoters } = quorumAmong(snapshots);
   return (
     <header class="view-head">
       <h1>{title}</h1>
-      {quorum === undefined ? null : (
+      {snapshots.length === 0 ? null : (
         <>
           <span class="badge number">term {terms.length === 0 ? 'unknown' : term}</span>
           <span class={`badge ${leader === undefined ? 'badge-bad' : 'badge-accent'}`} aria-live="polite">
-            {leader === undefined
-              ? quorum.state === 'unknown'
-                ? 'leader unknown'
-                : 'no leader'
-              : `leader: ${leader}`}
+            {leader === undefined ? (isLeaderless ? 'no leader' : 'leader unknown') : `leader: ${leader}`}
           </span>
           <span
-            class={`badge number raft-quorum ${quorum.state === 'lost' ? 'badge-bad' : quorum.missingVoters.length > 0 ? 'badge-warn' : ''}`}
+            class={`badge number raft-quorum ${isLost ? 'badge-bad' : absentVoters.length > 0 ? 'badge-warn' : ''}`}
           >
-            {quorumText(quorum)}
+            {quorumText(snapshots)}
           </span>
           <span class="spacer" />
           {momentMs === undefined || selectedTime === undefined ? null : (
@@ -242,30 +235,29 @@ function Fact({ label, value }: { readonly label: string; readonly value: string
 }
 
 function EventList(props: {
-  readonly earlierElections: EarlierElections | undefined;
+  readonly incidents: RecentIncidents | undefined;
   readonly history: RaftHistory;
   readonly momentMs: number;
   readonly selectTime: ((ms: number) => void) | undefined;
 }) {
   const { history, momentMs, selectTime } = props;
-  const { elections = [], error = '' } = props.earlierElections ?? {};
-  const unobservedElections = elections.filter(({ member, atMs }) => !history.isObserved(member, atMs));
-  const entries = [...history.events.toReversed(), ...unobservedElections].sort((a, b) => b.atMs - a.atMs);
+  const { incidents = [], error = '' } = props.incidents ?? {};
+  const entries = raftEntriesOf(history.events, activityOf(incidents));
   return (
     <section class="card raft-events" aria-label="What happened">
       <div class="card-head">
         <h2>Elections and outages</h2>
       </div>
-      {error === '' ? null : <p class="card-body muted">Earlier elections could not be loaded: {error}</p>}
+      {error === '' ? null : <p class="card-body muted">The incidents could not be loaded: {error}</p>}
       {entries.length === 0 ? (
         <p class="card-body muted">No election has been recorded. Killing the leader starts one.</p>
       ) : (
         <ul>
           {entries.map((entry) =>
-            'incidentId' in entry ? (
-              <li key={`${entry.incidentId} ${entry.term}`}>
+            entry.observedAtMs === undefined ? (
+              <li key={`${entry.atMs} ${entry.member} ${entry.text}`}>
                 <a href={link('/incidents', String(entry.incidentId))}>
-                  <EventText {...entry} tone="leader" text={`was elected in term ${entry.term}`} />
+                  <EventText {...entry} />
                   <span class="raft-ago">Incident {entry.incidentId}</span>
                 </a>
               </li>
@@ -277,7 +269,7 @@ function EventList(props: {
                 <button
                   type="button"
                   disabled={selectTime === undefined}
-                  onClick={() => selectTime?.(entry.atMs)}
+                  onClick={() => selectTime?.(entry.observedAtMs ?? entry.atMs)}
                 >
                   <EventText {...entry} />
                   <span class="muted number raft-ago">

@@ -3,7 +3,7 @@ import { useEffect } from 'preact/hooks';
 import './raft.css';
 
 import { followRaftDetails } from '../live.js';
-import { useEarlierElections } from './earlier-elections.js';
+import { recentIncidents } from '../recent-incidents.js';
 import { memberStates, raftChangeCount, raftHistory, raftNowMs } from './history.js';
 import { RaftPanel } from './raft-panel.js';
 
@@ -11,7 +11,6 @@ const redrawIntervalMs = 1_000;
 
 /** Shows the etcd members now, or at any time since the dashboard was opened. */
 export default function RaftView() {
-  const earlierElections = useEarlierElections();
   useEffect(followRaftDetails, []);
   const redrawCount = useSignal(0);
   useEffect(() => {
@@ -27,7 +26,7 @@ export default function RaftView() {
       history={raftHistory}
       nowMs={raftNowMs()}
       title="Raft"
-      earlierElections={earlierElections}
+      incidents={recentIncidents.value}
       states={memberStates.value}
     />
   );

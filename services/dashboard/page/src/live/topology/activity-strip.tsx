@@ -1,3 +1,4 @@
+import { quorumOf } from '@kubelab/component/cluster-health';
 import { activityOf } from '@kubelab/history/incident-activity';
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import { isOverloadEpisode } from '@kubelab/history/overload-episodes';
@@ -6,15 +7,18 @@ import { useMemo } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { FreshnessBanner } from '../../incidents/freshness-banner.js';
 import type { ActivityEntry } from '../../model/activity-entry.js';
+import { componentHealthOf } from '../../model/cluster-health.js';
 import { mergeActivity } from '../../model/collapse-repeats.js';
 import { clockText } from '../../model/format.js';
 import { unreportedFailures } from '../../model/open-outages.js';
 import { link, setQuery } from '../../router.js';
-import { chaosError, chaosMessage, injectFault } from '../chaos/chaos.js';
+import { chaosError, injectFault } from '../chaos/chaos.js';
+import { chaosMessage } from '../chaos/chaos-message.js';
 import { components, lacksComponent } from '../live.js';
-import { memberStates, quorumState } from '../raft/history.js';
+import { memberStates } from '../raft/history.js';
 import { type RecentIncidents, recentIncidents } from '../recent-incidents.js';
 import { serviceOutages } from '../service-health.js';
+import { lacksMajority } from '../verdict.js';
 import { ServiceAlerts } from './service-alerts.js';
 import { useUserChanges } from './user-changes.js';
 
@@ -124,11 +128,11 @@ function IncidentLinks({ incidents, receivedAtMs, error }: RecentIncidents) {
 
 function KillLeaderButton() {
   const unavailableReason = lacksComponent('chaos') ? 'needs chaos-0' : 'chaos-0 is not responding';
-  const members = memberStates.value;
-  const survivorCount = members.filter(({ state }) => state === 'running').length - 1;
-  const isLastKill = quorumState.value === 'held' && 2 * survivorCount <= members.length;
+  const { voters, absentVoters, quorumSize } = quorumOf(memberStates.value.map(componentHealthOf));
+  const hasLeader = !lacksMajority.value && voters.some(({ role }) => role === 'leader');
+  const isLastKill = hasLeader && voters.length - absentVoters.length === quorumSize;
   const warning = isLastKill ? 'etcd would lose its quorum' : chaosMessage.value;
-  const statusText = quorumState.value === 'lost' ? 'etcd has no leader' : warning;
+  const statusText = lacksMajority.value ? 'etcd has no leader' : warning;
   const isKilling = useSignal(false);
   const killLeader = async () => {
     isKilling.value = true;
@@ -140,7 +144,7 @@ function KillLeaderButton() {
       <button
         type="button"
         class="button button-danger"
-        disabled={isKilling.value || quorumState.value !== 'held' || chaosError.value !== ''}
+        disabled={isKilling.value || !hasLeader || chaosError.value !== ''}
         onClick={() => void killLeader()}
       >
         Kill the leader

@@ -18,8 +18,8 @@ import { activeFaults, subscribeToChaos } from '../chaos/chaos.js';
 import { connections } from '../connections.js';
 import { components, onFlow } from '../live.js';
 import { probedService } from '../probe/probed-service.js';
-import { quorumState, raftChangeCount, raftHistory } from '../raft/history.js';
-import { verdict } from '../verdict.js';
+import { raftChangeCount, raftHistory } from '../raft/history.js';
+import { lacksMajority, verdict } from '../verdict.js';
 import { ActivityStrip } from './activity-strip.js';
 import { lazyComponent } from './lazy-component.js';
 import { type Placement, usePlacement } from './placement.js';
@@ -124,7 +124,7 @@ export default function TopologyView() {
               componentNames={componentNames}
               states={components.value}
               members={members}
-              isQuorumLost={quorumState.value === 'lost'}
+              isQuorumLost={lacksMajority.value}
               stalledServers={verdict.value?.stalledServers}
               placement={placement}
               faults={activeFaults.value}

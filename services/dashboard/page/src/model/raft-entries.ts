@@ -1,0 +1,35 @@
+import type { Activity } from '@kubelab/history/incident-activity';
+import type { RaftEvent } from './raft-history.js';
+
+/** A poll sees a change within this time of the change's time in an incident, also on a busy machine. */
+const pollLagMsMax = 10_000;
+
+const tones = { accent: 'leader', bad: 'gone', warn: 'gone', good: 'plain' } as const;
+
+/** A line of the Raft view's list of elections and outages. */
+export interface RaftEntry extends RaftEvent {
+  /** When the members' reports show the change. Absent if the dashboard has not observed it. */
+  readonly observedAtMs?: number | undefined;
+  readonly incidentId?: number;
+}
+
+/**
+ * Returns the elections and outages of etcd with the words and times of their incidents, latest first. An
+ * observed event is listed only if no incident reports it, such as a vote, or an election that has just ended.
+ */
+export function raftEntriesOf(events: readonly RaftEvent[], activity: readonly Activity[]): RaftEntry[] {
+  const unreported = new Set(events.toReversed());
+  const reported = activity
+    .filter(({ name }) => name === 'etcd' || name.startsWith('etcd-raft-'))
+    .map(({ atMs, name, text, tone, change, incident }): RaftEntry => {
+      const lagMs = (event: RaftEvent) => Math.abs(event.atMs - atMs);
+      const [observed] = [...unreported]
+        .filter((event) => event.member === name && event.change === change && lagMs(event) <= pollLagMsMax)
+        .sort((a, b) => lagMs(a) - lagMs(b));
+      if (observed !== undefined) unreported.delete(observed);
+      const observedAtMs = observed?.atMs;
+      return { atMs, member: name, text, tone: tones[tone], observedAtMs, incidentId: incident.id };
+    });
+  const observedOnly = [...unreported].map((event) => ({ observedAtMs: event.atMs, ...event }));
+  return [...reported, ...observedOnly].sort((a, b) => b.atMs - a.atMs);
+}

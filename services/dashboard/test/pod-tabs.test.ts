@@ -1,4 +1,4 @@
-// Tests the models behind a pod's Logs and Terminal tabs, and its row in the list.
+// Tests the models behind a pod's Logs and Terminal tabs.
 
 import { execFileSync } from 'node:child_process';
 import type { ContainerStatus, Pod } from '@kubelab/api';
@@ -7,7 +7,6 @@ import t from 'tap';
 import { containerToInspect, whyNotRunning } from '../page/src/objects/model/containers.js';
 import { LogLines, linesMax } from '../page/src/objects/model/log-lines.js';
 import { splitShellWords } from '../page/src/objects/model/shell-words.js';
-import { cellText, parsePodRow } from '../page/src/objects/model/table.js';
 
 const finishedAt = '2026-01-01T00:00:00Z';
 const healthy = { image: '', imageID: '', ready: true, restartCount: 0, state: { running: {} } };
@@ -71,13 +70,4 @@ t.test('a command that needs a shell, or is unfinished, is refused', async (t) =
   t.throws(() => splitShellWords('ls | wc'), /Only a shell understands \|/);
   t.throws(() => splitShellWords('echo "a'), /lacks a closing "/);
   t.throws(() => splitShellWords('echo a\\'), /ends with a backslash/);
-});
-
-t.test("the age of a pod's last restart advances", async (t) => {
-  const row = parsePodRow({
-    cells: ['8 (3m ago)'],
-    object: JSON.parse(JSON.stringify(podWith({ a: crashing }))),
-  });
-  const column = { name: 'Restarts', type: 'string', description: '', priority: 0 };
-  t.equal(cellText(row, column, 0, Date.parse(finishedAt) + 20 * 60_000), '8 (20m ago)');
 });

@@ -345,6 +345,28 @@ t.test("a pod's name is suggested, and its logs outlast it", async (t) => {
   t.pass('a name that is not validly encoded is looked up as it is');
 });
 
+t.test("the age of a pod's last restart advances in the list", async (t) => {
+  const { page, run, paste } = await openTab(t, await openContext(t));
+  await run("kubectl run once --image=busybox -- sh -c 'sleep 3; exit 1'");
+  await paste('#/objects/pods');
+  const cell = page.getByRole('gridcell', { name: /^1 \(\d+s ago\)$/ });
+  const ages = new Set<string | null>();
+  // Without a change of the pod, the apiserver sends no new row.
+  for (; ages.size < 5; await page.waitForTimeout(300)) ages.add(await cell.textContent());
+  t.pass([...ages].join(', '));
+});
+
+t.test('the banner and the navigation bar show the verdict of `kubelab status`', async (t) => {
+  const { page, run } = await openTab(t, await openContext(t));
+  await run('kubelab stop etcd-raft-0');
+  await page.locator('.health', { hasText: 'Cluster degraded: etcd-raft-0 not ready' }).waitFor();
+  await run('kubelab stop etcd-raft-1');
+  const verdict = 'is not serving: etcd has no quorum (it needs 2 of 3 members, and has 1)';
+  await page.locator('.banner', { hasText: verdict }).waitFor();
+  await page.locator('.health', { hasText: 'Cluster not serving' }).waitFor();
+  t.ok((await run('kubelab status'))?.includes(verdict));
+});
+
 t.test('a truncated recording plays from its start each time, and lists its incidents', async (t) => {
   const { page, click } = await openTab(t, await openContext(t), '#/recording');
   const incident = { id: 1, title: 'The leader went down', sinceMs: 5_000, untilMs: 9_000, events: [] };

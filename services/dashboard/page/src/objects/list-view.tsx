@@ -13,7 +13,6 @@ import { commonKinds, type Kind, kindKey, pathOf } from './model/kinds.js';
 import {
   compareRows,
   matchesWords,
-  parsePodRow,
   parseRow,
   type Row,
   type SortOrder,
@@ -31,14 +30,13 @@ export function ListView({ kind }: { readonly kind: Kind }) {
   const labels = query.get('labels') ?? '';
   const searchText = query.get('q') ?? '';
   const isWide = query.get('wide') === '1';
-  const isPodList = kindKey(kind) === 'pods';
   // A feed is a list of objects that a watch keeps up to date.
   const feed = useFeed(`${kindKey(kind)} ${kind.version} ${namespace} ${labels}`, () => ({
     path: pathOf(kind, { namespace }),
-    includeObject: isPodList ? ('Object' as const) : ('Metadata' as const),
+    includeObject: 'Metadata' as const,
     labelSelector: labels,
     watchable: kind.verbs.includes('watch'),
-    toItem: isPodList ? parsePodRow : parseRow,
+    toItem: parseRow,
   }));
   const searchRef = useRef<HTMLInputElement>(null);
   useEffect(() => {

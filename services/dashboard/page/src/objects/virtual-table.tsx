@@ -1,6 +1,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { nowMs } from './clock.js';
 import { type Column, cellText, type Row, type SortOrder } from './model/table.js';
+import { RestartsText } from './restarts-text.js';
 
 /** All rows have the same height, so the position of a row can be computed from its index. */
 const rowPixels = 32;
@@ -139,6 +140,8 @@ function GridRow(props: {
               <a href={href} tabIndex={-1}>
                 {text}
               </a>
+            ) : column.name === 'Restarts' && text.endsWith(' ago)') ? (
+              <RestartsText key={text} row={row} listedText={text} nowMs={now} />
             ) : (
               text
             )}

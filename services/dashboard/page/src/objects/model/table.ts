@@ -1,7 +1,5 @@
-import type { Pod } from '@kubelab/api';
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { formatAge } from '@kubelab/api/names';
-import { restartsText } from '@kubelab/api/printing';
 import { listOf, stringOrEmpty } from '@kubelab/world/helpers';
 
 /** A column of the apiserver's Table (meta.k8s.io/v1). */
@@ -25,8 +23,6 @@ export interface Row {
   readonly createdAtMs: number;
   readonly isDeleting: boolean;
   readonly cells: readonly Cell[];
-  /** The whole object of a pod that has restarted. Its Restarts cell contains an age. */
-  readonly restartedPod?: Pod;
 }
 
 /**
@@ -82,13 +78,6 @@ export function parseRow({ cells, object }: RawRow): Row {
   };
 }
 
-/** Parses the row of a pod, which must include the whole object. */
-export function parsePodRow(rawRow: RawRow): Row {
-  const pod = rawRow.object as Pod;
-  const row = parseRow(rawRow);
-  return restartsText(pod, 0) === '0' ? row : { ...row, restartedPod: pod };
-}
-
 export function keyOf(namespace: string, name: string): string {
   return namespace === '' ? name : `${namespace}/${name}`;
 }
@@ -99,12 +88,11 @@ function parseCell(value: unknown): Cell {
 }
 
 /**
- * Returns the current text of a cell. Ages are computed from `nowMs`, because the server's values go stale.
+ * Returns the current text of a cell. The Age column is computed from `nowMs`, because the server's value
+ * goes stale.
  */
 export function cellText(row: Row, column: Column, columnIndex: number, nowMs: number): string {
   if (column.name === 'Age' && !Number.isNaN(row.createdAtMs)) return formatAge(nowMs - row.createdAtMs);
-  if (column.name === 'Restarts' && row.restartedPod !== undefined)
-    return restartsText(row.restartedPod, nowMs);
   const cell = row.cells[columnIndex];
   return cell === null || cell === undefined ? '' : String(cell);
 }

@@ -90,6 +90,8 @@ t.test('an election or outage is listed once, with the time and words of its inc
   history.add(0, name, follower);
   history.add(60_100, name, { ...follower, role: 'candidate', term: 4, vote: name });
   history.add(60_300, name, { ...follower, role: 'leader', term: 4, vote: name });
+  history.add(0, 'etcd-raft-2', follower);
+  history.add(60_300, 'etcd-raft-2', { ...follower, term: 4, vote: name });
   history.add(65_000, name, undefined);
   const line = { name, incident: { id: 7, title: '' } };
   const entries = raftEntriesOf(history.events, [
@@ -102,6 +104,7 @@ t.test('an election or outage is listed once, with the time and words of its inc
     [
       [65_000, 'is not responding', 65_000, undefined],
       [60_150, 'is the new leader in term 4', 60_300, 7],
+      [60_150, 'votes for etcd-raft-1 in term 4', 60_300, undefined],
       [60_100, 'candidate in term 4', 60_100, undefined],
       [-9_000, 'is down', undefined, 7],
     ],

@@ -1,3 +1,4 @@
+import { useRef } from 'preact/hooks';
 import { ageText } from '../model/format.js';
 import { apiHealth } from '../objects/api-health.js';
 import { nowMs } from '../objects/clock.js';
@@ -12,6 +13,9 @@ import { verdict } from './verdict.js';
 
 /** Component states older than this count as stale. The server normally sends them every second. */
 const staleAfterMs = 10_000;
+
+/** An ordinary election is over before a banner moves the view. */
+const bannerDelayMs = 2_000;
 
 const Remedies = lazyComponent(async () => (await import('./quorum-remedies.js')).QuorumRemedies);
 
@@ -39,7 +43,10 @@ export function ClusterBanner() {
 function VerdictBanner() {
   const { health = 'ready', text = '', incident } = verdict.value ?? {};
   const isServing = health === 'ready' || health === 'degraded';
-  if (isServing && incident === undefined) return <ObjectsBanner />;
+  const failingSinceMs = useRef<number | undefined>(undefined);
+  failingSinceMs.current = isServing ? undefined : (failingSinceMs.current ?? nowMs.value);
+  const isLasting = nowMs.value - (failingSinceMs.current ?? nowMs.value) >= bannerDelayMs;
+  if (!isLasting && incident === undefined) return <ObjectsBanner />;
   // The title is announced, so it must not contain a duration that changes every second.
   const [, state, details] = /^([^:;]*)[:;]? ?(.*)$/.exec(text) ?? [];
   // That the API cannot read from etcd needs no banner of its own.

@@ -28,8 +28,18 @@ export function raftEntriesOf(events: readonly RaftEvent[], activity: readonly A
         .sort((a, b) => lagMs(a) - lagMs(b));
       if (observed !== undefined) unreported.delete(observed);
       const observedAtMs = observed?.atMs;
-      return { atMs, member: name, text, tone: tones[tone], observedAtMs, incidentId: incident.id };
+      return { atMs, member: name, text, tone: tones[tone], change, observedAtMs, incidentId: incident.id };
     });
-  const observedOnly = [...unreported].map((event) => ({ observedAtMs: event.atMs, ...event }));
+  const observedOnly = [...unreported].map((event) => {
+    // A vote that was first seen together with the new leader must not be dated after the election.
+    const election = reported.find(
+      ({ change, atMs, observedAtMs = atMs }) =>
+        change === 'elected' &&
+        event.change === 'campaign' &&
+        atMs < event.atMs &&
+        event.atMs <= observedAtMs,
+    );
+    return { ...event, atMs: election?.atMs ?? event.atMs, observedAtMs: event.atMs };
+  });
   return [...reported, ...observedOnly].sort((a, b) => b.atMs - a.atMs);
 }

@@ -21,8 +21,8 @@ export interface RaftEvent {
   readonly member: string;
   readonly text: string;
   readonly tone: 'leader' | 'candidate' | 'gone' | 'plain';
-  /** Set if incidents report such a change too. */
-  readonly change?: Activity['change'];
+  /** Incidents report these changes too, except a `campaign`, which is a candidacy or a vote. */
+  readonly change?: Activity['change'] | 'campaign';
 }
 
 /** A member's status at one point in time. `status` is undefined if the member was not responding. */
@@ -236,11 +236,17 @@ function describeTransition(
     return { atMs, member, text: 'was promoted to voter', tone: 'plain' };
   if (before.role !== after.role) {
     const tone = after.role === 'leader' ? 'leader' : after.role === 'follower' ? 'plain' : 'candidate';
-    const change = after.role === 'leader' ? 'elected' : undefined;
+    const change = after.role === 'leader' ? 'elected' : after.role === 'candidate' ? 'campaign' : undefined;
     return { atMs, member, text: `${roleText(after.role)} in term ${after.term}`, tone, change };
   }
   if (before.vote !== after.vote && after.vote !== '' && after.vote !== member)
-    return { atMs, member, text: `votes for ${after.vote} in term ${after.term}`, tone: 'plain' };
+    return {
+      atMs,
+      member,
+      text: `votes for ${after.vote} in term ${after.term}`,
+      tone: 'plain',
+      change: 'campaign',
+    };
   return undefined;
 }
 

@@ -1,6 +1,6 @@
 import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import t from 'tap';
-import { raftEntriesOf } from '../page/src/model/raft-entries.js';
+import { raftEntriesOf, withEntryTimes } from '../page/src/model/raft-entries.js';
 import { RaftHistory, termAt } from '../page/src/model/raft-history.js';
 
 const name = 'etcd-raft-1';
@@ -108,5 +108,13 @@ t.test('an election or outage is listed once, with the time and words of its inc
       [60_100, 'candidate in term 4', 60_100, undefined],
       [-9_000, 'is down', undefined, 7],
     ],
+  );
+  const spans = withEntryTimes(
+    history.roleSpans(name, 70_000),
+    entries.filter(({ member }) => member === name),
+  );
+  t.strictSame(
+    spans.map(({ role, fromMs, toMs }) => `${role} ${fromMs}-${toMs}`),
+    ['follower 0-60100', 'candidate 60100-60150', 'leader 60150-65000', 'gone 65000-70000'],
   );
 });

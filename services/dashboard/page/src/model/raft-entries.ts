@@ -1,5 +1,5 @@
 import type { Activity } from '@kubelab/history/incident-activity';
-import type { RaftEvent } from './raft-history.js';
+import type { RaftEvent, RoleSpan } from './raft-history.js';
 
 /** A poll sees a change within this time of the change's time in an incident, also on a busy machine. */
 const pollLagMsMax = 10_000;
@@ -42,4 +42,16 @@ export function raftEntriesOf(events: readonly RaftEvent[], activity: readonly A
     return { ...event, atMs: election?.atMs ?? event.atMs, observedAtMs: event.atMs };
   });
   return [...reported, ...observedOnly].sort((a, b) => b.atMs - a.atMs);
+}
+
+/** Moves the boundaries between a member's successive roles from the polls' times to those of `entries`. */
+export function withEntryTimes(spans: readonly RoleSpan[], entries: readonly RaftEntry[]): RoleSpan[] {
+  const entryTimesMs = new Map(entries.map(({ observedAtMs, atMs }) => [observedAtMs, atMs]));
+  const timeOf = (polledAtMs: number) => entryTimesMs.get(polledAtMs) ?? polledAtMs;
+  let earliestMs = spans[0]?.fromMs ?? 0;
+  return spans.map((span) => {
+    const fromMs = Math.max(earliestMs, timeOf(span.fromMs));
+    earliestMs = Math.max(fromMs, timeOf(span.toMs));
+    return { ...span, fromMs, toMs: earliestMs };
+  });
 }

@@ -3,7 +3,7 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { ageText, clockText, durationText } from '../../model/format.js';
 import { addUnreportedMembers, quorumAmong, quorumText } from '../../model/quorum.js';
-import { raftEntriesOf } from '../../model/raft-entries.js';
+import { type RaftEntry, raftEntriesOf } from '../../model/raft-entries.js';
 import {
   type Ballot,
   badDataNotes,
@@ -55,6 +55,7 @@ export function RaftPanel({ history, nowMs, title, atMs, incidents, states = [] 
   const isLive = (atMs ?? selectedTime.value) === undefined;
   const configuredMembers = isLive ? states : [];
   const snapshots = addUnreportedMembers(history.membersAt(momentMs), configuredMembers);
+  const entries = raftEntriesOf(history.events, activityOf(incidents?.incidents ?? []));
   return (
     <div class="raft">
       {title === undefined ? null : (
@@ -63,6 +64,7 @@ export function RaftPanel({ history, nowMs, title, atMs, incidents, states = [] 
       {atMs === undefined ? (
         <RaftTimeline
           history={history}
+          entries={entries}
           fromMs={timeRange?.fromMs ?? endMs}
           endMs={endMs}
           selectedTime={selectedTime}
@@ -86,8 +88,8 @@ export function RaftPanel({ history, nowMs, title, atMs, incidents, states = [] 
       <div class="raft-activity">
         <RaftArrows snapshots={snapshots} isLive={isLive} />
         <EventList
-          history={history}
-          incidents={incidents}
+          entries={entries}
+          error={incidents?.error ?? ''}
           momentMs={momentMs}
           selectTime={atMs === undefined ? (ms) => (selectedTime.value = ms) : undefined}
         />
@@ -235,14 +237,13 @@ function Fact({ label, value }: { readonly label: string; readonly value: string
 }
 
 function EventList(props: {
-  readonly incidents: RecentIncidents | undefined;
-  readonly history: RaftHistory;
+  readonly entries: readonly RaftEntry[];
+  /** Why the incidents could not be loaded, or ''. */
+  readonly error: string;
   readonly momentMs: number;
   readonly selectTime: ((ms: number) => void) | undefined;
 }) {
-  const { history, momentMs, selectTime } = props;
-  const { incidents = [], error = '' } = props.incidents ?? {};
-  const entries = raftEntriesOf(history.events, activityOf(incidents));
+  const { entries, error, momentMs, selectTime } = props;
   return (
     <section class="card raft-events" aria-label="What happened">
       <div class="card-head">

@@ -1,4 +1,5 @@
 import { clockText } from '../../model/format.js';
+import { type RaftEntry, withEntryTimes } from '../../model/raft-entries.js';
 import { type RaftHistory, roleText } from '../../model/raft-history.js';
 import { computeTicks } from '../../model/trace-axis.js';
 import { shortName } from './short-name.js';
@@ -20,14 +21,20 @@ export interface SelectedTime {
 /** Shows the Raft role of each etcd member over time, with a slider. */
 export function RaftTimeline(props: {
   readonly history: RaftHistory;
+  readonly entries: readonly RaftEntry[];
   readonly fromMs: number;
   readonly endMs: number;
   readonly selectedTime: SelectedTime;
 }) {
-  const { history, fromMs, endMs, selectedTime } = props;
+  const { history, entries, fromMs, endMs, selectedTime } = props;
   const durationMs = Math.max(1, endMs - fromMs);
   const cursorTimeMs = selectedTime.value ?? endMs;
   const timeToPercent = (ms: number) => `${(100 * (ms - fromMs)) / durationMs}%`;
+  const spansOf = (name: string) =>
+    withEntryTimes(
+      history.roleSpans(name, endMs),
+      entries.filter(({ member }) => member === name),
+    );
   const stepToChange = (direction: 1 | -1) => {
     selectedTime.value = history.adjacentChangeMs(cursorTimeMs, direction) ?? cursorTimeMs;
   };
@@ -46,9 +53,9 @@ export function RaftTimeline(props: {
           <div class="time-band" key={name}>
             <span class="time-name">{shortName(name)}</span>
             <div class="time-track">
-              {history.roleSpans(name, endMs).map((span) => (
+              {spansOf(name).map((span, index) => (
                 <span
-                  key={span.fromMs}
+                  key={index}
                   class={`time-span time-${span.role}`}
                   title={`${roleText(span.role)}${span.term === 0 ? '' : `, term ${span.term}`}`}
                   style={{

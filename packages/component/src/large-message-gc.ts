@@ -13,18 +13,16 @@ const relayMethods: ReadonlySet<string> = new Set([exec.name, attach.name, portF
  * of dead buffers accumulate. Those buffers would grow glibc's heap, which fragmentation then keeps from
  * shrinking.
  *
- * The messages of exec, attach and port-forward go to `recordRelayedBytes` instead. They leave garbage in both
- * directions. They also wait in a stream's window, where such frequent collections would promote them to the
- * old generation.
+ * The messages of exec, attach and port-forward also count when they are sent, because their data has just
+ * been read into buffers of its own.
  */
 export function createGcTrigger(
   collectGarbage: () => void,
-  recordRelayedBytes: (bytes: number) => void,
 ): (message: Pick<MessageRecord, 'direction' | 'bytes' | 'method'>) => void {
   let garbageBytes = 0;
   return ({ direction, bytes, method }) => {
-    if (relayMethods.has(method)) return recordRelayedBytes(bytes);
-    if (direction === 'receive' && bytes >= tlsRecordBytes) garbageBytes += bytes;
+    if (bytes >= tlsRecordBytes && (direction === 'receive' || relayMethods.has(method)))
+      garbageBytes += bytes;
     if (garbageBytes < garbageBytesMax) return;
     garbageBytes = 0;
     collectGarbage();

@@ -21,7 +21,7 @@ import {
   type KubernetesVersion,
   type World,
 } from '@kubelab/world';
-import { collectGarbage, recordProcessedBytes } from '@kubelab/world/garbage-collector';
+import { collectGarbage } from '@kubelab/world/garbage-collector';
 import { addressAttemptTimeoutMs, messageOf } from '@kubelab/world/helpers';
 import { behaviourFlags, readBehaviour } from './behaviour-flags.js';
 import { createBriefLog } from './brief-log.js';
@@ -238,7 +238,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   });
   registerProcessMetrics(telemetry.metrics);
   if (!world.isShortLived) collectGarbageWhenIdle(world, telemetry);
-  telemetry.messages.follow(createGcTrigger(() => collectGarbage('minor'), recordProcessedBytes));
+  telemetry.messages.follow(createGcTrigger(() => collectGarbage('minor')));
   const exporter = startSpanExporter(world, telemetry);
   // `links` holds the network faults that are injected on this component's connections.
   const links = createLinks();

@@ -5,12 +5,9 @@ import { createGcTrigger } from '../src/large-message-gc.js';
 
 t.test('each MiB of large received messages triggers a garbage collection', async (t) => {
   let collectionCount = 0;
-  const onMessage = createGcTrigger(
-    () => {
-      collectionCount += 1;
-    },
-    () => t.fail('not relayed'),
-  );
+  const onMessage = createGcTrigger(() => {
+    collectionCount += 1;
+  });
   for (let n = 0; n < 1_000; n += 1) {
     onMessage({ method: 'store.txn', direction: 'receive', bytes: 3_000 });
     onMessage({ method: 'store.txn', direction: 'send', bytes: 100_000 });
@@ -19,17 +16,8 @@ t.test('each MiB of large received messages triggers a garbage collection', asyn
   t.equal(collectionCount, 0);
   for (let n = 0; n < 32; n += 1) onMessage({ method: 'store.txn', direction: 'receive', bytes: 2 ** 17 });
   t.equal(collectionCount, 4);
-});
-
-t.test('the bytes of exec and port-forward are counted separately, in both directions', async (t) => {
-  const relayedBytes: number[] = [];
-  const onMessage = createGcTrigger(
-    () => t.fail('collected'),
-    (bytes) => void relayedBytes.push(bytes),
-  );
-  onMessage({ method: 'kubelet.exec', direction: 'receive', bytes: 2 ** 21 });
-  onMessage({ method: 'kubelet.portForward', direction: 'send', bytes: 7 });
-  t.strictSame(relayedBytes, [2 ** 21, 7]);
+  onMessage({ method: 'kubelet.exec', direction: 'send', bytes: 2 ** 20 });
+  t.equal(collectionCount, 5, 'relayed data also counts when it is sent');
 });
 
 t.test('collectGarbage frees unreachable objects, and does not leave gc() exposed', async (t) => {

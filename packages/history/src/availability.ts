@@ -152,7 +152,7 @@ export interface ServiceImpact {
 
 /** Numbers of API requests from clients, such as kubectl and pods. Those of components are not included. */
 export interface ApiErrors {
-  /** The response was a server error or 429, or the connection reached no apiserver. */
+  /** The response was a server error, 429 or an API fault's 409, or the connection reached no apiserver. */
   readonly failed: number;
   /** The client stopped waiting. An abandoned write may still have been stored. */
   readonly abandoned: number;

@@ -46,8 +46,11 @@ export interface IncidentSummary {
   readonly isStale?: true | undefined;
   /** The components that are still down. */
   readonly down: readonly string[];
-  /** The periods in which its components were down or did not respond. */
-  readonly downtimes: readonly (OutageInterval & { readonly component: string })[];
+  /** The periods in which its components were down, did not respond, or were throttled by a CPU limit. */
+  readonly downtimes: readonly (OutageInterval & {
+    readonly component: string;
+    readonly isThrottled?: true;
+  })[];
   /** The periods in which its injected faults were active. Absent if it has none. */
   readonly faultPeriods?: readonly Interval[] | undefined;
   /** When everything was repaired. Absent while something is open, or if the time is unknown. */

@@ -123,8 +123,13 @@ t.test('a Service that fails because of a fault degrades the cluster', async (t)
   );
 });
 
-t.test('slow requests degrade the cluster', async (t) => {
-  t.has(healthWith(incidentWith({ noWrites: [ago(20, 18)], slow: [ago(18)] })), {
+t.test('slow requests and a CPU limit degrade the cluster', async (t) => {
+  const downtimes = [{ component: 'load-balancer-0', isThrottled: true, ...ago(5) }] as const;
+  t.match(
+    healthWith(incidentWith({}, { downtimes })).text,
+    'is degraded: a CPU limit throttles load-balancer-0',
+  );
+  t.has(healthWith(incidentWith({ noWrites: [ago(12, 9), ago(5, 4.5)], slow: [ago(9, 5), ago(4.5)] })), {
     health: 'degraded',
     text: 'is degraded: API requests were stalled or slow for 10.0 s of the last 10 s (incident 6)',
   });

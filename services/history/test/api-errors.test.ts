@@ -214,3 +214,31 @@ t.test(
     );
   },
 );
+
+t.test('conflicts count as failures only during a fault on requests', async (t) => {
+  const conflicts = [[5, response('409')] as const];
+  t.strictSame((await effectsOf(fault([]), conflicts))[0]?.apiErrors, { failed: 1, abandoned: 0 });
+  t.equal(
+    (await effectsOf([...fault(['etcd-raft-0']), ...apiStall(0, 1)], conflicts))[0]?.apiErrors,
+    undefined,
+  );
+});
+
+t.test('a report does not imply success for traffic that it cannot measure', async (t) => {
+  t.equal(incidentReports(fault(['dns-0']))[0]?.effect.impact[0], 'The impact on DNS queries is unknown.');
+  const connections = Array.from({ length: 60 }, (_, second) => ({
+    fromMs: atSecond(second),
+    toMs: atSecond(second + 0.9),
+    succeeded: 2,
+    failed: 0,
+  }));
+  const waits = [10, 14, 18].map((second) =>
+    createStep(second, 'kube-proxy-1', 'machine.overloaded', {
+      untilMs: atSecond(second + 2),
+      cpuLimit: 0.01,
+    }),
+  );
+  const endpoints = [{ timeMs: atSecond(0), ready: 2 }];
+  const [report] = incidentReports(waits, [{ service: 'default/web', endpoints, connections }]);
+  t.match(report?.effect.impact.join(' '), /Service web: .*the impact on clients is unknown/);
+});

@@ -45,11 +45,11 @@ export function findClientTroubles(
     .filter((incident) => !isOverloadEpisode(incident));
   const apiTroubles = open.flatMap(
     (incident) =>
-      stallOf(incident, servers, freshness) ?? slownessOf(incident, freshness) ?? errorsOf(incident) ?? [],
+      slownessOf(incident, freshness) ?? stallOf(incident, servers, freshness) ?? errorsOf(incident) ?? [],
   );
   return [
     ...apiTroubles.slice(-1),
-    ...open.flatMap((incident) => serviceTroubleOf(incident, freshness) ?? []),
+    ...open.flatMap((incident) => serviceTroubleOf(incident, freshness) ?? throttlingOf(incident) ?? []),
   ];
 }
 
@@ -106,9 +106,23 @@ function slownessOf({ id, effect }: IncidentSummary, { asOfMs }: Freshness): Cli
   const { noWrites, slow = [] } = effect;
   const totalMs = notableStallMs([...noWrites, ...slow], asOfMs);
   // The apiservers may need a moment to catch up after an election.
-  if (totalMs < stalledMsMin.single) return undefined;
+  if (notableStallMs(slow, asOfMs) < stalledMsMin.single) return undefined;
   const text = `API requests were stalled or slow for ${shareOfWindowText(totalMs)}`;
   return { incident: id, text, stalledServers: [], isTotal: false };
+}
+
+/** A throttled component responds between its waits, so it is often ready. */
+function throttlingOf({ id, downtimes }: IncidentSummary): ClientTrouble | undefined {
+  const names = downtimes.flatMap(({ component, isThrottled, toMs }) =>
+    isThrottled && toMs === undefined ? component : [],
+  );
+  if (names.length === 0) return undefined;
+  return {
+    incident: id,
+    text: `a CPU limit throttles ${names.join(', ')}`,
+    stalledServers: [],
+    isTotal: false,
+  };
 }
 
 function serviceTroubleOf(incident: IncidentSummary, { asOfMs }: Freshness): ClientTrouble | undefined {

@@ -40,7 +40,7 @@ export interface MeasuredService extends ServiceAvailability, BackendHealth {
   readonly unprobed: readonly Span[];
   /**
    * The periods in which a proxy waited long for a CPU. It then forwards queued connections whose clients may
-   * have given up, and counts them as successes.
+   * have given up. It counts them as successes or, for HTTP and TLS, not at all.
    */
   readonly queued: readonly Span[];
 }
@@ -105,7 +105,7 @@ export function measureAvailability(model: ClusterModel): Measurements {
           { state: 'down', method: 'components', spans: health.stopped },
           ...sampleObservations(samplesByPort.list(port), {
             ...health,
-            unobservedSpans: [...unobservedSpans, ...unprobed],
+            unobservedSpans: [...unobservedSpans, ...unprobed, ...queued],
             ...sampleContext,
           }),
         ];

@@ -48,7 +48,7 @@ export async function countApiErrors(
   const parts = ownParts(period, incident, incidents.filter(canAffectApi));
   for (const { fromMs, toMs } of parts) {
     for (const row of await readCounts({ sinceMs: fromMs, untilMs: toMs })) {
-      const type = errorTypeOf(row);
+      const type = errorTypeOf(row, incident);
       if (type !== undefined) errors[type] += row.errors;
     }
   }
@@ -77,14 +77,15 @@ function exposureOf({ effect, faultPeriods = [] }: Summary): Span[] {
 
 async function errorSecondsIn(
   parts: readonly Span[],
-  { downtimes }: Summary,
+  incident: Summary,
   readCounts: ReadCounts,
 ): Promise<Span[]> {
+  const { downtimes } = incident;
   const seconds: Span[] = [];
   for (const { fromMs: sinceMs, toMs: untilMs } of parts) {
     const stepMs = stepMsFor({ sinceMs, untilMs }, 1_000, 1_000);
     for (const row of await readCounts({ sinceMs, untilMs, stepMs })) {
-      if (errorTypeOf(row) === undefined) continue;
+      if (errorTypeOf(row, incident) === undefined) continue;
       // A component that resumes counts the errors of requests whose clients left long ago.
       const backlogs = inSeconds(
         downtimes.filter(({ component }) => [row.from, row.to].includes(component)),
@@ -148,7 +149,10 @@ function ownParts(period: Span, incident: Summary, incidents: readonly Summary[]
   );
 }
 
-function errorTypeOf({ scope, from, to, outcome }: CountRow): keyof ApiErrors | undefined {
+function errorTypeOf(
+  { scope, from, to, outcome }: CountRow,
+  { faultPeriods, effect }: Summary,
+): keyof ApiErrors | undefined {
   // A connection that reaches no apiserver is a failed request. One that is reset later may have been idle.
   if (scope === 'service')
     return isComponentKind(from, 'endpoint') && ['refused', 'timeout'].includes(outcome)
@@ -157,6 +161,7 @@ function errorTypeOf({ scope, from, to, outcome }: CountRow): keyof ApiErrors | 
   const ends = [from, to];
   if (!ends.some(isClient) || !ends.some((name) => isComponentKind(name, 'apiserver'))) return undefined;
   if (outcome === 'unanswered') return 'abandoned';
-  // A broken watch is opened again, and a conflict is a regular response.
+  // A broken watch is opened again. A conflict is a regular response, unless a fault on requests may cause it.
+  if (outcome === '409' && faultPeriods !== undefined && effect.unmeasured.length > 0) return 'failed';
   return outcome === 'broken' || isRejection(outcome) ? undefined : 'failed';
 }

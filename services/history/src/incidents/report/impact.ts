@@ -59,6 +59,7 @@ export function describeImpact(
     ...slownessLines(assessment, nowMs),
     ...serviceLines(assessment, model),
     ...symptomLines(assessment, nowMs),
+    ...dnsFaultLines(assessment),
   ]).map(toSentence);
   const caveats = [
     ...(assessment.graph.omission?.hidesImpact
@@ -134,6 +135,13 @@ function uncountedLines({ graph, totalFailures }: Assessment, model: ClusterMode
   if (traffic.length === 0 || graph.has('cluster.ended')) return [];
   const subject = listText([...new Set(traffic)]);
   return [{ subject, severity: 'down', text: `An unknown number of ${subject} could not be served` }];
+}
+
+/** DNS queries are not measured, and a DNS server that gives wrong responses stays ready. */
+function dnsFaultLines({ graph: { root }, totalFailures }: Assessment): ImpactLine[] {
+  const isDnsFault = root.targets.length > 0 && root.targets.every((name) => isComponentKind(name, 'dns'));
+  if (!is(root, 'fault.injected') || !isDnsFault || root.sendsSignals || totalFailures.length > 0) return [];
+  return [{ subject: 'cluster DNS', severity: 'atRisk', text: 'The impact on DNS queries is unknown' }];
 }
 
 /** Describes the failed components that clients depend on. */

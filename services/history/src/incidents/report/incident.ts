@@ -108,6 +108,7 @@ function downtimesOf({ graph, throttling }: Assessment, { failures }: ClusterMod
   if (throttling !== undefined)
     return throttling.components.map((component) => ({
       component,
+      isThrottled: true,
       ...outageIntervalOf({ ...throttling, isLowerBound: true }),
     }));
   // Without Docker's record, a silence is dated by a ping, which can be over a second late.

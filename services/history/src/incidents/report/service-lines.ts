@@ -12,7 +12,7 @@ import { threatensTraffic } from '../inference/progress.js';
 import type { ServiceImpact } from '../inference/service-impact.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { isAbout } from '../model/events.js';
-import { isComponentKind, nameOf } from '../model/names.js';
+import { carriesTraffic, isComponentKind, nameOf } from '../model/names.js';
 import { mergeSpans, subtractSpans, totalDurationMs } from '../model/spans.js';
 import { lateReportMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, markUnattributed } from './impact-lines.js';
@@ -232,14 +232,16 @@ function riskText(
 
 function isKnownUp(
   { service, ports, isClientServed }: ObservedService,
-  { graph, observed, failedChecks }: Assessment,
+  { graph, observed, failedChecks, throttling }: Assessment,
   nowMs: number,
 ): boolean {
   const isUp = (port: TargetStates) =>
     spansWithState(port, 'up').length > 0 &&
     spansWithState(port, 'not-observed').every((span) => totalDurationMs([span], nowMs) <= sampleGapMs);
-  // A client sees the failures that a failed proxy or node cannot report.
-  const hasBlindSpot = !isClientServed && observed.blindSpots.some(({ hides }) => hides !== 'api');
+  // A client sees the failures that a failed or throttled proxy or node cannot report.
+  const hasBlindSpot =
+    !isClientServed &&
+    (observed.blindSpots.some(({ hides }) => hides !== 'api') || throttling?.components.some(carriesTraffic));
   const isReported = graph.eventsAbout(service).some((event) => isAbout(event, 'app'));
   // A scenario sees failures that are not measured here, such as HTTP errors.
   return !hasBlindSpot && !isReported && failedChecks.length === 0 && ports.every(isUp);

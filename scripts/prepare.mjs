@@ -33,7 +33,7 @@ export function compile() {
 }
 
 const builtStamp = 'node_modules/.kubelab-built';
-const clusterOutputs = ['dist/kubelab.mjs', 'services/dashboard/dist/site/index.html'];
+const clusterOutputs = ['dist/kubelab.cjs', 'dist/kubelab.mjs', 'services/dashboard/dist/site/index.html'];
 /** Some file systems round their times to 2 s. */
 const fileTimeStepMs = 2_000;
 

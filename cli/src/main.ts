@@ -3,11 +3,10 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { createInterface } from 'node:readline';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
 import { collectGarbageWhenIdle } from '@kubelab/component/idle-collection';
-import { createTelemetry } from '@kubelab/telemetry';
+import { assembleTelemetry } from '@kubelab/telemetry';
 import { renderLine, UsageError } from '@kubelab/terminal';
 import { isExportFileVariable, logExportVariables, traceExportVariables } from '@kubelab/topology';
 import { createLinks, release } from '@kubelab/wire';
@@ -25,9 +24,9 @@ import { diskErrorText } from './host/disk-error.js';
 import { OwnerRecords } from './host/owner.adapter.js';
 import { mountPoint, toContainerPath } from './host/shared-directory.js';
 import { handleOutputFailure, keyboardSignals, onInterrupt, withCleanUp } from './host/signals.adapter.js';
+import { loadCommands } from './load-commands.js';
 import { createProgram } from './program.js';
 
-const silentLogOptions = { level: 'silent', destination: { write: () => undefined } } as const;
 const entryFile = fileURLToPath(import.meta.url);
 const root = resolve(dirname(entryFile), '../../..');
 /** npm runs scripts in the project's root directory. INIT_CWD has the user's directory. */
@@ -89,6 +88,7 @@ let stdinLines: AsyncIterator<string> | undefined;
 
 async function readLine(): Promise<string | undefined> {
   // Set `terminal: false`, because otherwise readline would handle Ctrl-C itself.
+  const { createInterface } = await import('node:readline');
   stdinLines ??= createInterface({ input: process.stdin, terminal: false })[Symbol.asyncIterator]();
   const { done, value } = await stdinLines.next();
   return done === true ? undefined : value;
@@ -152,10 +152,9 @@ const host: CommandHost = {
       }),
     ),
   },
-  createWireContext: (name, logPath) => {
+  createWireContext: (name, createLogger) => {
     const identity = { component: 'cli', instance: name, world, keepsJournal: name === 'supervisor' };
-    const logOptions = logPath === undefined ? silentLogOptions : { logPath };
-    const telemetry = createTelemetry({ ...identity, ...logOptions });
+    const telemetry = assembleTelemetry(identity, createLogger);
     if (name === 'supervisor' && process.env.KUBELAB_SHORT_LIVED === undefined)
       collectGarbageWhenIdle(world, telemetry);
     return { world, telemetry, links: createLinks() };
@@ -179,7 +178,12 @@ async function main(): Promise<void> {
   try {
     // Exits explicitly, because a cluster started in the background is a child process that would keep the
     // CLI process alive.
-    const code = await createProgram(host, (exitCode) => process.exit(exitCode)).run(process.argv.slice(2));
+    const args = process.argv.slice(2);
+    const code = await createProgram(
+      host,
+      (exitCode) => process.exit(exitCode),
+      await loadCommands(args),
+    ).run(args);
     // Writes to a pipe are asynchronous. Without this, long output would be truncated.
     await new Promise<void>((flushed) => void process.stdout.write('', () => flushed()));
     process.exit(code === 0 && hasLostOutput ? 1 : code);

@@ -10,16 +10,22 @@ import {
 } from './cluster/data-directory.js';
 import { requireCurrentComposeFile } from './cluster/release-check.js';
 import { addHelpCommand } from './commands/help.js';
-import { commandGroups, hiddenCommands } from './commands/index.js';
+import type * as allCommands from './commands/index.js';
 import { pointToHelp, withPlainHelp } from './flags/help.js';
 import { refuseTestsInContainer } from './flags/not-in-container.js';
 import type { CommandHost } from './host/command-host.js';
 
+export type Commands = Pick<typeof allCommands, 'commandGroups' | 'hiddenCommands'>;
+
 /**
- * Creates the `kubelab` commander program with all its subcommands. run() returns the exit code. The code of
+ * Creates the `kubelab` commander program with these subcommands. run() returns the exit code. The code of
  * a command is loaded when it runs, which halves the time of short commands such as `status`.
  */
-export function createProgram(baseHost: CommandHost, exit: (code: number) => void) {
+export function createProgram(
+  baseHost: CommandHost,
+  exit: (code: number) => void,
+  { commandGroups, hiddenCommands }: Commands,
+) {
   const program = withPlainHelp(new Command('kubelab'))
     .description(
       'Runs a Kubernetes cluster on this machine, shows what its components do, and injects faults on demand.',

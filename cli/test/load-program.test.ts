@@ -66,13 +66,33 @@ t.test('a running program loads its other files after a new build has deleted th
   mkdirSync(join(folder, 'program'));
   writeFileSync(join(folder, 'load-program.cjs'), readFileSync(loaderPath));
   const mainSource = `exports.name = 'main';
-require('node:fs').rmSync(__dirname, { recursive: true });
-console.log(require('./later.cjs').text, require('./later.cjs') === require('./later.cjs'));`;
+setTimeout(() => {
+  require('node:fs').rmSync(__dirname, { recursive: true });
+  console.log(require('./later.cjs').text, require('./later.cjs') === require('./later.cjs'));
+}, 1_000);`;
   writeFileSync(join(folder, 'program/main.cjs'), mainSource);
   writeFileSync(join(folder, 'program/later.cjs'), "exports.text = 'after ' + require('./main.cjs').name;");
   const script = `require('${folder}/load-program.cjs'); require('${folder}/program/main.cjs');`;
   const { stdout, stderr } = spawnSync(process.execPath, ['-e', script], { encoding: 'utf8' });
   t.strictSame([stdout, stderr], ['after main true\n', '']);
+});
+
+t.test("each command's first successful run adds its functions to the cache", async (t) => {
+  const folder = t.testdir({
+    'load-program.cjs': readFileSync(loaderPath),
+    'start.cjs': "require('./load-program.cjs'); require('./main.cjs');",
+    'main.cjs': `const commands = { status() { return 0; }, why() { return [0].at(0); } };
+process.exitCode = commands[process.argv[2]]() + Number(process.argv[3]);`,
+  });
+  const cacheBytesAfter = (command: string, exitCode = '0') => {
+    spawnSync(process.execPath, [join(folder, 'start.cjs'), command, exitCode]);
+    return readFileSync(join(folder, 'main.cjs.cache')).length;
+  };
+  const first = cacheBytesAfter('status');
+  t.equal(cacheBytesAfter('why', '1'), first);
+  const second = cacheBytesAfter('why');
+  t.ok(second > first + '"why",'.length);
+  t.equal(cacheBytesAfter('status'), second);
 });
 
 t.test('files of other packages are loaded as usual', async (t) => {

@@ -25,7 +25,7 @@ function createCheckout(t: Test) {
   for (const path of ['dist/kubelab.mjs', 'services/dashboard/dist/site/index.html']) write(path);
   write('package-lock.json', '{ "packages": { "": {} } }');
   write('scripts/build/cluster.mjs', "console.log('bundled');");
-  write('cli/bin/kubelab.mjs', "console.log('node', process.env.KUBELAB_DEFAULT_DATA ?? '');");
+  write('dist/kubelab.cjs', "console.log('node', process.env.KUBELAB_DEFAULT_DATA ?? '');");
   for (const program of ['npm', 'sync']) write(`bin/${program}`, '#!/bin/sh');
   write(
     'bin/node',

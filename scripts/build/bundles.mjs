@@ -164,7 +164,8 @@ async function build(name) {
     platform: 'node',
     external: ['lmdb'], // Native code, which finds its files relative to its own path.
     resolve: { alias: { bufferutil: join(root, 'packages/world/src/websocket-mask.ts') } },
-    checks: { bundlerTimings: false }, // Timing warnings only show a busy machine.
+    // Timing warnings only show a busy machine. A module that one program loads lazily may be static in another.
+    checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
     experimental: { attachDebugInfo: 'none' }, // A comment for each module would stay in memory.
     tsconfig: false,
     transform: { typescript, target: 'es2023' },
@@ -199,6 +200,11 @@ async function build(name) {
     );
     if (isCommonJs && file.isEntry)
       writeFileSync(join(outputFolder, `${file.name}.mjs`), wrapperModuleSource(file));
+    if (file.isEntry && file.name === 'kubelab')
+      writeFileSync(
+        join(outputFolder, 'kubelab.cjs'),
+        `require('./${loaderFile}');\nrequire('./${file.fileName}');\n`,
+      );
   }
   recordInputs(modulesFile(name), moduleIds);
 }

@@ -71,7 +71,7 @@ const {
   writeFileSync,
 } = require('node:fs');
 const { createRequire } = require('node:module');
-const { dirname, join, sep } = require('node:path');
+const { dirname, sep } = require('node:path');
 const { pathToFileURL } = require('node:url');
 const { Script, constants } = require('node:vm');
 const { crc32 } = require('node:zlib');
@@ -87,32 +87,44 @@ const saveCacheAfterMs = 10_000;
  * V8 checks only the length of compiled code. Damaged code, for example after a power failure, or code for
  * another CPU architecture would crash each process that loads it.
  */
-const checksumOf = (code) => crc32(code, crc32(`${process.version} ${process.arch}`));
-/** The code is followed by its checksum, and by a byte that is 1 if it is provisional. */
-const trailerBytes = 5;
+const checksumSeed = crc32(`${process.version} ${process.arch}`);
+const checksumOf = (code) => crc32(code, checksumSeed);
+/** The code is followed by its notes as JSON, their length, and the checksum of all that. */
+const trailerBytes = 6;
+
+/**
+ * A cache has only the functions that have run, and each command of the CLI runs others. So the cache notes
+ * the commands that have added theirs. Components have only flags.
+ */
+const command = process.argv.slice(2).find((argument) => /^[a-z]{1,16}$/.test(argument));
+const commandsMax = 100;
 
 function readCodeCache(path) {
   try {
     const contents = readFileSync(path);
-    const codeEnd = contents.length - trailerBytes;
-    const code = contents.subarray(0, codeEnd);
-    return contents.readUInt32LE(codeEnd) === checksumOf(code)
-      ? { code, provisional: contents.at(-1) === 1 }
-      : undefined;
+    if (contents.readUInt32LE(contents.length - 4) !== checksumOf(contents.subarray(0, -4))) return undefined;
+    const notesEnd = contents.length - trailerBytes;
+    const codeEnd = notesEnd - contents.readUInt16LE(notesEnd);
+    return {
+      code: contents.subarray(0, codeEnd),
+      ...JSON.parse(contents.toString('latin1', codeEnd, notesEnd)),
+    };
   } catch {
     return undefined; // The cache file is missing, empty, or owned by another user.
   }
 }
 
 /** Several processes may write the same file, so it is replaced as a whole. */
-function saveCodeCache(script, path, { provisional }) {
+function saveCodeCache(script, path, notes) {
   const tempPath = `${path}.${process.pid}`;
   try {
     accessSync(dirname(path), modes.W_OK);
     const code = withDefaultFlags(() => script.createCachedData());
-    const trailer = Buffer.alloc(trailerBytes, provisional ? 1 : 0);
-    trailer.writeUInt32LE(checksumOf(code));
-    writeFileSync(tempPath, Buffer.concat([code, trailer]), { mode: 0o644 });
+    const text = Buffer.from(JSON.stringify(notes));
+    const contents = Buffer.concat([code, text, Buffer.alloc(trailerBytes)]);
+    contents.writeUInt16LE(text.length, contents.length - trailerBytes);
+    contents.writeUInt32LE(checksumOf(contents.subarray(0, -4)), contents.length - 4);
+    writeFileSync(tempPath, contents, { mode: 0o644 });
     renameSync(tempPath, path);
   } catch {
     // The folder cannot be written, for example in a container. Later starts compile again.
@@ -120,11 +132,13 @@ function saveCodeCache(script, path, { provisional }) {
   }
 }
 
-/** Functions that save the code cache of files that have none yet. */
+/** Functions that save the code cache of files that have none yet, or none for this command. */
 const exitCallbacks = new Set();
-process.once('exit', () => {
-  for (const saveCache of exitCallbacks) saveCache();
+process.once('exit', (exitCode) => {
+  for (const saveCache of exitCallbacks) saveCache(exitCode);
 });
+
+const distUrl = pathToFileURL(__dirname).href;
 
 /** `text` is the content of the file at `path`. */
 function compileWithCache(path, text) {
@@ -132,28 +146,36 @@ function compileWithCache(path, text) {
   const codeCache = readCodeCache(cachePath);
   const source = `(function (exports, require, module, __filename, __dirname) { ${text}\n})`;
   const options = {
-    filename: pathToFileURL(path).href,
+    filename: distUrl + path.slice(__dirname.length).replaceAll(sep, '/'),
     cachedData: codeCache?.code,
     importModuleDynamically: constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   };
   const script = withDefaultFlags(() => new Script(source, options));
   const isMissing = codeCache === undefined || script.cachedDataRejected === true;
-  const saveProvisional = () => saveCodeCache(script, cachePath, { provisional: true });
-  if (isMissing) exitCallbacks.add(saveProvisional);
-  if (isMissing || codeCache.provisional)
-    setTimeout(() => {
-      exitCallbacks.delete(saveProvisional);
-      saveCodeCache(script, cachePath, { provisional: false });
-    }, saveCacheAfterMs).unref();
+  const { provisional, commands } = isMissing ? { provisional: true, commands: [] } : codeCache;
+  const saveAtExit = (exitCode) => {
+    const isNewCommand = exitCode === 0 && command !== undefined && !commands.includes(command);
+    if (isNewCommand && commands.length < commandsMax)
+      saveCodeCache(script, cachePath, { provisional, commands: [...commands, command] });
+    else if (isMissing) saveCodeCache(script, cachePath, { provisional, commands });
+  };
+  exitCallbacks.add(saveAtExit);
+  // A running program's garbage collections remove functions, so it must not save later.
+  setTimeout(() => {
+    exitCallbacks.delete(saveAtExit);
+    if (provisional) saveCodeCache(script, cachePath, { provisional: false, commands: [] });
+  }, saveCacheAfterMs).unref();
   return script;
 }
 
 /**
  * The files of this program, by path: a `module` once it is loaded, and until then a `descriptor`. A new
- * build deletes the files of a program that still runs, so all are opened at its start, if the limit of open
- * files allows it.
+ * build deletes the files of a program that still runs, so all are opened soon after its start, if the limit of
+ * open files allows it.
  */
 const programParts = new Map();
+/** Most commands have exited by then. */
+const openPartsAfterMs = 1_000;
 /** A program keeps at least this many descriptors for its own work. */
 const spareDescriptorsMin = 512;
 
@@ -166,27 +188,40 @@ function canKeepOpen(fileCount) {
   }
 }
 
-function loadPart(module, path, pathOrDescriptor) {
-  programParts.set(path, { module });
-  const text = readFileSync(pathOrDescriptor, 'latin1'); // The build escapes all other characters.
-  const moduleWrapper = compileWithCache(path, text).runInThisContext();
-  const defaultRequire = createRequire(path);
+function openParts(folder) {
+  try {
+    const paths = readdirSync(folder)
+      .filter((name) => name.endsWith('.cjs'))
+      .map((name) => folder + sep + name)
+      .filter((path) => !programParts.has(path));
+    if (canKeepOpen(paths.length))
+      for (const path of paths) programParts.set(path, { descriptor: openSync(path, 'r') });
+  } catch (error) {
+    // A build has just begun. If the program needs a deleted file, that error names it.
+    if (error.code !== 'ENOENT') throw error;
+  }
+}
+
+/** All parts of a program are in one folder, so they share their `require`. */
+function createPartRequire(mainPath) {
+  const defaultRequire = createRequire(mainPath);
+  const folder = dirname(mainPath);
   const requirePart = (name) => {
-    const partPath = join(dirname(path), name);
-    const part = name.startsWith('./') ? programParts.get(partPath) : undefined;
-    if (part === undefined) return defaultRequire(name);
-    if (part.module === undefined) loadPart({ exports: {} }, partPath, part.descriptor ?? partPath);
-    return programParts.get(partPath).module.exports;
+    if (!name.startsWith('./')) return defaultRequire(name);
+    const path = folder + sep + name.slice(2);
+    if (programParts.get(path)?.module === undefined) loadPart({ exports: {} }, path, requirePart);
+    return programParts.get(path).module.exports;
   };
-  if (pathOrDescriptor !== path) closeSync(pathOrDescriptor);
-  moduleWrapper.call(
-    module.exports,
-    module.exports,
-    Object.assign(requirePart, defaultRequire),
-    module,
-    path,
-    dirname(path),
-  );
+  return Object.assign(requirePart, defaultRequire);
+}
+
+function loadPart(module, path, requirePart) {
+  const descriptor = programParts.get(path)?.descriptor;
+  const text = readFileSync(descriptor ?? path, 'latin1'); // The build escapes all other characters.
+  if (descriptor !== undefined) closeSync(descriptor);
+  programParts.set(path, { module });
+  const moduleWrapper = compileWithCache(path, text).runInThisContext();
+  moduleWrapper.call(module.exports, module.exports, requirePart, module, path, dirname(path));
 }
 
 const defaultLoader = require.extensions['.js'];
@@ -195,11 +230,6 @@ require.extensions['.cjs'] = (module, path) => {
   // Files outside dist use the default loader: they may contain non-Latin-1 text, and no cache should be
   // written into their folders.
   if (!path.startsWith(__dirname + sep)) return defaultLoader(module, path);
-  const siblingPaths = readdirSync(dirname(path))
-    .map((name) => join(dirname(path), name))
-    .filter((siblingPath) => siblingPath.endsWith('.cjs') && siblingPath !== path);
-  const keepsOpen = canKeepOpen(siblingPaths.length);
-  for (const siblingPath of siblingPaths)
-    programParts.set(siblingPath, { descriptor: keepsOpen ? openSync(siblingPath, 'r') : undefined });
-  loadPart(module, path, path);
+  setTimeout(() => openParts(dirname(path)), openPartsAfterMs).unref();
+  loadPart(module, path, createPartRequire(path));
 };

@@ -9,6 +9,7 @@ import { collectLicenses, licensesFile } from './licenses.mjs';
 
 function isUpToDate(bundle) {
   const hasOutputs = programsIn(bundle).every((name) => existsSync(join(outputFolder, `${name}.mjs`)));
+  if (bundle === 'kubelab' && !existsSync(join(outputFolder, 'kubelab.cjs'))) return false;
   return hasOutputs && inputsAreUnchanged(modulesFile(bundle));
 }
 

@@ -219,6 +219,27 @@ t.test('elections and the last messages of a component can still be traced after
   t.match(await sh('kubelab trace --from apiserver --kind "watch pods"'), / watch pods MODIFIED {2}Pod\//);
 });
 
+t.test('a limit prints the end of the whole trace, without reading the routine messages', async (t) => {
+  const own = await startSimulation();
+  const run = async (line: string) => (await runShell(own, line)).output;
+  const messagesIn = (output: string) => output.split('\n').filter((line) => / > /.test(line));
+  for (const [command, waitMs] of [
+    ['kubectl create deployment web --image=nginx --replicas=3', 500],
+    ['true', 30_000],
+    ['kubelab kill leader', 3_000],
+    ['kubelab stop apiserver-0', 12_000],
+  ] as const) {
+    await run(command);
+    await advanceTime(own, waitMs);
+    const output = await run('kubelab trace --limit 60');
+    const limited = messagesIn(output);
+    const whole = messagesIn(await run('kubelab trace'));
+    const end = whole.lastIndexOf(limited.at(-1) ?? '') + 1;
+    t.strictSame(limited, whole.slice(end - 60, end), command);
+    t.match(output, 'are hidden; --all shows them');
+  }
+});
+
 t.test('restarting apiservers without etcd does not reset the age of the last known state', async (t) => {
   await sh('kubelab stop etcd-raft apiserver; kubelab start apiserver; sleep 6');
   const { lastKnown } = JSON.parse(await sh('kubelab why deployment/web -o json 2>/dev/null'));

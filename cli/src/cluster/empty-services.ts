@@ -1,6 +1,7 @@
 import { type EndpointSlice, endpointSliceKind, type Service } from '@kubelab/api';
 import { type CallContext, type Client, keyOf } from '@kubelab/client';
-import { countReadyEndpoints, kubectlArgsOf } from '@kubelab/diagnosis';
+import { countReadyEndpoints, kubectlArgsOf, serviceKeyOf } from '@kubelab/diagnosis';
+import { groupBy } from '@kubelab/world/helpers';
 
 const linesMax = 10;
 
@@ -11,10 +12,11 @@ export async function findEmptyServices(
   callContext?: CallContext,
 ): Promise<string[]> {
   const { items } = await client.for<EndpointSlice>(endpointSliceKind).list({}, callContext);
+  const slicesByService = groupBy(items, serviceKeyOf);
   return services
     .filter(({ spec }) => spec?.type !== 'ExternalName' && Object.keys(spec?.selector ?? {}).length > 0)
     .map(keyOf)
-    .filter((service) => countReadyEndpoints(service, items) === 0);
+    .filter((service) => countReadyEndpoints(service, slicesByService.get(service) ?? []) === 0);
 }
 
 /** Formats a warning for each of these Services, for `kubelab status` and `kubelab services`. */

@@ -33,5 +33,5 @@ export function invokedCommand(host: Pick<CommandHost, 'env' | 'cliEntry' | 'res
   if (name !== undefined) return name;
   const relativePath = relative(host.resolvePath('.'), host.cliEntry);
   const path = shellQuote(relativePath.startsWith('..') ? host.cliEntry : `./${relativePath}`);
-  return host.cliEntry.endsWith('.mjs') ? `node ${path}` : path;
+  return /\.[cm]js$/.test(host.cliEntry) ? `node ${path}` : path;
 }

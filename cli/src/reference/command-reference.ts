@@ -1,5 +1,6 @@
 import { createSimulation } from '@kubelab/world';
 import type { Command } from 'commander';
+import { commandGroups, hiddenCommands } from '../commands/index.js';
 import type { CommandHost } from '../host/command-host.js';
 import { createProgram } from '../program.js';
 import { renderCommandsPage } from './commands-page.js';
@@ -11,7 +12,7 @@ export function commandReference(): string {
 
 /** Returns the commands and their flags. They cannot run. */
 export function describeProgram(): Command {
-  return createProgram(createStubHost(), throwIfCalled).program;
+  return createProgram(createStubHost(), throwIfCalled, { commandGroups, hiddenCommands }).program;
 }
 
 /**

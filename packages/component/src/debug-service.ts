@@ -1,5 +1,6 @@
 import { dnsAnswers } from '@kubelab/chaos';
 import type { SpanRecord, Telemetry } from '@kubelab/telemetry';
+import { latestMessages } from '@kubelab/telemetry/contents';
 import {
   combineServices,
   type HandlerOf,
@@ -146,7 +147,8 @@ function messagesHandler({ world, telemetry }: DebugOptions): HandlerOf<typeof d
     const sinceMs = parseSinceMs(head);
     if (head.asLog !== true)
       return streamFeed(world, stream, messagesFeed(messages, sinceMs, head), head.follow !== false);
-    const log = messageLog(messages, typeof head.kind === 'string' ? head.kind : '', sinceMs);
+    const wholeLog = messageLog(messages, typeof head.kind === 'string' ? head.kind : '', sinceMs);
+    const log = typeof head.latest === 'number' ? latestMessages(wholeLog, head.latest) : wholeLog;
     stream.send({ head: [], payload: new TextEncoder().encode(JSON.stringify(log)) });
     await stream.waitUntilWritable();
   };

@@ -63,6 +63,8 @@ export interface MessagesRequest extends FeedRequest {
   /** Replaces the feed by one message, whose payload is a MessageLog as JSON. `kind` selects its records. */
   readonly asLog?: boolean;
   readonly kind?: string | null;
+  /** With `asLog`: reduces the log with latestMessages(). */
+  readonly latest?: number | undefined;
 }
 
 /** The last line that the reader has stored in each lane. `run` identifies one run of the process. */

@@ -93,10 +93,14 @@ export interface Evidence extends Partial<Reachability> {
   readonly isOutdated?: boolean;
   /** Redacts a log line of the pod. The messages in lists of Pods and Events are already redacted. */
   redactOutput(pod: api.Pod, text: string): Promise<string>;
-  /** Without a namespace, lists all namespaces. For Events, returns only warnings. */
+  /**
+   * Without a namespace, lists all namespaces. For Events, returns only warnings. The result may lack the
+   * objects that `needed` does not select.
+   */
   list<Kind extends keyof ObjectsByKind>(
     kind: Kind,
     namespace?: string,
+    needed?: Selection,
   ): Promise<readonly ObjectsByKind[Kind][]>;
   /**
    * Returns the recorded edits of the objects in `scope`, oldest first and without credentials. Empty if the
@@ -200,3 +204,7 @@ export interface Finding {
   /** The cause is a failure of the cluster, which has an incident of its own. */
   readonly isFault?: true | undefined;
 }
+
+export type Selection =
+  | { readonly name: string }
+  | { readonly labels: Readonly<Record<string, string>> | undefined };

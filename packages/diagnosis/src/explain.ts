@@ -2,7 +2,7 @@ import { controllerOf, type Pod } from '@kubelab/api';
 import { componentKindOf } from '@kubelab/history/timeline';
 import { isFinished } from '@kubelab/network-policy';
 import { pluralize } from '@kubelab/world/helpers';
-import type { Evidence, Finding, Ref } from './contract.js';
+import type { Evidence, Finding, Ref, Selection } from './contract.js';
 import { diagnose, type Target } from './diagnose.js';
 import { findKindFailure, findNodeDisruption, findPodDisruption, findStall } from './disruptions.js';
 import { appendProbableCause, getObject, isProblem, mostSevere, prependSymptom, refOf } from './findings.js';
@@ -112,12 +112,19 @@ export async function podsOf(evidence: Evidence, target: Target): Promise<Pod[]>
     return service ? (await podsBehind(evidence, service)).all : [];
   }
   const ownedPods: Pod[] = [];
-  for (const pod of await evidence.list('Pod', target.namespace)) {
+  for (const pod of await evidence.list('Pod', target.namespace, await podSelectionOf(evidence, target))) {
     const podAndOwners = [refOf(pod), controllerOf(pod), refOf(await findSpecOwner(evidence, pod))];
     if (podAndOwners.some((member) => member?.kind === target.kind && member.name === target.name))
       ownedPods.push(pod);
   }
   return ownedPods;
+}
+
+async function podSelectionOf(evidence: Evidence, target: Target): Promise<Selection | undefined> {
+  const { kind, name } = target;
+  if (kind === 'Pod') return { name };
+  if (kind !== 'Deployment' && kind !== 'StatefulSet' && kind !== 'DaemonSet') return undefined;
+  return { labels: (await getObject(evidence, kind, target))?.spec?.selector?.matchLabels };
 }
 
 async function findDisruptions(evidence: Evidence, target: Target, scope: Scope): Promise<Finding[]> {

@@ -91,7 +91,7 @@ export async function getObject<Kind extends keyof ObjectsByKind>(
   kind: Kind,
   { namespace, name }: Omit<Ref, 'kind'>,
 ): Promise<ObjectsByKind[Kind] | undefined> {
-  return (await evidence.list(kind, namespace)).find(({ metadata }) => metadata.name === name);
+  return (await evidence.list(kind, namespace, { name })).find(({ metadata }) => metadata.name === name);
 }
 
 /** Returns the latest warning about an object whose reason matches. */

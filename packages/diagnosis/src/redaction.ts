@@ -1,7 +1,7 @@
 import { ApiError, type Event, type Pod, type Secret, secretKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { type OutputSource, redactMessages, redactOutput, secretNames } from '@kubelab/telemetry/redaction';
-import type { Evidence, ObjectsByKind } from './contract.js';
+import type { Evidence, ObjectsByKind, Selection } from './contract.js';
 
 const deadlineMs = 10_000;
 
@@ -14,7 +14,8 @@ type RawEvidence = Omit<Evidence, 'redactOutput'>;
  */
 export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | undefined): Evidence {
   const secretCache = new Map<string, Promise<KnownSecret | undefined>>();
-  const listCache = new Map<string, Promise<readonly unknown[]>>();
+  /** By the unredacted list. */
+  const listCache = new WeakMap<object, Promise<readonly unknown[]>>();
 
   const loadRedactionContext = async (pod: Pod | undefined): Promise<OutputSource> => {
     if (pod === undefined || secretClient === undefined) return { pod };
@@ -32,8 +33,8 @@ export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | 
     }
     return { pod, secretValues };
   };
-  const redactPods = async (namespace: string | undefined): Promise<Pod[]> => {
-    const pods = await rawEvidence.list('Pod', namespace);
+  const redactPods = async (namespace: string | undefined, needed: Selection | undefined): Promise<Pod[]> => {
+    const pods = await rawEvidence.list('Pod', namespace, needed);
     const hasMessage = ({ status = {} }: Pod) => JSON.stringify(status).includes('"message"');
     return Promise.all(
       pods.map(async (pod) => (hasMessage(pod) ? redactMessages(pod, await loadRedactionContext(pod)) : pod)),
@@ -51,12 +52,12 @@ export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | 
 
   return {
     ...rawEvidence,
-    list: <Kind extends keyof ObjectsByKind>(kind: Kind, namespace?: string) => {
-      if (kind !== 'Pod' && kind !== 'Event') return rawEvidence.list(kind, namespace);
-      const key = `${kind} ${namespace ?? ''}`;
-      if (!listCache.has(key))
-        listCache.set(key, kind === 'Pod' ? redactPods(namespace) : redactEvents(namespace));
-      return listCache.get(key) as Promise<readonly ObjectsByKind[Kind][]>;
+    list: <Kind extends keyof ObjectsByKind>(kind: Kind, namespace?: string, needed?: Selection) => {
+      const rawList = rawEvidence.list(kind, namespace, needed);
+      if (kind !== 'Pod' && kind !== 'Event') return rawList;
+      if (!listCache.has(rawList))
+        listCache.set(rawList, kind === 'Pod' ? redactPods(namespace, needed) : redactEvents(namespace));
+      return listCache.get(rawList) as Promise<readonly ObjectsByKind[Kind][]>;
     },
     redactOutput: async (pod, text) => redactOutput(text, await loadRedactionContext(pod)),
   };

@@ -35,7 +35,7 @@ export async function podsBehind(
   service: Service,
 ): Promise<Record<'all' | 'ready', Pod[]>> {
   const { namespace } = refOf(service);
-  const pods = await evidence.list('Pod', namespace);
+  const pods = await evidence.list('Pod', namespace, { labels: service.spec?.selector });
   const readyPodsIn = (slices: readonly EndpointSlice[]) => {
     const endpoints = slices
       .filter((slice) => serviceKeyOf(slice) === keyOf(service))

@@ -50,7 +50,7 @@ export async function diagnoseService(
     const text = 'has no selector, and its EndpointSlices list no ready endpoint';
     return [withNoPodSymptom(createFinding(changes.length > 0 ? 'broken' : 'off', ref, text, changes))];
   }
-  const pods = (await evidence.list('Pod', ref.namespace)).filter(
+  const pods = (await evidence.list('Pod', ref.namespace, { labels: selector })).filter(
     (pod) => serviceSelects(service, pod) && !isFinished(pod),
   );
   const traffic = await getRelevantTraffic(evidence, fullService, usedPort);

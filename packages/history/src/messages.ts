@@ -1,6 +1,6 @@
 // The messages between components that history-0 stores. Only operators may read them.
 
-import type { MessageRecord } from '@kubelab/telemetry';
+import type { MessageLog, MessageRecord } from '@kubelab/telemetry';
 
 /** An incident's traffic begins this long before its first step, to include a kubelet's last message. */
 export const incidentLeadMs = 11_000;
@@ -30,6 +30,14 @@ export interface StoredMessages {
   readonly records: readonly MessageRecord[];
   /** True if older messages also match, and were left out to limit the size. */
   readonly isTruncated: boolean;
+}
+
+/**
+ * The response to `history.latestMessages { latest }`: latestMessages() of each component that responds at
+ * once. history-0 is already connected to them, and a command would spend most of its time connecting.
+ */
+export interface LatestLogs {
+  readonly logs: readonly { readonly name: string; readonly log: MessageLog }[];
 }
 
 export interface StoredTraffic extends StoredMessages {

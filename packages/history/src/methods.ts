@@ -12,7 +12,7 @@ import type { CountQuery } from './counts.js';
 import type { IncidentList, IncidentResponse } from './incidents.js';
 import type { LastKnownObjects, LastKnownQuery } from './last-known.js';
 import type { LogQuery, LogResponse } from './logs.js';
-import type { IncidentMessages, MessageQuery, StoredMessages } from './messages.js';
+import type { IncidentMessages, LatestLogs, MessageQuery, StoredMessages } from './messages.js';
 import type { DependencyList, FailedConnection, Reachability, Traffic } from './service-traffic.js';
 import type { SocketsResponse } from './sockets.js';
 import type { HistoryStatus } from './status.js';
@@ -57,6 +57,7 @@ export const historyMethods = {
   dockerEvents,
   counts: read<CountQuery, TrafficCounts>('counts', operatorUsers),
   messages: read<MessageQuery, StoredMessages>('messages', operatorUsers),
+  latestMessages: read<{ latest: number }, LatestLogs>('latestMessages', operatorUsers),
   incidentMessages: read<MessageQuery & Optional<{ before: number }>, IncidentMessages>(
     'incidentMessages',
     operatorUsers,

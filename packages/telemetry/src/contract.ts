@@ -41,6 +41,8 @@ export interface MessageLog {
   readonly sinceMs: number;
   /** False if the log begins with the start of the process. */
   readonly hasDropped: boolean;
+  /** Set if latestMessages() has left out messages before this time that are not routine. */
+  readonly cutMs?: number;
 }
 
 /** The decoded content of a message. It must not contain secrets or bytes of applications. */

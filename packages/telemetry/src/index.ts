@@ -1,3 +1,4 @@
+export { assembleTelemetry, type CreateLogger, silentTelemetry } from './assemble.js';
 export type * from './contract.js';
 export { formatLogLine } from './format.js';
 export { type Journal, type Lane, lanes } from './journal.js';
@@ -11,7 +12,7 @@ export { registerProcessMetrics } from './process-metrics.adapter.js';
 export * from './recording.js';
 export { SavedMessages } from './saved-messages.js';
 export * from './steps.js';
-export { createTelemetry, type LogLevel, silentTelemetry, type TelemetryOptions } from './telemetry.js';
+export { createTelemetry, jsonLogger, type LogLevel, type TelemetryOptions } from './telemetry.js';
 export {
   childTraceparent,
   isSampled,

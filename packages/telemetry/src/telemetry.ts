@@ -1,14 +1,9 @@
-import type { World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { type DestinationStream, destination, type Logger as PinoLogger, pino } from 'pino';
+import { assembleTelemetry, type CollectorOptions, type CreateLogger } from './assemble.js';
 import type { LogFields, Logger, Telemetry } from './contract.js';
-import { createJournal } from './journal.js';
 import { LogFile, logFileMiB } from './log-file.adapter.js';
-import { createMessageCollector } from './message-collector.js';
-import { Metrics } from './metrics.js';
-import { saveFailures } from './saved-failures.js';
 import { traceIdOf } from './trace-context.js';
-import { createTracer } from './tracer.js';
 import { truncateText } from './truncate-text.js';
 
 const causeDepthMax = 8;
@@ -16,12 +11,7 @@ const journalLineLengthMax = 16 * 1024;
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent';
 
-export interface TelemetryOptions {
-  readonly component: string;
-  readonly instance: string;
-  readonly world: Pick<World, 'clock' | 'random'>;
-  /** The fraction of new traces that are sampled. Default 0.01. */
-  readonly samplingRatio?: number | undefined;
+interface LogOptions {
   readonly level?: LogLevel | undefined;
   /** File to which lines are appended; absent: standard output. */
   readonly logPath?: string | undefined;
@@ -29,17 +19,23 @@ export interface TelemetryOptions {
   readonly logBytesMax?: number | undefined;
   /** Receives the lines instead of a file or standard output. */
   readonly destination?: { write(line: string): void } | undefined;
-  /** Buffers logs, spans and incident steps until the history service collects them. Default: false. */
-  readonly keepsJournal?: boolean | undefined;
-  /** A peer whose messages leave no record, because it must not affect a simulation. */
-  readonly ignoredPeer?: string | undefined;
 }
+
+export interface TelemetryOptions extends CollectorOptions, LogOptions {}
 
 /** Creates a component's logger, message collector, tracer, journal and metrics. */
 export function createTelemetry(options: TelemetryOptions): Telemetry {
+  return assembleTelemetry(options, jsonLogger(options));
+}
+
+/** A logger that writes lines of JSON, also to the journal. */
+export function jsonLogger(options: LogOptions): CreateLogger {
+  return (collectorOptions, journal) => createLogger({ ...collectorOptions, ...options }, journal);
+}
+
+function createLogger(options: TelemetryOptions, journal: Telemetry['journal']): Logger {
   const { component, instance, world } = options;
   const sink = options.destination ?? createLogSink(options);
-  const journal = createJournal(world.clock, options.keepsJournal === true);
   const write = (line: string) => {
     sink.write(line);
     journal.add('logs', line.length > journalLineLengthMax ? truncateLine(line) : line.slice(0, -1));
@@ -53,13 +49,7 @@ export function createTelemetry(options: TelemetryOptions): Telemetry {
     },
     journal.isEnabled ? { write } : sink,
   );
-  const log = wrapPinoLogger(pinoLogger);
-  const tracer = createTracer({ ...options, journal, log });
-  const messages = createMessageCollector(world.clock, { ignoredPeer: options.ignoredPeer });
-  const { counter } = journal;
-  if (counter !== undefined) messages.follow((message) => counter.addMessage(message));
-  if (journal.isEnabled) messages.follow(saveFailures(journal));
-  return { component, instance, log, messages, tracer, journal, metrics: new Metrics() };
+  return wrapPinoLogger(pinoLogger);
 }
 
 /** Shortens a log line to its standard fields, plus the beginning of the whole line as text. */
@@ -72,21 +62,6 @@ function truncateLine(line: string): string {
 function createLogSink({ logPath, logBytesMax = logFileMiB * 2 ** 20 }: TelemetryOptions): DestinationStream {
   // Synchronous, like the log file.
   return logPath === undefined ? destination({ dest: 1, sync: true }) : new LogFile(logPath, logBytesMax);
-}
-
-/** Discards all logs, for tests and short commands. */
-export function silentTelemetry(
-  world: Pick<World, 'clock' | 'random'>,
-  component: string,
-  instance: string,
-): Telemetry {
-  return createTelemetry({
-    component,
-    instance,
-    world,
-    level: 'silent',
-    destination: { write: () => undefined },
-  });
 }
 
 function wrapPinoLogger(pinoLogger: PinoLogger): Logger {

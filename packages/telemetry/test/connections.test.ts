@@ -1,5 +1,6 @@
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
+import { silentTelemetry } from '../src/assemble.js';
 import {
   ConnectionJoiner,
   explainConnection,
@@ -8,7 +9,6 @@ import {
   routeNamesOf,
   systemServices,
 } from '../src/connections/index.js';
-import { silentTelemetry } from '../src/telemetry.js';
 
 const addresses = { protocol: 'TCP', source: '10.0.0.1:1', destination: '10.96.0.1:80' } as const;
 const baseMessage = {

@@ -1,3 +1,4 @@
+import type { CreateLogger } from '@kubelab/telemetry';
 import type { Terminal } from '@kubelab/terminal';
 import type { WireContext } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
@@ -24,10 +25,10 @@ export interface SupervisorHost {
    */
   readonly childEnv: Readonly<Record<string, string>>;
   /**
-   * Returns the context with which this command opens RPC connections. The context logs to `logPath`, if
-   * given.
+   * Returns the context with which this command opens RPC connections. Without `createLogger`, it logs
+   * nothing.
    */
-  createWireContext(name: string, logPath?: string): WireContext;
+  createWireContext(name: string, createLogger?: CreateLogger): WireContext;
   /**
    * Registers a handler for the first termination signal. A second signal makes the process exit immediately.
    */

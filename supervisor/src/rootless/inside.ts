@@ -1,4 +1,5 @@
 import { Client, connectApiserver, EventRecorder } from '@kubelab/client';
+import { jsonLogger } from '@kubelab/telemetry';
 import { UsageError } from '@kubelab/terminal';
 import { LiveValue } from '@kubelab/wire';
 import type { Address } from '@kubelab/world';
@@ -41,7 +42,7 @@ export async function runInnerSupervisor(
   };
   if (cluster.hasRoutableDns) await addDnsRoute(world, cluster);
   const paths = clusterPaths(dataDirectory);
-  const context = host.createWireContext('supervisor', paths.supervisorLog);
+  const context = host.createWireContext('supervisor', jsonLogger({ logPath: paths.supervisorLog }));
   const { log } = context.telemetry;
   const { node, root, childEnv } = host;
   // Components export to a collector on the machine's loopback interface through this socket (packages/otlp).

@@ -4,6 +4,7 @@ import { cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { measureFailoverMs } from './cluster.js';
+import { measureCommands, prepareCommands, spellingWithoutDocker } from './commands.js';
 import { BenchProject } from './containers/project.js';
 import { measureComposeWaits } from './containers/waits.js';
 import { cloneCommit, measureFirstStart } from './first-start.js';
@@ -49,6 +50,16 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
     await buildAndWarmUp(checkout);
     return () => measureProcesses(checkout);
   },
+  commands: async (checkout) => {
+    await buildAndWarmUp(checkout);
+    return () =>
+      withCluster(checkout, async ({ processes: { dataDirectory, kubeconfig } }) => {
+        const kubelab = [...spellingWithoutDocker(checkout), '--data', dataDirectory];
+        const setting = { checkout, kubelab, kubeconfig, env: process.env };
+        await prepareCommands(setting);
+        return new Map(measureCommands('processes', setting));
+      });
+  },
   'bound-pods': async (checkout) => {
     await buildAndWarmUp(checkout);
     return async () => {
@@ -68,6 +79,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
     const image = checkout === root ? 'kubelab/bench' : 'kubelab/bench-against';
     const baseImage = `${image}-base`;
     if (buildsBase) execFileSync('sh', ['scripts/build-base.sh', baseImage], { cwd: checkout });
+    build(checkout);
     const project = new BenchProject(checkout, image, buildsBase ? { BASE_IMAGE: baseImage } : {});
     return async () => new Map(await measureComposeWaits(project));
   },
@@ -124,8 +136,12 @@ export async function benchAgainst(options: Options): Promise<void> {
   }
 }
 
-async function buildAndWarmUp(checkout: string): Promise<void> {
+function build(checkout: string): void {
   execFileSync('npm', ['run', '--silent', 'build'], { cwd: checkout, stdio: ['ignore', 2, 2] });
+}
+
+async function buildAndWarmUp(checkout: string): Promise<void> {
+  build(checkout);
   await withCluster(checkout, () => sleep(warmUpMs));
 }
 

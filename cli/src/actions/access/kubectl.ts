@@ -1,5 +1,4 @@
 import type { Server } from '@kubelab/kubectl';
-import { builtInKubectl, createFileReader, createHttpsConnection } from '@kubelab/kubectl';
 import {
   clusterPaths,
   type KnownCluster,
@@ -9,10 +8,8 @@ import {
 import { probeForFailure } from '@kubelab/supervisor/control';
 import { descriptionOf } from '@kubelab/topology';
 import { requireClusterOfAnyRelease } from '../../cluster/running-cluster.js';
-import { editInTerminal } from '../../features/access/editor.adapter.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { findOnPath } from '../../host/find-on-path.js';
-import { commandName } from '../../host/invoked-command.js';
 
 /** For `kustomize`, which sends no requests. */
 const noServer: Server = { url: 'https://cluster.invalid', tls: { caPem: '', certPem: '', keyPem: '' } };
@@ -71,26 +68,6 @@ async function runKubectl(
       ...variables,
     });
   }
+  const { runBuiltInKubectl } = await import('./built-in-kubectl.js');
   return runBuiltInKubectl(host, server, args);
-}
-
-export function runBuiltInKubectl(
-  host: CommandHost,
-  server: Server,
-  args: readonly string[],
-  namespace = 'default',
-): Promise<number> {
-  const context = {
-    namespace,
-    connectionTo: (url = server.url) => createHttpsConnection({ ...server, url }),
-    version: host.version,
-    kubelabCommand: commandName(host) ?? 'kubelab',
-    terminal: host.terminal,
-    clock: host.world.clock,
-    timers: host.world.timers,
-    readFiles: createFileReader(host.world.disk, host.resolvePath),
-    readStdin: host.readStdin,
-    edit: (name: string, text: string) => editInTerminal(host, name, text),
-  };
-  return builtInKubectl(context, args);
 }

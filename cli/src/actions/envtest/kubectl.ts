@@ -1,7 +1,7 @@
 import { UsageError } from '@kubelab/terminal';
 import { readCurrentContext } from '../../features/kubeconfig/read.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { runBuiltInKubectl } from '../access/kubectl.js';
+import { runBuiltInKubectl } from '../access/built-in-kubectl.js';
 
 /**
  * The kubectl replacement for envtest suites. Runs the built-in kubectl with `--kubeconfig`, which envtest

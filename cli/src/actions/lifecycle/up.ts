@@ -20,6 +20,7 @@ import {
   supervisorFlags,
 } from '@kubelab/supervisor/processes';
 import { startRootlessCluster } from '@kubelab/supervisor/rootless';
+import { jsonLogger } from '@kubelab/telemetry';
 import { shellQuote, UsageError } from '@kubelab/terminal';
 import type { TlsMaterial, World } from '@kubelab/world';
 import { lockCluster } from '../../cluster/cluster-lock.js';
@@ -133,7 +134,7 @@ function startInThisProcess(
   tls: TlsMaterial,
 ): Promise<RunningCluster> {
   const paths = clusterPaths(cluster.dataDirectory);
-  const context = host.createWireContext('supervisor', paths.supervisorLog);
+  const context = host.createWireContext('supervisor', jsonLogger({ logPath: paths.supervisorLog }));
   const { world, node, root, childEnv: env } = host;
   const { log } = context.telemetry;
   return startSupervisor({

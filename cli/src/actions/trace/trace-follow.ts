@@ -6,7 +6,7 @@ import { dialWire, type QueryTarget, type WireContext } from '@kubelab/wire';
 import { readFeed } from '../../features/trace/component-feed.js';
 import { LiveMessages } from '../../features/trace/live-messages.js';
 import { hidesRoutine, type TraceFilter } from '../../features/trace/message-filter.js';
-import { routineDescription } from '../../features/trace/routine-messages.js';
+import { routineHiddenNote } from '../../features/trace/routine-messages.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { reorderWindowMs, type TraceMerger } from './merger.js';
 
@@ -42,7 +42,7 @@ export async function followMessages(
   // Lifts the listener limit, because the streams of all components share this signal.
   setMaxListeners(0, abortController.signal);
   host.onInterrupt(async () => abortController.abort());
-  if (hidesRoutine(filter)) terminal.progress(`${routineDescription} are hidden; --all shows them`);
+  if (hidesRoutine(filter)) terminal.progress(routineHiddenNote);
   const targets = components(knownCluster.cluster).map(({ name, listen }) => ({
     name,
     client: dialWire(context, { addresses: [listen], tls: knownCluster.tls, to: name }),

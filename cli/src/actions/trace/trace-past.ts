@@ -14,12 +14,19 @@ import {
 import { UsageError } from '@kubelab/terminal';
 import type { ComponentQueries } from '../../cluster/component-queries.js';
 import { requireRunning } from '../../cluster/running-cluster.js';
+import { readLatestMessages } from '../../features/trace/latest-messages.js';
 import type { TraceFilter } from '../../features/trace/message-filter.js';
 import { readIncidents } from '../../features/trace/past-incidents.js';
-import { describeGaps, readPastMessages, tryHistory } from '../../features/trace/past-messages.js';
+import {
+  describeGaps,
+  type PastMessages,
+  readPastMessages,
+  tryHistory,
+} from '../../features/trace/past-messages.js';
 import { readRecordedCounts } from '../../features/trace/recorded-history.js';
+import { routineHiddenNote } from '../../features/trace/routine-messages.js';
 import { searchMessages } from '../../features/trace/search.js';
-import { type SearchFlags, wantsSummary } from '../../features/trace/search-flags.js';
+import { isFiltered, type SearchFlags, wantsSummary } from '../../features/trace/search-flags.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { outputSearch, type Search, showsWrites } from './search-output.js';
 import { formatSpanTree } from './trace-spans.js';
@@ -49,7 +56,8 @@ export async function tracePast(host: CommandHost, options: PastOptions): Promis
     incident !== undefined && flags.save === undefined && wantsSummary(flags)
       ? mergeIncidentLogs(untilRecovery(incident), past.logs, past.storedMessages?.records ?? [])
       : [...past.records, ...flows];
-  const result = searchMessages(allRecords, filter);
+  const found = searchMessages(allRecords, filter);
+  const result = past.omitsRoutine ? { ...found, notes: [routineHiddenNote] } : found;
   const { id, output, untilMs, sinceMs = result.records[0]?.timeMs ?? nowMs } = filter;
   const isText = output === 'text' && flags.save === undefined;
   const [marks, spans = []] = await Promise.all([
@@ -96,8 +104,13 @@ export async function tracePast(host: CommandHost, options: PastOptions): Promis
 }
 
 /** The other hops of a connection, and Raft's acknowledgements, lack the ID, so they are read by time. */
-async function readWithContext({ knownCluster, queries, filter }: PastOptions) {
+async function readWithContext({ knownCluster, queries, flags, filter }: PastOptions): Promise<PastMessages> {
   const specs = components(knownCluster.cluster);
+  const { limit = 0, all, sinceMs, untilMs } = filter;
+  const hasOtherFilter = isFiltered({ ...flags, limit: undefined }) || (sinceMs ?? untilMs) !== undefined;
+  const latest =
+    limit > 0 && !all && !hasOtherFilter && (await readLatestMessages(queries, specs, { ...filter, limit }));
+  if (latest) return latest;
   const past = await readPastMessages(queries, specs, filter);
   const { id } = filter;
   const found = id === undefined ? [] : past.records.filter((record) => hasId(record, id));

@@ -108,7 +108,7 @@ async function queryContainersDirectly(
 async function withHostPids({ pidNamespace, ...status }: ClusterStatus): Promise<ClusterStatus> {
   if (pidNamespace === undefined) return status;
   const { hostPidsOf } = await import('@kubelab/supervisor/pids');
-  const hostPids = await hostPidsOf(pidNamespace);
+  const hostPids = hostPidsOf(pidNamespace);
   const components = status.components.map((component) => ({
     ...component,
     pid: component.pid === null ? null : (hostPids.get(component.pid) ?? null),

@@ -19,6 +19,8 @@ export interface PastMessages {
   readonly missingComponents: readonly MissingComponent[];
   /** Undefined if history-0 did not respond. */
   readonly storedMessages: StoredTraffic | undefined;
+  /** Routine messages were not read, so they cannot be counted. */
+  readonly omitsRoutine?: boolean;
 }
 
 const searchTimeoutMs = 15_000;
@@ -69,8 +71,14 @@ export async function tryHistory<T>(
   return values[0]?.value;
 }
 
-function createLogQuery({ kind, sinceMs }: MessageQuery): QueryWork<MessageLog> {
-  const head = { follow: false, asLog: true, kind: kind ?? null, since: sinceMs ?? 0 };
+export function createLogQuery({ kind, sinceMs }: MessageQuery, latest?: number): QueryWork<MessageLog> {
+  const head = {
+    follow: false,
+    asLog: true,
+    kind: kind ?? null,
+    since: sinceMs ?? 0,
+    ...(latest && { latest }),
+  };
   return async (client, callOptions) => {
     const stream = client.openStream(debugMethods.messages, headOnly(head), callOptions);
     for await (const { payload } of stream) return JSON.parse(decoder.decode(payload));

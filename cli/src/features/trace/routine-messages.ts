@@ -1,44 +1,14 @@
 import type { MessageRecord } from '@kubelab/telemetry';
-import { isObserver, isObserverMessage, isRoutineMessage } from '@kubelab/telemetry/contents';
-import type { RaftFields } from '@kubelab/telemetry/messages';
+import { isObserver, isObserverMessage, RoutineContext } from '@kubelab/telemetry/contents';
 import { hidesRoutine, type TraceFilter } from './message-filter.js';
 import { isTraffic } from './pod-traffic.js';
 
 /** Names the hidden routine messages in help texts and messages. */
 export const routineDescription = "leases, heartbeats, health checks and kubelab's own requests";
+export const routineHiddenNote = `${routineDescription} are hidden; --all shows them`;
 
-const replicationTypes: ReadonlySet<RaftFields['type']> = new Set([
-  'AppendEntries',
-  'AppendEntriesReply',
-  'Commit',
-]);
-/** A Raft replication message within this time of a write is attributed to that write. */
-const bucketWidthMs = 100;
-/** Limit of remembered time buckets. With a write in each of them, this is a quarter of an hour. */
-const bucketsMax = 10_000;
-
-/**
- * Recognizes the messages that even an idle cluster sends constantly, which `kubelab trace` hides by default.
- * Raft's replies and commits do not name their writes, so replication counts as routine if there was a
- * routine write at about the same time, and no non-routine write. In the same way, reads of the store are
- * attributed to kubelab's own requests.
- */
-export class RoutineMessages {
-  readonly #routineWrites = new TimeBuckets();
-  readonly #nonRoutineWrites = new TimeBuckets();
-  readonly #observerReads = new TimeBuckets();
-  readonly #nonRoutineReads = new TimeBuckets();
-
-  /** Must be called for every message before hides() is called for any message from about the same time. */
-  observe(record: MessageRecord): void {
-    if (record.api?.httpMethod === 'GET' || record.method === 'store.range') {
-      if (isObserverMessage(record)) this.#observerReads.add(record.timeMs);
-      else if (!isStoreRead(record) && !this.isRoutine(record)) this.#nonRoutineReads.add(record.timeMs);
-    }
-    if (record.method !== 'store.txn' || (record.outcome ?? 'ok') !== 'ok') return;
-    (isRoutineMessage(record) ? this.#routineWrites : this.#nonRoutineWrites).add(record.timeMs);
-  }
-
+/** Applies the filter of `kubelab trace` to routine messages. */
+export class RoutineMessages extends RoutineContext {
   /** Reports whether a message that matches the filter is left out, because the user has not asked for it. */
   hides(record: MessageRecord, filter: Omit<TraceFilter, 'follow' | 'output'>, isAttempt = false): boolean {
     if (filter.all || (filter.kind ?? filter.id) !== undefined || isTraffic(record)) return false;
@@ -49,45 +19,5 @@ export class RoutineMessages {
     if (isObserverMessage(record) && !isRequested) return true;
     // A Lease renewal that fails or is retried is not routine.
     return !isAttempt && hidesRoutine(filter) && this.isRoutine(record);
-  }
-
-  /**
-   * Extends `isRoutineMessage`, which judges a message on its own, by also considering the reads and writes
-   * from about the same time.
-   */
-  isRoutine(record: MessageRecord): boolean {
-    const { raft, dns, timeMs } = record;
-    if (isRoutineMessage(record)) return true;
-    // Empty AAAA answers are routine: resolvers query both families, and most names have only one.
-    if (dns?.type === 'AAAA' && dns.result === 'NODATA') return true;
-    if (isStoreRead(record) && !isObserverMessage(record))
-      return this.#observerReads.hasTimeNear(timeMs) && !this.#nonRoutineReads.hasTimeNear(timeMs);
-    return (
-      raft !== undefined &&
-      replicationTypes.has(raft.type) &&
-      this.#routineWrites.hasTimeNear(timeMs) &&
-      !this.#nonRoutineWrites.hasTimeNear(timeMs)
-    );
-  }
-}
-
-/** Recognizes the reads that apiservers and etcd members make to serve a request. */
-function isStoreRead({ method, raft }: MessageRecord): boolean {
-  return method === 'store.range' || raft?.type === 'ReadIndex' || raft?.type === 'ReadIndexReply';
-}
-
-/** A set of times with a resolution of `bucketWidthMs`. */
-class TimeBuckets {
-  readonly #buckets = new Set<number>();
-
-  add(timeMs: number): void {
-    this.#buckets.add(Math.floor(timeMs / bucketWidthMs));
-    const [oldest] = this.#buckets;
-    if (this.#buckets.size > bucketsMax && oldest !== undefined) this.#buckets.delete(oldest);
-  }
-
-  hasTimeNear(timeMs: number): boolean {
-    const bucket = Math.floor(timeMs / bucketWidthMs);
-    return [bucket - 1, bucket, bucket + 1].some((nearby) => this.#buckets.has(nearby));
   }
 }

@@ -94,7 +94,10 @@ export async function withSession<T>(
       // values would go unredacted.
       const readsSecrets = lastKnown === undefined;
       const evidence: LiveEvidence = {
-        ...gatherEvidence(client, createHistoryReaders(tryQuery), host.world.clock.nowMs(), { readsSecrets }),
+        ...gatherEvidence(client, createHistoryReaders(tryQuery), host.world.clock.nowMs(), {
+          readsSecrets,
+          selects: true,
+        }),
         ...reachability,
         dependencies: createDependencyReader(tryQuery, missingDataNotes),
         faults: faults.map((record) => ({ ...record, impactOn: (pod) => impactOn(record, pod) })),

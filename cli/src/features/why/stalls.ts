@@ -1,5 +1,6 @@
 import { isFailure } from '@kubelab/component/host-conditions';
 import { debugMethods } from '@kubelab/component/methods';
+import { supervisorMethods } from '@kubelab/component/supervisor-methods';
 import type { Stall } from '@kubelab/diagnosis';
 import type { ComponentSpec } from '@kubelab/supervisor/cluster';
 import type { ComponentQueries } from '../../cluster/component-queries.js';
@@ -24,12 +25,22 @@ export async function readStalls(
   missingDataNotes: string[],
 ): Promise<Stall[]> {
   const unansweredNames: string[] = [];
+  // The supervisor is already connected to all of them. Only those that it has no response from are dialed.
+  const relayed = await queries.query(
+    queries.supervisor,
+    (client, callOptions) => client.call(supervisorMethods.status, null, callOptions),
+    { timeoutMs: connectTimeoutMs, connectedTimeoutMs: connectTimeoutMs },
+  );
+  const statuses = 'value' in relayed ? relayed.value.components : [];
   const read = async (spec: ComponentSpec) => {
-    const result = await queries.query(
-      spec,
-      (client, callOptions) => client.call(debugMethods.status, null, callOptions),
-      { timeoutMs: connectTimeoutMs },
-    );
+    const value = statuses.find(({ name, startTime }) => name === spec.name && startTime !== undefined);
+    const result = value
+      ? { value }
+      : await queries.query(
+          spec,
+          (client, callOptions) => client.call(debugMethods.status, null, callOptions),
+          { timeoutMs: connectTimeoutMs },
+        );
     if (!('value' in result)) {
       if (result.reason !== 'down') unansweredNames.push(spec.name);
       return [];

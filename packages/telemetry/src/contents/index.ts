@@ -14,6 +14,7 @@ export {
 } from './archive.js';
 export { formatBodyLines } from './body-lines.js';
 export { ContentBudget } from './budget.js';
+export { latestMessages } from './latest-messages.js';
 export {
   isApiWrite,
   isElectionMessage,
@@ -35,4 +36,5 @@ export {
   retryWindowMs,
   shortTraceId,
 } from './outcomes.js';
+export { RoutineContext } from './routine-context.js';
 export { decodeForDisplay } from './values.js';

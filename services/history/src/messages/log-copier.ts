@@ -4,7 +4,8 @@ import type { IncidentSummary } from '@kubelab/history/incidents';
 import { incidentLeadMs, incidentMarginMs, isInPeriod, type LogCopy } from '@kubelab/history/messages';
 import type { MessageLog } from '@kubelab/telemetry';
 import { isHeartbeat } from '@kubelab/telemetry/contents';
-import { noBytes, queryComponent } from '@kubelab/wire';
+import { noBytes, type QueryOptions, queryComponent } from '@kubelab/wire';
+import type { World } from '@kubelab/world';
 import { waitForAbort } from '@kubelab/world';
 import type { TaggedBlockHeader } from '../changes/tagged-log.js';
 import type { RecorderContext, Source } from '../recorder.js';
@@ -137,7 +138,7 @@ export class LogCopier {
   ): Promise<number> {
     const { untilMs } = wanted;
     const sinceMs = Math.max(wanted.sinceMs, (this.#copiedUntilMs.get(source) ?? this.#resumedAtMs) + 1);
-    const log = await this.#readLog(source, sinceMs);
+    const log = await readLog(this.#context.world, source, { since: sinceMs });
     if (log === undefined || log.sinceMs > untilMs) return 0;
     const lines = log.records
       .filter((record) => isInPeriod(record, { sinceMs, untilMs }) && !isHeartbeat(record))
@@ -156,15 +157,26 @@ export class LogCopier {
       this.#copiedUntilMs.set(source, untilMs);
     return body.length;
   }
+}
 
-  async #readLog(source: Source, since: number): Promise<MessageLog | undefined> {
-    const request = { head: { follow: false, asLog: true, since }, payload: noBytes };
-    const result = await queryComponent(this.#context.world, source, async (client, callOptions) => {
+/** Returns undefined if the component does not respond. */
+export async function readLog(
+  world: World,
+  source: Source,
+  selection: { readonly since: number } | { readonly latest: number },
+  options?: QueryOptions,
+): Promise<MessageLog | undefined> {
+  const request = { head: { follow: false, asLog: true, ...selection }, payload: noBytes };
+  const result = await queryComponent(
+    world,
+    source,
+    async (client, callOptions) => {
       for await (const { payload } of client.openStream(debugMethods.messages, request, callOptions)) {
         if (payload.length > 0) return new TextDecoder().decode(payload);
       }
       return undefined;
-    });
-    return 'value' in result && result.value !== undefined ? JSON.parse(result.value) : undefined;
-  }
+    },
+    options,
+  );
+  return 'value' in result && result.value !== undefined ? JSON.parse(result.value) : undefined;
 }

@@ -3,6 +3,7 @@ import {
   hasId,
   type IncidentMessages,
   isInPeriod,
+  type LatestLogs,
   type LogCopy,
   type StoredMessages,
   unionOf,
@@ -12,9 +13,9 @@ import { retryWindowMs } from '@kubelab/telemetry/contents';
 import { convertEarlierRecord } from '@kubelab/telemetry/messages';
 import { linesOf, splitLines, type TaggedBlockHeader, TaggedLog } from '../changes/tagged-log.js';
 import { ownReader } from '../reader.js';
-import type { LaneSink, Query, Recorder, RecorderContext } from '../recorder.js';
+import type { LaneSink, Query, Recorder, RecorderContext, Source } from '../recorder.js';
 import { readNumber, readPeriod, readString } from '../request-fields.js';
-import { blockVersion, type CopyHead, LogCopier, type VersionedHead } from './log-copier.js';
+import { blockVersion, type CopyHead, LogCopier, readLog, type VersionedHead } from './log-copier.js';
 
 /**
  * The fraction of the disk budget for Raft election messages. By default, this is enough for more than 1,000
@@ -30,6 +31,9 @@ const lastMessagesBytesMax = 2 ** 20;
 const failuresBytesMax = 2 * 2 ** 20;
 /** A page of copied logs ends with the block that reaches this size. */
 const pageBytes = 2 * 2 ** 20;
+
+/** The command asks a slower component itself. */
+const latestTimeouts = { timeoutMs: 300, connectedTimeoutMs: 300 };
 
 interface MessagesHead extends TaggedBlockHeader, VersionedHead {
   /** The message kinds in the block. Lets a search by kind skip the block without decompressing it. */
@@ -91,6 +95,17 @@ export async function recordMessages(context: RecorderContext, incidents: Record
           records: unionOf(results.map(({ records }) => records)),
           isTruncated: results.some(({ isTruncated }) => isTruncated),
         };
+      },
+      latestMessages: async (query): Promise<LatestLogs> => {
+        query.reader.requireOperator('messages');
+        const selection = { latest: readNumber(query.fields, 'latest') ?? 0 };
+        const read = async (source: Source) => {
+          const log = source.client.connected
+            ? await readLog(world, source, selection, latestTimeouts)
+            : undefined;
+          return log === undefined ? [] : [{ name: source.name, log }];
+        };
+        return { logs: (await Promise.all(context.sources.list().map(read))).flat() };
       },
       incidentMessages: async (query): Promise<IncidentMessages> => {
         query.reader.requireOperator('messages');

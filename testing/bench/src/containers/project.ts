@@ -1,6 +1,7 @@
 import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import type { CommandSetting } from '../commands.js';
 import { secondsUntilDashboardLink } from './start-times.js';
 
 const dataFolder = './.kubelab-bench';
@@ -66,6 +67,15 @@ export class BenchProject {
       cwd: this.#checkout,
       maxBuffer: 2 ** 28,
     });
+  }
+
+  commandSetting(): CommandSetting {
+    return {
+      checkout: this.#checkout,
+      kubelab: ['./kubelab'],
+      kubeconfig: `${dataFolder}/kubeconfig`,
+      env: this.#env,
+    };
   }
 
   compose(...args: readonly string[]): string {

@@ -39,7 +39,9 @@ export async function fetchClusterStatus(
     if (cluster.containers === true) await requireSupervisor(host, knownCluster);
     const supervisorStatus = await client.status();
     if (cluster.containers !== true) return await withHostPids(supervisorStatus);
-    const addresses = new Map(components(cluster).map(({ name, listen }) => [name, addressText(listen)]));
+    // The container of `./kubelab` shows the same addresses as Node.js on the host. Swarm has no folder.
+    const userView = cluster.published?.folder === undefined ? cluster : { ...cluster, fromMachine: true };
+    const addresses = new Map(components(userView).map(({ name, listen }) => [name, addressText(listen)]));
     const statuses = supervisorStatus.components.map((component) => ({
       ...component,
       address: addresses.get(component.name) ?? component.address,

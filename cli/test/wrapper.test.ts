@@ -20,7 +20,9 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { toolCommands } from '@kubelab/failover';
+import { createRealWorld } from '@kubelab/world';
 import t, { type Test } from 'tap';
+import { claimDataDirectory } from '../src/cluster/data-ownership.js';
 import { toContainerPath } from '../src/host/shared-directory.js';
 
 const checkout = realpathSync(fileURLToPath(new URL('../../..', import.meta.url)));
@@ -264,6 +266,14 @@ t.test("every command writes Docker's record, and `incidents` waits for its own"
         command === 'incidents',
       );
   }
+});
+
+t.test('the files that the wrapper leaves do not keep a cluster from claiming its folder', async (t) => {
+  const { env, runWrapper } = mockIdleContainer(t);
+  runWrapper(['incidents']);
+  while (!existsSync(join(env.KUBELAB_DATA, 'docker-events/last-snapshot'))) await sleep(10);
+  rmSync(join(env.KUBELAB_DATA, 'compose'), { recursive: true });
+  await t.resolves(claimDataDirectory(createRealWorld({ host: 'test' }).disk, env.KUBELAB_DATA));
 });
 
 t.test("the recorder does not hold the wrapper's output open", async (t) => {

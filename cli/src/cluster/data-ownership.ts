@@ -33,7 +33,7 @@ const preliminaryPaths: PathPatterns = [
   'pki/*.peers.json*',
   ...inFolder('commands', lockFiles),
   ...inFolder('proof', [...lockFiles, 'outcomes.json*']),
-  ...inFolder('docker-events', ['*.events', '*.containers', '*.part', '*.running']),
+  ...inFolder('docker-events', ['*.events', '*.containers', '*.part', '*.running', 'last-snapshot']),
   ...inFolder('images', ['blobs', 'checksums', 'locks', 'names', 'partial', 'pulls', 'cache.json']),
   ...inFolder('images', ['built-in', 'unpacked', 'tools', 'private-files', 'prepare.log', '.staged-*']),
 ];

@@ -71,11 +71,13 @@ x-component: &component
 # (deploy/healthy.sh), because each start costs CPU time, and displaces a kill or a pause from Docker's events.
 # A start_period would delay the first check by 5 s on newer engines, and older engines reject start_interval.
 x-health: &health
-  interval: 1s
+  interval: 500ms
   timeout: 48h
   retries: 2
 
+# After set-up, the servers and `cli` start. The other services depend on `cli` only to start after the servers.
 x-completed: &completed { condition: service_completed_successfully }
+x-started: &started { condition: service_started }
 
 services:
   # An etcd member: stores all objects, and replicates each write to the other members with Raft.
@@ -264,7 +266,7 @@ services:
     hostname: scheduler-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.50"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6484:6500"]
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   scheduler-1:
     <<: *component
@@ -286,7 +288,7 @@ services:
     hostname: scheduler-1
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.51"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6485:6500"]
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   # The kubelet of a node: it runs the pods that are bound to the node, and reports their state.
   node-1:
@@ -357,7 +359,7 @@ services:
       SHELL_no_proxy: ${no_proxy:-}
     extends: {file: deploy/compose/rights.yml, service: "${KUBELAB_RUNTIME:-namespace}"}
     security_opt: []
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   node-2:
     <<: *component
@@ -427,7 +429,7 @@ services:
       SHELL_no_proxy: ${no_proxy:-}
     extends: {file: deploy/compose/rights.yml, service: "${KUBELAB_RUNTIME:-namespace}"}
     security_opt: []
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   # Implements Services on a node: forwards each connection to one of their pods.
   kube-proxy-1:
@@ -460,7 +462,7 @@ services:
     cap_add: [NET_ADMIN, NET_BIND_SERVICE]
     network_mode: service:machine-1
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   kube-proxy-2:
     <<: *component
@@ -492,7 +494,7 @@ services:
     cap_add: [NET_ADMIN, NET_BIND_SERVICE]
     network_mode: service:machine-2
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   # The API address for kubectl: forwards each connection to a healthy apiserver.
   endpoint-0:
@@ -515,7 +517,7 @@ services:
     ports:
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-}6494:6495
       - ${KUBELAB_ADDRESS:-127.0.0.1}:${KUBELAB_PORT_PREFIX:-}${KUBELAB_PORT:-6443}:6443
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   # Runs the controllers, which move the actual state of the cluster toward the desired state.
   controller-manager-0:
@@ -542,7 +544,7 @@ services:
     hostname: controller-manager-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.40"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6474:6500"]
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   controller-manager-1:
     <<: *component
@@ -568,7 +570,7 @@ services:
     hostname: controller-manager-1
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.41"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6475:6500"]
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   # Publishes Services on your machine: forwards each NodePort connection to a healthy node.
   load-balancer-0:
@@ -623,7 +625,7 @@ services:
     hostname: dns-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.80"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6514:6500"]
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   dns-1:
     <<: *component
@@ -649,7 +651,7 @@ services:
     hostname: dns-1
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.81"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6515:6500"]
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   # Injects and heals faults on request, and checks what clients observed during them.
   chaos-0:
@@ -671,7 +673,7 @@ services:
     hostname: chaos-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.60"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}${KUBELAB_CHAOS_PORT:-6497}:6500"]
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   # Records incidents, logs, object changes, traces and resource usage, even during an outage.
   history-0:
@@ -708,7 +710,7 @@ services:
     hostname: history-0
     networks: {cluster: {ipv4_address: "${KUBELAB_NET:-172.30.64}.65"}}
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6502:6500"]
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   # Serves the dashboard, which shows the messages between all other components.
   dashboard-0:
@@ -735,7 +737,7 @@ services:
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-}6500:6500
       - ${KUBELAB_ADDRESS:-127.0.0.1}:${KUBELAB_PORT_PREFIX:-}${KUBELAB_DASHBOARD_PORT:-6498}:8443
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-}${KUBELAB_DASHBOARD_PLAIN_PORT:-6499}:8080
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   # Holds the network namespace of node 1. Killing or starting this container kills or starts the whole node.
   # Pausing it has no effect. To pause the node: docker compose pause node-1 kube-proxy-1
@@ -790,7 +792,7 @@ services:
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, FSETID]
     network_mode: service:machine-1
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   # Holds the network namespace of node 2. Killing or starting this container kills or starts the whole node.
   # Pausing it has no effect. To pause the node: docker compose pause node-2 kube-proxy-2
@@ -844,7 +846,7 @@ services:
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, FSETID]
     network_mode: service:machine-2
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   # Issues missing or invalid certificates, writes ./.kubelab/kubeconfig, and exits.
   # Docker creates ./.kubelab as root, so this container transfers it to the owner of the checkout.
@@ -970,7 +972,7 @@ services:
     hostname: supervisor
     networks: [cluster]
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6495:6495"]
-    depends_on: {set-up: *completed}
+    depends_on: {cli: *started}
 
   # The kubelab CLI. The `./kubelab` script starts a container of this service for a command.
   kubelab:

@@ -3,7 +3,7 @@
 # usage: healthy.sh NAME [ready|running [SECONDS]]       Exits with 0 when the component NAME of this container is ready (or runs), else with 1.
 #
 # The component keeps a file in KUBELAB_HEALTH_DIRECTORY and writes it every 5 s (packages/component/src/health-files.adapter.ts).
-# Docker starts the next check a second after the last one has finished. Each start is expensive, and adds three events to the 256
+# Docker starts the next check soon after the last one has finished. Each start is expensive, and adds three events to the 256
 # that Docker keeps, which incident reports need. Checks are therefore long-running:
 # - the first check waits for the component to become ready, and then succeeds at once;
 # - later checks watch for KUBELAB_HEALTH_SECONDS (default: 300), and fail early if the component is unready or its file is stale;
@@ -33,9 +33,9 @@ done
 
 if [ ! -e "$reported" ]; then
   # A new container has five minutes to become ready. Later, a check waits for 15 s, until two have failed in a row.
-  tries_max=60
-  pause=0.25
-  [ -e "$directory/.$name.checked" ] || tries_max=1200
+  tries_max=150
+  pause=0.1
+  [ -e "$directory/.$name.checked" ] || tries_max=3000
   case $(cat "$failures" 2>/dev/null) in xx*) tries_max=$seconds pause=1 ;; esac
   touch "$directory/.$name.checked"
   tries=0

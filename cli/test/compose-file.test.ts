@@ -42,6 +42,15 @@ t.test('no service depends on a component, so starting a service starts no other
   );
 });
 
+t.test('the servers start first, and no component starts before set-up has succeeded', async (t) => {
+  const { services } = parse(runComposeFile().stdout, { merge: true, maxAliasCount: -1 });
+  const first = { 'set-up': { condition: 'service_completed_successfully' } };
+  for (const name of ['etcd-raft-2', 'apiserver-0', 'cli'])
+    t.strictSame(services[name].depends_on, first, name);
+  for (const name of ['scheduler-0', 'node-1', 'supervisor'])
+    t.strictSame(services[name].depends_on, { cli: { condition: 'service_started' } }, name);
+});
+
 t.test('compose-file leaves kinds out, and takes the components from a file', async (t) => {
   const folder = t.testdir({
     'a.yaml': 'members: 1\nnodes: [{ memory: 1Gi }]\n',

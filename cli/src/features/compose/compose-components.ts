@@ -30,6 +30,7 @@ import {
   nodeSettings,
   nodesVolume,
 } from './compose-nodes.js';
+import { firstKinds, startsFirst, startsLater } from './start-order.js';
 import type { ComposeService } from './yaml-text.js';
 
 const settings = {
@@ -112,7 +113,7 @@ function buildComponentService(layout: ClusterLayout, instance: Instance): Compo
         : fieldsOnMachine(machineNumber, instance, volumes)),
       // Components wait for their dependencies at runtime instead of listing them here. Otherwise `docker
       // compose start NAME` would also start containers that the user stopped on purpose.
-      depends_on: { 'set-up': '*completed' },
+      depends_on: firstKinds.includes(description.kind) ? startsFirst : startsLater,
     },
   };
 }

@@ -71,11 +71,13 @@ ${passedVariables(traceExportVariables)}
 # (deploy/healthy.sh), because each start costs CPU time, and displaces a kill or a pause from Docker's events.
 # A start_period would delay the first check by 5 s on newer engines, and older engines reject start_interval.
 x-health: &health
-  interval: 1s
+  interval: 500ms
   timeout: 48h
   retries: 2
 
+# After set-up, the servers and \`cli\` start. The other services depend on \`cli\` only to start after the servers.
 x-completed: &completed { condition: service_completed_successfully }
+x-started: &started { condition: service_started }
 `;
 
 /** The prefixes of the services that lead the file, in their order. */

@@ -25,6 +25,7 @@ import {
   nodesVolume,
   runtimeExpression,
 } from './compose-nodes.js';
+import { startsLater } from './start-order.js';
 import type { ComposeService } from './yaml-text.js';
 
 /** The host directory to which the kubeconfig is written. Containers mount it at /out. */
@@ -148,7 +149,7 @@ function buildSupervisorService(topology: Topology, topologyEnv: EnvVariables): 
       hostname: name,
       networks: ['cluster'],
       ports: [`127.0.0.1:${portExpression(port)}:${port}`],
-      depends_on: { 'set-up': '*completed' },
+      depends_on: startsLater,
     },
   };
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { measureFailoverMs } from './cluster.js';
 import { measureCommands, prepareCommands, spellingWithoutDocker } from './commands.js';
+import { measureLifecycle } from './containers/lifecycle.js';
 import { BenchProject } from './containers/project.js';
 import { measureComposeWaits } from './containers/waits.js';
 import { cloneCommit, measureFirstStart } from './first-start.js';
@@ -14,6 +15,7 @@ import { runSuite } from './kubernetes/main.js';
 import { measureLibrary } from './library/main.js';
 import { describeMachine } from './machine.js';
 import { median } from './median.js';
+import { measureRestore } from './restore.js';
 import { BenchCluster } from './workloads/bench-cluster.js';
 import { measureComponents } from './workloads/main.js';
 
@@ -60,6 +62,10 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
         return new Map(measureCommands('processes', setting));
       });
   },
+  restore: async (checkout) => {
+    await buildAndWarmUp(checkout);
+    return async () => new Map([await measureRestore(checkout)]);
+  },
   'bound-pods': async (checkout) => {
     await buildAndWarmUp(checkout);
     return async () => {
@@ -81,7 +87,8 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
     if (buildsBase) execFileSync('sh', ['scripts/build-base.sh', baseImage], { cwd: checkout });
     build(checkout);
     const project = new BenchProject(checkout, image, buildsBase ? { BASE_IMAGE: baseImage } : {});
-    return async () => new Map(await measureComposeWaits(project));
+    return async () =>
+      new Map([...(await measureComposeWaits(project)), ...(await measureLifecycle(project))]);
   },
 };
 

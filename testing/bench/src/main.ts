@@ -34,7 +34,7 @@ const help = `Runs benchmarks and prints their figures (testing/bench/README.md)
 
 Usage: npm run bench -- BENCHMARK [flags]
        npm run bench -- --against COMMIT   this checkout as ratios to that commit (Linux); --only first-start, processes,
-                                           commands, bound-pods, compose or failover-test
+                                           commands, restore, bound-pods, compose or failover-test
 
   start       time from "kubelab up" until the cluster is ready
   failover    time from killing the Raft leader to the next acknowledged write of kubectl

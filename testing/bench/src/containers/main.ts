@@ -2,6 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { measureStartupMs } from '../cluster.js';
 import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
+import { measureRestore } from '../restore.js';
+import { measureLifecycle } from './lifecycle.js';
 import { readDockerCpuSeconds } from './process-tree.js';
 import { BenchProject } from './project.js';
 
@@ -19,7 +21,7 @@ interface ContainersOptions {
 }
 
 /**
- * Measures the cluster in containers: image size, build, start, and CPU time
+ * Measures the cluster in containers: image size, build, start, restore, stop, and CPU time
  * while idle. Needs a Docker engine.
  */
 export async function benchContainers({ root, directory = root, json }: ContainersOptions): Promise<void> {
@@ -28,22 +30,25 @@ export async function benchContainers({ root, directory = root, json }: Containe
     project.down();
     const buildSeconds = project.build();
     const imageBytes = project.imageBytes();
-    const processSeconds: number[] = [];
-    const composeSeconds: number[] = [];
+    const rounds: Record<string, number[]> = {};
     // Processes and containers alternate, because the machine's speed varies over time.
     for (let round = 0; round < startRounds; round += 1) {
       project.down();
-      processSeconds.push((await measureStartupMs(directory)) / 1000);
-      composeSeconds.push(await project.up());
+      const results: [title: string, value: number][] = [
+        ['kubelab up, a new cluster of processes, s', (await measureStartupMs(directory)) / 1000],
+        await measureRestore(directory),
+        ...(await measureLifecycle(project)),
+      ];
+      for (const [title, value] of results) rounds[title] = [...(rounds[title] ?? []), value];
     }
+    await project.up();
     await sleep(settleMs);
     const idleCpu = await measureIdleCpu(project);
     printReport(json, {
       ...describeMachine(root),
       imageBytes,
       buildSeconds,
-      processSeconds,
-      composeSeconds,
+      rounds,
       ...idleCpu,
     });
   } finally {
@@ -75,10 +80,8 @@ interface Metrics {
   readonly commit: string;
   readonly imageBytes: number;
   readonly buildSeconds: number;
-  /** How long a new cluster took to start as local processes, in each round. */
-  readonly processSeconds: readonly number[];
-  /** How long a new cluster took to start with Docker Compose, in each round. */
-  readonly composeSeconds: readonly number[];
+  /** The value of each round, by the title of its row. */
+  readonly rounds: Readonly<Record<string, readonly number[]>>;
   readonly containersPercent: number;
   readonly enginePercent: number;
 }
@@ -91,14 +94,11 @@ function printReport(json: boolean, metrics: Metrics): void {
   const formatSeconds = (value: number) => `${value.toFixed(0)} s`;
   const formatPercent = (value: number) => `${value.toFixed(1)} %`;
   const formatRounds = (values: readonly number[]) =>
-    values.map((value) => `${value.toFixed(1)} s`).join(', ');
-  const { processSeconds, composeSeconds } = metrics;
+    `${median(values).toFixed(2)} (${values.map((value) => value.toFixed(2)).join(', ')})`;
   const rows: readonly (readonly [string, string])[] = [
     ['image', `${(metrics.imageBytes / 1e6).toFixed(0)} MB`],
     ['build, nothing cached but the base image', formatSeconds(metrics.buildSeconds)],
-    ['kubelab up, a new cluster of processes', formatRounds(processSeconds)],
-    ['docker compose up, a new cluster with a built image', formatRounds(composeSeconds)],
-    ['ratio of the medians', (median(composeSeconds) / median(processSeconds)).toFixed(1)],
+    ...Object.entries(metrics.rounds).map(([title, values]) => [title, formatRounds(values)] as const),
     ['idle, of one CPU: what runs in the containers', formatPercent(metrics.containersPercent)],
     ['idle, of one CPU: the engine and its health checks', formatPercent(metrics.enginePercent)],
   ];

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { CommandSetting } from '../commands.js';
 import { secondsUntilDashboardLink } from './start-times.js';
 
-const dataFolder = './.kubelab-bench';
+export const dataFolder = './.kubelab-bench';
 
 /**
  * Builds, starts and stops a checkout's Docker Compose cluster for the benchmarks. Its names and ports do not
@@ -13,13 +13,13 @@ const dataFolder = './.kubelab-bench';
 export class BenchProject {
   readonly name = 'kubelab-bench';
   readonly #checkout: string;
-  readonly #image: string;
+  readonly image: string;
   readonly #env: NodeJS.ProcessEnv;
 
   /** `extraEnv` holds additional environment variables for Compose, such as BASE_IMAGE. */
   constructor(checkout: string, image: string, extraEnv: Readonly<Record<string, string>> = {}) {
     this.#checkout = checkout;
-    this.#image = image;
+    this.image = image;
     this.#env = {
       ...process.env,
       COMPOSE_PROJECT_NAME: this.name,
@@ -37,7 +37,7 @@ export class BenchProject {
   }
 
   imageBytes(): number {
-    return Number(this.run('docker', 'image', 'inspect', '--format', '{{.Size}}', this.#image));
+    return Number(this.run('docker', 'image', 'inspect', '--format', '{{.Size}}', this.image));
   }
 
   /** Returns the seconds until the cluster is ready. */

@@ -16,6 +16,11 @@ export interface ApiTransport {
    * ApiError if the stream breaks.
    */
   stream(request: ApiRequest): Promise<ApiStream>;
+  /**
+   * For a component that stops. From now on, the transport closes as soon as it has no connection to an
+   * apiserver that can serve, so that the last requests do not wait for their deadlines.
+   */
+  stopReconnecting?(): void;
   close(): Promise<void>;
 }
 

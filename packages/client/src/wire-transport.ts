@@ -31,14 +31,29 @@ export function connectApiserver(
 ): ApiTransport {
   // This records lost and restored connections for incident reports.
   const failoverSteps = new FailoverRecorder(context.telemetry, 'apiserver', { failsOverImmediately: true });
+  let isServing = false;
+  let isStopping = false;
+  const closeIfUnusable = () => {
+    if (isStopping && !(client.connected && isServing)) void client.close();
+  };
   const client: WireClient = dialServingServer(context, {
     ...options,
     to: 'apiserver',
     onLost: (server, reason) => failoverSteps.recordLoss(server, reason),
+    // After a server has announced its shutdown, the connection closes when its requests have finished.
+    onClose: closeIfUnusable,
+    onServingKnown: (canServe) => {
+      isServing = canServe;
+      closeIfUnusable();
+    },
     onLeave: (server) => failoverSteps.recordLeaving(server),
     onOpen: () => failoverSteps.recordRecovery(client.server),
   });
-  return apiTransportOver(context, client);
+  const stopReconnecting = () => {
+    isStopping = true;
+    closeIfUnusable();
+  };
+  return { ...apiTransportOver(context, client), stopReconnecting };
 }
 
 /** Sends API requests on an existing connection to an apiserver. */

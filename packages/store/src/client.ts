@@ -205,6 +205,10 @@ class StoreClient implements Store {
     return head;
   }
 
+  isConnected(): boolean {
+    return this.#members.all.some((member) => member.connected);
+  }
+
   async close(): Promise<void> {
     this.#closed = true;
     for (const watch of this.#watches) watch.close();

@@ -369,5 +369,7 @@ export interface Store {
   leaseLeases(options?: StoreCallOptions): Promise<LeaseLeasesResponse>;
   /** The status of the member that responds. */
   status(options?: StoreCallOptions): Promise<StatusResponse>;
+  /** Whether the client has a connection to any member. Undefined if the client cannot tell. */
+  isConnected?(): boolean;
   close(): Promise<void>;
 }

@@ -122,11 +122,12 @@ export interface WireServer {
   /**
    * Tells the clients in `group` to use another server, refuses their new requests and ends their streams
    * with `unavailable` (retryable). Then waits up to graceMs for them to disconnect, which they do once
-   * their requests have finished. Other clients are served as before.
+   * their requests have finished. Other clients are served as before. The wait also ends when
+   * `canFinish` returns false.
    */
-  drain(group: string, graceMs: number): Promise<void>;
-  /** Drains all clients, waits up to graceMs for running requests, and closes. */
-  close(graceMs?: number): Promise<void>;
+  drain(group: string, graceMs: number, canFinish?: () => boolean): Promise<void>;
+  /** Drains all clients, waits up to graceMs for running requests, and closes. `canFinish` is as in drain(). */
+  close(graceMs?: number, canFinish?: () => boolean): Promise<void>;
 }
 
 /* ---------------------------------------------------------------- calling */

@@ -176,7 +176,8 @@ export function dialServingServer(
     ...options,
     onServingKnown: (isServing) => {
       endSearch();
-      if (isServing) return;
+      options.onServingKnown?.(isServing);
+      if (isServing || !client.connected) return;
       lingerTimer?.cancel();
       search = new AbortController();
       void moveToAlternative(search.signal);

@@ -60,17 +60,21 @@ export async function serveWire(context: WireContext, options: ServeOptions): Pr
   };
   return {
     address: listener.address,
-    drain: (group, graceMs) => {
+    drain: (group, graceMs, canFinish = () => true) => {
       drainedGroups.add(group);
       const drainedSessions = [...sessions].flatMap(([session, peer]) => (isDrained(peer) ? session : []));
       for (const session of drainedSessions) session.drain();
-      return waitWhile(() => drainedSessions.some((session) => sessions.has(session)), graceMs);
+      return waitWhile(
+        () => canFinish() && drainedSessions.some((session) => sessions.has(session)),
+        graceMs,
+      );
     },
-    close: async (graceMs = closeGraceMsDefault) => {
+    close: async (graceMs = closeGraceMsDefault, canFinish = () => true) => {
       isClosing = true;
       unsubscribe?.();
       for (const session of sessions.keys()) session.drain();
-      await waitWhile(() => [...sessions.keys()].some((session) => session.hasRunningRequests), graceMs);
+      const isBusy = () => [...sessions.keys()].some((session) => session.hasRunningRequests);
+      await waitWhile(() => canFinish() && isBusy(), graceMs);
       for (const session of sessions.keys()) session.close();
       await listener.close();
     },

@@ -15,6 +15,7 @@ import { type AuthorizationMode, Authorizer, mastersGroup } from './auth/authori
 import { defaultTokenConfig, type TokenConfig, Tokens } from './auth/tokens/index.js';
 import { AvailabilityMeter } from './availability/meter.js';
 import { slowRequestRecorder } from './availability/slow-requests.js';
+import { finishAndCloseStore } from './availability/while-stopping.js';
 import { CustomResources } from './crd/custom-resources.js';
 import { type ClusterDialer, createClusterDialer, openTarget } from './endpoints/cluster-dialer.js';
 import { AccessMetrics } from './endpoints/monitoring/access-metrics.js';
@@ -388,11 +389,14 @@ export async function serveApiserver(
   const stop = async () => {
     isStopping = true;
     for (const part of [faults, ...backgroundTasks]) part.stop();
-    await bootstrap.stop();
-    await transports.close();
+    await finishAndCloseStore(world, meter, {
+      finish: () => bootstrap.stop().then(transports.close),
+      closeStore: () => {
+        storage.stop();
+        return store.close();
+      },
+    });
     objectLayer.webhooks.close();
-    storage.stop();
-    await store.close();
   };
   return {
     address: transports.address,

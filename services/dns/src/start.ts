@@ -119,6 +119,7 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
     stop: async () => {
       if (isStopped) return;
       isStopped = true;
+      transport.stopReconnecting?.();
       await publisher.stop();
       for (const informer of allInformers) informer.stop();
       await listener.close();

@@ -147,6 +147,8 @@ export interface RaftNode {
    * Resolves when another member leads, or when there is no point in waiting. Never rejects.
    */
   handOver(): Promise<void>;
+  /** Whether this member and the voters to which it is connected form a quorum. */
+  reachesQuorum(): boolean;
   /**
    * Changes the timeouts of this member. Throws RangeError for unusable values, and if leader leases depend
    * on the current timeouts.

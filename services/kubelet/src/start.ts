@@ -212,6 +212,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     stop: async () => {
       metrics.shutdownStartTime.set({}, world.clock.nowMs() / 1000);
       await shutdown.run();
+      transport.stopReconnecting?.();
       heartbeat.stop();
       volumeDeleter.stop();
       for (const reconciler of networkReconcilers) await reconciler.stop();

@@ -203,7 +203,8 @@ export class Scheduler {
 
   /** Schedules pods until the signal aborts. */
   async lead(signal: AbortSignal): Promise<void> {
-    await this.#informers.whenSynced();
+    const termEnd = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
+    if (!signal.aborted) await Promise.race([this.#informers.whenSynced(), termEnd]);
     const { world, configuration } = this.#dependencies;
     const [firstProfile] = this.#profiles.values();
     const compare = firstProfile?.plugins.queueSort[0]?.compare;

@@ -134,6 +134,12 @@ export class SimulatedCluster {
     this.recordStatus();
   }
 
+  /** Stops a component other than etcd gracefully. */
+  async stop(name: string): Promise<void> {
+    await this.#hosts.get(name)?.runningComponent?.stop();
+    this.crash(name);
+  }
+
   restart(name: string): void {
     const host = this.#hosts.get(name);
     if (host === undefined) {

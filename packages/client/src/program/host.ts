@@ -154,6 +154,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
     },
     stop: async () => {
       isStopping = true;
+      options.transport.stopReconnecting?.();
       await child.stop();
       gateway.close();
     },

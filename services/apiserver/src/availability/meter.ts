@@ -72,6 +72,11 @@ export class AvailabilityMeter implements ServerHealth {
     return this.#readTracker.waitedChecks >= unreadyAfterChecks;
   }
 
+  /** Whether a request to etcd has a chance to succeed without waiting for a member to come back. */
+  get canReachStore(): boolean {
+    return this.isServing.current && this.#store.isConnected?.() !== false;
+  }
+
   /**
    * Tests a write, which needs the leader and a majority. Callers that arrive together share a transaction.
    * Later ones do not wait for it, because it may hang on a member that has since been replaced.

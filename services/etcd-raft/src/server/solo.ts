@@ -162,6 +162,10 @@ class SoloNode implements RaftNode {
   /** There is no other member. */
   async handOver(): Promise<void> {}
 
+  reachesQuorum(): boolean {
+    return true;
+  }
+
   isReady(): boolean {
     return !this.#isStopped;
   }

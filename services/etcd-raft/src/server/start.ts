@@ -238,10 +238,11 @@ async function serveMember(member: StartedMember): Promise<RunningComponent> {
     });
     // The order is etcd's. The clients' last requests need Raft, so the other members stay connected longer.
     const stopGracefully = async () => {
-      await Promise.all([gateway?.close(), server.drain(apiserversGroup, stopGraceMs)]);
+      const canFinish = () => node.reachesQuorum();
+      await Promise.all([gateway?.close(), server.drain(apiserversGroup, stopGraceMs, canFinish)]);
       await node.handOver();
       context.telemetry.journal.flush();
-      await server.close(stopGraceMs);
+      await server.close(stopGraceMs, canFinish);
       await stopMember();
     };
     let stopPromise: Promise<void> | undefined;

@@ -126,3 +126,17 @@ t.test('a leader waits for an unresponsive successor for at most 2 s', async (t)
   const durationMs = await cluster.run(() => stop(cluster, leader));
   t.ok(durationMs > 800 && durationMs < 2_100, `${durationMs} ms`);
 });
+
+t.test('the last member does not wait for a write that has no quorum', async (t) => {
+  const { cluster, leader, followers } = await startCluster(1);
+  const store = cluster.connectClient('x', [leader]);
+  await cluster.run(async () => {
+    await store.txn({ compare: [], success: [put('key', 'first')], failure: [] });
+    for (const name of followers) await stop(cluster, name);
+    const write = t.rejects(store.txn({ compare: [], success: [put('key', 'second')], failure: [] }));
+    await cluster.wait(20);
+    const durationMs = await stop(cluster, leader);
+    t.ok(durationMs < 50, `${durationMs} ms`);
+    await write;
+  });
+});

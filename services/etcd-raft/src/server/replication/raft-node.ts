@@ -9,6 +9,7 @@ import {
   RaftUnavailableError,
 } from '../../contract.js';
 import { decodeConfigurationData, isVoter } from '../../raft/configuration.js';
+import { Quorum } from '../../raft/quorum.js';
 import type { Raft } from '../../raft/raft.js';
 import type { Entry, RaftMessage, Ready } from '../../raft/types.js';
 import { SnapshotStore } from '../../wal/snapshot-file.js';
@@ -233,6 +234,12 @@ class RaftLoop implements RaftNode, RaftReceiver {
     const { transport } = this.#options;
     this.#clock.catchUp();
     await handOver({ world: this.#world, raft: this.#raft, transport, wakeRaftLoop: () => this.#run() });
+  }
+
+  reachesQuorum(): boolean {
+    const { id, configuration } = this.#raft;
+    const isReachable = (member: MemberId) => member === id || this.#options.transport.isConnected(member);
+    return new Quorum(configuration).voteOutcome(isReachable) === 'won';
   }
 
   setTimeouts(timeouts: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number }): void {

@@ -321,6 +321,15 @@ export class LeaderElector {
       spec: { holderIdentity: this.#options.identity },
     };
     await this.#writeLease('create', lease);
+    // A restore deletes the Lease, and its incident lasts until an instance has the Lease again.
+    const takeover = {
+      previousHolder: undefined,
+      isReleased: true,
+      expiredAfterMs: undefined,
+      timeMs: undefined,
+    };
+    if (this.#termController === undefined)
+      recordTakeover(this.#options, { ...takeover, hasLed: this.#hasLed });
     return true;
   }
 

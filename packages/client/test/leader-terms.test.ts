@@ -127,6 +127,7 @@ t.test('a holder that cannot renew stops before a standby takes over', async (t)
   // Steps are the timeline entries that an elector records for incident reports. `wait` is the timeout that
   // expired. A cause with `inferred` is assumed, and one with `otherwise` is a fallback.
   t.match(a.steps, [
+    { kind: 'lease.acquired', causes: [{ kind: 'component.started' }] },
     {
       text: /could not renew/,
       wait: { value: '10 s' },
@@ -147,7 +148,7 @@ t.test('a holder leads again after an outage if nobody has taken over', async (t
   election.disconnectedElectors.clear();
   await election.advanceTime(2_000);
   t.strictSame(election.termChanges, ['+a 0', '-a 11', '+a 13']);
-  t.match(steps[1], { kind: 'lease.acquired', causes: [{ kind: 'lease.lost' }] });
+  t.match(steps[2], { kind: 'lease.acquired', causes: [{ kind: 'lease.lost' }] });
 });
 
 t.test('a holder keeps leading after a slow request', async (t) => {
@@ -206,7 +207,7 @@ t.test('a holder restores a deleted Lease, keeps an edited one, and yields to an
   }
   await election.advanceTime(5_000);
   t.equal(requestMethods(), 'GET POST PUT GET POST PUT GET PUT PUT GET');
-  t.match(steps, [{ text: /another instance holds/, wait: undefined }]);
+  t.match(steps, [{ kind: 'lease.acquired' }, { text: /another instance holds/, wait: undefined }]);
   await election.advanceTime(16_000);
   t.strictSame(election.termChanges, ['+a 0', '-a 15', '+a 30'], 'a Lease without a duration lasts 15 s');
 });

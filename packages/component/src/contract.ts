@@ -16,6 +16,8 @@ export interface ComponentConfig {
   readonly tls: TlsMaterial;
   /** The component runs outside of a kubelab cluster and has no certificate, so it must not listen. */
   readonly isStandalone?: boolean;
+  /** The component replaces one that a restore has stopped in this process. */
+  readonly isReset?: boolean;
   readonly telemetry: Telemetry;
   /** The network faults that are injected on this component's connections to other components. */
   readonly links: Links;
@@ -51,7 +53,7 @@ export interface RunningComponent {
     /** The program's last output, once it has exited. */
     failure(): string | undefined;
   };
-  /** Time limit for stop(). Default 5 s. */
+  /** Time limit for stop(). Default: `defaultStopGraceMs`. */
   readonly stopGraceMs?: number;
   /**
    * Resolves if the component cannot continue, for example because its disk failed. The process then exits,
@@ -61,12 +63,19 @@ export interface RunningComponent {
   /** Stops gracefully. Idempotent. */
   stop(): Promise<void>;
   /**
+   * Set if the component can stop and start again in one process. Called before stop(), when a restore
+   * replaces the store. From then on, the component writes nothing to the API.
+   */
+  prepareReset?(): Promise<void>;
+  /**
    * Kills everything else that a machine failure would kill, such as a kubelet's pods. Called after stop().
    */
   killPods?(): Promise<void>;
   /** Freezes or resumes a kubelet's pods, when its whole node is paused. */
   setPodsPaused?(isPaused: boolean): Promise<void>;
 }
+
+export const defaultStopGraceMs = 5_000;
 
 export { operatorsGroup };
 

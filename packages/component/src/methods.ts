@@ -125,6 +125,9 @@ export const debugMethods = {
 /** Served by components that run as processes of their own. */
 export const processMethods = { process: unary<ProcessRequest, null>('debug.process', changes) };
 
+/** Stops the component, and starts it again in the same process (component-runner.ts). */
+export const resetMethods = { reset: unary<null, null>('debug.reset', changes) };
+
 /** Served on the hold port of a component that is stopped, paused, or has an expired certificate. */
 export const holdMethods = { ...processMethods, status: unary<null, HeldStatus>('debug.status', reads) };
 

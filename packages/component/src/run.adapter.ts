@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { fstatSync } from 'node:fs';
 import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { relative } from 'node:path';
 import { newestVersion, parseVersion, versionRange, versionText } from '@kubelab/api/version';
@@ -27,6 +26,7 @@ import { behaviourFlags, readBehaviour } from './behaviour-flags.js';
 import { createBriefLog } from './brief-log.js';
 import { watchCertificate } from './certificate-watch.js';
 import { withKubeconfigDefaults } from './client-flags.js';
+import { ComponentRunner } from './component-runner.js';
 import type { ComponentConfig, RunningComponent } from './contract.js';
 import { createCpuTimesReader } from './cpu-times.adapter.js';
 import { debugService } from './debug-service.js';
@@ -39,6 +39,7 @@ import { createGcTrigger } from './large-message-gc.js';
 import { recordCrash, withLifecycleSteps } from './lifecycle-steps.js';
 import { withMachineWatch } from './machine-watch.adapter.js';
 import { readPeersFile, watchPeersFile } from './peers-file.adapter.js';
+import { stopOnSignals, stopWithParent } from './process-exit.adapter.js';
 import { announceReady } from './ready-notice.adapter.js';
 import { selfControlService, selfStopSignal } from './self-control.adapter.js';
 import { terminateSelf } from './signals.adapter.js';
@@ -46,8 +47,6 @@ import { sampleUsage } from './usage-samples.js';
 
 /** The codes of system calls that fail because of the host, also inside the message of another error. */
 const hostErrorPattern = /\b(ENOSPC|EDQUOT|EROFS|EIO|EACCES|EMFILE|ENFILE|EADDRNOTAVAIL)\b/;
-const stopGraceMs = 5_000;
-const parentPollIntervalMs = 1_000;
 const logLevels: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'silent'];
 
 /** Flags of all components. */
@@ -223,8 +222,8 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   const [flags, kubernetesVersion] = [readFlags(), readVersion()];
   const world = createComponentWorld(commonValues.name);
   const level = readLogLevel(commonValues['log-level']);
-  let component: RunningComponent | undefined;
-  const readiness = { ready: () => component?.ready() ?? false };
+  let runner: ComponentRunner | undefined;
+  const readiness = { ready: () => runner?.current?.ready() ?? false };
   const telemetry = createComponentTelemetry(world, commonValues, {
     component: definition.component,
     level,
@@ -245,6 +244,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   // Logs, spans and messages ignore injected clock skew, so that all timestamps are comparable.
   const faultInjection = faultyWorld(world);
   const componentWorld = { ...readBehaviour(commonValues), kubernetesVersion, ...faultInjection.world };
+  let component: RunningComponent;
   let healthFiles: HealthFiles | undefined;
   let waitForDisk: (() => Promise<void>) | undefined;
   try {
@@ -257,7 +257,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
       listen: commonValues.listen,
       tls,
       tlsFiles: tlsFilesOf(commonValues),
-      getComponent: () => component,
+      getComponent: () => runner?.current,
       onStopped: () => healthFiles?.stop(),
     });
     const hostMonitor = createHostMonitor(world, commonValues, flags);
@@ -269,9 +269,18 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
       links,
       worldFaults: faultInjection.faults,
       isStrict: componentWorld.isStrict,
-      running: () => component,
+      running: () => runner?.current,
       examineHost: (ownConditions) => hostMonitor.report(ownConditions),
       processInfo: () => ({ pid: process.pid, memoryBytes: process.memoryUsage.rss() }),
+    });
+    const dnsFaults = () => faultInjection.faults.dns ?? [];
+    const start = (isReset: boolean) =>
+      definition.start(componentWorld, { ...config, dnsFaults, isReset }, flags);
+    runner = new ComponentRunner({
+      timers: world.timers,
+      metrics: telemetry.metrics,
+      start: (isReset) => withLifecycleSteps(world, telemetry, () => start(isReset), createCpuTimesReader()),
+      onFailure: (error) => logAndExit(telemetry, 'cannot continue', error),
     });
     const config = {
       name: commonValues.name,
@@ -280,7 +289,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
       isStandalone,
       telemetry,
       links,
-      debug: combineServices(debug, selfControl),
+      debug: combineServices(debug, selfControl, runner.service()),
     };
     // Health files must exist before the component starts: members of a new etcd cluster wait for each other,
     // and Swarm's DNS resolves only healthy containers.
@@ -288,40 +297,40 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
     waitForDisk = async () => (isInContainer() ? hostMonitor.waitForUsableDisk(config) : undefined);
     // An etcd member starts on a full disk, and exits at its first write.
     if (definition.component === 'etcd-raft') await waitForDisk();
-    component = await withLifecycleSteps(
-      world,
-      telemetry,
-      () =>
-        definition.start(
-          componentWorld,
-          { ...config, dnsFaults: () => faultInjection.faults.dns ?? [] },
-          flags,
-        ),
-      createCpuTimesReader(),
-    );
+    component = await runner.start();
   } catch (error) {
     await waitForDisk?.().catch((failure: unknown) =>
       telemetry.log.warn({ error: failure }, 'cannot report the disk'),
     );
     exitOnStartError(definition.component, commonValues.name, telemetry, error, level === 'debug');
   }
-  serveUntilStopped(world, telemetry, commonValues, { component, exporter });
+  serveUntilStopped(world, telemetry, commonValues, { runner, component, exporter });
+}
+
+interface StartedProcess {
+  readonly runner: ComponentRunner;
+  /** The component before any reset. */
+  readonly component: RunningComponent;
+  readonly exporter: ReturnType<typeof startSpanExporter>;
 }
 
 function serveUntilStopped(
   world: World,
   telemetry: Telemetry,
   commonValues: Flags<typeof commonFlags>,
-  { component, exporter }: { component: RunningComponent; exporter: ReturnType<typeof startSpanExporter> },
+  { runner, component, exporter }: StartedProcess,
 ): void {
   telemetry.log.info(
     { address: `${component.address.host}:${component.address.port}`, pid: process.pid },
     'serving',
   );
-  if (commonValues['notification-fd'] > 0) announceReady(commonValues['notification-fd'], component);
+  if (commonValues['notification-fd'] > 0)
+    announceReady(commonValues['notification-fd'], {
+      ready: () => runner.current?.ready() ?? false,
+      role: () => (runner.current ?? component).role(),
+    });
   sampleUsage(world, telemetry);
-  stopOnSignals(telemetry, component, exporter);
-  void component.failed?.then((error) => logAndExit(telemetry, 'cannot continue', error));
+  stopOnSignals(telemetry.log, () => runner.stop().then(() => exporter?.stop()), component.stopGraceMs);
   if (commonValues['exit-with-parent']) stopWithParent();
 }
 
@@ -451,41 +460,4 @@ function logAndExit(telemetry: Telemetry, summary: string, error: unknown): void
 function startSpanExporter(world: World, telemetry: Telemetry): { stop(): Promise<void> } | undefined {
   const settings = readExportSettings('traces', process.env, telemetry.log);
   return settings && exportSpans(world, telemetry, settings);
-}
-
-function stopOnSignals(
-  telemetry: Telemetry,
-  component: RunningComponent,
-  exporter: { stop(): Promise<void> } | undefined,
-): void {
-  let isStopping = false;
-  const stop = async (signal: NodeJS.Signals) => {
-    if (isStopping) return;
-    isStopping = true;
-    telemetry.log.info({ signal }, 'stopping');
-    setTimeout(() => process.exit(1), component.stopGraceMs ?? stopGraceMs).unref();
-    await component.stop();
-    await exporter?.stop();
-    process.exit(0);
-  };
-  process.on('SIGTERM', (signal) => void stop(signal));
-  process.on('SIGINT', (signal) => void stop(signal));
-}
-
-/**
- * Stops this process when its supervisor is gone, so that no process is left behind. If stdin is a pipe from
- * the supervisor, checks start only when that pipe closes; until then they would wake the process for
- * nothing.
- */
-function stopWithParent(): void {
-  const parentPid = process.ppid;
-  const pollParent = () => {
-    setInterval(() => {
-      if (process.ppid !== parentPid) terminateSelf();
-    }, parentPollIntervalMs).unref();
-  };
-  const stdinStats = fstatSync(0);
-  if (stdinStats.isFIFO() || stdinStats.isSocket())
-    process.stdin.once('end', pollParent).once('error', pollParent).resume().unref();
-  else pollParent();
 }

@@ -122,8 +122,11 @@ export interface ChangeProgress {
   readonly done: boolean;
 }
 
-/** `admit` starts an etcd member that is kept stopped because it is being added or replaced. */
-export const restoreActions = ['stop', 'start', 'restart', 'resume', 'admit'] as const;
+/**
+ * `admit` starts an etcd member that is kept stopped because it is being added or replaced. `reset` is only
+ * recorded, because the caller asks the components itself (`resetMethods`).
+ */
+export const restoreActions = ['stop', 'start', 'restart', 'reset', 'resume', 'admit'] as const;
 
 export interface RestoreRequest {
   /** All requests with the same `id` form one incident, titled with the first `text`. */

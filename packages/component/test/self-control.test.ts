@@ -12,11 +12,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { adminName, ensurePki, loadTls, reissueCertificate } from '@kubelab/pki';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { createLinks, dialWire, type UnaryMethod, WireError } from '@kubelab/wire';
+import { createLinks, dialWire, headOnly, type UnaryMethod, WireError } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { expiredFilePath, holdPortOffset } from '../src/index.js';
-import { debugMethods, holdMethods, processMethods } from '../src/methods.js';
+import { debugMethods, holdMethods, processMethods, resetMethods } from '../src/methods.js';
 import { tinyMethods } from './tiny-methods.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-self-'));
@@ -299,4 +299,23 @@ t.test('with --exit-with-parent a component exits when the process that started 
     await waitUntil(async () => (await tryGetStatus(port)) === undefined);
     t.pass(`with the standard input: ${stdinMode}`);
   }
+});
+
+t.test('a reset replaces the component and its metrics in the same process', async (t) => {
+  child?.kill('SIGKILL');
+  port = await findFreePort();
+  const pid = await startComponent();
+  await t.rejects(sendRequest(port, resetMethods.reset, {}, { name: 'tiny-0' }), {
+    code: 'permissionDenied',
+  });
+  await sendRequest(port, resetMethods.reset);
+  await waitUntil(async () => (await tryGetStatus(port))?.role === 'reset');
+  t.match(await sendRequest(port, debugMethods.status), { pid, ready: true });
+  const addresses = [{ host: '127.0.0.1', port }];
+  const client = dialWire(context, { addresses, tls: await loadTlsFor(adminName), to: 'tiny-0' });
+  const { payload } = await client
+    .request(debugMethods.metrics, headOnly(null))
+    .finally(() => client.close());
+  const types = new TextDecoder().decode(payload).match(/^# TYPE (tiny_total|process_cpu_seconds_total)/gm);
+  t.strictSame(types, ['# TYPE process_cpu_seconds_total', '# TYPE tiny_total']);
 });

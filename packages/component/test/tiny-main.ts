@@ -10,6 +10,7 @@ await runComponent({
   flags: { file: { kind: 'path', description: 'marker file to write when the whole node is stopped' } },
   start: async (world, config, { file }) => {
     const { telemetry, links, tls, listen, debug } = config;
+    telemetry.metrics.counter('tiny_total', 'A metric of the component.');
     const service = implement(tinyMethods, { now: () => headOnly({ nowMs: world.clock.nowMs() }) });
     const server = await serveWire(
       { world, telemetry, links },
@@ -17,7 +18,8 @@ await runComponent({
     );
     return {
       address: server.address,
-      role: () => 'standing',
+      role: () => (config.isReset === true ? 'reset' : 'standing'),
+      prepareReset: async () => undefined,
       ready: () => true,
       stop: () => server.close(0),
       killPods: () => withoutDiskFaults(world).disk.writeFileAtomic(file, 'the machine ended'),

@@ -181,6 +181,17 @@ export class Metrics {
     this.#updaters.push(update);
   }
 
+  /** Returns a function that removes all metrics and callbacks that are registered from now on. */
+  checkpoint(): () => void {
+    const [metricCount, updaterCount] = [this.#metrics.length, this.#updaters.length];
+    return () => {
+      const removed = this.#metrics.splice(metricCount);
+      this.#updaters.length = updaterCount;
+      for (const [name, metric] of this.#metricsByName)
+        if (removed.includes(metric)) this.#metricsByName.delete(name);
+    };
+  }
+
   text(): string {
     for (const update of this.#updaters) update(true);
     return this.#metrics.map((metric) => metric.text()).join('');

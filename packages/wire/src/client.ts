@@ -322,7 +322,7 @@ class Client implements MovableWireClient {
     const openedAtMs = this.#context.world.clock.monotonicMs();
     const session: ClientSession = new ClientSession(this.#context, connection, this.#options, {
       onOpen: () => this.#onOpened(session),
-      onGoAway: () => this.#onGoAway(session),
+      onGoAway: () => this.#onGoAway(session, openedAtMs),
       onServingChanged: () => {
         if (this.#session === session) this.#options.onServingKnown?.(session.isServing);
       },
@@ -402,11 +402,14 @@ class Client implements MovableWireClient {
   }
 
   /** The server is stopping. It completes its requests, and new ones go to another server. */
-  #onGoAway(session: ClientSession): void {
+  #onGoAway(session: ClientSession, openedAtMs: number): void {
     if (this.#session !== session) return;
     this.#session = undefined;
     this.#options.onLost?.(session.peerName, 'leaving', 0);
-    this.#retryAfterFailure(`${session.peerName} stops`);
+    if (this.#context.world.clock.monotonicMs() - openedAtMs >= limits.stableAfterMs)
+      this.#backoffFailures = 0;
+    // The server may be back in a moment, so the backoff is as short as after a refusal.
+    this.#retryAfterFailure(`${session.peerName} stops`, true);
     session.retire();
   }
 

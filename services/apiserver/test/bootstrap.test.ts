@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { minorOf } from '@kubelab/api';
 import { connectApiserver } from '@kubelab/client';
+import { storeError } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
@@ -40,4 +41,21 @@ t.test('an apiserver creates the roles if the instance that initialized the stor
   const server = await startReadyServer(store);
   t.teardown(() => server.stop());
   t.equal((await server.call('GET', '/apis/rbac.authorization.k8s.io/v1/clusterroles/admin')).code, 200);
+});
+
+t.test('an apiserver is ready again right after a broken connection has failed its heartbeat', async (t) => {
+  const store = await openTestStore(world);
+  const server = await startReadyServer(store);
+  t.teardown(() => server.stop());
+  // The writes of the start come first.
+  await sleep(2_000);
+  await new Promise<void>((resolve) => {
+    store.beforeTxn = () => {
+      store.beforeTxn = () => undefined;
+      resolve();
+      throw storeError('unavailable', { detail: 'the connection closed' });
+    };
+  });
+  await sleep(1_000);
+  t.ok(server.apiserver.ready());
 });

@@ -104,7 +104,9 @@ export async function startCloudControllerManager(
     role: () => (elector.isLeader ? 'active' : 'standby'),
     ready: () => hasObservedLease,
     hostConditions: () => informerMonitor.conditions(),
+    prepareReset: () => transport.close(),
     stop: async () => {
+      transport.stopReconnecting?.();
       unsubscribe();
       await elector.stop();
       events.stop();

@@ -126,7 +126,9 @@ export async function startControllerManager(
     role: () => (elector.isLeader ? 'active' : 'standby'),
     ready: () => hasObservedLease,
     hostConditions: () => informerMonitor.conditions(),
+    prepareReset: () => transport.close(),
     stop: async () => {
+      transport.stopReconnecting?.();
       await elector.stop();
       events.stop();
       await server?.close();

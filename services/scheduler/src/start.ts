@@ -62,7 +62,9 @@ export async function startScheduler(world: World, config: SchedulerConfig): Pro
     role: () => (elector.isLeader ? 'active' : 'standby'),
     ready: () => scheduler.synced,
     hostConditions: () => informerMonitor.conditions(),
+    prepareReset: () => transport.close(),
     stop: async () => {
+      transport.stopReconnecting?.();
       await elector.stop();
       scheduler.stop();
       await server?.close();

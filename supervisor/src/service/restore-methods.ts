@@ -35,7 +35,7 @@ export function createRestoreService(tracer: Tracer, cluster: SupervisedCluster)
           `expected { id, text, action: ${restoreActions.join(' | ')}, names }`,
         );
       const targets = cluster.specs.map(({ name }) => name).filter((name) => names.includes(name));
-      const isStarting = action !== 'stop' && action !== 'restart';
+      const isStarting = !['stop', 'restart', 'reset'].includes(action);
       const subject = 'command/restore';
       // In incident reports, 'command.given' marks a disruption, and 'command.mended' marks the command that
       // ends it.
@@ -48,6 +48,7 @@ export function createRestoreService(tracer: Tracer, cluster: SupervisedCluster)
         causes: isStarting ? [{ kind: 'command.given', subject, withinMs: 600_000 }] : [],
       });
       if (settles === true) await cluster.reconfigurer?.editTopology(withoutPendingJoins);
+      if (action === 'reset') return headOnly(null);
       const applyAction = (name: string) =>
         action === 'admit'
           ? cluster.reconfigurer?.startInstance(name)

@@ -31,13 +31,23 @@ export class ComponentCaller {
   }
 
   /** Returns the response's head, or undefined if the call fails or times out. */
-  async tryQuery<Response>(
+  tryQuery<Response>(
     name: string,
     method: UnaryMethod<null, Response>,
+    deadlineMs?: number,
+  ): Promise<Response | undefined> {
+    return this.tryCall(name, method, null, deadlineMs);
+  }
+
+  /** Like tryQuery(), for a method with arguments. */
+  async tryCall<Request, Response>(
+    name: string,
+    method: UnaryMethod<Request, Response>,
+    head: NoInfer<Request>,
     deadlineMs = 3_000,
   ): Promise<Response | undefined> {
     try {
-      return await this.#getClient(name).call(method, null, { deadlineMs });
+      return await this.#getClient(name).call(method, head, { deadlineMs });
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       return undefined;

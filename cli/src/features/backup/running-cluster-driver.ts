@@ -1,7 +1,8 @@
 import { versionText } from '@kubelab/api/version';
+import { apiMethods } from '@kubelab/client';
 import { restoringRole } from '@kubelab/component/member-roles';
 import type { DebugStatus } from '@kubelab/component/methods';
-import { debugMethods } from '@kubelab/component/methods';
+import { debugMethods, resetMethods } from '@kubelab/component/methods';
 import type { RestoreRequest } from '@kubelab/component/supervisor-methods';
 import { restoreControlMethods } from '@kubelab/component/supervisor-methods';
 import { type RestorableMember, restoreMethods } from '@kubelab/etcd-raft/backup';
@@ -31,7 +32,9 @@ const statusTimeoutMs = 120_000;
  */
 const readyTimeoutMs = 45_000;
 const admitTimeoutMs = 15_000;
-const pollMs = 150;
+const pollMs = 20;
+
+type StepDetails = Pick<RestoreRequest, 'text' | 'wholeNode' | 'settles'>;
 
 interface BackupInfo {
   /** Describes the backup in the title of the incident that records the restore. */
@@ -41,8 +44,9 @@ interface BackupInfo {
 }
 
 /**
- * Restores into a cluster whose supervisor is running. With Docker Compose, each etcd member is asked to
- * modify its data directory. Otherwise this process modifies the directories directly.
+ * Restores into a cluster whose supervisor is running. Components start over inside their processes if they
+ * can, which is faster than a restart. With Docker Compose, each etcd member is asked to modify its data
+ * directory. Otherwise this process does that, except for the directory of a member that is standing by.
  */
 export class RunningClusterDriver implements RestoreDriver {
   readonly #host: CommandHost;
@@ -54,6 +58,8 @@ export class RunningClusterDriver implements RestoreDriver {
   readonly #hasContainers: boolean;
   readonly #nodes: readonly string[];
   #members: readonly string[] = [];
+  /** The members that keep running without a store. Set by halt(), which stops the others. */
+  #standbyMembers: readonly string[] = [];
   /** The components that resume() waits for. Set by halt(). */
   #componentsToAwait: readonly string[] = [];
 
@@ -101,7 +107,8 @@ export class RunningClusterDriver implements RestoreDriver {
   }
 
   getMember(name: string): RestorableMember {
-    if (!this.#hasContainers) return createLocalMember(this.#host, this.#knownCluster.cluster, name);
+    if (!this.#hasContainers && !this.#standbyMembers.includes(name))
+      return createLocalMember(this.#host, this.#knownCluster.cluster, name);
     const caller = this.#caller;
     return {
       stage: async (id, snapshot) => void (await caller.upload(name, restoreMethods.stage, { id }, snapshot)),
@@ -128,17 +135,12 @@ export class RunningClusterDriver implements RestoreDriver {
   }
 
   async halt({ killsPods }: { readonly killsPods: boolean }): Promise<void> {
-    const members = this.#members;
-    await this.#controlComponents(this.#hasContainers ? 'restart' : 'stop', members, {
-      text: `restores ${this.#backup.name}`,
-      settles: true,
-    });
     const liveComponents = (await this.#supervisor.status()).components.filter(
       ({ state, needsDocker, certificateExpired }) =>
         state !== 'stopped' && state !== 'paused' && needsDocker === undefined && certificateExpired === null,
     );
     const apiservers = liveComponents.filter(({ kind }) => kind === 'apiserver').map(({ name }) => name);
-    // Restarts leader-elected components, which cache old state, such as a ReplicaSet's expected pods.
+    // Leader-elected components cache old state, such as a ReplicaSet's expected pods.
     const leaderElectedNames = liveComponents
       .filter(({ kind }) => descriptionOf(kind).usesLeaderElection)
       .map(({ name }) => name);
@@ -149,15 +151,12 @@ export class RunningClusterDriver implements RestoreDriver {
         ? leaderElectedNames
         : [...apiservers, ...leaderElectedNames];
     this.#componentsToAwait = [...apiservers, ...leaderElectedNames, ...(killsPods ? this.#nodes : [])];
+    await this.#leaveOldStore(
+      liveComponents.filter(({ state }) => state === 'running').map(({ name }) => name),
+    );
     await Promise.all([
-      this.#controlComponents('restart', namesToRestart, {
-        text: 'restarts the components that have cached the old state',
-      }),
+      this.#reset(namesToRestart, { text: 'restarts the components that have cached the old state' }),
       killsPods && this.#killPods(),
-      this.#hasContainers &&
-        runAllToCompletion(members, (name) =>
-          this.#waitForStatus(name, 'leave the old store', ({ role }) => role === restoringRole),
-        ),
     ]);
   }
 
@@ -165,9 +164,16 @@ export class RunningClusterDriver implements RestoreDriver {
     const { oldMinor, newMinor } = this.#backup.minors;
     if (newMinor !== oldMinor) await this.#changeVersion(newMinor);
     const members = Object.keys(etcdPeerAddresses(this.#knownCluster.cluster));
-    await this.#controlComponents(this.#hasContainers ? 'restart' : 'start', members, {
-      text: 'starts the restored etcd members',
-    });
+    const details = { text: 'starts the restored etcd members' };
+    const isStandingBy = (name: string) => this.#standbyMembers.includes(name);
+    await Promise.all([
+      this.#reset(members.filter(isStandingBy), details),
+      this.#controlComponents(
+        'start',
+        members.filter((name) => !isStandingBy(name)),
+        details,
+      ),
+    ]);
     await runAllToCompletion(members, (name) =>
       this.#waitForStatus(
         name,
@@ -175,7 +181,10 @@ export class RunningClusterDriver implements RestoreDriver {
         async ({ ready }) => ready === true && (await this.#fetchMemberRevision(name)) >= revision,
       ),
     );
-    const isReady = async (name: string) => (await this.#caller.tryQuery(name, debugMethods.ready)) === true;
+    const apiservers = instanceNames(this.#knownCluster.cluster, 'apiserver');
+    const isReady = async (name: string) =>
+      (await this.#caller.tryQuery(name, debugMethods.ready)) === true &&
+      (!apiservers.includes(name) || (await this.#hasReloadedCaches(name)));
     await runAllToCompletion(this.#componentsToAwait, async (name) => {
       if (!(await this.#pollUntil(readyTimeoutMs, () => isReady(name))))
         this.#host.terminal.progress(`warning: ${name} is not ready yet; see 'kubelab status'`);
@@ -225,6 +234,53 @@ export class RunningClusterDriver implements RestoreDriver {
     );
   }
 
+  /**
+   * Makes the components start over, in the same process if possible. A component that cannot do that, or
+   * does not respond, is restarted.
+   */
+  async #reset(names: readonly string[], details: StepDetails): Promise<void> {
+    await this.#controlComponents('reset', names, details);
+    const resetNames = await this.#tryToReset(names);
+    const otherNames = names.filter((name) => !resetNames.includes(name));
+    await this.#controlComponents('restart', otherNames, { text: `restarts ${otherNames.join(', ')}` });
+  }
+
+  /** Returns the components that have accepted the request. */
+  async #tryToReset(names: readonly string[]): Promise<string[]> {
+    const responses = await Promise.all(names.map((name) => this.#caller.tryQuery(name, resetMethods.reset)));
+    return names.filter((_, index) => responses[index] !== undefined);
+  }
+
+  /** Resolves when each member is stopped or standing by. */
+  async #leaveOldStore(runningNames: readonly string[]): Promise<void> {
+    const members = this.#members;
+    const details = { text: `restores ${this.#backup.name}`, settles: true };
+    if (this.#hasContainers) {
+      await this.#reset(members, details);
+      this.#standbyMembers = members;
+    } else {
+      await this.#controlComponents('reset', members, details);
+      const remainingMembers = Object.keys(etcdPeerAddresses(this.#knownCluster.cluster));
+      this.#standbyMembers = await this.#tryToReset(
+        remainingMembers.filter((name) => runningNames.includes(name)),
+      );
+      const otherNames = members.filter((name) => !this.#standbyMembers.includes(name));
+      await this.#controlComponents('stop', otherNames, { text: `stops ${otherNames.join(', ')}` });
+    }
+    await runAllToCompletion(this.#standbyMembers, (name) =>
+      this.#waitForStatus(name, 'leave the old store', ({ role }) => role === restoringRole),
+    );
+  }
+
+  /**
+   * An apiserver stays ready during a short outage. It responds to a consistent list only after it has noticed
+   * the new store, and dropped the cached objects of the old store.
+   */
+  async #hasReloadedCaches(apiserver: string): Promise<boolean> {
+    const head = { method: 'GET', path: '/api/v1/namespaces' };
+    return (await this.#caller.tryCall(apiserver, apiMethods.request, head))?.code === 200;
+  }
+
   /** Kills all pods. The kubelets then run again, but cannot start any pod while the store is down. */
   async #killPods(): Promise<void> {
     const nodes = this.#nodes;
@@ -245,7 +301,7 @@ export class RunningClusterDriver implements RestoreDriver {
   async #controlComponents(
     action: RestoreRequest['action'],
     names: readonly string[],
-    details: { readonly text: string; readonly wholeNode?: boolean; readonly settles?: boolean },
+    details: StepDetails,
   ): Promise<void> {
     if (names.length > 0)
       await this.#caller.request('supervisor', restoreControlMethods.restore, {

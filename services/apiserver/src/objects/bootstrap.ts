@@ -163,10 +163,15 @@ export class Bootstrap {
 
   #runEvery(periodMs: number, work: () => Promise<void>): void {
     let isRunning = false;
+    const runWithRetry = async () => {
+      await this.#runLoggingErrors('upkeep', work);
+      // A broken connection fails a write immediately. The apiserver would be unready until the next period.
+      if (!this.#storeResponds && !this.#stopped) await this.#runLoggingErrors('upkeep', work);
+    };
     const tick = () => {
       if (isRunning || !this.#isReady) return;
       isRunning = true;
-      void this.#runLoggingErrors('upkeep', work).finally(() => {
+      void runWithRetry().finally(() => {
         isRunning = false;
       });
     };

@@ -95,6 +95,8 @@ export class StoreFeed {
       } catch (error) {
         if (!(error instanceof StoreError)) throw error;
         if (!this.#stopped) this.#log.warn({ error }, 'the etcd watch failed; reloading all watch caches');
+        // The store responds, and a new watch starts after the compaction.
+        if (error.code === 'compacted') continue;
       }
       if (this.#stopped) return;
       await this.#world.timers.sleep(restartDelayMs);

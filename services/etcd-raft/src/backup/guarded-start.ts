@@ -44,11 +44,12 @@ export interface GuardedConfig extends EtcdRaftConfig {
  * Like startEtcdRaft(), but never runs a member that is being restored. A member whose files are unusable
  * starts over without a vote, as soon as the other members have a quorum.
  */
-export function startGuardedMember(world: World, config: GuardedConfig): Promise<RunningComponent> {
+export async function startGuardedMember(world: World, config: GuardedConfig): Promise<RunningComponent> {
   const { name, dataDirectory: directory, telemetry, links } = config;
-  return withDataDirectory(world, { name, directory, log: telemetry.log }, () =>
+  const member = await withDataDirectory(world, { name, directory, log: telemetry.log }, () =>
     startOrStandBy({ world: withRetainedPort(world), telemetry, links }, config),
   );
+  return { ...member, prepareReset: async () => undefined };
 }
 
 async function startOrStandBy(context: WireContext, config: GuardedConfig): Promise<RunningComponent> {
@@ -56,9 +57,10 @@ async function startOrStandBy(context: WireContext, config: GuardedConfig): Prom
   const { name, dataDirectory: directory } = config;
   if (await isFenced(world, directory)) {
     const message = `a restore of ${name} has not finished. If it was interrupted, repeat 'kubelab restore FILE'`;
-    if (config.remoteRestore !== true) throw new UnusableDataError(message);
-    telemetry.log.warn({}, message);
-    return standBy(context, config, restoringRole);
+    if (config.isReset === true) telemetry.log.info({}, 'waiting for the restore to replace the data');
+    else if (config.remoteRestore === true) telemetry.log.warn({}, message);
+    else throw new UnusableDataError(message);
+    return standBy(context, { ...config, remoteRestore: true }, restoringRole);
   }
   const services = restoreServices(world, config, false);
   let interimServer: WireServer | undefined;

@@ -14,7 +14,7 @@ import { entryPointOf, root } from '../prepare.mjs';
 
 const [dataDirectory = '.kubelab', ...selectedViews] = process.argv.slice(2);
 const imageFolder = join(root, 'docs/images');
-const webpQuality = 0.8;
+const webpQuality = 0.75;
 const runKubelab = (args, input = '') =>
   execFileSync(process.execPath, [entryPointOf('cli'), '--data', dataDirectory, ...args], { input })
     .toString()
@@ -92,6 +92,7 @@ const views = {
     await page.locator('.machine-lost').waitFor({ state: 'detached' });
     await page.locator('.pod-failed[aria-label^=crashing-]').click();
     await page.locator('.pod-last-lines').waitFor();
+    await page.locator('.pod-findings li').first().waitFor();
   },
   incident: async (page) => {
     const incidents = JSON.parse(runKubelab(['incidents', '-o', 'json']));
@@ -206,6 +207,10 @@ for (const [name, prepareView] of Object.entries({ ...views, ...inBrowserViews }
     await page.emulateMedia({ colorScheme });
     if (colorScheme === 'light' || transientViews.includes(name)) await prepareView(page);
     await page.mouse.move(1, 1);
+    // The load of the machine that takes the pictures is not their subject.
+    await page.locator('.banner', { hasText: 'short of CPU time' }).evaluateAll((banners) => {
+      for (const banner of banners) banner.style.display = 'none';
+    });
     await page.waitForTimeout(600);
     const png = await page.screenshot({ timeout: 60_000 });
     writeFileSync(join(imageFolder, `page-${name}-${colorScheme}.webp`), await convertToWebp(png));

@@ -161,7 +161,7 @@ function errorTypeOf(
   const ends = [from, to];
   if (!ends.some(isClient) || !ends.some((name) => isComponentKind(name, 'apiserver'))) return undefined;
   if (outcome === 'unanswered') return 'abandoned';
-  // A broken watch is opened again. A conflict is a regular response, unless a fault on requests may cause it.
+  // A broken watch is opened again. A conflict is a regular response, except during a fault on requests.
   if (outcome === '409' && faultPeriods !== undefined && effect.unmeasured.length > 0) return 'failed';
   return outcome === 'broken' || isRejection(outcome) ? undefined : 'failed';
 }

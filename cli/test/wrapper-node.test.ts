@@ -12,7 +12,7 @@ const wrapper = fs.readFileSync(join(root, 'kubelab'), 'utf8');
 const sourceFolders = /find -L (.*) \.\/package\*/.exec(wrapper)?.[1]?.replaceAll('./', '').split(' ') ?? [];
 const stamp = 'node_modules/.kubelab-built';
 
-/** A checkout with the real wrapper and build rules. Its CLI, its bundler, npm and Docker only say that they ran. */
+/** A checkout with the real wrapper and build rules, and mocks of the CLI, the bundler, npm and Docker. */
 function createCheckout(t: Test) {
   const cwd = fs.realpathSync(t.testdir());
   const write = (path: string, text = '') => {
@@ -36,7 +36,7 @@ exec '${process.execPath}' "$@"`,
   write('bin/docker', '#!/bin/sh\n[ -z "$down" ] || exit 1\n[ "$2" != run ] || echo container');
   const run = (args: string, env: object = {}) => {
     const options = { cwd, env: { PATH: `${cwd}/bin:/usr/bin:/bin`, KUBELAB_QUIET: '1', ...env } };
-    const { stdout, stderr } = spawnSync('./kubelab', args.split(' '), options);
+    const { stdout, stderr } = spawnSync(join(cwd, 'kubelab'), args.split(' '), options);
     return `${stderr}${stdout}`.replaceAll('\n', ' ').replace(cwd, '').trim();
   };
   // A file in place of the folder keeps the wrapper from recording Docker's events in the background.

@@ -1,4 +1,4 @@
-// Tests the `./kubelab` shell script (the wrapper), without Node.js, so that it runs the CLI in a Docker Compose container.
+// Tests the `./kubelab` script (the wrapper) without Node.js, so that it runs the CLI in a container.
 
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';

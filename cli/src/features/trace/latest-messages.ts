@@ -14,8 +14,8 @@ const surplusFactor = 2;
 const growthFactor = 8;
 
 /**
- * For a filter with nothing but a limit. The result lacks most routine messages. Returns undefined if history-0
- * does not provide it.
+ * For a filter with nothing but a limit. The result lacks most routine messages. Returns undefined if
+ * history-0 does not provide it.
  */
 export async function readLatestMessages(
   queries: ComponentQueries,

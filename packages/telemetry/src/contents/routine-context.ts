@@ -23,7 +23,7 @@ export class RoutineContext {
   readonly #observerReads = new TimeBuckets();
   readonly #nonRoutineReads = new TimeBuckets();
 
-  /** Must be called for every message before isRoutine() is called for any message from about the same time. */
+  /** Call this for every message before isRoutine() gets any message from about the same time. */
   observe(record: MessageRecord): void {
     if (isRead(record)) {
       if (isObserverMessage(record)) this.#observerReads.add(record.timeMs);

@@ -273,8 +273,8 @@ export class RunningClusterDriver implements RestoreDriver {
   }
 
   /**
-   * An apiserver stays ready during a short outage. It responds to a consistent list only after it has noticed
-   * the new store, and dropped the cached objects of the old store.
+   * An apiserver stays ready during a short outage. It responds to a consistent list only after it has
+   * noticed the new store, and dropped the cached objects of the old store.
    */
   async #hasReloadedCaches(apiserver: string): Promise<boolean> {
     const head = { method: 'GET', path: '/api/v1/namespaces' };

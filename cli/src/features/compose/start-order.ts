@@ -1,6 +1,6 @@
 // Compose starts one container at a time, in random order, and needs about 0.4 s for each. The servers go
 // first, so that they become ready while the other containers start, and so that no client backs off. The
-// other containers wait for the idle container `cli`, which starts with the servers, and needs nothing from them.
+// other containers wait for the idle container `cli`, which starts together with the servers.
 
 import type { ComponentKind } from '@kubelab/topology';
 

@@ -126,7 +126,7 @@ export interface WireServer {
    * `canFinish` returns false.
    */
   drain(group: string, graceMs: number, canFinish?: () => boolean): Promise<void>;
-  /** Drains all clients, waits up to graceMs for running requests, and closes. `canFinish` is as in drain(). */
+  /** Drains all clients, waits for running requests as drain() does, and closes. */
   close(graceMs?: number, canFinish?: () => boolean): Promise<void>;
 }
 
